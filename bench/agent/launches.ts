@@ -19,14 +19,14 @@ export async function measureLaunches(
   const ctr: number[] = [];
   let id = 0;
   const asTask = () => tasks.run("exit 0", "ended");
-  const byCtr = () => {
+  const withCtr = () => {
     const name = `c${plan.concurrency}-${id++}`;
     return fixture.ctr("run", "--rm", fixture.image.name, name, "/bin/sh", "-c", "exit 0");
   };
-  await Promise.all([asTask(), byCtr()]);
+  await Promise.all([asTask(), withCtr()]);
   for (let round = 0; round < plan.rounds; round++) {
     tepui.push(await rate(plan, asTask));
-    ctr.push(await rate(plan, byCtr));
+    ctr.push(await rate(plan, withCtr));
   }
   return { concurrency: plan.concurrency, tepui, ctr };
 }

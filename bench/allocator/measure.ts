@@ -13,12 +13,12 @@ const SHORT_WORK_MS = 300;
 const SHORT_WORK_RUNS_MAX = 101;
 
 /** Returns the median time of `measured`. `prepare` runs before each repetition and is not timed. */
-export function measureMedian<S>(runs: number, prepare: () => S, measured: (state: S) => void): Timing {
+export function measureMedian<S>(runs: number, prepare: () => S, run: (state: S) => void): Timing {
   const timings: Timing[] = [];
   let sum = 0;
   while (timings.length < runs || (sum < SHORT_WORK_MS && timings.length < SHORT_WORK_RUNS_MAX)) {
     const state = prepare();
-    const timing = timeOf(() => measured(state));
+    const timing = timeOf(() => run(state));
     timings.push(timing);
     sum += timing.cpu;
   }

@@ -5,7 +5,7 @@ import { readdir } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { type BenchCluster, megabytesOf } from "../pipeline/cluster.ts";
-import { commitsText, measureCommits } from "../pipeline/commit-latency.ts";
+import { formatCommits, measureCommits } from "../pipeline/commit-latency.ts";
 import { runProgram } from "../pipeline/program.ts";
 import { createFixture, type Fixture } from "../pipeline/workloads.ts";
 import { openSlowClients } from "./slow-clients.ts";
@@ -54,7 +54,7 @@ async function report(when: string, cluster: BenchCluster, fixture: Fixture): Pr
   const { leader } = cluster;
   const files = (await readdir(`/proc/${leader.pid()}/fd`)).length;
   const megabytes = (await megabytesOf(leader)).toFixed(0);
-  console.log(`${commitsText(when, round)}, ${files} open files, ${megabytes} MB`);
+  console.log(`${formatCommits(when, round)}, ${files} open files, ${megabytes} MB`);
 }
 
 async function pollUntil<Value>(read: () => Value, isEnough: (value: Value) => boolean): Promise<Value> {

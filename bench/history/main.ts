@@ -42,8 +42,8 @@ async function measure(events: number): Promise<void> {
   await firstOpen.value.close();
   const secondOpen = await timed(() => open(dataDir));
   const history = secondOpen.value;
-  const { last } = history.past;
-  const seek = (index: number) => history.past.readState(index, ({ eventCount }) => eventCount);
+  const { last } = history.log;
+  const seek = (index: number) => history.log.readState(index, ({ eventCount }) => eventCount);
   const random = seededRandom("history");
   const randomSeeks = await measureSeries(SEEKS, () => seek(1 + (random.uint32() % last)));
   const middle = Math.floor(last / 2);

@@ -21,7 +21,7 @@ export class CallSocket {
     const [host = "", port = ""] = api.split(":");
     this.callsMax = callsMax;
     this.socket = connect({ host, port: Number(port), noDelay: true });
-    this.socket.on("data", (bytes) => this.take(bytes, onFailure));
+    this.socket.on("data", (bytes) => this.onData(bytes, onFailure));
     this.socket.on("error", (error) => onFailure(error.message));
     this.socket.on("close", () => {
       if (this.waiting.length > 0) onFailure("the connection closed before the response arrived");
@@ -44,7 +44,7 @@ export class CallSocket {
     this.socket.destroy();
   }
 
-  private take(bytes: Buffer, onFailure: (reason: string) => void): void {
+  private onData(bytes: Buffer, onFailure: (reason: string) => void): void {
     let rest = this.rest.length === 0 ? bytes : Buffer.concat([this.rest, bytes]);
     for (let end = rest.indexOf(HEAD_END); end >= 0; end = rest.indexOf(HEAD_END)) {
       if (!rest.subarray(0, ACCEPTED.length).equals(ACCEPTED)) {

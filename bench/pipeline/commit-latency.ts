@@ -20,14 +20,14 @@ export async function measureCommits(
 }
 
 /** Formats one line of results. @param label describes the concurrent workload */
-export function commitsText(label: string, { latencies, commands, seconds, cpu }: Round): string {
+export function formatCommits(label: string, { latencies, commands, seconds, cpu }: Round): string {
   const busy = Math.round(cpu.leader / seconds / 10_000);
   const rate = Math.round(commands / seconds);
-  return `${label.padEnd(18)} ${rate} commits/s, ${timesText(latencies)}; leader ${busy} % of a core`;
+  return `${label.padEnd(18)} ${rate} commits/s, ${formatLatencies(latencies)}; leader ${busy} % of a core`;
 }
 
 /** @param times milliseconds, in any order */
-export function timesText(times: readonly number[]): string {
+export function formatLatencies(times: readonly number[]): string {
   const ascending = times.toSorted((a, b) => a - b);
   const [p50, p99, longest] = [0.5, 0.99, 1].map((part) => quantile(ascending, part).toFixed(1));
   return `ms: p50 ${p50}, p99 ${p99}, longest ${longest}; load ${(loadavg()[0] ?? 0).toFixed(1)}`;

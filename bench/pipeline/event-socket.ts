@@ -29,7 +29,7 @@ export class EventSocket {
     const [host = "", port = ""] = api.split(":");
     this.handlers = handlers;
     this.socket = connect({ host, port: Number(port), noDelay: true });
-    this.socket.on("data", (bytes) => this.take(bytes));
+    this.socket.on("data", (bytes) => this.onData(bytes));
     this.socket.on("error", (error) => this.fail(error.message));
     this.socket.on("close", () => this.fail("the stream was closed"));
     this.socket.write(request);
@@ -44,10 +44,10 @@ export class EventSocket {
     if (!this.closing) this.handlers.onFailure(reason);
   }
 
-  private take(bytes: Buffer): void {
+  private onData(bytes: Buffer): void {
     if (!this.isOpen) this.open(Buffer.concat([this.rest, bytes]));
     else if (this.rest.length === 0) this.chunks(bytes);
-    else this.chunks(this.joined(bytes));
+    else this.chunks(this.completeChunk(bytes));
   }
 
   private open(bytes: Buffer): void {
@@ -67,7 +67,7 @@ export class EventSocket {
   }
 
   /** Completes the buffered chunk, copying only the bytes that it needs. @returns the remaining bytes */
-  private joined(bytes: Buffer): Buffer {
+  private completeChunk(bytes: Buffer): Buffer {
     const { rest } = this;
     this.rest = Buffer.alloc(0);
     const head = Buffer.concat([rest, bytes.subarray(0, CHUNK_HEAD_BYTES_MAX)]);

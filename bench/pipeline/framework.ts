@@ -68,14 +68,14 @@ function openStream(api: string, name: string, handlers: FrameworkHandlers): Pro
       onOpen(id) {
         streamId = id;
       },
-      onRecord: (record) => take(record, handlers, (id) => resolve({ stream, streamId, id })),
+      onRecord: (record) => dispatchRecord(record, handlers, (id) => resolve({ stream, streamId, id })),
       onFailure: (reason) => handlers.onFailure(`${name}: ${reason}`),
     });
   });
 }
 
 /** Byte 1 of an event is its type: SUBSCRIBED is 1, OFFERS is 2. */
-function take(record: Buffer, handlers: FrameworkHandlers, subscribed: (id: string) => void): void {
+function dispatchRecord(record: Buffer, handlers: FrameworkHandlers, subscribed: (id: string) => void): void {
   const type = record[1];
   if (type !== 1 && type !== 2) {
     handlers.onRecord(record);

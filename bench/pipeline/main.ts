@@ -26,7 +26,7 @@ const { values } = parseArgs({
   },
 });
 
-async function measureAndShow(cluster: BenchCluster): Promise<void> {
+async function measureAndPrint(cluster: BenchCluster): Promise<void> {
   console.log(await machine(cluster));
   const pids = { leader: cluster.leader.pid() ?? 0, follower: cluster.followers[0]?.pid() ?? 0 };
   const fixture = await createFixture(cluster.leader.api);
@@ -35,7 +35,7 @@ async function measureAndShow(cluster: BenchCluster): Promise<void> {
   console.log(table(results));
   for (const each of results.slice(-1)) console.log(comparison(each));
   console.log(`load average at the end: ${loads()}`);
-  if (values.profile) await showProfiles(cluster, pids, results);
+  if (values.profile) await printProfiles(cluster, pids, results);
 }
 
 async function measureAll(cluster: BenchCluster, fixture: Fixture): Promise<readonly WorkloadResult[]> {
@@ -92,7 +92,7 @@ function loads(): string {
     .join(" ");
 }
 
-async function showProfiles(
+async function printProfiles(
   cluster: BenchCluster,
   pids: { readonly leader: number; readonly follower: number },
   results: readonly WorkloadResult[],
@@ -103,12 +103,12 @@ async function showProfiles(
     for (const { workload, inFlight, rounds } of results) {
       if (inFlight === 1) continue;
       console.log(`\n${member}, ${workload}, ${inFlight} in flight`);
-      console.log(spentText(summarizeProfile(profile, rounds)));
+      console.log(formatProfile(summarizeProfile(profile, rounds)));
     }
   }
 }
 
-function spentText({ modules, functions, busy }: ProfileSummary): string {
+function formatProfile({ modules, functions, busy }: ProfileSummary): string {
   const line = ([name, part]: readonly [string, number]): string =>
     `${(part * 100).toFixed(1).padStart(6)} %  ${name}`;
   return [
@@ -119,4 +119,4 @@ function spentText({ modules, functions, busy }: ProfileSummary): string {
   ].join("\n");
 }
 
-await runProgram({ profiled: values.profile, measure: measureAndShow });
+await runProgram({ profiled: values.profile, measure: measureAndPrint });

@@ -6,23 +6,23 @@ export interface Program {
   readonly profiled?: boolean;
   measure(cluster: BenchCluster): Promise<void>;
   /** Always called before the cluster is removed. */
-  end?(cluster: BenchCluster): Promise<void>;
+  cleanUp?(cluster: BenchCluster): Promise<void>;
 }
 
 /** Exits the process when done. */
-export async function runProgram({ profiled = false, measure, end }: Program): Promise<void> {
+export async function runProgram({ profiled = false, measure, cleanUp: end }: Program): Promise<void> {
   const cluster = await startBenchCluster(profiled);
-  let ending = false;
+  let isShuttingDown = false;
   const shutDown = async (): Promise<void> => {
-    if (ending) return;
-    ending = true;
+    if (isShuttingDown) return;
+    isShuttingDown = true;
     await end?.(cluster).catch(reportError);
     await cluster.remove().catch(reportError);
     process.exit();
   };
   const abort = (reason: unknown): void => {
     // Errors are expected while the masters shut down.
-    if (!ending) reportError(reason);
+    if (!isShuttingDown) reportError(reason);
     void shutDown();
   };
   for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, abort);

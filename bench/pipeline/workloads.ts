@@ -150,13 +150,13 @@ export function statusLoop(fixture: Fixture, inFlight: number, tally: Tally, dat
   });
   const frames = fixture.tasks.map(({ id, agent }) => statusFrame(fixture.framework.id, id, agent.id, data));
   return closedLoop(inFlight, tally, 1, (slot, done) => {
-    const which = slot % fixture.tasks.length;
-    const frame = frames[which];
+    const taskIndex = slot % fixture.tasks.length;
+    const frame = frames[taskIndex];
     if (frame === undefined) throw new Error("there are no tasks");
     const number = sent++;
     frame.bytes.writeDoubleBE(number, frame.numberAt);
     open.set(number, done);
-    fixture.tasks[which]?.agent.send(frame.bytes);
+    fixture.tasks[taskIndex]?.agent.send(frame.bytes);
   });
 }
 
@@ -194,7 +194,7 @@ function statusReport(
  * Sends frames with one status per task, with one frame in flight per agent. A frame completes when the framework
  * receives the UPDATE for its last status. The fixture must have exactly one frame's worth of tasks per agent.
  */
-export function statusesLoop(fixture: Fixture, tally: Tally): Running {
+export function statusBatchLoop(fixture: Fixture, tally: Tally): Running {
   const open = new Map<number, () => void>();
   let sent = 0;
   fixture.onUpdate((number) => {
@@ -203,7 +203,7 @@ export function statusesLoop(fixture: Fixture, tally: Tally): Running {
   });
   const frames = fixture.agents.map(({ id }) => {
     const tasks = fixture.tasks.filter(({ agent }) => agent.id === id);
-    return statusesFrame(
+    return statusBatchFrame(
       fixture.framework.id,
       tasks.map((task) => task.id),
       id,
@@ -220,7 +220,7 @@ export function statusesLoop(fixture: Fixture, tally: Tally): Running {
 }
 
 /** Only the last status has the marker that the framework looks for. */
-function statusesFrame(frameworkId: string, taskIds: readonly string[], agentId: string) {
+function statusBatchFrame(frameworkId: string, taskIds: readonly string[], agentId: string) {
   const statuses = taskIds.map((id, i) =>
     statusReport(frameworkId, id, agentId, i < taskIds.length - 1 ? OTHER_MARK : UUID_MARK),
   );

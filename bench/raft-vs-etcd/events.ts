@@ -4,7 +4,7 @@ import { STATUSES_PER_FRAME_MAX } from "../../src/contract/agent-protocol.ts";
 import { startBenchCluster } from "../pipeline/cluster.ts";
 import { capacity } from "../pipeline/results.ts";
 import { measureRounds, type Round } from "../pipeline/rounds.ts";
-import { createFixture, launchLoop, statusesLoop } from "../pipeline/workloads.ts";
+import { createFixture, launchLoop, statusBatchLoop } from "../pipeline/workloads.ts";
 import type { Cleanup } from "./cleanup.ts";
 import { median } from "./level.ts";
 
@@ -27,7 +27,7 @@ export async function measureEvents(
   const cluster = await startBenchCluster(false);
   const remove = cleanup.add(cluster.remove);
   const fixture = await createFixture(cluster.leader.api, { tasksPerAgent: STATUSES_PER_FRAME_MAX });
-  const statuses = await measureRounds({ cluster, ...timing }, (tally) => statusesLoop(fixture, tally));
+  const statuses = await measureRounds({ cluster, ...timing }, (tally) => statusBatchLoop(fixture, tally));
   const launches = await measureRounds({ cluster, ...timing }, await launchLoop(fixture));
   fixture.close();
   await remove();

@@ -32,12 +32,12 @@ const CONTENT_TYPE = 31;
 const GRPC_HEAD_BYTES = 5;
 const STREAM_AT = 5;
 
-interface Waiting {
+interface QueuedPut {
   readonly request: Uint8Array;
   readonly done: () => void;
 }
 
-interface Open {
+interface OpenStream {
   readonly done: () => void;
   hasMessage: boolean;
 }
@@ -46,13 +46,13 @@ export class PutConnection {
   private readonly socket: Socket;
   private readonly onFailure: (reason: string) => void;
   private readonly head: Buffer;
-  private readonly open = new Map<number, Open>();
-  private waiting: Waiting[] = [];
+  private readonly open = new Map<number, OpenStream>();
+  private waiting: QueuedPut[] = [];
   private nextStream = 1;
   /** The flow-control window: bytes of DATA that etcd currently accepts. */
   private window = INITIAL_WINDOW_BYTES;
   private received = 0;
-  private gathering = false;
+  private isCorked = false;
   private closed = false;
 
   /** @param onFailure called on an error response, or if the connection closes before `close` */
@@ -65,7 +65,7 @@ export class PutConnection {
     );
     this.socket.on(
       "data",
-      frameSplitter((each) => this.take(each)),
+      frameSplitter((each) => this.onFrame(each)),
     );
     this.socket.on("error", (error) => this.fail(error.message));
     this.socket.on("close", () => this.fail("etcd closed the connection"));
@@ -91,29 +91,29 @@ export class PutConnection {
     const bytes = Buffer.concat([this.head, request]);
     bytes.writeUInt32BE(stream, STREAM_AT);
     bytes.writeUInt32BE(stream, this.head.length + STREAM_AT);
-    if (!this.gathering) {
-      this.gathering = true;
+    if (!this.isCorked) {
+      this.isCorked = true;
       this.socket.cork();
       process.nextTick(() => {
-        this.gathering = false;
+        this.isCorked = false;
         this.socket.uncork();
       });
     }
     this.socket.write(bytes);
   }
 
-  private take({ type, flags, stream, payload }: Frame): void {
+  private onFrame({ type, flags, stream, payload }: Frame): void {
     if (type === FRAME.settings && (flags & FLAG_END) === 0) {
       this.socket.write(frame(FRAME.settings, FLAG_END, 0, Buffer.alloc(0)));
     } else if (type === FRAME.ping && (flags & FLAG_END) === 0) {
       this.socket.write(frame(FRAME.ping, FLAG_END, 0, payload));
-    } else if (type === FRAME.windowUpdate && stream === 0) this.widen(payload.readUInt32BE());
+    } else if (type === FRAME.windowUpdate && stream === 0) this.increaseWindow(payload.readUInt32BE());
     else if (type === FRAME.data) this.message(stream, payload);
     else if (type === FRAME.headers && (flags & FLAG_END) !== 0) this.trailers(stream);
     else if (type === FRAME.goAway || type === FRAME.resetStream) this.fail(`etcd sent frame ${type}`);
   }
 
-  private widen(bytes: number): void {
+  private increaseWindow(bytes: number): void {
     this.window += bytes;
     while (
       this.waiting[0] !== undefined &&

@@ -19,7 +19,7 @@ const AGENTS = 32;
 const TASKS_PER_ACCEPT = 100;
 const SAMPLES = 20;
 /** Pause before each sample. */
-const REST_MS = 500;
+const PAUSE_MS = 500;
 const POLL_MS = 50;
 const MIB = 1024 * 1024;
 
@@ -53,7 +53,7 @@ export async function measureMemory(
     load.resume();
     while ((await eventsOf(cluster.leader)) < (events * i) / SAMPLES) await sleep(POLL_MS);
     load.pause();
-    await sleep(REST_MS);
+    await sleep(PAUSE_MS);
     const resident = await Promise.all(masters.map(residentBytes));
     const live = await Promise.all(heaps.map((heap) => heap.liveBytes()));
     const sample = {
@@ -99,7 +99,7 @@ async function startLoad(api: string): Promise<Load> {
   let paused = true;
   let open = 0;
   let reviving = false;
-  const go = (): void => {
+  const launchMore = (): void => {
     while (!paused && offers.length > 0 && sockets.length > 0) {
       const offer = offers.pop();
       const socket = sockets.pop();
@@ -108,7 +108,7 @@ async function startLoad(api: string): Promise<Load> {
       socket.send(templates.launch(offer), () => {
         open--;
         sockets.push(socket);
-        go();
+        launchMore();
       });
     }
     if (paused || open > 0 || offers.length > 0 || reviving) return;
@@ -117,14 +117,14 @@ async function startLoad(api: string): Promise<Load> {
       reviving = false;
     });
   };
-  onOffers = go;
+  onOffers = launchMore;
   return {
     pause() {
       paused = true;
     },
     resume() {
       paused = false;
-      go();
+      launchMore();
     },
     close() {
       paused = true;

@@ -11,7 +11,7 @@ import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { type BenchCluster, megabytesOf } from "../pipeline/cluster.ts";
-import { commitsText, measureCommits } from "../pipeline/commit-latency.ts";
+import { formatCommits, measureCommits } from "../pipeline/commit-latency.ts";
 import { runProgram } from "../pipeline/program.ts";
 import { createFixture, type Fixture } from "../pipeline/workloads.ts";
 import { startDeclining, watchCycles } from "./cycles.ts";
@@ -79,7 +79,7 @@ async function measured(cluster: BenchCluster, fixture: Fixture, label: string):
   const cycles = values.offers ? await watchCycles(cluster.leader.api) : null;
   const commits = values.idle
     ? await setTimeout(seconds * 1_000, label)
-    : commitsText(label, await measureCommits(cluster, fixture, seconds));
+    : formatCommits(label, await measureCommits(cluster, fixture, seconds));
   return cycles === null ? commits : `${commits}; ${await cycles()}`;
 }
 
@@ -95,7 +95,7 @@ async function termOf({ leader }: BenchCluster): Promise<number> {
 await runProgram({
   profiled: values.profile !== undefined,
   measure: measureAll,
-  async end(cluster) {
+  async cleanUp(cluster) {
     if (values.profile === undefined) return;
     await cluster.stopProcesses();
     await cp(cluster.profiles, values.profile, { recursive: true });

@@ -3,7 +3,7 @@
 // Argument: the options as JSON (`ReaderOptions`).
 import { Agent, type IncomingMessage, request } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
-import { timesText } from "../pipeline/commit-latency.ts";
+import { formatLatencies } from "../pipeline/commit-latency.ts";
 
 export interface ReaderOptions {
   /** `host:port` of the masters over which the readers are spread. */
@@ -66,7 +66,7 @@ process.on("message", () => {
   const seconds = (performance.now() - startedAt) / 1_000;
   const size = times.length === 0 ? 0 : bytes / times.length / 1e6;
   const count = `${times.length} responses of ${size.toFixed(1)} MB in ${seconds.toFixed(0)} s`;
-  process.send?.(`${count}, ${timesText(times)}`, () => process.exit());
+  process.send?.(`${count}, ${formatLatencies(times)}`, () => process.exit());
 });
 const all = Array.from({ length: readers }, (_, reader) => reader);
 await Promise.all(all.map((reader) => readOne(apis[reader % apis.length] ?? "")));

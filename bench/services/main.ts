@@ -15,7 +15,7 @@ const TIMEOUT_MS = 300_000;
 const LISTS = 5;
 const CORES = 2;
 /** Length of the idle period. */
-const REST_MS = 5_000;
+const IDLE_MS = 5_000;
 
 const { values } = parseArgs({
   options: {
@@ -29,8 +29,8 @@ const { values } = parseArgs({
 const processes: ServicesProcess[] = [];
 
 /** Also runs after a failure. */
-async function end(cluster: BenchCluster): Promise<void> {
-  for (const each of processes) await each.end("SIGKILL");
+async function cleanUp(cluster: BenchCluster): Promise<void> {
+  for (const each of processes) await each.kill("SIGKILL");
   if (values.profile === undefined) return;
   await cluster.stopProcesses();
   await cp(cluster.profiles, values.profile, { recursive: true });
@@ -75,11 +75,11 @@ async function measure({ leader, followers }: BenchCluster): Promise<void> {
   );
   print(`memory ${after.memoryMb.toFixed(0)} MB`);
 
-  await sleep(REST_MS);
-  const rested = await active.usage();
-  await sleep(REST_MS);
+  await sleep(IDLE_MS);
+  const idleStart = await active.usage();
+  await sleep(IDLE_MS);
   const { cpuMs } = await active.usage();
-  print(`idle: ${(((cpuMs - rested.cpuMs) / REST_MS) * 100).toFixed(1)} % of a core`);
+  print(`idle: ${(((cpuMs - idleStart.cpuMs) / IDLE_MS) * 100).toFixed(1)} % of a core`);
   for (const path of ["/v2/apps", "/v2/apps?embed=apps.tasks", "/v2/tasks"])
     print(await measureList(active, path));
   await measureFailover(active, { masters, port: port + 1, ...profile }, counts);
@@ -95,7 +95,7 @@ async function measureFailover(
   await next.ready();
   const { launched } = counts;
   // A process writes its profile only on a graceful shutdown.
-  await active.end(values.profile === undefined ? "SIGKILL" : "SIGTERM");
+  await active.kill(values.profile === undefined ? "SIGKILL" : "SIGTERM");
   const startedAt = performance.now();
   await until("the standby to become active", () =>
     next.call("PUT", "/v2/apps/bench/app-0", { instances: Number(values.instances) + 1 }).then(
@@ -105,9 +105,9 @@ async function measureFailover(
   );
   print(`failover: the standby accepted a change after ${since(startedAt)}`);
   await until("one more instance", () => counts.launched > launched);
-  await sleep(REST_MS);
+  await sleep(IDLE_MS);
   print(`launches since the failover: ${counts.launched - launched} (expected 1)`);
-  await next.end("SIGTERM");
+  await next.kill("SIGTERM");
 }
 
 function start(options: ConstructorParameters<typeof ServicesProcess>[0]): ServicesProcess {
@@ -161,4 +161,4 @@ function print(line: string): void {
   console.log(line);
 }
 
-await runProgram({ profiled: values.profile !== undefined, measure, end });
+await runProgram({ profiled: values.profile !== undefined, measure, cleanUp });

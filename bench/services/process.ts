@@ -57,7 +57,7 @@ export class ServicesProcess {
     return { cpuMs: micros / 1_000, memoryMb };
   }
 
-  async end(signal: NodeJS.Signals): Promise<void> {
+  async kill(signal: NodeJS.Signals): Promise<void> {
     if (this.#child.exitCode !== null || this.#child.signalCode !== null) return;
     const ended = once(this.#child, "exit");
     this.#child.kill(signal);

@@ -132,8 +132,8 @@ export class Leader {
       version: "1",
       wire: { hostname: `h${i}` },
     };
-    const nothing = { tasks: [], executors: [] };
-    this.run({ kind: "register-agent", agentId: null, spec, connectionId: `c${i}`, ...nothing });
+    const empty = { tasks: [], executors: [] };
+    this.run({ kind: "register-agent", agentId: null, spec, connectionId: `c${i}`, ...empty });
   }
 }
 

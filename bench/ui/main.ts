@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import type { BenchCluster } from "../pipeline/cluster.ts";
-import { commitsText, measureCommits, timesText } from "../pipeline/commit-latency.ts";
+import { formatCommits, formatLatencies, measureCommits } from "../pipeline/commit-latency.ts";
 import { runProgram } from "../pipeline/program.ts";
 import type { Round } from "../pipeline/rounds.ts";
 import { createFixture, type Fixture } from "../pipeline/workloads.ts";
@@ -30,10 +30,12 @@ async function measureAll(cluster: BenchCluster): Promise<void> {
   const fixture = await createFixture(cluster.leader.api, { agents, tasksPerAgent });
   console.log(`${agents} agents, ${agents * tasksPerAgent} tasks`);
   for (const [interaction, times] of await measureBrowserLatency(cluster.leader.api))
-    console.log(`${interaction}: ${timesText(times)}`);
-  console.log(`from commit to page: ${timesText(await measureUpdateLatency(cluster.leader.api, CHANGES))}`);
+    console.log(`${interaction}: ${formatLatencies(times)}`);
+  console.log(
+    `from commit to page: ${formatLatencies(await measureUpdateLatency(cluster.leader.api, CHANGES))}`,
+  );
   for (let i = 0; i < Number(values.rounds); i++) {
-    console.log(commitsText("no open pages", await measureRound(cluster, fixture)));
+    console.log(formatCommits("no open pages", await measureRound(cluster, fixture)));
     console.log(await measureWithPages(cluster, fixture));
   }
   fixture.close();
@@ -45,7 +47,7 @@ async function measureWithPages(cluster: BenchCluster, fixture: Fixture): Promis
   const round = await measureRound(cluster, fixture);
   pages.send("end");
   const [summary] = (await once(pages, "message")) as [string];
-  return `${commitsText(`${values.pages} pages`, round)}; ${summary}`;
+  return `${formatCommits(`${values.pages} pages`, round)}; ${summary}`;
 }
 
 function measureRound(cluster: BenchCluster, fixture: Fixture): Promise<Round> {

@@ -28,14 +28,14 @@ export interface ReaderOptions {
   readonly ledger: TaskLedger;
 }
 
-type Seen = readonly string[] | null;
+type TaskIds = readonly string[] | null;
 
 export class Reader {
   readonly #options: ReaderOptions;
-  readonly #history = new History<FlagsInput, Seen>();
+  readonly #history = new History<FlagsInput, TaskIds>();
   readonly #life: Incarnation = { name: "reader", alive: true };
   /** The first launch call of each task. */
-  readonly #launches = new Map<string, PendingCall<Seen>>();
+  readonly #onLaunch = new Map<string, PendingCall<TaskIds>>();
   #reads = 0;
 
   constructor(options: ReaderOptions) {
@@ -51,17 +51,17 @@ export class Reader {
   }
 
   /** Records that a framework is about to send a launch. */
-  launches(frameworkId: string, taskIds: readonly string[]): void {
+  onLaunch(frameworkId: string, taskIds: readonly string[]): void {
     for (const taskId of taskIds) {
-      if (this.#launches.has(taskId)) continue;
+      if (this.#onLaunch.has(taskId)) continue;
       const call = this.#history.call(frameworkId, frameworkId, { kind: "set", flag: taskId });
-      this.#launches.set(taskId, call);
+      this.#onLaunch.set(taskId, call);
     }
   }
 
   /** Records that the launch was acknowledged. */
-  launched(taskIds: readonly string[]): void {
-    for (const taskId of taskIds) this.#launches.get(taskId)?.completed(null);
+  onLaunchAccepted(taskIds: readonly string[]): void {
+    for (const taskId of taskIds) this.#onLaunch.get(taskId)?.completed(null);
   }
 
   check(): void {

@@ -32,7 +32,7 @@ export interface ReserverOptions {
   readonly everyMs: number;
 }
 
-type Step = "none" | "reserved" | "volume";
+type ItemState = "none" | "reserved" | "volume";
 
 /** A uniquely labeled part of an agent's resources. */
 interface Item {
@@ -43,7 +43,7 @@ interface Item {
   /** Taken from the static reservation, so it is never reserved or unreserved. */
   readonly isStatic: boolean;
   /** The states that the item may be in. Exactly one if all outcomes are known. */
-  possible: readonly Step[];
+  possible: readonly ItemState[];
   isPending: boolean;
 }
 
@@ -128,40 +128,40 @@ export class Reserver {
   #advance(item: Item, master: Master): void {
     const { random, trace } = this.#options;
     const [from = "none"] = item.possible;
-    const to = nextStep(item, from, chance(random, 1 / 2));
-    const type = typeOf(from, to);
+    const to = nextState(item, from, chance(random, 1 / 2));
+    const type = operationType(from, to);
     trace.line("reserver", `${type} ${item.label} on ${item.agentId}`);
     item.isPending = true;
     item.possible = [from, to];
-    const resources = [wireOf(item, type === "CREATE" || type === "DESTROY")];
+    const resources = [toWireResource(item, type === "CREATE" || type === "DESTROY")];
     const operation = toConversion({ type, operationId: null, resources, source: undefined }, null);
     void master.submit({ kind: "operate", agentId: item.agentId, operation }).then((outcome) => {
       item.isPending = false;
-      item.possible = stepsAfter(outcome, from, to);
+      item.possible = statesAfter(outcome, from, to);
       if (outcome.kind === "done") this.done++;
     });
   }
 }
 
-function nextStep({ name, isStatic }: Item, from: Step, up: boolean): Step {
+function nextState({ name, isStatic }: Item, from: ItemState, up: boolean): ItemState {
   if (isStatic) return from === "none" ? "volume" : "none";
   if (from === "none") return "reserved";
   if (from === "volume") return "reserved";
   return up && name === "disk" ? "volume" : "none";
 }
 
-function typeOf(from: Step, to: Step): ConversionType {
+function operationType(from: ItemState, to: ItemState): ConversionType {
   if (to === "volume") return "CREATE";
   if (from === "volume") return "DESTROY";
   return to === "reserved" ? "RESERVE" : "UNRESERVE";
 }
 
-function stepsAfter({ kind }: Outcome, from: Step, to: Step): readonly Step[] {
+function statesAfter({ kind }: Outcome, from: ItemState, to: ItemState): readonly ItemState[] {
   if (kind === "unknown") return [from, to];
   return kind === "done" ? [to] : [from];
 }
 
-function wireOf({ label, role, name, isStatic }: Item, isVolume: boolean): WireResource {
+function toWireResource({ label, role, name, isStatic }: Item, isVolume: boolean): WireResource {
   const labels = { labels: [{ key: "item", value: label }] };
   return {
     name,
@@ -178,7 +178,7 @@ function wireOf({ label, role, name, isStatic }: Item, isVolume: boolean): WireR
 function partsOf(
   total: Resources,
   label: string,
-): readonly { readonly step: Step; readonly millis: number }[] {
+): readonly { readonly step: ItemState; readonly millis: number }[] {
   return total
     .filter(({ meta }) => meta.includes(`"${label}"`))
     .map(({ meta, value }) => ({

@@ -2,7 +2,7 @@
 // and nothing is corrupt unless disk faults were injected.
 import type { Disk } from "../../src/kernel/ports.ts";
 import { LogCorruptionError, type LogRecord, readLog } from "../../src/log/index.ts";
-import { ECHO } from "../../src/testkit/virtual/echo-compressor.ts";
+import { IDENTITY_COMPRESSOR } from "../../src/testkit/virtual/echo-compressor.ts";
 import type { SimOptions } from "../worlds/cluster/options.ts";
 import { type Check, createCheck } from "./check.ts";
 import type { CommittedLog } from "./raft/committed-log.ts";
@@ -20,7 +20,7 @@ export interface HistoryCheckOptions {
   readonly log: CommittedLog;
   readonly archive: SimOptions["archive"];
   /** Disk errors or data loss were injected on this member. */
-  readonly hasFailed: boolean;
+  readonly hadDiskFailure: boolean;
 }
 
 type Entry = Extract<LogRecord, { readonly kind: "entry" }>["entry"];
@@ -56,14 +56,14 @@ class ReadableHistory {
 }
 
 export async function checkHistory(options: HistoryCheckOptions): Promise<void> {
-  const { self, archive, hasFailed } = options;
+  const { self, archive, hadDiskFailure } = options;
   const history = await readHistory(options);
-  check(history.damage === null || hasFailed, "the history is corrupt", () => ({
+  check(history.damage === null || hadDiskFailure, "the history is corrupt", () => ({
     self,
     damage: history.damage,
   }));
   for (const entry of history.entries.values()) checkEntry(options, entry);
-  if (hasFailed) return;
+  if (hadDiskFailure) return;
   const { first, last, wasReset, entries } = history;
   check(entries.size === 0 || entries.size === last - first + 1, "the history has a gap", () => ({
     self,
@@ -78,7 +78,8 @@ export async function checkHistory(options: HistoryCheckOptions): Promise<void> 
 async function readHistory({ disk, directory }: HistoryCheckOptions): Promise<ReadableHistory> {
   const history = new ReadableHistory();
   try {
-    for await (const record of readLog({ disk, directory, compressors: [ECHO] })) history.add(record);
+    for await (const record of readLog({ disk, directory, compressors: [IDENTITY_COMPRESSOR] }))
+      history.add(record);
   } catch (error) {
     if (!(error instanceof LogCorruptionError)) throw error;
     history.damage ??= error.message;

@@ -9,7 +9,10 @@ const check: Check = createCheck("masters-stay-up");
 const DISK_ERROR = /EIO|ENOSPC/;
 
 /** Checks the reason for which a process exited without being killed. */
-export function checkExit({ name, diskFails }: Pick<Machine, "name" | "diskFails">, reason: string): void {
+export function checkExit(
+  { name, hasDiskFaults: diskFails }: Pick<Machine, "name" | "hasDiskFaults">,
+  reason: string,
+): void {
   check(diskFails && DISK_ERROR.test(reason), "a process exited unexpectedly", () => ({
     machine: name,
     reason,

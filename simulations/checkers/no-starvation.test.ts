@@ -18,11 +18,11 @@ function starving(): { cluster: Cluster; waiting: FrameworkId; checker: NoStarva
   const waiting = cluster.subscribe({ roles: [asId("waiting")] });
   const checker = new NoStarvation();
   checker.watch();
-  note(checker, cluster, 0);
+  commit(checker, cluster, 0);
   return { cluster, waiting, checker };
 }
 
-function note(checker: NoStarvation, cluster: Cluster, atMs: number): void {
+function commit(checker: NoStarvation, cluster: Cluster, atMs: number): void {
   checker.committed(cluster.state, { events: [] } as never, atMs);
 }
 
@@ -50,7 +50,7 @@ test("reports nothing without a leader, when the resources are in use, or after 
   const [held] = used.cluster.state.offers.values();
   if (held === undefined) throw new Error("expected an offer");
   used.cluster.accept([held], [{ ...taskSpec("all", held.agentId), resources: held.resources }]);
-  note(used.checker, used.cluster, 500);
+  commit(used.checker, used.cluster, 500);
   observeBetween(used.checker, used.cluster, 1_000, 60_000);
 
   const served = starving();
@@ -58,9 +58,9 @@ test("reports nothing without a leader, when the resources are in use, or after 
   served.cluster.wait(OPTIMISTIC_AFTER_MS);
   const [offer] = served.cluster.allocate();
   if (offer === undefined) throw new Error("expected an optimistic offer");
-  note(served.checker, served.cluster, 7_500);
+  commit(served.checker, served.cluster, 7_500);
   served.cluster.decline(served.waiting, [offer.id], 0);
-  note(served.checker, served.cluster, 7_501);
+  commit(served.checker, served.cluster, 7_501);
   observeBetween(served.checker, served.cluster, 8_000, 15_500);
   expect(() => observeBetween(served.checker, served.cluster, 16_000, 18_000)).toThrow(
     "a framework is starved",

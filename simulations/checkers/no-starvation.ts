@@ -10,7 +10,7 @@ import { type Check, createCheck } from "./check.ts";
 const check: Check = createCheck("no-starvation");
 
 /** Slack for pauses between allocation cycles and for clock drift. */
-const LATE_MS = 6_000;
+const SLACK_MS = 6_000;
 
 export interface Waiting {
   readonly frameworkId: FrameworkId;
@@ -27,7 +27,7 @@ export class WaitingList {
     return [...this.#waiting.values()];
   }
 
-  note(state: ClusterState, now: number): void {
+  update(state: ClusterState, now: number): void {
     const before = this.#waiting;
     const waiting = new Map<string, Waiting>();
     for (const { id: frameworkId, spec, suppressedRoles, connection } of state.frameworks.values()) {
@@ -56,7 +56,7 @@ export class NoStarvation {
 
   /** @param atMs virtual time */
   committed(state: ClusterState, { events }: HistoryEntry, atMs: number): void {
-    this.#list.note(state, atMs);
+    this.#list.update(state, atMs);
     if (this.#idleSince === null) return;
     const isNew = events.some(({ kind }) => kind === "LeaderElected" || kind === "PolicyChanged");
     if (isNew) this.#idleSince = new Map();
@@ -76,7 +76,7 @@ export class NoStarvation {
       const key = `${client.frameworkId} ${client.role}`;
       const from = before.get(key) ?? atMs;
       this.#idleSince.set(key, from);
-      const due = Math.max(client.since + 1.1 * afterMs, from) + LATE_MS;
+      const due = Math.max(client.since + 1.1 * afterMs, from) + SLACK_MS;
       check(atMs <= due, "a framework is starved", () => ({ atMs, from, afterMs, ...client }));
     }
   }
@@ -102,7 +102,8 @@ export function hasIdleResources(
   const minimum = framework.spec.minimums?.find((each) => each.role === role)?.minimum ?? policy.minimum;
   return [...state.agents.values()].some(
     (agent) =>
-      isEligible(state, framework, role, agent, now) && reaches(unusedFor(state, framework, agent), minimum),
+      isEligible(state, framework, role, agent, now) &&
+      meetsMinimum(unusedFor(state, framework, agent), minimum),
   );
 }
 
@@ -142,7 +143,7 @@ function* usedOn(state: ClusterState, agentId: AgentId): Generator<Resources> {
   }
 }
 
-function reaches(resources: Resources, minimum: ClusterState["policy"]["minimum"]): boolean {
+function meetsMinimum(resources: Resources, minimum: ClusterState["policy"]["minimum"]): boolean {
   const isMet = (set: Readonly<Record<string, number>>) =>
     Object.entries(set).every(([name, millis]) => scalarOf(resources, name) >= millis);
   return resources.length > 0 && (minimum.length === 0 || minimum.some(isMet));

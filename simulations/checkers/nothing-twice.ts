@@ -101,11 +101,11 @@ export function checkNoneLost(ledger: TaskLedger, stranded: ReadonlySet<string>)
   for (const task of ledger.tasks.values()) {
     if (task.launchedAt === null || ledger.isRemoved(task.frameworkId)) continue;
     if (stranded.has(task.taskId) && task.containers.length === 0) continue;
-    check(task.ended !== null, "a task was lost", () => summaryOf(task));
+    check(task.ended !== null, "a task was lost", () => summarizeTask(task));
   }
 }
 
-export function summaryOf(task: TaskRecord): Readonly<Record<string, unknown>> {
+export function summarizeTask(task: TaskRecord): Readonly<Record<string, unknown>> {
   const { containers, updates, received, group, ...rest } = task;
   return {
     ...rest,

@@ -4,7 +4,7 @@ import type { TaskState, TaskStatus } from "../../src/contract/types.ts";
 import { isTerminal } from "../../src/state/statuses.ts";
 import type { SimContainer } from "../../src/testkit/virtual/sim-runtime.ts";
 import { type Check, createCheck } from "./check.ts";
-import { summaryOf } from "./nothing-twice.ts";
+import { summarizeTask } from "./nothing-twice.ts";
 import { describeStatus, hexOf, mayBeKilled, type TaskLedger, type TaskRecord } from "./task-ledger.ts";
 
 const check: Check = createCheck("tasks-outlive");
@@ -105,7 +105,7 @@ const FORGOTTEN: ReadonlySet<string> = new Set(["TASK_UNKNOWN", "TASK_GONE", "TA
 export function checkOutcomes(ledger: TaskLedger): void {
   for (const task of ledger.tasks.values()) {
     if (task.launchedAt === null || ledger.isRemoved(task.frameworkId) || task.ended === null) continue;
-    const summary = () => summaryOf(task);
+    const summary = () => summarizeTask(task);
     if (task.ended.uuid !== null) {
       const missing = [...task.updates.keys()].filter((uuid) => !task.received.has(uuid));
       check(missing.length === 0, "an update was never delivered", summary);

@@ -159,8 +159,8 @@ export class Faults {
   }
 
   #failDisk(machine: Machine): void {
-    machine.diskFails = true;
-    machine.hasFailed = true;
+    machine.hasDiskFaults = true;
+    machine.hadDiskFailure = true;
     this.#deps.trace.line(machine.name, "the disk is about to fail");
     machine.disk.clearFailures();
     machine.disk.failNext(pick(this.#deps.random, ["write", "sync"]));
@@ -174,8 +174,8 @@ export class Faults {
 
   #fillDisk(machine: Machine): void {
     const { trace, random, options } = this.#deps;
-    machine.diskFails = true;
-    machine.hasFailed = true;
+    machine.hasDiskFaults = true;
+    machine.hadDiskFailure = true;
     trace.line(machine.name, "the disk is nearly full");
     machine.disk.setFaults({ capacityBytes: machine.disk.usedBytes() + below(random, FREE_BYTES_MAX) });
     this.#later(options.cutMs, () => machine.disk.setFaults({ capacityBytes: options.disk.capacityBytes }));

@@ -56,14 +56,14 @@ export class DiskRollback<Member extends Machine<MachineEnvironment>> {
    * Takes images for as long as `life` is alive.
    * @param strike injects the fault; called at the worst time, which a random schedule would rarely hit
    */
-  start(life: Incarnation, strike: () => void): void {
+  start(life: Incarnation, injectFault: () => void): void {
     this.#options.loop.schedule(POLL_MS * 1_000, life, () => {
       this.#checkRepair();
       const leader = this.#leader();
       for (const member of this.#options.members) this.#mayTakeImage(member, leader);
       const isWorstTime = leader !== undefined && this.#choices(leader).some(({ hidesLoss }) => hidesLoss);
-      if (isWorstTime && chance(this.#random, 1 / 2)) strike();
-      this.start(life, strike);
+      if (isWorstTime && chance(this.#random, 1 / 2)) injectFault();
+      this.start(life, injectFault);
     });
   }
 
@@ -76,7 +76,7 @@ export class DiskRollback<Member extends Machine<MachineEnvironment>> {
     const { member, image } = pick(this.#random, worst.length > 0 ? worst : choices);
     member.losePower();
     member.disk.restore(image.files);
-    member.hasFailed = true;
+    member.hadDiskFailure = true;
     this.#options.trace.line(member.name, `disk rolled back to entry ${image.status.last}`);
     this.#restored = { member, lostUpTo: leader.last };
     return member;

@@ -43,8 +43,8 @@ const BATCH_DECISION_MS = 100;
 const BATCH_EVERY_MS = 6_000;
 const SERVICE_EVERY_MS = 60_000;
 
-export function runOmega(setting: ExperimentOptions): Outcome {
-  const { seed, optimisticAfterMs, attemptsMax, lengthMs, serviceDecisionMs } = setting;
+export function runOmega(options: ExperimentOptions): Outcome {
+  const { seed, optimisticAfterMs, attemptsMax, lengthMs, serviceDecisionMs } = options;
   const cluster = new VirtualCluster(optimisticAfterMs);
   for (let number = 0; number < AGENTS; number++) cluster.addAgent(resources(AGENT_RESOURCES), number);
   const schedulerOf = (name: string, decisionMs: number) =>

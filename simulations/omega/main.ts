@@ -10,7 +10,7 @@ const LENGTH_MS = 3_600_000;
 const ATTEMPTS_MAX = 1_000;
 const CHART = new URL("../../docs/images/omega-figure-7.svg", import.meta.url);
 
-const ARMS = [
+const VARIANTS = [
   { name: "offers as in Mesos", color: "#c0392b", optimisticAfterMs: null },
   { name: "--optimistic-offers-after 5", color: "#2980b9", optimisticAfterMs: 5_000 },
   { name: "--optimistic-offers-after 0", color: "#27ae60", optimisticAfterMs: 0 },
@@ -19,7 +19,7 @@ const ARMS = [
 function main(): void {
   const curves: Curve[] = [];
   print("offers", "service decision", "batch wait", "p90", "abandoned", "unplaced", "service placed", "lost");
-  for (const { name, color, optimisticAfterMs } of ARMS) {
+  for (const { name, color, optimisticAfterMs } of VARIANTS) {
     const points = DECISIONS_MS.map((decisionMs) => sweepPoint(name, decisionMs, optimisticAfterMs));
     curves.push({ name, color, points });
   }

@@ -18,7 +18,7 @@ interface Axis {
   readonly title: string;
   readonly ticks: readonly (readonly [value: number, label: string])[];
   /** Maps a value to its position on the axis, from 0 to 1. */
-  readonly place: (value: number) => number;
+  readonly scale: (value: number) => number;
 }
 
 const PLOT = { width: 330, height: 240 };
@@ -45,7 +45,7 @@ export function renderSvg(title: string, curves: readonly Curve[]): string {
   const lost: Axis = {
     title: "batch jobs abandoned or unplaced at the end",
     ticks: [0, max / 2, max].map((value) => [value, `${(value * 100).toFixed(1)} %`] as const),
-    place: (value) => value / max,
+    scale: (value) => value / max,
   };
   const [first, second] = LEFT;
   return [
@@ -69,7 +69,7 @@ export function renderSvg(title: string, curves: readonly Curve[]): string {
 function logarithmic(title: string, ticks: Axis["ticks"]): Axis {
   const low = Math.log(ticks[0]?.[0] ?? 1);
   const high = Math.log(ticks.at(-1)?.[0] ?? 10);
-  return { title, ticks, place: (value) => Math.max(0, (Math.log(value) - low) / (high - low)) };
+  return { title, ticks, scale: (value) => Math.max(0, (Math.log(value) - low) / (high - low)) };
 }
 
 function frame(left: number, x: Axis, y: Axis): string {
@@ -80,11 +80,11 @@ function frame(left: number, x: Axis, y: Axis): string {
     text(left + PLOT.width / 2, TOP - 10, y.title, "middle"),
   ];
   for (const [value, label] of x.ticks) {
-    const at = round(left + x.place(value) * PLOT.width);
+    const at = round(left + x.scale(value) * PLOT.width);
     parts.push(`<path d="M${at} ${bottom}v5" stroke="black"/>`, text(at, bottom + 18, label, "middle"));
   }
   for (const [value, label] of y.ticks) {
-    const at = round(bottom - y.place(value) * PLOT.height);
+    const at = round(bottom - y.scale(value) * PLOT.height);
     parts.push(
       `<path d="M${left} ${at}h${PLOT.width}" stroke="#dddddd"/>`,
       text(left - 6, at + 4, label, "end"),
@@ -100,11 +100,11 @@ function line(
   y: Axis,
   of: (point: Point) => number,
 ): string {
-  const places = points.map((point) => {
-    const across = left + x.place(point.decisionMs) * PLOT.width;
-    return `${round(across)},${round(TOP + PLOT.height - y.place(of(point)) * PLOT.height)}`;
+  const coordinates = points.map((point) => {
+    const across = left + x.scale(point.decisionMs) * PLOT.width;
+    return `${round(across)},${round(TOP + PLOT.height - y.scale(of(point)) * PLOT.height)}`;
   });
-  return `<polyline points="${places.join(" ")}" fill="none" stroke="${color}" stroke-width="2"/>`;
+  return `<polyline points="${coordinates.join(" ")}" fill="none" stroke="${color}" stroke-width="2"/>`;
 }
 
 function text(x: number, y: number, content: string, anchor: "start" | "middle" | "end", size = 12): string {

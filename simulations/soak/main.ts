@@ -3,7 +3,14 @@
 import { execFileSync } from "node:child_process";
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
-import { countOf, loadProgress, newProgress, noteDone, type Progress, saveProgress } from "./progress.ts";
+import {
+  countOf,
+  loadProgress,
+  newProgress,
+  type Progress,
+  recordFinished,
+  saveProgress,
+} from "./progress.ts";
 import type { Report, Task } from "./run.ts";
 import { saveSeed } from "./seed-files.ts";
 import { runWorkerPool } from "./worker-pool.ts";
@@ -78,7 +85,7 @@ class Soak {
 
   #done(report: Report): void {
     const { from, commit } = this.#progress;
-    noteDone(this.#progress, Number(BigInt(report.seed) - BigInt(from)), report);
+    recordFinished(this.#progress, Number(BigInt(report.seed) - BigInt(from)), report);
     if (report.failure !== null) {
       const { checker, message, tick } = report.failure;
       console.log(`FAILED seed ${report.seed}: ${checker}: ${message}, tick ${tick}`);

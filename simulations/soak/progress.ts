@@ -29,7 +29,11 @@ export function newProgress(commit: string, from: bigint, seeds: number): Progre
 }
 
 /** Records a finished seed. @param offset relative to the first seed */
-export function noteDone(progress: Progress, offset: number, { seed, virtualMs, failure }: Report): void {
+export function recordFinished(
+  progress: Progress,
+  offset: number,
+  { seed, virtualMs, failure }: Report,
+): void {
   progress.ahead.add(offset);
   while (progress.ahead.delete(progress.done)) progress.done += 1;
   progress.virtualMs += virtualMs;

@@ -46,12 +46,12 @@ export function authenticateRequest(
 
 const LOGIN_HINT = "Log in with `tepui login`, or send credentials or a token in the Authorization header";
 
-function unauthorized(cause: "missing" | "malformed" | "invalid"): AuthenticationResult {
+function unauthorized(reason: "missing" | "malformed" | "invalid"): AuthenticationResult {
   const text = {
     missing: `This cluster requires authentication. ${LOGIN_HINT}`,
     malformed: "The Authorization header is neither Basic nor Bearer",
     invalid: "The credentials, token or certificate are unknown, expired or revoked",
-  }[cause];
+  }[reason];
   return { isAccepted: false, denial: { status: 401, text } };
 }
 

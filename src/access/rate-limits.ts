@@ -55,7 +55,7 @@ function parseRate(qps: unknown, capacity: unknown): Result<Rate | null, string>
 export class RateLimiter {
   readonly #limits: () => RateLimits | null;
   /** The earliest time for the next call, by principal. The key "" stands for all other principals. */
-  readonly #freeAtMs: Map<string, number> = new Map();
+  readonly #nextCallAtMs: Map<string, number> = new Map();
 
   constructor(limits: () => RateLimits | null) {
     this.#limits = limits;
@@ -72,10 +72,10 @@ export class RateLimiter {
     const rate = principalRate === undefined ? limits.others : principalRate;
     if (rate === null) return 0;
     const key = principalRate === undefined ? "" : (principal ?? "");
-    const freeAtMs = Math.max(nowMs, this.#freeAtMs.get(key) ?? nowMs);
-    const delayMs = freeAtMs - nowMs;
+    const nextCallAtMs = Math.max(nowMs, this.#nextCallAtMs.get(key) ?? nowMs);
+    const delayMs = nextCallAtMs - nowMs;
     if (delayMs > (rate.capacity / rate.qps) * SECOND_MS) return null;
-    this.#freeAtMs.set(key, freeAtMs + SECOND_MS / rate.qps);
+    this.#nextCallAtMs.set(key, nextCallAtMs + SECOND_MS / rate.qps);
     return delayMs;
   }
 }

@@ -71,7 +71,7 @@ function filterValue(viewer: Viewer, value: unknown, name: string, parent: AclOb
     });
   }
   if (!isMessageObject(value)) return value;
-  if (isReservedForHidden(viewer, value)) return withoutInstance(value);
+  if (isReservedForHiddenService(viewer, value)) return withoutInstanceId(value);
   const isFieldVisible = (field: string): boolean =>
     MAPS_BY_ROLE.has(name)
       ? viewer.canView("view_roles", { role: field })
@@ -127,7 +127,7 @@ function aclObjectOf(
 }
 
 /** A service's reservations and persistent volumes carry the id of their instance. */
-function isReservedForHidden(viewer: Viewer, { reservations, reservation }: JsonObject): boolean {
+function isReservedForHiddenService(viewer: Viewer, { reservations, reservation }: JsonObject): boolean {
   if (reservations === undefined && reservation === undefined) return false;
   const [, id = ""] =
     /"marathon_task_id","value":"([^"]+)"/.exec(JSON.stringify([reservations, reservation])) ?? [];
@@ -135,7 +135,7 @@ function isReservedForHidden(viewer: Viewer, { reservations, reservation }: Json
   return path !== undefined && !viewer.canView("view_tasks", { workloads: "services", path });
 }
 
-function withoutInstance({ disk: _disk, reservation: _reservation, ...resource }: JsonObject): JsonObject {
+function withoutInstanceId({ disk: _disk, reservation: _reservation, ...resource }: JsonObject): JsonObject {
   const { reservations } = resource;
   if (!Array.isArray(reservations)) return resource;
   return { ...resource, reservations: reservations.map(({ labels: _labels, ...rest }: JsonObject) => rest) };

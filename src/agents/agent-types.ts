@@ -4,7 +4,11 @@ import type { ExecutorCall, ExecutorEvent, ResourceStatistics } from "../contrac
 import type { ContainerId } from "../kernel/ids.ts";
 import type { Clock, Disk, Logger, Network, Random } from "../kernel/ports.ts";
 import type { ContainerRecord, MachineIdentity } from "./checkpoints/records.ts";
-import { EXECUTOR_REGISTRATION_MS_MAX, EXECUTOR_REREGISTRATION_MS_MAX, SANDBOX_KEPT_MS } from "./limits.ts";
+import {
+  EXECUTOR_REGISTRATION_MS_MAX,
+  EXECUTOR_REREGISTRATION_MS_MAX,
+  SANDBOX_RETENTION_MS,
+} from "./limits.ts";
 import type { MasterLinkStatus } from "./master-link.ts";
 import type { Fetcher, Networks, Probes, Sandboxes, Volumes } from "./ports.ts";
 import type { RunningWorkload } from "./running-workloads.ts";
@@ -39,12 +43,12 @@ export interface AgentOptions {
   /** Tepui's version, reported to the master. */
   readonly version: string;
   /** Issues the authentication token for a container's executor. If omitted, executors get no token. */
-  readonly tokenOf?: (container: ContainerRecord) => Promise<string>;
+  readonly issueToken?: (container: ContainerRecord) => Promise<string>;
   readonly settings: AgentSettings;
   /** Returns the reason why the agent's current configuration is incompatible with the running workloads, or null. */
-  readonly findIncompatibility?: (work: readonly RunningWorkload[]) => Promise<string | null>;
+  readonly findIncompatibility?: (workloads: readonly RunningWorkload[]) => Promise<string | null>;
   /** Called at each registration with the cluster's DNS domain and servers; null if the master sends none. */
-  readonly onDnsContact?: (names: DnsContact | null) => void;
+  readonly onDnsContact?: (contact: DnsContact | null) => void;
   /** Called with the ids of revoked certificates. */
   readonly onRevoked?: (certificates: readonly string[]) => void;
   readonly onExit: (exit: AgentExit) => void;
@@ -64,9 +68,9 @@ export interface AgentExit {
 
 export interface AgentSettings extends Pick<SupervisorSettings, "info" | "ip" | "port" | "sandboxMount"> {
   /** The machine's identity; unknown if omitted. */
-  readonly place?: MachineIdentity;
+  readonly machineIdentity?: MachineIdentity;
   readonly gpus?: readonly string[];
-  readonly sandboxKeptMs?: number;
+  readonly sandboxRetentionMs?: number;
   /** Interval between checks for containers that exceed their disk allocation. No checks if omitted. */
   readonly diskWatchMs?: number;
   readonly executorRegistrationMsMax?: number;
@@ -116,7 +120,7 @@ export interface AttachedContainer {
   /** With a terminal, all output goes to `stdout`. */
   readonly hasTerminal: boolean;
   /** Undefined without a terminal. */
-  keyboard(): TerminalInput | undefined;
+  terminalInput(): TerminalInput | undefined;
 }
 
 export interface AgentStatus extends SupervisorSummary {
@@ -147,15 +151,15 @@ export interface ExecutorStream {
 export function toSupervisorSettings(options: AgentOptions): SupervisorSettings {
   const { settings } = options;
   return {
-    place: settings.place ?? { machineId: null, bootId: null },
+    machineIdentity: settings.machineIdentity ?? { machineId: null, bootId: null },
     runtime: options.runtime.name,
     info: settings.info,
     ip: settings.ip,
     port: settings.port,
     sandboxMount: settings.sandboxMount,
     gpus: settings.gpus ?? [],
-    ...(options.tokenOf === undefined ? {} : { givesTokens: true }),
-    sandboxKeptMs: settings.sandboxKeptMs ?? SANDBOX_KEPT_MS,
+    ...(options.issueToken === undefined ? {} : { issuesTokens: true }),
+    sandboxRetentionMs: settings.sandboxRetentionMs ?? SANDBOX_RETENTION_MS,
     executorRegistrationMsMax: settings.executorRegistrationMsMax ?? EXECUTOR_REGISTRATION_MS_MAX,
     executorReregistrationMsMax: settings.executorReregistrationMsMax ?? EXECUTOR_REREGISTRATION_MS_MAX,
     absoluteSandbox: (path) => options.sandboxes.absolute(path),

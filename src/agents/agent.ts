@@ -111,8 +111,8 @@ class AgentDriver implements Agent {
         if (container?.phase !== "running" || container.pid === 0) return undefined;
         const { containerId, pid, spec } = container;
         if (spec.inside !== undefined || spec.io !== undefined) return undefined;
-        const keyboard = () => options.runtime.terminalInput?.(containerId, pid);
-        return { sandbox: spec.sandbox, hasTerminal: spec.terminal !== undefined, keyboard };
+        const terminalInput = () => options.runtime.terminalInput?.(containerId, pid);
+        return { sandbox: spec.sandbox, hasTerminal: spec.terminal !== undefined, terminalInput };
       },
     };
     this.#checker = new Checker({
@@ -159,9 +159,9 @@ class AgentDriver implements Agent {
 
   async shutdown(): Promise<void> {
     if (this.#phase === "stopped") return;
-    const ended = new Promise<void>((resolve) => this.#exitWaiters.push(resolve));
+    const exited = new Promise<void>((resolve) => this.#exitWaiters.push(resolve));
     this.#enqueueInput({ kind: "shutdown", reason: "shutdown" });
-    await ended;
+    await exited;
   }
 
   status(): AgentStatus {
@@ -187,9 +187,9 @@ class AgentDriver implements Agent {
 
   /** Rejects if the configuration is incompatible with the running workloads. Runs before any container is modified. */
   async #checkCompatibility(): Promise<void> {
-    const { findIncompatibility: objection, runtime } = this.#options;
-    if (objection === undefined) return;
-    const reason = await objection(await listRunningWorkloads(this.#core, runtime));
+    const { findIncompatibility, runtime } = this.#options;
+    if (findIncompatibility === undefined) return;
+    const reason = await findIncompatibility(await listRunningWorkloads(this.#core, runtime));
     if (reason === null) return;
     await this.stop();
     throw new AgentRejected(reason);
@@ -342,17 +342,17 @@ class AgentDriver implements Agent {
   }
 
   async #exitIfDone(): Promise<void> {
-    const leaving = this.#core.shutdown;
-    if (leaving === null || this.#phase !== "running" || !isIdle(this.#core)) return;
+    const shutdown = this.#core.shutdown;
+    if (shutdown === null || this.#phase !== "running" || !isIdle(this.#core)) return;
     // Let the container cleanup finish: no later agent process will do it.
     await Promise.all(this.#backgroundJobs);
     forgetAll(this.#core);
     await this.#save(takeOutput(this.#core).changes);
-    if (!leaving.byMaster) await this.#link.unregister();
+    if (!shutdown.byMaster) await this.#link.unregister();
     this.#halt();
     await this.#options.runtime.stop();
     for (const resolve of this.#exitWaiters) resolve();
-    const { reason } = leaving;
+    const { reason } = shutdown;
     this.#options.onExit({ reason, failed: false, ...(this.#isRejected ? { refused: true } : {}) });
   }
 

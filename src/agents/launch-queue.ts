@@ -16,7 +16,7 @@ export interface LaunchQueueOptions {
   readonly runtime: Runtime;
   readonly sandboxes: Sandboxes;
   readonly networks: Networks;
-  readonly tokenOf?: AgentOptions["tokenOf"];
+  readonly issueToken?: AgentOptions["issueToken"];
   /** Once the agent has stopped, queued launches are not started. */
   readonly isRunning: () => boolean;
   readonly onInput: (input: Input) => void;
@@ -113,11 +113,11 @@ export class LaunchQueue {
 
   /** The token is added only here, so that it is never checkpointed. */
   async #withToken(container: ContainerRecord, spec: ContainerSpec): Promise<ContainerSpec> {
-    const { tokenOf } = this.#options;
-    if (container.hasToken !== true || tokenOf === undefined) return spec;
+    const { issueToken } = this.#options;
+    if (container.hasToken !== true || issueToken === undefined) return spec;
     const environment = {
       ...spec.environment,
-      MESOS_EXECUTOR_AUTHENTICATION_TOKEN: await tokenOf(container),
+      MESOS_EXECUTOR_AUTHENTICATION_TOKEN: await issueToken(container),
     };
     return { ...spec, environment };
   }

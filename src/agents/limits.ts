@@ -32,9 +32,9 @@ export const EXECUTOR_RECOVERY_MS = 900_000;
 export const EXECUTOR_BACKOFF_MS_MAX = 2_000;
 
 /** How long a sandbox is retained after its container terminates (one week, as in Mesos). */
-export const SANDBOX_KEPT_MS = 604_800_000;
+export const SANDBOX_RETENTION_MS = 604_800_000;
 /** Maximum number of retained sandboxes. The oldest is removed first. */
-export const SANDBOXES_KEPT_MAX = 10_000;
+export const SANDBOXES_RETAINED_MAX = 10_000;
 /** Interval of sandbox garbage collection. */
 export const SANDBOX_SWEEP_MS = 3_600_000;
 

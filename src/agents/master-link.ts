@@ -260,8 +260,8 @@ export class MasterLink {
     if (this.#connection === null) return;
     const { clock } = this.#options;
     const now = clock.monotonicMs();
-    const left = this.#lastFrameMs + this.#silenceMsMax - now;
-    const waitMs = left > 0 ? left : now - dueMs > EVENT_LOOP_LAG_MS ? EVENT_LOOP_LAG_MS : 0;
+    const remainingMs = this.#lastFrameMs + this.#silenceMsMax - now;
+    const waitMs = remainingMs > 0 ? remainingMs : now - dueMs > EVENT_LOOP_LAG_MS ? EVENT_LOOP_LAG_MS : 0;
     if (waitMs === 0) this.#onConnectionLost("the master timed out");
     else this.#silenceTimer = clock.after(waitMs, () => this.#watchSilence(now + waitMs));
   }

@@ -24,9 +24,9 @@ export interface Sandboxes {
 export interface Volumes {
   absolute(path: string): string;
   /** Keeps existing contents. Rejects with a message for the framework (disk full, disk not mounted). */
-  make(place: VolumeLocation): Promise<void>;
+  create(location: VolumeLocation): Promise<void>;
   /** Removes the volume and all its contents. Never touches anything outside it, whatever a task left inside. */
-  remove(place: VolumeLocation): Promise<void>;
+  remove(location: VolumeLocation): Promise<void>;
 }
 
 export interface FetchRequest {

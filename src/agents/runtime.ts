@@ -102,7 +102,7 @@ export interface ContainerStreams {
 
 export interface TerminalInput {
   /** Ending this stream does not close the container's input. */
-  readonly keys: Writable;
+  readonly stdin: Writable;
   resize(size: TerminalSize): Promise<void>;
 }
 

@@ -45,8 +45,11 @@ export function addAgent(s: AllocatorState, agentId: AgentId, total: Resources):
  */
 export function updateAgent(s: AllocatorState, agentId: AgentId, total: Resources): void {
   const agent = agentOf(s, agentId);
-  const lost = sharedOf(agent.allocated).find((resource) => !hasResource(total, resource));
-  assert(lost === undefined, "the new total lacks an allocated shared resource", { agentId, lost });
+  const missing = sharedOf(agent.allocated).find((resource) => !hasResource(total, resource));
+  assert(missing === undefined, "the new total lacks an allocated shared resource", {
+    agentId,
+    lost: missing,
+  });
   const before = unallocatedOf(agent);
   subtractQuantities(s.totals, agent.total);
   addQuantities(s.totals, total);

@@ -68,17 +68,17 @@ export function subtractFromRole(s: AllocatorState, role: RoleName, resources: R
 }
 
 /** Updates the roles after an agent's unallocated resources changed from `before` to `now`. */
-export function replaceReservedFree(s: AllocatorState, before: Resources, now: Resources): void {
-  for (const [role, resource] of reservedIn(now)) {
+export function replaceReservedFree(s: AllocatorState, before: Resources, after: Resources): void {
+  for (const [role, resource] of reservedIn(after)) {
     ensureRole(s, role);
     for (const ancestor of withAncestors(role)) addQuantities(roleOf(s, ancestor).reservedFree, [resource]);
   }
-  const taken = reservedIn(before);
-  for (const [role, resource] of taken) {
+  const previouslyReserved = reservedIn(before);
+  for (const [role, resource] of previouslyReserved) {
     for (const ancestor of withAncestors(role))
       subtractQuantities(roleOf(s, ancestor).reservedFree, [resource]);
   }
-  for (const [role] of taken) if (s.roles.has(role)) removeRoleIfUnused(s, role);
+  for (const [role] of previouslyReserved) if (s.roles.has(role)) removeRoleIfUnused(s, role);
 }
 
 function reservedIn(resources: Resources): readonly (readonly [RoleName, Resource])[] {

@@ -58,11 +58,11 @@ class HttpApi implements Api {
   private readonly agents: AgentSessions;
   private readonly scheduler: SchedulerEndpoint;
   private readonly operator: OperatorEndpoint;
-  private readonly paths: EndpointDispatcher;
+  private readonly endpoints: EndpointDispatcher;
   private readonly server: Server;
   private readonly originGuard: OriginGuard;
   private readonly compressor: Compressor;
-  private readonly tags = new EntityTags();
+  private readonly entityTags = new EntityTags();
   private readonly upgraded = new Set<SocketConnection>();
   private advertised: Advertised;
   private leading = false;
@@ -76,7 +76,7 @@ class HttpApi implements Api {
     this.agents = new AgentSessions(this.context);
     this.scheduler = new SchedulerEndpoint(this.context, this.frameworks);
     this.operator = new OperatorEndpoint(this.context, this.operators);
-    this.paths = new EndpointDispatcher(this.context, this.operator, options.allowJsonp === true);
+    this.endpoints = new EndpointDispatcher(this.context, this.operator, options.allowJsonp === true);
     this.originGuard = createOriginGuard({
       own: () => this.ownAddresses(),
       allowed: options.allowedHosts ?? [],
@@ -159,7 +159,7 @@ class HttpApi implements Api {
 
   private createContext(options: ApiOptions): ApiContext {
     const { master, clock, random, logger, history, flags = {}, logFile = null } = options;
-    const basics: BaseContext = {
+    const base: BaseContext = {
       master,
       clock,
       random,
@@ -181,33 +181,33 @@ class HttpApi implements Api {
     const backlog = new Backlog(unsentBytesMax, logger);
     const operatorStreams = () => this.operators.count;
     const trust = () => options.trust?.() ?? null;
-    const metrics = new MasterMetrics({ ...options, basics, backlog, operatorStreams });
+    const metrics = new MasterMetrics({ ...options, context: base, backlog, operatorStreams });
     return {
-      ...basics,
-      reads: new Reads(basics, options.lists ?? null, new LeaderCommit({ ...basics, trust })),
+      ...base,
+      reads: new Reads(base, options.lists ?? null, new LeaderCommit({ ...base, trust })),
       backlog,
       metrics,
       verbosity: options.verbosity ?? FIXED_VERBOSITY,
       files: combineFileSources(logFile === null ? [] : [singleFileSource(MASTER_LOG_PATH, logFile)]),
       logFile,
       gate: options.gate ?? ALLOW_ALL_GATE,
-      insecureReason: options.openness ?? null,
+      insecureReason: options.insecureReason ?? null,
       expiries: options.expiries ?? (() => []),
       signer: options.signer ?? null,
       secrets: options.secrets ?? null,
-      watchers: new StoreWatchers({ ...basics, backlog }),
+      watchers: new StoreWatchers({ ...base, backlog }),
       signIn: options.signIn ?? null,
       history:
         history === undefined
           ? null
-          : { cache: new ResponseCache(history), liveUpdates: new LiveUpdates(history, basics, backlog) },
+          : { cache: new ResponseCache(history), liveUpdates: new LiveUpdates(history, base, backlog) },
       ui: options.ui ?? (async () => null),
-      sessions: new TerminalSessions(basics.date),
-      tickets: new Tickets((principal) => issueProxyToken(basics, principal)),
+      sessions: new TerminalSessions(base.date),
+      tickets: new Tickets((principal) => issueProxyToken(base, principal)),
       trust,
-      watch: (...call) => {
+      observeCall: (...call) => {
         metrics.calls.watch(...call);
-        options.watch?.(...call);
+        options.observeCall?.(...call);
       },
     };
   }
@@ -311,7 +311,7 @@ class HttpApi implements Api {
     const pendingReply =
       route === "operator"
         ? this.operator.handle(request, response, principal)
-        : this.paths.handle(exchange, { route, rest });
+        : this.endpoints.handle(exchange, { route, rest });
     pendingReply
       .then((reply) => {
         if (reply !== null) this.reply(response, reply);
@@ -327,7 +327,7 @@ class HttpApi implements Api {
   }
 
   private reply(response: ServerResponse, reply: Reply): void {
-    const ready = this.compressor.compress(response, this.tags.apply(response.req, reply));
+    const ready = this.compressor.compress(response, this.entityTags.apply(response.req, reply));
     if (!(ready instanceof Promise)) send(response, ready, this.context.date());
     else {
       ready

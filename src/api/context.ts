@@ -56,7 +56,7 @@ export interface ApiContext extends BaseContext {
   readonly secrets: SecretBox | null;
   readonly watchers: StoreWatchers;
   /** Observes each call for metrics. Null if calls are not measured. */
-  readonly watch: CallObserver | null;
+  readonly observeCall: CallObserver | null;
 }
 
 export function newStreamId(context: BaseContext): StreamId {

@@ -54,7 +54,7 @@ export interface HistoryResponse {
 }
 
 /** The read replica: a thread that follows the log and builds list responses at almost no cost to the main thread. */
-export interface ListReader {
+export interface ReadReplica {
   /**
    * Returns null if the replica cannot respond now.
    * @param feed receives the operator events that follow the response
@@ -101,7 +101,7 @@ export interface ListRequest {
 
 /** The details of this master that responses include. */
 export interface OwnMasterInfo {
-  readonly advertised: Omit<Advertised, "names">;
+  readonly advertised: Omit<Advertised, "dns">;
   /** Wall-clock time. */
   readonly startedAt: number;
   readonly flags: Readonly<Record<string, string>>;
@@ -154,12 +154,12 @@ export interface ApiOptions {
   readonly logFile?: string | null;
   /** Authenticates and authorizes requests. Without it, every request is allowed. */
   readonly gate?: Gate;
-  readonly watch?: CallObserver;
+  readonly observeCall?: CallObserver;
   /** For metrics: the main thread's monitor and the directory of the log. */
-  readonly watched?: ThreadMonitor;
+  readonly threadMonitor?: ThreadMonitor;
   readonly dataDir?: string;
   /** Why unauthenticated clients have full access and how to fix that. Null or absent if they do not. */
-  readonly openness?: string | null;
+  readonly insecureReason?: string | null;
   /** Certificates and tokens that expire soon. */
   readonly expiries?: () => readonly Expiry[];
   /** Without it, the server uses plain HTTP. */
@@ -174,7 +174,7 @@ export interface ApiOptions {
   /** Serves history queries. Without it, they get a 501. */
   readonly history?: HistoryService;
   /** Builds long lists. Without it, the main thread builds them. */
-  readonly lists?: ListReader;
+  readonly lists?: ReadReplica;
   /** The single sign-on provider, if any. */
   readonly signIn?: SignInProvider;
   /** Absent if an external CA issues the certificates. */
@@ -193,7 +193,7 @@ export interface ApiLimits {
   readonly requestBodyBytesMax: number;
   readonly operatorStreamsMax: number;
   readonly allUnsentBytesMax?: number;
-  readonly listsElsewhereObjectsMin?: number;
+  readonly readReplicaObjectsMin?: number;
 }
 
 /** How this master presents itself (MasterInfo, VersionInfo). */
@@ -216,7 +216,7 @@ export interface Advertised {
   };
   readonly domain?: { readonly region: string; readonly zone: string };
   /** The DNS server that agents are told to use for task names. Absent if this master does not serve DNS. */
-  readonly names?: () => DnsContact;
+  readonly dns?: () => DnsContact;
 }
 
 /** A master's HTTP server. It is the sink of the master's effects, so attach it before the master starts. */

@@ -107,10 +107,10 @@ export class WarmUp {
     for (const { id, frameworkId, agentId } of this.#state.offers.values()) {
       const format = round % 2 === 0 ? "protobuf" : "json";
       const bytes = encode(messageTypes.SchedulerCall, format, acceptOf(frameworkId, agentId, id, round));
-      const forms = { of: messageTypes.TaskInfo, found: null };
+      const forms = { messageType: messageTypes.TaskInfo, bytesByMessage: null };
       const call = decode(messageTypes.SchedulerCall, format, bytes, forms);
       if (!call.ok || validateSchedulerCall(call.value) !== null) continue;
-      const command = toCommand(call.value, frameworkId, this.#state, forms.found);
+      const command = toCommand(call.value, frameworkId, this.#state, forms.bytesByMessage);
       if (command !== null) this.#execute(command);
     }
     let tasks = 0;

@@ -11,7 +11,7 @@ export const REQUEST_TIMEOUT_MS = 60_000;
 /**
  * How much of a rejected body is drained, so that the client sees the response, before the connection is closed. Bytes.
  */
-export const REFUSED_BODY_BYTES_MAX = 256 * 1024 * 1024;
+export const REJECTED_BODY_BYTES_MAX = 256 * 1024 * 1024;
 /** A larger frame between agent and master closes the connection. The resulting events fit in one log entry. Bytes. */
 export const AGENT_FRAME_BYTES_MAX = 4 * 1024 * 1024;
 /** Nesting depth of protobuf messages, as in the C++ library that Mesos uses. Levels. */
@@ -29,7 +29,7 @@ export const GZIP_BYTES_MIN = 1_024;
 /** The default maximum size of a RecordIO record. Bytes. */
 export const RECORD_BYTES_MAX = 64 * 1024 * 1024;
 /** Idle time after which TCP keep-alive probes an HTTP connection. Milliseconds. */
-export const SILENT_PEER_PROBE_MS = 60_000;
+export const TCP_KEEPALIVE_DELAY_MS = 60_000;
 /** The default length of a /files/read response. Bytes. */
 export const READ_BYTES_DEFAULT = 64 * 1024;
 /** The maximum length of a /files/read response. Bytes. */

@@ -8,8 +8,8 @@ import { toWallTime } from "../state/wall-time.ts";
 /** @param entry the entry that contains the event */
 export function toWallClockEvent(event: Event, entry: Pick<Entry, "time" | "wall">): Event {
   if (entry.time === (entry.wall as Millis)) return event;
-  const shown = (time: Millis): Millis => toWallTime(entry, time);
+  const toWall = (time: Millis): Millis => toWallTime(entry, time);
   const { onWallClock } = EVENT_KINDS[event.kind];
   const convert = onWallClock as ((event: Event, toWallTime: (time: Millis) => Millis) => Event) | undefined;
-  return convert === undefined ? event : convert(event, shown);
+  return convert === undefined ? event : convert(event, toWall);
 }

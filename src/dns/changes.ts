@@ -37,7 +37,7 @@ export interface HostPort {
 }
 
 export interface MasterAddress extends HostPort {
-  readonly leads: boolean;
+  readonly isLeader: boolean;
 }
 
 export interface FrameworkAddress {

@@ -3,7 +3,7 @@
 /** Characters of a label (RFC 1035, section 2.3.4). */
 export const LABEL_CHARACTERS_MAX = 63;
 /** Ports per task that get SRV records. Further ports are ignored. */
-export const PORTS_NAMED_MAX = 100;
+export const SRV_PORTS_MAX = 100;
 
 /** The UDP response size without EDNS (RFC 1035, section 4.2.1). Bytes. */
 export const UDP_ANSWER_BYTES_DEFAULT = 512;
@@ -27,14 +27,14 @@ export const FORWARD_ATTEMPT_MS_MAX = 1_500;
 export const FORWARD_ATTEMPTS_MAX = 3;
 
 /** A forwarded query that has failed twice in a row fails immediately for this long. Milliseconds. */
-export const FAILURE_CACHED_MS = 5_000;
+export const FAILURE_CACHE_TTL_MS = 5_000;
 /** Upstream servers are probed for a forwarding loop at most this often. Milliseconds. */
 export const LOOP_PROBE_INTERVAL_MS = 5_000;
 /** An upstream server that forwards queries back is skipped for this long. Milliseconds. */
-export const LOOP_REMEMBERED_MS = 300_000;
+export const LOOPING_UPSTREAM_SKIP_MS = 300_000;
 
 /** How often the system's name servers are reread. Milliseconds. */
-export const MACHINE_SERVERS_MS = 30_000;
+export const SYSTEM_SERVERS_REFRESH_MS = 30_000;
 
 /** How often host names are resolved again. Milliseconds. */
 export const HOST_LOOKUP_INTERVAL_MS = 30_000;

@@ -108,7 +108,9 @@ function createResponder(authority: ZoneAuthority, forwarder: LoopSafeForwarder)
     if (reply.kind === "none") return null;
     if (reply.kind === "answer") return reply.bytes;
     if (!isPrivate(from)) return errorResponse(message);
-    return forwarder.forward(message, transport).then((answer) => answer ?? serverFailureResponse(message));
+    return forwarder
+      .forward(message, transport)
+      .then((response) => response ?? serverFailureResponse(message));
   };
 }
 

@@ -44,17 +44,18 @@ export interface HistoryRequest {
 type HistorySource = Pick<HistoryReader, "readState" | "span" | "marks" | "newestMarks" | "events" | "slice">;
 
 function withReadFilter(historyReader: HistoryReader, filter: ReadFilter): HistorySource {
-  const visibleMarks = (all: readonly Mark[]): readonly Mark[] => all.filter((mark) => filter.seesMark(mark));
+  const visibleMarks = (all: readonly Mark[]): readonly Mark[] =>
+    all.filter((mark) => filter.canViewMark(mark));
   return {
-    readState: (at, look) =>
-      historyReader.readState(at, (view) => look({ ...view, state: filter.state(view.state) })),
+    readState: (at, read) =>
+      historyReader.readState(at, (view) => read({ ...view, state: filter.state(view.state) })),
     span: () => historyReader.span(),
     marks: async (from, to, count) => visibleMarks(await historyReader.marks(from, to, count)),
     newestMarks: async (to, count) => visibleMarks(await historyReader.newestMarks(to, count)),
     events: (query) =>
       historyReader.events({
         ...query,
-        isVisible: (event) => filter.seesEvent(event, historyReader.now().state),
+        isVisible: (event) => filter.canViewEvent(event, historyReader.now().state),
       }),
     slice: (from, eventsMax) => historyReader.slice(from, eventsMax),
   };
@@ -138,7 +139,7 @@ export async function handleHistoryRequest(
   if (view === "marks") return { status: 200, value: await marks(historyReader, query, dependencies) };
   if (view === "events") return await events(historyReader, query, dependencies);
   if (view === "why") return await explainAt(historyReader, at, query, dependencies);
-  if (view === "whatif" && filter?.seesAllWork === false)
+  if (view === "whatif" && filter?.canViewAllWorkloads === false)
     return { status: 403, value: "whatif replays the whole cluster, and you may not view all of its tasks" };
   if (view === "whatif") return await whatifSince(historyReader, query, dependencies);
   if (view === "tasks" && ids.length === 2)

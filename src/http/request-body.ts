@@ -1,6 +1,6 @@
 // Reads a request body up to a size limit, for masters and agents.
 import type { IncomingMessage } from "node:http";
-import { REFUSED_BODY_BYTES_MAX } from "../contract/limits.ts";
+import { REJECTED_BODY_BYTES_MAX } from "../contract/limits.ts";
 
 export type Body =
   | { readonly kind: "whole"; readonly bytes: Uint8Array }
@@ -31,7 +31,7 @@ export function collectBody(request: IncomingMessage, bytesMax: number, done: (b
   if (Number(request.headers["content-length"] ?? 0) > bytesMax) end(TOO_LARGE);
   request.on("data", (chunk: Uint8Array) => {
     length += chunk.byteLength;
-    if (length > REFUSED_BODY_BYTES_MAX) request.destroy();
+    if (length > REJECTED_BODY_BYTES_MAX) request.destroy();
     else if (finished) return;
     else if (length > bytesMax) {
       bytes = EMPTY;

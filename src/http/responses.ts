@@ -78,8 +78,8 @@ function respondBody(
     return;
   }
   gzipChunks([body])
-    .then((pieces) => {
-      const compressed = Buffer.concat(pieces);
+    .then((chunks) => {
+      const compressed = Buffer.concat(chunks);
       writeResponseHead(response, 200, { "Content-Encoding": "gzip", ...headers(compressed.length) });
       response.end(compressed);
     })

@@ -7,7 +7,7 @@ import {
   REQUEST_HEAD_BYTES_MAX,
   REQUEST_HEAD_TIMEOUT_MS,
   REQUEST_TIMEOUT_MS,
-  SILENT_PEER_PROBE_MS,
+  TCP_KEEPALIVE_DELAY_MS,
 } from "../contract/limits.ts";
 import { hasCode } from "../kernel/errors.ts";
 import { IncomingMessage, Server, ServerResponse, STATUS_CODES } from "./node-http.ts";
@@ -71,7 +71,7 @@ export function createHttpServer(
       keepAliveTimeout: 0,
       // TCP keep-alive detects dead peers, since there is no idle timeout.
       keepAlive: true,
-      keepAliveInitialDelay: SILENT_PEER_PROBE_MS,
+      keepAliveInitialDelay: TCP_KEEPALIVE_DELAY_MS,
     },
     handle,
   );

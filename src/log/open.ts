@@ -56,7 +56,7 @@ export type RepairChoice = "refuse" | "cut" | "salvage";
 
 /** The readable part of a corrupt log, before any repair. */
 export interface CorruptLog {
-  readonly damage: LogCorruptionError;
+  readonly corruption: LogCorruptionError;
   /** The entries before the corruption. */
   readonly entries: readonly LogEntry[];
   /** Opens the newest valid snapshot. The reader must be closed. */
@@ -144,7 +144,7 @@ async function chooseRepair(
     path === undefined ? undefined : SnapshotReader.open(disk, path);
   const { entries } = scanned.recovered;
   const choice =
-    typeof repair === "string" ? repair : await repair({ damage: corruption, entries, readSnapshot });
+    typeof repair === "string" ? repair : await repair({ corruption: corruption, entries, readSnapshot });
   if (choice === "refuse") throw corruption;
   return choice;
 }
@@ -167,7 +167,7 @@ async function repairFiles(
   const quarantine = await Quarantine.open(disk, directory);
   const isUnusable = corruption !== undefined && hasGapAfterSnapshot(scanned);
   const recovered = isUnusable ? withoutEntries(scanned.recovered) : scanned.recovered;
-  const { segments, damage: segmentCorruption } = scanned.recovered;
+  const { segments, corruption: segmentCorruption } = scanned.recovered;
   const unusable = [...(isUnusable ? segments : []), ...(segmentCorruption?.unusable ?? [])];
   for (const { path } of unusable.reverse()) await quarantine.move(path);
   for (const { error } of snapshots.corrupt) await quarantine.move(error.file);

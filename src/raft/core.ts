@@ -123,7 +123,7 @@ function dispatch(state: RaftState, input: Input, out: Output): void {
       recordDelay(state, input.ticks);
       break;
     case "existing-group":
-      setExistingGroupPeer(state, input.by);
+      setExistingGroupPeer(state, input.peer);
       break;
     case "change-membership":
       out.change = onChangeMembership(state, input.change, out);

@@ -39,7 +39,7 @@ export type Input =
   /** The member's process is dead: its connection closed and its address refuses new ones. */
   | { readonly kind: "leader-gone"; readonly member: MemberId }
   /** A member of an existing group has connected. Null means that none is connected any longer. */
-  | { readonly kind: "existing-group"; readonly by: MemberId | null }
+  | { readonly kind: "existing-group"; readonly peer: MemberId | null }
   /** Starts a membership change. The result is in `change`, and in `changed` once it commits. */
   | { readonly kind: "change-membership"; readonly change: MembershipChange }
   /** A snapshot of the local state machine is durable. */

@@ -267,11 +267,11 @@ function checkCompletedTask(task: Task): void {
 
 function checkCompletedFramework(state: ClusterState, framework: Framework): void {
   const { id, tasks, unreachableTasks, executors, offers, connection } = framework;
-  const left = tasks.size + unreachableTasks.size + executors.size + offers.size;
+  const remaining = tasks.size + unreachableTasks.size + executors.size + offers.size;
   assert(
-    left === 0 && connection.kind === "completed",
+    remaining === 0 && connection.kind === "completed",
     "a completed framework still has tasks, executors, offers or a connection",
-    { id, left },
+    { id, left: remaining },
   );
   assert(!state.absentFrameworks.has(id), "a completed framework has a failover deadline", { id });
 }
@@ -303,7 +303,7 @@ function checkAgent(state: ClusterState, agent: Agent): void {
   checkVolumes(agent);
   const remote = state.allocator.agents.get(id)?.remote;
   assert(remote === isRemote(state, agent.spec), "an agent's remote flag does not match its region", { id });
-  checkHoldings(state, agent);
+  checkAllocations(state, agent);
   checkOptimistic(state, agent);
 }
 
@@ -332,23 +332,23 @@ function equalStrings(a: readonly string[], b: readonly string[]): boolean {
   return a.length === b.length && a.every((text, at) => text === b[at]);
 }
 
-function checkHoldings(state: ClusterState, agent: Agent): void {
-  const holdings = [...holdingsOn(state, agent)];
-  const left = subtractUses(
+function checkAllocations(state: ClusterState, agent: Agent): void {
+  const allocations = [...allocationsOn(state, agent)];
+  const remaining = subtractUses(
     agentTotal(agent),
-    holdings.map(({ resources }) => resources),
+    allocations.map(({ resources }) => resources),
   );
   const total = state.allocator.agents.get(agent.id)?.total ?? NO_RESOURCES;
   assert(equal(total, agentTotal(agent)), "the allocator has a different total for the agent", {
     id: agent.id,
   });
-  assert(left !== null, "offered and used resources exceed the agent's total", { id: agent.id });
+  assert(remaining !== null, "offered and used resources exceed the agent's total", { id: agent.id });
   const byClient = new Map<string, Resources>();
-  for (const { frameworkId, role, resources } of holdings) {
+  for (const { frameworkId, role, resources } of allocations) {
     const key = JSON.stringify([frameworkId, role]);
     byClient.set(key, add(byClient.get(key) ?? NO_RESOURCES, resources));
   }
-  const counted = countedOn(state, agent.id);
+  const counted = allocatorAllocationsOn(state, agent.id);
   assert(counted.size === byClient.size, "the allocator has different clients on the agent", {
     id: agent.id,
   });
@@ -370,21 +370,25 @@ function checkOptimistic(state: ClusterState, agent: Agent): void {
   const frameworkIds = new Set(offers.filter(({ optimistic }) => optimistic).map((each) => each.frameworkId));
   for (const frameworkId of frameworkIds) {
     const own = offers.filter((offer) => offer.frameworkId === frameworkId).map(({ resources }) => resources);
-    const left = subtractUses(agentTotal(agent), [...usesOf(state, agent), ...own].map(exclusiveOf));
-    assert(left !== null, "an optimistic offer overlaps used resources or the framework's other offers", {
-      id: agent.id,
-      frameworkId,
-    });
+    const remaining = subtractUses(agentTotal(agent), [...usesOf(state, agent), ...own].map(exclusiveOf));
+    assert(
+      remaining !== null,
+      "an optimistic offer overlaps used resources or the framework's other offers",
+      {
+        id: agent.id,
+        frameworkId,
+      },
+    );
   }
 }
 
-interface Holding {
+interface Allocation {
   readonly frameworkId: FrameworkId;
   readonly role: RoleName;
   readonly resources: Resources;
 }
 
-function* holdingsOn(state: ClusterState, agent: Agent): Generator<Holding> {
+function* allocationsOn(state: ClusterState, agent: Agent): Generator<Allocation> {
   for (const [frameworkId, taskId] of pairsOf(agent.tasks)) {
     const task = frameworkOf(state, frameworkId).tasks.get(taskId);
     if (task?.holdsResources === true) yield { frameworkId, role: task.role, resources: task.resources };
@@ -401,7 +405,7 @@ function* holdingsOn(state: ClusterState, agent: Agent): Generator<Holding> {
   }
 }
 
-function countedOn(state: ClusterState, agentId: AgentId): Map<string, Resources> {
+function allocatorAllocationsOn(state: ClusterState, agentId: AgentId): Map<string, Resources> {
   const { agents, clients } = state.allocator;
   const counted = new Map<string, Resources>();
   for (const [number, resources] of agents.get(agentId)?.allocations ?? []) {

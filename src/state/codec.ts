@@ -98,18 +98,18 @@ function decodeRows(bytes: Uint8Array): Result<Entry, DecodeError> {
   if (end > bytes.length) return err(malformed("the entry's packed part is truncated"));
   const unpacked = unpackWithHeader(bytes.subarray(ROWS_HEAD_BYTES, end), 3);
   if (!unpacked.ok) return unpacked;
-  const { times, rest } = unpacked.value;
-  const events = fromStatusRows(rest, bytes.subarray(end), times.wall);
-  return events === null ? err(malformed("the entry's status rows are invalid")) : toEntry(times, events);
+  const { header, rest } = unpacked.value;
+  const events = fromStatusRows(rest, bytes.subarray(end), header.wall);
+  return events === null ? err(malformed("the entry's status rows are invalid")) : toEntry(header, events);
 }
 
 function decodePacked(bytes: Uint8Array): Result<Entry, DecodeError> {
   const unpacked = unpackWithHeader(bytes, 1);
   if (!unpacked.ok) return unpacked;
-  const { times, rest } = unpacked.value;
+  const { header, rest } = unpacked.value;
   const [events] = rest;
   if (!Array.isArray(events)) return err(malformed("the entry has no events"));
-  return toEntry(times, events as readonly unknown[]);
+  return toEntry(header, events as readonly unknown[]);
 }
 
 /** The fields that precede an entry's events. */
@@ -123,14 +123,14 @@ interface EntryHeader {
 function unpackWithHeader(
   bytes: Uint8Array,
   length: number,
-): Result<{ readonly times: EntryHeader; readonly rest: readonly unknown[] }, DecodeError> {
+): Result<{ readonly header: EntryHeader; readonly rest: readonly unknown[] }, DecodeError> {
   const unpacked = unpackVersioned(bytes, (version) => length + (version < WALL_TIME_SINCE ? 2 : 3));
   if (!unpacked.ok) return unpacked;
   const { version, parts } = unpacked.value;
   const [time, wallOffset] = version < WALL_TIME_SINCE ? [parts[0], 0] : parts;
   if (!isTime(time) || !isTime(wallOffset)) return err(malformed("the entry has no time"));
-  const times = { version, time, wall: asWallMillis(time + wallOffset) };
-  return ok({ times, rest: parts.slice(-length) });
+  const header = { version, time, wall: asWallMillis(time + wallOffset) };
+  return ok({ header, rest: parts.slice(-length) });
 }
 
 function isTime(time: unknown): time is Millis {

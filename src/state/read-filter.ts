@@ -11,24 +11,28 @@ import type { Store } from "./stores.ts";
 
 /** A user and the ACLs as plain JSON, so that it can cross threads and be part of a response cache key. */
 export interface Reader {
-  readonly caller: Principal | null;
+  readonly principal: Principal | null;
   readonly acls: {
     readonly permissive: boolean;
     readonly rules: readonly [Action, readonly Rule[]][];
   } | null;
 }
 
-const ALL_WORK = ["view_frameworks", "view_tasks", "view_executors", "view_services"] as const;
+const WORKLOAD_PERMISSIONS = ["view_frameworks", "view_tasks", "view_executors", "view_services"] as const;
 
 /** Returns undefined if the user may read everything. */
-export function readerOf(acls: Acls | null, caller: Principal | null): Reader | undefined {
-  const all = [...ALL_WORK, "use_stores", "manage_tokens"] as const;
-  if (all.every((permission) => isAllowedForAll(acls, caller, permission))) return undefined;
-  return { caller, acls: acls === null ? null : { permissive: acls.permissive, rules: [...acls.rules] } };
+export function readerOf(acls: Acls | null, principal: Principal | null): Reader | undefined {
+  const all = [...WORKLOAD_PERMISSIONS, "use_stores", "manage_tokens"] as const;
+  if (all.every((permission) => isAllowedForAll(acls, principal, permission))) return undefined;
+  return { principal, acls: acls === null ? null : { permissive: acls.permissive, rules: [...acls.rules] } };
 }
 
-export function visibleState(state: ClusterState, acls: Acls | null, caller: Principal | null): ClusterState {
-  const reader = readerOf(acls, caller);
+export function visibleState(
+  state: ClusterState,
+  acls: Acls | null,
+  principal: Principal | null,
+): ClusterState {
+  const reader = readerOf(acls, principal);
   return reader === undefined ? state : new ReadFilter(reader).state(state);
 }
 
@@ -38,14 +42,16 @@ const CLUSTER_EVENT_KINDS =
 const CREDENTIAL_EVENT_KINDS = /^(Token|Certificate|AgentClaimed|AgentReleased)/;
 
 export class ReadFilter {
-  readonly #caller: Principal | null;
+  readonly #principal: Principal | null;
   readonly #acls: Acls | null;
-  readonly #seesAllWork: boolean;
+  readonly #canViewAllWorkloads: boolean;
 
-  constructor({ caller, acls }: Reader) {
-    this.#caller = caller;
+  constructor({ principal, acls }: Reader) {
+    this.#principal = principal;
     this.#acls = acls === null ? null : { permissive: acls.permissive, rules: new Map(acls.rules) };
-    this.#seesAllWork = ALL_WORK.every((permission) => isAllowedForAll(this.#acls, caller, permission));
+    this.#canViewAllWorkloads = WORKLOAD_PERMISSIONS.every((permission) =>
+      isAllowedForAll(this.#acls, principal, permission),
+    );
   }
 
   /** Resource totals still cover the whole cluster. */
@@ -53,9 +59,13 @@ export class ReadFilter {
     const all = new Map(
       [...state.stores.all].flatMap(([id, store]) => this.#store(store).map((each) => [id, each] as const)),
     );
-    const orders = state.orders.filter((action) => this.seesOperatorAction(action));
-    const visible = { ...state, orders, stores: { ...state.stores, all, recent: new Map() } };
-    if (this.#seesAllWork) return visible;
+    const operatorActions = state.orders.filter((action) => this.canViewOperatorAction(action));
+    const visible = {
+      ...state,
+      orders: operatorActions,
+      stores: { ...state.stores, all, recent: new Map() },
+    };
+    if (this.#canViewAllWorkloads) return visible;
     const frameworks = this.#frameworks(state.frameworks);
     const agents = [...state.agents].map(([id, agent]) => {
       const isReadable = ([frameworkId]: readonly [Framework["id"], unknown]) => frameworks.has(frameworkId);
@@ -77,49 +87,54 @@ export class ReadFilter {
     };
   }
 
-  seesOperatorAction({ kind, about, via }: Pick<OperatorAction, "kind"> & Partial<OperatorAction>): boolean {
-    if (via !== undefined) return about?.every((path) => this.#sees("view_services", { path })) === true;
-    if (CREDENTIAL_EVENT_KINDS.test(kind)) return this.#sees("manage_tokens", {});
-    return this.#seesAllWork || CLUSTER_EVENT_KINDS.test(kind);
+  canViewOperatorAction({
+    kind,
+    about,
+    via,
+  }: Pick<OperatorAction, "kind"> & Partial<OperatorAction>): boolean {
+    if (via !== undefined) return about?.every((path) => this.#canView("view_services", { path })) === true;
+    if (CREDENTIAL_EVENT_KINDS.test(kind)) return this.#canView("manage_tokens", {});
+    return this.#canViewAllWorkloads || CLUSTER_EVENT_KINDS.test(kind);
   }
 
   /**
    * Hides events from a restricted user unless they are known to be harmless.
    * @param state used to look up framework owners
    */
-  seesEvent(event: { readonly kind: OperatorAction["kind"] }, state: ClusterState): boolean {
+  canViewEvent(event: { readonly kind: OperatorAction["kind"] }, state: ClusterState): boolean {
     const { store, frameworkId, taskId } = event as {
       readonly store?: Pick<Store, "owner" | "name">;
       readonly frameworkId?: Framework["id"];
       readonly taskId?: string;
     };
-    if (store !== undefined) return this.#seesWhole(store);
-    if (this.seesOperatorAction({ kind: event.kind })) return true;
+    if (store !== undefined) return this.#canViewWholeStore(store);
+    if (this.canViewOperatorAction({ kind: event.kind })) return true;
     if (frameworkId === undefined || taskId === undefined) return false;
     const framework = state.frameworks.get(frameworkId) ?? state.completedFrameworks.get(frameworkId);
-    return framework !== undefined && this.#sees("view_tasks", taskAclObject(ownerOf(framework), taskId));
+    return framework !== undefined && this.#canView("view_tasks", taskAclObject(ownerOf(framework), taskId));
   }
 
   /** Marks are stored as text without ids, so they can be filtered only by kind. */
-  seesMark({ kind, text }: { readonly kind: string; readonly text: string }): boolean {
-    if (kind === "order" && CREDENTIAL_EVENT_KINDS.test(text)) return this.#sees("manage_tokens", {});
-    return this.#seesAllWork || kind === "election" || kind === "agent";
+  canViewMark({ kind, text }: { readonly kind: string; readonly text: string }): boolean {
+    if (kind === "order" && CREDENTIAL_EVENT_KINDS.test(text)) return this.#canView("manage_tokens", {});
+    return this.#canViewAllWorkloads || kind === "election" || kind === "agent";
   }
 
-  get seesAllWork(): boolean {
-    return this.#seesAllWork;
+  get canViewAllWorkloads(): boolean {
+    return this.#canViewAllWorkloads;
   }
 
-  #sees(permission: Permission, subject: AclObject): boolean {
-    return isVisible(this.#acls, this.#caller, permission, subject);
+  #canView(permission: Permission, object: AclObject): boolean {
+    return isVisible(this.#acls, this.#principal, permission, object);
   }
 
   #frameworks(all: ClusterState["frameworks"]): ClusterState["frameworks"] {
     const visible: ClusterState["frameworks"] = new Map();
     for (const [id, framework] of all) {
       const owner = ownerOf(framework);
-      if (!this.#sees("view_frameworks", owner)) continue;
-      const isReadable = (taskId: string): boolean => this.#sees("view_tasks", taskAclObject(owner, taskId));
+      if (!this.#canView("view_frameworks", owner)) continue;
+      const isReadable = (taskId: string): boolean =>
+        this.#canView("view_tasks", taskAclObject(owner, taskId));
       visible.set(id, {
         ...framework,
         tasks: new Map([...framework.tasks].filter(([taskId]) => isReadable(taskId))),
@@ -130,18 +145,18 @@ export class ReadFilter {
     return visible;
   }
 
-  #seesWhole({ owner, name }: Pick<Store, "owner" | "name">): boolean {
-    return this.#sees("use_stores", { principal: owner, ...workloadsOf(name) });
+  #canViewWholeStore({ owner, name }: Pick<Store, "owner" | "name">): boolean {
+    return this.#canView("use_stores", { principal: owner, ...workloadsOf(name) });
   }
 
   #store(store: Store): readonly Store[] {
-    if (this.#seesWhole(store)) return [store];
+    if (this.#canViewWholeStore(store)) return [store];
     const { workloads } = workloadsOf(store.name);
     if (workloads === undefined) return [];
-    if (this.#seesAllWork) return [store];
-    const seesPath = (path: string): boolean => this.#sees("view_services", { path });
+    if (this.#canViewAllWorkloads) return [store];
+    const canViewPath = (path: string): boolean => this.#canView("view_services", { path });
     const entries = [...store.entries].filter(
-      ([key, { value }]) => pathsIn(key, value)?.every(seesPath) === true,
+      ([key, { value }]) => pathsIn(key, value)?.every(canViewPath) === true,
     );
     return [{ ...store, entries: new Map(entries) }];
   }

@@ -22,7 +22,7 @@ export function allocateOptions(state: ClusterState, cache?: ConstraintCache): A
     outstanding: () => state.offers.values(),
     requirements: {
       requirementsOf: requirementsIn(state),
-      propertiesOf: (agentId) => factsOf(state, agentId),
+      propertiesOf: (agentId) => agentPropertiesOf(state, agentId),
       ...(cache === undefined ? {} : { cache }),
     },
   };
@@ -54,7 +54,7 @@ function readRequirements(framework: Framework | undefined): FrameworkRequiremen
   };
 }
 
-function factsOf(state: ClusterState, agentId: AgentId): AgentProperties {
+function agentPropertiesOf(state: ClusterState, agentId: AgentId): AgentProperties {
   const spec = state.agents.get(agentId)?.spec;
   return spec?.facts ?? attributesAsText(spec);
 }

@@ -31,10 +31,10 @@ export function isInUse(uses: Iterable<Resources>, resources: Resources): boolea
 
 /** Returns the total minus the uses, or null if they do not fit. Shared resources are not subtracted. */
 export function subtractUses(total: Resources, uses: Iterable<Resources>): Resources | null {
-  let left = total;
+  let remaining = total;
   for (const use of uses) {
-    if (!contains(left, use)) return null;
-    left = withoutExclusive(left, use);
+    if (!contains(remaining, use)) return null;
+    remaining = withoutExclusive(remaining, use);
   }
-  return left;
+  return remaining;
 }

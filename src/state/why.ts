@@ -131,7 +131,7 @@ export function findSubjects(
   hasName: (task: Task) => boolean,
 ): readonly WhySubject[] {
   const exact: WhySubject[] = [];
-  const named: WhySubject[] = [];
+  const byName: WhySubject[] = [];
   for (const framework of [...state.frameworks.values(), ...state.completedFrameworks.values()]) {
     const { id, spec } = framework;
     if (id === text || spec.name === text) exact.push({ frameworkId: id });
@@ -140,12 +140,12 @@ export function findSubjects(
     if (task !== undefined) exact.push({ frameworkId: id, taskId: task.id });
     const matching = tasks.filter((each) => each !== task && hasName(each));
     pushAll(
-      named,
+      byName,
       matching.map((each) => ({ frameworkId: id, taskId: each.id })),
     );
-    if (matching.length === 0 && spec.name === `${RUN_PREFIX}${text}`) named.push({ frameworkId: id });
+    if (matching.length === 0 && spec.name === `${RUN_PREFIX}${text}`) byName.push({ frameworkId: id });
   }
-  const found = [...exact, ...named];
+  const found = [...exact, ...byName];
   return found.length > 0 ? found : inRole(state, text);
 }
 
@@ -161,7 +161,7 @@ export function why(
   state: ClusterState,
   now: Millis,
   subject: WhySubject,
-  wanted: Resources | null = null,
+  requested: Resources | null = null,
 ): WhyReport | null {
   const active = state.frameworks.get(subject.frameworkId);
   const framework = active ?? state.completedFrameworks.get(subject.frameworkId);
@@ -169,18 +169,18 @@ export function why(
   const task =
     "taskId" in subject ? tasksOf(framework).find((each) => each.id === subject.taskId) : undefined;
   const group = task?.group === undefined ? undefined : groupView(framework, task, task.group.size);
-  const needs = wanted ?? group?.resources ?? task?.resources ?? NO_RESOURCES;
+  const needs = requested ?? group?.resources ?? task?.resources ?? NO_RESOURCES;
   const options = allocateOptions(state);
   const explanation =
     active === undefined
       ? null
       : explanationInWallTime(state, explain(state.allocator, now, framework.id, needs, options));
   const agents = (explanation?.agents ?? []).map((verdict) => agentView(state, verdict));
-  const keptOut = agents.filter((agent) => agent.keptOut !== null).map(({ agentId }) => agentId);
-  const orders = findOperatorActions(state, [
+  const excludedAgentIds = agents.filter((agent) => agent.keptOut !== null).map(({ agentId }) => agentId);
+  const operatorActions = findOperatorActions(state, [
     framework.id,
     ...framework.spec.roles,
-    ...keptOut,
+    ...excludedAgentIds,
     ...(task === undefined
       ? []
       : [task.agentId, taskAclObject(workloadsOf(framework.spec.name), task.id).path ?? ""]),
@@ -198,12 +198,15 @@ export function why(
     roles: explanation?.roles ?? null,
     agents,
     machinesDown: machinesDown(state),
-    ...(orders.length === 0 ? {} : { orders }),
+    ...(operatorActions.length === 0 ? {} : { orders: operatorActions }),
   };
 }
 
-function findOperatorActions({ orders }: ClusterState, names: readonly string[]): readonly OperatorAction[] {
-  return orders.filter(({ about }) => about.some((name) => names.includes(name)));
+function findOperatorActions(
+  { orders: operatorActions }: ClusterState,
+  names: readonly string[],
+): readonly OperatorAction[] {
+  return operatorActions.filter(({ about }) => about.some((name) => names.includes(name)));
 }
 
 function machinesDown({ maintenance }: ClusterState): readonly string[] {
@@ -264,10 +267,16 @@ function offersOf(state: ClusterState, framework: Framework): readonly OfferView
 function agentView(state: ClusterState, verdict: AgentVerdict): AgentView {
   const agent = state.agents.get(verdict.agentId);
   const holders = agent === undefined ? [] : holdersOf(state, agent);
-  const keptOut = agent?.deactivation === undefined ? null : toExclusion(agent.deactivation);
+  const exclusion = agent?.deactivation === undefined ? null : toExclusion(agent.deactivation);
   const planned = agent === undefined ? undefined : findMaintenance(state, agent.spec);
   const unavailableFrom = planned === undefined ? null : millisOf(planned.unavailability.start);
-  return { ...verdict, hostname: hostnameOf(state, verdict.agentId), keptOut, unavailableFrom, holders };
+  return {
+    ...verdict,
+    hostname: hostnameOf(state, verdict.agentId),
+    keptOut: exclusion,
+    unavailableFrom,
+    holders,
+  };
 }
 
 function toExclusion({ since, drain }: Deactivation): AgentExclusion {

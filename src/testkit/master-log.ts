@@ -3,12 +3,12 @@ import { type LogEntry, readLog } from "../log/index.ts";
 import { isInternalEntry } from "../raft/index.ts";
 import { decodeEntry, type Entry } from "../state/codec.ts";
 import { LOG_DIRECTORY, type MasterMachine } from "./machines/master-machine.ts";
-import { ECHO } from "./virtual/echo-compressor.ts";
+import { IDENTITY_COMPRESSOR } from "./virtual/echo-compressor.ts";
 
 /** Omits entries that a later leader overwrote. */
 export async function committedEvents({ disk }: MasterMachine): Promise<readonly Entry[]> {
   const entries: LogEntry[] = [];
-  const options = { disk: disk.inspect(), directory: LOG_DIRECTORY, compressors: [ECHO] };
+  const options = { disk: disk.inspect(), directory: LOG_DIRECTORY, compressors: [IDENTITY_COMPRESSOR] };
   for await (const record of readLog(options)) {
     if (record.kind !== "entry") continue;
     while ((entries.at(-1)?.index ?? 0) >= record.entry.index) entries.pop();

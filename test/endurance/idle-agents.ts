@@ -62,7 +62,7 @@ const agents = Array.from({ length: plan.agents }, (_, i) =>
       remove: async () => undefined,
     },
     ...agentStubs,
-    volumes: { absolute: (path) => path, make: async () => undefined, remove: async () => undefined },
+    volumes: { absolute: (path) => path, create: async () => undefined, remove: async () => undefined },
     logger: silentLogger,
     masters: plan.masters,
     version: "idle",

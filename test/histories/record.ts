@@ -87,9 +87,9 @@ function simulate(seed: string): History {
   for (let step = 0; step < STEPS; step++) {
     if (step === FORMAT_RAISED_AT) cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
     // Masters' wall clocks differ and are corrected.
-    if (step > FORMAT_RAISED_AT && step % 100 === 0) cluster.wallAhead = (step % 700) * 20_000 - 5_000_000;
+    if (step > FORMAT_RAISED_AT && step % 100 === 0) cluster.wallOffsetMs = (step % 700) * 20_000 - 5_000_000;
     const number = (): number => random.uint32() % 1_000_001;
-    runStep(cluster, { what: random.uint32() % 100, a: number(), b: number(), c: number() });
+    runStep(cluster, { action: random.uint32() % 100, a: number(), b: number(), c: number() });
     if (step > STEPS / 3 && rare[0]?.(cluster) === true) rare.shift();
     if (snapshot === undefined && cluster.log.length >= SNAPSHOT_AT) {
       snapshotAfter = cluster.log.length;

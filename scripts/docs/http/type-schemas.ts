@@ -30,13 +30,13 @@ export function mesosSchemas(): Readonly<Record<string, Schema>> {
   return Object.fromEntries([...enums, ...messages]);
 }
 
-function fieldSchema([, , label, type, facts]: FieldRow): Schema {
+function fieldSchema([, , label, type, options]: FieldRow): Schema {
   const item = type in enumNumbers || type in messageRows ? mesosRef(type) : (SCALARS[type] ?? INTEGER);
   if (label === "map") return { type: "object", additionalProperties: item };
   return {
     ...(label === "repeated" ? arrayOf(item) : item),
-    default: facts?.default,
-    deprecated: facts?.deprecated,
+    default: options?.default,
+    deprecated: options?.deprecated,
   };
 }
 

@@ -43,14 +43,14 @@ export interface FrameworkStore {
 
 export interface FrameworkObserver {
   /** Called before the call is sent. */
-  requestsKill(frameworkId: string, taskId: string): void;
-  tearsDown(frameworkId: string): void;
-  repeats(frameworkId: string, taskIds: readonly string[]): void;
+  onKillRequest(frameworkId: string, taskId: string): void;
+  onTeardown(frameworkId: string): void;
+  onDuplicateAccept(frameworkId: string, taskIds: readonly string[]): void;
   /** Called before the call is sent. */
-  launches(frameworkId: string, taskIds: readonly string[]): void;
+  onLaunch(frameworkId: string, taskIds: readonly string[]): void;
   /** Called on a 202 response to a launch. */
-  launchAccepted(frameworkId: string, taskIds: readonly string[]): void;
-  responded(call: string, status: number, body: string): void;
+  onLaunchAccepted(frameworkId: string, taskIds: readonly string[]): void;
+  onResponse(call: string, status: number, body: string): void;
   status(frameworkId: string, status: TaskStatus, isPartitionAware: boolean): void;
 }
 
@@ -276,8 +276,8 @@ export class SimFramework {
       return;
     }
     if (chance(random, workload.invalidCalls)) this.#sendInvalidCall(offer);
-    const isWanted = !this.isDraining && !this.#isPausing && left > 0;
-    if (!isWanted || chance(random, workload.declined)) this.#decline(offer);
+    const wantsOffer = !this.isDraining && !this.#isPausing && left > 0;
+    if (!wantsOffer || chance(random, workload.declined)) this.#decline(offer);
     else
       this.#accept(
         offer,
@@ -320,9 +320,9 @@ export class SimFramework {
         filters: { refuse_seconds: pick(random, [0, 1, 5]) },
       },
     };
-    observer.launches(frameworkId, ids);
+    observer.onLaunch(frameworkId, ids);
     if (chance(random, workload.repeatedCalls)) {
-      observer.repeats(frameworkId, ids);
+      observer.onDuplicateAccept(frameworkId, ids);
       for (const id of ids) this.#markRepeated(id);
       this.#call(call, (status) => this.#onLaunchResponse(frameworkId, ids, status));
     }
@@ -358,7 +358,7 @@ export class SimFramework {
   }
 
   #onLaunchResponse(frameworkId: string, ids: readonly string[], status: number): void {
-    if (status === 202) this.#deps.observer.launchAccepted(frameworkId, ids);
+    if (status === 202) this.#deps.observer.onLaunchAccepted(frameworkId, ids);
   }
 
   /** Records the tasks in the database before the call is sent. */
@@ -394,7 +394,7 @@ export class SimFramework {
   #kill(task: FrameworkTask): void {
     const { observer, store, random } = this.#deps;
     if (store.id === null) return;
-    observer.requestsKill(store.id, task.id);
+    observer.onKillRequest(store.id, task.id);
     const grace = chance(random, 1 / 2) ? {} : killPolicy(below(random, 5_000));
     this.#call({
       type: "KILL",
@@ -418,7 +418,7 @@ export class SimFramework {
   #tearDown(): void {
     const { store, observer } = this.#deps;
     if (store.id === null || this.isDraining) return;
-    observer.tearsDown(store.id);
+    observer.onTeardown(store.id);
     this.#call({ type: "TEARDOWN" }, (status) => {
       if (status === 202) this.#resetIdentity();
     });
@@ -442,7 +442,7 @@ export class SimFramework {
     const session = this.#session;
     if (session?.stream == null || store.id === null) return;
     this.#send(session, { ...call, framework_id: { value: store.id } }, (status, text) => {
-      observer.responded(call.type ?? "?", status, text);
+      observer.onResponse(call.type ?? "?", status, text);
       done(status, text);
       if (status === 307 || status === 403)
         this.#onConnectionLost(status === 307 && text !== "" ? text : null);

@@ -222,10 +222,10 @@ function bruteForce<State, In, Out>(
   model: Model<State, In, Out>,
   history: readonly Operation<In, Out>[],
 ): boolean {
-  const answered = history.filter(({ response }) => response !== null);
-  const unanswered = history.filter(({ response }) => response === null);
-  return subsets(unanswered).some((some) =>
-    permutations([...answered, ...some]).some(
+  const completed = history.filter(({ response }) => response !== null);
+  const incomplete = history.filter(({ response }) => response === null);
+  return subsets(incomplete).some((some) =>
+    permutations([...completed, ...some]).some(
       (order) => respectsRealTime(order) && isValidSequence(model, order),
     ),
   );

@@ -26,7 +26,7 @@ export function findLinearization<State, In, Out>(
   const order: number[] = [];
   let longestOrder: readonly number[] = [];
   let steps = 0;
-  while (unplaced.answered() > 0) {
+  while (unplaced.remainingCompleted() > 0) {
     const frame = frames.at(-1);
     if (frame === undefined) return { kind: "none", longestOrder };
     const index = frame.candidates[frame.next++];
@@ -63,7 +63,7 @@ interface Unplaced {
   /** Must be called in the reverse order of `take`. */
   putBack(index: number): void;
   /** Number of remaining operations that have a response. */
-  answered(): number;
+  remainingCompleted(): number;
 }
 
 /** The operations not yet linearized, as a linked list in call order with undo (Knuth's dancing links). */
@@ -74,7 +74,7 @@ function unplacedOf<In, Out>(
   const end = operations.length;
   const next = Int32Array.from({ length: end + 1 }, (_, i) => (i === end ? 0 : i + 1));
   const before = Int32Array.from({ length: end + 1 }, (_, i) => (i === 0 ? end : i - 1));
-  let answered = operations.filter(({ response }) => response !== null).length;
+  let remainingCompleted = operations.filter(({ response }) => response !== null).length;
   const first = () => next[end] as number;
 
   function unlink(index: number): void {
@@ -104,14 +104,14 @@ function unplacedOf<In, Out>(
     },
     take(index) {
       unlink(index);
-      if (operations[index]?.response !== null) answered--;
+      if (operations[index]?.response !== null) remainingCompleted--;
     },
     putBack(index) {
       next[before[index] as number] = index;
       before[next[index] as number] = index;
-      if (operations[index]?.response !== null) answered++;
+      if (operations[index]?.response !== null) remainingCompleted++;
     },
-    answered: () => answered,
+    remainingCompleted: () => remainingCompleted,
   };
 }
 

@@ -3,7 +3,7 @@
 import type { Entry, Membership, RaftStatus } from "../../../src/raft/index.ts";
 import { type Check, createCheck } from "../check.ts";
 
-const checkHeld: Check = createCheck("durable-on-quorum");
+const checkDurable: Check = createCheck("durable-on-quorum");
 const checkSame: Check = createCheck("same-membership");
 
 /** The durable log of one member. */
@@ -21,17 +21,17 @@ export class RaftQuorum {
 
   /** Records that an append is durable. */
   durable(member: string, entries: readonly Entry[]): void {
-    const held = this.#of(member);
+    const log = this.#of(member);
     for (const { index, term } of entries) {
-      held.terms.set(index, term);
-      held.last = index;
+      log.terms.set(index, term);
+      log.last = index;
     }
   }
 
   /** Records that a durable snapshot covers the member's log up to this index. */
   covered(member: string, index: number): void {
-    const held = this.#of(member);
-    held.base = Math.max(held.base, index);
+    const log = this.#of(member);
+    log.base = Math.max(log.base, index);
   }
 
   /** Checks a leader's commit index. @param term the term of the entry at that index */
@@ -42,13 +42,17 @@ export class RaftQuorum {
     const groups = [membership.voters, membership.outgoing].filter((group) => group.length > 0);
     for (const group of groups) {
       const holders = group.filter(has);
-      checkHeld(holders.length * 2 > group.length, "a committed entry is not durable on a majority", () => ({
-        self,
-        term,
-        commit,
-        group,
-        holders,
-      }));
+      checkDurable(
+        holders.length * 2 > group.length,
+        "a committed entry is not durable on a majority",
+        () => ({
+          self,
+          term,
+          commit,
+          group,
+          holders,
+        }),
+      );
     }
   }
 

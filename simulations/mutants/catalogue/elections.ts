@@ -156,8 +156,8 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: "src/raft/election/election.ts",
-        old: "(free || state.votedFor === message.from)",
-        new: "free",
+        old: "(isUndecided || state.votedFor === message.from)",
+        new: "isUndecided",
       },
     ],
     world: "raft",

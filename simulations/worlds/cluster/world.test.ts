@@ -162,7 +162,7 @@ describe("the checkers", () => {
         downMs: { low: 50, high: 500 },
         snapshotIntervalEntries: 500,
       });
-      for (const { disk } of world.masters) disk.liesAboutSyncs = true;
+      for (const { disk } of world.masters) disk.ignoresSyncs = true;
       return world;
       // Members that know they lost their logs wait for a majority of the others, so the run may only fail to converge.
     }, "convergence");
@@ -329,9 +329,9 @@ describe("the checkers", () => {
     ["lost", "the history has a gap"],
     ["corrupted", "the history is corrupt"],
     ["dropped", "the archive is missing the first entries"],
-  ])("detect an archived segment that is %s", async (how, message) => {
-    const { options } = faultFreeWorld(`archive ${how}`);
-    const world = faultFreeWorld(`archive ${how}`, {
+  ])("detect an archived segment that is %s", async (damageKind, message) => {
+    const { options } = faultFreeWorld(`archive ${damageKind}`);
+    const world = faultFreeWorld(`archive ${damageKind}`, {
       workload: { ...options.workload, tasksPerFramework: 200, declined: 0 },
       raft: { ...options.raft, trailingEntriesMax: 0, laggardBytesMax: 0 },
       log: { ...options.log, segmentBytesMax: 65_536, batchBytesMax: 49_152, entryBytesMax: 32_768 },
@@ -343,8 +343,8 @@ describe("the checkers", () => {
       const segments = disk?.paths().filter((path) => /archive.*\.log\.echo$/.test(path)) ?? [];
       const [first = "", second = ""] = segments;
       if (disk === undefined || segments.length < 3) at(world, 50, damage);
-      else if (how === "corrupted") disk.corrupt(first, 1_000, 4);
-      else void disk.mount().remove(how === "lost" ? second : first);
+      else if (damageKind === "corrupted") disk.corrupt(first, 1_000, 4);
+      else void disk.mount().remove(damageKind === "lost" ? second : first);
     };
     const { failure } = await at(world, 50, damage).run();
     expect([failure?.checker, failure?.message]).toEqual(["archived-history", message]);
@@ -352,14 +352,15 @@ describe("the checkers", () => {
 
   test("detect a runtime that loses a container", async () => {
     const world = faultFreeWorld("lost");
-    for (const { runtime } of world.agents) runtime.sabotage.forgets = ({ taskId }) => taskId === "f1-0-t3";
+    for (const { runtime } of world.agents)
+      runtime.bugs.losesContainer = ({ taskId }) => taskId === "f1-0-t3";
     const { failure } = await world.run();
     expect(failure?.checker).toBe("convergence");
   });
 
   test("detect a task that runs twice", async () => {
     const world = faultFreeWorld("twice");
-    for (const { runtime } of world.agents) runtime.sabotage.repeats = ({ taskId }) => taskId === "f1-0-t3";
+    for (const { runtime } of world.agents) runtime.bugs.startsTwice = ({ taskId }) => taskId === "f1-0-t3";
     const { failure } = await world.run();
     expect(failure?.message).toBe("a task is started twice");
   });
@@ -367,7 +368,7 @@ describe("the checkers", () => {
   test("detect a wrong terminal state", async () => {
     const world = faultFreeWorld("wrong");
     for (const { runtime } of world.agents) {
-      runtime.sabotage.misreports = (waitStatus) => (waitStatus === 0 ? 256 : waitStatus);
+      runtime.bugs.mapWaitStatus = (waitStatus) => (waitStatus === 0 ? 256 : waitStatus);
     }
     const { failure } = await world.run();
     expect(failure?.message).toBe("the reported terminal state does not match the container's outcome");

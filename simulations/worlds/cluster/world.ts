@@ -124,15 +124,16 @@ export class World {
       this.#noStarvation.committed(this.replayed.state, entry, this.#ms());
       this.#clusterTime.committed(entry, this.#ms());
     });
-    const parts = this.#environment();
-    this.masters = times(masters, (i) => new MasterMachine(`m${i + 1}`, parts));
+    const environment = this.#environment();
+    this.masters = times(masters, (i) => new MasterMachine(`m${i + 1}`, environment));
     this.agents = times(
       agents,
-      (i) => new AgentMachine(`a${i + 1}`, parts, agentMachineOptions(options, this.#containerObserver())),
+      (i) =>
+        new AgentMachine(`a${i + 1}`, environment, agentMachineOptions(options, this.#containerObserver())),
     );
     this.frameworks = times(
       frameworks,
-      (i) => new FrameworkMachine(i + 1, parts, options, this.#frameworkObserver()),
+      (i) => new FrameworkMachine(i + 1, environment, options, this.#frameworkObserver()),
     );
     this.#byName = new Map(this.masters.map((machine) => [machine.name, machine]));
     const shared = { loop, trace, masters: this.masters, ledger: this.ledger };
@@ -320,10 +321,16 @@ export class World {
 
   async #checkHistories(): Promise<void> {
     const { log, options } = this;
-    for (const { name: self, disk, hasFailed } of this.masters) {
-      const parts = { self, directory: LOG_DIRECTORY, log, archive: options.archive, hasFailed };
+    for (const { name: self, disk, hadDiskFailure: hasFailed } of this.masters) {
+      const environment = {
+        self,
+        directory: LOG_DIRECTORY,
+        log,
+        archive: options.archive,
+        hadDiskFailure: hasFailed,
+      };
       try {
-        await checkHistory({ ...parts, disk: disk.inspect() });
+        await checkHistory({ ...environment, disk: disk.inspect() });
       } catch (error) {
         this.#verdict.fail(toCheckFailure("checker", error));
       }
@@ -392,19 +399,19 @@ export class World {
   #frameworkObserver(): FrameworkObserver {
     const { ledger } = this;
     return {
-      requestsKill: (frameworkId, taskId) => {
+      onKillRequest: (frameworkId, taskId) => {
         ledger.of(frameworkId, taskId).killRequested = true;
       },
-      tearsDown: (frameworkId) => void ledger.tornDown.add(frameworkId),
-      repeats: (frameworkId, taskIds) => {
+      onTeardown: (frameworkId) => void ledger.tornDown.add(frameworkId),
+      onDuplicateAccept: (frameworkId, taskIds) => {
         for (const taskId of taskIds) ledger.of(frameworkId, taskId).repeated = true;
       },
-      launches: (frameworkId, taskIds) => this.#reader.launches(frameworkId, taskIds),
-      launchAccepted: (frameworkId, taskIds) => {
-        this.#reader.launched(taskIds);
+      onLaunch: (frameworkId, taskIds) => this.#reader.onLaunch(frameworkId, taskIds),
+      onLaunchAccepted: (frameworkId, taskIds) => {
+        this.#reader.onLaunchAccepted(taskIds);
         this.#verdict.guard(() => checkAccepted(ledger, frameworkId, taskIds));
       },
-      responded: (call, status, body) => this.#verdict.guard(() => checkResponse(call, status, body)),
+      onResponse: (call, status, body) => this.#verdict.guard(() => checkResponse(call, status, body)),
       status: (frameworkId, status, isPartitionAware) => {
         this.trace.line(frameworkId, `told ${status.task_id.value} ${status.state}`, () => status.reason);
         this.#verdict.guard(() => checkStatus(ledger, frameworkId, status, isPartitionAware));

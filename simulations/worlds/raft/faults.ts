@@ -222,14 +222,14 @@ export class RaftFaults {
   #failDisk(machine: MemberMachine): void {
     const operation = pick(this.#deps.random, ["write", "sync"] as const);
     this.#deps.trace.line(machine.name, "the disk is about to fail", () => ({ operation }));
-    machine.diskFails = true;
+    machine.hasDiskFaults = true;
     machine.disk.clearFailures();
     machine.disk.failNext(operation);
   }
 
   #fillDisk(machine: MemberMachine): void {
     this.#deps.trace.line(machine.name, "the disk is full");
-    machine.diskFails = true;
+    machine.hasDiskFaults = true;
     machine.disk.setFaults({ capacityBytes: 0 });
     this.#later(this.#deps.options.cutMs, () =>
       machine.disk.setFaults({ capacityBytes: Number.POSITIVE_INFINITY }),

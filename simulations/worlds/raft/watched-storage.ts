@@ -19,22 +19,22 @@ export function watchedStorage(
   watcher: StorageWatcher,
 ): RaftStorage {
   const terms = new Map<number, number>([[0, 0]]);
-  const note = ({ index, term }: { readonly index: LogIndex; readonly term: number }): void => {
+  const recordTerm = ({ index, term }: { readonly index: LogIndex; readonly term: number }): void => {
     terms.set(index, term);
   };
-  if (recovered.snapshot !== undefined) note(recovered.snapshot);
-  recovered.entries.forEach(note);
+  if (recovered.snapshot !== undefined) recordTerm(recovered.snapshot);
+  recovered.entries.forEach(recordTerm);
   watcher.durable(recovered.entries);
   return {
     append(batch: AppendBatch) {
       const entries = batch.entries ?? [];
       const first = entries[0];
       if (first !== undefined) watcher.written(entries, terms.get(first.index - 1) ?? null);
-      entries.forEach(note);
+      entries.forEach(recordTerm);
       return storage.append(batch).then(() => watcher.durable(entries));
     },
     resetTo(meta: SnapshotMeta) {
-      note(meta);
+      recordTerm(meta);
       watcher.covered(meta.index);
       return storage.resetTo(meta);
     },
@@ -45,6 +45,6 @@ export function watchedStorage(
     pinSnapshots: (indexes) => storage.pinSnapshots(indexes),
     snapshot: () => storage.snapshot(),
     saveGroupId: (groupId) => storage.saveGroupId(groupId),
-    compact: (firstKept) => storage.compact(firstKept),
+    compact: (firstRetained) => storage.compact(firstRetained),
   };
 }

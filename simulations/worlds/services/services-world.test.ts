@@ -26,7 +26,7 @@ test("two runs of a seed are identical", async () => {
 
 test("detects an instance that runs twice", async () => {
   const world = new ServicesWorld({ ...servicesSwarm("twice", TICKS), faultEveryMs: {} });
-  for (const { runtime } of world.agents) runtime.sabotage.repeats = () => true;
+  for (const { runtime } of world.agents) runtime.bugs.startsTwice = () => true;
   const { failure } = await world.run();
   expect(failure?.message).toBe("an instance runs twice");
 });

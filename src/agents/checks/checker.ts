@@ -135,12 +135,12 @@ export class Checker {
     const { path } = request;
     const launched = containers.call({ do: "launch", request });
     // Start waiting now: the command may exit, and its record be removed, before the launch response arrives.
-    const ended = containers.call({ do: "wait", path });
+    const exited = containers.call({ do: "wait", path });
     const { status, text } = await launched;
-    if (status !== 200) return await this.#launchFailureOutcome(await ended, text);
+    if (status !== 200) return await this.#launchFailureOutcome(await exited, text);
     return await withTimeout(async () => {
       deadline.addEventListener("abort", () => void containers.call({ do: "remove", path, forced: true }));
-      const { exit } = await ended;
+      const { exit } = await exited;
       const waitStatus = exit?.waitStatus ?? SIGKILL;
       if (waitStatus === SIGKILL && !deadline.aborted) await this.#delayFailure();
       return (waitStatus & SIGNAL_BITS) === 0

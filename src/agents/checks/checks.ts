@@ -115,12 +115,13 @@ function applyHealthResult(
   failure: string | null,
 ): void {
   const before = task.checks ?? { sinceMs: core.now.steadyMs, failures: 0 };
-  const {
-    health,
-    shouldReport: isNews,
-    mustKill: mustEnd,
-  } = evaluateHealth(before, failure === null, ageMs(core, task), config);
-  if (!isNews) return;
+  const { health, shouldReport, mustKill } = evaluateHealth(
+    before,
+    failure === null,
+    ageMs(core, task),
+    config,
+  );
+  if (!shouldReport) return;
   task.checks = { ...before, ...health };
   const reason = "REASON_TASK_HEALTH_CHECK_STATUS_UPDATED";
   const count = `${health.failures} of ${config.failuresMax}`;
@@ -129,7 +130,7 @@ function applyHealthResult(
   if (!sendCheckUpdate(core, container, task, { reason, ...message })) {
     task.checks = { ...before, failures: health.failures };
   }
-  if (mustEnd) terminateContainer(core, container, "unhealthy", container.graceMs);
+  if (mustKill) terminateContainer(core, container, "unhealthy", container.graceMs);
 }
 
 function applyCheckResult(
@@ -154,14 +155,14 @@ function sendCheckUpdate(
   fields: Pick<StatusFields, "reason" | "message">,
 ): boolean {
   const { healthy, result } = task.checks ?? {};
-  const known = {
+  const latestResults = {
     ...(healthy === undefined ? {} : { healthy }),
     ...(result === undefined ? {} : { check_status: result }),
   };
   return enqueueStatus(
     core,
     task,
-    commandStatus(core, task, container, { state: "TASK_RUNNING", ...fields, ...known }),
+    commandStatus(core, task, container, { state: "TASK_RUNNING", ...fields, ...latestResults }),
   );
 }
 

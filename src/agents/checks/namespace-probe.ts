@@ -5,8 +5,8 @@ import { networkProbes } from "./network-probes.ts";
 import type { CheckOutcome } from "./outcome.ts";
 import type { NamespaceProbeRequest } from "./probe.ts";
 
-const { question, timeoutMs } = JSON.parse(await text(process.stdin)) as NamespaceProbeRequest;
+const { question: probe, timeoutMs } = JSON.parse(await text(process.stdin)) as NamespaceProbeRequest;
 const outcome = await networkProbes
-  .probe(question, AbortSignal.timeout(timeoutMs))
+  .probe(probe, AbortSignal.timeout(timeoutMs))
   .catch((error: unknown): CheckOutcome => ({ kind: "nothing", why: String((error as Error).message) }));
 process.stdout.write(JSON.stringify(outcome));

@@ -1,10 +1,10 @@
 // HTTP and TCP probes. A probe connects only to the address that it is given.
 import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
-import { request as requestSecure } from "node:https";
+import { request as requestHttps } from "node:https";
 import { connect } from "node:net";
 import { fileURLToPath } from "node:url";
-import { request as requestPlain } from "../../http/node-http.ts";
+import { request as requestHttp } from "../../http/node-http.ts";
 import { runProgram } from "../networks/programs.ts";
 import type { Probes } from "../ports.ts";
 import { CHECK_BODY_BYTES_MAX } from "./limits.ts";
@@ -22,13 +22,12 @@ export const networkProbes: Probes = {
   async probeInNamespace(namespace, probe, timeoutMs) {
     const argv = ["nsenter", `--net=${namespace}`, "--", process.execPath, fileURLToPath(NAMESPACE_HELPER)];
     const request: NamespaceProbeRequest = { question: probe, timeoutMs };
-    const {
-      succeeded: isWell,
-      stdout,
-      stderr,
-      exitDescription: end,
-    } = await runProgram(argv, {}, JSON.stringify(request));
-    if (!isWell) throw new Error(stderr.trim().split("\n").at(-1) || end);
+    const { succeeded, stdout, stderr, exitDescription } = await runProgram(
+      argv,
+      {},
+      JSON.stringify(request),
+    );
+    if (!succeeded) throw new Error(stderr.trim().split("\n").at(-1) || exitDescription);
     return JSON.parse(stdout) as CheckOutcome;
   },
 };
@@ -37,7 +36,7 @@ async function probeHttp(
   { scheme, host, port, path }: HttpProbe,
   signal: AbortSignal,
 ): Promise<CheckOutcome> {
-  const request = (scheme === "https" ? requestSecure : requestPlain)({
+  const request = (scheme === "https" ? requestHttps : requestHttp)({
     host,
     port,
     path: toRequestTarget(path),

@@ -9,10 +9,11 @@ export function validateChecks(
   { health_check, check }: Pick<TaskInfo, "health_check" | "check">,
   spec: Pick<ContainerSpec, "environment">,
 ): string | null {
-  const health = health_check && validateCheck(health_check, health_check.command, "health check", spec);
-  if (health != null) return `Task uses invalid health check: ${health}`;
-  const generic = check && validateCheck(check, check.command?.command, "check", spec);
-  return generic == null ? null : `Task uses invalid check: ${generic}`;
+  const healthCheckError =
+    health_check && validateCheck(health_check, health_check.command, "health check", spec);
+  if (healthCheckError != null) return `Task uses invalid health check: ${healthCheckError}`;
+  const checkError = check && validateCheck(check, check.command?.command, "check", spec);
+  return checkError == null ? null : `Task uses invalid check: ${checkError}`;
 }
 
 function validateCheck(
@@ -21,8 +22,8 @@ function validateCheck(
   label: string,
   spec: Pick<ContainerSpec, "environment">,
 ): string | null {
-  const times = validateDurations(check);
-  if (times !== null) return times;
+  const durationError = validateDurations(check);
+  if (durationError !== null) return durationError;
   const { type, http, tcp } = check;
   switch (type) {
     case "COMMAND":
@@ -67,12 +68,12 @@ function validatePort(port: number): string | null {
 
 /** Also rejects NaN. */
 function validateDurations(check: HealthCheck | CheckInfo): string | null {
-  const times = {
+  const durations = {
     delay_seconds: check.delay_seconds,
     grace_period_seconds: "grace_period_seconds" in check ? check.grace_period_seconds : undefined,
     interval_seconds: check.interval_seconds,
     timeout_seconds: check.timeout_seconds,
   };
-  const invalid = Object.entries(times).find(([, seconds]) => seconds !== undefined && !(seconds >= 0));
+  const invalid = Object.entries(durations).find(([, seconds]) => seconds !== undefined && !(seconds >= 0));
   return invalid === undefined ? null : `Expecting '${invalid[0]}' to be non-negative`;
 }

@@ -53,7 +53,7 @@ function sendTerminalUpdate(
   task: TaskRecord,
   outcome: ContainerOutcome,
 ): void {
-  switch (outcome.how) {
+  switch (outcome.kind) {
     case "exited":
       enqueueStatus(core, task, exitStatus(core, container, task, outcome.exit));
       return;

@@ -33,8 +33,8 @@ export const executorHooks: LifecycleHooks = {
   },
   onTerminated(core, container, outcome) {
     const { containerId: id } = container;
-    if (outcome.how === "exited") sendExecutorExited(core, container, outcome.exit.waitStatus);
-    if (outcome.how === "vanished") sendExecutorExited(core, container, WAIT_STATUS_UNKNOWN);
+    if (outcome.kind === "exited") sendExecutorExited(core, container, outcome.exit.waitStatus);
+    if (outcome.kind === "vanished") sendExecutorExited(core, container, WAIT_STATUS_UNKNOWN);
     for (const task of tasksIn(core, id))
       if (!isTerminal(task.state)) sendTerminalUpdate(core, container, task, outcome);
   },
@@ -57,7 +57,7 @@ function sendTerminalUpdate(
   task: TaskRecord,
   outcome: ContainerOutcome,
 ): void {
-  if (outcome.how === "dropped") dropTask(core, task, "REASON_AGENT_RESTARTED");
+  if (outcome.kind === "dropped") dropTask(core, task, "REASON_AGENT_RESTARTED");
   else enqueueStatus(core, task, agentStatus(core, task, terminalStatusFields(core, container, outcome)));
 }
 
@@ -66,9 +66,9 @@ function terminalStatusFields(
   container: ContainerRecord,
   outcome: ContainerOutcome,
 ): StatusFields {
-  if (outcome.how === "cancelled") return killedDuringLaunch;
-  if (outcome.how === "not-launched") return notLaunched(outcome.message);
-  return exitStatusFields(core, container, outcome.how === "exited" ? outcome.exit : null);
+  if (outcome.kind === "cancelled") return killedDuringLaunch;
+  if (outcome.kind === "not-launched") return notLaunched(outcome.message);
+  return exitStatusFields(core, container, outcome.kind === "exited" ? outcome.exit : null);
 }
 
 function exitStatusFields(core: Core, container: ContainerRecord, exit: ContainerExit | null): StatusFields {

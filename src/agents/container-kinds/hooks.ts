@@ -7,14 +7,14 @@ import type { Core } from "../supervisor/core.ts";
 
 /** How a container terminated. */
 export type ContainerOutcome =
-  | { readonly how: "exited"; readonly exit: ContainerExit }
+  | { readonly kind: "exited"; readonly exit: ContainerExit }
   /** The container is gone and its exit status is unknown. */
-  | { readonly how: "vanished" }
-  | { readonly how: "not-launched"; readonly message: string; readonly code?: RuntimeFailureCode }
+  | { readonly kind: "vanished" }
+  | { readonly kind: "not-launched"; readonly message: string; readonly code?: RuntimeFailureCode }
   /** The container was terminated before it ran. */
-  | { readonly how: "cancelled" }
+  | { readonly kind: "cancelled" }
   /** The agent restarted during the launch. The container may have run, so it is not launched again. */
-  | { readonly how: "dropped" };
+  | { readonly kind: "dropped" };
 
 export interface LifecycleHooks {
   /** Called when the agent first learns that the container is running. */

@@ -18,6 +18,6 @@ export const podHooks: LifecycleHooks = {
     // The pod's containers are recovered individually.
   },
   onTerminated(core, pod, outcome) {
-    if (outcome.how === "exited") sendExecutorExited(core, pod, outcome.exit.waitStatus);
+    if (outcome.kind === "exited") sendExecutorExited(core, pod, outcome.exit.waitStatus);
   },
 };

@@ -24,7 +24,7 @@ function toExitRecord(
   container: ContainerRecord,
   outcome: ContainerOutcome,
 ): NonNullable<ContainerRecord["exit"]> {
-  switch (outcome.how) {
+  switch (outcome.kind) {
     case "exited":
       return {
         waitStatus: outcome.exit.waitStatus,

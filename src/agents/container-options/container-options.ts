@@ -24,8 +24,8 @@ export function parseContainerOptions(
   sandboxes: SandboxPaths,
 ): ContainerOptions {
   const draft = newDraft();
-  const { variables, unsupported: faults } = commandEnvironment(command);
-  pushAll(draft.unsupported, faults);
+  const { variables, unsupported } = commandEnvironment(command);
+  pushAll(draft.unsupported, unsupported);
   Object.assign(draft.environment, variables);
   if (container !== undefined) parseContainerInfo(container, sandboxes, draft);
   if (!hasImage) return forPlainProcess(draft);
@@ -41,8 +41,8 @@ function parseContainerInfo(container: ContainerInfo, sandboxes: SandboxPaths, d
   if (HOSTNAME.test(hostname)) Object.assign(draft.linux, hasOwnNetwork ? {} : { hostname });
   else if (hostname !== "") draft.unsupported.push(`the host name "${hostname}"`);
   if (docker?.privileged === true) draft.linux.privileged = true;
-  const logins = registryCredentials(container.mesos?.image, draft.unsupported);
-  if (logins !== undefined) draft.imageLogins = logins;
+  const credentials = registryCredentials(container.mesos?.image, draft.unsupported);
+  if (credentials !== undefined) draft.imageLogins = credentials;
   parseVolumes(container, sandboxes, draft);
   parseDockerParameters(docker?.parameters ?? [], draft);
   const capabilities = applyCapabilityChanges(draft.addedCapabilities, draft.droppedCapabilities);

@@ -45,13 +45,13 @@ function toMount(
     const name = image.docker?.name;
     if (name === undefined) return "a volume of an Appc image";
     const unsupported: string[] = [];
-    const logins = registryCredentials(image, unsupported);
+    const credentials = registryCredentials(image, unsupported);
     return (
       unsupported[0] ?? {
         kind: "image",
         target,
         image: name,
-        ...(logins === undefined ? {} : { logins }),
+        ...(credentials === undefined ? {} : { logins: credentials }),
         readOnly,
       }
     );

@@ -62,7 +62,7 @@ export function tasklessSpec(placement: TasklessPlacement, request: ContainerLau
   const { command, container, resources = [], io } = request;
   const dir = settings.absoluteSandbox(sandbox);
   const framework = { user: parent?.spec.user ?? "", name: "" };
-  const place = {
+  const fullPlacement = {
     settings,
     agentId: "",
     containerId,
@@ -72,7 +72,7 @@ export function tasklessSpec(placement: TasklessPlacement, request: ContainerLau
     ...(parent === null ? {} : { pod: parent }),
   };
   const agentEnvironment = { PATH: DEFAULT_PATH, MESOS_SANDBOX: dir, MESOS_DIRECTORY: dir };
-  const spec = buildSpec(place, command, container, agentEnvironment, taskLimits({ resources }));
+  const spec = buildSpec(fullPlacement, command, container, agentEnvironment, taskLimits({ resources }));
   // A container's own terminal outlives the agent, so the agent does not hold its streams.
   return io === undefined || spec.terminal !== undefined ? spec : { ...spec, io };
 }

@@ -8,9 +8,9 @@ import { parseNetworkSpec } from "../networks/network-spec.ts";
 import type { RuntimeName } from "../runtime.ts";
 import { countGpus, FRACTIONAL_GPUS, validateGpus } from "../supervisor/gpus.ts";
 
-type Row<Subject> = readonly [what: string, asks: (subject: Subject) => boolean];
+type FeatureRule<Subject> = readonly [what: string, asks: (subject: Subject) => boolean];
 
-const containerRows: readonly Row<ContainerInfo>[] = [
+const containerRules: readonly FeatureRule<ContainerInfo>[] = [
   ["Appc images", (container) => container.mesos?.image?.type === "APPC"],
   ["DockerInfo.volume_driver", ({ docker }) => docker?.volume_driver !== undefined],
 ];
@@ -18,18 +18,18 @@ const containerRows: readonly Row<ContainerInfo>[] = [
 /**
  * For nested containers. Sharing a PID namespace would require a parent process that lives as long as the container.
  */
-const nestedRows: readonly Row<Pick<ContainerInfo, "linux_info">>[] = [
+const nestedRules: readonly FeatureRule<Pick<ContainerInfo, "linux_info">>[] = [
   ["sharing the parent's PID namespace", ({ linux_info }) => linux_info?.share_pid_namespace === true],
 ];
 
-const resourceRows: readonly Row<Resource>[] = [
+const resourceRules: readonly FeatureRule<Resource>[] = [
   [
     "disk volumes that are not persistent",
     ({ disk }) => disk?.volume !== undefined && disk.persistence === undefined,
   ],
 ];
 
-const executorRows: readonly Row<ExecutorInfo>[] = [
+const executorRules: readonly FeatureRule<ExecutorInfo>[] = [
   ["ExecutorInfo.type DEFAULT (task groups)", (executor) => executor.type === "DEFAULT"],
   ["an executor without command", (executor) => executor.command === undefined],
 ];
@@ -43,7 +43,7 @@ export function unsupportedFeatures(
   runtime: RuntimeName,
   parentSandbox?: Omit<SandboxPaths, "own">,
 ): readonly string[] {
-  const resources = (task.resources ?? []).flatMap((resource) => requestedFeatures(resourceRows, resource));
+  const resources = (task.resources ?? []).flatMap((resource) => requestedFeatures(resourceRules, resource));
   // Checks and the container of a custom executor's task are for that executor to interpret.
   const gpus = validateGpus(task, imageOf(task.executor?.container ?? task.container) !== undefined);
   const common = [...resources, ...(gpus === null ? [] : [gpus])];
@@ -58,8 +58,8 @@ export function unsupportedFeatures(
 export function unsupportedPodFeatures({ resources = [], container }: ExecutorInfo): readonly string[] {
   const suffix = "of the executor of a task group";
   return [
-    ...resources.flatMap((resource) => requestedFeatures(resourceRows, resource)),
-    ...(container === undefined ? [] : requestedFeatures(containerRows, container)),
+    ...resources.flatMap((resource) => requestedFeatures(resourceRules, resource)),
+    ...(container === undefined ? [] : requestedFeatures(containerRules, container)),
     ...parseNetworkSpec(container, resources).unsupported,
     ...parseContainerOptions({}, container, true, NO_PARENT).unsupported,
     ...(imageOf(container) === undefined ? [] : [`an image ${suffix}`]),
@@ -74,8 +74,8 @@ function unsupportedExecutor(
   runtime: RuntimeName,
 ): readonly string[] {
   return [
-    ...requestedFeatures(executorRows, executor),
-    ...(executor.resources ?? []).flatMap((resource) => requestedFeatures(resourceRows, resource)),
+    ...requestedFeatures(executorRules, executor),
+    ...(executor.resources ?? []).flatMap((resource) => requestedFeatures(resourceRules, resource)),
     ...(executor.command === undefined
       ? []
       : unsupportedContainer(
@@ -97,12 +97,12 @@ function unsupportedContainer(
   const hasImage = imageOf(container) !== undefined;
   const commandError = validateCommandInfo(command, hasImage);
   return [
-    ...(container === undefined ? [] : requestedFeatures(containerRows, container)),
+    ...(container === undefined ? [] : requestedFeatures(containerRules, container)),
     ...parseNetworkSpec(container, resources).unsupported,
     ...(commandError === null ? [] : [commandError]),
     ...parseContainerOptions(command, container, hasImage, { ...NO_PARENT, ...parentSandbox }).unsupported,
     ...(hasImage && runtime === "process" ? ["an image (this agent runs plain processes)"] : []),
-    ...(hasImage && parentSandbox !== undefined ? requestedFeatures(nestedRows, container ?? {}) : []),
+    ...(hasImage && parentSandbox !== undefined ? requestedFeatures(nestedRules, container ?? {}) : []),
   ];
 }
 
@@ -119,6 +119,9 @@ export function forcesPull(container: ContainerInfo | undefined): boolean {
   return container?.mesos?.image?.cached === false || container?.docker?.force_pull_image === true;
 }
 
-function requestedFeatures<Subject>(rows: readonly Row<Subject>[], subject: Subject): readonly string[] {
-  return rows.filter(([, isRequested]) => isRequested(subject)).map(([feature]) => feature);
+function requestedFeatures<Subject>(
+  rules: readonly FeatureRule<Subject>[],
+  subject: Subject,
+): readonly string[] {
+  return rules.filter(([, isRequested]) => isRequested(subject)).map(([feature]) => feature);
 }

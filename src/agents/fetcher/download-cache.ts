@@ -24,7 +24,7 @@ export interface Lease {
 
 interface Entry {
   readonly path: string;
-  readonly stop: AbortController;
+  readonly abortController: AbortController;
   readonly ready: Promise<void>;
   users: number;
   isReady: boolean;
@@ -68,11 +68,11 @@ export class DownloadCache {
 
   #startDownload(key: string, download: Download): Entry {
     const path = join(this.#dir, String(this.#nextFileId++));
-    const stop = new AbortController();
+    const abortController = new AbortController();
     const work = async () => {
       try {
         await this.emptied;
-        await download(path, stop.signal, (bytes) => this.#reserve(entry, bytes));
+        await download(path, abortController.signal, (bytes) => this.#reserve(entry, bytes));
         entry.isReady = true;
       } catch (error) {
         this.#forget(key, entry);
@@ -80,7 +80,7 @@ export class DownloadCache {
       }
     };
     const ready = Promise.resolve().then(work);
-    const entry: Entry = { path, stop, ready, users: 0, isReady: false, bytes: 0 };
+    const entry: Entry = { path, abortController, ready, users: 0, isReady: false, bytes: 0 };
     // All waiters may have been aborted by the time the download fails.
     entry.ready.catch(() => undefined);
     return entry;
@@ -91,7 +91,7 @@ export class DownloadCache {
     entry.users--;
     if (entry.users > 0 || entry.isReady) return;
     this.#forget(key, entry);
-    entry.stop.abort();
+    entry.abortController.abort();
     await entry.ready.catch(() => undefined);
     await rm(entry.path, { force: true });
   }
@@ -128,13 +128,13 @@ async function resetDir(dir: string): Promise<void> {
 
 async function unlessAborted(work: Promise<void>, signal: AbortSignal): Promise<void> {
   signal.throwIfAborted();
-  const ended = new AbortController();
+  const settled = new AbortController();
   const aborted = new Promise<never>((_, reject) => {
-    signal.addEventListener("abort", () => reject(signal.reason), { signal: ended.signal });
+    signal.addEventListener("abort", () => reject(signal.reason), { signal: settled.signal });
   });
   try {
     await Promise.race([work, aborted]);
   } finally {
-    ended.abort();
+    settled.abort();
   }
 }

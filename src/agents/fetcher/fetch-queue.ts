@@ -16,13 +16,13 @@ export interface FetchQueueOptions {
 
 interface Fetch {
   readonly container: ContainerRecord;
-  readonly stop: AbortController;
+  readonly abortController: AbortController;
 }
 
 export class FetchQueue {
   readonly #options: FetchQueueOptions;
   readonly #waiting: Fetch[] = [];
-  readonly #stops = new Map<ContainerId, AbortController>();
+  readonly #abortControllers = new Map<ContainerId, AbortController>();
   readonly #inFlight = new Set<Promise<void>>();
 
   constructor(options: FetchQueueOptions) {
@@ -30,26 +30,26 @@ export class FetchQueue {
   }
 
   add(container: ContainerRecord): void {
-    const stop = new AbortController();
-    this.#stops.set(container.containerId, stop);
-    this.#waiting.push({ container, stop });
+    const abortController = new AbortController();
+    this.#abortControllers.set(container.containerId, abortController);
+    this.#waiting.push({ container, abortController });
     this.#startNext();
   }
 
   /** A canceled fetch is reported as failed; immediately, if it was still queued. */
   cancel(id: ContainerId): void {
-    this.#stops.get(id)?.abort();
+    this.#abortControllers.get(id)?.abort();
     const index = this.#waiting.findIndex(({ container }) => container.containerId === id);
     if (index < 0) return;
     this.#waiting.splice(index, 1);
-    this.#stops.delete(id);
+    this.#abortControllers.delete(id);
     this.#options.onInput({ kind: "fetch-failed", id, message: "cancelled" });
   }
 
   /** Aborts all fetches and resolves when they have stopped writing. */
   async stop(): Promise<void> {
     this.#waiting.length = 0;
-    for (const stop of this.#stops.values()) stop.abort();
+    for (const stop of this.#abortControllers.values()) stop.abort();
     await Promise.all(this.#inFlight);
   }
 
@@ -59,7 +59,7 @@ export class FetchQueue {
       if (next === undefined) return;
       const work = this.#fetch(next).then((input) => {
         this.#inFlight.delete(work);
-        this.#stops.delete(next.container.containerId);
+        this.#abortControllers.delete(next.container.containerId);
         this.#options.onInput(input);
         this.#startNext();
       });
@@ -67,7 +67,7 @@ export class FetchQueue {
     }
   }
 
-  async #fetch({ container, stop: { signal } }: Fetch): Promise<Input> {
+  async #fetch({ container, abortController: { signal } }: Fetch): Promise<Input> {
     const { containerId: id, sandbox: path, spec, uris = [] } = container;
     const { fetcher, sandboxes } = this.#options;
     try {

@@ -40,7 +40,7 @@ interface FetchItem {
   readonly writer: SandboxWriter;
   readonly signal: AbortSignal;
   /** See Download. */
-  readonly take?: Parameters<Download>[2];
+  readonly reserve?: Parameters<Download>[2];
 }
 
 const FILE_MODE = 0o644;
@@ -49,12 +49,12 @@ const EXECUTABLE_MODE = 0o755;
 class SandboxFetcher implements Fetcher {
   readonly #options: FetcherOptions;
   readonly #cache: DownloadCache;
-  readonly #web: HttpSource;
+  readonly #http: HttpSource;
 
   constructor(options: FetcherOptions) {
     this.#options = options;
     this.#cache = new DownloadCache(options.cacheDir, options.cacheBytesMax ?? FETCH_CACHE_BYTES_MAX);
-    this.#web = createHttpSource(options.environment ?? process.env);
+    this.#http = createHttpSource(options.environment ?? process.env);
   }
 
   async fetch({ sandbox, user, uris }: FetchRequest, signal: AbortSignal): Promise<void> {
@@ -100,8 +100,8 @@ class SandboxFetcher implements Fetcher {
    */
   async #fromCache(item: FetchItem, shouldExtract: boolean): Promise<boolean> {
     const { uri, user, name, writer, signal } = item;
-    const download: Download = async (path, stop, take) => {
-      const toCache = { writer: this.#writerTo(dirname(path)), name: basename(path), signal: stop, take };
+    const download: Download = async (path, stop, reserve) => {
+      const toCache = { writer: this.#writerTo(dirname(path)), name: basename(path), signal: stop, reserve };
       await this.#download({ ...item, ...toCache });
     };
     // Entries are per user, because users have different read permissions.
@@ -124,7 +124,7 @@ class SandboxFetcher implements Fetcher {
   }
 
   /** @returns the absolute path of the file */
-  #download({ uri, user, name, writer, signal, take }: FetchItem): Promise<string> {
+  #download({ uri, user, name, writer, signal, reserve }: FetchItem): Promise<string> {
     return withStallTimeout(
       this.#options.stallMs ?? FETCH_STALL_MS,
       signal,
@@ -135,7 +135,7 @@ class SandboxFetcher implements Fetcher {
         return writer.file(
           name,
           attributes,
-          take === undefined ? chunks : withReservation(chunks, bytes, take),
+          reserve === undefined ? chunks : withReservation(chunks, bytes, reserve),
         );
       },
     );
@@ -144,7 +144,7 @@ class SandboxFetcher implements Fetcher {
   async #open(value: string, user: string | null, signal: AbortSignal): Promise<FileSource> {
     const source = parseSource(value);
     if (source.kind === "file") return fileSource(source.path, user, signal);
-    const content = await this.#web(source.url, signal);
+    const content = await this.#http(source.url, signal);
     return { content, mode: FILE_MODE, bytes: Number(content.headers["content-length"] ?? 0) };
   }
 
@@ -157,13 +157,13 @@ class SandboxFetcher implements Fetcher {
 async function* withReservation(
   content: AsyncIterable<Uint8Array>,
   announced: number,
-  take: Parameters<Download>[2],
+  reserve: Parameters<Download>[2],
 ): AsyncGenerator<Uint8Array> {
   let reserved = announced;
-  await take(announced);
+  await reserve(announced);
   for await (const chunk of content) {
     reserved -= chunk.length;
-    if (reserved < 0) await take(-reserved);
+    if (reserved < 0) await reserve(-reserved);
     reserved = Math.max(reserved, 0);
     yield chunk;
   }

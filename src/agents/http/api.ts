@@ -45,8 +45,8 @@ export interface AgentApi extends AgentHttpOptions {
   readonly verbosity: Verbosity;
   /** The files that the client may read. */
   readonly files: FileSource;
-  readonly exposer: PrometheusRenderer;
-  readonly calls: CallTimes;
+  readonly metricsRenderer: PrometheusRenderer;
+  readonly callTimes: CallTimes;
   /** The requesting client; null if access control is disabled. */
   readonly client: ApiClient | null;
   /** Returns a signal that aborts when the container exits. */
@@ -68,8 +68,8 @@ export function createAgentApi(
   const rest = {
     files,
     client: null,
-    exposer: new PrometheusRenderer(),
-    calls: new CallTimes(),
+    metricsRenderer: new PrometheusRenderer(),
+    callTimes: new CallTimes(),
     exitSignal: createExitSignals(options.agent),
     startedMs: Date.now(),
     disableTimeout,

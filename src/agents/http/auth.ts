@@ -22,7 +22,7 @@ export type AgentRealm = "readonly" | "readwrite" | "executor";
 
 export interface AgentAccess {
   /** Whether each realm requires authentication. */
-  readonly asks: Readonly<Record<AgentRealm, boolean>>;
+  readonly requiresAuthentication: Readonly<Record<AgentRealm, boolean>>;
   admit(
     credential: RequestCredential,
     isAuthRequired: boolean,
@@ -32,20 +32,20 @@ export interface AgentAccess {
 
 /** An admitted client, with the authorization checks for its principal. */
 export class ApiClient {
-  readonly caller: Principal | null;
+  readonly principal: Principal | null;
   /** Whether executors must present their authentication tokens. */
   readonly requiresExecutorTokens: boolean;
   readonly #access: AgentAccess;
 
-  constructor(access: AgentAccess, caller: Principal | null) {
+  constructor(access: AgentAccess, principal: Principal | null) {
     this.#access = access;
-    this.caller = caller;
-    this.requiresExecutorTokens = access.asks.executor;
+    this.principal = principal;
+    this.requiresExecutorTokens = access.requiresAuthentication.executor;
   }
 
   /** Returns the rejection, or null if the client has all these permissions. */
   authorize(needs: readonly AuthorizationRequest[]): Rejection | null {
-    return findDenial(this.#access.acls(), this.caller, needs);
+    return findDenial(this.#access.acls(), this.principal, needs);
   }
 
   /**
@@ -59,10 +59,10 @@ export class ApiClient {
     name = "",
   ): Body {
     const acls = this.#access.acls();
-    if (permissions.every((permission) => isAllowedForAll(acls, this.caller, permission))) return response;
+    if (permissions.every((permission) => isAllowedForAll(acls, this.principal, permission))) return response;
     const viewer = {
       canView: (permission: AuthorizationRequest["permission"], subject: AclObject) =>
-        isVisible(acls, this.caller, permission, subject),
+        isVisible(acls, this.principal, permission, subject),
       framework: (id: string) => frameworkSubject(agentState, id),
     };
     return filterResponse(viewer, response, name) as Body;
@@ -80,7 +80,7 @@ export async function authenticate(
   realm: AgentRealm,
   isPublic: boolean,
 ): Promise<Result<ApiClient, Rejection>> {
-  const isAuthRequired = access.asks[realm] && !isPublic;
+  const isAuthRequired = access.requiresAuthentication[realm] && !isPublic;
   const admission = await Promise.resolve(access.admit(requestCredential(request), isAuthRequired)).catch(
     () => null,
   );
@@ -94,7 +94,8 @@ export async function authenticate(
 
 /** Returns the authorization subject of an active or completed framework on this agent. */
 export function frameworkSubject({ frameworks, history }: AgentState, id: string): AclObject | undefined {
-  const info = frameworks.get(id) ?? history.frameworks().find((past) => past.info.id?.value === id)?.info;
+  const info =
+    frameworks.get(id) ?? history.frameworks().find((completed) => completed.info.id?.value === id)?.info;
   if (info === undefined) return undefined;
   const { user, principal } = info;
   return { user, ...(principal === undefined ? {} : { principal }), ...workloadsOf(info.name) };

@@ -109,7 +109,7 @@ async function executeCall<Type extends string, Call extends Typed<Type>, Respon
   if (rejection !== null) return rejection;
   const handler = endpoint.handlers[type];
   if (read.isStream) api.disableTimeout(response.req);
-  else if (kind !== "records") api.calls.watch(endpoint.api, type, response);
+  else if (kind !== "records") api.callTimes.watch(endpoint.api, type, response);
   const result = await catchBadRecord(() =>
     handler(api, createExchange({ ...read, call }, response, format.value)),
   );
@@ -119,18 +119,20 @@ async function executeCall<Type extends string, Call extends Typed<Type>, Respon
 }
 
 function filterResponse<Response>(
-  { agent, client: visitor }: AgentApi,
-  { filtersResponse: hides, needs }: Pick<AgentCallSpec<string>, "filtersResponse" | "needs">,
+  { agent, client }: AgentApi,
+  { filtersResponse, needs }: Pick<AgentCallSpec<string>, "filtersResponse" | "needs">,
   result: Response,
 ): Response {
-  return hides === true && visitor !== null ? visitor.filterVisible(agent.state, needs, result) : result;
+  return filtersResponse === true && client !== null
+    ? client.filterVisible(agent.state, needs, result)
+    : result;
 }
 
 const PLAIN: MessageFormat = { encoding: "json", isRecords: false };
 
 /** Validates the call in the same order as Mesos, and returns its row. */
 function validateCall<Type extends string, Call extends Typed<Type>, Response>(
-  { rows, name, validate: fault }: Endpoint<Type, Call, Response>,
+  { rows, name, validate }: Endpoint<Type, Call, Response>,
   { call, isStream }: DecodedCall<Call>,
 ): Result<AgentCallSpec<Type>, Rejection> {
   const { type } = call;
@@ -139,9 +141,9 @@ function validateCall<Type extends string, Call extends Typed<Type>, Response>(
   const row = rows.find((candidate) => candidate.type === type);
   if (row === undefined) return err({ status: 501, text: "" });
   const part = type.toLowerCase();
-  if (row.part === "needed" && !Object.hasOwn(call, part))
+  if (row.payloadField === "needed" && !Object.hasOwn(call, part))
     return invalid(`Expecting '${part}' to be present`);
-  const error = fault?.(call) ?? null;
+  const error = validate?.(call) ?? null;
   if (error !== null) return invalid(error);
   if ((row.body === "records") === isStream) return ok(row);
   const text = isStream

@@ -64,7 +64,7 @@ function toWaitResponse({ exit }: CallReply): AgentResponseWaitContainer {
 }
 
 export async function killContainer(
-  { agent, client: visitor }: AgentApi,
+  { agent, client }: AgentApi,
   { call }: Exchange<AgentCall>,
 ): ContainerCallResult {
   const params = call.kill_container ?? call.kill_nested_container;
@@ -77,7 +77,7 @@ export async function killContainer(
     };
   }
   const name = signal === SIGTERM ? "SIGTERM" : "SIGKILL";
-  const by = visitor?.caller?.name;
+  const by = client?.principal?.name;
   const request = { do: "signal", path: toContainerPath(id), signal: name } as const;
   return await agent.containers.call(by === undefined ? request : { ...request, by });
 }

@@ -18,8 +18,8 @@ export const executorEndpoint: Endpoint<ExecutorCallName, ExecutorCall, Executor
   call: messageTypes.ExecutorCall,
   response: messageTypes.ExecutorEvent,
   validate: validateExecutorCall,
-  authorize: ({ agent, client: visitor }, _row, call) =>
-    visitor === null ? null : authorizeExecutor(visitor, agent.state, call),
+  authorize: ({ agent, client }, _row, call) =>
+    client === null ? null : authorizeExecutor(client, agent.state, call),
   handlers: {
     SUBSCRIBE: subscribe,
     UPDATE: forwardCall,
@@ -38,22 +38,22 @@ export function hasTokenlessExecutors({ containers }: AgentState): boolean {
 
 /** A token is valid only for the executor that it was issued to. */
 function authorizeExecutor(
-  { caller, requiresExecutorTokens: asksExecutors }: ApiClient,
+  { principal, requiresExecutorTokens }: ApiClient,
   agentState: AgentState,
   call: ExecutorCall,
 ): Rejection | null {
-  if (!asksExecutors) return null;
+  if (!requiresExecutorTokens) return null;
   const container = executorContainers(agentState, call.framework_id.value).find(
     ({ executorId }) => executorId === call.executor_id.value,
   );
-  const claims = caller?.executor;
+  const claims = principal?.executor;
   const hasOwnToken =
     claims !== undefined &&
     claims.frameworkId === call.framework_id.value &&
     claims.executorId === call.executor_id.value &&
     claims.containerId === container?.containerId;
   const predatesTokens = container !== undefined && container.hasToken !== true;
-  if (hasOwnToken || (caller === null && predatesTokens)) return null;
+  if (hasOwnToken || (principal === null && predatesTokens)) return null;
   return {
     status: 403,
     text: "An executor must present the token of its own container (MESOS_EXECUTOR_AUTHENTICATION_TOKEN)",
@@ -69,10 +69,10 @@ function forwardCall(
 
 async function subscribe(
   { agent }: AgentApi,
-  { call, stream, closed: over }: Exchange<ExecutorCall>,
+  { call, stream, closed }: Exchange<ExecutorCall>,
 ): Promise<HandlerResult<ExecutorEvent>> {
   const events = stream(messageTypes.ExecutorEvent);
-  over.addEventListener("abort", () => agent.executors.disconnected(events.id));
+  closed.addEventListener("abort", () => agent.executors.disconnected(events.id));
   const reply = await agent.executors.call(call, events);
   return reply.status === 200 ? null : reply;
 }

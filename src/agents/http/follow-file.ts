@@ -9,13 +9,13 @@ import { FOLLOW_CHUNK_BYTES, FOLLOW_POLL_MS } from "../limits.ts";
  */
 export async function* followFile(
   { handle, size }: OpenedFile,
-  ended: AbortSignal,
+  signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
-  const change = watchChanges(handle.fd, ended);
+  const change = watchChanges(handle.fd, signal);
   try {
     for (let offset = size; ; ) {
       // Checked before the read, so that data written before the abort is still delivered.
-      const isLast = ended.aborted;
+      const isLast = signal.aborted;
       const { buffer, bytesRead } = await handle.read(
         Buffer.alloc(FOLLOW_CHUNK_BYTES),
         0,
@@ -37,7 +37,7 @@ export async function* followFile(
 }
 
 /** Also polls, because inotify may be out of watches or miss a change. */
-function watchChanges(fd: number, ended: AbortSignal): { next(): Promise<void>; stop(): void } {
+function watchChanges(fd: number, signal: AbortSignal): { next(): Promise<void>; stop(): void } {
   let wake: () => void = () => undefined;
   let isChanged = false;
   const notify = () => {
@@ -46,7 +46,7 @@ function watchChanges(fd: number, ended: AbortSignal): { next(): Promise<void>; 
   };
   const watcher = watchDescriptor(fd, notify);
   const timer = setInterval(notify, FOLLOW_POLL_MS);
-  ended.addEventListener("abort", notify);
+  signal.addEventListener("abort", notify);
   return {
     async next() {
       if (!isChanged)
@@ -58,7 +58,7 @@ function watchChanges(fd: number, ended: AbortSignal): { next(): Promise<void>; 
     stop() {
       watcher?.close();
       clearInterval(timer);
-      ended.removeEventListener("abort", notify);
+      signal.removeEventListener("abort", notify);
     },
   };
 }

@@ -41,13 +41,13 @@ export const PATH_HANDLERS: Readonly<Record<AgentPath, PathHandler>> = {
   "/tepui/v1/agent/state": json(({ agent, version }) => ({ version, ...agent.status() })),
 };
 
-function json(make: (api: AgentApi, query: URLSearchParams) => unknown): PathHandler {
+function json(render: (api: AgentApi, query: URLSearchParams) => unknown): PathHandler {
   return async (api, request, response) => {
     const { searchParams } = new URL(request.url ?? "/", "http://agent");
-    const body = await make(api, searchParams);
-    const { client: visitor, agent } = api;
+    const body = await render(api, searchParams);
+    const { client, agent } = api;
     // Some responses are top-level lists of containers.
-    respondJson(response, visitor?.filterVisible(agent.state, VIEW_PERMISSIONS, body, "containers") ?? body);
+    respondJson(response, client?.filterVisible(agent.state, VIEW_PERMISSIONS, body, "containers") ?? body);
   };
 }
 
@@ -102,17 +102,16 @@ function usageJson(container: ContainerView): Json {
 }
 
 /** Maps the virtual and real paths of the known sandboxes and of the agent's log to their real paths. */
-function attachedFiles({ agent, logFile, client: visitor }: AgentApi): Readonly<Record<string, string>> {
+function attachedFiles({ agent, logFile, client }: AgentApi): Readonly<Record<string, string>> {
   const { containers: live, history, frameworks, settings } = agent.state;
-  const past = [
+  const completed = [
     ...[...frameworks.keys()].flatMap((id) => history.executorsOf(id)),
     ...history.frameworks().flatMap(({ executors }) => executors),
   ];
   const paths: Record<string, string> = logFile === undefined ? {} : { [AGENT_LOG_PATH]: logFile };
-  for (const { sandbox } of [...past, ...live.values()]) {
+  for (const { sandbox } of [...completed, ...live.values()]) {
     const dir = settings.absoluteSandbox(sandbox);
-    if (visitor?.authorize([{ permission: "view_tasks", object: sandboxSubject(agent.state, dir) }]))
-      continue;
+    if (client?.authorize([{ permission: "view_tasks", object: sandboxSubject(agent.state, dir) }])) continue;
     const latest = sandbox.replace(/[^/]+$/, "latest");
     paths[latest.replace(/^slaves\/[^/]+/, "")] = dir;
     paths[settings.absoluteSandbox(latest)] = dir;

@@ -20,21 +20,21 @@ export function currentMetrics({ agent, startedMs }: AgentApi): ReturnType<typeo
 /** `timeout` is validated but has no effect, because all values are available immediately. */
 export function metricsSnapshot(api: AgentApi, request: IncomingMessage, response: ServerResponse): void {
   const { searchParams } = new URL(request.url ?? "/", "http://agent");
-  const problem = validateMetricsTimeout(searchParams.get("timeout"));
-  if (problem !== null) sendRejection(response, { status: 400, text: problem });
+  const error = validateMetricsTimeout(searchParams.get("timeout"));
+  if (error !== null) sendRejection(response, { status: 400, text: error });
   else respondJson(response, Object.fromEntries(currentMetrics(api)));
 }
 
 /** Serves the metrics in the Prometheus text format. */
 export async function metricsText(
-  { agent, version, workDirectory, exposer, calls }: AgentApi,
+  { agent, version, workDirectory, metricsRenderer, callTimes }: AgentApi,
   _request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
   const isRegistered = agent.status().link.registered;
-  const { contentType, text } = await exposer.render([
+  const { contentType, text } = await metricsRenderer.render([
     ...agentMetrics(agent.state, { version, isRegistered }),
-    calls.metric(),
+    callTimes.metric(),
     ...machinePrometheusMetrics(machineLoad(), await diskSpace(workDirectory)),
   ]);
   const body = Buffer.from(text);

@@ -85,9 +85,9 @@ export const operatorEndpoint: Endpoint<AgentCallName, AgentCall, AgentResponse>
   call: messageTypes.AgentCall,
   response: messageTypes.AgentResponse,
   sanitize: stripUnrelatedFields,
-  authorize({ agent, client: visitor }, row, call) {
-    const rejection = visitor?.authorize(permissionsForCall(row, call, agent.state)) ?? null;
-    if (rejection !== null || visitor?.caller?.executor === undefined) return rejection;
+  authorize({ agent, client }, row, call) {
+    const rejection = client?.authorize(permissionsForCall(row, call, agent.state)) ?? null;
+    if (rejection !== null || client?.principal?.executor === undefined) return rejection;
     return requestsOtherUser(call, agent.state) ? OTHER_USER : null;
   },
 };

@@ -7,7 +7,7 @@ import type { AgentState } from "../views/agent-state.ts";
 import { isStandalone } from "../views/agent-state.ts";
 import { frameworkSubject } from "./auth.ts";
 
-interface Row {
+interface PermissionSpec {
   readonly needs: readonly Permission[];
   readonly filtersResponse?: true;
 }
@@ -16,11 +16,11 @@ interface Row {
 const PER_FILE_PERMISSIONS: ReadonlySet<Permission> = new Set(["access_sandboxes", "access_mesos_logs"]);
 
 export function permissionsForCall(
-  { needs, filtersResponse: hides }: Row,
+  { needs, filtersResponse }: PermissionSpec,
   call: AgentCall,
   agentState: AgentState,
 ): readonly AuthorizationRequest[] {
-  if (hides === true) return [];
+  if (filtersResponse === true) return [];
   const required = needs.filter((permission) => !PER_FILE_PERMISSIONS.has(permission));
   const container = targetContainer(call);
   if (container === undefined) return required.map((permission) => ({ permission, object: {} }));
@@ -43,12 +43,12 @@ export function permissionsForCall(
 export function permissionsForPath({
   path,
   needs,
-  filtersResponse: hides,
-}: Row & { readonly path: string }): readonly AuthorizationRequest[] {
+  filtersResponse,
+}: PermissionSpec & { readonly path: string }): readonly AuthorizationRequest[] {
   const required = needs.filter((permission) => !PER_FILE_PERMISSIONS.has(permission));
   // For a filtered list, only access to the endpoint is checked here. Its items are authorized one by one.
   const endpointPermissions =
-    hides === true ? required.filter((permission) => permission === "get_endpoints") : required;
+    filtersResponse === true ? required.filter((permission) => permission === "get_endpoints") : required;
   return endpointPermissions.map((permission) => ({
     permission,
     object: permission === "get_endpoints" ? { path } : {},

@@ -16,6 +16,6 @@ export const resourceProviderCalls = {
 } as const satisfies { readonly [Type in AgentCallName]?: Handler<AgentCall, AgentResponse> };
 
 function unknownType({ type = "", name = "" }: Partial<ResourceProviderInfo> = {}): Rejection {
-  const what = `Failed to validate resource provider config with type '${type}' and name '${name}'`;
-  return { status: 400, text: `${what}: Unknown local resource provider type '${type}'` };
+  const prefix = `Failed to validate resource provider config with type '${type}' and name '${name}'`;
+  return { status: 400, text: `${prefix}: Unknown local resource provider type '${type}'` };
 }

@@ -124,11 +124,8 @@ function findRoute(request: IncomingMessage): string {
   return matchRoute(ROUTES, unprefixed)?.route ?? unprefixed;
 }
 
-function isBlockedByRecovery(
-  { agent }: AgentApi,
-  { requiresRecovery: wantsRecovery }: AgentPathSpec,
-): boolean {
-  return wantsRecovery === true && agent.isRecovering;
+function isBlockedByRecovery({ agent }: AgentApi, { requiresRecovery }: AgentPathSpec): boolean {
+  return requiresRecovery === true && agent.isRecovering;
 }
 
 async function servePath(

@@ -92,13 +92,13 @@ async function streamOutputFiles(
   const open = (name: string) => files.open(join(attached.sandbox, name));
   const [stdout, stderr] = [await open("stdout"), attached.hasTerminal ? null : await open("stderr")];
   const offsetHeader = stdout.ok ? { [OUTPUT_OFFSET_HEADER]: stdout.value.size } : {};
-  const follow = (file: typeof stderr, ended: AbortSignal) =>
-    file?.ok ? followFile(file.value, ended) : null;
+  const follow = (file: typeof stderr, finished: AbortSignal) =>
+    file?.ok ? followFile(file.value, finished) : null;
   return await sendOutput(
     api,
     exchange,
     path,
-    (ended) => [follow(stdout, ended), follow(stderr, ended)],
+    (finished) => [follow(stdout, finished), follow(stderr, finished)],
     offsetHeader,
   );
 }
@@ -108,22 +108,22 @@ type Output = AsyncIterable<unknown> | null;
 /** @param outputs opens stdout and stderr, which may continue briefly after the container exits */
 async function sendOutput(
   api: AgentApi,
-  { stream, closed: over }: Exchange<AgentCall>,
+  { stream, closed }: Exchange<AgentCall>,
   path: ContainerPath,
-  outputs: (ended: AbortSignal) => readonly [stdout: Output, stderr: Output],
+  outputs: (finished: AbortSignal) => readonly [stdout: Output, stderr: Output],
   headers: Readonly<Record<string, number>> = {},
 ): Promise<null> {
   const response = stream(messageTypes.AgentProcessIO, headers);
   const sendHeartbeat = (): void => response.send(heartbeat());
   sendHeartbeat();
   const heartbeatTimer = setInterval(sendHeartbeat, PROCESS_IO_HEARTBEAT_MS);
-  const ended = AbortSignal.any([api.exitSignal(path), over]);
-  const [stdout, stderr] = outputs(ended);
+  const finished = AbortSignal.any([api.exitSignal(path), closed]);
+  const [stdout, stderr] = outputs(finished);
   const copies = [copy(stdout, "STDOUT", response), copy(stderr, "STDERR", response)];
   await Promise.race([
-    Promise.all([...copies, aborted(ended)]),
+    Promise.all([...copies, aborted(finished)]),
     // A leftover process may hold the output open.
-    aborted(ended).then(() => (over.aborted ? undefined : pause(SESSION_OUTPUT_MS_MAX))),
+    aborted(finished).then(() => (closed.aborted ? undefined : pause(SESSION_OUTPUT_MS_MAX))),
   ]);
   clearInterval(heartbeatTimer);
   response.close();
@@ -179,9 +179,11 @@ export async function attachInput(
   const path = toContainerPath(id);
   const streams = agent.containers.streams(path);
   const attached = agent.containers.attached(path);
-  const keyboard = attached?.keyboard();
+  const terminalInput = attached?.terminalInput();
   const input =
-    streams === undefined ? keyboard && { stdin: keyboard.keys, resize: keyboard.resize } : streams;
+    streams === undefined
+      ? terminalInput && { stdin: terminalInput.stdin, resize: terminalInput.resize }
+      : streams;
   if (input === undefined) return attached === undefined ? notRunning(path) : withoutTerminal(path);
   for await (const next of following) {
     const io = next.attach_container_input?.process_io;

@@ -59,13 +59,13 @@ function formatSubnet({ address, prefix }: Subnet): string {
  */
 export async function defaultBridge(
   subnet: Subnet | null,
-  publishes: boolean,
+  hasPortMappings: boolean,
 ): Promise<NetworkConfiguration> {
   const routes = parseRoutes(await readFile(ROUTES_FILE, "latin1"));
   const free = (subnet === null ? CANDIDATES : [subnet]).find(
     (each) => findConflictingRoute(each, routes) === undefined,
   );
-  if (free !== undefined) return configurationOf(free, publishes);
+  if (free !== undefined) return bridgeConfiguration(free, hasPortMappings);
   if (subnet === null)
     throw new Error("all default bridge subnets overlap with routes of this host: set --bridge-subnet");
   const conflict = findConflictingRoute(subnet, routes);
@@ -107,7 +107,7 @@ function bridgeName(subnet: Subnet): string {
   return `tepui-${createHash("sha256").update(formatSubnet(subnet)).digest("hex").slice(0, 8)}`;
 }
 
-function configurationOf(subnet: Subnet, publishes: boolean): NetworkConfiguration {
+function bridgeConfiguration(subnet: Subnet, hasPortMappings: boolean): NetworkConfiguration {
   const device = bridgeName(subnet);
   const ipam = {
     type: "host-local",
@@ -131,7 +131,7 @@ function configurationOf(subnet: Subnet, publishes: boolean): NetworkConfigurati
       // Needed where the FORWARD policy is DROP, for example on hosts with Docker.
       { type: "firewall" },
       // portmap is slow even without any mappings.
-      ...(publishes ? [{ type: "portmap", capabilities: { portMappings: true } }] : []),
+      ...(hasPortMappings ? [{ type: "portmap", capabilities: { portMappings: true } }] : []),
     ],
   };
 }

@@ -29,6 +29,6 @@ async function runOrThrow(
   argv: readonly string[],
   environment: Readonly<Record<string, string>>,
 ): Promise<void> {
-  const { succeeded: isWell, stderr, exitDescription: end } = await runProgram(argv, environment);
-  if (!isWell) throw new Error(stderr.trim() || `${argv.join(" ")}: ${end}`);
+  const { succeeded, stderr, exitDescription } = await runProgram(argv, environment);
+  if (!succeeded) throw new Error(stderr.trim() || `${argv.join(" ")}: ${exitDescription}`);
 }

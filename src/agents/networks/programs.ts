@@ -42,9 +42,9 @@ export async function runProgram(
   }
   try {
     const [code, signal] = (await once(child, "close")) as [number | null, NodeJS.Signals | null];
-    const end =
+    const exitDescription =
       signal === null ? `exit code ${code}` : `killed by ${signal} (the timeout is ${PLUGIN_MS_MAX} ms)`;
-    return { ...output, succeeded: code === 0, exitDescription: end };
+    return { ...output, succeeded: code === 0, exitDescription: exitDescription };
   } catch (error) {
     if (hasCode(error, "ENOENT")) throw new Error(`the program "${program}" was not found on the agent`);
     throw error;

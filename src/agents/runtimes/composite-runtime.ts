@@ -32,9 +32,9 @@ export function createCompositeRuntime(images: Runtime, plain: Runtime): Runtime
     async start(handler: (exit: ContainerExit) => void) {
       for (const runtime of both) await runtime.start(handler);
     },
-    launch: (spec: ContainerSpec, aside?: WithoutSlot) => {
+    launch: (spec: ContainerSpec, withoutSlot?: WithoutSlot) => {
       owners.set(spec.id, runtimeFor(spec));
-      return runtimeFor(spec).launch(spec, aside);
+      return runtimeFor(spec).launch(spec, withoutSlot);
     },
     preparePod: async (spec) => await plain.preparePod?.(spec),
     updateGpus: async (spec, pid) => await images.updateGpus?.(spec, pid),

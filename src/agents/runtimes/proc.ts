@@ -2,7 +2,7 @@
 // one boot.
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
-import { setImmediate as nextTurn, setTimeout as pause } from "node:timers/promises";
+import { setImmediate as nextTick, setTimeout as pause } from "node:timers/promises";
 
 /** Minimum interval between scans of /proc, so that a thousand tasks exiting together share a few scans. */
 const SCAN_INTERVAL_MS_MIN = 100;
@@ -158,7 +158,7 @@ async function liveProcesses(canSkip: (pid: number) => boolean): Promise<readonl
   const live: ProcessStat[] = [];
   const ids = (await processIds()).filter((pid) => !canSkip(pid));
   for (const [index, pid] of ids.entries()) {
-    if (index % STATS_PER_TICK === 0) await nextTurn();
+    if (index % STATS_PER_TICK === 0) await nextTick();
     const stat = statOf(pid);
     if (stat !== undefined && !hasExited(stat)) live.push(stat);
   }

@@ -12,18 +12,18 @@ import { pause } from "./pause.ts";
 import { createPipe } from "./pipes.ts";
 
 export interface TerminalFiles {
-  readonly keyboard: string;
+  readonly inputFifo: string;
   readonly flushed: string;
 }
 
 export function terminalFiles(dir: string): TerminalFiles {
-  return { keyboard: join(dir, "keyboard"), flushed: join(dir, "shown") };
+  return { inputFifo: join(dir, "keyboard"), flushed: join(dir, "shown") };
 }
 
 /** @param dir absolute path; created if missing */
 export async function createTerminalFiles(dir: string): Promise<TerminalFiles> {
   const files = terminalFiles(dir);
-  await createPipe(files.keyboard);
+  await createPipe(files.inputFifo);
   return files;
 }
 
@@ -32,14 +32,14 @@ export async function removeTerminalFiles(dir: string): Promise<void> {
 }
 
 /** Returns undefined if there is no open terminal. Closing the stream does not close the terminal. */
-export function openKeyboard(dir: string): Writable | undefined {
+export function openTerminalInput(dir: string): Writable | undefined {
   try {
     // Fails with ENXIO if the FIFO has no reader.
-    const fd = openSync(terminalFiles(dir).keyboard, constants.O_WRONLY | constants.O_NONBLOCK);
-    const keyboard = new Socket({ fd, readable: false, writable: true });
+    const fd = openSync(terminalFiles(dir).inputFifo, constants.O_WRONLY | constants.O_NONBLOCK);
+    const input = new Socket({ fd, readable: false, writable: true });
     // The terminal may close before all input is read.
-    keyboard.on("error", () => undefined);
-    return keyboard;
+    input.on("error", () => undefined);
+    return input;
   } catch (error) {
     if (["ENOENT", "ENXIO"].includes((error as NodeJS.ErrnoException).code ?? "")) return undefined;
     throw error;
@@ -48,8 +48,8 @@ export function openKeyboard(dir: string): Writable | undefined {
 
 /** Resolves when an exited container's terminal output has been flushed to its sandbox, or after a timeout. */
 export async function waitUntilFlushed(dir: string, clock: Clock): Promise<void> {
-  const { keyboard, flushed } = terminalFiles(dir);
-  if (!existsSync(keyboard)) return;
+  const { inputFifo, flushed } = terminalFiles(dir);
+  if (!existsSync(inputFifo)) return;
   for (let waitedMs = 0; waitedMs < TERMINAL_FLUSH_TIMEOUT_MS; waitedMs += SETTLE_POLL_MS) {
     if (existsSync(flushed)) return;
     await pause(clock, SETTLE_POLL_MS);

@@ -103,12 +103,12 @@ function unsupportedLaunchFeatures(
   { command, container = { type: "MESOS" }, resources = [] }: ContainerLaunchRequest,
   parent: ContainerRecord | null,
 ): readonly string[] {
-  const around = parent === null ? undefined : parentSandbox(settings, parent);
+  const parentPaths = parent === null ? undefined : parentSandbox(settings, parent);
   const gpus = countGpus(resources) > 0 ? ["gpus for a container without a task"] : [];
   const others = resources.filter(({ name }) => name !== "gpus");
   return [
     ...gpus,
-    ...unsupportedFeatures({ command, container, resources: others }, settings.runtime, around),
+    ...unsupportedFeatures({ command, container, resources: others }, settings.runtime, parentPaths),
   ];
 }
 

@@ -36,7 +36,7 @@ import type { Effect } from "./effects.ts";
 
 export interface SupervisorSettings {
   /** The identity of the machine that the agent runs on. */
-  readonly place: MachineIdentity;
+  readonly machineIdentity: MachineIdentity;
   readonly runtime: RuntimeName;
   /** As advertised; `id` is not set. */
   readonly info: AgentInfo;
@@ -49,8 +49,8 @@ export interface SupervisorSettings {
   /** Names of the GPUs available to containers; none if omitted. */
   readonly gpus?: readonly string[];
   /** Executors are issued authentication tokens. */
-  readonly givesTokens?: true;
-  readonly sandboxKeptMs: number;
+  readonly issuesTokens?: true;
+  readonly sandboxRetentionMs: number;
   readonly executorRegistrationMsMax: number;
   readonly executorReregistrationMsMax: number;
   /** Absolute path of a sandbox. */
@@ -81,7 +81,7 @@ export interface Core {
   /** Identifies this agent process among all processes with the same agent id. */
   readonly instance: string;
   /** The machine on which the agent last registered; null if it was not recorded. */
-  place: MachineIdentity | null;
+  registeredMachine: MachineIdentity | null;
   /** Set while the agent is draining: its tasks are killed and new ones are dropped. */
   drain: DrainRequest | null;
   /** Wall-clock time at which the drain started, or at which this process started if that is later. */
@@ -135,7 +135,7 @@ export function createCore(settings: SupervisorSettings, random: Random, logger:
     now: { wallMs: 0, steadyMs: 0, monotonicMs: 0 },
     agentId: null,
     instance: randomUuid(random),
-    place: null,
+    registeredMachine: null,
     drain: null,
     drainSinceMs: 0,
     shutdown: null,
@@ -179,7 +179,7 @@ function loadRecord(core: Core, key: string, record: unknown): void {
   else if (kind === "framework") core.frameworks.set(key.slice(kind.length + 1), record as FrameworkInfo);
   else if (kind === "container") indexContainer(core, record as ContainerRecord);
   else if (kind === "task") indexTask(core, record as TaskRecord);
-  else if (key === MACHINE_IDENTITY_KEY) core.place = record as MachineIdentity;
+  else if (key === MACHINE_IDENTITY_KEY) core.registeredMachine = record as MachineIdentity;
   else if (key === REGISTRATION_KEY) core.registration = (record as RegistrationRecord).registration;
   else if (kind === "volume") core.volumes.set((record as VolumeRecord).path, record as VolumeRecord);
   else if (kind === "past")

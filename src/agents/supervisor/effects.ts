@@ -88,8 +88,8 @@ export type Effect =
       readonly limits: ContainerLimits;
     }
   | { readonly do: "remove-sandbox"; readonly path: string }
-  | { readonly do: "create-volume"; readonly place: VolumeLocation }
-  | { readonly do: "remove-volume"; readonly place: VolumeLocation }
+  | { readonly do: "create-volume"; readonly location: VolumeLocation }
+  | { readonly do: "remove-volume"; readonly location: VolumeLocation }
   | {
       readonly do: "attach-volumes";
       readonly taskKey: string;

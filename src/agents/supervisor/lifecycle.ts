@@ -80,14 +80,14 @@ function failLaunch(core: Core, id: ContainerId, message: string, code?: Runtime
     core,
     container,
     container.ending === null
-      ? { how: "not-launched", message, ...(code === undefined ? {} : { code }) }
-      : { how: "cancelled" },
+      ? { kind: "not-launched", message, ...(code === undefined ? {} : { code }) }
+      : { kind: "cancelled" },
   );
 }
 
 export function onLaunchCanceled(core: Core, id: ContainerId): void {
   const container = core.containers.get(id);
-  if (container?.phase === "launching") finalizeContainer(core, container, { how: "cancelled" });
+  if (container?.phase === "launching") finalizeContainer(core, container, { kind: "cancelled" });
 }
 
 export function onExited(core: Core, exit: ContainerExit): void {
@@ -103,7 +103,7 @@ export function onExited(core: Core, exit: ContainerExit): void {
 /** An unobserved exit is reported as unknown, unless a termination or an OOM kill explains it. */
 function toOutcome({ ending }: ContainerRecord, exit: ContainerExit): ContainerOutcome {
   const isUnknown = exit.isUnseen === true && ending === null && !exit.outOfMemory;
-  return isUnknown ? { how: "vanished" } : { how: "exited", exit };
+  return isUnknown ? { kind: "vanished" } : { kind: "exited", exit };
 }
 
 /**
@@ -123,7 +123,7 @@ function finalizeContainer(core: Core, container: ContainerRecord, outcome: Cont
   if (streamId !== null) emitEffect(core, { do: "executor-close", streamId });
   dropExecutorIndex(core, container);
   hooksFor(container).onTerminated(core, container, outcome);
-  respondToWaits(core, container, outcome.how === "exited" ? outcome.exit.waitStatus : null);
+  respondToWaits(core, container, outcome.kind === "exited" ? outcome.exit.waitStatus : null);
   removeFromRuntime(core, container);
   const parent = container.parent === undefined ? undefined : core.containers.get(container.parent);
   if (parent?.phase === "ended") delete container.exit;
@@ -141,7 +141,7 @@ function removeFromRuntime(core: Core, { containerId: id, spec }: ContainerRecor
 /** Cancels or kills the nested containers, and discards their exit statuses, which can no longer be requested. */
 function terminateChildren(core: Core, { containerId }: ContainerRecord, outcome: ContainerOutcome): void {
   for (const child of nestedContainers(core, containerId)) {
-    if (child.phase === "launching" && outcome.how !== "exited") finalizeContainer(core, child, outcome);
+    if (child.phase === "launching" && outcome.kind !== "exited") finalizeContainer(core, child, outcome);
     else terminateContainer(core, child, "parent-gone", 0);
     if (child.phase !== "ended") continue;
     delete child.exit;
@@ -162,7 +162,7 @@ function updatePodAfterExit(core: Core, container: ContainerRecord): void {
   }
   if (live.length > 0) return;
   finalizeContainer(core, pod, {
-    how: "exited",
+    kind: "exited",
     exit: { id: pod.containerId, waitStatus: 0, outOfMemory: false },
   });
 }
@@ -195,10 +195,10 @@ function handleMissingContainer(core: Core, container: ContainerRecord): void {
     if (phase === "running") resume(core, container, 0);
     else fetchAndLaunch(core, container);
   } else if (waitsForPod(core, container)) return;
-  else if (ending?.duringLaunch) finalizeContainer(core, container, { how: "cancelled" });
-  else if (phase === "running") finalizeContainer(core, container, { how: "vanished" });
+  else if (ending?.duringLaunch) finalizeContainer(core, container, { kind: "cancelled" });
+  else if (phase === "running") finalizeContainer(core, container, { kind: "vanished" });
   else if (hasNeverStarted(core, container)) fetchAndLaunch(core, container);
-  else finalizeContainer(core, container, { how: "dropped" });
+  else finalizeContainer(core, container, { kind: "dropped" });
 }
 
 /**

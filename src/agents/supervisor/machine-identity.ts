@@ -4,20 +4,28 @@ import { MACHINE_IDENTITY_KEY } from "../checkpoints/records.ts";
 import type { Core } from "./core.ts";
 
 /** Both ids must differ: a containerized agent may get a new machine id at each start on the same running kernel. */
-export function hasMovedMachine({ place, settings }: Core): boolean {
-  if (place === null || place.machineId === null || settings.place.machineId === null) return false;
-  return place.machineId !== settings.place.machineId && place.bootId !== settings.place.bootId;
+export function hasMovedMachine({ registeredMachine, settings }: Core): boolean {
+  if (
+    registeredMachine === null ||
+    registeredMachine.machineId === null ||
+    settings.machineIdentity.machineId === null
+  )
+    return false;
+  return (
+    registeredMachine.machineId !== settings.machineIdentity.machineId &&
+    registeredMachine.bootId !== settings.machineIdentity.bootId
+  );
 }
 
 /** Whether the machine has rebooted since the last registration with this work directory. */
-export function hasRebooted({ place, settings }: Core): boolean {
-  return place !== null && place.bootId !== settings.place.bootId;
+export function hasRebooted({ registeredMachine, settings }: Core): boolean {
+  return registeredMachine !== null && registeredMachine.bootId !== settings.machineIdentity.bootId;
 }
 
 /** Records the current machine after a successful registration. */
 export function saveMachineIdentity(core: Core): void {
-  const { machineId, bootId } = core.settings.place;
-  if (core.place?.machineId === machineId && core.place.bootId === bootId) return;
-  core.place = { machineId, bootId };
-  core.dirty.set(MACHINE_IDENTITY_KEY, core.place);
+  const { machineId, bootId } = core.settings.machineIdentity;
+  if (core.registeredMachine?.machineId === machineId && core.registeredMachine.bootId === bootId) return;
+  core.registeredMachine = { machineId, bootId };
+  core.dirty.set(MACHINE_IDENTITY_KEY, core.registeredMachine);
 }

@@ -59,7 +59,7 @@ export function newContainer(
     executor,
     sandbox,
     spec,
-    ...(executor !== null && settings.givesTokens === true ? { hasToken: true } : {}),
+    ...(executor !== null && settings.issuesTokens === true ? { hasToken: true } : {}),
     graceMs,
     phase: "launching",
     pid: 0,

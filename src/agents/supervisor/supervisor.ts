@@ -8,7 +8,7 @@ import type { Change } from "../checkpoints/checkpoints.ts";
 import type { ContainerRecord, VolumeIdentity } from "../checkpoints/records.ts";
 import { isTerminal } from "../checkpoints/records.ts";
 import { onCheckCompleted, onCheckDue } from "../checks/checks.ts";
-import { SANDBOX_SWEEP_MS, SANDBOXES_KEPT_MAX } from "../limits.ts";
+import { SANDBOX_SWEEP_MS, SANDBOXES_RETAINED_MAX } from "../limits.ts";
 import { networkJoined } from "../networks/recovery.ts";
 import {
   applyVolumeList,
@@ -267,9 +267,9 @@ const containerDeadlines: Readonly<Record<string, (core: Core, container: Contai
 /** Garbage-collects the sandboxes that exceed the retention period or count, and schedules the next run. */
 export function sweepSandboxes(core: Core): void {
   const oldestFirst = [...core.sandboxes.values()].sort((a, b) => a.endedMs - b.endedMs);
-  const surplus = oldestFirst.length - SANDBOXES_KEPT_MAX;
+  const surplus = oldestFirst.length - SANDBOXES_RETAINED_MAX;
   oldestFirst.forEach((sandbox, index) => {
-    if (index >= surplus && sandbox.endedMs + core.settings.sandboxKeptMs > core.now.steadyMs) return;
+    if (index >= surplus && sandbox.endedMs + core.settings.sandboxRetentionMs > core.now.steadyMs) return;
     emitEffect(core, { do: "remove-sandbox", path: sandbox.path });
     forgetSandbox(core, sandbox.path);
   });

@@ -22,7 +22,7 @@ export function mesosMetrics(
     ...counterMetrics(agentState),
     ...Object.fromEntries(ALWAYS_ZERO.map((name) => [name, 0])),
     "gc/path_removals_pending": agentState.sandboxes.size,
-    "slave/executor_directory_max_allowed_age_secs": agentState.settings.sandboxKeptMs / 1_000,
+    "slave/executor_directory_max_allowed_age_secs": agentState.settings.sandboxRetentionMs / 1_000,
     "slave/frameworks_active": agentState.frameworks.size,
     "slave/registered": info.isRegistered ? 1 : 0,
     "slave/uptime_secs": info.uptimeMs / 1_000,
@@ -41,8 +41,8 @@ const ALWAYS_ZERO = [
   "slave/recovery_errors",
 ] as const;
 
-function counterMetrics({ counters: traffic }: AgentState): Readonly<Record<string, number>> {
-  const { statusUpdates, messages, launchFailures } = traffic;
+function counterMetrics({ counters }: AgentState): Readonly<Record<string, number>> {
+  const { statusUpdates, messages, launchFailures } = counters;
   return {
     "slave/container_launch_errors": launchFailures,
     "slave/valid_status_updates": statusUpdates.valid,
@@ -72,7 +72,7 @@ function resourceGauges(agentState: AgentState): Readonly<Record<string, number>
 interface TaskCounts {
   readonly live: Readonly<Record<string, number>>;
   /** Includes terminal tasks that are not yet acknowledged. */
-  readonly ended: Readonly<Record<string, number>>;
+  readonly terminal: Readonly<Record<string, number>>;
 }
 
 export function countTasks({ tasks, history }: AgentState): TaskCounts {
@@ -80,7 +80,7 @@ export function countTasks({ tasks, history }: AgentState): TaskCounts {
   const countIn = (state: TaskState) => states.filter((candidate) => candidate === state).length;
   return {
     live: Object.fromEntries(LIVE_STATES.map((state) => [shortStateName(state), countIn(state)])),
-    ended: Object.fromEntries(
+    terminal: Object.fromEntries(
       TERMINAL_STATES.map((state) => [
         shortStateName(state),
         countIn(state) + history.completedTaskCount(state),
@@ -90,8 +90,8 @@ export function countTasks({ tasks, history }: AgentState): TaskCounts {
 }
 
 function taskMetrics(agentState: AgentState): Readonly<Record<string, number>> {
-  const { live, ended } = countTasks(agentState);
-  const all = Object.entries({ ...live, ...ended });
+  const { live, terminal } = countTasks(agentState);
+  const all = Object.entries({ ...live, ...terminal });
   return Object.fromEntries(all.map(([state, count]) => [`slave/tasks_${state}`, count]));
 }
 

@@ -19,8 +19,8 @@ export function agentMetrics(
   agentState: AgentState,
   info: { readonly version: string; readonly isRegistered: boolean },
 ): readonly MetricFamily[] {
-  const { counters: traffic, agentId, settings, sandboxes, frameworks } = agentState;
-  const { live, ended } = countTasks(agentState);
+  const { counters, agentId, settings, sandboxes, frameworks } = agentState;
+  const { live, terminal } = countTasks(agentState);
   const { registering, running, terminated } = countContainers(agentState);
   return [
     gauge("tepui_agent_info", "Always 1; the labels identify the agent.", [
@@ -34,20 +34,24 @@ export function agentMetrics(
     counter(
       "tepui_agent_tasks_ended_total",
       "Tasks that reached a terminal state, by state.",
-      byLabel("state", ended),
+      byLabel("state", terminal),
     ),
     gauge("tepui_agent_containers", "Live containers, by state.", byLabel("state", { registering, running })),
     counter("tepui_agent_containers_ended_total", "Containers that terminated.", terminated),
-    counter("tepui_agent_launch_failures_total", "Containers that failed to launch.", traffic.launchFailures),
+    counter(
+      "tepui_agent_launch_failures_total",
+      "Containers that failed to launch.",
+      counters.launchFailures,
+    ),
     counter(
       "tepui_agent_status_updates_total",
       "Task status updates; invalid means that the update was dropped.",
-      byLabel("outcome", { ...traffic.statusUpdates }),
+      byLabel("outcome", { ...counters.statusUpdates }),
     ),
     counter(
       "tepui_agent_messages_total",
       "Messages between frameworks and executors; invalid means that the executor was not connected.",
-      byLabel("outcome", { ...traffic.messages }),
+      byLabel("outcome", { ...counters.messages }),
     ),
     gauge(
       "tepui_agent_sandboxes_kept",

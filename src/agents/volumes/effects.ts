@@ -22,7 +22,7 @@ export async function performVolumeEffect(dependencies: Dependencies, effect: Vo
   );
   if (effect.do === "attach-volumes")
     return { kind: "volumes-attached", taskKey: effect.taskKey, error: failure };
-  const { path } = effect.place;
+  const { path } = effect.location;
   if (failure !== null) return { kind: "volume-failed", path, message: failure };
   return { kind: effect.do === "create-volume" ? "volume-created" : "volume-removed", path };
 }
@@ -38,9 +38,9 @@ async function attach(runtime: Runtime, { spec, pid, mounts }: Attachment): Prom
 async function execute({ volumes, runtime }: Dependencies, effect: VolumeEffect): Promise<void> {
   switch (effect.do) {
     case "create-volume":
-      return volumes.make(effect.place);
+      return volumes.create(effect.location);
     case "remove-volume":
-      return volumes.remove(effect.place);
+      return volumes.remove(effect.location);
     case "attach-volumes":
       return attach(runtime, effect);
     default:

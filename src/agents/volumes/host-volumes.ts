@@ -16,7 +16,7 @@ export function createHostVolumes(workDir: string): Volumes {
   const absolute = (path: string) => resolve(workDir, path);
   return {
     absolute,
-    make: ({ path, mounted }) => {
+    create: ({ path, mounted }) => {
       const dir = absolute(path);
       const work = () => (mounted ? assertMounted(dir) : createVolume(dir));
       return withErrorContext(`cannot create the persistent volume at ${dir}`, work);

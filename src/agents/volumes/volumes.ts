@@ -29,9 +29,9 @@ export function applyVolumeList(core: Core, { registration, asOf, volumes }: Age
   for (const record of core.volumes.values()) if (record.knownBy === registration) reactivate(core, record);
   const desired = new Map<string, DesiredVolume>();
   for (const volume of volumes) {
-    const place = findLocation(core, volume);
-    if (place.ok) desired.set(place.value.path, { ...identityOf(volume), ...place.value });
-    else core.logger.error("volume rejected", { role: volume.role, id: volume.id, reason: place.error });
+    const location = findLocation(core, volume);
+    if (location.ok) desired.set(location.value.path, { ...identityOf(volume), ...location.value });
+    else core.logger.error("volume rejected", { role: volume.role, id: volume.id, reason: location.error });
   }
   for (const record of core.volumes.values()) {
     if (!desired.has(record.path)) handleUnlisted(core, record, asOf);
@@ -145,12 +145,12 @@ export function advanceVolume(core: Core, record: VolumeRecord): void {
   switch (phase) {
     case "making":
       core.volumesBusy.add(path);
-      emitEffect(core, { do: "create-volume", place: { path, mounted } });
+      emitEffect(core, { do: "create-volume", location: { path, mounted } });
       return;
     case "removing":
       if (isVolumeInUse(core, path)) return;
       core.volumesBusy.add(path);
-      emitEffect(core, { do: "remove-volume", place: { path, mounted } });
+      emitEffect(core, { do: "remove-volume", location: { path, mounted } });
       return;
     case "ready":
     case "kept":

@@ -3,7 +3,7 @@
 // properties are immutable and compared by identity; equal constraint sets share a table.
 import type { AgentId } from "../../kernel/ids.ts";
 import { type ConstraintFailure, findConstraintFailures, satisfies } from "./evaluate.ts";
-import { EVALUATION_COST, VERDICT_BYTES_MAX } from "./limits.ts";
+import { EVALUATION_COST, RESULT_CACHE_BYTES_MAX } from "./limits.ts";
 import type { AgentProperties, RoleConstraints } from "./model.ts";
 import { RegexCache } from "./regex.ts";
 
@@ -17,7 +17,7 @@ export interface AgentSlot {
   properties: AgentProperties;
   /** Incremented when the agent's properties change. */
   version: number;
-  counted: {
+  exclusionCount: {
     readonly generation: number;
     readonly version: number;
     readonly gpu: boolean;
@@ -30,7 +30,7 @@ export interface AgentSlot {
 
 interface Table {
   readonly constraints: RoleConstraints;
-  verdicts: Uint8Array;
+  results: Uint8Array;
   /** Agents below this index have been evaluated, unless their properties have changed since. */
   filled: number;
   /** The cycle that last used this table. */
@@ -68,7 +68,7 @@ export class ConstraintCache {
   #behind = false;
 
   constructor({
-    bytesMax = VERDICT_BYTES_MAX,
+    bytesMax = RESULT_CACHE_BYTES_MAX,
     workMax = Number.POSITIVE_INFINITY,
   }: ConstraintCacheOptions = {}) {
     this.#bytesMax = bytesMax;
@@ -127,7 +127,12 @@ export class ConstraintCache {
     const cached = this.#slots.get(agentId);
     if (cached?.properties === properties) return cached;
     if (cached === undefined) {
-      const slot: AgentSlot = { index: this.#slotsByIndex.length, properties, version: 0, counted: null };
+      const slot: AgentSlot = {
+        index: this.#slotsByIndex.length,
+        properties,
+        version: 0,
+        exclusionCount: null,
+      };
       this.#slots.set(agentId, slot);
       this.#slotsByIndex.push(slot);
       return slot;
@@ -142,12 +147,12 @@ export class ConstraintCache {
     const table = this.#tableFor(constraints, slot.index);
     if (table === null) return this.#evaluate(constraints, slot) === EXCLUDED;
     if (slot.index >= table.filled) this.#fill(table);
-    const cached = table.verdicts[slot.index] ?? UNKNOWN;
+    const cached = table.results[slot.index] ?? UNKNOWN;
     if (cached !== UNKNOWN) return cached === EXCLUDED;
     if (!this.#hasBudget()) return true;
-    const verdict = this.#evaluate(constraints, slot);
-    table.verdicts[slot.index] = verdict;
-    return verdict === EXCLUDED;
+    const result = this.#evaluate(constraints, slot);
+    table.results[slot.index] = result;
+    return result === EXCLUDED;
   }
 
   /** Returns the memoized JSON of an immutable object, for use as a cache key. */
@@ -167,7 +172,7 @@ export class ConstraintCache {
   #fill(table: Table): void {
     while (table.filled < this.#slotsByIndex.length && this.#hasBudget()) {
       const slot = this.#slotsByIndex[table.filled];
-      if (slot !== undefined) table.verdicts[slot.index] = this.#evaluate(table.constraints, slot);
+      if (slot !== undefined) table.results[slot.index] = this.#evaluate(table.constraints, slot);
       table.filled++;
     }
   }
@@ -190,14 +195,14 @@ export class ConstraintCache {
   #tableFor(constraints: RoleConstraints, index: number): Table | null {
     const key = this.keyOf(constraints);
     const cached = this.#tables.get(key);
-    if (cached !== undefined && index < cached.verdicts.length) return cached;
+    if (cached !== undefined && index < cached.results.length) return cached;
     let capacity = INITIAL_CAPACITY;
     while (capacity < this.#slotsByIndex.length) capacity *= 2;
-    const before = cached?.verdicts ?? new Uint8Array(0);
+    const before = cached?.results ?? new Uint8Array(0);
     if (!this.#evictFor(capacity - before.length, key)) return null;
-    const verdicts = new Uint8Array(capacity);
-    verdicts.set(before);
-    const table = { constraints, verdicts, filled: cached?.filled ?? 0, usedIn: this.#cycle };
+    const results = new Uint8Array(capacity);
+    results.set(before);
+    const table = { constraints, results, filled: cached?.filled ?? 0, usedIn: this.#cycle };
     this.#tables.set(key, table);
     this.#bytes += capacity - before.length;
     return table;
@@ -205,11 +210,11 @@ export class ConstraintCache {
 
   /** Never evicts tables that this cycle uses, to avoid thrashing. */
   #evictFor(bytes: number, keepKey: string): boolean {
-    for (const [oldest, { verdicts, usedIn }] of this.#tables) {
+    for (const [oldest, { results, usedIn }] of this.#tables) {
       if (this.#bytes + bytes <= this.#bytesMax) return true;
       if (oldest === keepKey || usedIn === this.#cycle) continue;
       this.#tables.delete(oldest);
-      this.#bytes -= verdicts.length;
+      this.#bytes -= results.length;
     }
     return this.#bytes + bytes <= this.#bytesMax;
   }
@@ -224,8 +229,8 @@ export class ConstraintCache {
 
   #invalidateAgent(slot: AgentSlot): void {
     slot.version++;
-    for (const { verdicts } of this.#tables.values()) {
-      if (slot.index < verdicts.length) verdicts[slot.index] = UNKNOWN;
+    for (const { results } of this.#tables.values()) {
+      if (slot.index < results.length) results[slot.index] = UNKNOWN;
     }
   }
 

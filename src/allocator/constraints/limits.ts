@@ -22,7 +22,7 @@ export const COMPILED_REGEXES_MAX = 128;
 export const MATCHES_PER_COMPILATION_MAX = 256;
 
 /** Maximum size of the result cache, at one byte per constraint set and agent. Further results are not cached. */
-export const VERDICT_BYTES_MAX = 256 * 1024 * 1024;
+export const RESULT_CACHE_BYTES_MAX = 256 * 1024 * 1024;
 
 /** The cost of one constraint evaluation, about 0.1 µs. This is the unit of WORK_PER_CYCLE_MAX. */
 export const EVALUATION_COST = 1;

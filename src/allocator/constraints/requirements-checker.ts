@@ -122,12 +122,12 @@ export class RequirementsChecker {
   /** Returns an upper bound on the excluded clients that the agent's `blocked` also counts. */
   countExcludedAndBlocked(agentId: AgentId, agent: AgentEntry): number {
     const candidate = this.#candidateOf(agentId, agent.free);
-    const isShort = !meetsMinimum(agent.free, this.#minimums[GLOBAL] ?? []);
+    const isBelowMinimum = !meetsMinimum(agent.free, this.#minimums[GLOBAL] ?? []);
     this.#work.done += agent.filters.size;
     let count = 0;
     for (const [clientNumber, filters] of agent.filters) {
       const requirements = this.#byClient.get(clientNumber);
-      if (requirements === undefined && !isShort) continue;
+      if (requirements === undefined && !isBelowMinimum) continue;
       if ((requirements === undefined || this.#isUnmet(requirements, candidate)) && isBlocking(filters))
         count++;
     }
@@ -184,7 +184,7 @@ export class RequirementsChecker {
   #countExcludedByOwnRequirements(agentId: AgentId, agent: AgentEntry): number {
     const candidate = this.#candidateOf(agentId, agent.free);
     const { slot } = candidate;
-    const { counted, version } = slot;
+    const { exclusionCount: counted, version } = slot;
     const isSame = counted?.generation === this.#generation && counted.version === version;
     const { gpu, remote, free } = agent;
     const isSameAgent = counted?.gpu === gpu && counted.remote === remote && counted.free === free;
@@ -195,7 +195,7 @@ export class RequirementsChecker {
       if (isEligible(requirements.access, agent) && this.#isUnmet(requirements, candidate)) count++;
     }
     if (!this.#cache.isBehind)
-      slot.counted = { generation: this.#generation, version, gpu, remote, free, count };
+      slot.exclusionCount = { generation: this.#generation, version, gpu, remote, free, count };
     return count;
   }
 
@@ -253,6 +253,8 @@ export function shortfallOf(
   free: Resources,
   set: Readonly<Record<string, number>>,
 ): Readonly<Record<string, number>> {
-  const lacks = Object.entries(set).map(([name, millis]) => [name, millis - scalarOf(free, name)] as const);
-  return Object.fromEntries(lacks.filter(([, millis]) => millis > 0));
+  const shortfalls = Object.entries(set).map(
+    ([name, millis]) => [name, millis - scalarOf(free, name)] as const,
+  );
+  return Object.fromEntries(shortfalls.filter(([, millis]) => millis > 0));
 }

@@ -79,7 +79,7 @@ export class AllocationCycle {
   readonly #checker: RequirementsChecker;
   readonly #observer: CycleObserver | null;
   readonly #ranking: Ranking;
-  readonly #meta = new TraitsCache();
+  readonly #traits = new TraitsCache();
   /** Null if no role has a quota. */
   readonly #headroom: QuotaHeadroom | null;
   readonly #allocations = new AllocationList();
@@ -105,7 +105,7 @@ export class AllocationCycle {
     this.#checker = checker;
     this.#observer = observer;
     this.#ranking = rank(s, options, context.ranking ?? null);
-    this.#headroom = s.quotas.size === 0 ? null : new QuotaHeadroom(s, this.#meta);
+    this.#headroom = s.quotas.size === 0 ? null : new QuotaHeadroom(s, this.#traits);
     const isOptimistic = (options.optimisticAfterMs ?? null) !== null;
     this.#optimistic = isOptimistic ? new OptimisticOffers(s, now, options.outstanding?.() ?? []) : null;
     for (const { role, resources, agentId } of this.#optimistic?.optimistic() ?? []) {
@@ -127,8 +127,8 @@ export class AllocationCycle {
     const afterMs = this.#options.optimisticAfterMs ?? null;
     if (this.#optimistic === null || afterMs === null) return { made: this.#allocations.list, next: null };
     const clients = clientsIn(this.#ranking.groups);
-    const terms = this.#optimisticContext(afterMs, workMax, mayWait);
-    const { made, next } = this.#optimistic.makeOffers(terms, clients, this.#allocations.list, from);
+    const context = this.#optimisticContext(afterMs, workMax, mayWait);
+    const { made, next } = this.#optimistic.makeOffers(context, clients, this.#allocations.list, from);
     return { made: made.length === 0 ? this.#allocations.list : [...this.#allocations.list, ...made], next };
   }
 
@@ -168,7 +168,13 @@ export class AllocationCycle {
   }
 
   #obstacleContext(): ObstacleContext {
-    return { s: this.#s, now: this.#now, checker: this.#checker, meta: this.#meta, headroom: this.#headroom };
+    return {
+      s: this.#s,
+      now: this.#now,
+      checker: this.#checker,
+      traits: this.#traits,
+      headroom: this.#headroom,
+    };
   }
 
   #allocateGuarantees(remainders: readonly AgentRemainder[], headroom: QuotaHeadroom): void {
@@ -294,20 +300,21 @@ export class AllocationCycle {
   #eligibleResources({ agent, resources }: AgentRemainder, client: RankedClient): Resources {
     this.#work.done++;
     if (!isEligible(client, agent)) return NO_RESOURCES;
-    const eligible = offerable(resources, client.role, client.takes, this.#meta);
+    const eligible = offerable(resources, client.role, client.takes, this.#traits);
     return isOnlySharedInUse(agent, eligible) ? NO_RESOURCES : eligible;
   }
 
   /** Whether the offer passes the framework's requirements and offer filters. */
   #passesFilters(remainder: AgentRemainder, client: RankedClient, offer: Resources): boolean {
-    const { agentId, agent, isOptimistic: isView = false } = remainder;
-    const isWhole = offer === agent.free && !isView;
+    const { agentId, agent, isOptimistic = false } = remainder;
+    const isWhole = offer === agent.free && !isOptimistic;
     if (!(isWhole && this.#checker.isEmpty) && this.#checker.excludes(client.number, agentId, offer))
       return false;
     const filters = agent.filters.size === 0 ? undefined : agent.filters.get(client.number);
     const isFiltered = filters?.some(
       (item) =>
-        item.until > this.#now && ((item.blocks && !isView) || (!isWhole && contains(item.resources, offer))),
+        item.until > this.#now &&
+        ((item.blocks && !isOptimistic) || (!isWhole && contains(item.resources, offer))),
     );
     return isFiltered !== true;
   }

@@ -159,8 +159,8 @@ export class SlicedCycles {
     const { minimum = DEFAULT_MINIMUM, workMax = WORK_PER_SLICE_MAX } = options;
     const work = new WorkCounter();
     const checker = new RequirementsChecker(s, options.requirements ?? null, minimum, work);
-    const parts = { work, agentWorkMax: workMax, ranking: this.#ranking };
-    const cycle = new AllocationCycle(s, now, options, checker, null, parts);
+    const context = { work, agentWorkMax: workMax, ranking: this.#ranking };
+    const cycle = new AllocationCycle(s, now, options, checker, null, context);
     this.#ranking = cycle.ranking;
     const belowMinimum = checker.isEmpty ? this.#belowMinimumOf(agents, minimum) : [];
     const skipKindOf = createSkipCheck(s, now, checker, options);
@@ -219,24 +219,21 @@ function visitAgent(progress: CycleProgress, slice: Slice): boolean {
 
 /** Returns the agent's free resources, minus the shared resources that this cycle has already allocated. */
 function remainderOf(
-  { sharedAllocated: copied }: CycleProgress,
+  { sharedAllocated }: CycleProgress,
   agentId: AgentId,
   agent: AgentEntry,
 ): AgentRemainder {
   const remainder = initialRemainder({ agentId, agent });
-  const allocatedShared = copied.get(agentId);
+  const allocatedShared = sharedAllocated.get(agentId);
   if (allocatedShared !== undefined)
     remainder.resources = remainder.resources.filter((resource) => !hasResource(allocatedShared, resource));
   return remainder;
 }
 
-function recordSharedCopies(
-  { sharedAllocated: copied }: CycleProgress,
-  allocations: readonly Allocation[],
-): void {
+function recordSharedCopies({ sharedAllocated }: CycleProgress, allocations: readonly Allocation[]): void {
   for (const { agentId, resources, optimistic = false } of allocations) {
     const shared = optimistic ? NO_RESOURCES : sharedOf(resources);
-    if (shared.length > 0) copied.set(agentId, [...(copied.get(agentId) ?? []), ...shared]);
+    if (shared.length > 0) sharedAllocated.set(agentId, [...(sharedAllocated.get(agentId) ?? []), ...shared]);
   }
 }
 

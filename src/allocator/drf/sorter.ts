@@ -65,10 +65,14 @@ export function rank(
     excluded === undefined ? [...s.totals] : [...s.totals].filter(([name]) => !excluded.has(name));
   const sorted = counted.sort(([a], [b]) => compareText(a, b));
   const names = new Map(sorted.map(([name], index) => [name, index]));
-  const scale = { names, totals: sorted.map(([, millis]) => millis) };
+  const resourceTotals = { names, totals: sorted.map(([, millis]) => millis) };
   if (previous !== null) flushLongLists(previous);
   const longLists = { roles: new Map(), frameworks: new Map() };
-  return { ...buildSorterTree(s, scale, previous), longLists, randomSorters: createRandomSorters(options) };
+  return {
+    ...buildSorterTree(s, resourceTotals, previous),
+    longLists,
+    randomSorters: createRandomSorters(options),
+  };
 }
 
 /** Writes the current order of the long lists back to their arrays. */
@@ -87,7 +91,7 @@ export function allocateToFirst(ranking: Ranking, pass: SorterPass): Grant | nul
 }
 
 function allocateInGroups(ranking: Ranking, groups: RankedGroup[], pass: SorterPass): Grant | null {
-  const { randomSorters: draws, longLists } = ranking;
+  const { randomSorters, longLists } = ranking;
   const take = (group: RankedGroup): Grant | null => {
     if (!pass.shouldEnter(group.path)) return null;
     const grant =
@@ -97,22 +101,22 @@ function allocateInGroups(ranking: Ranking, groups: RankedGroup[], pass: SorterP
     if (grant !== null) charge(ranking, group, pass.chargeable?.(grant.resources, group) ?? grant.resources);
     return grant;
   };
-  return draws.roles === null
+  return randomSorters.roles === null
     ? takeFirstSorted(groups, take, compareGroups, longLists.roles)
-    : takeFirstRandom(groups, take, draws.roles);
+    : takeFirstRandom(groups, take, randomSorters.roles);
 }
 
 function allocateToClient(ranking: Ranking, clients: RankedClient[], pass: SorterPass): Grant | null {
-  const { randomSorters: draws, longLists } = ranking;
+  const { randomSorters, longLists } = ranking;
   const take = (client: RankedClient): Grant | null => {
     const resources = pass.offerFor(client);
     if (resources === null) return null;
     charge(ranking, client, pass.chargeable?.(resources, client) ?? resources);
     return { client, resources };
   };
-  return draws.frameworks === null
+  return randomSorters.frameworks === null
     ? takeFirstSorted(clients, take, compareClients, longLists.frameworks)
-    : takeFirstRandom(clients, take, draws.frameworks);
+    : takeFirstRandom(clients, take, randomSorters.frameworks);
 }
 
 function takeFirstRandom<C extends Competitor, R>(

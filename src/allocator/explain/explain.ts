@@ -178,7 +178,7 @@ class CycleRecorder implements CycleObserver {
   private readonly decided: Map<AgentId, AgentSkipReason | { kind: "given"; to: RankedClient }> = new Map();
   private readonly offered: Map<AgentId, Map<RoleName, OfferedPart>> = new Map();
   private readonly drawn: Map<AgentId, { turns: RandomPick[]; of: number; own: number | null }> = new Map();
-  private draws = false;
+  private hasRandomSorter = false;
 
   private obstaclesTo: (agentId: AgentId, client: ClientNumber) => Obstacles = () => NO_OBSTACLES;
 
@@ -190,7 +190,7 @@ class CycleRecorder implements CycleObserver {
 
   onStart(ranking: Ranking, obstaclesTo: (agentId: AgentId, client: ClientNumber) => Obstacles): void {
     this.obstaclesTo = obstaclesTo;
-    this.draws = ranking.randomSorters.roles !== null || ranking.randomSorters.frameworks !== null;
+    this.hasRandomSorter = ranking.randomSorters.roles !== null || ranking.randomSorters.frameworks !== null;
     for (const [role, clientNumber] of frameworkOf(this.s, this.frameworkId).clients) {
       if (clientOf(this.s, clientNumber).live)
         this.levels.set(role, levelsDownTo(ranking, role, this.frameworkId));
@@ -213,7 +213,7 @@ class CycleRecorder implements CycleObserver {
   }
 
   onClientConsidered(agentId: AgentId, { frameworkId, role }: RankedClient): void {
-    if (!this.draws) return;
+    if (!this.hasRandomSorter) return;
     const drawn = this.drawn.get(agentId) ?? { turns: [], of: 0, own: null };
     drawn.of += 1;
     if (drawn.turns.length < AHEAD_NAMES_MAX) drawn.turns.push({ frameworkId, role });
@@ -268,9 +268,10 @@ class CycleRecorder implements CycleObserver {
   private verdictOn(agentId: AgentId, requested: Resources): AgentVerdict {
     const { free, total } = this.s.agents.get(agentId) ?? { free: NO_RESOURCES, total: NO_RESOURCES };
     const offered = [...(this.offered.get(agentId)?.values() ?? [])];
-    const lacks = offered.map(({ resources }) => without(requested, resources));
+    const shortfalls = offered.map(({ resources }) => without(requested, resources));
     // A task can only combine offers of one role.
-    const lacksFree = lacks.find((entry) => entry.length === 0) ?? lacks[0] ?? without(requested, free);
+    const lacksFree =
+      shortfalls.find((entry) => entry.length === 0) ?? shortfalls[0] ?? without(requested, free);
     const drawn = this.drawn.get(agentId);
     return {
       agentId,
@@ -331,16 +332,19 @@ const NO_OBSTACLES: Obstacles = { rejections: [], heldBack: [] };
 
 function levelsDownTo(ranking: Ranking, role: RoleName, frameworkId: FrameworkId): readonly SorterLevel[] {
   const levels: SorterLevel[] = [];
-  const { roles: drawsRoles, frameworks: drawsFrameworks } = ranking.randomSorters;
+  const { roles: roleShuffle, frameworks: frameworkShuffle } = ranking.randomSorters;
   let groups = ranking.groups;
   for (;;) {
     const index = groups.findIndex((group) => containsRole(group, role));
     const group = groups[index];
     if (group === undefined) return levels;
-    levels.push(levelOf(groups.map(standingOfGroup), index, drawsRoles !== null));
+    levels.push(levelOf(groups.map(standingOfGroup), index, roleShuffle !== null));
     if (group.groups.length === 0) {
       const clientIndex = group.clients.findIndex((client) => client.frameworkId === frameworkId);
-      return [...levels, levelOf(group.clients.map(standingOfClient), clientIndex, drawsFrameworks !== null)];
+      return [
+        ...levels,
+        levelOf(group.clients.map(standingOfClient), clientIndex, frameworkShuffle !== null),
+      ];
     }
     groups = group.groups;
   }
@@ -350,14 +354,14 @@ function levelsDownTo(ranking: Ranking, role: RoleName, frameworkId: FrameworkId
 function containsRole(group: RankedGroup, role: RoleName): boolean {
   return (
     group.clients.some((client) => client.role === role) ||
-    group.groups.some((below) => containsRole(below, role))
+    group.groups.some((child) => containsRole(child, role))
   );
 }
 
 /** The random sorter picks roles by weight and frameworks uniformly. */
-function levelOf(standings: readonly Standing[], index: number, isDrawn: boolean): SorterLevel {
+function levelOf(standings: readonly Standing[], index: number, isRandom: boolean): SorterLevel {
   const own = standings[index] ?? { name: "", weightedShare: 0, weight: 1, given: 0 };
-  if (isDrawn) {
+  if (isRandom) {
     const chance = own.weight / standings.reduce((sum, { weight }) => sum + weight, 0);
     return { name: own.name, position: null, chance, of: standings.length, ahead: [], own };
   }

@@ -18,7 +18,7 @@ export interface ObstacleContext {
   readonly s: AllocatorState;
   readonly now: Millis;
   readonly checker: RequirementsChecker;
-  readonly meta: TraitsCache;
+  readonly traits: TraitsCache;
   /** Null if no role has a quota. */
   readonly headroom: QuotaHeadroom | null;
 }
@@ -28,18 +28,18 @@ export function obstaclesTo(
   agentId: AgentId,
   clientNumber: ClientNumber,
 ): Obstacles {
-  const { s, now, checker: demands, meta, headroom: room } = context;
+  const { s, now, checker, traits, headroom } = context;
   const agent = s.agents.get(agentId);
   if (agent === undefined) return { rejections: [], heldBack: [] };
   const { role, frameworkId } = clientOf(s, clientNumber);
   const framework = frameworkOf(s, frameworkId);
-  const rejections: OfferObstacle[] = [...missingCapabilities(framework, agent, demands.regionOf(agentId))];
+  const rejections: OfferObstacle[] = [...missingCapabilities(framework, agent, checker.regionOf(agentId))];
   const isFull = agent.free.length === 0;
   // For a fully allocated agent, report the obstacles that would apply if it were idle.
   const free = isFull ? agent.total : agent.free;
-  const minimum = demands.minimumOf(clientNumber);
+  const minimum = checker.minimumOf(clientNumber);
 
-  const offerableResources = offerable(free, role, framework.takes, meta);
+  const offerableResources = offerable(free, role, framework.takes, traits);
   const unreserved = sum(free.map((resource) => [{ ...resource, meta: "" }]));
   const hasOfferable =
     offerableResources.length > 0 && (isFull || !isOnlySharedInUse(agent, offerableResources));
@@ -52,15 +52,16 @@ export function obstaclesTo(
     });
   const eligible = isUsable ? offerableResources : unreserved;
 
-  const unmet = demands.findUnmet(clientNumber, agentId, eligible);
+  const unmet = checker.findUnmet(clientNumber, agentId, eligible);
   if (unmet?.kind === "constraint") rejections.push(unmet);
   if (!meetsMinimum(eligible, minimum))
     rejections.push({ kind: "minimum", minimum, lacks: minimum.map((set) => shortfallOf(eligible, set)) });
 
-  const allowed = room === null || isFull || !isUsable ? eligible : room.shrinkToQuota(role, eligible, agent);
+  const allowed =
+    headroom === null || isFull || !isUsable ? eligible : headroom.shrinkToQuota(role, eligible, agent);
   const isBlockedByQuota =
     allowed.length === 0 || (meetsMinimum(eligible, minimum) && !meetsMinimum(allowed, minimum));
-  const bounds = allowed === eligible ? [] : (room?.bounds(role, eligible, agent) ?? []);
+  const bounds = allowed === eligible ? [] : (headroom?.bounds(role, eligible, agent) ?? []);
   const deciding = isBlockedByQuota ? decisiveBounds(bounds, eligible, allowed, minimum) : [];
   if (isBlockedByQuota) rejections.push({ kind: "quota", bounds: deciding });
 

@@ -27,20 +27,24 @@ import { contains, type Resources } from "../resources/resources.ts";
 export function offerable(
   resources: Resources,
   role: RoleName,
-  takes: ResourceCapabilities,
-  meta: Pick<TraitsCache, "traitsOf"> = { traitsOf },
+  capabilities: ResourceCapabilities,
+  traits: Pick<TraitsCache, "traitsOf"> = { traitsOf },
 ): Resources {
   if (isPlain(resources)) return resources;
-  return resources.filter((resource) => isOfferable(meta.traitsOf(resource.meta), role, takes));
+  return resources.filter((resource) => isOfferable(traits.traitsOf(resource.meta), role, capabilities));
 }
 
 function isOfferable(
   { reservedTo, refined, revocable, shared }: ResourceTraits,
   role: RoleName,
-  takes: ResourceCapabilities,
+  capabilities: ResourceCapabilities,
 ) {
   if (reservedTo !== null && !isInRoleSubtree(role, reservedTo)) return false;
-  return (takes.refined || !refined) && (takes.revocable || !revocable) && (takes.shared || !shared);
+  return (
+    (capabilities.refined || !refined) &&
+    (capabilities.revocable || !revocable) &&
+    (capabilities.shared || !shared)
+  );
 }
 
 /** Whether the client competes for the agent, ignoring filters. */

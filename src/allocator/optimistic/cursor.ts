@@ -14,7 +14,7 @@ export interface OptimisticCursor {
   stage: "waiting" | "stale";
   made: number;
   /** The waiting client that was considered last, and how many more offers it can get. */
-  client: (WaitingClient & { left: number }) | null;
+  client: (WaitingClient & { remaining: number }) | null;
   /** The agent that was considered last; null to start at the first agent. */
   agentId: AgentId | null;
   /** The offers made in the "stale" stage. Later slices charge them again to restore the sort order. */

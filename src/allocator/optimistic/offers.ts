@@ -118,15 +118,15 @@ export class OptimisticOffers {
     const agentIds = this.#unusedAgents(context);
     const cursor = from === null ? this.#initialCursor(context, clients) : copyCursor(from);
     this.#startedAt = cursor.startedAt;
-    const made: Allocation[] = [];
+    const offers: Allocation[] = [];
     // Setting up a slice costs about as much as checking one client against every agent, so allow at least that much
     // work.
     const limit = Math.max(context.workMax, agentIds.length * OPTIMISTIC_CHECK_WORK);
     const bounded = { ...context, workMax: context.work.done + limit };
     const isDone =
-      this.#offerToWaiting(bounded, clients, agentIds, cursor, made) &&
-      this.#offerAllStale(bounded, agentIds, cursor, made);
-    return { made, next: isDone ? null : cursor };
+      this.#offerToWaiting(bounded, clients, agentIds, cursor, offers) &&
+      this.#offerAllStale(bounded, agentIds, cursor, offers);
+    return { made: offers, next: isDone ? null : cursor };
   }
 
   #initialCursor(
@@ -149,13 +149,13 @@ export class OptimisticOffers {
   }
 
   /** Returns the agents that have outstanding offers, or free resources that some client would accept. */
-  #unusedAgents({ skipKindOf: closedKindOf }: OptimisticContext): readonly AgentId[] {
+  #unusedAgents({ skipKindOf }: OptimisticContext): readonly AgentId[] {
     const held = [...this.#contested].filter(([agentId, { agent }]) => {
-      const kind = closedKindOf(agentId, agent);
+      const kind = skipKindOf(agentId, agent);
       return kind !== "inactive" && kind !== "not-whitelisted";
     });
     const free = [...this.#s.withFree.keys()].filter(
-      (agentId) => !this.#contested.has(agentId) && closedKindOf(agentId, agentOf(this.#s, agentId)) === null,
+      (agentId) => !this.#contested.has(agentId) && skipKindOf(agentId, agentOf(this.#s, agentId)) === null,
     );
     return [...held.map(([agentId]) => agentId), ...free].sort(compareIds);
   }
@@ -169,7 +169,7 @@ export class OptimisticOffers {
     clients: readonly RankedClient[],
     agentIds: readonly AgentId[],
     cursor: OptimisticCursor,
-    made: Allocation[],
+    offers: Allocation[],
   ): boolean {
     if (cursor.stage !== "waiting") return true;
     const byNumber = new Map(clients.map((client) => [client.number, client]));
@@ -179,11 +179,11 @@ export class OptimisticOffers {
       if (cursor.client?.number !== waiting.number) {
         cursor.client = {
           ...waiting,
-          left: Math.min(cursor.offersPerClient, context.offersMax - cursor.made),
+          remaining: Math.min(cursor.offersPerClient, context.offersMax - cursor.made),
         };
         cursor.agentId = null;
       }
-      if (!this.#offerAgents(context, client, cursor.client, agentIds, cursor, made)) return false;
+      if (!this.#offerAgents(context, client, cursor.client, agentIds, cursor, offers)) return false;
     }
     cursor.stage = "stale";
     cursor.agentId = null;
@@ -196,12 +196,12 @@ export class OptimisticOffers {
   #waitingFrom(
     { afterMs }: OptimisticContext,
     clients: readonly RankedClient[],
-    { client: last, startedAt: began }: OptimisticCursor,
+    { client: last, startedAt }: OptimisticCursor,
   ): readonly WaitingClient[] {
     const waiting: WaitingClient[] = [];
     for (const { number, frameworkId, role } of clients) {
-      if (number === last?.number || !this.#isWaiting(number, afterMs, began)) continue;
-      const entry = { number, frameworkId, role, since: clientOf(this.#s, number).waitsSince ?? began };
+      if (number === last?.number || !this.#isWaiting(number, afterMs, startedAt)) continue;
+      const entry = { number, frameworkId, role, since: clientOf(this.#s, number).waitsSince ?? startedAt };
       if (last === null || compareByWaitTime(entry, last) > 0) waiting.push(entry);
     }
     waiting.sort(compareByWaitTime);
@@ -211,14 +211,14 @@ export class OptimisticOffers {
   #offerAgents(
     context: OptimisticContext,
     client: RankedClient,
-    waiting: { left: number },
+    waiting: { remaining: number },
     agentIds: readonly AgentId[],
     cursor: OptimisticCursor,
-    made: Allocation[],
+    offers: Allocation[],
   ): boolean {
     for (
       let index = indexAfter(agentIds, cursor.agentId);
-      index < agentIds.length && waiting.left > 0;
+      index < agentIds.length && waiting.remaining > 0;
       index++
     ) {
       const agentId = agentIds[index];
@@ -228,11 +228,11 @@ export class OptimisticOffers {
       if (offer === null && context.isBehind()) return false;
       cursor.agentId = agentId;
       if (offer === null) continue;
-      this.#makeOffer(context, agentId, client, offer, made);
+      this.#makeOffer(context, agentId, client, offer, offers);
       cursor.made++;
-      waiting.left--;
+      waiting.remaining--;
     }
-    waiting.left = 0;
+    waiting.remaining = 0;
     return true;
   }
 
@@ -241,7 +241,7 @@ export class OptimisticOffers {
     context: OptimisticContext,
     agentIds: readonly AgentId[],
     cursor: OptimisticCursor,
-    made: Allocation[],
+    offers: Allocation[],
   ): boolean {
     for (const entry of cursor.staleStageOffers) chargeAgain(context, entry);
     const start = indexAfter(agentIds, cursor.agentId);
@@ -256,7 +256,7 @@ export class OptimisticOffers {
       if (grant === null) continue;
       cursor.staleStageOffers = [
         ...cursor.staleStageOffers,
-        this.#makeOffer(context, agentId, grant.client, grant.resources, made),
+        this.#makeOffer(context, agentId, grant.client, grant.resources, offers),
       ];
       cursor.made++;
     }
@@ -303,12 +303,12 @@ export class OptimisticOffers {
    * if stale offers add nothing new.
    */
   #view(
-    { rest, held, optimisticByFramework: shown }: ContestedAgent,
+    { rest, held, optimisticByFramework }: ContestedAgent,
     client: RankedClient,
     isWaiting: boolean,
     afterMs: number,
   ): Resources {
-    const own = shown.get(client.frameworkId) ?? NO_RESOURCES;
+    const own = optimisticByFramework.get(client.frameworkId) ?? NO_RESOURCES;
     let others = NO_RESOURCES;
     for (const entry of held) {
       if (entry.frameworkId === client.frameworkId) continue;
@@ -323,11 +323,11 @@ export class OptimisticOffers {
     agentId: AgentId,
     client: RankedClient,
     resources: Resources,
-    made: Allocation[],
+    offers: Allocation[],
   ): Allocation {
     const { frameworkId, role, number } = client;
     const allocation = { frameworkId, role, agentId, resources, optimistic: true } as const;
-    made.push(allocation);
+    offers.push(allocation);
     this.#offered.add(number);
     const contested = this.#contestedAgent(agentId);
     this.#trackOptimistic(contested, frameworkId, resources);
@@ -349,11 +349,14 @@ export class OptimisticOffers {
   }
 
   #trackOptimistic(
-    { optimisticByFramework: shown }: ContestedAgent,
+    { optimisticByFramework }: ContestedAgent,
     frameworkId: FrameworkId,
     resources: Resources,
   ): void {
-    shown.set(frameworkId, add(shown.get(frameworkId) ?? NO_RESOURCES, exclusiveOf(resources)));
+    optimisticByFramework.set(
+      frameworkId,
+      add(optimisticByFramework.get(frameworkId) ?? NO_RESOURCES, exclusiveOf(resources)),
+    );
   }
 
   #contestedAgent(agentId: AgentId): ContestedAgent {
@@ -383,10 +386,10 @@ export class OptimisticOffers {
 
 /** Charges an offer from an earlier slice again, to restore the client's position in the sort order. */
 function chargeAgain(
-  { allocateToFirst: giveToFirst }: OptimisticContext,
+  { allocateToFirst }: OptimisticContext,
   { frameworkId, role, resources }: Allocation,
 ): void {
-  giveToFirst({
+  allocateToFirst({
     shouldEnter: (path) => path.endsWith("/.") || isInRoleSubtree(role, asId<RoleName>(path)),
     offerFor: (client) => (client.frameworkId === frameworkId && client.role === role ? resources : null),
   });

@@ -65,7 +65,7 @@ interface GroupNodes {
 
 export class QuotaHeadroom {
   readonly #s: AllocatorState;
-  readonly #meta: TraitsCache;
+  readonly #traits: TraitsCache;
   /** The roles that have a quota, and their ancestors. Any other role uses its nearest ancestor's node. */
   readonly #nodes: Map<RoleName, QuotaNode> = new Map();
   /** Lazy caches: the nearest node by role, and the groups by path. */
@@ -79,7 +79,7 @@ export class QuotaHeadroom {
 
   constructor(s: AllocatorState, meta: TraitsCache) {
     this.#s = s;
-    this.#meta = meta;
+    this.#traits = meta;
     const relevant = new Set([...s.quotas.keys()].flatMap((role) => [...withAncestors(role)]));
     for (const top of topRoles(s)) this.#addSubtree(s, top, null, relevant);
     for (const { needs } of this.#roots) addTo(this.#needs, needs);
@@ -96,8 +96,8 @@ export class QuotaHeadroom {
    * @param path a role, or `role/.` for only its own frameworks
    */
   hasUnsatisfiedGuaranteesIn(path: string): boolean {
-    const { own: whole, nearest } = this.#groupOf(path);
-    if (whole !== null && whole.needs.size > 0) return true;
+    const { own, nearest } = this.#groupOf(path);
+    if (own !== null && own.needs.size > 0) return true;
     for (let node = nearest; node !== null; node = node.parent) {
       for (const name of node.needs.keys()) if (ownNeed(node, name) > 0) return true;
     }
@@ -172,7 +172,7 @@ export class QuotaHeadroom {
   #chargeResource(role: RoleName, resource: Resource, agent: AgentEntry, sign: 1 | -1): void {
     const { name, meta, value } = resource;
     if (value.kind !== "scalar") return;
-    const { reservedTo, revocable } = this.#meta.traitsOf(meta);
+    const { reservedTo, revocable } = this.#traits.traitsOf(meta);
     if (revocable) return;
     const millis = sign * value.millis;
     if (reservedTo === null) addQuantity(this.#free, name, -millis);
@@ -181,7 +181,7 @@ export class QuotaHeadroom {
 
   /** Yields the role and those ancestors that are not already charged for the resource. */
   *#rolesToCharge(role: RoleName, resource: Resource, agent: AgentEntry): Generator<RoleName> {
-    const { reservedTo, shared } = this.#meta.traitsOf(resource.meta);
+    const { reservedTo, shared } = this.#traits.traitsOf(resource.meta);
     for (const ancestor of withAncestors(role)) {
       // A reservation is charged to its role and ancestors even while unallocated. A shared resource is charged once.
       if (reservedTo !== null && isInRoleSubtree(reservedTo, ancestor)) return;
@@ -197,7 +197,7 @@ export class QuotaHeadroom {
 
   *#limitsExceeded(role: RoleName, resource: Resource, agent: AgentEntry): Generator<QuotaBound, void> {
     const { name, meta, value } = resource;
-    if (value.kind !== "scalar" || this.#meta.traitsOf(meta).revocable) return;
+    if (value.kind !== "scalar" || this.#traits.traitsOf(meta).revocable) return;
     for (const ancestor of this.#rolesToCharge(role, resource, agent)) {
       const node = this.#nodes.get(ancestor);
       const limit = node?.quota?.limits.get(name);
@@ -244,7 +244,7 @@ export class QuotaHeadroom {
   }
 
   #consumesQuota(meta: string): boolean {
-    return countsAgainstQuota(this.#meta.traitsOf(meta));
+    return countsAgainstQuota(this.#traits.traitsOf(meta));
   }
 
   #allowance(node: QuotaNode | null, name: string): number {

@@ -7,9 +7,9 @@ import { addQuantities, type Quantities, subtractQuantities } from "../resources
 import { NO_RESOURCES, type Resources } from "../resources/resources.ts";
 
 /** Updates the sum after an agent's offerable resources changed from `before` to `now`. */
-export function updateOfferableSums(s: AllocatorState, before: Resources, now: Resources): void {
-  if (s.quotas.size === 0 || before === now) return;
-  addQuantities(s.offerableSums, quotaResources(now));
+export function updateOfferableSums(s: AllocatorState, before: Resources, after: Resources): void {
+  if (s.quotas.size === 0 || before === after) return;
+  addQuantities(s.offerableSums, quotaResources(after));
   subtractQuantities(s.offerableSums, quotaResources(before));
 }
 

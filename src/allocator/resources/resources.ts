@@ -97,13 +97,13 @@ export function without(a: Resources, b: Resources): Resources {
   const remaining: Resource[] = [];
   let index = 0;
   for (const resource of a) {
-    let taken = b[index];
-    while (taken !== undefined && compareKeys(taken, resource) < 0) taken = b[++index];
-    if (taken === undefined || compareKeys(taken, resource) !== 0) {
+    let subtrahend = b[index];
+    while (subtrahend !== undefined && compareKeys(subtrahend, resource) < 0) subtrahend = b[++index];
+    if (subtrahend === undefined || compareKeys(subtrahend, resource) !== 0) {
       remaining.push(resource);
       continue;
     }
-    const value = withoutValue(resource.value, taken.value);
+    const value = withoutValue(resource.value, subtrahend.value);
     if (!isEmptyValue(value)) remaining.push({ ...resource, value });
   }
   return remaining;

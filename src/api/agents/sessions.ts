@@ -301,7 +301,7 @@ export class AgentSessions {
     session.agentId = agentId;
     this.registering.delete(agentId);
     this.byAgent.set(agentId, session);
-    const { names } = this.context.advertised();
+    const { dns: names } = this.context.advertised();
     this.sendTo(session, {
       kind: "registered",
       agentId,

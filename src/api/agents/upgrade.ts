@@ -5,7 +5,7 @@ import { AGENT_CONNECTION_PATH, AGENT_CONNECTION_UPGRADE } from "../../contract/
 import type { Connection, ConnectionHandler } from "../../kernel/ports.ts";
 import { SocketConnection } from "./socket-connection.ts";
 
-const SWITCHING = [
+const SWITCHING_PROTOCOLS_RESPONSE = [
   "HTTP/1.1 101 Switching Protocols",
   "Connection: Upgrade",
   `Upgrade: ${AGENT_CONNECTION_UPGRADE}`,
@@ -37,7 +37,7 @@ export function acceptUpgrade(
   head: Uint8Array,
   accept: (connection: Connection) => ConnectionHandler,
 ): SocketConnection {
-  socket.write(SWITCHING);
+  socket.write(SWITCHING_PROTOCOLS_RESPONSE);
   const connection = new SocketConnection(socket);
   connection.attach(accept(connection), head);
   return connection;

@@ -28,21 +28,17 @@ export interface AccessRules {
 
 const ANONYMOUS: Identity = ok(null);
 
-export function createAccessGate({
-  authenticator: register,
-  acls,
-  requiresAuthentication,
-}: AccessRules): Gate {
+export function createAccessGate({ authenticator, acls, requiresAuthentication }: AccessRules): Gate {
   const isAuthenticationOff = !Object.values(requiresAuthentication).includes(true);
   return {
     isSecured: requiresAuthentication.readwrite,
-    authenticate(request, isOpen) {
+    authenticate(request, isPublic) {
       const credential = requestCredential(request);
       if (credential === "missing" && isAuthenticationOff) return ANONYMOUS;
       const realm = realmOf(request);
-      const isRequired = requiresAuthentication[realm] && !isOpen;
+      const isRequired = requiresAuthentication[realm] && !isPublic;
       if (credential === "missing" && !isRequired) return ANONYMOUS;
-      const result = authenticateRequest(register, credential, isRequired);
+      const result = authenticateRequest(authenticator, credential, isRequired);
       const onMisusedTicket = isRequired ? TICKET_REJECTED : ACCEPTED_AS_ANONYMOUS;
       const finish = (found: AuthenticationResult): Identity =>
         toIdentity(isMisusedTicket(found, request) ? onMisusedTicket : found, realm);
@@ -55,8 +51,8 @@ export function createAccessGate({
     canView: (principal, { permission, object }) => isVisible(acls(), principal, permission, object),
     canViewAll(principal, permission) {
       const rules = acls();
-      const isUnlimited = rules === null && principal?.role === undefined;
-      return isUnlimited || isAllowedForAll(rules, principal, permission);
+      const isUnrestricted = rules === null && principal?.role === undefined;
+      return isUnrestricted || isAllowedForAll(rules, principal, permission);
     },
     acls,
     decide: (principal, { permission, object }) => authorize(acls(), principal, permission, object),

@@ -26,7 +26,7 @@ export interface Gate {
    */
   authenticate(request: IncomingMessage, isPublic: boolean): Identity | Promise<Identity>;
   /** Returns the error response if any request is not authorized, otherwise null. */
-  authorize(principal: Principal | null, needs: readonly RequiredPermission[]): Reply | null;
+  authorize(principal: Principal | null, requests: readonly RequiredPermission[]): Reply | null;
   /** Whether a list may include the object for this principal. */
   canView(principal: Principal | null, request: RequiredPermission): boolean;
   /** Whether the principal has the permission on every object. */
@@ -84,10 +84,10 @@ const NONE: readonly RequiredPermission[] = [];
 
 /** Requests a call's permissions on all objects, for calls that need no per-object check. */
 export function requestsForAll(
-  { needs, filtersResponse: hides }: AccessSpec,
+  { needs, filtersResponse }: AccessSpec,
   path?: string,
 ): readonly RequiredPermission[] {
-  if (hides === true || needs.length === 0) return NONE;
+  if (filtersResponse === true || needs.length === 0) return NONE;
   return needs.map((permission) => ({
     permission,
     object: permission === "get_endpoints" && path !== undefined ? { path } : {},

@@ -52,8 +52,8 @@ export function isMultiRole(info: FrameworkInfo): boolean {
 }
 
 function capabilitiesOf(info: FrameworkInfo): readonly FrameworkCapability[] {
-  const named = (info.capabilities ?? []).map(({ type }) => type).filter(isCapability);
-  return [...new Set(named)];
+  const capabilities = (info.capabilities ?? []).map(({ type }) => type).filter(isCapability);
+  return [...new Set(capabilities)];
 }
 
 function isCapability(type: string | undefined): type is FrameworkCapability {

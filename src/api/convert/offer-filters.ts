@@ -12,9 +12,9 @@ const NORMAL_MIN = 2 ** -1022;
 export function validateOfferFilters({ offer_filters = {} }: FrameworkInfo): string | null {
   for (const { min_allocatable_resources } of Object.values(offer_filters)) {
     for (const { quantities = {} } of min_allocatable_resources?.quantities ?? []) {
-      const named = Object.entries(quantities);
-      if (named.length === 0) return "Resource quantities must contain at least one quantity";
-      for (const [name, { value }] of named) {
+      const entries = Object.entries(quantities);
+      if (entries.length === 0) return "Resource quantities must contain at least one quantity";
+      for (const [name, { value }] of entries) {
         const error = validateQuantity(value);
         if (error !== null) return `Invalid resource quantity for '${name}': ${error}`;
       }

@@ -28,7 +28,7 @@ export function offerToWire(
   executorIds: readonly ExecutorId[],
   options: OfferOptions,
 ): WireOffer {
-  const { attributes, domain } = agentParts(agent);
+  const { attributes, domain } = passThroughAgentFields(agent);
   const role = options.multiRole ? offer.role : null;
   return {
     id: { value: offer.id },
@@ -48,7 +48,7 @@ export function offerToWire(
 }
 
 /** Returns the fields of the AgentInfo that the cluster passes through without interpreting them. */
-export function agentParts(agent: AgentSpec): {
+export function passThroughAgentFields(agent: AgentSpec): {
   readonly attributes: readonly Attribute[] | undefined;
   readonly domain: DomainInfo | undefined;
 } {

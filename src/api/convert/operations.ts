@@ -44,8 +44,10 @@ export function toConversion(wire: WireConversion, role: string | null): Convers
 
 /** The role `*` means unreserved. */
 function validateReservations(resources: readonly WireResource[]): string | null {
-  const isForAll = resources.some(({ reservations = [] }) => reservations.some(({ role }) => role === "*"));
-  return isForAll ? "Invalid reservation: role '*' cannot be reserved" : null;
+  const hasDefaultRole = resources.some(({ reservations = [] }) =>
+    reservations.some(({ role }) => role === "*"),
+  );
+  return hasDefaultRole ? "Invalid reservation: role '*' cannot be reserved" : null;
 }
 
 /** A volume's role and id become directory names on its agent. */
@@ -73,8 +75,8 @@ export interface WireResize {
  */
 export function toResizeConversion(wire: WireResize, role: string | null): Conversion {
   const { type, operationId, volume, addition } = wire;
-  const named = addition === undefined ? [volume] : [volume, addition];
-  const otherRole = [...allocationRoles(named)].find((each) => each !== role);
+  const resources = addition === undefined ? [volume] : [volume, addition];
+  const otherRole = [...allocationRoles(resources)].find((each) => each !== role);
   const resized =
     otherRole === undefined
       ? resize(wire)
@@ -131,8 +133,8 @@ function resize({ type, volume, addition, subtract }: WireResize): Result<Resize
   if (!before.ok) return before;
   if (type === "SHRINK_VOLUME") return shrink(before.value, subtract?.value ?? 0);
   if (addition === undefined) return err("The 'addition' field is missing");
-  const more = parseScalar("addition", addition);
-  return more.ok ? grow(before.value, more.value) : more;
+  const parsedAddition = parseScalar("addition", addition);
+  return parsedAddition.ok ? grow(before.value, parsedAddition.value) : parsedAddition;
 }
 
 function grow(volume: Scalar, addition: Scalar): Result<ResizedResources, string> {
@@ -144,13 +146,13 @@ function grow(volume: Scalar, addition: Scalar): Result<ResizedResources, string
 }
 
 function shrink(volume: Scalar, units: number): Result<ResizedResources, string> {
-  const less = toMillis(units);
-  if (!less.ok) return err(`Invalid 'subtract': ${less.error}`);
-  if (less.value === 0 || less.value >= volume.value.millis) {
+  const subtractMillis = toMillis(units);
+  if (!subtractMillis.ok) return err(`Invalid 'subtract': ${subtractMillis.error}`);
+  if (subtractMillis.value === 0 || subtractMillis.value >= volume.value.millis) {
     return err("The size of 'subtract' must be greater than zero and less than that of the volume");
   }
-  const to = [withMillis(volume, volume.value.millis - less.value)];
-  return ok({ from: [volume], to: add(to, [withMillis(underlyingDisk(volume), less.value)]) });
+  const to = [withMillis(volume, volume.value.millis - subtractMillis.value)];
+  return ok({ from: [volume], to: add(to, [withMillis(underlyingDisk(volume), subtractMillis.value)]) });
 }
 
 type Scalar = Resource & { readonly value: { readonly kind: "scalar"; readonly millis: number } };

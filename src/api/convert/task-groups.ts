@@ -41,10 +41,10 @@ export function toLaunchGroup(
   { executor, task_group }: OfferOperationLaunchGroup,
   { operationId, role, framework, encoded }: GroupContext,
 ): LaunchGroup {
-  const read = createResourcesParser();
+  const parseResources = createResourcesParser();
   const infos = task_group.tasks ?? [];
-  const taskResources = infos.map((info) => read(info.resources ?? []));
-  const executorResources = read(executor.resources ?? []);
+  const taskResources = infos.map((info) => parseResources(info.resources ?? []));
+  const executorResources = parseResources(executor.resources ?? []);
   return {
     kind: "launch-group",
     operationId,

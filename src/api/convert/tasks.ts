@@ -24,16 +24,17 @@ interface TaskValidationError {
 /**
  * @param role the role of the accepted offers; null if they are unknown, in which case the ACCEPT is rejected anyway
  * @param encoded the TaskInfo in its original encoding; encoded here if absent
- * @param readResources a memoizing parser shared by all tasks of the call
+ * @param parseResources a memoizing parser shared by all tasks of the call
  */
 export function taskSpec(
   info: TaskInfo,
   role: string | null,
   encoded?: EncodedMessage,
-  readResources = resourcesFromWire,
+  parseResources = resourcesFromWire,
 ): TaskSpec {
-  const resources = readResources(info.resources ?? []);
-  const executorResources = info.executor === undefined ? NONE : readResources(info.executor.resources ?? []);
+  const resources = parseResources(info.resources ?? []);
+  const executorResources =
+    info.executor === undefined ? NONE : parseResources(info.executor.resources ?? []);
   const error = validateTaskInfo(info, role, resources, executorResources);
   return {
     taskId: asId<TaskId>(info.task_id.value),
@@ -118,9 +119,9 @@ function validateResources(info: TaskInfo, role: string | null): string | null {
     info.executor?.resources === undefined ? taskResources : [...taskResources, ...info.executor.resources];
   const roles = allocationRoles(all);
   if (roles.size > 1) return "The resources of the task are allocated to more than one role";
-  const [named] = roles;
-  if (named !== undefined && role !== null && named !== role) {
-    return `The resources of the task are allocated to role '${named}', the offers to role '${role}'`;
+  const [allocationRole] = roles;
+  if (allocationRole !== undefined && role !== null && allocationRole !== role) {
+    return `The resources of the task are allocated to role '${allocationRole}', the offers to role '${role}'`;
   }
   return mixesRevocable(all) ? "Task and executor mix revocable and other resources of one name" : null;
 }

@@ -47,7 +47,7 @@ export class EndpointDispatcher {
     const name = findEndpoint(route, method);
     const age = parseMaxAge(name, query);
     if (!age.ok) return age.error;
-    const isLocal = route.by === "each" || age.value !== null;
+    const isLocal = route.servedBy === "each" || age.value !== null;
     const redirect = isLocal ? null : rejectUnlessLeader(this.#context, url);
     if (redirect !== null) return redirect;
     if (name === undefined) return methodNotAllowed([...route.byMethod.keys()].join(", "), method);
@@ -72,33 +72,33 @@ export class EndpointDispatcher {
       if ("status" in call) return call;
       return await this.#operator.execute({ response, principal, target: request.target }, call);
     }
-    const row: PathSpec = MASTER_PATHS[name];
-    const rejection = this.#authorize(principal, name, row, request);
+    const spec: PathSpec = MASTER_PATHS[name];
+    const rejection = this.#authorize(principal, name, spec, request);
     if (rejection !== null) return rejection;
-    this.#context.watch?.("path", name, response);
-    const filter = filterIfRestricted(this.#context, principal, row);
+    this.#context.observeCall?.("path", name, response);
+    const filter = filterIfRestricted(this.#context, principal, spec);
     const wantsCompressed = request.jsonp === null && acceptsGzip(exchange.request);
     const reads = this.#context.reads.withOptions({ filter, ageMsMax, wantsCompressed });
     const context = { ...this.#context, reads, master: withPrincipal(this.#context.master, principal) };
     const reply = await PATH_HANDLERS[name](context, request, exchange);
     if (reply === null) return null;
-    return withFreshness(filterJsonReply(context, principal, row, request.jsonp, reply), reads.freshness);
+    return withFreshness(filterJsonReply(context, principal, spec, request.jsonp, reply), reads.freshness);
   }
 
   #authorize(
     principal: Principal | null,
     name: PathName,
-    row: PathSpec,
+    spec: PathSpec,
     { query, rest }: PathRequest,
   ): Reply | null {
     const { gate } = this.#context;
-    const isOfOwner = row.call === undefined && row.isOwnerScoped === true;
-    const requests = isOfOwner
-      ? requestsFor(row, { principal: resolveOwner(query, principal), ...workloadsOf(storeNameIn(rest)) })
-      : requestsForAll(row, name.split(" ")[1]);
+    const isOwnerScoped = spec.call === undefined && spec.isOwnerScoped === true;
+    const requests = isOwnerScoped
+      ? requestsFor(spec, { principal: resolveOwner(query, principal), ...workloadsOf(storeNameIn(rest)) })
+      : requestsForAll(spec, name.split(" ")[1]);
     const rejection = gate.authorize(principal, requests);
-    if (rejection !== null || row.call !== undefined || row.requiresAllObjects !== true) return rejection;
-    return row.needs.every((permission) => gate.canViewAll(principal, permission))
+    if (rejection !== null || spec.call !== undefined || spec.requiresAllObjects !== true) return rejection;
+    return spec.needs.every((permission) => gate.canViewAll(principal, permission))
       ? null
       : forbidden(NOT_AUTHORIZED_FOR_ALL);
   }

@@ -45,9 +45,9 @@ import {
   whoAmI,
 } from "./tepui/auth.ts";
 import {
-  certificates,
   getCaCertificate,
   issueCertificate,
+  listCertificates,
   releaseAgent,
   revokeCertificates,
 } from "./tepui/certificates.ts";
@@ -112,7 +112,7 @@ export const PATH_HANDLERS: Readonly<Record<Exclude<PathName, CallPath>, Endpoin
   "DELETE /tepui/v1/tokens": revokeToken,
   "GET /tepui/v1/authority": getCaCertificate,
   "POST /tepui/v1/certificates": issueCertificate,
-  "GET /tepui/v1/certificates": certificates,
+  "GET /tepui/v1/certificates": listCertificates,
   "POST /tepui/v1/revoked-certificates": revokeCertificates,
   "DELETE /tepui/v1/agent-holder": releaseAgent,
   "GET /tepui/v1/orders": listOperatorActions,

@@ -28,7 +28,7 @@ export function help(): Reply {
 
 function paths(): Rows {
   const rows: readonly (readonly [string, PathSpec])[] = Object.entries(MASTER_PATHS);
-  return Object.fromEntries(rows.map(([name, row]) => [name.replace("ANY ", "GET "), row]));
+  return Object.fromEntries(rows.map(([name, spec]) => [name.replace("ANY ", "GET "), spec]));
 }
 
 function table(title: string, rows: Rows): readonly string[] {

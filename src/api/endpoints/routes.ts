@@ -8,7 +8,7 @@ export type Route = "scheduler" | "operator" | PathRoute;
 export interface PathRoute {
   readonly byMethod: ReadonlyMap<string, PathName>;
   /** Which masters serve the path. The same for all of its methods. */
-  readonly by: PathSpec["servedBy"];
+  readonly servedBy: PathSpec["servedBy"];
 }
 
 const ROUTES = buildRoutes(Object.keys(MASTER_PATHS) as readonly PathName[]);
@@ -31,8 +31,8 @@ export function findEndpoint({ byMethod }: PathRoute, method: string): PathName 
 /** Whether the endpoint is served without authentication. */
 export function isPublicRoute(route: Route, method = "GET"): boolean {
   const name = typeof route === "string" ? undefined : findEndpoint(route, method);
-  const row: PathSpec | undefined = name === undefined ? undefined : MASTER_PATHS[name];
-  return row?.isPublic === true;
+  const spec: PathSpec | undefined = name === undefined ? undefined : MASTER_PATHS[name];
+  return spec?.isPublic === true;
 }
 
 function buildRoutes(names: readonly PathName[]): ReadonlyMap<string, Route> {
@@ -47,7 +47,7 @@ function buildRoutes(names: readonly PathName[]): ReadonlyMap<string, Route> {
   ]);
   for (const [path, byMethod] of paths) {
     const [first] = byMethod.values();
-    if (first !== undefined) routes.set(path, { byMethod, by: MASTER_PATHS[first].servedBy });
+    if (first !== undefined) routes.set(path, { byMethod, servedBy: MASTER_PATHS[first].servedBy });
   }
   return routes;
 }

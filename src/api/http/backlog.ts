@@ -3,7 +3,7 @@
 import type { Logger } from "../../kernel/ports.ts";
 import { TICK_BYTES_MAX } from "../limits.ts";
 
-export interface Reader {
+export interface BacklogReader {
   /** Describes the reader in log messages. */
   readonly description: string;
   /** The size of the response or initial state. The largest of these is allowed on top of the limit. */
@@ -23,11 +23,11 @@ export interface Reader {
 export class Backlog {
   readonly #bytesMax: number;
   readonly #logger: Logger;
-  readonly #readers = new Set<Reader>();
+  readonly #readers = new Set<BacklogReader>();
   /** The reference count of each queued piece. */
   readonly #refCounts = new Map<Uint8Array, number>();
   /** Readers with a lot of data to send, in round-robin order. */
-  readonly #scheduled = new Set<Reader>();
+  readonly #scheduled = new Set<BacklogReader>();
   #bytes = 0;
   #progress = 0;
   #isScheduled = false;
@@ -45,19 +45,19 @@ export class Backlog {
    * Registers a reader that has unsent data.
    * @returns the current progress counter
    */
-  add(reader: Reader): number {
+  add(reader: BacklogReader): number {
     this.#readers.add(reader);
     return this.advanceProgress();
   }
 
   /** Removes a reader that has caught up or disconnected. */
-  remove(reader: Reader): void {
+  remove(reader: BacklogReader): void {
     this.#readers.delete(reader);
     this.#scheduled.delete(reader);
   }
 
   /** Schedules the reader for a later event-loop tick, so that many long responses cannot monopolize one tick. */
-  schedule(reader: Reader): void {
+  schedule(reader: BacklogReader): void {
     this.#scheduled.add(reader);
     if (this.#isScheduled) return;
     this.#isScheduled = true;
@@ -112,8 +112,8 @@ export class Backlog {
     }
   }
 
-  #slowest(): Reader | null {
-    let slowest: Reader | null = null;
+  #slowest(): BacklogReader | null {
+    let slowest: BacklogReader | null = null;
     for (const reader of this.#readers) {
       if (slowest === null || reader.progressAt < slowest.progressAt) slowest = reader;
     }

@@ -1,6 +1,6 @@
 // Decodes a call to a v1 API, checking the method, content type and body in Mesos' order.
 import type { IncomingMessage } from "node:http";
-import type { EncodedForms } from "../../contract/codec/codec.ts";
+import type { EncodedBytesCollector } from "../../contract/codec/codec.ts";
 import type { MessageType } from "../../contract/codec/schema.ts";
 import { findInvalidUtf8Line } from "../../contract/decode-text.ts";
 import { type Body, readBody } from "../../http/request-body.ts";
@@ -46,7 +46,7 @@ export function decodeCallBody<Call>(
   request: IncomingMessage,
   body: Body,
   limits: ApiLimits,
-  forms: EncodedForms | null = null,
+  forms: EncodedBytesCollector | null = null,
 ): Decoded<Call> {
   if (body.kind === "aborted") return null;
   if (body.kind === "too-large") return tooLarge(limits.requestBodyBytesMax);

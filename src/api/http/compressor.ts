@@ -66,22 +66,22 @@ export class Compressor {
   async #gzip(pieces: Chunks): Promise<Chunks> {
     const parts: DeflatedChunk[] = [];
     let smallPieces: Uint8Array[] = [];
-    const packSmallPieces = async (): Promise<void> => {
+    const deflateSmallPieces = async (): Promise<void> => {
       if (smallPieces.length > 0) parts.push(await deflateChunkAsync(Buffer.concat(smallPieces)));
       smallPieces = [];
     };
     for (const piece of pieces) {
       if (piece.length < PART_BYTES_MIN) smallPieces.push(piece);
       else {
-        await packSmallPieces();
-        parts.push(this.#findPrecompressed(piece) ?? this.#parts.get(piece) ?? (await this.#pack(piece)));
+        await deflateSmallPieces();
+        parts.push(this.#findPrecompressed(piece) ?? this.#parts.get(piece) ?? (await this.#deflate(piece)));
       }
     }
-    await packSmallPieces();
+    await deflateSmallPieces();
     return assembleGzip(parts);
   }
 
-  async #pack(piece: Uint8Array): Promise<DeflatedChunk> {
+  async #deflate(piece: Uint8Array): Promise<DeflatedChunk> {
     const compressed = await deflateChunkAsync(piece);
     this.#parts.set(piece, compressed);
     return compressed;

@@ -23,7 +23,7 @@ export class EntityTags {
       return reply;
     const tag = `W/"${this.#digest(body.pieces)}"`;
     const isCached =
-      headers["if-none-match"]?.split(",").some((existing) => existing.trim() === tag) === true;
+      headers["if-none-match"]?.split(",").some((candidate) => candidate.trim() === tag) === true;
     if (isCached) return { status: 304, headers: ["ETag", tag], body: "" };
     return { ...reply, headers: ["ETag", tag, ...reply.headers] };
   }

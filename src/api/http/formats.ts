@@ -2,7 +2,7 @@
 import {
   decodeJson,
   decodeProtobuf,
-  type EncodedForms,
+  type EncodedBytesCollector,
   encodeJson,
   encodeProtobuf,
 } from "../../contract/codec/codec.ts";
@@ -46,7 +46,7 @@ export function decode<Message>(
   type: MessageType<Message>,
   format: Format,
   bytes: Uint8Array,
-  forms: EncodedForms | null = null,
+  forms: EncodedBytesCollector | null = null,
 ): Result<Message, string> {
   return format === "json" ? decodeJson(type, decodeText(bytes)) : decodeProtobuf(type, bytes, forms);
 }

@@ -1,7 +1,7 @@
 // The queue of bytes for one client, written with backpressure and in small portions per event-loop tick. A fast client
 // of a long response cannot delay others, and a slow client holds only references to shared pieces.
 import { LONG_BODY_BYTES, SEND_WINDOW_BYTES } from "../limits.ts";
-import type { Backlog, Reader } from "./backlog.ts";
+import type { Backlog, BacklogReader } from "./backlog.ts";
 
 export interface SendQueueOptions {
   readonly backlog: Backlog;
@@ -14,7 +14,7 @@ export interface SendQueueOptions {
   onDisconnect(reason: string): void;
 }
 
-export class SendQueue implements Reader {
+export class SendQueue implements BacklogReader {
   readonly #options: SendQueueOptions;
   #queue: Uint8Array[] = [];
   /** The index of the first piece not yet written to the connection. */

@@ -12,7 +12,7 @@ import type { ListKind } from "./page-cache.ts";
 export interface AgentWithUsage extends Omit<AgentInView, "entry"> {
   readonly usage: Usage;
   /** The inputs of `usage`: allocator clients, their allocations, and offers. None of them is mutated in place. */
-  readonly held: readonly (ClientNumber | Resources | Offer)[];
+  readonly usageInputs: readonly (ClientNumber | Resources | Offer)[];
 }
 
 export interface ClusterUsage {
@@ -32,8 +32,8 @@ export function* clusterUsage(readView: ReadView): Steps<ClusterUsage> {
   for (const each of readView.agents()) {
     const { key, agent, entry } = each;
     specs.set(agent.id, agent.spec);
-    const held = [...[...(entry?.allocations ?? [])].flat(), ...usage.offersOn(agent.id)];
-    agents.push({ key, agent, usage: usage.add(each), held });
+    const usageInputs = [...[...(entry?.allocations ?? [])].flat(), ...usage.offersOn(agent.id)];
+    agents.push({ key, agent, usage: usage.add(each), usageInputs });
     yield;
   }
   const offers = groupBy(readView.offers, ({ frameworkId }) => frameworkId);
@@ -61,13 +61,13 @@ export function agentListKind(
   return {
     key: ({ key }) => key,
     read: (agent) => agent,
-    dependencies: ({ agent, held }) => [
+    dependencies: ({ agent, usageInputs }) => [
       agent.spec,
       agent.connection.kind,
       agent.reregisteredAt,
       agent.deactivation,
       agent.conversions,
-      ...held,
+      ...usageInputs,
     ],
     encode,
   };

@@ -13,12 +13,12 @@ import { findFrameworkAclObject, type ViewFilter } from "./filter-list.ts";
 export function filterOperatorReply(
   context: ApiContext,
   principal: Principal | null,
-  row: AccessSpec,
+  spec: AccessSpec,
   format: Format,
   reply: Reply | null,
 ): Reply | null {
   const needsFiltering = reply?.status === 200 && !context.reads.isFiltered;
-  const viewer = needsFiltering ? viewerIfRestricted(context, principal, row) : null;
+  const viewer = needsFiltering ? viewerIfRestricted(context, principal, spec) : null;
   if (reply === null || viewer === null) return reply;
   const decoded = decode(messageTypes.MasterResponse, format, bytesOf(reply));
   if (!decoded.ok) return DECODE_FAILED;
@@ -33,12 +33,12 @@ export function filterOperatorReply(
 export function filterJsonReply(
   context: ApiContext,
   principal: Principal | null,
-  row: AccessSpec,
+  spec: AccessSpec,
   jsonp: string | null,
   reply: Reply,
 ): Reply {
   const needsFiltering = reply.status === 200 && !context.reads.isFiltered;
-  const viewer = needsFiltering ? viewerIfRestricted(context, principal, row) : null;
+  const viewer = needsFiltering ? viewerIfRestricted(context, principal, spec) : null;
   if (viewer === null) return reply;
   const body = Buffer.from(bytesOf(reply)).toString("utf8");
   const json = jsonp === null ? body : body.slice(jsonp.length + 1, body.lastIndexOf(")"));
@@ -53,9 +53,10 @@ const DECODE_FAILED = text(500, "Failed to decode the response for filtering");
 export function viewerIfRestricted(
   { gate, master }: Pick<ApiContext, "gate" | "master">,
   principal: Principal | null,
-  { filtersResponse: hides, needs }: AccessSpec,
+  { filtersResponse, needs }: AccessSpec,
 ): Viewer | null {
-  if (hides !== true || needs.every((permission) => gate.canViewAll(principal, permission))) return null;
+  if (filtersResponse !== true || needs.every((permission) => gate.canViewAll(principal, permission)))
+    return null;
   return {
     canView: (permission, object) => gate.canView(principal, { permission, object }),
     framework: (id) => findFrameworkAclObject(master.state(), id),
@@ -69,9 +70,9 @@ export function viewerIfRestricted(
 export function filterIfRestricted(
   context: Pick<ApiContext, "gate" | "master">,
   principal: Principal | null,
-  row: AccessSpec,
+  spec: AccessSpec,
 ): ViewFilter | null {
-  return viewerIfRestricted(context, principal, row) === null
+  return viewerIfRestricted(context, principal, spec) === null
     ? null
     : { principal, acls: context.gate.acls() };
 }

@@ -6,7 +6,7 @@ import { resolveUpstream, type UpstreamContext } from "../proxy/upstreams.ts";
 /** After this timeout the leader may have been deposed, and the client is redirected to it or its successor. */
 const TIMEOUT_MS = 5_000;
 
-export interface Committed {
+export interface LeaderCommitIndex {
   readonly index: number;
   /** When the request to the leader was sent, in monotonic milliseconds. */
   readonly requestedAt: number;
@@ -16,7 +16,7 @@ export type LeaderCommitOptions = UpstreamContext & Pick<BaseContext, "clock">;
 
 export class LeaderCommit {
   readonly #options: LeaderCommitOptions;
-  #cached: Committed | null = null;
+  #cached: LeaderCommitIndex | null = null;
   #inFlight: Promise<void> | null = null;
 
   constructor(options: LeaderCommitOptions) {
@@ -27,7 +27,7 @@ export class LeaderCommit {
    * @param ageMsMax 0 forces a request that starts after this call
    * @returns null if the leader does not respond
    */
-  async within(ageMsMax: number): Promise<Committed | null> {
+  async commitIndexWithin(ageMsMax: number): Promise<LeaderCommitIndex | null> {
     const from = this.#options.clock.monotonicMs() - ageMsMax;
     if (ageMsMax === 0 || this.#cached === null || this.#cached.requestedAt < from) await this.#refresh();
     return this.#cached !== null && this.#cached.requestedAt >= from ? this.#cached : null;

@@ -28,7 +28,7 @@ export interface ListsOptions extends Pick<BaseContext, "clock" | "advertised" |
 }
 
 interface Cache {
-  forget(): void;
+  clear(): void;
 }
 
 export class Lists {
@@ -59,7 +59,7 @@ export class Lists {
     this.#builds.abort();
     for (const [cache, timer] of this.#expiryTimers) {
       timer.cancel();
-      cache.forget();
+      cache.clear();
     }
     this.#expiryTimers.clear();
   }
@@ -95,7 +95,7 @@ export class Lists {
     this.#expiryTimers.get(cache)?.cancel();
     const expire = (): void => {
       this.#expiryTimers.delete(cache);
-      cache.forget();
+      cache.clear();
     };
     this.#expiryTimers.set(cache, this.#options.clock.after(PAGE_CACHE_TTL_MS, expire));
     return cache;

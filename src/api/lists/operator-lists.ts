@@ -43,8 +43,8 @@ export class OperatorLists {
   }
 
   /** Clears the page cache. */
-  forget(): void {
-    this.#cache.forget();
+  clear(): void {
+    this.#cache.clear();
   }
 
   *state(readView: ReadView): Steps<Chunks> {
@@ -72,7 +72,7 @@ export class OperatorLists {
       const kind = this.#immutableKind(FIELDS.executors, (each: Executor) =>
         executorView(each, framework.id),
       );
-      const pages = yield* this.#cache.of(framework.executors, readView.executorsOf(framework), kind);
+      const pages = yield* this.#cache.pagesOf(framework.executors, readView.executorsOf(framework), kind);
       pushAll(pieces, pages);
     }
     return this.composer.message(messageTypes.MasterResponseGetExecutors, {}, { executors: pieces });
@@ -111,7 +111,7 @@ export class OperatorLists {
     tasks: readonly Task[],
   ): Steps<void> {
     const kind = taskListKind(readView, (task) => this.composer.item(field, taskView(task)));
-    for (const piece of yield* this.#cache.of(list, tasks, kind)) to.push(piece);
+    for (const piece of yield* this.#cache.pagesOf(list, tasks, kind)) to.push(piece);
   }
 
   *#agents(readView: ReadView, { agents }: ClusterUsage): Steps<Chunks> {
@@ -119,7 +119,7 @@ export class OperatorLists {
       this.composer.item(FIELDS.agents, agentView(agent, usage)),
     );
     const reachable = agents.filter(({ agent }) => isReachable(agent));
-    const pieces = yield* this.#cache.of(readView.agentsKey, reachable, kind);
+    const pieces = yield* this.#cache.pagesOf(readView.agentsKey, reachable, kind);
     return this.composer.message(messageTypes.MasterResponseGetAgents, {}, { agents: pieces });
   }
 
@@ -156,7 +156,7 @@ export class OperatorLists {
         return this.composer.item(FIELDS.offers, offerView(offer, agent, capabilities, unavailability));
       },
     };
-    const offers = yield* this.#cache.of(framework.offers, cluster.offers.get(framework.id) ?? [], kind);
+    const offers = yield* this.#cache.pagesOf(framework.offers, cluster.offers.get(framework.id) ?? [], kind);
     const inverse = (inverseOffers.get(framework.id) ?? []).flatMap(([agentId, { offerId }]) => {
       const agent = specs.get(agentId);
       const unavailability =

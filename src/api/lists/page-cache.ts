@@ -31,7 +31,7 @@ export class PageCache {
   #pages = new WeakMap<object, readonly Page[]>();
 
   /** @param list identifies the list across responses: the collection in the state that holds the items */
-  *of<Item, Snapshot>(
+  *pagesOf<Item, Snapshot>(
     list: object,
     items: readonly Item[],
     kind: ListKind<Item, Snapshot>,
@@ -41,7 +41,7 @@ export class PageCache {
     return pages.map(({ bytes }) => bytes);
   }
 
-  forget(): void {
+  clear(): void {
     this.#pages = new WeakMap();
   }
 }

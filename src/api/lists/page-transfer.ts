@@ -99,8 +99,8 @@ export class PageReceiver {
       }
       const page = assertDefined(pages.get(part) ?? previous?.get(part), "page of a response", { part });
       current.set(part, page);
-      const form = compressed.get(part);
-      if (form !== undefined) this.#compressed.set(page, form);
+      const deflated = compressed.get(part);
+      if (deflated !== undefined) this.#compressed.set(page, deflated);
       return page;
     });
     if (series !== null) this.#previous.set(series, current);

@@ -5,7 +5,7 @@ import { asIndex, type LogIndex } from "../../kernel/ids.ts";
 import type { ClusterState } from "../../state/model.ts";
 import type { BaseContext } from "../base-context.ts";
 import { READ_REPLICA_OBJECTS_MIN } from "../limits.ts";
-import type { Feed, ListReader, ListRequest, OwnMasterInfo } from "../types.ts";
+import type { Feed, ListRequest, OwnMasterInfo, ReadReplica } from "../types.ts";
 import type { BuildResult } from "./build-queue.ts";
 import type { ViewFilter } from "./filter-list.ts";
 import type { Freshness } from "./follower-reads.ts";
@@ -36,7 +36,7 @@ export interface FollowUp {
 
 export class Reads {
   readonly #context: BaseContext;
-  readonly #reader: ListReader | null;
+  readonly #reader: ReadReplica | null;
   readonly #commit: LeaderCommit;
   readonly #lists: Lists;
   readonly #options: ReadOptions;
@@ -46,7 +46,7 @@ export class Reads {
   /** @param reader null if there is no read replica */
   constructor(
     context: BaseContext,
-    reader: ListReader | null,
+    reader: ReadReplica | null,
     commit: LeaderCommit,
     lists: Lists = new Lists(context),
     options: ReadOptions = { filter: null, ageMsMax: null, wantsCompressed: false },
@@ -73,7 +73,7 @@ export class Reads {
     return this.#freshness;
   }
 
-  get isFromHere(): boolean {
+  get allowsFollowerRead(): boolean {
     return this.#options.ageMsMax !== null;
   }
 
@@ -81,9 +81,9 @@ export class Reads {
   async query(query: ListQuery, followUp?: FollowUp): Promise<BuildResult<Chunks> | null> {
     const { master, limits, isLeading } = this.#context;
     const feed = followUp?.feed;
-    if (this.isFromHere && !isLeading()) return await this.#queryAsFollower(query, feed);
-    if (this.isFromHere) this.#freshness = { index: master.status().commitIndex, ageMs: 0 };
-    const objectsMin = limits.listsElsewhereObjectsMin ?? READ_REPLICA_OBJECTS_MIN;
+    if (this.allowsFollowerRead && !isLeading()) return await this.#queryAsFollower(query, feed);
+    if (this.allowsFollowerRead) this.#freshness = { index: master.status().commitIndex, ageMs: 0 };
+    const objectsMin = limits.readReplicaObjectsMin ?? READ_REPLICA_OBJECTS_MIN;
     if (
       this.#reader !== null &&
       (feed?.survivesFailover === true || hasAtLeastObjects(master.state(), objectsMin))
@@ -125,7 +125,7 @@ export class Reads {
   /** Returns the leader's commit index, or null if it does not respond. */
   async #leaderCommitIndex(ageMsMax: number): Promise<LogIndex | null> {
     const requestedAt = this.#context.clock.monotonicMs();
-    const committed = await this.#commit.within(ageMsMax);
+    const committed = await this.#commit.commitIndexWithin(ageMsMax);
     if (committed === null) return null;
     this.#freshness = { index: committed.index, ageMs: Math.max(0, requestedAt - committed.requestedAt) };
     return asIndex(committed.index);
@@ -147,7 +147,7 @@ export class Reads {
 
   #ownInfo(): OwnMasterInfo {
     const { startedAt, flags } = this.#context;
-    const { names: _, ...advertised } = this.#context.advertised();
+    const { dns: _, ...advertised } = this.#context.advertised();
     return { advertised, startedAt, flags };
   }
 

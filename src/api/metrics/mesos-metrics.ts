@@ -34,7 +34,7 @@ function masterMetrics({
   uptimeMs,
   state,
   operatorStreams,
-  measures,
+  runtime,
   calls,
   status,
 }: MetricsSample): Metrics {
@@ -49,7 +49,7 @@ function masterMetrics({
     "master/frameworks_connected": connected,
     "master/frameworks_disconnected": disconnected,
     "master/frameworks_inactive": disconnected,
-    "master/event_queue_dispatches": measures.queued,
+    "master/event_queue_dispatches": runtime.queued,
     "master/event_queue_http_requests": calls.inFlight,
     "master/event_queue_messages": 0,
     "tepui/log_archive_failing": status.archive?.kind === "failing" ? 1 : 0,
@@ -57,10 +57,10 @@ function masterMetrics({
 }
 
 function resourceMetrics({ counts, usage }: MetricsSample): Metrics {
-  const { nonRevocable: lasting, revocable } = counts.agents.totals;
+  const { nonRevocable, revocable } = counts.agents.totals;
   return Object.fromEntries(
     SCALARS.flatMap((name) => [
-      ...usageMetrics(`master/${name}`, lasting[name], usage.used[name]),
+      ...usageMetrics(`master/${name}`, nonRevocable[name], usage.used[name]),
       ...usageMetrics(`master/${name}_revocable`, revocable[name], usage.usedRevocable[name]),
     ]),
   );
@@ -175,10 +175,10 @@ function messageMetrics({ counts: { commands }, calls }: MetricsSample): Metrics
 
 function countValidity(
   { kinds }: CommandCounts,
-  named: readonly CommandKind[],
+  commandKinds: readonly CommandKind[],
 ): { readonly valid: number; readonly invalid: number } {
   let [valid, invalid] = [0, 0];
-  for (const kind of named) {
+  for (const kind of commandKinds) {
     const { effective, idle, rejected } = kinds.get(kind) ?? { effective: 0, idle: 0, rejected: 0 };
     valid += effective;
     invalid += idle + rejected;
@@ -187,8 +187,8 @@ function countValidity(
 }
 
 /** The Raft log takes the place of Mesos' registry. */
-function registrarMetrics({ measures, status }: MetricsSample): Metrics {
-  const { member, inFlight } = measures;
+function registrarMetrics({ runtime, status }: MetricsSample): Metrics {
+  const { member, inFlight } = runtime;
   if (member === null) return {};
   return {
     "registrar/queued_operations": inFlight,
@@ -201,20 +201,20 @@ function registrarMetrics({ measures, status }: MetricsSample): Metrics {
 }
 
 function allocatorMetrics(sample: MetricsSample): Metrics {
-  const { counts, measures, usage, state } = sample;
-  const { nonRevocable: lasting, revocable } = counts.agents.totals;
+  const { counts, runtime, usage, state } = sample;
+  const { nonRevocable, revocable } = counts.agents.totals;
   const { held } = counts.offers;
   const offeredOrAllocated = (name: Scalar) =>
     usage.used[name] + usage.usedRevocable[name] + held.nonRevocable[name] + held.revocable[name];
   const name = "allocator/mesos";
   return {
-    ...mesosTimer(`${name}/allocation_run_ms`, measures.cycles.work),
-    ...mesosTimer(`${name}/allocation_run_latency_ms`, measures.cycles.waits),
-    [`${name}/allocation_runs`]: countOf(measures.cycles.work),
+    ...mesosTimer(`${name}/allocation_run_ms`, runtime.cycles.work),
+    ...mesosTimer(`${name}/allocation_run_latency_ms`, runtime.cycles.waits),
+    [`${name}/allocation_runs`]: countOf(runtime.cycles.work),
     [`${name}/event_queue_dispatches`]: 0,
     ...Object.fromEntries(
       (["cpus", "mem", "disk"] as const).flatMap((scalar) => [
-        [`${name}/resources/${scalar}/total`, (lasting[scalar] + revocable[scalar]) / 1_000],
+        [`${name}/resources/${scalar}/total`, (nonRevocable[scalar] + revocable[scalar]) / 1_000],
         [`${name}/resources/${scalar}/offered_or_allocated`, offeredOrAllocated(scalar) / 1_000],
       ]),
     ),

@@ -15,12 +15,12 @@ import { type MetricsSample, type ThreadMonitor, usageOf } from "./sample.ts";
 import { createTimeSlicer } from "./time-slicer.ts";
 
 export interface MetricsSources {
-  readonly basics: BaseContext;
+  readonly context: BaseContext;
   /** The number of subscribers. */
   operatorStreams(): number;
   readonly backlog: Pick<Backlog, "bytes">;
   /** Absent if the main thread is not monitored. */
-  readonly watched?: ThreadMonitor;
+  readonly threadMonitor?: ThreadMonitor;
   /** The directory of the log. Absent if the log is not on a real disk. */
   readonly dataDir?: string;
   /** How often this master has exited on a fatal error, by cause. */
@@ -32,19 +32,19 @@ export interface MetricsSources {
 export class MasterMetrics {
   readonly calls: CallTimes = new CallTimes();
   readonly #sources: MetricsSources;
-  readonly #exposer = new PrometheusRenderer();
+  readonly #renderer = new PrometheusRenderer();
   /** Monotonic, so that a wall clock change does not affect the uptime. */
   readonly #startedMs: number;
 
   constructor(sources: MetricsSources) {
     this.#sources = sources;
-    this.#startedMs = sources.basics.clock.monotonicMs();
+    this.#startedMs = sources.context.clock.monotonicMs();
   }
 
   /** Returns the metrics under Mesos' names. */
   async snapshot(): Promise<readonly (readonly [string, number])[]> {
     const sample = await this.#sample();
-    const pause = createTimeSlicer(this.#sources.basics.clock);
+    const pause = createTimeSlicer(this.#sources.context.clock);
     const metrics = mesosMetrics(sample);
     for (const framework of sample.state.frameworks.values()) {
       addFrameworkMetrics(metrics, framework, sample);
@@ -57,25 +57,25 @@ export class MasterMetrics {
   async exposition(): Promise<Exposition> {
     const sample = await this.#sample();
     const metrics = [...masterMetrics(sample), ...clusterMetrics(sample), ...resourceMetrics(sample)];
-    return this.#exposer.render(metrics, createTimeSlicer(this.#sources.basics.clock));
+    return this.#renderer.render(metrics, createTimeSlicer(this.#sources.context.clock));
   }
 
   async #sample(): Promise<MetricsSample> {
-    const { basics, backlog, watched = null, dataDir, failures = {} } = this.#sources;
-    const { master, clock } = basics;
+    const { context, backlog, threadMonitor = null, dataDir, failures = {} } = this.#sources;
+    const { master, clock } = context;
     const disk = dataDir === undefined ? null : diskSpace(dataDir);
-    const measures = await master.collectMetrics();
+    const runtime = await master.collectMetrics();
     const space = await disk;
     const [state, counts, nowMs] = [master.state(), master.counts(), clock.wallMs()];
     return {
-      isLeader: basics.isLeading(),
+      isLeader: context.isLeading(),
       uptimeMs: clock.monotonicMs() - this.#startedMs,
       nowMs,
-      version: basics.advertised().version,
+      version: context.advertised().version,
       status: master.status(),
       state,
       counts,
-      measures,
+      runtime,
       usage: usageOf(state, counts),
       calls: this.calls,
       operatorStreams: this.#sources.operatorStreams(),
@@ -84,7 +84,7 @@ export class MasterMetrics {
       disk: space,
       failures,
       expiries: this.#sources.expiries?.() ?? [],
-      watched,
+      threadMonitor,
     };
   }
 }

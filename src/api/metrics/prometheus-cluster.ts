@@ -144,8 +144,8 @@ export function frameworkLabels({ id, spec }: Framework): Labels {
 }
 
 function nonZeroSamples(labels: Labels, counts: CountsByState = {}): readonly (readonly [Labels, number])[] {
-  const existing = Object.entries(counts) as [TaskStateName, number][];
-  return existing
+  const entries = Object.entries(counts) as [TaskStateName, number][];
+  return entries
     .filter(([, count]) => count > 0)
     .map(([state, count]) => [{ ...labels, state: shortStateName(state) }, count]);
 }

@@ -7,7 +7,7 @@ import { byLabel } from "./prometheus-cluster.ts";
 import type { MetricsSample } from "./sample.ts";
 
 export function masterMetrics(sample: MetricsSample): readonly MetricFamily[] {
-  const { member } = sample.measures;
+  const { member } = sample.runtime;
   return [
     ...raftMetrics(sample),
     ...(member === null ? [] : logMetrics(member)),
@@ -23,11 +23,11 @@ function raftMetrics({
   isLeader,
   status,
   version,
-  measures,
+  runtime,
   failures,
 }: MetricsSample): readonly MetricFamily[] {
   const last = status.lastIndex;
-  const behind = (measures.member?.status.followers ?? []).map(
+  const behind = (runtime.member?.status.followers ?? []).map(
     ({ id, match }) => [{ member: id }, Math.max(0, last - match)] as const,
   );
   return [
@@ -82,9 +82,9 @@ function logMetrics({ log, appends, snapshotBytes }: MemberMetrics): readonly Me
   ];
 }
 
-function commandMetrics({ counts, measures, state }: MetricsSample): readonly MetricFamily[] {
-  const outcomes = [...counts.commands.kinds].flatMap(([command, successes]) =>
-    Object.entries(successes).map(([outcome, count]) => [{ command, outcome }, count] as const),
+function commandMetrics({ counts, runtime, state }: MetricsSample): readonly MetricFamily[] {
+  const outcomes = [...counts.commands.kinds].flatMap(([command, countsByOutcome]) =>
+    Object.entries(countsByOutcome).map(([outcome, count]) => [{ command, outcome }, count] as const),
   );
   return [
     counter("tepui_events_total", "Events since the cluster was bootstrapped.", state.eventCount),
@@ -93,17 +93,17 @@ function commandMetrics({ counts, measures, state }: MetricsSample): readonly Me
       "Commands that this master decided as leader; idle commands changed nothing.",
       outcomes,
     ),
-    gauge("tepui_commands_waiting", "Commands waiting to be decided.", measures.queued),
+    gauge("tepui_commands_waiting", "Commands waiting to be decided.", runtime.queued),
     gauge(
       "tepui_entries_uncommitted",
       "Entries of this leader that a majority has not acknowledged yet.",
-      measures.inFlight,
+      runtime.inFlight,
     ),
     histogram("tepui_allocation_cycle_seconds", "Main-thread time per allocation cycle.", [
-      [{}, measures.cycles.work],
+      [{}, runtime.cycles.work],
     ]),
     histogram("tepui_allocation_wait_seconds", "Time that each allocation cycle waited before it ran.", [
-      [{}, measures.cycles.waits],
+      [{}, runtime.cycles.waits],
     ]),
   ];
 }
@@ -125,21 +125,21 @@ function expiryMetric({ expiries, nowMs }: MetricsSample): MetricFamily {
   );
 }
 
-function threadMetrics({ watched, measures }: MetricsSample): readonly MetricFamily[] {
-  const raft = measures.member?.lag ?? null;
+function threadMetrics({ threadMonitor, runtime }: MetricsSample): readonly MetricFamily[] {
+  const raft = runtime.member?.lag ?? null;
   const lags = [
-    ...(watched === null ? [] : [[{ thread: "main" }, watched.lag()] as const]),
+    ...(threadMonitor === null ? [] : [[{ thread: "main" }, threadMonitor.lag()] as const]),
     ...(raft === null ? [] : [[{ thread: "raft" }, raft] as const]),
   ];
   return [
     histogram("tepui_event_loop_lag_seconds", "Event-loop lag of a thread.", lags),
-    ...(watched === null
+    ...(threadMonitor === null
       ? []
       : [
           counter(
             "tepui_clock_jumps_total",
             "Jumps of the wall clock by a second or more.",
-            watched.clockJumps(),
+            threadMonitor.clockJumps(),
           ),
         ]),
   ];

@@ -68,9 +68,9 @@ function roleAmounts({ state: { allocator }, usage }: MetricsSample): Amounts {
 /** Omits missing amounts, because no limit is different from a limit of 0. */
 function gaugesPerResource(prefix: string, help: string, amounts: Amounts): readonly MetricFamily[] {
   return UNITS.map(({ scalar, name, unit }) => {
-    const existing = amounts.flatMap(([labels, { [scalar]: amount }]) =>
+    const samples = amounts.flatMap(([labels, { [scalar]: amount }]) =>
       amount === undefined ? [] : [[labels, amount * unit] as const],
     );
-    return gauge(`${prefix}_${name}`, help, existing);
+    return gauge(`${prefix}_${name}`, help, samples);
   });
 }

@@ -20,7 +20,7 @@ export interface MetricsSample {
   readonly status: MasterStatus;
   readonly state: ClusterState;
   readonly counts: ClusterCounts;
-  readonly measures: MasterMetrics;
+  readonly runtime: MasterMetrics;
   readonly usage: Usage;
   readonly calls: CallTimes;
   readonly operatorStreams: number;
@@ -29,7 +29,7 @@ export interface MetricsSample {
   readonly machine: MachineLoad;
   /** The disk that holds the log, or null if unknown. */
   readonly disk: DiskSpace | null;
-  readonly watched: ThreadMonitor | null;
+  readonly threadMonitor: ThreadMonitor | null;
   /** How often this master has exited on a fatal error, by cause. */
   readonly failures: Readonly<Record<string, number>>;
   /** Certificates and tokens that expire soon. */
@@ -70,9 +70,9 @@ export function usageOf({ allocator }: ClusterState, { offers }: ClusterCounts):
     frameworks.set(frameworkId, sums);
     addTo(sums, allocated);
   }
-  const { nonRevocable: lasting, revocable: offeredRevocable } = offers.held;
+  const { nonRevocable: offeredNonRevocable, revocable: offeredRevocable } = offers.held;
   return {
-    used: mapScalars((name) => Math.max(0, held[name] - revocable[name] - lasting[name])),
+    used: mapScalars((name) => Math.max(0, held[name] - revocable[name] - offeredNonRevocable[name])),
     usedRevocable: mapScalars((name) => Math.max(0, revocable[name] - offeredRevocable[name])),
     frameworks,
     roles,

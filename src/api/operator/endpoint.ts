@@ -80,21 +80,21 @@ async function executeCall(
   ageMsMax: number | null = null,
 ): Promise<Reply | null> {
   const { context, principal, response } = exchange;
-  const row = MASTER_CALLS[type];
+  const spec = MASTER_CALLS[type];
   const requests =
-    row.filtersResponse === true
+    spec.filtersResponse === true
       ? []
-      : (CALL_AUTHORIZATIONS[type]?.(call, context.master.state()) ?? requestsForAll(row));
+      : (CALL_AUTHORIZATIONS[type]?.(call, context.master.state()) ?? requestsForAll(spec));
   const rejection = context.gate.authorize(principal, requests);
   if (rejection !== null) return rejection;
-  context.watch?.("operator", type, response);
-  const filter = filterIfRestricted(context, principal, row);
+  context.observeCall?.("operator", type, response);
+  const filter = filterIfRestricted(context, principal, spec);
   // Streams are not compressed.
-  const wantsCompressed = row.response === "message" && acceptsGzip(response.req);
+  const wantsCompressed = spec.response === "message" && acceptsGzip(response.req);
   const reads = context.reads.withOptions({ filter, ageMsMax, wantsCompressed });
   const callContext = { ...context, reads, master: withPrincipal(context.master, principal) };
   const reply = await CALL_HANDLERS[type]({ ...exchange, context: callContext }, call);
-  const filtered = filterOperatorReply(callContext, principal, row, exchange.format, reply);
+  const filtered = filterOperatorReply(callContext, principal, spec, exchange.format, reply);
   return filtered === null ? null : withFreshness(filtered, reads.freshness);
 }
 
@@ -104,7 +104,7 @@ function typeOf({ type }: MasterCall): KnownCallType<MasterCallType> | null {
 
 /** The call's payload field is its type in lowercase. */
 function isPayloadMissing(type: KnownCallType<MasterCallType>, call: MasterCall): boolean {
-  return MASTER_CALLS[type].part === "needed" && !Object.hasOwn(call, type.toLowerCase());
+  return MASTER_CALLS[type].payloadField === "needed" && !Object.hasOwn(call, type.toLowerCase());
 }
 
 function missingField(field: string): Reply {

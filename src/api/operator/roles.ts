@@ -43,8 +43,8 @@ export function* collectRoles(readView: ReadView): Steps<readonly RoleInfo[]> {
   const consumed = consumedByRole(allocated, reserved);
   const held = [allocated, offered, reserved].flatMap((all) => [...all.keys()]);
   const listed = [...(policy.listedRoles ?? [])].map((role) => asId<RoleName>(role));
-  const named = [...members.keys(), ...held, ...listed, ...weights.keys(), ...quotas.keys()];
-  const names = new Set(named.flatMap((role) => [...withAncestors(role)]));
+  const knownRoles = [...members.keys(), ...held, ...listed, ...weights.keys(), ...quotas.keys()];
+  const names = new Set(knownRoles.flatMap((role) => [...withAncestors(role)]));
   return [...names].sort(compareText).map((name) => ({
     name,
     weight: (weights.get(name) ?? WEIGHT_MILLIS_DEFAULT) / 1_000,

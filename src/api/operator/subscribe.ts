@@ -51,11 +51,11 @@ function createSubscriber({ context, streams, format, response, principal }: Ope
     bufferedBytes: 0,
     heartbeat: null,
     feedAbort: new AbortController(),
-    survivesFailover: reads.isFromHere,
+    survivesFailover: reads.allowsFollowerRead,
     async isValid() {
       if (currentAcls() !== initialAcls) return false;
       // This stream survives leader changes, so the client never reconnects and must be authenticated again here.
-      const identity = reads.isFromHere ? await gate.authenticate(response.req, false) : null;
+      const identity = reads.allowsFollowerRead ? await gate.authenticate(response.req, false) : null;
       return (identity?.ok !== false || identity.error.status !== 401) && (await reads.isCaughtUp());
     },
   };

@@ -67,7 +67,7 @@ export class UsageSums {
       const allocated = dedupeShared(offered.length === 0 ? held : without(held, offered));
       if (allocated.length === 0) continue;
       addTo(this.#sumsOf(frameworkId).allocated, role, allocated);
-      uniteWith(sums.allocated, role, allocated);
+      addCountingSharedOnce(sums.allocated, role, allocated);
     }
     const copies = new Map<string, Resources>();
     for (const { frameworkId, role, resources, optimistic } of offers) {
@@ -75,7 +75,7 @@ export class UsageSums {
         ? resources
         : withoutRepeatedShared(copies, `${frameworkId} ${role}`, resources);
       addTo(this.#sumsOf(frameworkId).offered, role, counted);
-      if (optimistic !== true) uniteWith(sums.offered, role, resources);
+      if (optimistic !== true) addCountingSharedOnce(sums.offered, role, resources);
     }
     return sums;
   }
@@ -118,7 +118,7 @@ function addTo(sums: Map<RoleName, Resources>, role: RoleName, resources: Resour
 }
 
 /** Adds resources, counting each shared resource once. */
-function uniteWith(sums: Map<RoleName, Resources>, role: RoleName, resources: Resources): void {
+function addCountingSharedOnce(sums: Map<RoleName, Resources>, role: RoleName, resources: Resources): void {
   if (resources.length > 0) sums.set(role, addSharedOnce(sums.get(role) ?? NO_RESOURCES, resources));
 }
 

@@ -11,9 +11,9 @@ import { CALL_AUTHORIZATIONS } from "../operator/authorization.ts";
 export type Authorize = (requests: readonly RequiredPermission[]) => string | null;
 
 export interface AcceptAuthorizer {
-  readonly needs: Authorize;
+  readonly checkPermissions: Authorize;
   /** Returns why the secrets that these messages refer to may not be used, or null if they may. */
-  readonly secrets: (launched: readonly unknown[]) => string | null;
+  readonly checkSecrets: (launched: readonly unknown[]) => string | null;
 }
 
 /** @param wire the operations of the call that the command was built from */
@@ -46,7 +46,8 @@ function authorizeOperation(
   authorizer: AcceptAuthorizer,
 ): Operation {
   const authorizeTask = (task: TaskInfo | undefined, executor = task?.executor): string | null =>
-    authorizer.needs([runTaskRequest(task, executor, framework)]) ?? authorizer.secrets([task, executor]);
+    authorizer.checkPermissions([runTaskRequest(task, executor, framework)]) ??
+    authorizer.checkSecrets([task, executor]);
   switch (operation.kind) {
     case "launch": {
       const infos = wireOperation.launch?.task_infos ?? [];
@@ -68,7 +69,7 @@ function authorizeOperation(
     }
     case "convert":
       return operation.invalid === null
-        ? { ...operation, invalid: authorizer.needs(conversionRequests(wireOperation, state)) }
+        ? { ...operation, invalid: authorizer.checkPermissions(conversionRequests(wireOperation, state)) }
         : operation;
     case "unsupported":
       return operation;

@@ -110,11 +110,11 @@ function taskCommandOf(call: SchedulerCall, frameworkId: FrameworkId): Command |
   return null;
 }
 
-function executorOf(named: {
+function executorOf(ids: {
   readonly agent_id: { readonly value: string };
   readonly executor_id: { readonly value: string };
 }): { readonly agentId: AgentId; readonly executorId: ExecutorId } {
-  return { agentId: asId(named.agent_id.value), executorId: asId(named.executor_id.value) };
+  return { agentId: asId(ids.agent_id.value), executorId: asId(ids.executor_id.value) };
 }
 
 function declineOf(call: SchedulerCall, frameworkId: FrameworkId): Command {

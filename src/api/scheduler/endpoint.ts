@@ -3,7 +3,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Principal } from "../../contract/auth/permissions.ts";
 import { SCHEDULER_CALLS } from "../../contract/calls/master-calls.ts";
-import type { EncodedForms } from "../../contract/codec/codec.ts";
+import type { EncodedBytesCollector } from "../../contract/codec/codec.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import type { FrameworkInfo, SchedulerCall } from "../../contract/types.ts";
 import { type Body, collectBody } from "../../http/request-body.ts";
@@ -77,14 +77,14 @@ export class SchedulerEndpoint {
 
   private onBody(exchange: Exchange, body: Body): void {
     try {
-      const forms: EncodedForms = { of: messageTypes.TaskInfo, found: null };
+      const forms: EncodedBytesCollector = { messageType: messageTypes.TaskInfo, bytesByMessage: null };
       const { limits } = this.context;
       const decoded = decodeCallBody(messageTypes.SchedulerCall, exchange.request, body, limits, forms);
       if (decoded === null) return;
       const notLeader = rejectUnlessLeader(this.context, exchange.target);
       if ("status" in decoded) this.reply(exchange, decoded);
       else if (notLeader !== null) this.reply(exchange, notLeader);
-      else this.dispatch(exchange, decoded, forms.found);
+      else this.dispatch(exchange, decoded, forms.bytesByMessage);
     } catch (error) {
       exchange.onError(error);
     }
@@ -97,7 +97,7 @@ export class SchedulerEndpoint {
       this.reply(exchange, badRequest(`Failed to validate scheduler::Call: ${error}`));
       return;
     }
-    this.context.watch?.("scheduler", call.type ?? "", exchange.response);
+    this.context.observeCall?.("scheduler", call.type ?? "", exchange.response);
     if (call.type === "SUBSCRIBE") this.subscribe(exchange, call).catch(exchange.onError);
     else this.execute(exchange, received, tasks);
   }
@@ -159,8 +159,8 @@ export class SchedulerEndpoint {
     };
     const { spec } = framework;
     return authorizeAccept(command, accept?.operations ?? [], spec, state, {
-      needs: authorize,
-      secrets: (launched) =>
+      checkPermissions: authorize,
+      checkSecrets: (launched) =>
         hasSecrets ? authorizeSecrets(launched, { principal, framework: spec, state }, authorize) : null,
     });
   }
@@ -168,11 +168,13 @@ export class SchedulerEndpoint {
   private submit(exchange: Exchange, command: Command, bodyBytes: number, done: Reply): void {
     if (isTooLarge(command, bodyBytes)) this.reply(exchange, tooLargeForLog("call"));
     else {
-      void this.context.master.submit(command).then((outcome) => this.settle(exchange, outcome, done));
+      void this.context.master
+        .submit(command)
+        .then((outcome) => this.replyWithOutcome(exchange, outcome, done));
     }
   }
 
-  private settle(exchange: Exchange, outcome: Outcome, done: Reply): void {
+  private replyWithOutcome(exchange: Exchange, outcome: Outcome, done: Reply): void {
     try {
       if (outcome.kind === "done") this.reply(exchange, done);
       else this.replyLater(exchange, replyToOutcome(this.context, outcome, done, exchange.target));
@@ -231,11 +233,11 @@ export class SchedulerEndpoint {
   private authorizeRoles({ principal }: Exchange, info: FrameworkInfo): Reply | null {
     const { roles, principal: frameworkPrincipal } = frameworkSpec(info);
     const owner = frameworkPrincipal === null ? {} : { principal: frameworkPrincipal };
-    const needs = roles.map((role) => ({
+    const requests = roles.map((role) => ({
       permission: "register_frameworks" as const,
       object: { role, ...owner },
     }));
-    return this.context.gate.authorize(principal, needs);
+    return this.context.gate.authorize(principal, requests);
   }
 
   private async submitSubscribe(

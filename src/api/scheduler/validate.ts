@@ -7,7 +7,7 @@ import { isUuid } from "../convert/uuids.ts";
 /** The payload field that each call type requires: the type in lowercase. */
 const REQUIRED_PAYLOAD: ReadonlyMap<string, keyof SchedulerCall> = new Map(
   Object.entries(SCHEDULER_CALLS)
-    .filter(([, { part }]) => part === "needed")
+    .filter(([, { payloadField: part }]) => part === "needed")
     .map(([type]) => [type, type.toLowerCase() as keyof SchedulerCall]),
 );
 

@@ -10,7 +10,7 @@ import { EventStream } from "../http/event-stream.ts";
 import { HEARTBEAT_INTERVAL_MS, STORE_WATCHERS_MAX } from "../limits.ts";
 import { entryJson, type StoreReader } from "./views.ts";
 
-type Basics = BaseContext & { readonly backlog: Backlog };
+type WatchersContext = BaseContext & { readonly backlog: Backlog };
 
 export interface Watcher {
   readonly storeId: string;
@@ -24,11 +24,11 @@ export interface Watcher {
 }
 
 export class StoreWatchers {
-  readonly #context: Basics;
+  readonly #context: WatchersContext;
   readonly #byStore = new Map<string, Set<Watcher>>();
   #count = 0;
 
-  constructor(context: Basics) {
+  constructor(context: WatchersContext) {
     this.#context = context;
   }
 

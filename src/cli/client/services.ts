@@ -126,8 +126,9 @@ function errorMessage(text: string): string {
     const body = JSON.parse(text) as RejectionBody & {
       readonly deployments?: readonly { readonly id: string }[];
     };
-    const locked = body.deployments?.map(({ id }) => id).join(", ");
-    if (locked !== undefined) return `deployment ${locked} is in progress; use --force to cancel it`;
+    const blockingIds = body.deployments?.map(({ id }) => id).join(", ");
+    if (blockingIds !== undefined)
+      return `deployment ${blockingIds} is in progress; use --force to cancel it`;
     return formatValidationError(body);
   } catch {
     return text;

@@ -173,7 +173,7 @@ export function matchesAll(terms: readonly string[], task: ClusterTask): boolean
     task.state,
     ...task.ports,
   ].join("\n");
-  return terms.every((word) => text.toLowerCase().includes(word.toLowerCase()));
+  return terms.every((term) => text.toLowerCase().includes(term.toLowerCase()));
 }
 
 /** The most candidates to list in the error for an ambiguous name. */

@@ -100,20 +100,20 @@ function splitParts({ separator = ",", parse, file, ...setting }: Setting, text:
 
 function parseChoice(choices: readonly string[], text: string): string {
   const normalized = text.trim().toLowerCase();
-  const isYesOrNo = choices.includes("true") && choices.includes("false");
-  const choice = isYesOrNo ? String(parseBoolean(text)) : choices.find((each) => each === normalized);
+  const isBooleanChoice = choices.includes("true") && choices.includes("false");
+  const choice = isBooleanChoice ? String(parseBoolean(text)) : choices.find((each) => each === normalized);
   if (choice !== undefined) return choice;
   throw new InvalidArgumentError(`Allowed choices are ${choices.join(", ")}.`);
 }
 
-const YES_WORDS: ReadonlySet<string> = new Set(["1", "true", "yes", "y", "on"]);
-const NO_WORDS: ReadonlySet<string> = new Set(["", "0", "false", "no", "n", "off"]);
+const TRUE_VALUES: ReadonlySet<string> = new Set(["1", "true", "yes", "y", "on"]);
+const FALSE_VALUES: ReadonlySet<string> = new Set(["", "0", "false", "no", "n", "off"]);
 
 /** @throws InvalidArgumentError */
 export function parseBoolean(text: string): boolean {
   const normalized = text.trim().toLowerCase();
-  if (YES_WORDS.has(normalized)) return true;
-  if (NO_WORDS.has(normalized)) return false;
+  if (TRUE_VALUES.has(normalized)) return true;
+  if (FALSE_VALUES.has(normalized)) return false;
   throw new InvalidArgumentError("It must be true or false.");
 }
 

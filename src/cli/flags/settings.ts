@@ -81,7 +81,7 @@ async function applySettingsFile(command: Command, settings: readonly Setting[])
 }
 
 async function applySavedLogin(command: Command, settings: readonly Setting[]): Promise<void> {
-  const masters = settings.find(({ isTargetCluster: isCalled }) => isCalled === true);
+  const masters = settings.find(({ isTargetCluster }) => isTargetCluster === true);
   if (masters === undefined) return;
   const { useLogin } = await import("../client/saved-logins.ts");
   await useLogin(command.getOptionValue(toOption(masters).attributeName()) as readonly string[]);

@@ -9,10 +9,10 @@ export async function confirm(word: string): Promise<boolean> {
 }
 
 /** Reads a trimmed line from the terminal. @throws Interrupted on Ctrl-C */
-export async function promptLine(question: string): Promise<string> {
+export async function promptLine(promptText: string): Promise<string> {
   const terminal = createInterface({ input: process.stdin, output: process.stdout });
   try {
-    return (await terminal.question(question)).trim();
+    return (await terminal.question(promptText)).trim();
   } catch (error) {
     if (error instanceof Error && error.name === "AbortError") throw new Interrupted();
     throw error;

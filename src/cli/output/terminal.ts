@@ -84,8 +84,8 @@ export function printNotice(line: string): void {
 }
 
 /** Prints a prompt without a trailing newline. */
-export function prompt(question: string): void {
-  process.stderr.write(escapeControls(question));
+export function prompt(promptText: string): void {
+  process.stderr.write(escapeControls(promptText));
 }
 
 /** Prints a notice on its own line while a task controls the terminal and may be in the middle of a line. */
@@ -112,10 +112,10 @@ export function renderScreen(text: string, rows: number, columns: number): strin
   const lines = text.trimEnd().split("\n");
   const fitting: string[] = [];
   const width = columns || Number.POSITIVE_INFINITY;
-  let left = (rows || Number.POSITIVE_INFINITY) - 1;
+  let rowsLeft = (rows || Number.POSITIVE_INFINITY) - 1;
   for (const line of lines) {
-    left -= Math.max(1, Math.ceil(stripVTControlCharacters(line).length / width));
-    if (left < 0) break;
+    rowsLeft -= Math.max(1, Math.ceil(stripVTControlCharacters(line).length / width));
+    if (rowsLeft < 0) break;
     fitting.push(line);
   }
   const more = lines.length - fitting.length;

@@ -27,7 +27,7 @@ export const AGENT_CALLS: readonly AgentCallSpec<AgentCallName>[] = [
   view("GET_HEALTH", []),
   view("GET_FLAGS", ["view_flags"]),
   view("GET_VERSION", []),
-  { ...view("GET_METRICS", []), part: "needed" },
+  { ...view("GET_METRICS", []), payloadField: "needed" },
   view("GET_LOGGING_LEVEL", []),
   command("SET_LOGGING_LEVEL", ["set_log_level"]),
   query("LIST_FILES", ["access_sandboxes", "access_mesos_logs"]),
@@ -37,7 +37,7 @@ export const AGENT_CALLS: readonly AgentCallSpec<AgentCallName>[] = [
   list("GET_FRAMEWORKS", ["view_frameworks"]),
   list("GET_EXECUTORS", ["view_frameworks", "view_executors"]),
   list("GET_TASKS", ["view_frameworks", "view_executors", "view_tasks"]),
-  { ...list("GET_CONTAINERS", ["view_containers", "view_standalone_containers"]), part: "optional" },
+  { ...list("GET_CONTAINERS", ["view_containers", "view_standalone_containers"]), payloadField: "optional" },
   list("GET_OPERATIONS", ["view_roles"]),
   list("GET_RESOURCE_PROVIDERS", ["view_resource_providers"]),
   afterRecovery(command("LAUNCH_CONTAINER", ["launch_nested_containers", "launch_standalone_containers"])),
@@ -58,15 +58,15 @@ export const AGENT_CALLS: readonly AgentCallSpec<AgentCallName>[] = [
   command("UPDATE_RESOURCE_PROVIDER_CONFIG", ["modify_resource_provider_configs"]),
   command("REMOVE_RESOURCE_PROVIDER_CONFIG", ["modify_resource_provider_configs"]),
   command("MARK_RESOURCE_PROVIDER_GONE", ["mark_resource_providers_gone"]),
-  { ...afterRecovery(command("PRUNE_IMAGES", ["prune_images"])), part: "optional" },
+  { ...afterRecovery(command("PRUNE_IMAGES", ["prune_images"])), payloadField: "optional" },
 ];
 
 /** POST /api/v1/executor. These calls need no permission: the client must authenticate as the executor. */
 export const EXECUTOR_CALLS: readonly AgentCallSpec<ExecutorCallName>[] = [
-  { ...query("SUBSCRIBE", []), part: "optional", response: "records" },
+  { ...query("SUBSCRIBE", []), payloadField: "optional", response: "records" },
   command("UPDATE", []),
   command("MESSAGE", []),
-  { ...command("HEARTBEAT", []), part: "none" },
+  { ...command("HEARTBEAT", []), payloadField: "none" },
 ];
 
 /** A legacy GET endpoint, also served under `/slave(1)`. */

@@ -11,7 +11,7 @@ export interface AccessSpec {
 /** The request and response format of one call of a message-based endpoint. */
 export interface CallSpec extends AccessSpec {
   /** Whether the message field named after the call type is required. */
-  readonly part: "needed" | "optional" | "none";
+  readonly payloadField: "needed" | "optional" | "none";
   /** `records`: the call starts a stream of messages, which stays open until the client closes it. */
   readonly body: "message" | "records";
   /** `records`: an unbounded stream of messages. */
@@ -19,7 +19,7 @@ export interface CallSpec extends AccessSpec {
 }
 
 export function view(...needs: readonly Permission[]): CallSpec {
-  return { needs, part: "none", body: "message", response: "message" };
+  return { needs, payloadField: "none", body: "message", response: "message" };
 }
 
 export function list(...needs: readonly Permission[]): CallSpec {
@@ -27,9 +27,9 @@ export function list(...needs: readonly Permission[]): CallSpec {
 }
 
 export function query(...needs: readonly Permission[]): CallSpec {
-  return { ...view(...needs), part: "needed" };
+  return { ...view(...needs), payloadField: "needed" };
 }
 
 export function command(...needs: readonly Permission[]): CallSpec {
-  return { ...view(...needs), part: "needed", response: "nothing" };
+  return { ...view(...needs), payloadField: "needed", response: "nothing" };
 }

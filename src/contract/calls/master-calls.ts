@@ -18,7 +18,7 @@ export interface SchedulerCallSpec extends CallSpec {
  */
 export const SCHEDULER_CALLS: Readonly<Record<KnownCallType<SchedulerCallType>, SchedulerCallSpec>> = {
   SUBSCRIBE: { ...query("register_frameworks"), response: "records" },
-  TEARDOWN: { ...command(), part: "none" },
+  TEARDOWN: { ...command(), payloadField: "none" },
   ACCEPT: {
     ...command(
       "run_tasks",
@@ -31,14 +31,14 @@ export const SCHEDULER_CALLS: Readonly<Record<KnownCallType<SchedulerCallType>, 
     failsPerOperation: true,
   },
   DECLINE: command(),
-  REVIVE: { ...command(), part: "optional" },
+  REVIVE: { ...command(), payloadField: "optional" },
   KILL: command(),
   SHUTDOWN: command(),
   ACKNOWLEDGE: command(),
   RECONCILE: command(),
   MESSAGE: command(),
   REQUEST: command(),
-  SUPPRESS: { ...command(), part: "optional" },
+  SUPPRESS: { ...command(), payloadField: "optional" },
   ACCEPT_INVERSE_OFFERS: command(),
   DECLINE_INVERSE_OFFERS: command(),
   ACKNOWLEDGE_OPERATION_STATUS: command(),

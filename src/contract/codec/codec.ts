@@ -7,12 +7,12 @@ import { messageFromJson } from "./json-decode.ts";
 import { writeJson } from "./json-encode.ts";
 import { parseJson } from "./json-parse.ts";
 import { missingFields } from "./missing-fields.ts";
-import { type EncodedForms, readProtobuf } from "./protobuf-decode.ts";
+import { type EncodedBytesCollector, readProtobuf } from "./protobuf-decode.ts";
 import { writeProtobuf } from "./protobuf-encode.ts";
 import type { MessageDescriptor, MessageType, UntypedMessage } from "./schema.ts";
 import { WireError } from "./wire-error.ts";
 
-export type { EncodedForms };
+export type { EncodedBytesCollector };
 
 /** Protobuf bytes, fields in ascending order of their numbers. */
 export function encodeProtobuf<Message>(type: MessageType<Message>, message: Message): Uint8Array {
@@ -26,9 +26,9 @@ export function encodeProtobuf<Message>(type: MessageType<Message>, message: Mes
 export function decodeProtobuf<Message>(
   type: MessageType<Message>,
   bytes: Uint8Array,
-  forms: EncodedForms | null = null,
+  collector: EncodedBytesCollector | null = null,
 ): Result<Message, string> {
-  const read = attempt(() => readProtobuf(type, bytes, forms));
+  const read = attempt(() => readProtobuf(type, bytes, collector));
   if (!read.ok || missingFields(type, read.value).length > 0) {
     return err(`Failed to parse body into ${shortName(type)} protobuf`);
   }

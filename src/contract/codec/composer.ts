@@ -75,7 +75,7 @@ export const COMPOSERS = { json: jsonComposer, protobuf: protobufComposer } as c
 
 /** Builds JSON from text and pre-encoded chunks. */
 export class JsonChunkBuilder {
-  readonly #pieces: Uint8Array[] = [];
+  readonly #chunks: Uint8Array[] = [];
   #text = "";
 
   text(text: string): void {
@@ -96,16 +96,16 @@ export class JsonChunkBuilder {
 
   finish(): Chunks {
     this.#flush();
-    return this.#pieces;
+    return this.#chunks;
   }
 
   #take(chunks: Chunks): void {
     this.#flush();
-    for (const chunk of chunks) this.#pieces.push(chunk);
+    for (const chunk of chunks) this.#chunks.push(chunk);
   }
 
   #flush(): void {
-    if (this.#text !== "") this.#pieces.push(Buffer.from(this.#text));
+    if (this.#text !== "") this.#chunks.push(Buffer.from(this.#text));
     this.#text = "";
   }
 }

@@ -35,21 +35,21 @@ const readers: Readonly<Record<ScalarKind, (reader: protobuf.Reader) => unknown>
 };
 
 /** Collects the original bytes of the nested messages of one type, for callers that forward them unchanged. */
-export interface EncodedForms {
-  readonly of: MessageDescriptor;
+export interface EncodedBytesCollector {
+  readonly messageType: MessageDescriptor;
   /**
    * Keyed by decoded message; null while empty. Covers only items of repeated fields, since other fields may be split.
    */
-  found: Map<object, EncodedMessage> | null;
+  bytesByMessage: Map<object, EncodedMessage> | null;
 }
 
 class Reader extends protobuf.Reader {
-  readonly forms: EncodedForms | null;
+  readonly collector: EncodedBytesCollector | null;
   private readonly source: Buffer;
 
-  constructor(bytes: Uint8Array, forms: EncodedForms | null) {
+  constructor(bytes: Uint8Array, collector: EncodedBytesCollector | null) {
     super(bytes);
-    this.forms = forms;
+    this.collector = collector;
     this.source = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   }
 
@@ -62,11 +62,11 @@ class Reader extends protobuf.Reader {
 export function readProtobuf(
   type: MessageDescriptor,
   bytes: Uint8Array,
-  forms: EncodedForms | null = null,
+  collector: EncodedBytesCollector | null = null,
 ): UntypedMessage {
   const plain = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const message: UntypedMessage = {};
-  readFields(new Reader(plain, forms), plain.length, type, message, 0);
+  readFields(new Reader(plain, collector), plain.length, type, message, 0);
   return message;
 }
 
@@ -120,9 +120,9 @@ function readNested(
     field.label === "repeated" ? undefined : (message[field.name] as UntypedMessage | undefined);
   const nested = existing ?? {};
   if (existing === undefined) setField(message, field, nested);
-  if (reader.forms !== null && reader.forms.of === type && field.label === "repeated") {
-    reader.forms.found ??= new Map();
-    reader.forms.found.set(nested, reader.encoded(reader.pos, end));
+  if (reader.collector !== null && reader.collector.messageType === type && field.label === "repeated") {
+    reader.collector.bytesByMessage ??= new Map();
+    reader.collector.bytesByMessage.set(nested, reader.encoded(reader.pos, end));
   }
   readFields(reader, end, type, nested, depth + 1);
 }

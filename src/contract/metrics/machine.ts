@@ -50,12 +50,12 @@ export function machineMetrics({
   memFreeBytes,
   memTotalBytes,
 }: MachineLoad): Readonly<Record<string, number>> {
-  const [one = 0, five = 0, fifteen = 0] = load;
+  const [load1 = 0, load5 = 0, load15 = 0] = load;
   return {
     "system/cpus_total": cpus,
-    "system/load_1min": one,
-    "system/load_5min": five,
-    "system/load_15min": fifteen,
+    "system/load_1min": load1,
+    "system/load_5min": load5,
+    "system/load_15min": load15,
     "system/mem_free_bytes": memFreeBytes,
     "system/mem_total_bytes": memTotalBytes,
   };
@@ -66,7 +66,7 @@ export function machinePrometheusMetrics(
   { cpus, load, memFreeBytes, memTotalBytes }: MachineLoad,
   disk: DiskSpace | null,
 ): readonly MetricFamily[] {
-  const [one = 0, five = 0, fifteen = 0] = load;
+  const [load1 = 0, load5 = 0, load15 = 0] = load;
   const diskMetrics =
     disk === null
       ? []
@@ -85,9 +85,9 @@ export function machinePrometheusMetrics(
   return [
     gauge("tepui_machine_cpus", "Number of CPUs of this machine.", cpus),
     gauge("tepui_machine_load", "Load average of this machine.", [
-      [{ minutes: "1" }, one],
-      [{ minutes: "5" }, five],
-      [{ minutes: "15" }, fifteen],
+      [{ minutes: "1" }, load1],
+      [{ minutes: "5" }, load5],
+      [{ minutes: "15" }, load15],
     ]),
     gauge("tepui_machine_memory_bytes", "Total memory of this machine.", memTotalBytes),
     gauge("tepui_machine_memory_free_bytes", "Free memory of this machine.", memFreeBytes),

@@ -24,15 +24,16 @@ export async function bisect(
   from: number,
   to: number,
 ): Promise<Transition | null> {
-  const holdsAfter = (index: number): Promise<boolean> =>
+  const isTrueAfter = (index: number): Promise<boolean> =>
     log.readState(index, (state) => isTruthy(condition.evaluate(state)));
-  const atStart = await holdsAfter(from);
-  if ((await holdsAfter(to)) === atStart) return await findFirstTransition(log, condition, from, to, atStart);
+  const atStart = await isTrueAfter(from);
+  if ((await isTrueAfter(to)) === atStart)
+    return await findFirstTransition(log, condition, from, to, atStart);
   let [low, high] = [from, to];
   while (high - low > 1) {
     await log.pause();
     const middle = Math.floor((low + high) / 2);
-    if ((await holdsAfter(middle)) === atStart) low = middle;
+    if ((await isTrueAfter(middle)) === atStart) low = middle;
     else high = middle;
   }
   return await transitionAt(log, condition, high, !atStart);

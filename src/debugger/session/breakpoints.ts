@@ -19,7 +19,7 @@ export interface EventFilter {
   /** The event must mention at least one ID from each set. */
   readonly about: readonly ReadonlySet<string>[];
   /** Lowercase substrings that the event's text must contain, ignoring case. */
-  readonly words: readonly string[];
+  readonly substrings: readonly string[];
   readonly formatEvent: (event: Event) => string;
 }
 
@@ -95,7 +95,7 @@ function valueAt({ watched, condition }: Breakpoint, state: ClusterState | null)
   return expression === null || state === null ? true : expression.evaluate(state);
 }
 
-export function matchesEvent(event: Event, { about, words, formatEvent }: EventFilter): boolean {
+export function matchesEvent(event: Event, { about, substrings: words, formatEvent }: EventFilter): boolean {
   if (!about.every((ids) => mentionsAnyId(event, ids))) return false;
   if (words.length === 0) return true;
   const line = formatEvent(event).toLowerCase();

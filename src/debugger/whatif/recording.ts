@@ -82,7 +82,7 @@ interface DeclinedOffer {
   readonly resources: Resources;
 }
 
-interface OpenTask {
+interface TrackedTask {
   readonly frameworkId: FrameworkId;
   readonly taskId: TaskId;
   readonly agentId: string;
@@ -113,8 +113,8 @@ class RecordingBuilder {
   readonly #behaviorReader: OfferBehaviorReader;
   readonly #lifecycleEvents: { at: Millis; event: Event }[] = [];
   readonly #tasks: RecordedTask[] = [];
-  readonly #open: Map<string, OpenTask> = new Map();
-  readonly #ended: OpenTask[] = [];
+  readonly #open: Map<string, TrackedTask> = new Map();
+  readonly #ended: TrackedTask[] = [];
   readonly #since: Map<string, Millis> = new Map();
   readonly #declines: Map<string, DeclinedOffer[]> = new Map();
 
@@ -233,7 +233,7 @@ class RecordingBuilder {
     return asMillis(Math.max(this.#from, this.#since.get(key) ?? this.#from, decline?.at ?? this.#from));
   }
 
-  #close(open: OpenTask | undefined, time: Millis): void {
+  #close(open: TrackedTask | undefined, time: Millis): void {
     if (open === undefined) return;
     open.endedAt = time;
     this.#ended.push(open);

@@ -13,8 +13,8 @@ const SHARES_LEFT = 60;
 const WAITING_LEFT = 580;
 const PLOT_WIDTH = 440;
 const LEGEND_LEFT = 1_040;
-const ROLES_SHOWN_MAX = 12;
-const NAME_CHARACTERS_SHOWN_MAX = 24;
+const ROLES_PLOTTED_MAX = 12;
+const LABEL_CHARACTERS_MAX = 24;
 /** Grid lines, not counting the x-axis. */
 const GRID_LINES = 4;
 const TICKS_MAX = 8;
@@ -39,7 +39,7 @@ export function renderSharesSvg(report: WhatifReport): string {
     [report.baseline, "recorded policy, simulated"],
     [report.other, "other policy, simulated"],
   ];
-  const roles = selectRoles(runs.map(([figures]) => figures));
+  const roles = selectRoles(runs.map(([stats]) => stats));
   const peak = maxOf(
     runs.flatMap(([{ rows }]) => roleRows(rows).map(peakOf)),
     1,
@@ -50,7 +50,7 @@ export function renderSharesSvg(report: WhatifReport): string {
     `<svg xmlns="http://www.w3.org/2000/svg" width="${WIDTH}" height="${height}" viewBox="0 0 ${WIDTH} ${height}" role="img" font-family="sans-serif" font-size="12">`,
     "<title>Shares and waiting tasks by role</title>",
     `<rect width="${WIDTH}" height="${height}" fill="#ffffff"/>`,
-    ...runs.map(([figures, title], at) => panel(report, figures, roles, title, at * PANEL_HEIGHT, largest)),
+    ...runs.map(([stats, title], at) => panel(report, stats, roles, title, at * PANEL_HEIGHT, largest)),
     "</svg>",
     "",
   ].join("\n");
@@ -72,12 +72,12 @@ function selectRoles(runs: readonly RunStats[]): readonly string[] {
     weights.set(row.role, Math.max(weights.get(row.role) ?? 0, weight));
   }
   const sorted = [...weights].sort(([a, x], [b, y]) => y - x || (a < b ? -1 : 1));
-  return sorted.slice(0, ROLES_SHOWN_MAX).map(([role]) => role);
+  return sorted.slice(0, ROLES_PLOTTED_MAX).map(([role]) => role);
 }
 
 function panel(
   { from, until }: WhatifReport,
-  figures: RunStats,
+  stats: RunStats,
   roles: readonly string[],
   title: string,
   y: number,
@@ -100,14 +100,14 @@ function panel(
   };
   return [
     `<g transform="translate(0 ${y})">`,
-    ...plot(shares, figures, roles, seconds),
-    ...plot(waiting, figures, roles, seconds),
+    ...plot(shares, stats, roles, seconds),
+    ...plot(waiting, stats, roles, seconds),
     ...roles.flatMap(legend),
     "</g>",
   ].join("\n");
 }
 
-function plot(spec: Plot, figures: RunStats, roles: readonly string[], seconds: number): readonly string[] {
+function plot(spec: Plot, stats: RunStats, roles: readonly string[], seconds: number): readonly string[] {
   const { left, title, largest, label, values } = spec;
   const lines = [`<text x="${left}" y="${TOP - 14}" font-size="14">${title}</text>`];
   for (let line = 0; line <= GRID_LINES; line++) {
@@ -124,7 +124,7 @@ function plot(spec: Plot, figures: RunStats, roles: readonly string[], seconds: 
     lines.push(`<text x="${x}" y="${TOP + PLOT_HEIGHT + 18}" text-anchor="middle">${at} s</text>`);
   }
   for (const [seriesIndex, role] of roles.entries()) {
-    const row = figures.rows.find((each) => each.role === role && each.frameworkId === null);
+    const row = stats.rows.find((each) => each.role === role && each.frameworkId === null);
     lines.push(polyline(row === undefined ? [0] : values(row), left, largest, seriesIndex));
   }
   return lines;
@@ -154,9 +154,7 @@ function legend(role: string, seriesIndex: number): readonly string[] {
   const y = TOP + 6 + seriesIndex * 16;
   const name = [...role];
   const label =
-    name.length > NAME_CHARACTERS_SHOWN_MAX
-      ? `${name.slice(0, NAME_CHARACTERS_SHOWN_MAX - 1).join("")}…`
-      : role;
+    name.length > LABEL_CHARACTERS_MAX ? `${name.slice(0, LABEL_CHARACTERS_MAX - 1).join("")}…` : role;
   return [
     `<line x1="${x}" y1="${y}" x2="${x + 20}" y2="${y}" stroke-width="2" ${stroke(seriesIndex)}/>`,
     `<text x="${x + 26}" y="${y}" dy="4">${escapeXml(label)}</text>`,

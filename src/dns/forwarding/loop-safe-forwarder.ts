@@ -7,11 +7,11 @@ import { randomBytes } from "node:crypto";
 import { encode, RECURSION_DESIRED } from "dns-packet";
 import { type Address, formatAddress } from "../../kernel/address.ts";
 import {
-  FAILURE_CACHED_MS,
+  FAILURE_CACHE_TTL_MS,
   FORWARD_ATTEMPTS_MAX,
   FORWARDED_MAX,
   LOOP_PROBE_INTERVAL_MS,
-  LOOP_REMEMBERED_MS,
+  LOOPING_UPSTREAM_SKIP_MS,
 } from "../limits.ts";
 import { errorResponse } from "../protocol/responses.ts";
 import { Forwarder, isServerFailure, queryServer, type Transport } from "./forwarder.ts";
@@ -73,7 +73,7 @@ export class LoopSafeForwarder {
 
   async #forward(lookup: string, message: Buffer, transport: Transport): Promise<Buffer | null> {
     const failure = this.#failures.get(lookup);
-    const isRecent = failure !== undefined && this.#now() - failure.at < FAILURE_CACHED_MS;
+    const isRecent = failure !== undefined && this.#now() - failure.at < FAILURE_CACHE_TTL_MS;
     if (isRecent && failure.count >= FAILURES_BEFORE_CACHING) return null;
     const pending = this.#forwarder.forward(message, transport);
     this.#inFlight.set(lookup, pending);
@@ -135,7 +135,9 @@ export class LoopSafeForwarder {
   }
 
   #isLooping(upstream: string): boolean {
-    return this.#now() - (this.#loopedAt.get(upstream) ?? Number.NEGATIVE_INFINITY) < LOOP_REMEMBERED_MS;
+    return (
+      this.#now() - (this.#loopedAt.get(upstream) ?? Number.NEGATIVE_INFINITY) < LOOPING_UPSTREAM_SKIP_MS
+    );
   }
 
   #loopFree(): readonly Address[] {

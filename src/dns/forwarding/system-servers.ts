@@ -1,7 +1,7 @@
 // The system's name servers, reread periodically because they change with the network.
 import { Resolver } from "node:dns";
 import { type Address, parseAddress } from "../../kernel/address.ts";
-import { MACHINE_SERVERS_MS } from "../limits.ts";
+import { SYSTEM_SERVERS_REFRESH_MS } from "../limits.ts";
 
 const DNS_PORT = 53;
 
@@ -10,7 +10,7 @@ export function systemNameServers(own: () => readonly Address[]): () => readonly
   let servers: readonly Address[] = [];
   let readAt = Number.NEGATIVE_INFINITY;
   return () => {
-    if (performance.now() - readAt < MACHINE_SERVERS_MS) return servers;
+    if (performance.now() - readAt < SYSTEM_SERVERS_REFRESH_MS) return servers;
     readAt = performance.now();
     servers = new Resolver()
       .getServers()

@@ -85,10 +85,10 @@ export function respondToQuery(
 
 /** Builds a header-only response with an error code. */
 export function errorResponse(message: Buffer, rcode: number = RCODE.refused): Buffer {
-  const answer = Buffer.alloc(HEADER_BYTES);
-  message.copy(answer, 0, 0, 2);
-  answer.writeUInt16BE(0x8000 | (message.readUInt16BE(2) & 0x7900) | rcode, 2);
-  return answer;
+  const response = Buffer.alloc(HEADER_BYTES);
+  message.copy(response, 0, 0, 2);
+  response.writeUInt16BE(0x8000 | (message.readUInt16BE(2) & 0x7900) | rcode, 2);
+  return response;
 }
 
 export function serverFailureResponse(message: Buffer): Buffer {
@@ -243,7 +243,7 @@ function packetOf(
   { forwards }: ZoneAuthority,
   flags: number,
 ): Packet {
-  const isRefused = rcode === RCODE.refused || rcode === RCODE.serverFailure;
+  const isFailure = rcode === RCODE.refused || rcode === RCODE.serverFailure;
   const opt = optOf(query);
   const responseOpt: OptAnswer = {
     type: "OPT",
@@ -262,7 +262,7 @@ function packetOf(
       flags |
       rcode |
       ((query.flags ?? 0) & RECURSION_DESIRED) |
-      (isRefused ? 0 : AUTHORITATIVE_ANSWER) |
+      (isFailure ? 0 : AUTHORITATIVE_ANSWER) |
       (forwards ? RECURSION_AVAILABLE : 0),
     questions: [question],
     answers: [...answers],

@@ -204,7 +204,7 @@ class ZoneGeneration {
       tasks: new Map(),
       hostEntry: null,
       agentAddresses: (agentId) => this.#agentAddresses(agentId),
-      healthOf: (taskId) => this.#health.of(taskId, framework.name, framework.owner),
+      healthOf: (taskId) => this.#health.healthOf(taskId, framework.name, framework.owner),
     };
     this.#frameworks.set(id, framework);
     for (const task of previous?.tasks.values() ?? []) this.#move(task, framework);
@@ -220,7 +220,7 @@ class ZoneGeneration {
 
   #applyMasters(masters: readonly MasterAddress[]): void {
     const previous = this.#masters;
-    this.#masters = masters.map(({ host, port, leads: isLeader }, number) =>
+    this.#masters = masters.map(({ host, port, isLeader }, number) =>
       this.#addHost(host, (at) => masterRecords({ number, port, isLeader }, at)),
     );
     for (const master of previous) this.#removeHost(master);

@@ -4,7 +4,7 @@ import { messageTypes } from "../../contract/message-types.ts";
 import type { NetworkInfo, Port, Resource, TaskInfo, TaskStatus } from "../../contract/types.ts";
 import type { RunningTask } from "../changes.ts";
 import type { IpSource } from "../ip-sources.ts";
-import { PORTS_NAMED_MAX } from "../limits.ts";
+import { SRV_PORTS_MAX } from "../limits.ts";
 import { toLabel } from "./labels.ts";
 import type { DnsTaskInfo, TaskPort } from "./task-records.ts";
 
@@ -33,7 +33,7 @@ export function readTask({ info, status }: RunningTask, sources: readonly IpSour
   return {
     label,
     addresses: addressesOf(latestStatus, sources),
-    ports: ports.length === 0 ? null : ports.slice(0, PORTS_NAMED_MAX).map(portOf),
+    ports: ports.length === 0 ? null : ports.slice(0, SRV_PORTS_MAX).map(portOf),
     agentPorts: resourcePorts(task.resources ?? []),
     health:
       latestStatus?.healthy === false
@@ -100,7 +100,7 @@ function resourcePorts(resources: readonly Resource[]): readonly number[] {
   for (const { name, ranges } of resources) {
     if (name !== "ports") continue;
     for (const { begin, end } of ranges?.range ?? []) {
-      for (let port = begin; port <= end && ports.length < PORTS_NAMED_MAX; port++) ports.push(port);
+      for (let port = begin; port <= end && ports.length < SRV_PORTS_MAX; port++) ports.push(port);
     }
   }
   return ports;

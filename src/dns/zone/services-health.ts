@@ -38,7 +38,7 @@ export class ServicesHealth {
   }
 
   /** A store's reports apply only to the tasks of its own framework and principal. */
-  of(taskId: string, framework: string, owner: string): TaskHealth {
+  healthOf(taskId: string, framework: string, owner: string): TaskHealth {
     const report = this.#reports.get(taskId);
     const applies = report?.framework === framework && (report.owner === owner || report.owner === "");
     return report !== undefined && applies ? report.health : "healthy";

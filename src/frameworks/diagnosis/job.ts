@@ -57,7 +57,7 @@ function requirementsOf({ role = "*", cpus, mem, disk, gpus, placement }: RunSpe
       operator,
       value,
     ]),
-    neighbours: [],
+    peers: [],
     avoidsGpus: false,
   };
 }

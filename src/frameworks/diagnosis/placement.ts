@@ -35,7 +35,7 @@ export interface Requirements {
   readonly ports: readonly number[];
   readonly constraints: readonly AppConstraint[];
   /** The placed instances that constraints are evaluated against. */
-  readonly neighbours: readonly Instance[];
+  readonly peers: readonly Instance[];
   /** Whether agents with GPUs are reserved for tasks that need GPUs. */
   readonly avoidsGpus: boolean;
   /** An instance with persistent volumes can only run on the agent that has them. */
@@ -93,11 +93,11 @@ function filterByConstraints(
   if (agents.length === 0)
     return { kind: "constraint", constraint: "@region (default: the masters' region)" };
   const checker = new Constraints();
-  const neighbours = { instances: requirements.neighbours, since: "" };
+  const peers = { instances: requirements.peers, since: "" };
   for (const constraint of requirements.constraints) {
     // Reuses the scheduler's evaluator, which reads no other field of the definition.
     const definition = { constraints: [constraint] } as unknown as AppDefinition;
-    agents = agents.filter(({ place }) => checker.areMet({ kind: "app", definition }, place, neighbours));
+    agents = agents.filter(({ place }) => checker.areMet({ kind: "app", definition }, place, peers));
     if (agents.length === 0) return { kind: "constraint", constraint: constraint.join(" ").trim() };
   }
   return agents;

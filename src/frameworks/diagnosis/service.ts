@@ -28,7 +28,7 @@ export interface ServiceRecords {
 
 export interface Environment {
   readonly absence: ClusterView["absence"];
-  readonly placement: (needs: Requirements) => readonly Cause[];
+  readonly placement: (requirements: Requirements) => readonly Cause[];
 }
 
 export function diagnoseService(service: ServiceRecords, environment: Environment): Diagnosis {
@@ -148,12 +148,12 @@ function isUnplaced(service: ServiceRecords, live: readonly Instance[]): boolean
 function requirementsOf(service: ServiceRecords, resident: Instance | undefined): Requirements {
   const { spec, instances } = service;
   const sum = (name: "cpus" | "mem" | "disk" | "gpus") =>
-    roundAmount(resourceRequestsOf(spec).reduce((all, need) => all + (need[name] ?? 0), 0));
+    roundAmount(resourceRequestsOf(spec).reduce((all, request) => all + (request[name] ?? 0), 0));
   const volumes = volumesOf(spec);
   const newDisk = resident === undefined ? volumes.reduce((all, { info }) => all + info.size, 0) : 0;
   const placement = spec.kind === "app" ? spec.definition : spec.definition.scheduling?.placement;
   const isUnrestricted = spec.definition.labels?.GPU_SCHEDULING_BEHAVIOR?.toLowerCase() === "unrestricted";
-  const isNeighbor = (each: Instance) =>
+  const isPeer = (each: Instance) =>
     each !== resident &&
     (each.condition !== "Scheduled" || isResident(each)) &&
     each.condition !== "UnreachableInactive" &&
@@ -166,7 +166,7 @@ function requirementsOf(service: ServiceRecords, resident: Instance | undefined)
     constraints: (placement?.constraints ?? []).map((each) =>
       "fieldName" in each ? [each.fieldName, each.operator, each.value ?? ""] : each,
     ),
-    neighbours: instances.filter(isNeighbor),
+    peers: instances.filter(isPeer),
     avoidsGpus: sum("gpus") === 0 && volumes.length === 0 && !isUnrestricted,
     ...(resident?.place === undefined
       ? {}

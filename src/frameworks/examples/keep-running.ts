@@ -6,7 +6,7 @@ export async function keepRunning(masters: string, copies: number, command: stri
   const framework = new Framework({ masters, name: "keep-running", idFile, suppressedRoles: ["*"] });
   const running = new Set<string>();
 
-  async function use(offer: Offer): Promise<void> {
+  async function handleOffer(offer: Offer): Promise<void> {
     const fits = amountOf(offer, "cpus") >= 0.1 && amountOf(offer, "mem") >= 32;
     if (running.size >= copies || !fits) return framework.decline([offer], 3_600);
     const id = `copy-${crypto.randomUUID()}`;
@@ -15,7 +15,7 @@ export async function keepRunning(masters: string, copies: number, command: stri
     await framework.accept([offer], [{ type: "LAUNCH", launch: { task_infos: [task] } }], 0);
   }
 
-  framework.on("offers", async (offers) => void (await Promise.all(offers.map(use))));
+  framework.on("offers", async (offers) => void (await Promise.all(offers.map(handleOffer))));
   framework.on("update", async (status) => {
     if (!hasEnded(status)) running.add(status.task_id.value);
     else if (running.delete(status.task_id.value)) await framework.revive();

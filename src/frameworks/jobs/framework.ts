@@ -41,7 +41,7 @@ export function jobsFramework({
         roles: [...jobs.state().roles],
         async handle(input) {
           if (input.kind === "subscribed" || input.kind === "offers" || input.kind === "status")
-            await jobs.take(input);
+            await jobs.handle(input);
         },
         stop: (cause) => jobs.stop(cause),
       };

@@ -34,8 +34,8 @@ export function newTaskPlacement(secret: FindSecret): PlaceTask {
     const app = appOf(request.work);
     if (!constraints.areMet({ kind: "app", definition: app }, placeOf(offer), NO_PEERS))
       return { kind: "rejected" };
-    const rest = new ResourcePool(resources, resourcePreference);
-    const taken = takeScalars(rest, [request.work]);
+    const pool = new ResourcePool(resources, resourcePreference);
+    const taken = takeScalars(pool, [request.work]);
     if (typeof taken === "string") return { kind: "rejected" };
     const task: TaskInfo = {
       ...taskOf(app, request, offer.hostname, secretsOf(app.secrets, secret)),
@@ -45,7 +45,7 @@ export function newTaskPlacement(secret: FindSecret): PlaceTask {
     return {
       kind: "placed",
       operations: [{ type: "LAUNCH", launch: { task_infos: [task] } }],
-      rest: { offer, resources: rest.resources },
+      remaining: { offer, resources: pool.resources },
     };
   };
 }

@@ -15,7 +15,7 @@ import { type Inflate, readRecords } from "./store-records.ts";
  */
 export function serviceDiagnoser(state: ClusterState, inflate: Inflate) {
   const read = <Value>(prefix: string) => new Map(readRecords<Value>(state, "marathon", prefix, inflate));
-  const [specs, wanted] = [read<RunSpec>("spec/"), read<string>("wanted/")];
+  const [specs, desiredVersions] = [read<RunSpec>("spec/"), read<string>("wanted/")];
   const [failures, delays] = [read<TaskFailure>("failure/"), read<Delay>("delay/")];
   const instances = groupBy(read<Instance>("instance/").values(), ({ specId }) => specId);
   const deployments = new Map<string, Deployment>();
@@ -24,7 +24,7 @@ export function serviceDiagnoser(state: ClusterState, inflate: Inflate) {
   const environment = createDiagnosisEnvironment(state, "marathon");
   return (id: string): DiagnosisReport | undefined => {
     const specAt = (version: string | undefined) => specs.get(`${id}@${version}`);
-    const spec = specAt(wanted.get(id));
+    const spec = specAt(desiredVersions.get(id));
     if (spec === undefined) return undefined;
     const records = { deployment: deployments.get(id), failure: failures.get(id), delay: delays.get(id) };
     return describeDiagnosis(

@@ -17,10 +17,10 @@ interface Definition {
     readonly timezone: string;
     readonly enabled: boolean;
   }[];
-  readonly run: Work;
+  readonly run: RunSpec;
 }
 
-interface Work {
+interface RunSpec {
   readonly cmd?: string;
   readonly args?: readonly string[];
   readonly cpus: number;
@@ -40,7 +40,7 @@ interface Progress {
 interface Run {
   readonly id: string;
   readonly jobId: string;
-  readonly work: Work;
+  readonly work: RunSpec;
   readonly createdAt: number;
   readonly cause: { readonly kind: string };
   readonly end?: { readonly outcome: string; readonly message?: string; readonly at: number };
@@ -109,7 +109,7 @@ function formatSchedule({
   return `${cronText ?? interval ?? ""} ${timezone}${enabled ? "" : " (paused)"}`;
 }
 
-const RUNS_SHOWN_MAX = 50;
+const RUNS_LISTED_MAX = 50;
 
 /** Returns null for an unknown ID. */
 export function jobDetail(state: ClusterState, id: string, inflate: Inflate): object | null {
@@ -117,7 +117,7 @@ export function jobDetail(state: ClusterState, id: string, inflate: Inflate): ob
   if (row === undefined) return null;
   const runs = [...(runsByJob(state, inflate).get(id) ?? [])]
     .sort((a, b) => b.createdAt - a.createdAt)
-    .slice(0, RUNS_SHOWN_MAX);
+    .slice(0, RUNS_LISTED_MAX);
   const tasks = groupBy(readRecords<Task>(state, STORE, "task/", inflate), ([key]) => key.split("/")[0]);
   const [frameworkId] = [...readRecords<string>(state, STORE, "framework", inflate)].map(
     ([, value]) => value,

@@ -5,7 +5,7 @@ import { isWaitingForOffers } from "./pending.ts";
 import { clusterUsage } from "./usage.ts";
 
 /** Limits the list of frameworks that are waiting for offers. */
-const WAITING_SHOWN_MAX = 20;
+const WAITING_LISTED_MAX = 20;
 
 export function overview(state: ClusterState) {
   const agents = { connected: 0, disconnected: 0, unreachable: 0 };
@@ -30,7 +30,7 @@ export function overview(state: ClusterState) {
     used: clusterUsage(state),
     waiting: [...state.frameworks.values()]
       .filter(isWaitingForOffers)
-      .slice(0, WAITING_SHOWN_MAX)
+      .slice(0, WAITING_LISTED_MAX)
       .map(({ id, spec }) => ({ id, name: spec.name })),
     offered: sumOf([...state.offers.values()].map(({ resources }) => resources)),
   };

@@ -130,9 +130,9 @@ function countAccountedFor(
   { id, version, labels }: Definition,
   instances: readonly Instance[],
   deployments: readonly Deployment[],
-  wanted: number,
+  desired: number,
 ): number {
-  if (labels?.TEPUI_EVERY_AGENT?.trim().toLowerCase() === "true") return wanted;
+  if (labels?.TEPUI_EVERY_AGENT?.trim().toLowerCase() === "true") return desired;
   const live = instances.filter(({ goal }) => goal === "Running");
   const deployment = deployments.find((each) => affectsService(each, id));
   const remainingActions = (deployment?.steps.slice(deployment.step) ?? []).map((actions) =>
@@ -140,14 +140,14 @@ function countAccountedFor(
   );
   const [currentAction] = remainingActions;
   // The service's dependencies are deployed first.
-  if (currentAction === undefined && remainingActions.some((action) => action !== undefined)) return wanted;
+  if (currentAction === undefined && remainingActions.some((action) => action !== undefined)) return desired;
   if (currentAction?.action.startsWith("Restart") !== true) return live.length;
   const current = live.filter(({ specVersion }) => specVersion === version);
   // A rolling update launches more instances only after the new ones are healthy and the old ones have exited.
   const isPaused =
     live.length < instances.length ||
     current.some((each) => each.condition !== "Running" || isUnhealthy(each));
-  return isPaused ? wanted : current.length;
+  return isPaused ? desired : current.length;
 }
 
 interface Counts {
@@ -186,15 +186,15 @@ function imageOrCommand({ cmd, args = [], container, containers }: Definition): 
 }
 
 /** A service can have tens of thousands of instances. */
-const INSTANCES_SHOWN_MAX = 500;
+const INSTANCES_LISTED_MAX = 500;
 
 /** If the list must be truncated, unhealthy and non-running instances come first. */
 function instanceRows(instances: readonly Instance[]): readonly ReturnType<typeof instanceRow>[] {
   const isOk = ({ state, isHealthy }: ReturnType<typeof instanceRow>): boolean =>
     state === "running" && isHealthy !== false;
   const rows = instances.map(instanceRow);
-  if (rows.length <= INSTANCES_SHOWN_MAX) return rows;
-  return rows.sort((a, b) => Number(isOk(a)) - Number(isOk(b))).slice(0, INSTANCES_SHOWN_MAX);
+  if (rows.length <= INSTANCES_LISTED_MAX) return rows;
+  return rows.sort((a, b) => Number(isOk(a)) - Number(isOk(b))).slice(0, INSTANCES_LISTED_MAX);
 }
 
 /** Returns null for an unknown ID. */
@@ -212,7 +212,7 @@ export function serviceDetail(state: ClusterState, id: string, inflate: Inflate)
     ...row,
     frameworkId: frameworkId ?? null,
     instances: instanceRows(instances.map((each) => withAgentState(state, each))),
-    notShown: Math.max(0, instances.length - INSTANCES_SHOWN_MAX),
+    notShown: Math.max(0, instances.length - INSTANCES_LISTED_MAX),
     deployments: [...readRecords<Deployment>(state, STORE, "deployment/", inflate)]
       .filter(([, deployment]) => affectsService(deployment, id))
       .map(([, deployment]) => deploymentRow(deployment)),

@@ -16,7 +16,7 @@ import { checkFit, type ResourceRequest, toResourceRequest } from "./pending.ts"
 /** Formats the allocator's verdict on one agent. */
 export type AgentVerdictFormatter = (agent: Readable<AgentView>, report: Readable<WhyReport>) => string;
 
-const AGENTS_SHOWN_MAX = 8;
+const AGENTS_LISTED_MAX = 8;
 const MILLIS = 1_000;
 
 export function whyBrief(
@@ -101,7 +101,7 @@ function closestAgents(
   const size = ({ agentId }: AgentView): number =>
     scalarOf(allocator.agents.get(asId(agentId))?.total ?? [], dominant[0]);
   const rank = ({ verdict }: AgentView): number => (verdict.kind === "offered" ? 1 : 0);
-  return agents.toSorted((a, b) => rank(b) - rank(a) || size(b) - size(a)).slice(0, AGENTS_SHOWN_MAX);
+  return agents.toSorted((a, b) => rank(b) - rank(a) || size(b) - size(a)).slice(0, AGENTS_LISTED_MAX);
 }
 
 function amountsOf(resources: Resources): ResourceRequest {

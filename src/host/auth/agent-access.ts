@@ -26,13 +26,13 @@ export interface AgentAccessConfig {
   readonly paths: AccessPaths;
   /** The file with the credential that the agent presents to the masters. */
   readonly credential?: string;
-  readonly asks: AgentAccess["asks"];
+  readonly requiresAuthentication: AgentAccess["requiresAuthentication"];
 }
 
 export interface OpenedAgentAccess {
   /** Null if nothing is configured, which disables authentication. */
   readonly access: AgentAccess | null;
-  readonly tokenOf: NonNullable<AgentOptions["tokenOf"]>;
+  readonly tokenOf: NonNullable<AgentOptions["issueToken"]>;
   /** The Authorization header for requests to masters, if the agent has a credential. */
   readonly authorization: () => string | undefined;
   /** Called with the ids of the certificates that the masters report as revoked. */
@@ -56,15 +56,15 @@ const WHOAMI_PATH = "/tepui/v1/whoami";
 const WHOAMI_TIMEOUT_MS = 5_000;
 
 /**
- * @param endRevoked closes the connections that use revoked certificates
+ * @param closeRevoked closes the connections that use revoked certificates
  * @throws Error that names the invalid file and the problem
  */
 export async function openAgentAccess(
-  { paths, credential, asks }: AgentAccessConfig,
+  { paths, credential, requiresAuthentication }: AgentAccessConfig,
   masters: MastersContact,
   workDirectory: string,
   logger: Logger,
-  endRevoked: RevocableTlsPort["closeRevoked"] = () => undefined,
+  closeRevoked: RevocableTlsPort["closeRevoked"] = () => undefined,
 ): Promise<OpenedAgentAccess> {
   const files = await watchAccessFiles(paths, logger);
   const credentialFile =
@@ -92,9 +92,9 @@ export async function openAgentAccess(
     }),
     authenticateRemotely: (presented) => authenticateRemotely(formatAuthorization(presented)),
   };
-  const isConfigured = Object.keys(paths).length > 0 || Object.values(asks).includes(true);
+  const isConfigured = Object.keys(paths).length > 0 || Object.values(requiresAuthentication).includes(true);
   const access: AgentAccess = {
-    asks,
+    requiresAuthentication,
     admit: (presented, isRequired) => authenticateRequest(authenticator, presented, isRequired),
     acls: files.acls,
   };
@@ -106,7 +106,7 @@ export async function openAgentAccess(
       credentialFile === null ? undefined : formatAuthorization(credentialFile.content()),
     onRevoked(certificates) {
       for (const id of certificates) revoked.add(id);
-      endRevoked((id) => revoked.has(id));
+      closeRevoked((id) => revoked.has(id));
     },
     isRevoked: (id) => revoked.has(id),
     stop() {

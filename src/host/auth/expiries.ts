@@ -10,7 +10,7 @@ const REPEAT_WARNING_MS = 24 * 60 * 60 * 1_000;
 
 export interface ExpiryWatch {
   /** The result of the last check. */
-  readonly soon: () => readonly Expiry[];
+  readonly expiringSoon: () => readonly Expiry[];
   readonly stop: () => void;
 }
 
@@ -23,13 +23,13 @@ export async function watchExpiries(
   others: () => readonly Expiry[],
   logger: Logger,
 ): Promise<ExpiryWatch> {
-  let soon: readonly Expiry[] = [];
+  let expiringSoon: readonly Expiry[] = [];
   const lastWarnedAt = new Map<string, number>();
   async function check(): Promise<void> {
     const now = Date.now();
     const found = await Promise.all(Object.entries(files).map(([flag, path]) => expiryOf(flag, path, now)));
-    soon = [...found.flat(), ...others()];
-    for (const { what, name, at } of soon) {
+    expiringSoon = [...found.flat(), ...others()];
+    for (const { what, name, at } of expiringSoon) {
       const key = `${what} ${name}`;
       if (now - (lastWarnedAt.get(key) ?? 0) < REPEAT_WARNING_MS) continue;
       lastWarnedAt.set(key, now);
@@ -39,7 +39,7 @@ export async function watchExpiries(
   await check();
   const timer = setInterval(() => void check(), CHECK_INTERVAL_MS);
   timer.unref();
-  return { soon: () => soon, stop: () => clearInterval(timer) };
+  return { expiringSoon: () => expiringSoon, stop: () => clearInterval(timer) };
 }
 
 /** Returns the certificate paths by flag. */

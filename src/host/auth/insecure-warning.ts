@@ -6,16 +6,23 @@ export interface Exposure {
   readonly daemon: "master" | "agent";
   readonly listenHost: string;
   /** Which kinds of client must authenticate. */
-  readonly asks: Readonly<Record<string, boolean>>;
+  readonly requiresAuthentication: Readonly<Record<string, boolean>>;
   /** The flag that enables authentication. */
   readonly authFlag: string;
 }
 
 /** Returns null if all clients must authenticate or the server listens only on loopback. */
-export function insecureWarning({ daemon, listenHost, asks, authFlag }: Exposure): string | null {
-  const unauthenticated = Object.keys(asks).filter((clientKind) => asks[clientKind] === false);
+export function insecureWarning({
+  daemon,
+  listenHost,
+  requiresAuthentication,
+  authFlag,
+}: Exposure): string | null {
+  const unauthenticated = Object.keys(requiresAuthentication).filter(
+    (clientKind) => requiresAuthentication[clientKind] === false,
+  );
   if (unauthenticated.length === 0 || isLoopback(listenHost)) return null;
-  const all = unauthenticated.length === Object.keys(asks).length;
+  const all = unauthenticated.length === Object.keys(requiresAuthentication).length;
   return (
     `this ${daemon} is not secured: anyone who can reach it may ${all ? "do everything" : `call it without authentication (${unauthenticated.join(", ")})`}. ` +
     `Start it with ${authFlag} FILE to enable authentication (tepui ${daemon} --help)`

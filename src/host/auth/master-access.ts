@@ -16,7 +16,7 @@ export interface MasterAccessConfig {
   /** The OpenID Connect provider for users. */
   readonly signIn?: OidcSettings;
   /** Which kinds of client must authenticate. */
-  readonly asks: {
+  readonly requiresAuthentication: {
     readonly readonly: boolean;
     readonly readwrite: boolean;
     readonly frameworks: boolean;
@@ -26,7 +26,7 @@ export interface MasterAccessConfig {
 
 export const NO_AUTHENTICATION: MasterAccessConfig = {
   paths: {},
-  asks: { readonly: false, readwrite: false, frameworks: false, agents: false },
+  requiresAuthentication: { readonly: false, readwrite: false, frameworks: false, agents: false },
 };
 
 /** @throws Error that names the invalid file and the problem */

@@ -46,17 +46,17 @@ function suggestName(name: string): string | null {
  * Whether the names are equal or differ by a trailing "s", two swapped adjacent letters or, in longer names, one
  * inserted or deleted letter. Substitutions do not count, because `tpus` and `npus` are real resources.
  */
-function isTypoOf(name: string, word: string): boolean {
-  if (name === word) return true;
-  if (name.length === word.length) return isTransposition(name, word);
-  const [longer, shorter] = name.length > word.length ? [name, word] : [word, name];
+function isTypoOf(name: string, standardName: string): boolean {
+  if (name === standardName) return true;
+  if (name.length === standardName.length) return isTransposition(name, standardName);
+  const [longer, shorter] = name.length > standardName.length ? [name, standardName] : [standardName, name];
   if (longer === `${shorter}s`) return true;
   if (longer.length !== shorter.length + 1 || shorter.length < LETTERS_MIN) return false;
   return [...longer].some((_, at) => longer.slice(0, at) + longer.slice(at + 1) === shorter);
 }
 
-function isTransposition(name: string, word: string): boolean {
-  const at = [...name].findIndex((letter, i) => letter !== word[i]);
+function isTransposition(name: string, standardName: string): boolean {
+  const at = [...name].findIndex((letter, i) => letter !== standardName[i]);
   const swapped = `${name.slice(0, at)}${name[at + 1] ?? ""}${name[at] ?? ""}${name.slice(at + 2)}`;
-  return swapped === word;
+  return swapped === standardName;
 }

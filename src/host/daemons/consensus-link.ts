@@ -31,13 +31,13 @@ export interface ConsensusConfig {
 /** The thread's first message. */
 export type StartupResult =
   | { readonly kind: "opened"; readonly opened: MemberStartInfo }
-  | { readonly kind: "failed"; readonly note: SerializedError };
+  | { readonly kind: "failed"; readonly error: SerializedError };
 
 export interface ConsensusLink {
   readonly channel: Channel<ToMember, ToDecider>;
   readonly opened: MemberStartInfo;
   /** Terminates the thread immediately. Stop its Raft member first. */
-  end(): Promise<void>;
+  terminate(): Promise<void>;
 }
 
 /** scripts/build.mjs recognizes this pattern, emits the file as an entry point and rewrites the URL. */
@@ -55,7 +55,7 @@ export async function startConsensus(
   let isTerminating = false;
   const exited = new Promise<StartupResult>((resolve) => {
     const reportExit = (reason: string): void => {
-      resolve({ kind: "failed", note: { kind: "other", message: reason } });
+      resolve({ kind: "failed", error: { kind: "other", message: reason } });
       if (!isTerminating) onExit(reason);
     };
     worker.once("error", (error) => reportExit(errorStack(error)));
@@ -63,17 +63,17 @@ export async function startConsensus(
   });
   const opening = new Promise<StartupResult>((resolve) => void worker.once("message", resolve));
   const first = await Promise.race([opening, exited]);
-  const end = async (): Promise<void> => {
+  const terminate = async (): Promise<void> => {
     isTerminating = true;
     await worker.terminate();
   };
   if (first.kind === "failed") {
-    await end();
-    throw deserializeError(first.note);
+    await terminate();
+    throw deserializeError(first.error);
   }
   const channel: Channel<ToMember, ToDecider> = {
     post: (message, transfer = []) => worker.postMessage(message, [...transfer]),
     listen: (onMessage) => void worker.on("message", onMessage),
   };
-  return { channel, opened: first.opened, end };
+  return { channel, opened: first.opened, terminate };
 }

@@ -53,6 +53,6 @@ async function open(config: ConsensusConfig): Promise<StartupResult> {
 }
 
 const opening = await open(workerData as ConsensusConfig).catch(
-  (error: unknown): StartupResult => ({ kind: "failed", note: serializeError(error) }),
+  (error: unknown): StartupResult => ({ kind: "failed", error: serializeError(error) }),
 );
 port.postMessage(opening);

@@ -37,7 +37,7 @@ export async function findRestartConflict(
 }
 
 function runtimeConflict(workloads: readonly RunningWorkload[]): string | null {
-  const unreachable = workloads.filter(({ isManagedByRuntime: isWithinReach }) => !isWithinReach);
+  const unreachable = workloads.filter(({ isManagedByRuntime }) => !isManagedByRuntime);
   if (unreachable.length === 0) return null;
   return (
     `${listNames(unreachable)} runs in a container that this agent cannot reach: start the agent with the previous --runtime, ` +
@@ -68,10 +68,10 @@ async function isSame(path1: string, path2: string): Promise<boolean> {
 
 /** Executors reconnect to the port that the agent had when they were launched. */
 function portConflict(workloads: readonly RunningWorkload[], { port }: RestartSettings): string | null {
-  const lost = workloads.filter(({ agentEndpoint }) => agentEndpoint?.endsWith(`:${port}`) === false);
-  const previousPort = lost[0]?.agentEndpoint?.split(":").at(-1);
+  const affected = workloads.filter(({ agentEndpoint }) => agentEndpoint?.endsWith(`:${port}`) === false);
+  const previousPort = affected[0]?.agentEndpoint?.split(":").at(-1);
   if (previousPort === undefined) return null;
-  return `${listNames(lost)} expects the agent on port ${previousPort}: start the agent with --port ${previousPort}, or kill the task first`;
+  return `${listNames(affected)} expects the agent on port ${previousPort}: start the agent with --port ${previousPort}, or kill the task first`;
 }
 
 function resourceConflict(workloads: readonly RunningWorkload[], settings: RestartSettings): string | null {

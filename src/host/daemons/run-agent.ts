@@ -98,7 +98,7 @@ export type RuntimeConfig =
       readonly dockerConfig: string | null;
       readonly isolation?: Isolation;
       /** Null disables image garbage collection. */
-      readonly collection?: ImageGcOptions | null;
+      readonly imageGc?: ImageGcOptions | null;
     };
 
 export interface RunningAgent {
@@ -139,7 +139,16 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
   const hostResolver = new HostResolver(join(workDirectory, "resolv.conf"), dnsRelay);
   await hostResolver.resume();
   const agent = buildAgent(config, {
-    ...{ machine, gpus, workDirectory, runtime, place: identity, steadyMs, network, tokenOf },
+    ...{
+      machine,
+      gpus,
+      workDirectory,
+      runtime,
+      machineIdentity: identity,
+      steadyMs,
+      network,
+      issueToken: tokenOf,
+    },
     nameServers: dnsRelay,
     hostResolver,
     onDnsContact: (contact) => dnsRelay.configure(contact),
@@ -167,9 +176,9 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
     await lock.release();
     throw error;
   }
-  const collection = config.runtime.kind === "containerd" ? (config.runtime.collection ?? null) : null;
+  const imageGc = config.runtime.kind === "containerd" ? (config.runtime.imageGc ?? null) : null;
   const stopImageCollector =
-    collection === null ? () => undefined : startImageCollector(collection, agent, nodeClock, config.logger);
+    imageGc === null ? () => undefined : startImageCollector(imageGc, agent, nodeClock, config.logger);
   const expiries = await watchExpiries(certificateFiles(config.tls.paths, "tls"), () => [], config.logger);
   config.logger.info("agent started", { port: http.port, runtime: config.runtime.kind });
   return {
@@ -193,10 +202,10 @@ async function openAccess(
   tls: OpenTls | null,
   status: () => AgentStatus,
 ): Promise<OpenedAgentAccess> {
-  const asks = access?.asks ?? NO_AUTHENTICATION;
-  warnIfInsecure({ daemon: "agent", listenHost, asks, authFlag: "--credential" }, logger);
+  const requiresAuthentication = access?.requiresAuthentication ?? NO_AUTHENTICATION;
+  warnIfInsecure({ daemon: "agent", listenHost, requiresAuthentication, authFlag: "--credential" }, logger);
   return await openAgentAccess(
-    { paths: {}, ...access, asks },
+    { paths: {}, ...access, requiresAuthentication },
     {
       addresses: masters,
       agentId: () => status().agentId,
@@ -210,13 +219,13 @@ async function openAccess(
 }
 
 interface AgentParts
-  extends Pick<AgentOptions, "runtime" | "network" | "tokenOf" | "onDnsContact" | "onRevoked"> {
+  extends Pick<AgentOptions, "runtime" | "network" | "issueToken" | "onDnsContact" | "onRevoked"> {
   readonly nameServers: DnsServers;
   readonly hostResolver: HostResolver;
   readonly machine: DetectedMachine;
   readonly gpus: readonly string[];
   readonly workDirectory: string;
-  readonly place: MachineIdentity;
+  readonly machineIdentity: MachineIdentity;
   readonly steadyMs: () => number;
 }
 
@@ -226,7 +235,7 @@ function buildAgent(
     machine,
     gpus,
     workDirectory,
-    place: identity,
+    machineIdentity: identity,
     steadyMs,
     nameServers,
     hostResolver,
@@ -267,12 +276,12 @@ function buildAgent(
       },
       ip: config.ip ?? machine.ip,
       port: config.port,
-      place: identity,
+      machineIdentity: identity,
       sandboxMount: SANDBOX_MOUNT,
       gpus,
       ...(config.diskWatchMs == null ? {} : { diskWatchMs: config.diskWatchMs }),
     },
-    findIncompatibility: (work) => findRestartConflict(work, { resources, port: config.port }),
+    findIncompatibility: (workloads) => findRestartConflict(workloads, { resources, port: config.port }),
     onExit: ({ reason, failed, refused }) => {
       if (refused === true) config.logger.error("agent rejected by the master", { reason });
       else config.logger.info("agent stopped", { reason });
@@ -290,22 +299,22 @@ function isExecutorRequest({ url = "" }: IncomingMessage): boolean {
 async function findGpus({ runtime, logger }: AgentConfig): Promise<readonly string[]> {
   if (runtime.kind === "process") return [];
   const { cdiGpus } = await import("../../agents/runtimes/containerd/devices/cdi.ts");
-  const { gpus, errors: faults } = await cdiGpus(runtime.isolation?.cdiDirs ?? DEFAULT_CDI_DIRS);
-  for (const fault of faults) logger.warn("runtime.cdi-file-unreadable", { fault });
+  const { gpus, errors } = await cdiGpus(runtime.isolation?.cdiDirs ?? DEFAULT_CDI_DIRS);
+  for (const fault of errors) logger.warn("runtime.cdi-file-unreadable", { fault });
   return gpus;
 }
 
 async function buildRuntime(config: AgentConfig, directory: string): Promise<Runtime> {
   const { runtime, logger, switchUser } = config;
-  const plain = createProcessRuntime({
+  const processRuntime = createProcessRuntime({
     directory: join(directory, "process"),
     logger,
     clock: nodeClock,
     switchUser,
   });
-  if (runtime.kind === "process") return plain;
+  if (runtime.kind === "process") return processRuntime;
   const { createContainerdRuntime } = await import("../../agents/runtimes/containerd/containerd-runtime.ts");
-  const images = createContainerdRuntime({
+  const containerdRuntime = createContainerdRuntime({
     address: runtime.address,
     namespace: runtime.namespace,
     ...(runtime.snapshotter === null ? {} : { snapshotter: runtime.snapshotter }),
@@ -315,7 +324,7 @@ async function buildRuntime(config: AgentConfig, directory: string): Promise<Run
     logger,
     clock: nodeClock,
   });
-  return createCompositeRuntime(images, plain);
+  return createCompositeRuntime(containerdRuntime, processRuntime);
 }
 
 async function stop(agent: Agent, http: AgentHttp): Promise<void> {

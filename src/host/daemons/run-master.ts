@@ -81,7 +81,7 @@ export interface MasterConfig {
   /** A redis:// URL, or null. */
   readonly exportRedis: string | null;
   /** DNS is disabled if omitted. */
-  readonly names?: DnsConfig | null;
+  readonly dns?: DnsConfig | null;
   /** See `--allowed-hosts` and `--allow-jsonp`. */
   readonly allowedHosts?: readonly AllowedHost[];
   readonly allowJsonp?: boolean;
@@ -151,7 +151,7 @@ export async function runMaster(config: MasterConfig): Promise<RunningMaster> {
     access.stop();
     whitelist.stop();
     await master.stop();
-    await member.end();
+    await member.terminate();
     await api.close();
     await lock.release();
     throw error;
@@ -173,7 +173,7 @@ export async function runMaster(config: MasterConfig): Promise<RunningMaster> {
       const dnsStopped = dns?.stop();
       await history.stop();
       await master.stop();
-      await member.end();
+      await member.terminate();
       await api.close();
       await lock.release();
       await dnsStopped;
@@ -263,25 +263,25 @@ function startExpiryWatch({ apiTls, raftTls, logger }: MasterConfig, master: Mas
 
 function buildApi(config: MasterConfig, parts: ApiParts): Api {
   const { master, access, address, lagMonitor, tls, signer, secrets, history, expiries } = parts;
-  const { asks, signIn } = config.access ?? NO_AUTHENTICATION;
-  const { names: dns } = config;
+  const { requiresAuthentication, signIn } = config.access ?? NO_AUTHENTICATION;
+  const { dns } = config;
   const exposure = {
     daemon: "master",
     listenHost: config.listenHost,
-    asks,
+    requiresAuthentication,
     authFlag: "--credentials",
   } as const;
   warnIfInsecure(exposure, config.logger);
   const gate = createAccessGate({
     authenticator: createMasterAuthenticator(access, master, signIn, config.logger),
     acls: access.acls,
-    requiresAuthentication: asks,
+    requiresAuthentication: requiresAuthentication,
   });
   const isRateLimited = config.access?.paths.rateLimits !== undefined;
   return createApi({
     gate: isRateLimited ? withRateLimits(gate, new RateLimiter(access.rateLimits), nodeClock) : gate,
-    openness: insecureWarning(exposure),
-    expiries: expiries.soon,
+    insecureReason: insecureWarning(exposure),
+    expiries: expiries.expiringSoon,
     master,
     clock: nodeClock,
     random: nodeRandom(),
@@ -291,13 +291,13 @@ function buildApi(config: MasterConfig, parts: ApiParts): Api {
       ...address,
       version: packageVersion(),
       ...(config.settings.domain === undefined ? {} : { domain: config.settings.domain }),
-      ...(dns == null ? {} : { names: () => dnsContact(dns, master, address.host) }),
+      ...(dns == null ? {} : { dns: () => dnsContact(dns, master, address.host) }),
     },
     memberApiAddress: (id) => master.members().find((member) => member.id === id)?.apiAddress || null,
     flags: config.flags,
     allowedHosts: config.allowedHosts ?? [],
     allowJsonp: config.allowJsonp === true,
-    watched: lagMonitor,
+    threadMonitor: lagMonitor,
     dataDir: config.dataDirectory,
     logFile: config.logFile ?? null,
     ...(config.verbosity === undefined ? {} : { verbosity: config.verbosity }),
@@ -326,7 +326,7 @@ async function startExportIfEnabled(config: MasterConfig, master: Master): Promi
 }
 
 async function startDnsIfEnabled(config: MasterConfig, master: Master): Promise<RunningDns | null> {
-  const { names: dns, listenHost, allowedHosts = [], logging, logger } = config;
+  const { dns, listenHost, allowedHosts = [], logging, logger } = config;
   if (dns == null) return null;
   const hosts = await addressesToListenOn(listenHost);
   const settings = { ...dns, hosts, allowedHosts, version: packageVersion() };

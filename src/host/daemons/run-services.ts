@@ -59,7 +59,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
   const tls = await openApiTls(config.apiTls, logger);
   let leadership: Leadership = { now: () => ({}), abdicate: () => undefined };
   let jobs: { readonly core: RunningJobs | undefined } | undefined;
-  const outside = resolvePlatform();
+  const platform = resolvePlatform();
   const store = new Store({ masters, name: SERVICES_STORE });
   const api = createServicesApi({
     secretStore: store,
@@ -68,7 +68,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     serverInfo: { version: packageVersion(), masters },
     clock: nodeClock,
     logger,
-    authorizer: createMasterAuthorizer(outside, masters),
+    authorizer: createMasterAuthorizer(platform, masters),
     trust: tls === null ? null : caOnly(trust),
     ...(tls === null ? {} : { tls: tls.port }),
     allowedHosts: config.allowedHosts,
@@ -81,7 +81,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     store,
     clock: nodeClock,
     logger,
-    resolvesReferences: () => resolvesSecrets(masters, outside),
+    resolvesReferences: () => resolvesSecrets(masters, platform),
   });
   const scheduler = {
     masters,
@@ -95,7 +95,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     secrets,
     place: newPlacement(),
     probeTask: createProber(),
-    fetchPrincipal: () => fetchPrincipal(masters, outside),
+    fetchPrincipal: () => fetchPrincipal(masters, platform),
   });
   const runtime = new FrameworkRuntime(services, {
     clock: nodeClock,

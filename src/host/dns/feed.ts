@@ -37,7 +37,7 @@ class Feed {
   #batchTimer: NodeJS.Timeout | null = null;
   #state: ClusterState | null = null;
   #unwatch: () => void = () => undefined;
-  #touched = new Touched();
+  #dirty = new DirtySet();
   #health = new HealthFeed();
   /** The changes being sent; null while idle. */
   #sending: Iterator<ZoneChange | null> | null = null;
@@ -63,10 +63,10 @@ class Feed {
     if (state !== this.#state) {
       this.#unwatch();
       this.#state = state;
-      this.#touched = new Touched();
+      this.#dirty = new DirtySet();
       this.#health = new HealthFeed();
       this.#unwatch = this.#master.watch((event) => {
-        const hasChanges = "store" in event ? this.#health.apply(event, state) : this.#touched.add(event);
+        const hasChanges = "store" in event ? this.#health.apply(event, state) : this.#dirty.add(event);
         if (hasChanges) this.#scheduleBatch();
       });
       this.#sending = null;
@@ -83,11 +83,11 @@ class Feed {
   }
 
   #pendingChanges(): Iterator<ZoneChange | null> {
-    const touched = this.#touched;
-    this.#touched = new Touched();
+    const dirty = this.#dirty;
+    this.#dirty = new DirtySet();
     const mastersChanged = this.#mastersText() !== this.#masters;
     const others = [...(mastersChanged ? [this.#mastersChange()] : []), ...this.#health.takeChanges()];
-    return this.#state === null ? [].values() : changesFor(this.#state, touched, others);
+    return this.#state === null ? [].values() : changesFor(this.#state, dirty, others);
   }
 
   #startSending(changes: Iterator<ZoneChange | null>): void {
@@ -103,7 +103,7 @@ class Feed {
       await (batch.length > 0 ? this.#send(batch) : setImmediate());
       if (!isDone || this.#sending !== changes) continue;
       this.#sending = null;
-      if (!this.#touched.isEmpty() || this.#health.hasChanges()) this.#scheduleBatch();
+      if (!this.#dirty.isEmpty() || this.#health.hasChanges()) this.#scheduleBatch();
       return;
     }
   }
@@ -123,7 +123,7 @@ class Feed {
     return this.#master
       .members()
       .filter(({ apiAddress }) => apiAddress !== "")
-      .map(({ id, apiAddress }) => ({ ...parseAddress(apiAddress), leads: id === leader }));
+      .map(({ id, apiAddress }) => ({ ...parseAddress(apiAddress), isLeader: id === leader }));
   }
 }
 
@@ -144,7 +144,7 @@ function nextBatch(changes: Iterator<ZoneChange | null>, steps: number): Batch {
 }
 
 /** The objects that events have touched since their state was last sent. */
-class Touched {
+class DirtySet {
   readonly agents = new Set<AgentId>();
   readonly frameworks = new Set<FrameworkId>();
   readonly tasks = new Map<FrameworkId, Set<TaskId>>();
@@ -205,13 +205,13 @@ function* fullSync(
 
 function* changesFor(
   state: ClusterState,
-  touched: Touched,
+  dirty: DirtySet,
   others: readonly ZoneChange[],
 ): Generator<ZoneChange> {
   yield* others;
-  for (const id of touched.agents) yield agentChange(state, id);
-  for (const id of touched.frameworks) yield frameworkChange(state, id);
-  for (const [frameworkId, tasks] of touched.tasks) {
+  for (const id of dirty.agents) yield agentChange(state, id);
+  for (const id of dirty.frameworks) yield frameworkChange(state, id);
+  for (const [frameworkId, tasks] of dirty.tasks) {
     const framework = state.frameworks.get(frameworkId);
     if (framework !== undefined) for (const id of tasks) yield taskChange(framework, id);
   }

@@ -5,7 +5,7 @@ import { historyQueryHelpers } from "../read-replica/query-helpers.ts";
 
 export { BUILT_IN_FRAMEWORKS, formatResourceRequest, type PendingWorkload } from "../../history/index.ts";
 
-export function findWaiter(state: ClusterState, name: string): PendingWorkload | null {
+export function findPendingWorkloadByName(state: ClusterState, name: string): PendingWorkload | null {
   return findPendingWorkload(state, name, historyQueryHelpers.inflate);
 }
 

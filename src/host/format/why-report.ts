@@ -32,7 +32,7 @@ export function formatWhyReport(report: Report): readonly string[] {
     pushAll(lines, [
       "",
       "Recent operator actions:",
-      ...report.orders.map((order) => `  ${formatOperatorAction(order)}`),
+      ...report.orders.map((action) => `  ${formatOperatorAction(action)}`),
     ]);
   return lines;
 }
@@ -79,8 +79,8 @@ function describeRole({ role, status, share, levels, waiting }: Role, at: number
     share.resource === null
       ? "it has no resources in this role"
       : `its dominant share is ${percent(share.numerator / share.denominator)} (of all ${share.resource})`;
-  const waits = waiting === undefined ? [] : [waitingText(waiting, at)];
-  return [`Role ${role}: ${STATUS_TEXTS[status]}; ${own}.`, ...waits, ...levels.map(describeLevel)];
+  const waitingLines = waiting === undefined ? [] : [waitingText(waiting, at)];
+  return [`Role ${role}: ${STATUS_TEXTS[status]}; ${own}.`, ...waitingLines, ...levels.map(describeLevel)];
 }
 
 /** Only with optimistic offers. */
@@ -162,8 +162,8 @@ function summary({ agents, wanted }: Report): string {
   const headline = `The next cycle would offer it ${offered.length} of ${agents.length} agents`;
   if (wanted === "") return `${headline}:`;
   const fitting = offered.filter(({ lacksFree }) => lacksFree === "").length;
-  const able = agents.filter(({ lacksTotal }) => lacksTotal === "").length;
-  return `${headline}; ${wanted} fits ${fitting} of these offers, and ${able} ${able === 1 ? "agent if it were" : "agents if they were"} empty:`;
+  const largeEnough = agents.filter(({ lacksTotal }) => lacksTotal === "").length;
+  return `${headline}; ${wanted} fits ${fitting} of these offers, and ${largeEnough} ${largeEnough === 1 ? "agent if it were" : "agents if they were"} empty:`;
 }
 
 export function describeAgent(agent: Agent, { at }: Report): string {
@@ -249,9 +249,9 @@ function verdictText(verdict: Verdict, at: number): string {
 
 function partText({ role, resources, optimistic, heldBack = [] }: OfferedPart): string {
   const shared = optimistic === true ? ", optimistically: others hold some of it and may use it first" : "";
-  const less =
+  const quotaNote =
     heldBack.length === 0 ? "" : ` and no more, because ${heldBack.map(quotaBoundText).join(", and ")}`;
-  return `for role ${role}: ${resources}${shared}${less}`;
+  return `for role ${role}: ${resources}${shared}${quotaNote}`;
 }
 
 function closedText({ reason, also = [], own }: Extract<Verdict, { kind: "closed" }>, at: number): string {

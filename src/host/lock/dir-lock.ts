@@ -20,7 +20,7 @@ import {
 
 export interface DirLock {
   /** "holder-file": the `flock` program is missing, so a lock file records the holder. */
-  readonly by: "kernel" | "holder-file";
+  readonly method: "kernel" | "holder-file";
   release(): Promise<void>;
 }
 
@@ -41,12 +41,12 @@ export async function lockDir(dir: string, options: LockOptions = {}): Promise<D
   const path = join(dir, LOCK_FILE);
   // A raw descriptor, because an unreferenced FileHandle would be garbage-collected and release the lock.
   const file = openSync(path, "a+");
-  const taken = await flock(file, options.program ?? "flock");
-  if (taken === "busy") {
+  const result = await flock(file, options.program ?? "flock");
+  if (result === "busy") {
     closeSync(file);
     throw new DirInUse(dir, await readHolder(path));
   }
-  if (taken === "acquired") return finishKernelLock(dir, file);
+  if (result === "acquired") return finishKernelLock(dir, file);
   closeSync(file);
   return lockWithHolderFile(dir);
 }
@@ -65,12 +65,12 @@ async function finishKernelLock(dir: string, file: number): Promise<DirLock> {
     throw new DirInUse(dir, other, holderPath);
   }
   await removeHolder(dir, holderPath, other);
-  return { by: "kernel", release };
+  return { method: "kernel", release };
 }
 
 /** For daemons, whose operators should install `flock`. */
-export function warnIfNoFlock({ by }: DirLock, dir: string, logger: Logger): void {
-  if (by === "kernel") return;
+export function warnIfNoFlock({ method }: DirLock, dir: string, logger: Logger): void {
+  if (method === "kernel") return;
   const reason = `flock (util-linux or busybox) is not installed: ${dir} is locked with the file ${HOLDER_FILE} instead`;
   logger.warn("directory locked without flock", { reason });
 }
@@ -91,15 +91,15 @@ async function lockWithHolderFile(dir: string): Promise<DirLock> {
     if (await isHolderAlive(dir, held)) throw new DirInUse(dir, held, path);
     await removeStale(dir, path, held);
   }
-  const beacon = await openLivenessSocket(dir, `lock.${nonce()}.sock`);
+  const livenessSocket = await openLivenessSocket(dir, `lock.${nonce()}.sock`);
   const release = async (): Promise<void> => {
     await rm(path, { force: true });
-    await beacon.close();
+    await livenessSocket.close();
   };
   try {
-    await writeFile(path, JSON.stringify(await currentProcessHolder(beacon.name)), { flag: "wx" });
+    await writeFile(path, JSON.stringify(await currentProcessHolder(livenessSocket.name)), { flag: "wx" });
   } catch {
-    await beacon.close();
+    await livenessSocket.close();
     throw new DirInUse(dir, await readHolder(path), path);
   }
   const kernelLockPath = join(dir, LOCK_FILE);
@@ -108,7 +108,7 @@ async function lockWithHolderFile(dir: string): Promise<DirLock> {
     await release();
     throw new DirInUse(dir, other, kernelLockPath);
   }
-  return { by: "holder-file", release };
+  return { method: "holder-file", release };
 }
 
 /** Two processes may both find the lock stale. If one removes the other's new lock file, it restores it. */

@@ -13,7 +13,7 @@ export interface Candidate {
  * Returns an error message if recovering from `chosen` would lose acknowledged writes that the other logs contain;
  * otherwise null.
  */
-export function lossOfRecovering(chosen: Candidate, others: readonly Candidate[]): string | null {
+export function describeRecoveryLoss(chosen: Candidate, others: readonly Candidate[]): string | null {
   const ahead = others.find(({ log }) => lacksWritesOf(chosen.log, log));
   if (ahead === undefined) return null;
   const all = [chosen, ...others];

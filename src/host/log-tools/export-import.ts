@@ -97,20 +97,20 @@ export async function exportLog(
 }
 
 async function packAll(
-  packer: ChunkCompressor,
+  chunkCompressor: ChunkCompressor,
   manifest: Manifest,
   opened: readonly OpenFile[],
 ): Promise<void> {
   const bytes = new TextEncoder().encode(JSON.stringify(manifest));
-  await packer.write(lengthPrefix(bytes));
-  await packer.write(bytes);
-  for (const each of opened) await packFile(packer, each);
-  await packer.finish();
+  await chunkCompressor.write(lengthPrefix(bytes));
+  await chunkCompressor.write(bytes);
+  for (const each of opened) await packFile(chunkCompressor, each);
+  await chunkCompressor.finish();
 }
 
 /** Retries if a running master deletes a file between listing and opening. */
 async function openAll(dir: string): Promise<readonly OpenFile[]> {
-  for (let tries = 1; ; tries++) {
+  for (let attempt = 1; ; attempt++) {
     const opened: OpenFile[] = [];
     try {
       for (const path of await listFiles(dir)) {
@@ -119,7 +119,7 @@ async function openAll(dir: string): Promise<readonly OpenFile[]> {
       }
     } catch (error) {
       await closeAll(opened);
-      if (tries < OPEN_ATTEMPTS_MAX && hasCode(error, "ENOENT")) continue;
+      if (attempt < OPEN_ATTEMPTS_MAX && hasCode(error, "ENOENT")) continue;
       throw error;
     }
     if (opened.length === 0) throw new Error(`${dir} contains no log`);
@@ -271,12 +271,12 @@ async function listFiles(dir: string): Promise<readonly string[]> {
   return listed.sort();
 }
 
-async function packFile(packer: ChunkCompressor, { path, bytes, handle }: OpenFile): Promise<void> {
+async function packFile(chunkCompressor: ChunkCompressor, { path, bytes, handle }: OpenFile): Promise<void> {
   for (let at = 0; at < bytes; ) {
     const length = Math.min(READ_BYTES, bytes - at);
     const { bytesRead, buffer } = await handle.read(new Uint8Array(length), 0, length, at);
     if (bytesRead === 0) throw new Error(`${path} was truncated while it was being read: try again`);
-    await packer.write(buffer.subarray(0, bytesRead));
+    await chunkCompressor.write(buffer.subarray(0, bytesRead));
     at += bytesRead;
   }
 }

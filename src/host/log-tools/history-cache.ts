@@ -22,7 +22,7 @@ export interface ReadIntoCacheOptions {
    * Yields to the event loop. Rejects if the read was canceled.
    * @param index the last entry read
    */
-  readonly rest: (index: number) => Promise<void>;
+  readonly pause: (index: number) => Promise<void>;
 }
 
 interface StartPoint {
@@ -35,7 +35,7 @@ export async function readIntoCache(
   cache: SegmentCache,
   options: ReadIntoCacheOptions,
 ): Promise<LogFollower> {
-  const { dataDirectory, last = Number.POSITIVE_INFINITY, rest } = options;
+  const { dataDirectory, last = Number.POSITIVE_INFINITY, pause } = options;
   const { follower: initial, entries } =
     (await resume(cache, options)) ?? (await startFromOldest(dataDirectory));
   let follower = initial;
@@ -59,7 +59,7 @@ export async function readIntoCache(
     slice.bytes += entry.payload.length;
     if (slice.entries < ENTRIES_PER_SLICE && slice.bytes < BYTES_PER_SLICE) continue;
     slice = { entries: 0, bytes: 0 };
-    await rest(entry.index);
+    await pause(entry.index);
   }
   return follower;
 }

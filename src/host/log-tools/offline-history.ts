@@ -24,7 +24,7 @@ import { readIntoCache } from "./history-cache.ts";
 import { LOG_DIR } from "./log-dir.ts";
 
 export interface OfflineHistory {
-  readonly past: DebugLog;
+  readonly log: DebugLog;
   /** The directory of the log itself, for data that the history lacks. */
   readonly dataDirectory: string;
   /**
@@ -33,7 +33,7 @@ export interface OfflineHistory {
    */
   indexAt(ms: number): Promise<number>;
   /** Runs a query, like a master's `/tepui/v1/history`. */
-  ask(query: HistoryRequest): Promise<HistoryResponse>;
+  query(query: HistoryRequest): Promise<HistoryResponse>;
   close(): Promise<void>;
 }
 
@@ -65,19 +65,19 @@ export async function openOfflineHistory(
     const cache = await SegmentCache.open(disk, compressors());
     const follower = await readIntoCache(cache, {
       dataDirectory,
-      async rest(index) {
+      async pause(index) {
         options.onProgress(index);
         await options.pause();
       },
     });
     const historyReader = new HistoryReader(cache, [follower]);
-    const past = pastOf(historyReader, options.pause);
+    const log = toDebugLog(historyReader, options.pause);
     return {
-      past,
+      log,
       dataDirectory,
       indexAt: async (ms) =>
-        (await historyReader.readState({ kind: "wall", ms }, ({ index }) => index)) ?? past.first,
-      ask: (query) => handleHistoryRequest(historyReader, query, historyQueryHelpers),
+        (await historyReader.readState({ kind: "wall", ms }, ({ index }) => index)) ?? log.first,
+      query: (query) => handleHistoryRequest(historyReader, query, historyQueryHelpers),
       close: cacheDir.release,
     };
   } catch (error) {
@@ -133,10 +133,10 @@ async function importOnce(file: string, dataDirectory: string): Promise<string> 
   return dataDirectory;
 }
 
-function pastOf(historyReader: HistoryReader, pause: () => Promise<void>): DebugLog {
+function toDebugLog(historyReader: HistoryReader, pause: () => Promise<void>): DebugLog {
   const first = historyReader.span().first.first - 1;
   const last = historyReader.now().index;
-  const part = async (index: number): Promise<DebugSegment> => {
+  const segmentAt = async (index: number): Promise<DebugSegment> => {
     const found = await historyReader.segmentAt(index);
     if (found === null) throw new Error(`entry ${index} is no longer retained`);
     const { segment } = found;
@@ -151,10 +151,10 @@ function pastOf(historyReader: HistoryReader, pause: () => Promise<void>): Debug
     first,
     last,
     matchTaskName: historyQueryHelpers.matchTaskName,
-    segmentAt: part,
+    segmentAt: segmentAt,
     pause,
     async readState(index, read) {
-      if (index <= first && first < last) return read((await part(first + 1)).start());
+      if (index <= first && first < last) return read((await segmentAt(first + 1)).start());
       const found = await historyReader.readState({ kind: "index", index }, ({ state }) => ({
         value: read(state),
       }));

@@ -57,7 +57,7 @@ export async function verifyLog(
     for await (const record of effectiveEntries(dataDirectory)) {
       if (record.kind === "entry" && record.entry.index % PROGRESS_ENTRIES === 0)
         onProgress(record.entry.index, scan.lastIndex);
-      await replayer.take(record);
+      await replayer.replay(record);
     }
   } catch (error) {
     // The scan has already reported corruption that prevents reading the directory.
@@ -102,7 +102,7 @@ async function scanLog(dataDirectory: string): Promise<LogScan> {
       if (record.kind === "snapshot") snapshots.push(record.point);
       if (record.kind === "segment") segments++;
       if (record.kind === "reset") lastIndex = record.point.index;
-      if (record.kind === "damage") problems.push(damageAt(record.file, record.offset, record.why));
+      if (record.kind === "damage") problems.push(corruptionAt(record.file, record.offset, record.why));
       if (record.kind !== "entry") continue;
       lastIndex = record.entry.index;
       for (const event of tryDecode(record)?.events ?? [])
@@ -110,7 +110,7 @@ async function scanLog(dataDirectory: string): Promise<LogScan> {
     }
   } catch (error) {
     if (!(error instanceof LogCorruptionError)) throw error;
-    problems.push(damageAt(error.file, error.offset, error.why));
+    problems.push(corruptionAt(error.file, error.offset, error.why));
   }
   snapshots.sort((a, b) => a.index - b.index);
   return { problems, segments, lastIndex, snapshots, digests };
@@ -134,7 +134,7 @@ async function checkSnapshots(dataDirectory: string, { snapshots }: LogScan): Pr
       await verifySnapshot(dataDirectory, point);
     } catch (error) {
       if (!(error instanceof LogCorruptionError)) throw error;
-      problems.push(damageAt(error.file, error.offset, error.why));
+      problems.push(corruptionAt(error.file, error.offset, error.why));
     }
   }
   return problems;
@@ -169,7 +169,7 @@ class Replayer {
     this.#state = emptyState();
   }
 
-  async take(record: EffectiveRecord): Promise<void> {
+  async replay(record: EffectiveRecord): Promise<void> {
     if (record.kind === "damage") return;
     const { index, term } = record.entry;
     this.entries++;
@@ -253,6 +253,6 @@ function tryDecode({ entry }: Extract<EffectiveRecord, { kind: "entry" }>): Entr
   }
 }
 
-function damageAt(file: string, offset: number, why: string): Problem {
+function corruptionAt(file: string, offset: number, why: string): Problem {
   return { place: `${file}, byte ${offset}`, why };
 }

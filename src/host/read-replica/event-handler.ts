@@ -26,13 +26,13 @@ export class EventStreamHandler {
   }
 
   /** Subscribes to the events after the current state. */
-  subscribe(id: number, { query: question, filter: eyes }: ListRequest): void {
-    assert(question.kind === "message", "an event stream must start with an operator API call");
+  subscribe(id: number, { query, filter }: ListRequest): void {
+    assert(query.kind === "message", "an event stream must start with an operator API call");
     this.flush();
     this.#subscribers.add(
       id,
-      question.format,
-      eyes === null ? null : createViewer(eyes, this.#follower.state),
+      query.format,
+      filter === null ? null : createViewer(filter, this.#follower.state),
     );
   }
 

@@ -24,8 +24,8 @@ const COOLDOWN_MS_MAX = 500;
 /** Identical requests that are queued and will share one response. */
 interface RequestBatch {
   /** The latest request, because the ACLs may have changed. */
-  asked: ListRequest;
-  isPacked: boolean;
+  request: ListRequest;
+  wantsCompressed: boolean;
   /** By request id: the callback for when the response starts being built. */
   readonly callbacks: Map<number, () => void>;
 }
@@ -33,7 +33,7 @@ interface RequestBatch {
 /** The unfiltered response as of a log index. */
 interface FullResponse {
   readonly index: number;
-  readonly pieces: Chunks;
+  readonly chunks: Chunks;
 }
 
 export class ListHandler {
@@ -76,19 +76,19 @@ export class ListHandler {
   }
 
   /** @param onStart called when building starts; the response reflects the state at that time or later */
-  ask(id: number, request: ListRequest, onStart: () => void = () => undefined): void {
-    const { query: question, filter: eyes } = request;
-    const key = JSON.stringify([question, eyes === null ? "all" : eyes.principal]);
+  enqueue(id: number, request: ListRequest, onStart: () => void = () => undefined): void {
+    const { query, filter } = request;
+    const key = JSON.stringify([query, filter === null ? "all" : filter.principal]);
     const waiting = this.#waiting.get(key);
     if (waiting !== undefined) {
       waiting.callbacks.set(id, onStart);
-      waiting.asked = request;
-      waiting.isPacked ||= request.wantsCompressed;
+      waiting.request = request;
+      waiting.wantsCompressed ||= request.wantsCompressed;
       return;
     }
     const batch: RequestBatch = {
-      asked: request,
-      isPacked: request.wantsCompressed,
+      request: request,
+      wantsCompressed: request.wantsCompressed,
       callbacks: new Map([[id, onStart]]),
     };
     this.#waiting.set(key, batch);
@@ -102,43 +102,43 @@ export class ListHandler {
     this.#queues.set(key, queued);
   }
 
-  async #respond({ asked: request, isPacked, callbacks }: RequestBatch): Promise<void> {
-    const { query: question, filter: eyes } = request;
+  async #respond({ request, wantsCompressed, callbacks }: RequestBatch): Promise<void> {
+    const { query, filter } = request;
     const ids = [...callbacks.keys()];
     for (const onStart of callbacks.values()) onStart();
     const startMs = nodeClock.monotonicMs();
     try {
       const full = await this.#fullResponseFor(request);
-      const series = eyes === null ? seriesOf(question) : null;
-      const chunks = eyes === null ? full : filterList(eyes, this.#follower.state, question, full);
-      const packed = isPacked
+      const series = filter === null ? seriesOf(query) : null;
+      const chunks = filter === null ? full : filterList(filter, this.#follower.state, query, full);
+      const compressed = wantsCompressed
         ? await deflateInSlices(this.#sender.uncompressedPages(series, chunks))
         : undefined;
-      this.#send(ids, series, chunks, packed);
+      this.#send(ids, series, chunks, compressed);
       const ms = Math.round(nodeClock.monotonicMs() - startMs);
-      this.#logger.debug("list built", { kind: question.kind, readers: ids.length, ms });
+      this.#logger.debug("list built", { kind: query.kind, readers: ids.length, ms });
     } catch (error) {
-      this.#logger.error("list failed", { question, error: String(error) });
-      this.#post({ kind: "list", ids, series: null, answer: null });
+      this.#logger.error("list failed", { question: query, error: String(error) });
+      this.#post({ kind: "list", ids, series: null, response: null });
     } finally {
       // Also for filtered responses, which are derived from the same pages.
-      const retained = seriesOf(question);
+      const retained = seriesOf(query);
       if (retained !== null) this.#retain(retained);
     }
   }
 
   /** Reuses the previous response if the state is unchanged. */
-  async #fullResponseFor({ query: question, leader }: ListRequest): Promise<Chunks> {
-    const series = seriesOf(question);
+  async #fullResponseFor({ query, leader }: ListRequest): Promise<Chunks> {
+    const series = seriesOf(query);
     const { index } = this.#follower;
     // Every response includes the leader.
     if (leader?.id !== this.#leader?.id) this.#fullResponses.clear();
     this.#leader = leader;
     const cached = series === null ? undefined : this.#fullResponses.get(series);
-    if (cached?.index === index) return cached.pieces;
-    const chunks = (await this.#lists.query(question))?.value;
+    if (cached?.index === index) return cached.chunks;
+    const chunks = (await this.#lists.query(query))?.value;
     if (chunks === undefined) throw new Error("the list build was abandoned");
-    if (series !== null) this.#fullResponses.set(series, { index, pieces: chunks });
+    if (series !== null) this.#fullResponses.set(series, { index, chunks: chunks });
     return chunks;
   }
 
@@ -146,11 +146,11 @@ export class ListHandler {
     ids: readonly number[],
     series: string | null,
     chunks: Chunks,
-    packed?: ReadonlyMap<string, DeflatedChunk>,
+    compressed?: ReadonlyMap<string, DeflatedChunk>,
   ): void {
-    const answer = this.#sender.pack(series, chunks, packed);
-    const transfer = [answer.inline, ...answer.pages.values()].map(({ buffer }) => buffer);
-    this.#post({ kind: "list", ids, series, answer }, transfer);
+    const response = this.#sender.pack(series, chunks, compressed);
+    const transfer = [response.inline, ...response.pages.values()].map(({ buffer }) => buffer);
+    this.#post({ kind: "list", ids, series, response }, transfer);
   }
 
   #retain(series: string): void {
@@ -169,13 +169,13 @@ export class ListHandler {
 async function deflateInSlices(
   chunks: ReadonlyMap<string, Uint8Array>,
 ): Promise<ReadonlyMap<string, DeflatedChunk>> {
-  const packed = new Map<string, DeflatedChunk>();
+  const compressed = new Map<string, DeflatedChunk>();
   let startMs = nodeClock.monotonicMs();
   for (const [name, chunk] of chunks) {
-    packed.set(name, deflateChunk(chunk));
+    compressed.set(name, deflateChunk(chunk));
     if (nodeClock.monotonicMs() - startMs < SLICE_MS) continue;
     await immediately();
     startMs = nodeClock.monotonicMs();
   }
-  return packed;
+  return compressed;
 }

@@ -10,7 +10,7 @@ import { createNodeDisk } from "../node/disk.ts";
 
 export class LogHistory {
   /** Serves only the current state until `readPast` is called. */
-  readonly historian: HistoryReader;
+  readonly reader: HistoryReader;
   readonly #dataDirectory: string;
   readonly #cache: SegmentCache;
   readonly #follower: LogFollower;
@@ -20,7 +20,7 @@ export class LogHistory {
     this.#dataDirectory = dataDirectory;
     this.#cache = cache;
     this.#follower = follower;
-    this.historian = new HistoryReader(cache, [follower]);
+    this.reader = new HistoryReader(cache, [follower]);
   }
 
   /** @param follower keeps following the log; its segments must be flushed to the cache when they grow long */
@@ -43,7 +43,7 @@ export class LogHistory {
 
   async #readUpTo(last: number): Promise<true> {
     const dataDirectory = this.#dataDirectory;
-    await this.flushSegment(await readIntoCache(this.#cache, { dataDirectory, last, rest: () => pause(0) }));
+    await this.flushSegment(await readIntoCache(this.#cache, { dataDirectory, last, pause: () => pause(0) }));
     return true;
   }
 }

@@ -13,6 +13,6 @@ export const historyQueryHelpers: HistoryDependencies = {
   },
   formatWhy: formatWhyReport,
   formatAgentVerdict: describeAgent,
-  inflate: (packed) => inflateRawSync(Buffer.from(packed, "base64")).toString("utf8"),
+  inflate: (compressed) => inflateRawSync(Buffer.from(compressed, "base64")).toString("utf8"),
   yieldToEventLoop: () => pause(0),
 };

@@ -2,7 +2,13 @@
 // queries. It holds a second copy of the state and applies every entry again, so it runs only while clients use it.
 import { Worker } from "node:worker_threads";
 import { PageReceiver, type TransferredResponse } from "../../api/lists/page-transfer.ts";
-import type { Feed, HistoryResponse, HistoryService, ListReader, ListRequest } from "../../api/types.ts";
+import type {
+  Feed,
+  HistoryResponse,
+  HistoryService,
+  ReadReplica,
+  ListRequest,
+} from "../../api/types.ts";
 import type { Chunks } from "../../contract/codec/composer.ts";
 import type { ChangeNotification, HistoryRequest, LoggedEntry } from "../../history/index.ts";
 import type { DeflatedChunk } from "../../http/gzip-chunks.ts";
@@ -19,15 +25,15 @@ export interface ReplicaThreadData {
 }
 
 export type ToThread =
-  | { readonly kind: "query"; readonly id: number; readonly question: HistoryRequest }
+  | { readonly kind: "query"; readonly id: number; readonly query: HistoryRequest }
   /** Cancels a query. */
   | { readonly kind: "cancel"; readonly id: number }
   | {
       readonly kind: "list";
       readonly id: number;
-      readonly asked: ListRequest;
+      readonly request: ListRequest;
       /** Send operator events after the response, until "unsubscribe". */
-      readonly isFed: boolean;
+      readonly subscribe: boolean;
     }
   | { readonly kind: "unsubscribe"; readonly id: number }
   | { readonly kind: "entries"; readonly entries: readonly LoggedEntry[]; readonly commit: number }
@@ -35,10 +41,10 @@ export type ToThread =
   | { readonly kind: "follow"; readonly isFollowed: boolean };
 
 export type FromThread =
-  | { readonly kind: "response"; readonly id: number; readonly answer: HistoryResponse }
+  | { readonly kind: "response"; readonly id: number; readonly response: HistoryResponse }
   /** Requests the committed entries from this index on, as far as the master has them. */
   | { readonly kind: "read-entries"; readonly from: number }
-  | { readonly kind: "changes"; readonly news: ChangeNotification }
+  | { readonly kind: "changes"; readonly changes: ChangeNotification }
   /** The replica has loaded its state, has caught up with the log, and can serve lists. */
   | { readonly kind: "ready" }
   /** One response for several identical requests. Null if the replica cannot serve them. */
@@ -46,7 +52,7 @@ export type FromThread =
       readonly kind: "list";
       readonly ids: readonly number[];
       readonly series: string | null;
-      readonly answer: TransferredResponse | null;
+      readonly response: TransferredResponse | null;
     }
   /** RecordIO records in HTTP chunks, for subscribers that receive identical events. */
   | { readonly kind: "events"; readonly ids: readonly number[]; readonly chunks: Uint8Array }
@@ -65,19 +71,19 @@ const RESTART_BACKOFF_MS = 60_000;
  */
 const POLL_INTERVAL_MS_MAX = 90_000;
 
-export interface ReadReplica extends ListReader, HistoryService {
+export interface ReplicaThread extends ReadReplica, HistoryService {
   /**
    * Calls `listener` at most ten times a second, until the returned function is called.
    * @param onEnd called if the thread exits unexpectedly
    */
-  follow(listener: (news: ChangeNotification) => void, onEnd: () => void): () => void;
+  follow(listener: (notification: ChangeNotification) => void, onExit: () => void): () => void;
   stop(): Promise<void>;
 }
 
 /** Maps each change listener to its exit callback. */
-type Listeners = Map<(news: ChangeNotification) => void, () => void>;
+type Listeners = Map<(notification: ChangeNotification) => void, () => void>;
 
-export function createReadReplica(data: ReplicaThreadData, master: Master, logger: Logger): ReadReplica {
+export function createReadReplica(data: ReplicaThreadData, master: Master, logger: Logger): ReplicaThread {
   let thread: ReplicaThread | null = null;
   let exitedAt = Number.NEGATIVE_INFINITY;
   let listedAt = Number.NEGATIVE_INFINITY;
@@ -104,18 +110,18 @@ export function createReadReplica(data: ReplicaThreadData, master: Master, logge
     return thread;
   };
   return {
-    query: (query, signal) => ensureThread().ask(query, signal),
+    query: (query, signal) => ensureThread().query(query, signal),
     // The replica may learn of a commit before the main thread does.
     asOf: () => Math.max(master.status().commitIndex, thread?.notifiedIndex ?? 0),
-    follow(listener, onEnd) {
-      listeners.set(listener, onEnd);
+    follow(listener, onExit) {
+      listeners.set(listener, onExit);
       ensureThread().follow(true);
       return () => {
         listeners.delete(listener);
         if (listeners.size === 0) thread?.follow(false);
       };
     },
-    compressed: (chunk) => thread?.packed(chunk),
+    compressed: (chunk) => thread?.compressed(chunk),
     async list(request, feed) {
       const isPolled = performance.now() - listedAt < POLL_INTERVAL_MS_MAX;
       listedAt = performance.now();
@@ -140,7 +146,7 @@ function needsReplica({ leader, filter }: ListRequest, feed?: Feed): boolean {
 
 class ReplicaThread {
   readonly #worker: Worker;
-  readonly #waiting = new Map<number, (answer: HistoryResponse) => void>();
+  readonly #waiting = new Map<number, (response: HistoryResponse) => void>();
   readonly #listsWaiting = new Map<number, (chunks: Chunks | null) => void>();
   readonly #feeds = new Map<number, Feed>();
   readonly #receiver = new PageReceiver();
@@ -155,7 +161,7 @@ class ReplicaThread {
     data: ReplicaThreadData,
     master: Master,
     listeners: Listeners,
-    onEnd: (reason: string) => void,
+    onExit: (reason: string) => void,
   ) {
     this.#listeners = listeners;
     this.#worker = new Worker(THREAD, { workerData: data, name: "history" });
@@ -169,7 +175,7 @@ class ReplicaThread {
         this.#resolveQuery(id, { status: 503, body: "The history reader has stopped; try again" });
       this.#resolveLists([...this.#listsWaiting.keys()], null);
       for (const feed of [...this.#feeds.values()]) feed.end();
-      if (!this.#isStopped) onEnd(reason || `code ${code}`);
+      if (!this.#isStopped) onExit(reason || `code ${code}`);
     });
   }
 
@@ -177,12 +183,12 @@ class ReplicaThread {
     return this.#feeds.size + this.#waiting.size + this.#listsWaiting.size > 0;
   }
 
-  ask(query: HistoryRequest, signal?: AbortSignal): Promise<HistoryResponse> {
+  query(query: HistoryRequest, signal?: AbortSignal): Promise<HistoryResponse> {
     const id = ++this.#lastId;
     signal?.addEventListener("abort", () => this.#post({ kind: "cancel", id }));
     return new Promise((resolve) => {
       this.#waiting.set(id, resolve);
-      this.#post({ kind: "query", id, question: query });
+      this.#post({ kind: "query", id, query: query });
     });
   }
 
@@ -190,7 +196,7 @@ class ReplicaThread {
     this.#post({ kind: "follow", isFollowed });
   }
 
-  packed(chunk: Uint8Array): DeflatedChunk | undefined {
+  compressed(chunk: Uint8Array): DeflatedChunk | undefined {
     return this.#receiver.compressed(chunk);
   }
 
@@ -201,7 +207,7 @@ class ReplicaThread {
     feed?.signal.addEventListener("abort", () => this.#unsubscribe(id));
     return await new Promise((resolve) => {
       this.#listsWaiting.set(id, resolve);
-      this.#post({ kind: "list", id, asked: request, isFed: feed !== undefined });
+      this.#post({ kind: "list", id, request: request, subscribe: feed !== undefined });
     });
   }
 
@@ -216,18 +222,18 @@ class ReplicaThread {
         void this.#sendEntries(master, message.from);
         break;
       case "response":
-        this.#resolveQuery(message.id, message.answer);
+        this.#resolveQuery(message.id, message.response);
         break;
       case "changes":
-        this.notifiedIndex = message.news.index;
-        for (const listener of this.#listeners.keys()) listener(message.news);
+        this.notifiedIndex = message.changes.index;
+        for (const listener of this.#listeners.keys()) listener(message.changes);
         break;
       case "ready":
         this.#isReady = true;
         break;
       case "list": {
-        const { ids, series, answer } = message;
-        this.#resolveLists(ids, answer === null ? null : this.#receiver.unpack(series, answer));
+        const { ids, series, response } = message;
+        this.#resolveLists(ids, response === null ? null : this.#receiver.unpack(series, response));
         break;
       }
       case "events":
@@ -239,8 +245,8 @@ class ReplicaThread {
     }
   }
 
-  #resolveQuery(id: number, answer: HistoryResponse): void {
-    this.#waiting.get(id)?.(answer);
+  #resolveQuery(id: number, response: HistoryResponse): void {
+    this.#waiting.get(id)?.(response);
     this.#waiting.delete(id);
   }
 

@@ -70,7 +70,7 @@ const activeQueries = new Set<number>();
 let historyQueue: Promise<unknown> = Promise.resolve();
 
 let isFollowed = false;
-let responseCache = { index: 0, answers: new Map<string, Promise<HistoryResponse>>() };
+let responseCache = { index: 0, responses: new Map<string, Promise<HistoryResponse>>() };
 
 port.on("message", (message: ToThread) => {
   if (message.kind === "entries") pendingFetches.shift()?.(message);
@@ -78,7 +78,7 @@ port.on("message", (message: ToThread) => {
   else if (message.kind === "unsubscribe") unsubscribe(message.id);
   else if (message.kind === "cancel") activeQueries.delete(message.id);
   else if (message.kind === "follow") isFollowed = message.isFollowed;
-  else void reply(message.id, message.question);
+  else void reply(message.id, message.query);
 });
 
 async function reply(id: number, query: HistoryRequest): Promise<void> {
@@ -90,7 +90,11 @@ async function reply(id: number, query: HistoryRequest): Promise<void> {
   activeQueries.delete(id);
   // The main thread forwards the body unchanged.
   const body = typeof response.value === "string" ? response.value : JSON.stringify(response.value);
-  port.postMessage({ kind: "response", id, answer: { status: response.status, body } } satisfies FromThread);
+  port.postMessage({
+    kind: "response",
+    id,
+    response: { status: response.status, body },
+  } satisfies FromThread);
 }
 
 async function runQuery(query: HistoryRequest, isActive: () => boolean): Promise<HistoryResponse> {
@@ -98,7 +102,7 @@ async function runQuery(query: HistoryRequest, isActive: () => boolean): Promise
   // Store the promise, so that concurrent first queries do not each read the history into the same directory.
   history ??= LogHistory.open(dataDirectory, first);
   const logHistory = await history;
-  const historyReader = logHistory.historian;
+  const historyReader = logHistory.reader;
   await catchUp();
   const isAvailable = !readsPast(query) || (await waitForPast(logHistory));
   if (!isAvailable) return NOT_READ_YET;
@@ -122,22 +126,26 @@ async function waitForPast(logHistory: LogHistory): Promise<boolean> {
 /** Every open web UI refetches after a change, so responses are cached for the current state. */
 function queryCurrentState(historyReader: HistoryReader, query: HistoryRequest): Promise<HistoryResponse> {
   const { index } = historyReader.now();
-  if (responseCache.index !== index || responseCache.answers.size >= CACHED_RESPONSES_MAX)
-    responseCache = { index, answers: new Map() };
+  if (responseCache.index !== index || responseCache.responses.size >= CACHED_RESPONSES_MAX)
+    responseCache = { index, responses: new Map() };
   const key = JSON.stringify(query);
   const cached =
-    responseCache.answers.get(key) ?? handleHistoryRequest(historyReader, query, historyQueryHelpers);
-  responseCache.answers.set(key, cached);
+    responseCache.responses.get(key) ?? handleHistoryRequest(historyReader, query, historyQueryHelpers);
+  responseCache.responses.set(key, cached);
   return cached;
 }
 
-async function list({ id, asked: request, isFed }: Extract<ToThread, { kind: "list" }>): Promise<void> {
-  if (isFed) subscriberIds.add(id);
+async function list({
+  id,
+  request,
+  subscribe: hasEventStream,
+}: Extract<ToThread, { kind: "list" }>): Promise<void> {
+  if (hasEventStream) subscriberIds.add(id);
   const follower = await ready;
   lists ??= openLists(follower, request.self);
   const handler = await lists;
-  if (await waitForIndex(follower, request.asOf)) handler.ask(id, request, () => subscribe(id, request));
-  else port.postMessage({ kind: "list", ids: [id], series: null, answer: null } satisfies FromThread);
+  if (await waitForIndex(follower, request.asOf)) handler.enqueue(id, request, () => subscribe(id, request));
+  else port.postMessage({ kind: "list", ids: [id], series: null, response: null } satisfies FromThread);
 }
 
 function subscribe(id: number, request: ListRequest): void {
@@ -166,12 +174,12 @@ async function waitForIndex(follower: LogFollower, asOf: number): Promise<boolea
 }
 
 async function openLists(follower: LogFollower, own: OwnMasterInfo): Promise<ListHandler> {
-  const [{ ListHandler }, { EventStreamHandler: FeedHandler }] = await Promise.all([
+  const [{ ListHandler }, { EventStreamHandler }] = await Promise.all([
     import("./list-handler.ts"),
     import("./event-handler.ts"),
   ]);
-  const post: PostMessage = (message, moved = []) => port.postMessage(message, moved);
-  eventStreams = new FeedHandler(follower, post);
+  const post: PostMessage = (message, transfer = []) => port.postMessage(message, transfer);
+  eventStreams = new EventStreamHandler(follower, post);
   return new ListHandler(follower, own, post, logger);
 }
 
@@ -193,7 +201,8 @@ setInterval(() => void (isFollowed && postChanges()), NOTIFY_MS);
 async function postChanges(): Promise<void> {
   await catchUp();
   const changes = changeTracker.take(performance.now());
-  if (changes.touched.length > 0) port.postMessage({ kind: "changes", news: changes } satisfies FromThread);
+  if (changes.touched.length > 0)
+    port.postMessage({ kind: "changes", changes: changes } satisfies FromThread);
 }
 
 /** Reads the state after entry `index`. The entry is committed, but may not be on this master's disk yet. */

@@ -154,10 +154,10 @@ export class Archive {
   async #runPass(): Promise<void> {
     if (this.#isStopped) return;
     try {
-      const { isFailing, canAttempt: mayTry } = this.#health;
+      const { isFailing, canAttempt } = this.#health;
       // Retention limits apply even while compression fails.
       if (isFailing) await this.#enforceRetention();
-      if (!mayTry) return;
+      if (!canAttempt) return;
       if (isFailing) await this.#probe();
       await this.#compressAll();
       await this.#enforceRetention();
@@ -187,8 +187,8 @@ export class Archive {
     const { disk, directory } = this.#context;
     const before = new Set(this.#files);
     await disk.makeDirectory(this.#dir);
-    const { files, obsolete: superfluous } = await listArchive(disk, directory);
-    for (const path of superfluous) await disk.remove(path);
+    const { files, obsolete } = await listArchive(disk, directory);
+    for (const path of obsolete) await disk.remove(path);
     const found: SizedFile[] = [];
     for (const file of files) found.push({ file, bytes: await fileSize(disk, file.path) });
     const added = this.#files.filter((sized) => !before.has(sized));

@@ -37,15 +37,15 @@ async function copyCompressed(
 ): Promise<number | undefined> {
   await target.truncate(0);
   let end = 0;
-  const packer = new ChunkCompressor(compressor, async (bytes) => {
+  const chunkCompressor = new ChunkCompressor(compressor, async (bytes) => {
     await target.write(end, bytes);
     end += bytes.length;
   });
   const size = await source.size();
   for (let offset = 0; offset < size && !isStopped(); offset += COMPRESSION_CHUNK_BYTES)
-    await packer.write(await source.read(offset, COMPRESSION_CHUNK_BYTES));
+    await chunkCompressor.write(await source.read(offset, COMPRESSION_CHUNK_BYTES));
   if (isStopped()) return undefined;
-  await packer.finish();
+  await chunkCompressor.finish();
   await target.sync();
   return end;
 }

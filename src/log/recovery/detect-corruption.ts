@@ -22,7 +22,7 @@ export interface ScannedLog {
 export function findCorruption(scanned: ScannedLog): LogCorruptionError | undefined {
   const { recovered } = scanned;
   return (
-    recovered.damage?.error ??
+    recovered.corruption?.error ??
     checkMissingSegments(scanned) ??
     checkTruncatedTail(scanned) ??
     checkLostState(scanned)

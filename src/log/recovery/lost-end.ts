@@ -25,7 +25,7 @@ export async function findLostEnd(
 }
 
 async function findLastEntry(disk: Disk, { recovered, slots }: ScannedLog): Promise<LogPoint | undefined> {
-  const newest = recovered.damage?.unusable.at(-1) ?? recovered.segments.at(-1);
+  const newest = recovered.corruption?.unusable.at(-1) ?? recovered.segments.at(-1);
   const read = newest === undefined ? undefined : await salvage(disk, newest.path);
   if (newest === undefined || read === undefined || read.unreadable !== undefined) return undefined;
   const { sequence, offset } = slots.newest?.end ?? { sequence: 0, offset: 0 };

@@ -52,7 +52,7 @@ export interface Recovered {
   readonly incompleteSegment: string | undefined;
   readonly repaired: Repair[];
   /** If set, the other fields describe the log before the corruption. */
-  readonly damage: SegmentCorruption | undefined;
+  readonly corruption: SegmentCorruption | undefined;
 }
 
 /** Any defect other than a torn write at the end of the newest segment. */
@@ -205,7 +205,7 @@ class Recovery implements RecordVisitor {
       entries: this.#entries,
       incompleteSegment: this.#incompleteSegment,
       repaired: this.#repaired,
-      damage: this.#corruption,
+      corruption: this.#corruption,
     };
   }
 
@@ -299,13 +299,13 @@ class Recovery implements RecordVisitor {
       if (isZero(bytes, end.offset, bytes.length)) return undefined;
       return new LogCorruptionError(segment.path, end.offset, `${reason}, and a later segment follows`);
     }
-    const verdict = classifyTail(bytes, segment.sequence, end);
-    if (verdict.kind === "damage") return new LogCorruptionError(segment.path, end.offset, verdict.why);
+    const tail = classifyTail(bytes, segment.sequence, end);
+    if (tail.kind === "damage") return new LogCorruptionError(segment.path, end.offset, tail.why);
     const location = { file: segment.path, offset: end.offset, bytes: bytes.length - end.offset };
     this.#repaired.push(
-      verdict.kind === "zeros"
+      tail.kind === "zeros"
         ? { kind: "zerosCut", ...location }
-        : { kind: "tailCut", ...location, why: verdict.why },
+        : { kind: "tailCut", ...location, why: tail.why },
     );
     return undefined;
   }

@@ -22,7 +22,7 @@ const SEGMENT_MAGIC_LOW = 0x55504554;
 const SEGMENT_MAGIC_HIGH = 0x474f4c49;
 const BATCH_MAGIC = 0x31427054;
 const NO_VOTE = 0xffff_ffff;
-const HEALING_FLAG = 1;
+const REPAIR_FLAG = 1;
 const HEADER_FLAGS_AT = SECTOR_BYTES - 8;
 const HEADER_COMMIT_AT = 456;
 const HEADER_LOST_END_AT = 464;
@@ -190,7 +190,7 @@ export function encodeHardState(view: DataView, offset: number, state: HardState
 
 /** Returns the hard state's boolean fields as a bit mask. */
 export function hardStateFlags(state: HardState): number {
-  return state.healing ? HEALING_FLAG : 0;
+  return state.healing ? REPAIR_FLAG : 0;
 }
 
 /** Writes the index and term at which the log ended before it was corrupted, or zeros if unknown. */
@@ -226,7 +226,7 @@ export function decodeHardState(
   lostEndAt: number | undefined,
 ): HardState {
   const term = asTerm(getUint53(view, offset));
-  const healing = (flags & HEALING_FLAG) !== 0;
+  const healing = (flags & REPAIR_FLAG) !== 0;
   const lost = healing && lostEndAt !== undefined ? getUint53(view, lostEndAt) : 0;
   const end =
     lost === 0 || lostEndAt === undefined

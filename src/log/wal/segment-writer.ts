@@ -190,9 +190,9 @@ export class SegmentWriter {
 
   /** Defers the write by one microtask, so that appends from the same tick share a batch. */
   #flush(batch: Batch): Promise<void> {
-    const settled = batch.completion.promise;
+    const completion = batch.completion.promise;
     this.#running ??= Promise.resolve().then(() => this.#run());
-    return settled;
+    return completion;
   }
 
   async #run(): Promise<void> {
@@ -208,19 +208,19 @@ export class SegmentWriter {
   }
 
   async #commit(batch: Batch): Promise<void> {
-    const { completion: settled, recordBytes } = batch;
+    const { completion, recordBytes } = batch;
     try {
       await this.#write(batch);
       if (this.#failure !== undefined) throw this.#failure;
     } catch (error) {
-      settled.reject(this.fail(error instanceof LogIoError ? error : new LogIoError("write", error)));
+      completion.reject(this.fail(error instanceof LogIoError ? error : new LogIoError("write", error)));
       throw error;
     }
     this.#pendingBytes -= recordBytes;
     this.#written = { batches: this.#written.batches + 1, bytes: this.#written.bytes + recordBytes };
     assert(this.#pendingBytes >= 0, "more bytes are durable than were appended");
     if (this.#pool.length < BATCH_POOL_SIZE) this.#pool.push(batch);
-    settled.resolve();
+    completion.resolve();
   }
 
   #failAll(error: unknown): void {

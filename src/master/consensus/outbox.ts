@@ -8,7 +8,7 @@ import { type ToDecider, type ToMember, transitBytes } from "./messages.ts";
 
 type Item =
   | { readonly entries: readonly Entry[] }
-  | { readonly message: ToDecider; readonly moved: readonly ArrayBuffer[] };
+  | { readonly message: ToDecider; readonly transfer: readonly ArrayBuffer[] };
 
 export class Outbox {
   readonly #channel: Channel<ToDecider, ToMember>;
@@ -19,9 +19,9 @@ export class Outbox {
     this.#channel = channel;
   }
 
-  post(message: ToDecider, moved: readonly ArrayBuffer[] = []): void {
-    if (this.#queue.length > 0) this.#queue.push({ message, moved });
-    else this.#channel.post(message, moved);
+  post(message: ToDecider, transfer: readonly ArrayBuffer[] = []): void {
+    if (this.#queue.length > 0) this.#queue.push({ message, transfer });
+    else this.#channel.post(message, transfer);
   }
 
   postEntries(entries: readonly Entry[]): void {
@@ -36,7 +36,7 @@ export class Outbox {
       const next = this.#queue.shift();
       if (next === undefined) return;
       if ("entries" in next) this.#send(next.entries);
-      else this.#channel.post(next.message, next.moved);
+      else this.#channel.post(next.message, next.transfer);
     }
   }
 

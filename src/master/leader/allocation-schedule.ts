@@ -15,7 +15,7 @@ export interface SliceResult {
   readonly tookMs: number;
   readonly offers: number;
   /** True if the cycle has more slices. */
-  readonly isUnderWay: boolean;
+  readonly isInProgress: boolean;
 }
 
 export class AllocationSchedule {
@@ -50,12 +50,12 @@ export class AllocationSchedule {
       this.#scheduleSlice(Math.max(ALLOCATION_GAP_MS, this.#pauseUntil - this.#clock.monotonicMs()));
   }
 
-  onSliceDone({ tookMs, offers, isUnderWay }: SliceResult): void {
+  onSliceDone({ tookMs, offers, isInProgress }: SliceResult): void {
     this.#clear();
-    this.#inProgress = isUnderWay;
+    this.#inProgress = isInProgress;
     this.#tookMs += tookMs;
     this.#offers += offers;
-    if (isUnderWay) {
+    if (isInProgress) {
       const pauseMs = Math.max(ALLOCATION_PAUSE_FACTOR * tookMs, SLICE_PAUSE_PER_OFFER_MS * offers);
       this.#scheduleSlice(Math.max(SLICE_GAP_MS, pauseMs));
       return;

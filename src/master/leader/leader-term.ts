@@ -121,7 +121,7 @@ export class LeaderTerm {
   }
 
   private createPipeline(): Pipeline {
-    const { master, replica, acceptsProposals: accepts, propose, deliver, onFailure } = this.options;
+    const { master, replica, acceptsProposals, propose, deliver, onFailure } = this.options;
     return new Pipeline({
       replica,
       clock: master.clock,
@@ -129,7 +129,7 @@ export class LeaderTerm {
       bytesInFlightMax: (master.tuning?.raft?.uncommittedBytesMax ?? UNCOMMITTED_BYTES_MAX) / 2,
       context: (now, wall) => this.context(now, wall),
       decide: (state, command, context) => this.decide(state, command, context),
-      acceptsProposals: accepts,
+      acceptsProposals: acceptsProposals,
       propose,
       onProposed: (_index, events) => this.onProposed(events),
       deliver,
@@ -222,9 +222,9 @@ export class LeaderTerm {
     const started = clock.monotonicMs();
     const decision = decide(state, command, context);
     const ended = clock.monotonicMs();
-    const { isInProgress: isUnderWay } = this.cycles;
-    this.options.cycleTimes.recordSlice(started, ended, isUnderWay);
-    this.allocation.onSliceDone({ tookMs: ended - started, offers: countOffers(decision), isUnderWay });
+    const { isInProgress } = this.cycles;
+    this.options.cycleTimes.recordSlice(started, ended, isInProgress);
+    this.allocation.onSliceDone({ tookMs: ended - started, offers: countOffers(decision), isInProgress });
     return decision;
   }
 

@@ -85,11 +85,11 @@ export function becomePreCandidate(state: RaftState, out: Output): void {
 function logBootstrapBlocked(state: RaftState, out: Output): void {
   if (state.loggedBootstrapBlocked) return;
   state.loggedBootstrapBlocked = true;
-  const { existingGroupPeer: foundedElsewhere, persistedGroupId: knownGroup } = state;
+  const { existingGroupPeer, persistedGroupId } = state;
   const cause =
-    foundedElsewhere === null
-      ? `this member belonged to group ${knownGroup} and has lost its log`
-      : `${foundedElsewhere} already belongs to a cluster with this name, and this member has no data`;
+    existingGroupPeer === null
+      ? `this member belonged to group ${persistedGroupId} and has lost its log`
+      : `${existingGroupPeer} already belongs to a cluster with this name, and this member has no data`;
   const reason = `${cause}: not bootstrapping a new cluster; waiting for the existing cluster's leader to send its log`;
   out.logEvents.push({ level: "warn", event: "raft.bootstrap-blocked", fields: { reason } });
 }
@@ -152,8 +152,8 @@ export function onPreVoteReply(state: RaftState, message: PreVoteReply, out: Out
 
 /** The message's term equals the current term. A repeated request from the same candidate gets the same response. */
 export function onVote(state: RaftState, message: Vote, out: Output): void {
-  const free = state.votedFor === null && state.role.kind === "follower" && state.role.leader === null;
-  const canVote = (free || state.votedFor === message.from) && knowsLastEntry(state);
+  const isUndecided = state.votedFor === null && state.role.kind === "follower" && state.role.leader === null;
+  const canVote = (isUndecided || state.votedFor === message.from) && knowsLastEntry(state);
   const granted = canVote && isCandidateAcceptable(state, message);
   const reply: VoteReply = {
     kind: "vote-reply",

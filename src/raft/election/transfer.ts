@@ -35,12 +35,12 @@ export function tickTransfer(state: RaftState, leader: Leader, out: Output): voi
 
 /** Returns the voter with the highest match index that needs no repair. The most recent contact breaks ties. */
 function bestTransferTarget(state: RaftState, leader: Leader): MemberId | null {
-  let best: { member: MemberId; match: number; heardAt: number } | null = null;
-  for (const [member, { match, lastContact, repairTarget: healsAt }] of leader.progress) {
-    if (!isVoter(state.membership, member) || healsAt !== null) continue;
+  let best: { member: MemberId; match: number; lastContact: number } | null = null;
+  for (const [member, { match, lastContact, repairTarget }] of leader.progress) {
+    if (!isVoter(state.membership, member) || repairTarget !== null) continue;
     const better =
-      best === null || match > best.match || (match === best.match && lastContact > best.heardAt);
-    if (better) best = { member, match, heardAt: lastContact };
+      best === null || match > best.match || (match === best.match && lastContact > best.lastContact);
+    if (better) best = { member, match, lastContact: lastContact };
   }
   return best?.member ?? null;
 }

@@ -115,6 +115,6 @@ function hasEntries(message: Message): boolean {
  * @param peer a connected member of an existing group, or null if none is connected any longer. Null lifts the block
  * only if there are several initial members, because that peer may have lost its log right after bootstrap.
  */
-export function setExistingGroupPeer(state: RaftState, by: MemberId | null): void {
-  if (by !== null || !isSoleVoter(state.membership, state.self)) state.existingGroupPeer = by;
+export function setExistingGroupPeer(state: RaftState, peer: MemberId | null): void {
+  if (peer !== null || !isSoleVoter(state.membership, state.self)) state.existingGroupPeer = peer;
 }

@@ -250,7 +250,7 @@ class Node implements RaftNode {
       onUnreachable: (member) => this.feed({ kind: "unreachable", member }),
       onConnected: (member) => this.feed({ kind: "connected", member }),
       onGone: (member) => this.feed({ kind: "leader-gone", member }),
-      onExistingGroup: (by) => this.feed({ kind: "existing-group", by }),
+      onExistingGroup: (peer) => this.feed({ kind: "existing-group", peer }),
     });
     peers.setGroupId(groupIdOf(this.core));
     peers.update(this.addresses(this.core.membership));
@@ -296,7 +296,7 @@ class Node implements RaftNode {
     if (out.write !== null) this.writes.issue(out.write);
     if (out.membership !== null) this.peers.update(this.addresses(out.membership));
     this.peers.setGroupId(groupIdOf(this.core));
-    this.rememberGroup();
+    this.persistGroupId();
     this.peers.sendAll(out.messages);
     if (out.conflict !== null) this.exitOnConflict(new HistoryConflictError(out.conflict));
     for (const received of out.receive) this.snapshotQueue.receive(received);
@@ -321,7 +321,7 @@ class Node implements RaftNode {
     this.exitTimer = this.options.clock.after(CONFLICT_EXIT_DELAY_MS, () => this.fatal(conflict));
   }
 
-  private rememberGroup(): void {
+  private persistGroupId(): void {
     const groupId = groupIdToPersist(this.core);
     if (groupId === null || groupId === this.persistedGroupId) return;
     this.persistedGroupId = groupId;

@@ -48,7 +48,7 @@ export class PeerLink {
   private refused = false;
   private unanswered: Unanswered | null = null;
   /** When the link last reconnected because of an incoming connection. */
-  private redialledMs: number = Number.NEGATIVE_INFINITY;
+  private redialedMs: number = Number.NEGATIVE_INFINITY;
   private retry: Timer | null = null;
   private stopped = false;
 
@@ -115,8 +115,8 @@ export class PeerLink {
       this.retry.cancel();
       this.retry = null;
       this.dial();
-    } else if (connection !== null && openedMs !== null && this.isStable(openedMs) && !this.hasRedialled()) {
-      this.redialledMs = this.options.clock.monotonicMs();
+    } else if (connection !== null && openedMs !== null && this.isStable(openedMs) && !this.hasRedialed()) {
+      this.redialedMs = this.options.clock.monotonicMs();
       this.abandon(connection, "the peer has reconnected");
     }
   }
@@ -208,8 +208,8 @@ export class PeerLink {
     );
   }
 
-  private hasRedialled(): boolean {
-    return this.options.clock.monotonicMs() - this.redialledMs < HANDSHAKE_TIMEOUT_MS;
+  private hasRedialed(): boolean {
+    return this.options.clock.monotonicMs() - this.redialedMs < HANDSHAKE_TIMEOUT_MS;
   }
 
   private isStable(openedMs: number): boolean {

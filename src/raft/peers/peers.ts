@@ -41,7 +41,7 @@ export interface PeersOptions {
   /** A new connection to or from the member is open; no message has been sent on it yet. */
   onConnected(member: MemberId): void;
   /** A member of an existing group has connected. Null means that none is connected any longer. */
-  onExistingGroup(by: MemberId | null): void;
+  onExistingGroup(peer: MemberId | null): void;
   /** A previously connected member has disconnected, and its address refuses connections. */
   onGone(member: MemberId): void;
 }
@@ -198,10 +198,10 @@ export class Peers {
   }
 
   private checkExistingGroup(): void {
-    const by = this.incoming.findPeerWithGroup();
-    if (by === this.existingGroupPeer) return;
-    this.existingGroupPeer = by;
-    this.options.onExistingGroup(by);
+    const peer = this.incoming.findPeerWithGroup();
+    if (peer === this.existingGroupPeer) return;
+    this.existingGroupPeer = peer;
+    this.options.onExistingGroup(peer);
   }
 
   private onAccepted({ from }: Handshake): void {

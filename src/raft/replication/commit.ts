@@ -16,8 +16,8 @@ export function advanceCommit(state: RaftState, index: LogIndex): void {
 }
 
 /** Returns the highest index known to be committed, now or before the restart. These entries are never replaced. */
-export function knownCommitIndex({ commit, recoveredCommit: committedBefore }: RaftState): LogIndex {
-  return asIndex(Math.max(commit, committedBefore));
+export function knownCommitIndex({ commit, recoveredCommit }: RaftState): LogIndex {
+  return asIndex(Math.max(commit, recoveredCommit));
 }
 
 /** True if the commit index should be persisted on its own. */

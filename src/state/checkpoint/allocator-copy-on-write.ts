@@ -53,7 +53,7 @@ export class AllocatorCopyOnWrite {
   }
 
   /** Call before allocateTo, hold or recover changes the framework's allocation in this role on the agent. */
-  holding(frameworkId: FrameworkId, role: RoleName, agentId: AgentId): void {
+  allocation(frameworkId: FrameworkId, role: RoleName, agentId: AgentId): void {
     this.agent(agentId);
     if (this.#images.isRead(SECTIONS.allocator)) return;
     this.clients(frameworkId);
@@ -118,7 +118,7 @@ export class AllocatorCopyOnWrite {
     const entry = this.#state.agents.get(agentId);
     for (const number of entry?.allocations.keys() ?? []) {
       const client = this.#state.clients.get(number);
-      if (client !== undefined) this.holding(client.frameworkId, client.role, agentId);
+      if (client !== undefined) this.allocation(client.frameworkId, client.role, agentId);
     }
   }
 

@@ -116,7 +116,7 @@ export class CopyOnWrite {
 
   /** Call before the task releases or reacquires its resources. */
   released(task: Task): void {
-    this.allocator.holding(task.frameworkId, task.role, task.agentId);
+    this.allocator.allocation(task.frameworkId, task.role, task.agentId);
   }
 
   tasksOn(agent: Agent): void {
@@ -132,7 +132,7 @@ export class CopyOnWrite {
 
   /** Call before the executor releases or reacquires its resources. */
   executor(framework: Framework, executor: Executor): void {
-    this.allocator.holding(framework.id, executor.role, executor.agentId);
+    this.allocator.allocation(framework.id, executor.role, executor.agentId);
     if (this.#images.isRead(SECTIONS.tasks, framework)) return;
     this.#images.preserveObject(SECTIONS.tasks, executor, copyExecutor);
   }
@@ -144,7 +144,7 @@ export class CopyOnWrite {
     if (framework !== undefined) this.#images.preserveList(SECTIONS.frameworks, framework.offers, keysOf);
     const agent = this.state.agents.get(agentId);
     if (agent !== undefined) this.#images.preserveList(SECTIONS.agents, agent.offers, keysOf);
-    this.allocator.holding(frameworkId, role, agentId);
+    this.allocator.allocation(frameworkId, role, agentId);
   }
 
   offersOf(frameworkId: FrameworkId): void {

@@ -52,13 +52,13 @@ export class ReadView {
   readonly inverseOffers: readonly (readonly [AgentId, FrameworkId, InverseOffer])[];
   readonly #state: ClusterState;
   readonly #images = new BeforeImages();
-  readonly #keeper: CopyOnWrite;
+  readonly #cow: CopyOnWrite;
 
   /** The caller must call `before` for every event until it has finished reading. */
   constructor(state: ClusterState) {
     const { allocator } = state;
     this.#state = state;
-    this.#keeper = new CopyOnWrite(state, this.#images);
+    this.#cow = new CopyOnWrite(state, this.#images);
     this.agentsKey = state.agents;
     this.offers = valuesOf(state.offers);
     this.frameworks = valuesOf(state.frameworks).map(copyFramework);
@@ -78,7 +78,7 @@ export class ReadView {
   }
 
   before(event: Event): void {
-    preserveTouched(this.#keeper, event);
+    preserveTouched(this.#cow, event);
   }
 
   /** Yields agents in registration order. */

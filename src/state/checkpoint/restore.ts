@@ -143,18 +143,14 @@ function addExecutorIds(draft: Draft, ids: readonly ExecutorId[]): void {
   for (const id of ids) setPair(requireParent(draft.agent).executors, frameworkId, id, true);
 }
 
-function addTask(
-  { state, framework, interner: common }: Draft,
-  task: Task,
-  to: "tasks" | "unreachableTasks",
-): void {
+function addTask({ state, framework, interner }: Draft, task: Task, to: "tasks" | "unreachableTasks"): void {
   const parent = requireParent(framework);
-  common.intern(task, state, parent);
+  interner.intern(task, state, parent);
   parent[to].set(task.id, task);
 }
 
-function addCompletedTask({ state, framework, interner: common }: Draft, task: Task): void {
-  common.intern(task, state, requireParent(framework));
+function addCompletedTask({ state, framework, interner }: Draft, task: Task): void {
+  interner.intern(task, state, requireParent(framework));
   requireParent(framework).completedTasks.push(task);
 }
 

@@ -13,7 +13,7 @@ const RESOURCES_COMPARED_MAX = 16;
 type Mutable<Value> = { -readonly [Name in keyof Value]: Value[Name] };
 
 export class TaskInterner {
-  readonly #texts = new Map<string, string>();
+  readonly #strings = new Map<string, string>();
   /** Most recently used first. */
   readonly #resources: Resources[] = [];
 
@@ -24,29 +24,29 @@ export class TaskInterner {
     writable.frameworkId = framework.id;
     if (task.executorId !== null) writable.executorId = detachString(task.executorId);
     writable.agentId = agents.get(task.agentId)?.id ?? detachString(task.agentId);
-    writable.role = this.#text<RoleName>(task.role);
-    writable.resources = this.#equalResources(task.resources);
-    writable.state = this.#text<TaskStateName>(task.state);
-    for (const status of task.statuses) this.#addToStatus(status);
-    if (task.unacknowledged !== null) this.#addToStatus(task.unacknowledged);
+    writable.role = this.#internString<RoleName>(task.role);
+    writable.resources = this.#internResources(task.resources);
+    writable.state = this.#internString<TaskStateName>(task.state);
+    for (const status of task.statuses) this.#internStatus(status);
+    if (task.unacknowledged !== null) this.#internStatus(task.unacknowledged);
     shareUuid(task);
   }
 
-  #addToStatus(status: TaskStatus): void {
+  #internStatus(status: TaskStatus): void {
     const writable: Mutable<TaskStatus> = status;
-    writable.state = this.#text<TaskStateName>(status.state);
+    writable.state = this.#internString<TaskStateName>(status.state);
     if (status.uuid !== null) writable.uuid = detachString(status.uuid);
   }
 
-  #text<Text extends string>(text: Text): Text {
-    const known = this.#texts.get(text);
+  #internString<Text extends string>(text: Text): Text {
+    const known = this.#strings.get(text);
     if (known !== undefined) return known as Text;
     const writable = detachString(text);
-    this.#texts.set(writable, writable);
+    this.#strings.set(writable, writable);
     return writable;
   }
 
-  #equalResources(resources: Resources): Resources {
+  #internResources(resources: Resources): Resources {
     const known = this.#resources;
     const at = known.findIndex((each) => equal(each, resources));
     const shared = known[at] ?? resources;

@@ -41,16 +41,16 @@ export function startSnapshotWalk(
   const cow = new CopyOnWrite(state, images);
   const units = unitsOf(state, images);
   const hash = newHash();
-  let allowed = unitsMax;
+  let weightMax = unitsMax;
   let digest: string | null = null;
   let pending: Uint8Array | null = packChunk(createPreamble(state.format));
 
   function packChunk(...before: readonly Uint8Array[]): Uint8Array {
-    const gathered: unknown[] = [];
-    const done = gather(units, allowed, gathered);
+    const collected: unknown[] = [];
+    const done = collectUnits(units, weightMax, collected);
     const pieces = [...before];
-    if (gathered.length > 0) pieces.push(packFrame(gathered));
-    allowed = nextChunkWeight(allowed, pieces.at(-1)?.length ?? 0, unitsMax);
+    if (collected.length > 0) pieces.push(packFrame(collected));
+    weightMax = nextChunkWeight(weightMax, pieces.at(-1)?.length ?? 0, unitsMax);
     if (done) pieces.push(END_OF_FRAMES);
     const chunk = concatChunks(pieces);
     hash.update(chunk);
@@ -74,18 +74,18 @@ export function startSnapshotWalk(
 }
 
 /** Collects units up to the allowed weight. Returns true if no units remain. */
-function gather(units: Generator<Unit, void>, allowed: number, gathered: unknown[]): boolean {
-  for (let weight = 0; weight < allowed; ) {
+function collectUnits(units: Generator<Unit, void>, weightMax: number, collected: unknown[]): boolean {
+  for (let weight = 0; weight < weightMax; ) {
     const next = units.next();
     if (next.done === true) return true;
-    gathered.push(next.value.tag, next.value.value);
+    collected.push(next.value.tag, next.value.value);
     weight += next.value.weight;
   }
   return false;
 }
 
 /** Adapts the chunk weight: shrinks it after a large chunk to keep steps short, and otherwise at most doubles it. */
-function nextChunkWeight(allowed: number, bytes: number, unitsMax: number): number {
-  if (bytes <= CHUNK_BYTES_TARGET) return Math.min(unitsMax, allowed * 2);
-  return Math.max(1, Math.floor((allowed * CHUNK_BYTES_TARGET) / bytes));
+function nextChunkWeight(weightMax: number, bytes: number, unitsMax: number): number {
+  if (bytes <= CHUNK_BYTES_TARGET) return Math.min(unitsMax, weightMax * 2);
+  return Math.max(1, Math.floor((weightMax * CHUNK_BYTES_TARGET) / bytes));
 }

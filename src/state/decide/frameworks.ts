@@ -57,8 +57,8 @@ function validateSubscription(
   if (frameworkId !== null && (frameworkId.length === 0 || frameworkId.length > ID_CHARACTERS_MAX)) {
     return invalid(`A framework id must have 1 to ${ID_CHARACTERS_MAX} characters`);
   }
-  const foreign = validateSuppressedRoles(spec, suppressedRoles);
-  if (foreign !== null) return invalid(foreign);
+  const suppressedError = validateSuppressedRoles(spec, suppressedRoles);
+  if (suppressedError !== null) return invalid(suppressedError);
   const unlisted = validateListedRoles(state, spec);
   if (unlisted !== null) return invalid(unlisted);
   if (known === undefined) {
@@ -78,8 +78,9 @@ export function decideUpdateFramework(state: ClusterState, command: UpdateFramew
   if ("rejection" in found) return found.rejection;
   const { framework } = found;
   const { frameworkId, spec, suppressedRoles } = command;
-  const foreign = validateSuppressedRoles(spec, suppressedRoles);
-  if (foreign !== null) return invalidUpdate(`'UpdateFramework' call is not valid: ${foreign}`);
+  const suppressedError = validateSuppressedRoles(spec, suppressedRoles);
+  if (suppressedError !== null)
+    return invalidUpdate(`'UpdateFramework' call is not valid: ${suppressedError}`);
   const change =
     validateListedRoles(state, spec) ??
     validateUnchanged("user", framework.spec, spec) ??
@@ -119,9 +120,9 @@ function constraintsOf({
 }
 
 function validateSuppressedRoles({ roles }: FrameworkSpec, suppressed: readonly RoleName[]): string | null {
-  const foreign = suppressed.filter((role) => !roles.includes(role));
-  if (foreign.length === 0) return null;
-  return `Suppressed roles { ${foreign.join(", ")} } are not contained in the set of roles`;
+  const unknownRoles = suppressed.filter((role) => !roles.includes(role));
+  if (unknownRoles.length === 0) return null;
+  return `Suppressed roles { ${unknownRoles.join(", ")} } are not contained in the set of roles`;
 }
 
 function validateListedRoles({ policy }: ClusterState, { roles }: FrameworkSpec): string | null {
@@ -192,9 +193,11 @@ export function decideSuppress(state: ClusterState, command: CommandOf<"suppress
   if ("rejection" in found) return found.rejection;
   const { suppressedRoles } = found.framework;
   const roles = resolveRoles(found.framework, command.roles);
-  const fresh = roles.filter((role) => !suppressedRoles.includes(role));
-  if (fresh.length === 0) return dropped();
-  return accepted([{ kind: "FrameworkSuppressed", frameworkId: command.frameworkId, roles: fresh }]);
+  const newlySuppressed = roles.filter((role) => !suppressedRoles.includes(role));
+  if (newlySuppressed.length === 0) return dropped();
+  return accepted([
+    { kind: "FrameworkSuppressed", frameworkId: command.frameworkId, roles: newlySuppressed },
+  ]);
 }
 
 function resolveRoles(framework: Framework, roles: readonly RoleName[]): readonly RoleName[] {

@@ -102,8 +102,8 @@ function validateConsumption(state: ClusterState, plan: QuotaPlan, changes: Plan
       consumed.set(name, (consumed.get(name) ?? 0) - millis);
     }
     if (![...limits].some(([name, limit]) => (consumed.get(name) ?? 0) > limit)) continue;
-    const about = `Role '${role}' is already consuming '${formatAmounts(consumed)}'`;
-    return `${about}; this exceeds the requested limits '${formatAmounts(limits)}' (${FORCE_HINT})`;
+    const prefix = `Role '${role}' is already consuming '${formatAmounts(consumed)}'`;
+    return `${prefix}; this exceeds the requested limits '${formatAmounts(limits)}' (${FORCE_HINT})`;
   }
   return null;
 }

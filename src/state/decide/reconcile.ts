@@ -44,7 +44,7 @@ export function reconcileTask(
   if (task !== undefined) return latestUpdate(framework, task, wall);
   const unreachableTask = framework.unreachableTasks.get(taskId);
   const taskAgentId = unreachableTask?.agentId ?? agentId;
-  const [name, message, unreachableSince] =
+  const [taskState, message, unreachableSince] =
     unreachableTask === undefined
       ? unknownStatus(state, taskAgentId)
       : unreachableStatus(state, unreachableTask);
@@ -52,7 +52,7 @@ export function reconcileTask(
     {
       taskId,
       agentId: taskAgentId,
-      state: orLost(framework, name),
+      state: orLost(framework, taskState),
       reason: "RECONCILIATION",
       message,
       unreachableSince,
@@ -100,8 +100,8 @@ function updateEffect(
   status: TaskStatus,
   before?: TaskStatus,
 ): Effect {
-  const known = before === undefined ? {} : { before };
+  const previous = before === undefined ? {} : { before };
   const { id: taskId, agentId } = task;
-  const event = { kind: "update", status, ...known, taskId, agentId, reconciled: true } as const;
+  const event = { kind: "update", status, ...previous, taskId, agentId, reconciled: true } as const;
   return { to: "framework", frameworkId: framework.id, event };
 }

@@ -68,8 +68,8 @@ export function decideUpdateStatus(state: ClusterState, command: CommandOf<"upda
     return responded(acknowledgement(command));
   }
   const { unacknowledged } = task;
-  const hasEnded = isTerminal(latestState) && !isTerminal(task.state);
-  if (status.uuid !== null && unacknowledged?.uuid === status.uuid && !hasEnded) {
+  const becomesTerminal = isTerminal(latestState) && !isTerminal(task.state);
+  if (status.uuid !== null && unacknowledged?.uuid === status.uuid && !becomesTerminal) {
     const repeatedUpdate = {
       kind: "update",
       status: unacknowledged,

@@ -171,8 +171,8 @@ function statusEffects(
   state: ClusterState,
 ): readonly Effect[] {
   const { frameworkId, taskId, agentId, status } = event;
-  const name = findTask(state, frameworkId, taskId)?.state ?? status.state;
-  const updated = { kind: "task-updated", frameworkId, taskId, agentId, status, state: name } as const;
+  const taskState = findTask(state, frameworkId, taskId)?.state ?? status.state;
+  const updated = { kind: "task-updated", frameworkId, taskId, agentId, status, state: taskState } as const;
   return [...toFramework(state, frameworkId, toUpdateEvent(event)), { to: "operators", event: updated }];
 }
 
@@ -197,7 +197,7 @@ function preserveLaunched(
   const agent = cow.state.agents.get(agentId);
   if (framework === undefined || agent === undefined) return;
   if (executor !== null && executor.starts !== null) cow.executors(framework, agent);
-  cow.allocator.holding(frameworkId, role, agentId);
+  cow.allocator.allocation(frameworkId, role, agentId);
   cow.tasksOf(framework);
   cow.tasksOn(agent);
 }

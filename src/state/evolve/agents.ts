@@ -66,8 +66,8 @@ export function agentReregistered(state: ClusterState, event: AgentReregistered,
 }
 
 /** An agent is remote if its region differs from the leader's. An agent without a domain is local. */
-export function isRemote({ leader }: ClusterState, { facts }: AgentSpec): boolean {
-  const region = facts?.region ?? null;
+export function isRemote({ leader }: ClusterState, { facts: properties }: AgentSpec): boolean {
+  const region = properties?.region ?? null;
   const leaderRegion = leader?.domain?.region ?? null;
   return region !== null && leaderRegion !== null && region !== leaderRegion;
 }

@@ -8,7 +8,7 @@ import { after } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
 import { withChanges } from "../policy.ts";
 import { disconnectAgent, refreshRemote } from "./agents.ts";
-import { disconnectFramework, refreshTerms } from "./frameworks.ts";
+import { disconnectFramework, refreshAllocatorSettings } from "./frameworks.ts";
 import { dropAllInverseOffers } from "./inverse-offers.ts";
 
 export function clusterFounded(state: ClusterState, event: EventOf<"ClusterFounded">): void {
@@ -39,7 +39,7 @@ export function policyChanged(state: ClusterState, { changes }: EventOf<"PolicyC
   state.policy = withChanges(state.policy, changes);
   const isOptimistic = state.policy.optimisticAfterMs !== null;
   if (isOptimistic !== before) setWaitTracking(state.allocator, isOptimistic, state.time);
-  if (changes.filterGpuResources !== undefined) refreshTerms(state);
+  if (changes.filterGpuResources !== undefined) refreshAllocatorSettings(state);
 }
 
 export function formatRaised(state: ClusterState, { format }: EventOf<"FormatRaised">): void {

@@ -31,7 +31,7 @@ import { completeTask, recordStatus } from "./tasks.ts";
 export function frameworkSubscribed(state: ClusterState, event: FrameworkSubscribed, wall: WallMillis): void {
   if (event.minted) state.minted.frameworks += 1;
   const known = state.frameworks.get(event.frameworkId);
-  if (known === undefined) addNew(state, event, wall);
+  if (known === undefined) addNewFramework(state, event, wall);
   else resubscribe(state, known, event, wall);
   startWaitTimers(state, event.frameworkId);
 }
@@ -42,7 +42,7 @@ export function frameworkUpdated(state: ClusterState, event: FrameworkUpdated): 
   framework.spec = event.spec;
   framework.suppressedRoles = [...event.suppressedRoles];
   setOfferConstraints(framework, event.offerConstraints);
-  updateFramework(state.allocator, framework.id, termsOf(state, event));
+  updateFramework(state.allocator, framework.id, allocatorSettingsOf(state, event));
   startWaitTimers(state, framework.id);
 }
 
@@ -125,7 +125,7 @@ function startWaitTimers(state: ClusterState, frameworkId: FrameworkId): void {
   if (state.policy.optimisticAfterMs !== null) beginWaitingIn(state.allocator, frameworkId, state.time);
 }
 
-function addNew(state: ClusterState, event: FrameworkSubscribed, wall: WallMillis): void {
+function addNewFramework(state: ClusterState, event: FrameworkSubscribed, wall: WallMillis): void {
   state.frameworks.set(event.frameworkId, {
     id: event.frameworkId,
     spec: event.spec,
@@ -141,7 +141,7 @@ function addNew(state: ClusterState, event: FrameworkSubscribed, wall: WallMilli
     executors: new Map(),
     offers: new Map(),
   });
-  addFramework(state.allocator, event.frameworkId, termsOf(state, event));
+  addFramework(state.allocator, event.frameworkId, allocatorSettingsOf(state, event));
   setFrameworkActive(state.allocator, event.frameworkId, true);
 }
 
@@ -161,7 +161,7 @@ function resubscribe(
   framework.suppressedRoles = [...event.suppressedRoles];
   setOfferConstraints(framework, event.offerConstraints);
   state.absentFrameworks.delete(framework.id);
-  updateFramework(state.allocator, framework.id, termsOf(state, event));
+  updateFramework(state.allocator, framework.id, allocatorSettingsOf(state, event));
   setFrameworkActive(state.allocator, framework.id, true);
 }
 
@@ -174,14 +174,14 @@ function setOfferConstraints(framework: Framework, constraints: OfferConstraints
 }
 
 /** Call after a policy change that affects framework capabilities. */
-export function refreshTerms(state: ClusterState): void {
+export function refreshAllocatorSettings(state: ClusterState): void {
   for (const framework of state.frameworks.values()) {
-    updateFramework(state.allocator, framework.id, termsOf(state, framework));
+    updateFramework(state.allocator, framework.id, allocatorSettingsOf(state, framework));
   }
 }
 
 /** If GPU filtering is off, every framework counts as GPU-capable. */
-function termsOf(
+function allocatorSettingsOf(
   { policy }: ClusterState,
   { spec, suppressedRoles }: Pick<FrameworkSubscribed, "spec" | "suppressedRoles">,
 ): FrameworkSettings {

@@ -8,9 +8,19 @@ export function trackFinishedOperation(state: ClusterState, event: AgentResource
   if (by === null || by.operationId === null || by.feedback === undefined) return;
   const { frameworkId, operationId, feedback } = by;
   const { number, role, againAt, waitMs } = feedback;
-  const told = { againAt, waitMs };
-  const done = { number, frameworkId, agentId, role, operationId, type, consumed, converted, told };
-  state.operations.set(number, done);
+  const retry = { againAt, waitMs };
+  const operation = {
+    number,
+    frameworkId,
+    agentId,
+    role,
+    operationId,
+    type,
+    consumed,
+    converted,
+    told: retry,
+  };
+  state.operations.set(number, operation);
 }
 
 export function operationAcknowledged(

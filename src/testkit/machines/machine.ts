@@ -71,9 +71,9 @@ export abstract class Machine<World extends MachineEnvironment = ClusterEnvironm
   /** The machine has failed permanently and is never restarted. */
   isAbandoned = false;
   /** The simulator injects occasional disk errors. */
-  diskFails = false;
+  hasDiskFaults = false;
   /** The disk has had errors or lost data at some point, so archive files may be missing. */
-  hasFailed = false;
+  hadDiskFailure = false;
   protected readonly world: World;
   /** One entry per thread of the running process. `life` is the main thread. */
   #threads: readonly Incarnation[] = [];

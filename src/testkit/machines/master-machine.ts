@@ -4,7 +4,7 @@ import { asId, type MemberId } from "../../kernel/ids.ts";
 import type { Clock, Logger, Network, Random } from "../../kernel/ports.ts";
 import { readHardStateFile } from "../../log/index.ts";
 import { createMaster, type MasterMember, type MasterOptions } from "../../master/master.ts";
-import { ECHO } from "../virtual/echo-compressor.ts";
+import { IDENTITY_COMPRESSOR } from "../virtual/echo-compressor.ts";
 import type { Incarnation } from "../virtual/event-loop.ts";
 import { SimClock } from "../virtual/sim-clock.ts";
 import { type ClusterOptions, Machine, type MasterListeners } from "./machine.ts";
@@ -59,7 +59,7 @@ export class MasterMachine extends Machine {
     if (loss === "all") this.disk.wipe();
     const where = loss === "all" ? "everything" : this.disk.corruptSector();
     this.world.trace.line(this.name, `lost ${where}`);
-    this.hasFailed = true;
+    this.hadDiskFailure = true;
     if (where !== null) this.damage = loss === "all" ? "amnesia" : "suspected";
   }
 
@@ -87,7 +87,7 @@ export class MasterMachine extends Machine {
     this.losePower();
     this.disk.wipe();
     this.joining = true;
-    this.hasFailed = true;
+    this.hadDiskFailure = true;
     this.damage = "none";
     this.world.trace.line(this.name, "replaced");
     this.start();
@@ -136,7 +136,9 @@ export class MasterMachine extends Machine {
       network: network.port(this.name, life),
       disk: this.disk.mount(),
       directory: LOG_DIRECTORY,
-      ...(options.archive === null ? {} : { archive: { ...options.archive, clock, compressor: ECHO } }),
+      ...(options.archive === null
+        ? {}
+        : { archive: { ...options.archive, clock, compressor: IDENTITY_COMPRESSOR } }),
       logger,
       onFatal: (reason) => this.exited(life, reason),
       tuning: {

@@ -37,12 +37,12 @@ export function setUpGlobals(): void {
 
 function replace(owner: object, name: string, virtual: Virtual): object {
   const real = Reflect.get(owner, name) as Action;
-  const chosen = function (this: unknown, ...args: never[]): unknown {
+  const patched = function (this: unknown, ...args: never[]): unknown {
     const process = currentProcess();
     return process === undefined ? real.call(this, ...args) : virtual(process, ...args);
   };
-  define(owner, name, Object.assign(chosen, real));
-  return chosen;
+  define(owner, name, Object.assign(patched, real));
+  return patched;
 }
 
 function define(owner: object, name: string | symbol, value: unknown): void {
@@ -107,8 +107,8 @@ function setUpClocks(): void {
   replace(performance, "now", ({ clock }) => clock.monotonicMs());
   const { bigint } = process.hrtime;
   const hrtime = replace(process, "hrtime", ({ clock }, since: readonly [number, number] = [0, 0]) => {
-    const passed = nanoseconds(clock.monotonicMs()) - BigInt(since[0]) * SECOND_NANOS - BigInt(since[1]);
-    return [Number(passed / SECOND_NANOS), Number(passed % SECOND_NANOS)];
+    const elapsed = nanoseconds(clock.monotonicMs()) - BigInt(since[0]) * SECOND_NANOS - BigInt(since[1]);
+    return [Number(elapsed / SECOND_NANOS), Number(elapsed % SECOND_NANOS)];
   });
   define(hrtime, "bigint", bigint);
   replace(hrtime, "bigint", ({ clock }) => nanoseconds(clock.monotonicMs()));

@@ -1,9 +1,9 @@
 // An identity compressor for archives in virtual time.
 import type { Compressor } from "../../log/index.ts";
 
-export const ECHO: Compressor = {
+export const IDENTITY_COMPRESSOR: Compressor = {
   suffix: ".echo",
-  compress: async (piece) => piece.slice(),
+  compress: async (bytes) => bytes.slice(),
   decompress: async (packed, bytesMax) => {
     if (packed.length > bytesMax) throw new Error("the decompressed size exceeds the limit");
     return packed.slice();

@@ -3,7 +3,7 @@
 import type { DiskFile, Random } from "../../kernel/ports.ts";
 import { below } from "../../kernel/random.ts";
 import type { SimFile } from "./sim-file.ts";
-import { simSectorBytes } from "./sim-file.ts";
+import { SIM_SECTOR_BYTES } from "./sim-file.ts";
 
 export type DiskOperation =
   | "list"
@@ -78,6 +78,6 @@ export function openSimFile({ run, random, path, file, honorsSyncs, hasSpace }: 
 
 /** A failed write may have written some of its leading sectors. */
 function writeSome(file: SimFile, random: Random, offset: number, bytes: Uint8Array): void {
-  const length = simSectorBytes * below(random, Math.ceil(bytes.length / simSectorBytes));
+  const length = SIM_SECTOR_BYTES * below(random, Math.ceil(bytes.length / SIM_SECTOR_BYTES));
   if (length > 0) file.write(offset, bytes.subarray(0, length));
 }

@@ -4,7 +4,7 @@ import type { Clock, Disk, DiskFile, Random } from "../../kernel/ports.ts";
 import { below, between, chance, pick } from "../../kernel/random.ts";
 import type { DiskOperation, Run, Step } from "./sim-disk-file.ts";
 import { openSimFile } from "./sim-disk-file.ts";
-import { SimFile, simSectorBytes } from "./sim-file.ts";
+import { SIM_SECTOR_BYTES, SimFile } from "./sim-file.ts";
 
 export interface Range {
   readonly low: number;
@@ -61,7 +61,7 @@ interface NameChange {
 
 export class SimDisk {
   /** For tests: syncs succeed but make nothing durable. */
-  liesAboutSyncs = false;
+  ignoresSyncs = false;
   readonly #random: Random;
   readonly #clock: Clock;
   #faults: DiskFaults;
@@ -176,9 +176,9 @@ export class SimDisk {
     if (files.length === 0) return null;
     const path = pick(this.#random, files);
     const size = this.#names.get(path)?.size ?? 0;
-    const sector = below(this.#random, Math.ceil(size / simSectorBytes));
+    const sector = below(this.#random, Math.ceil(size / SIM_SECTOR_BYTES));
     for (let i = between(this.#random, 1, 8); i > 0; i--) {
-      const offset = sector * simSectorBytes + below(this.#random, simSectorBytes);
+      const offset = sector * SIM_SECTOR_BYTES + below(this.#random, SIM_SECTOR_BYTES);
       this.corrupt(path, offset, between(this.#random, 1, 255));
     }
     return `${path} sector ${sector}`;
@@ -344,7 +344,7 @@ export class SimDisk {
   async #open(run: Run, path: string): Promise<DiskFile> {
     const file = await run({ operation: "open", path, complete: () => this.#find(path) });
     const hasSpace = (size: number): boolean => this.#hasSpace(file, size);
-    const honorsSyncs = (): boolean => !this.liesAboutSyncs;
+    const honorsSyncs = (): boolean => !this.ignoresSyncs;
     return openSimFile({ run, random: this.#random, path, file, honorsSyncs, hasSpace });
   }
 

@@ -4,14 +4,14 @@ import type { Random } from "../../kernel/ports.ts";
 import { chance } from "../../kernel/random.ts";
 
 /** The unit in which unsynced writes survive or are lost. */
-export const simSectorBytes = 512;
+export const SIM_SECTOR_BYTES = 512;
 
 type Change =
   | { readonly kind: "write"; readonly id: number; readonly offset: number; readonly bytes: Uint8Array }
   | { readonly kind: "truncate"; readonly id: number; readonly size: number };
 
 /** All-zero pages use no memory, because the log preallocates its files. */
-const PAGE_BYTES = 16 * simSectorBytes;
+const PAGE_BYTES = 16 * SIM_SECTOR_BYTES;
 /** A shared zero buffer, because thousands of agents preallocate their checkpoints at the same time. */
 const ZEROS = new Uint8Array(64 * PAGE_BYTES);
 
@@ -169,7 +169,7 @@ export class SimFile {
 function sectors(offset: number, bytes: Uint8Array): { offset: number; bytes: Uint8Array }[] {
   const parts: { offset: number; bytes: Uint8Array }[] = [];
   for (let at = 0; at < bytes.length; ) {
-    const length = simSectorBytes - ((offset + at) % simSectorBytes);
+    const length = SIM_SECTOR_BYTES - ((offset + at) % SIM_SECTOR_BYTES);
     parts.push({ offset: offset + at, bytes: bytes.subarray(at, at + length) });
     at += length;
   }

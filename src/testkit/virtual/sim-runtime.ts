@@ -66,13 +66,13 @@ export interface ContainerObserver {
 }
 
 /** Deliberate runtime bugs, for testing the checkers. */
-export interface RuntimeSabotage {
+export interface RuntimeBugs {
   /** Selects containers that vanish after they start. */
-  forgets?: (container: SimContainer) => boolean;
+  losesContainer?: (container: SimContainer) => boolean;
   /** Selects containers that are started twice. */
-  repeats?: (container: SimContainer) => boolean;
+  startsTwice?: (container: SimContainer) => boolean;
   /** Maps the true wait status to the reported one. */
-  misreports?: (waitStatus: number) => number;
+  mapWaitStatus?: (waitStatus: number) => number;
 }
 
 interface Mounted {
@@ -99,7 +99,7 @@ export class SimRuntime {
   readonly #options: SimRuntimeOptions;
   #mounted: Mounted | null = null;
   #nextPid = 100;
-  readonly sabotage: RuntimeSabotage = {};
+  readonly bugs: RuntimeBugs = {};
 
   constructor(options: SimRuntimeOptions) {
     this.#options = options;
@@ -177,8 +177,8 @@ export class SimRuntime {
     observer.started(container);
     const end = (): void => this.#end(container, container.behavior.exitCode * 256);
     if (Number.isFinite(runMs)) loop.schedule(runMs * 1_000, container.life, end);
-    if (this.sabotage.forgets?.(container)) this.#vanish(container);
-    if (this.sabotage.repeats?.(container)) observer.started(container);
+    if (this.bugs.losesContainer?.(container)) this.#vanish(container);
+    if (this.bugs.startsTwice?.(container)) observer.started(container);
     return { id: spec.id, pid: container.pid };
   }
 
@@ -200,7 +200,7 @@ export class SimRuntime {
     const mounted = this.#mounted;
     const { waitStatus, id } = container;
     if (mounted === null || waitStatus === null || !mounted.watched.has(id)) return;
-    const reported = this.sabotage.misreports?.(waitStatus) ?? waitStatus;
+    const reported = this.bugs.mapWaitStatus?.(waitStatus) ?? waitStatus;
     loop.schedule(0, mounted.life, () => mounted.handler?.({ id, waitStatus: reported, outOfMemory: false }));
   }
 

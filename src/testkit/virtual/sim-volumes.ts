@@ -29,7 +29,7 @@ export class SimVolumes {
   mount(life: Incarnation): Volumes {
     return {
       absolute: (path) => `/var/lib/tepui/${path}`,
-      make: ({ path }) =>
+      create: ({ path }) =>
         this.#operate(life, () => {
           if (!this.dirs.has(path)) this.dirs.set(path, ++this.#made);
         }),

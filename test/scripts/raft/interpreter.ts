@@ -27,9 +27,9 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   /**
    * existing-group MEMBER [PEER]: PEER belongs to a group and has connected; without PEER, none is connected any longer
    */
-  "existing-group": (run, [number, by]) => {
-    const member = by === undefined ? null : memberId(Number(by));
-    run.cluster.input(Number(number), { kind: "existing-group", by: member });
+  "existing-group": (run, [number, peer]) => {
+    const member = peer === undefined ? null : memberId(Number(peer));
+    run.cluster.input(Number(number), { kind: "existing-group", peer: member });
   },
   /** groups: prints each member's group id */
   groups: (run) => run.groups(),
@@ -154,11 +154,11 @@ class Interpreter {
       this.output.push(`${id} ${groupIdOf(core)?.slice(0, 4) ?? "none"}`);
   }
 
-  createCluster(size: number, overrides: Partial<CoreTuning>, founded = true): void {
+  createCluster(size: number, overrides: Partial<CoreTuning>, bootstrapped = true): void {
     const tuning = { snapshotWindowChunks: 2, ...overrides };
-    this.cluster = new CoreCluster(size, { tuning, founded });
+    this.cluster = new CoreCluster(size, { tuning, bootstrapped });
     this.cluster.chunkBytes = 40;
-    this.cluster.watch = (member, output) => this.output.push(...describeOutput(member, output));
+    this.cluster.watch = (member, output) => this.output.push(...formatOutput(member, output));
   }
 
   rewriteLog(number: number, terms: readonly number[]): void {
@@ -175,13 +175,13 @@ class Interpreter {
       this.output.push("nothing to deliver");
       return;
     }
-    this.output.push(`deliver ${describe(message)}`);
+    this.output.push(`deliver ${formatMessage(message)}`);
     this.cluster.deliverOne((other) => other === message);
   }
 
   settle(): void {
     for (let i = 0; i < 1000; i++) {
-      this.cluster.drop((message) => this.crosses(message));
+      this.cluster.drop((message) => this.crossesPartition(message));
       if (!this.cluster.deliverOne()) return;
     }
     throw new Error("messages are still in flight after 1000 deliveries");
@@ -189,7 +189,8 @@ class Interpreter {
 
   drop(args: readonly string[]): void {
     const matches = filterOf(args);
-    for (const message of this.cluster.network.filter(matches)) this.output.push(`drop ${describe(message)}`);
+    for (const message of this.cluster.network.filter(matches))
+      this.output.push(`drop ${formatMessage(message)}`);
     this.cluster.drop(matches);
   }
 
@@ -198,10 +199,10 @@ class Interpreter {
   }
 
   state(): void {
-    for (const member of this.cluster.members.values()) this.output.push(stateOf(member));
+    for (const member of this.cluster.members.values()) this.output.push(formatMemberState(member));
   }
 
-  private crosses({ from, to }: Message): boolean {
+  private crossesPartition({ from, to }: Message): boolean {
     return this.isolated.has(numberOf(from)) !== this.isolated.has(numberOf(to));
   }
 }
@@ -214,14 +215,14 @@ function filterOf(args: readonly string[]): (message: Message) => boolean {
     (route === undefined || (message.from === `m${route[0]}` && message.to === `m${route[1]}`));
 }
 
-function stateOf({ core, up, disk }: Member): string {
+function formatMemberState({ core, up, disk }: Member): string {
   if (!up) return `${core.self} down, on disk ${disk.entries.map(formatEntry).join(" ")}`;
   const base = core.log.baseIndex === 0 ? "" : `[..${core.log.baseIndex}] `;
   const log = core.log.entries.map(formatEntry).join(" ");
   return `${core.self} ${core.role.kind} term ${core.term} commit ${core.commit} log ${base}${log}`;
 }
 
-function describeOutput(member: Member, output: Output): string[] {
+function formatOutput(member: Member, output: Output): string[] {
   const lines: string[] = [];
   const { roleChange, write, restore, committed, proposal, change, membership, changed } = output;
   if (roleChange !== null) {
@@ -231,8 +232,8 @@ function describeOutput(member: Member, output: Output): string[] {
   if (proposal !== null && !proposal.ok) lines.push(`rejects: ${proposal.reason}`);
   if (change !== null && !change.ok) lines.push(`rejects: ${change.reason}`);
   if (membership !== null) lines.push(`is in ${formatMembership(membership)}`);
-  if (write !== null) lines.push(describeWrite(write));
-  for (const message of output.messages) lines.push(`sends ${describe(message)}`);
+  if (write !== null) lines.push(formatWrite(write));
+  for (const message of output.messages) lines.push(`sends ${formatMessage(message)}`);
   for (const received of output.receive)
     lines.push(`receives: ${received.kind} of snapshot ${received.meta.index}`);
   if (restore !== null) lines.push(`restores snapshot ${restore.index}`);
@@ -249,7 +250,7 @@ function describeOutput(member: Member, output: Output): string[] {
   return lines.map((line) => `${member.id} ${line}`);
 }
 
-function describeWrite(write: NonNullable<Output["write"]>): string {
+function formatWrite(write: NonNullable<Output["write"]>): string {
   const parts: string[] = [];
   if (write.hardState !== null) {
     const { term, votedFor, healing } = write.hardState;
@@ -262,12 +263,12 @@ function describeWrite(write: NonNullable<Output["write"]>): string {
   return `writes #${write.number}: ${parts.join(", ")}`;
 }
 
-function describe(message: Message): string {
+function formatMessage(message: Message): string {
   const head = `${message.from}>${message.to} ${message.kind} term ${message.term}`;
-  return [head, ...details(message)].join(" ");
+  return [head, ...formatMessageFields(message)].join(" ");
 }
 
-function details(message: Message): readonly string[] {
+function formatMessageFields(message: Message): readonly string[] {
   switch (message.kind) {
     case "pre-vote":
       return [`for ${message.forTerm} last ${message.lastIndex}/${message.lastTerm}`];

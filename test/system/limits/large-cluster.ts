@@ -27,7 +27,7 @@ export class LargeCluster {
 
   /** The effects since the last call. */
   takeEffects(): readonly Effect[] {
-    return this.#cluster.leader().ear.effects.splice(0);
+    return this.#cluster.leader().sink.effects.splice(0);
   }
 
   async submit(commands: readonly Command[]): Promise<readonly Outcome[]> {

@@ -137,7 +137,7 @@ describe("one process with flock and one without", () => {
       ["no-such-program", "holder-file"],
     ] as const) {
       const lock = await lockDir(dir, { program });
-      expect(lock.by).toBe(by);
+      expect(lock.method).toBe(by);
       warnIfNoFlock(lock, dir, logger);
       await lock.release();
     }

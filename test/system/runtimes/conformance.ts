@@ -88,7 +88,7 @@ export function describeRuntime(config: ConformanceCase): void {
       const { pid } = await watched.runtime.launch(spec);
       const type = async ({ runtime }: WatchedRuntime, line: string) => {
         const keyboard = runtime.terminalInput?.(spec.id, pid);
-        keyboard?.keys.end(`${line}\r`);
+        keyboard?.stdin.end(`${line}\r`);
         await eventually(async () => (await readOutput(spec, "stdout")).includes(`<${line}>`));
         return keyboard;
       };

@@ -104,13 +104,13 @@ async function specOf(
   const sandbox = join(directory, "sandboxes", id);
   await mkdir(sandbox, { recursive: true });
   const settings = {
-    place: { bootId: "", machineId: "" },
+    machineIdentity: { bootId: "", machineId: "" },
     runtime: "containerd",
     info: { hostname: "h" },
     ip: "10.0.0.1",
     port: 5051,
     sandboxMount: "/mnt/mesos/sandbox",
-    sandboxKeptMs: 0,
+    sandboxRetentionMs: 0,
     executorRegistrationMsMax: 0,
     executorReregistrationMsMax: 0,
     absoluteSandbox: () => sandbox,

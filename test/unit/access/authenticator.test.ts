@@ -15,11 +15,11 @@ import { seededRandom } from "../../../src/kernel/random.ts";
 const digest = (text: string): string => createHash("sha256").update(text).digest("hex");
 const TOKEN = generateToken(seededRandom(1), digest);
 const TICKET = generateToken(seededRandom(2), digest);
-const NEWER = generateToken(seededRandom(3), digest);
+const UNKNOWN_ROLE_TOKEN = generateToken(seededRandom(3), digest);
 const TOKENS = new Map([
   [TOKEN.id, { principal: "ci", role: "operator", hash: TOKEN.hash }],
   [TICKET.id, { principal: "kim", role: null, hash: TICKET.hash, onlyAt: "a1" }],
-  [NEWER.id, { principal: "ci", role: "auditor", hash: NEWER.hash }],
+  [UNKNOWN_ROLE_TOKEN.id, { principal: "ci", role: "auditor", hash: UNKNOWN_ROLE_TOKEN.hash }],
 ]);
 
 const local: Authenticator = {
@@ -60,7 +60,7 @@ test.each([
   ["a token pasted as the password", basic("anyone", ` ${TOKEN.text}\n`), CI],
   ["a token with a wrong secret", bearer(`tepui_${TOKEN.id}_${"0".repeat(64)}`), null],
   ["a truncated token", bearer(TOKEN.text.slice(0, -1)), null],
-  ["a token with an unknown role", bearer(NEWER.text), null],
+  ["a token with an unknown role", bearer(UNKNOWN_ROLE_TOKEN.text), null],
   ["a ticket", bearer(TICKET.text), { name: "kim", tokenId: TICKET.id, onlyAt: "a1" }],
   ["a JWT", bearer("a.signed.jwt"), { name: "lee" }],
   ["a JWT as the password", basic("lee", "a.signed.jwt"), null],
@@ -93,9 +93,9 @@ test.each([
   [{ name: "kim" }, { user: "root", id: "c1" }, "'kim' is not authorized for run_tasks on 'root': "],
   [{ name: "kim" }, { id: "c1" }, "'kim' is not authorized for run_tasks on 'c1': "],
   [null, {}, "An anonymous client is not authorized for run_tasks: "],
-])("a 403 response names the principal %j and the object %j", (client, subject, message) => {
-  const denial = findDenial({ permissive: false, rules: new Map() }, client, [
-    { permission: "run_tasks", object: subject },
+])("a 403 response names the principal %j and the object %j", (principal, object, message) => {
+  const denial = findDenial({ permissive: false, rules: new Map() }, principal, [
+    { permission: "run_tasks", object: object },
   ]);
   expect(denial).toEqual({ status: 403, text: expect.stringContaining(message) });
 });

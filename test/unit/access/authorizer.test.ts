@@ -6,19 +6,19 @@ import type { Principal } from "../../../src/access/principal.ts";
 import { taskUser } from "../../../src/access/task-user.ts";
 
 function acls(json: unknown): Acls {
-  const read = parseAcls(json);
-  if (!read.ok) throw new Error(read.error);
-  return read.value;
+  const parsed = parseAcls(json);
+  if (!parsed.ok) throw new Error(parsed.error);
+  return parsed.value;
 }
 
 function isAllowed(
   rules: Acls | null,
   principal: Principal | string | null,
-  description: Permission,
+  permission: Permission,
   object: AclObject = {},
 ) {
-  const who = typeof principal === "string" ? { name: principal } : principal;
-  return authorize(rules, who, description, object).isAllowed;
+  const resolved = typeof principal === "string" ? { name: principal } : principal;
+  return authorize(rules, resolved, permission, object).isAllowed;
 }
 
 const FOO = { values: ["foo"] };
@@ -85,8 +85,8 @@ test("a percent sign matches descendant roles but not the role itself", () => {
     permissive: false,
     update_quotas: [{ principals: FOO, roles: { values: ["eng/%"] } }],
   });
-  const may = (role: string): boolean => isAllowed(rules, "foo", "update_quotas", { role });
-  expect(["eng", "eng/ads", "eng/ads/night", "engine"].map(may)).toEqual([false, true, true, false]);
+  const allows = (role: string): boolean => isAllowed(rules, "foo", "update_quotas", { role });
+  expect(["eng", "eng/ads", "eng/ads/night", "engine"].map(allows)).toEqual([false, true, true, false]);
 });
 
 test("an anonymous client matches only rules for ANY", () => {
@@ -112,24 +112,24 @@ test("the principal's role decides when no ACL matches", () => {
     name: "kim",
     ...(role === undefined ? {} : { role }),
   });
-  const may = (role: Principal["role"], description: Permission, object: AclObject = {}): boolean =>
-    isAllowed(null, principal(role), description, object);
-  expect([may("admin", "manage_tokens"), may("operator", "manage_tokens")]).toEqual([true, false]);
-  expect([may("operator", "drain_agents"), may("viewer", "drain_agents")]).toEqual([true, false]);
-  expect([may("viewer", "view_tasks"), may("viewer", "access_sandboxes")]).toEqual([true, false]);
-  expect([may("agent", "register_agents"), may("agent", "view_tasks")]).toEqual([true, false]);
-  expect(may("framework", "run_tasks", { user: "root" })).toBe(true);
-  expect(may("framework", "view_tasks", { principal: "kim" })).toBe(true);
-  expect(may("framework", "view_tasks", { principal: "lee" })).toBe(false);
+  const allows = (role: Principal["role"], permission: Permission, object: AclObject = {}): boolean =>
+    isAllowed(null, principal(role), permission, object);
+  expect([allows("admin", "manage_tokens"), allows("operator", "manage_tokens")]).toEqual([true, false]);
+  expect([allows("operator", "drain_agents"), allows("viewer", "drain_agents")]).toEqual([true, false]);
+  expect([allows("viewer", "view_tasks"), allows("viewer", "access_sandboxes")]).toEqual([true, false]);
+  expect([allows("agent", "register_agents"), allows("agent", "view_tasks")]).toEqual([true, false]);
+  expect(allows("framework", "run_tasks", { user: "root" })).toBe(true);
+  expect(allows("framework", "view_tasks", { principal: "kim" })).toBe(true);
+  expect(allows("framework", "view_tasks", { principal: "lee" })).toBe(false);
   const rules = acls({ drain_agents: [{ principals: { values: ["kim"] }, agents: ANY }] });
   expect(isAllowed(rules, principal("viewer"), "drain_agents")).toBe(true);
 });
 
 test("an executor has full access to its own container and no other", () => {
   const executor = { frameworkId: "f", executorId: "e", containerId: "c1" };
-  const may = (id?: string): boolean =>
+  const allows = (id?: string): boolean =>
     isAllowed(null, { name: "e", executor }, "kill_nested_containers", id === undefined ? {} : { id });
-  expect([may("c1"), may("c2"), may()]).toEqual([true, false, false]);
+  expect([allows("c1"), allows("c2"), allows()]).toEqual([true, false, false]);
 });
 
 test.each([
@@ -153,8 +153,8 @@ test.each([
   ],
   [{ run_tasks: [{ principals: 7, users: ANY }] }, '"principals": "values" must be a non-empty list'],
 ])("rejects an invalid ACL and names the error: %j", (json, expectedText) => {
-  const read = parseAcls(json);
-  expect(read.ok ? "" : read.error).toContain(expectedText);
+  const parsed = parseAcls(json);
+  expect(parsed.ok ? "" : parsed.error).toContain(expectedText);
 });
 
 test("bare strings and lists are equivalent to entities", () => {

@@ -38,8 +38,8 @@ test.each([
   [parseCredentialsJson({}, digest), '"credentials" is missing'],
   [parseCredentialsJson([{ principal: "web", secret: 7 }], digest), "credential 1"],
   [parseCredentialsJson([{ principal: "web", secret: "" }], digest), "its secret is empty"],
-])("reports an invalid file without revealing its secrets", (read, expectedText) => {
-  const error = read.ok ? "" : read.error;
+])("reports an invalid file without revealing its secrets", (parsed, expectedText) => {
+  const error = parsed.ok ? "" : parsed.error;
   expect(error).toContain(expectedText);
   expect(error).not.toMatch(/s3cret|other/);
 });

@@ -16,25 +16,25 @@ test.each([
   [{ groups: ["admin"] }, "viewer"],
   [{}, "viewer"],
 ])("maps %j to %s", (claims, role) => {
-  const people = rules(
+  const oidcRules = rules(
     "email",
     "groups:admins=admin",
     "groups:devs=operator",
     "https://acme.example/roles:ci=framework",
     "realm_access.roles:watchers=agent",
   );
-  expect(principalFromIdToken({ email: "kim@example.org", ...claims }, people)).toMatchObject({
+  expect(principalFromIdToken({ email: "kim@example.org", ...claims }, oidcRules)).toMatchObject({
     name: "kim@example.org",
     role,
   });
 });
 
 test("rejects a missing or malformed name claim and an unverified email address", () => {
-  const people = rules("email", "*=admin");
+  const oidcRules = rules("email", "*=admin");
   for (const claims of [{}, { email: 7 }, { email: "a b" }, { email: "agent:a1" }, { email: "" }])
-    expect(principalFromIdToken(claims, people), JSON.stringify(claims)).toBeNull();
-  expect(principalFromIdToken({ email: "kim@example.org", email_verified: false }, people)).toBeNull();
-  expect(principalFromIdToken({ email: "kim@example.org" }, people)?.role).toBe("admin");
+    expect(principalFromIdToken(claims, oidcRules), JSON.stringify(claims)).toBeNull();
+  expect(principalFromIdToken({ email: "kim@example.org", email_verified: false }, oidcRules)).toBeNull();
+  expect(principalFromIdToken({ email: "kim@example.org" }, oidcRules)?.role).toBe("admin");
 });
 
 test("rejects an invalid role rule", () => {

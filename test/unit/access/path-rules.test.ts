@@ -19,7 +19,7 @@ const allow = (...services: string[]) => ({
   services: services.length > 0 ? services : "ANY",
 });
 const deny = (...services: string[]) => ({ ...allow(...services), principals: "NONE" });
-const at = (path: string): AclObject => ({
+const serviceAt = (path: string): AclObject => ({
   workloads: "services",
   principal: "marathon",
   user: "root",
@@ -48,35 +48,37 @@ test.each<[Permission, string, boolean, boolean]>([
   ["kill_nested_containers", "/shop/vault", false, false],
 ])("%s on %s", (permission, path, ...expected) => {
   const results = [false, true].map(
-    (permissive) => authorize(parse({ ...BY_PATH, permissive }), KIM, permission, at(path)).isAllowed,
+    (permissive) => authorize(parse({ ...BY_PATH, permissive }), KIM, permission, serviceAt(path)).isAllowed,
   );
   expect(results).toEqual(expected);
 });
 
 test("a denial wins if the path's rule and the action's own rule disagree", () => {
   const withTasks = (users: string) => parse({ ...BY_PATH, view_tasks: [{ principals: "kim", users }] });
-  expect(authorize(withTasks("NONE"), KIM, "view_tasks", at("/wiki")).isAllowed).toBe(false);
-  expect(authorize(withTasks("ANY"), KIM, "view_tasks", at("/shop/vault"))).toEqual({
+  expect(authorize(withTasks("NONE"), KIM, "view_tasks", serviceAt("/wiki")).isAllowed).toBe(false);
+  expect(authorize(withTasks("ANY"), KIM, "view_tasks", serviceAt("/shop/vault"))).toEqual({
     isAllowed: false,
     reason: "rule 1 of view_services in the ACLs (principals NONE; services /shop/vault)",
   });
 });
 
 test.each<[string, Principal | null, AclObject, boolean]>([
-  ["an anonymous client", null, at("/shop/web"), false],
-  ["the framework that owns the task", { name: "marathon" }, at("/shop/web"), true],
+  ["an anonymous client", null, serviceAt("/shop/web"), false],
+  ["the framework that owns the task", { name: "marathon" }, serviceAt("/shop/web"), true],
   ["a task of another framework", KIM, { principal: "spark", path: "/shop/web" }, true],
   ["a task without a path", KIM, { workloads: "services" }, true],
-])("a rule that hides all services, applied to %s", (_, client, subject, expected) => {
-  expect(authorize(parse({ view_services: [deny()] }), client, "view_tasks", subject).isAllowed).toBe(
+])("a rule that hides all services, applied to %s", (_, principal, object, expected) => {
+  expect(authorize(parse({ view_services: [deny()] }), principal, "view_tasks", object).isAllowed).toBe(
     expected,
   );
 });
 
 test("an agent applies the masters' rules after its own", () => {
-  const client = { ...KIM, serviceRules: { view: [{ isAllowed: false }], change: [] } };
+  const principal = { ...KIM, serviceRules: { view: [{ isAllowed: false }], change: [] } };
   const own = parse({ view_services: [allow("/wiki")] });
-  const results = ["/wiki", "/other"].map((path) => authorize(own, client, "view_tasks", at(path)).isAllowed);
+  const results = ["/wiki", "/other"].map(
+    (path) => authorize(own, principal, "view_tasks", serviceAt(path)).isAllowed,
+  );
   expect(results).toEqual([true, false]);
 });
 
@@ -123,8 +125,8 @@ test.each<[object, Principal | null, Permission, boolean]>([
   [{ launch_nested_containers_as_user: [tasks("kim", "NONE")] }, KIM, "launch_nested_containers", false],
 ])(
   "per-object checks are skipped only if none can fail: %j, %j, %s",
-  (json, client, permission, expected) => {
-    expect(isAllowedForAll(parse(json), client, permission)).toBe(expected);
+  (json, principal, permission, expected) => {
+    expect(isAllowedForAll(parse(json), principal, permission)).toBe(expected);
   },
 );
 

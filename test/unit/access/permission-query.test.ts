@@ -10,10 +10,10 @@ test.each([
   ["run_tasks root", { permission: "run_tasks", objectKind: "user", name: "root" }],
   ["dance", null],
   ["kill time", null],
-])("parses %s", (words, query) => {
-  expect(parsePermissionQuery(words.split(" "))).toEqual(query);
+])("parses %s", (text, query) => {
+  expect(parsePermissionQuery(text.split(" "))).toEqual(query);
 });
 
 test("parses every example query", () => {
-  expect(QUERY_EXAMPLES.map((words) => parsePermissionQuery(words.split(" "))).includes(null)).toBe(false);
+  expect(QUERY_EXAMPLES.map((text) => parsePermissionQuery(text.split(" "))).includes(null)).toBe(false);
 });

@@ -5,7 +5,7 @@ import { filterResponse } from "../../../src/access/response-filter.ts";
 
 function filterWith(...permissions: readonly Permission[]) {
   const viewer = {
-    canView: (request: Permission) => permissions.includes(request),
+    canView: (permission: Permission) => permissions.includes(permission),
     framework: () => undefined,
   };
   return (response: unknown, name = "") => filterResponse(viewer, response, name);
@@ -32,11 +32,11 @@ function filtered(response: unknown): unknown {
     other: { user: "lee" },
     services: { user: "kim", workloads: "services" },
   };
-  const sees = (permission: Permission, { role, user, principal, path }: AclObject): boolean => {
+  const canView = (permission: Permission, { role, user, principal, path }: AclObject): boolean => {
     if (permission === "view_roles" || permission === "get_quotas") return role === "eng";
     return path === undefined ? user === "kim" || principal === "web" : path !== "/bank";
   };
-  return filterResponse({ canView: sees, framework: (id) => owners[id] }, response);
+  return filterResponse({ canView: canView, framework: (id) => owners[id] }, response);
 }
 
 const instanceId = (name: string): string => `${name}.instance-0a1b2c3d-0000-4000-8000-0123456789ab`;

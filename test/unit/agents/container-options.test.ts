@@ -41,11 +41,11 @@ test.each([
   ["device", "fuse", "/dev/fuse"],
   ["security-opt", "seccomp=/etc/profile.json", "a profile of the agent"],
   ["privileged", "maybe", "true or false"],
-])("rejects the parameter %s=%s by name", (key, value, words) => {
+])("rejects the parameter %s=%s by name", (key, value, expected) => {
   const [rejection = "", ...others] = unsupported({ container: docker(key, value) });
   expect(others).toEqual([]);
   expect(rejection).toContain(`"${key}"`);
-  expect(rejection).toContain(words);
+  expect(rejection).toContain(expected);
 });
 
 test("parses every volume syntax to the same mount", () => {
@@ -61,26 +61,26 @@ test("parses every volume syntax to the same mount", () => {
 
 test("rejects invalid volumes and names their container_path", () => {
   const image = { type: "MESOS", mesos: { image: { type: "DOCKER", docker: { name: "app" } } } } as const;
-  const of = (volume: object) => {
+  const parse = (volume: object) => {
     const volumes = [{ container_path: "/v", mode: "RW", ...volume } as const];
     return unsupported({ container: { ...image, volumes } }).join();
   };
-  expect(of({ source: { type: "DOCKER_VOLUME" } })).toContain(
+  expect(parse({ source: { type: "DOCKER_VOLUME" } })).toContain(
     'volumes of type DOCKER_VOLUME (ContainerInfo.volumes, container_path "/v")',
   );
-  expect(of({ source: { type: "CSI_VOLUME" } })).toContain("CSI_VOLUME");
-  expect(of({ host_path: "../../etc" })).toContain('"../../etc"');
-  expect(of({ source: { type: "SANDBOX_PATH", sandbox_path: { type: "PARENT", path: "x" } } })).toContain(
+  expect(parse({ source: { type: "CSI_VOLUME" } })).toContain("CSI_VOLUME");
+  expect(parse({ host_path: "../../etc" })).toContain('"../../etc"');
+  expect(parse({ source: { type: "SANDBOX_PATH", sandbox_path: { type: "PARENT", path: "x" } } })).toContain(
     "parent",
   );
   expect(
-    of({ source: { type: "SECRET", secret: { type: "REFERENCE", reference: { name: "key" } } } }),
+    parse({ source: { type: "SECRET", secret: { type: "REFERENCE", reference: { name: "key" } } } }),
   ).toContain('"key"');
-  expect(of({})).toContain("exactly one");
+  expect(parse({})).toContain("exactly one");
 });
 
 test("uses only the credentials from an image's Docker config", () => {
-  const of = (text: string) => {
+  const parse = (text: string) => {
     const config = { type: "VALUE", value: { data: Buffer.from(text) } } as const;
     return parseOptions({
       type: "MESOS",
@@ -88,8 +88,8 @@ test("uses only the credentials from an image's Docker config", () => {
     });
   };
   const auths = { "registry:5000": { auth: "eA==" } };
-  expect(of(JSON.stringify({ auths, credsStore: "program" })).imageLogins).toBe(JSON.stringify({ auths }));
-  expect(of("/etc/passwd").unsupported).toEqual([expect.stringContaining("not valid JSON")]);
+  expect(parse(JSON.stringify({ auths, credsStore: "program" })).imageLogins).toBe(JSON.stringify({ auths }));
+  expect(parse("/etc/passwd").unsupported).toEqual([expect.stringContaining("not valid JSON")]);
 });
 
 test("applies the options that a plain process supports and reports the others", () => {
@@ -141,7 +141,7 @@ test.each([
 });
 
 test("allocates a terminal for Docker's tty, which interactive requires", () => {
-  const both = (value: string) => ({
+  const withTty = (value: string) => ({
     type: "DOCKER" as const,
     docker: {
       image: "app",
@@ -151,10 +151,10 @@ test("allocates a terminal for Docker's tty, which interactive requires", () => 
       ],
     },
   });
-  expect(unsupported({ container: both("True") })).toEqual([]);
-  expect(requestedTerminal(both("True"))).toEqual({ rows: 24, columns: 80 });
-  expect(unsupported({ container: both("false") })).toEqual(['DockerInfo.parameters "interactive"']);
-  expect(requestedTerminal(both("false"))).toBeNull();
+  expect(unsupported({ container: withTty("True") })).toEqual([]);
+  expect(requestedTerminal(withTty("True"))).toEqual({ rows: 24, columns: 80 });
+  expect(unsupported({ container: withTty("false") })).toEqual(['DockerInfo.parameters "interactive"']);
+  expect(requestedTerminal(withTty("false"))).toBeNull();
 });
 
 test("rejects sharing a parent's PID namespace rather than sharing the host's", () => {

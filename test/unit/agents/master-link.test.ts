@@ -121,16 +121,16 @@ test("registers with every task whose terminal update is not yet acknowledged", 
 test("registers only after the frames of older connections are durable, and includes their tasks", async () => {
   const rig = new Rig({ masters });
   await rig.startAgent();
-  let free = () => {};
+  let releaseDisk = () => {};
   rig.disk.gate = new Promise((resolve) => {
-    free = resolve;
+    releaseDisk = resolve;
   });
   for (const taskId of ["first", "second"]) rig.master.send(runCommand(taskId, "run"));
   rig.master.send({ kind: "redirect", leader: "m9:5050" });
   await rig.clock.advance(100);
   expect(rig.master.dials.at(-1)?.address).toBe("m9:5050");
   expect(registrations(rig)).toHaveLength(1);
-  free();
+  releaseDisk();
   await rig.clock.advance(100);
   expect(registrations(rig)).toHaveLength(2);
   expect(registrations(rig)[1]?.tasks).toMatchObject([{ taskId: "first" }, { taskId: "second" }]);
@@ -139,15 +139,15 @@ test("registers only after the frames of older connections are durable, and incl
 test("does not send a stale registration to the next master", async () => {
   const rig = new Rig({ masters });
   await rig.startAgent();
-  let free = () => {};
+  let releaseDisk = () => {};
   rig.disk.gate = new Promise((resolve) => {
-    free = resolve;
+    releaseDisk = resolve;
   });
   rig.master.send(runCommand("t", "run"));
   rig.master.breakConnection();
   await rig.clock.advance(9_000);
   expect(rig.master.dials.slice(1).map(({ address }) => address)).toEqual(["m2:5050", "m3:5050"]);
-  free();
+  releaseDisk();
   await rig.clock.advance(100);
   expect(registrations(rig)).toHaveLength(2);
 });
@@ -157,16 +157,14 @@ test("batches the updates of one tick only if the master supports batches", asyn
   rig.master.acknowledges = false;
   await rig.startAgent();
   for (const taskId of ["a", "b", "c"]) await rig.run(runCommand(taskId, "run"));
-  const alone = rig.master.frames.filter(({ kind }) => kind === "status").length;
-  expect(alone).toBeGreaterThanOrEqual(3);
+  const singleCount = rig.master.frames.filter(({ kind }) => kind === "status").length;
+  expect(singleCount).toBeGreaterThanOrEqual(3);
   rig.master.onRegister = (_frame, reply) =>
     reply({ kind: "registered", agentId: rig.master.agentId, silenceMsMax: 60_000, statusesMax: 2 });
   rig.master.breakConnection();
   await rig.clock.advance(500);
-  const together = rig.master.frames.flatMap((frame) => (frame.kind === "statuses" ? [frame.statuses] : []));
-  expect(together.map((statuses) => statuses.map(({ status }) => status.task_id.value))).toEqual([
-    ["a", "b"],
-  ]);
+  const batches = rig.master.frames.flatMap((frame) => (frame.kind === "statuses" ? [frame.statuses] : []));
+  expect(batches.map((statuses) => statuses.map(({ status }) => status.task_id.value))).toEqual([["a", "b"]]);
   expect(rig.master.frames.at(-1)).toMatchObject({ kind: "status", status: { task_id: { value: "c" } } });
 });
 
@@ -217,12 +215,12 @@ test.each([
     "in the format of older masters",
     { kind: "shutdown", message: "Agent cluster-S0 came back with cpus:1, which is" },
   ],
-] as const)("exits and leaves its tasks running when the master rejects it %s", async (_how, answer) => {
+] as const)("exits and leaves its tasks running when the master rejects it %s", async (_how, rejection) => {
   const rig = new Rig();
   const { onRegister } = rig.master;
   await rig.startAgent();
   await rig.run(runCommand("t", "run"));
-  rig.master.onRegister = (_frame, reply) => reply(answer);
+  rig.master.onRegister = (_frame, reply) => reply(rejection);
   await rig.startAgent();
   await rig.clock.advance(60_000);
   expect(rig.exits).toMatchObject([{ failed: false, refused: true }]);
@@ -278,7 +276,9 @@ test("keeps its running tasks even if another agent has its id", async () => {
 });
 
 test("reports that its work directory was moved until it has registered on the new machine", async () => {
-  const on = (machineId: string, bootId: string) => ({ settings: { place: { machineId, bootId } } });
+  const on = (machineId: string, bootId: string) => ({
+    settings: { machineIdentity: { machineId, bootId } },
+  });
   const rig = new Rig(on("a", "1"));
   await rig.startAgent();
   rig.reconfigure(on("a", "2").settings);
@@ -301,9 +301,9 @@ test("kills its tasks, reports their terminal states, then unregisters on an ope
   const rig = new Rig();
   const agent = await rig.startAgent();
   await rig.run(runCommand("t", "stubborn"));
-  const gone = agent.shutdown();
+  const shutdown = agent.shutdown();
   await rig.clock.advance(10_000);
-  await gone;
+  await shutdown;
   expect(rig.master.states("t").at(-1)).toBe("TASK_KILLED");
   expect(rig.master.frames.at(-1)).toEqual({ kind: "unregister" });
   expect(rig.machine.running()).toEqual([]);

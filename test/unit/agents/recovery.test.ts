@@ -66,7 +66,7 @@ test("reports a task with an unknown exit status as failed, not killed", async (
   await rig.startAgent();
   await rig.run(runCommand("t", "run"));
   const [id = expect.fail()] = rig.machine.running();
-  rig.machine.end(id, 9, { isUnseen: true });
+  rig.machine.exit(id, 9, { isUnseen: true });
   await rig.clock.advance(100);
   expect(lastStatus(rig, "t")).toMatchObject({
     state: "TASK_FAILED",
@@ -105,12 +105,12 @@ test.each([
 ] as const)(
   "cannot know after a reboot whether a task had started: %s receives %s",
   async (capability, state) => {
-    const place = { machineId: "machine", bootId: "one" };
-    const rig = new Rig({ settings: { place } });
+    const machineIdentity = { machineId: "machine", bootId: "one" };
+    const rig = new Rig({ settings: { machineIdentity } });
     await rig.startAgent();
-    const mine = { ...framework, capabilities: [{ type: capability }] };
-    await rig.run({ ...runCommand("t", "slow:5000"), framework: mine });
-    rig.reconfigure({ place: { ...place, bootId: "two" } });
+    const frameworkInfo = { ...framework, capabilities: [{ type: capability }] };
+    await rig.run({ ...runCommand("t", "slow:5000"), framework: frameworkInfo });
+    rig.reconfigure({ machineIdentity: { ...machineIdentity, bootId: "two" } });
     await restartAgent(rig);
     await rig.clock.advance(10_000);
     expect(rig.master.states("t")).toEqual([state]);
@@ -153,9 +153,9 @@ test("keeps a kill's deadline across the restart", async () => {
   await rig.clock.advance(100);
   await restartAgent(rig, 10_000);
   await rig.clock.advance(60_000);
-  const hard = rig.machine.signals.find(({ signal }) => signal === "SIGKILL");
-  expect((hard?.atMs ?? 0) - startMs).toBeGreaterThanOrEqual(30_000);
-  expect((hard?.atMs ?? 0) - startMs).toBeLessThan(30_100);
+  const sigkill = rig.machine.signals.find(({ signal }) => signal === "SIGKILL");
+  expect((sigkill?.atMs ?? 0) - startMs).toBeGreaterThanOrEqual(30_000);
+  expect((sigkill?.atMs ?? 0) - startMs).toBeLessThan(30_100);
   expect(lastStatus(rig, "t")?.state).toBe("TASK_KILLED");
 });
 
@@ -210,15 +210,15 @@ describe("a crash at any checkpoint write", () => {
         const rig = new Rig({ seed });
         const names = tasks.map((_script, index) => `t${index}`);
         const cluster = new ReferenceMaster(rig, new Map(names.map((name, at) => [name, tasks[at] ?? ""])));
-        const left = [...crashes];
-        planCrash(rig, left, kept);
+        const remaining = [...crashes];
+        planCrash(rig, remaining, kept);
         void rig.newAgent().start();
         for (const [at, delayMs] of killAtMs.entries())
           rig.clock.after(delayMs, () => cluster.kill(names[at]));
         await rig.clock.advance(3_000);
         for (const name of names) cluster.kill(name);
         await rig.clock.advance(120_000);
-        for (const name of names) cluster.expectEndedOnce(name);
+        for (const name of names) cluster.expectTerminatedOnce(name);
         expect(cluster.vanished).toEqual([]);
         expect([...rig.machine.containers.keys()]).toEqual([]);
       }),
@@ -226,8 +226,8 @@ describe("a crash at any checkpoint write", () => {
     );
   });
 
-  function planCrash(rig: Rig, left: number[], kept: number): void {
-    const gap = left.shift();
+  function planCrash(rig: Rig, remaining: number[], kept: number): void {
+    const gap = remaining.shift();
     if (gap === undefined) return;
     const at = rig.disk.operations + gap;
     rig.disk.beforeOperation = (operation) => {
@@ -236,7 +236,7 @@ describe("a crash at any checkpoint write", () => {
       rig.kill();
       rig.disk.losePower(kept);
       rig.clock.after(50, () => {
-        planCrash(rig, left, kept);
+        planCrash(rig, remaining, kept);
         void rig.newAgent().start();
       });
     };
@@ -256,7 +256,7 @@ describe("a crash at any checkpoint write", () => {
       this.#scripts = scripts;
       rig.master.onRegister = (frame, reply) => this.#register(frame, reply);
       rig.master.onStatus = ({ status }) =>
-        this.#note(status.task_id.value, status.state, String(status.uuid));
+        this.#recordUpdate(status.task_id.value, status.state, String(status.uuid));
     }
 
     kill(name: string | undefined): void {
@@ -265,7 +265,7 @@ describe("a crash at any checkpoint write", () => {
       this.#rig.master.send({ kind: "kill", frameworkId: FRAMEWORK, taskId: name });
     }
 
-    expectEndedOnce(name: string): void {
+    expectTerminatedOnce(name: string): void {
       expect(this.#terminalUuids.get(name)?.size).toBe(1);
       const runs = this.#rig.machine.launched.filter(({ environment }) => environment.MESOS_TASK_ID === name);
       expect(runs.length).toBeLessThanOrEqual(1);
@@ -283,7 +283,7 @@ describe("a crash at any checkpoint write", () => {
       }
     }
 
-    #note(name: string, state: TaskState, uuid: string): void {
+    #recordUpdate(name: string, state: TaskState, uuid: string): void {
       this.#states.set(name, state);
       if (!isTerminal(state)) return;
       this.#terminalUuids.set(name, (this.#terminalUuids.get(name) ?? new Set()).add(uuid));

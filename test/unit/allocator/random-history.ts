@@ -437,13 +437,13 @@ function hasDescendants(model: ReferenceModel, name: string): boolean {
 
 /** Returns the roles with a weight, a quota or an unallocated reservation. */
 function configuredRoles(model: ReferenceModel): string[] {
-  const weighed = [...model.weights].filter(([, millis]) => millis !== 1_000).map(([role]) => role);
+  const weighted = [...model.weights].filter(([, millis]) => millis !== 1_000).map(([role]) => role);
   const reserved = ROLES.filter((role) =>
     [...model.agents.keys()].some((agent) =>
       unallocated(model, agent).some(({ meta }) => meta.includes(`"${role}"}]`)),
     ),
   );
-  return [...weighed, ...model.quotas.keys(), ...reserved];
+  return [...weighted, ...model.quotas.keys(), ...reserved];
 }
 
 function copyCount(model: ReferenceModel, from: string, to: string): void {

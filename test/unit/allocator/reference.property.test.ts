@@ -152,10 +152,10 @@ describe("over random histories", () => {
       fc.property(histories, fc.nat({ max: 60 }), (steps, cut) => {
         const [state, model, world] = [createAllocatorState(), emptyModel(), newWorld()];
         for (const step of steps.slice(0, cut)) apply(state, model, world, step);
-        const [copy, copiedFacts, copiedWorld] = structuredClone([state, model, world] as const);
+        const [copy, copiedModel, copiedWorld] = structuredClone([state, model, world] as const);
         for (const step of steps.slice(cut)) {
           apply(state, model, world, step);
-          apply(copy, copiedFacts, copiedWorld, step);
+          apply(copy, copiedModel, copiedWorld, step);
           expect(offersOf(copy, world.now)).toEqual(offersOf(state, world.now));
         }
         expect(copy).toEqual(state);
@@ -168,12 +168,12 @@ describe("over random histories", () => {
     fc.assert(
       fc.property(histories, (steps) => {
         const [state, model, world] = [createAllocatorState(), emptyModel(), newWorld()];
-        const [draftFacts, draftWorld] = [emptyModel(), newWorld()];
+        const [draftModel, draftWorld] = [emptyModel(), newWorld()];
         let drafted = createAllocatorState();
         for (const step of steps) {
           const before = drafted;
           const copy = structuredClone(before);
-          drafted = produce(before, (draft) => apply(draft as AllocatorState, draftFacts, draftWorld, step));
+          drafted = produce(before, (draft) => apply(draft as AllocatorState, draftModel, draftWorld, step));
           expect(before).toEqual(copy);
           apply(state, model, world, step);
         }

@@ -41,7 +41,7 @@ export interface ReferenceModel {
   filters: (Held & { readonly until: number })[];
   /** Allocation counts, keyed by role (whole subtree), by `role/.` (own frameworks) and by `framework role`. */
   allocationCounts: Map<string, number>;
-  lastGiven: number | null;
+  lastAllocated: number | null;
   /** Resource names excluded from shares. */
   excluded: readonly string[];
 }
@@ -64,7 +64,7 @@ export function emptyModel(): ReferenceModel {
     held: [],
     filters: [],
     allocationCounts: new Map(),
-    lastGiven: null,
+    lastAllocated: null,
     excluded: [],
   };
 }
@@ -79,8 +79,9 @@ export function unallocated(model: ReferenceModel, agent: number): Resources {
 export function free(model: ReferenceModel, agent: number): Resources {
   const rest = unallocated(model, agent);
   const total = model.agents.get(agent)?.total ?? NO_RESOURCES;
-  const isMore = (entry: Resource) => isShared(entry) && rest.every((other) => other.meta !== entry.meta);
-  return rest.length === 0 ? rest : add(rest, total.filter(isMore));
+  const isSharedInUse = (entry: Resource) =>
+    isShared(entry) && rest.every((other) => other.meta !== entry.meta);
+  return rest.length === 0 ? rest : add(rest, total.filter(isSharedInUse));
 }
 
 type Resource = Resources[number];
@@ -136,7 +137,7 @@ export function referenceCycle(
   before: ReferenceModel,
   now: number,
   minimum: number,
-  wants: (offer: Offer) => boolean = () => true,
+  accepts: (offer: Offer) => boolean = () => true,
 ): Offer[] {
   const model = structuredClone(before);
   const offers: Offer[] = [];
@@ -144,10 +145,10 @@ export function referenceCycle(
     for (const agent of agentsInOrder(model)) {
       if (model.agents.get(agent)?.active !== true) continue;
       for (;;) {
-        const offer = firstEligibleOffer(model, { agent, now, minimum, guaranteed, wants, offers, before });
+        const offer = firstEligibleOffer(model, { agent, now, minimum, guaranteed, accepts, offers, before });
         if (offer === null) break;
         applyOffer(model, offer);
-        model.lastGiven = before.lastGiven;
+        model.lastAllocated = before.lastAllocated;
         const same = offers.findIndex((other) => sameClient(other, offer) && other.agent === agent);
         const other = offers[same];
         if (other === undefined) offers.push(offer);
@@ -163,7 +164,7 @@ export function applyOffer(model: ReferenceModel, offer: Offer): void {
   model.held.push({ ...offer });
   const keys = [...ancestry(role), `${role}/.`, `${framework} ${role}`];
   for (const key of keys) model.allocationCounts.set(key, (model.allocationCounts.get(key) ?? 0) + 1);
-  model.lastGiven = offer.agent;
+  model.lastAllocated = offer.agent;
 }
 
 /** @param held an element of `model.held` */
@@ -177,7 +178,7 @@ export function sameClient(a: Omit<Held, "resources">, b: Omit<Held, "resources"
 
 function agentsInOrder(model: ReferenceModel): number[] {
   const sorted = [...model.agents.keys()].sort((a, b) => a - b);
-  const last = model.lastGiven ?? -1;
+  const last = model.lastAllocated ?? -1;
   return [...sorted.filter((agent) => agent > last), ...sorted.filter((agent) => agent <= last)];
 }
 
@@ -189,7 +190,7 @@ interface OfferQuery {
   readonly minimum: number;
   /** Whether this is the stage that allocates only toward unsatisfied guarantees. */
   readonly guaranteed: boolean;
-  readonly wants: (offer: Offer) => boolean;
+  readonly accepts: (offer: Offer) => boolean;
   /** The offers of this cycle so far. A shared resource appears in at most one offer per agent. */
   readonly offers: readonly Offer[];
   readonly before: ReferenceModel;
@@ -227,7 +228,7 @@ function firstFramework(model: ReferenceModel, query: OfferQuery, role: string):
 
 function offerFor(
   model: ReferenceModel,
-  { agent, now, minimum, guaranteed, wants, offers, before }: OfferQuery,
+  { agent, now, minimum, guaranteed, accepts, offers, before }: OfferQuery,
   framework: number,
   role: string,
 ): Offer | null {
@@ -240,8 +241,8 @@ function offerFor(
   if (scalarOf(eligible, "cpus") < minimum) return null;
   const resources = withinQuotas(model, agent, role, eligible, guaranteed);
   const offer = { framework, role, agent, resources };
-  const isWanted = isCapable(model, offer) && !isFiltered(model, offer, now) && wants(offer);
-  return resources.length > 0 && scalarOf(resources, "cpus") >= minimum && isWanted ? offer : null;
+  const isAcceptable = isCapable(model, offer) && !isFiltered(model, offer, now) && accepts(offer);
+  return resources.length > 0 && scalarOf(resources, "cpus") >= minimum && isAcceptable ? offer : null;
 }
 
 export function isCapable(model: ReferenceModel, { framework, agent }: Offer): boolean {
@@ -285,7 +286,7 @@ function withinQuotas(
   guaranteed: boolean,
 ): Resources {
   if (start.quotas.size === 0) return guaranteed ? NO_RESOURCES : eligible;
-  let helps = false;
+  let countsTowardGuarantee = false;
   const allowed: Resource[] = [];
   for (const resource of eligible) {
     const { name, meta, value } = resource;
@@ -310,22 +311,22 @@ function withinQuotas(
       continue;
     }
     const needs = requiredHeadroom(model, name, role, 0);
-    const lack = needs === 0 ? 0 : maxAllocation(model, role, name, value.millis, 0);
-    if (lack > 0) helps = true;
+    const unsatisfied = needs === 0 ? 0 : maxAllocation(model, role, name, value.millis, 0);
+    if (unsatisfied > 0) countsTowardGuarantee = true;
     const isGuaranteed = ancestry(role).some(
       (item) => model.quotas.get(item)?.guarantees[name] !== undefined,
     );
     const surplus = Math.max(0, availableHeadroom(model, name) - needs);
     const quantity =
       guaranteed && isGuaranteed
-        ? lack
+        ? unsatisfied
         : needs === 0
           ? value.millis
           : maxAllocation(model, role, name, value.millis, surplus);
     const millis = Math.min(quantity, limitLeft(model, role, name));
     if (millis > 0) allowed.push({ ...resource, value: { kind: "scalar" as const, millis } });
   }
-  if (guaranteed && !helps) return NO_RESOURCES;
+  if (guaranteed && !countsTowardGuarantee) return NO_RESOURCES;
   const isShrunk = sum(allowed) !== sum(eligible);
   return isShrunk && allowed.every(({ value }) => value.kind !== "scalar") ? NO_RESOURCES : allowed;
 }

@@ -131,7 +131,7 @@ describe("invalid operations throw an InvariantError", () => {
       (state) => addFilter(state, framework(1), star, agent(0), res(small), at(Number.POSITIVE_INFINITY)),
     ],
   ];
-  it.each(cases)("%s", (_what, act) => {
+  it.each(cases)("%s", (_name, act) => {
     const state = cluster(["cpus:1;ports:[1-9]"], ["*", "*"]);
     trackAllocation(state, framework(1), star, agent(0), res("ports:[5-5]"));
     expect(() => act(state)).toThrow(InvariantError);
@@ -139,7 +139,7 @@ describe("invalid operations throw an InvariantError", () => {
 });
 
 describe("frameworks", () => {
-  const terms = (roles: string, suppressed = "") => ({
+  const settings = (roles: string, suppressed = "") => ({
     roles: roleNames(roles),
     suppressed: roleNames(suppressed),
     capabilities: { gpu: false },
@@ -149,7 +149,7 @@ describe("frameworks", () => {
     const state = cluster([small, small], ["a b"]);
     trackAllocation(state, framework(1), role("a"), agent(0), res("cpus:1"));
     addFilter(state, framework(1), role("a"), agent(1), res(small), at(9));
-    updateFramework(state, framework(1), terms("b"));
+    updateFramework(state, framework(1), settings("b"));
     expect(nextFilterExpiry(state)).toBe(null);
     expect(offers(state).every((line) => line.includes(" b: "))).toBe(true);
     expect(allocatedOf(state, { role: role("a") }).get("cpus")).toBe(1_000);
@@ -180,17 +180,17 @@ describe("frameworks", () => {
   it("can update their roles, suppressed roles and capabilities", () => {
     const state = cluster(["cpus:1;gpus:1", small], ["a"]);
     addFilter(state, framework(1), role("a"), agent(0), res("cpus:1;gpus:1"), at(9));
-    updateFramework(state, framework(1), { ...terms("a b", "a"), capabilities: { gpu: true } });
+    updateFramework(state, framework(1), { ...settings("a b", "a"), capabilities: { gpu: true } });
     checkAllocator(state);
     expect(offers(state)).toEqual(["c-S0 c-0001 b: cpus:1; gpus:1", "c-S1 c-0001 b: cpus:1; mem:64"]);
-    updateFramework(state, framework(1), terms(""));
+    updateFramework(state, framework(1), settings(""));
     expect(offers(state)).toEqual([]);
     checkAllocator(state);
   });
 
   it("can list a role twice", () => {
     const state = createAllocatorState();
-    addFramework(state, framework(1), terms("a a", "a a"));
+    addFramework(state, framework(1), settings("a a", "a a"));
     checkAllocator(state);
     expect(state.clients.size).toBe(1);
   });
@@ -239,7 +239,7 @@ describe("checkAllocator", () => {
     ],
     ["an agent's filters", (state) => state.agents.get(agent(1))?.filters.clear()],
   ];
-  it.each(corruptions)("detects corruption of %s", (_what, act) => {
+  it.each(corruptions)("detects corruption of %s", (_name, act) => {
     const state = cluster([small, small], ["*", "*"]);
     trackAllocation(state, framework(1), star, agent(0), res("cpus:0.5"));
     addFilter(state, framework(1), star, agent(1), res(small), at(5));

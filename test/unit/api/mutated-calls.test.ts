@@ -20,7 +20,7 @@ import { mayContainAddress, mutateRequest } from "./support/mutate-request.ts";
 
 const MUTANTS = Number(process.env.TEPUI_MUTANTS ?? 12);
 /** Tepui's own calls, for which there are no recordings. */
-const OWN: Readonly<Record<string, string>> = {
+const TEPUI_BODIES: Readonly<Record<string, string>> = {
   "POST /tepui/v1/members": '{"kind":"promote","id":"m2"}',
   "POST /tepui/v1/can-i": '{"words":["kill","task","x"]}',
   "POST /tepui/v1/tokens": '{"principal":"ops","role":"viewer","seconds":60}',
@@ -49,7 +49,7 @@ function requestsTo(row: string, ids: Ids): readonly TestRequest[] {
   if (sent.length > 0) return sent;
   const headers = { "Content-Type": "application/json" };
   if (isCall) return [{ method: "POST", path: first, headers, body: JSON.stringify({ type: second }) }];
-  return [{ method: first === "ANY" ? "GET" : first, path: second, headers, body: OWN[row] ?? "" }];
+  return [{ method: first === "ANY" ? "GET" : first, path: second, headers, body: TEPUI_BODIES[row] ?? "" }];
 }
 
 function streamOf({ stream = "" }: Ids): Readonly<Record<string, string>> {
@@ -93,11 +93,11 @@ async function tryMutants(seed: string, requestsOf: (ids: Ids) => readonly TestR
       responses.push(response);
       continue;
     }
-    const about = `${JSON.stringify(request)}: ${status} ${text}`;
+    const description = `${JSON.stringify(request)}: ${status} ${text}`;
     // 501 means that the feature is not configured on this master.
-    if (status !== 501) expect(status, about).toBeLessThan(500);
-    expect(events, about).toEqual([]);
-    if (status !== 404) expect(text, about).not.toBe("");
+    if (status !== 501) expect(status, description).toBeLessThan(500);
+    expect(events, description).toEqual([]);
+    if (status !== 404) expect(text, description).not.toBe("");
   }
   expect(logs.filter(({ event }) => event === "request failed")).toEqual([]);
   for (const response of responses) response.close();
@@ -114,7 +114,7 @@ it("never mutates addresses, hosts or ports", () => {
     const before = new Set(body.match(ADDRESS));
     for (let i = 0; i < 20; i++) {
       const { body: after } = mutateRequest(random, { method: "POST", path: "/", body });
-      expect([...(String(after).match(ADDRESS) ?? [])].filter((place) => !before.has(place))).toEqual([]);
+      expect([...(String(after).match(ADDRESS) ?? [])].filter((address) => !before.has(address))).toEqual([]);
     }
   }
 });

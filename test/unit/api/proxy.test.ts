@@ -103,10 +103,10 @@ it("sends an agent a ticket from the leader instead of the client's credential",
 });
 
 it("requests a new ticket after the leader crashed while issuing one", async () => {
-  let asked = 0;
+  let ticketRequests = 0;
   const upstream = await startUpstream((request, response, body) => {
     if (request.url !== "/tepui/v1/tickets") return echo(request, response, body);
-    if (++asked > 1) return void response.end('{"token":"whole"}');
+    if (++ticketRequests > 1) return void response.end('{"token":"whole"}');
     response.writeHead(200, { "Content-Length": 100 });
     response.write('{"tok', () => response.destroy());
   });
@@ -114,10 +114,10 @@ it("requests a new ticket after the leader crashed while issuing one", async () 
     ...ALLOW_ALL_GATE,
     authenticate: () => ok({ name: "kim" }),
   });
-  const ask = () =>
+  const send = () =>
     pass(`agents/${agentId}/files/download`, { headers: { Authorization: "Basic a2ltOng=" } });
-  expect((await ask()).status).toBe(503);
-  expect(parseBody(await ask()).headers.authorization).toBe("Bearer whole");
+  expect((await send()).status).toBe(503);
+  expect(parseBody(await send()).headers.authorization).toBe("Bearer whole");
 });
 
 it("does not forward credentials to a framework that only claims the services' name", async () => {
@@ -125,14 +125,14 @@ it("does not forward credentials to a framework that only claims the services' n
   let principal = "kim";
   const gate = { ...ALLOW_ALL_GATE, authenticate: () => ok({ name: principal }) };
   const { pass, port } = await startProxy(upstream, gate);
-  const ask = () => pass("services/v2/apps", { headers: { Authorization: "Basic a2ltOng=" } });
+  const send = () => pass("services/v2/apps", { headers: { Authorization: "Basic a2ltOng=" } });
   const info = { name: "marathon", user: "root", webui_url: `http://127.0.0.1:${upstream.port}` };
   await subscribe(port, { ...info, principal: "kim" });
-  expect((await ask()).status).toBe(404);
+  expect((await send()).status).toBe(404);
   expect(upstream.requests).toEqual([]);
   principal = "services";
   await subscribe(port, { ...info, principal: "services" });
-  expect(parseBody(await ask()).headers.authorization).toBe("Basic a2ltOng=");
+  expect(parseBody(await send()).headers.authorization).toBe("Basic a2ltOng=");
 });
 
 it("issues a token for a certificate-authenticated client while it is the leader", async () => {
@@ -152,7 +152,7 @@ it("issues a token for a certificate-authenticated client while it is the leader
   expect(master.state().orders).toEqual([]);
   const { headers } = parseBody(await pass(`agents/${agentId}/files/download`));
   expect(headers.authorization).toBe(`Bearer for ${one?.authorization}`);
-  master.lose(asId("m2"));
+  master.loseLeadership(asId("m2"));
   expect(await pass("leader/tasks")).toMatchObject({
     status: 403,
     text: expect.stringContaining("only the leader"),
@@ -191,7 +191,7 @@ it("proxies to the leader, and reports a missing or deposed leader", async () =>
     text: expect.stringContaining("again"),
   });
   expect(upstream.requests).toEqual(["GET /tasks?limit=1"]);
-  master.lose(null);
+  master.loseLeadership(null);
   expect((await pass("leader/tasks")).status).toBe(503);
 });
 
@@ -222,20 +222,20 @@ it.each([
     const { session } = JSON.parse((await pass(`agents/${agentId}/sessions`, launch)).text);
     return new WebSocket(`ws://127.0.0.1:${port}/tepui/v1/pass/sessions/${session}`);
   };
-  const page = await open();
-  page.binaryType = "arraybuffer";
+  const webSocket = await open();
+  webSocket.binaryType = "arraybuffer";
   let seen = "";
   const all = new Promise<void>((resolve) => {
-    page.addEventListener("message", ({ data }) => {
+    webSocket.addEventListener("message", ({ data }) => {
       seen += Buffer.from(data as ArrayBuffer).toString();
       if (seen === "promptls") resolve();
     });
   });
-  await once(page, "open");
-  page.send("ls");
+  await once(webSocket, "open");
+  webSocket.send("ls");
   await all;
   const [output] = outputs;
-  page.close();
+  webSocket.close();
   if (output !== undefined && !output.destroyed) await once(output, "close");
   expect(Buffer.concat(typed).toString()).toBe("ls");
 
@@ -247,6 +247,6 @@ it.each([
 
 it("rejects a join with an unknown session id", async () => {
   const { port } = await startProxy(await startUpstream());
-  const page = new WebSocket(`ws://127.0.0.1:${port}/tepui/v1/pass/sessions/x`);
-  await once(page, "error");
+  const webSocket = new WebSocket(`ws://127.0.0.1:${port}/tepui/v1/pass/sessions/x`);
+  await once(webSocket, "error");
 });

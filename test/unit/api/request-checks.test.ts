@@ -13,7 +13,7 @@ const PATHS = [SCHEDULER, "/api/v1", "/state", "/master/state"];
 describe("a follower", () => {
   it.each(PATHS)("redirects %s to the leader, whatever the method and body", async (path) => {
     const { master, port } = await startApi();
-    master.lose(OTHER);
+    master.loseLeadership(OTHER);
     for (const method of ["GET", "POST", "PUT"]) {
       const response = await sendRequest(port, { method, path: `${path}?a=b`, body: "x" });
       expect([response.status, response.headers.location]).toEqual([307, `//127.0.0.2:5050${path}?a=b`]);
@@ -23,14 +23,14 @@ describe("a follower", () => {
 
   it.each([...PATHS, "/redirect"])("responds to %s with 503 while there is no leader", async (path) => {
     const { master, port } = await startApi();
-    master.lose(null);
+    master.loseLeadership(null);
     const response = await sendRequest(port, { method: "POST", path, body: "x" });
     expect([response.status, response.text]).toEqual([503, "No leader elected"]);
   });
 
   it("serves /redirect, /health, /version and its status itself", async () => {
     const { master, port } = await startApi();
-    master.lose(OTHER);
+    master.loseLeadership(OTHER);
     expect((await sendRequest(port, { path: "/redirect" })).headers.location).toBe("//127.0.0.2:5050");
     expect((await sendRequest(port, { path: "/health" })).status).toBe(200);
     expect((await sendRequest(port, { path: "/master/version" })).status).toBe(200);

@@ -33,18 +33,18 @@ function startSecured(): Promise<Fixture> {
   const credentials = parseCredentialsJson(CREDENTIALS, digest);
   const acls = parseAcls({});
   if (!credentials.ok || !acls.ok) throw new Error("invalid test credentials or ACLs");
-  const register = {
+  const authenticator = {
     digest,
     credentials: () => credentials.value,
     findToken: () => null,
     isCertificateValid: () => true,
     verifyJwt: async () => null,
   };
-  const asks = { readonly: false, readwrite: true, frameworks: true, agents: true };
+  const requiresAuthentication = { readonly: false, readwrite: true, frameworks: true, agents: true };
   const gate = createAccessGate({
-    authenticator: register,
+    authenticator: authenticator,
     acls: () => acls.value,
-    requiresAuthentication: asks,
+    requiresAuthentication: requiresAuthentication,
   });
   return start({ gate, secrets: SECRETS });
 }
@@ -87,8 +87,8 @@ test("a watch starts with a listing, resumes from a revision, and indicates when
   const fixture = await start();
   const store = storeOf("web", fixture);
   await store.change({ put: { "a/1": "x", b: "x" } });
-  const off = new AbortController();
-  const watch = store.watch("a/", undefined, off.signal)[Symbol.asyncIterator]();
+  const abort = new AbortController();
+  const watch = store.watch("a/", undefined, abort.signal)[Symbol.asyncIterator]();
   const next = async (from = watch): Promise<StoreWatchEvent> => (await from.next()).value as StoreWatchEvent;
   const first = await next();
   expect(first).toMatchObject({ kind: "listing", entries: [{ key: "a/1" }] });
@@ -100,7 +100,7 @@ test("a watch starts with a listing, resumes from a revision, and indicates when
     deleted: ["a/1"],
   });
   const waiting = watch.next();
-  off.abort();
+  abort.abort();
   expect(await waiting).toEqual({ done: true, value: undefined });
 
   const later = store.watch("a/", first.revision)[Symbol.asyncIterator]();

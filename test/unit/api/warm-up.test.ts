@@ -4,7 +4,7 @@ import { WARM_UP_TASKS_PER_CALL } from "../../../src/api/limits.ts";
 import { WarmUp } from "../../../src/api/warm-up.ts";
 
 it("each warm-up call launches all of its tasks", () => {
-  const practice = new WarmUp();
-  const launched = [1, 2, 3].map((round) => practice.launch(round));
+  const warmUp = new WarmUp();
+  const launched = [1, 2, 3].map((round) => warmUp.launch(round));
   expect(launched).toEqual([1, 2, 3].map((calls) => calls * WARM_UP_TASKS_PER_CALL));
 });

@@ -24,8 +24,8 @@ describe("terminal output", () => {
     ["a\u200bb\u00ad\ufeff\u{e0041}", "a\\u200bb\\u00ad\\ufeff\\udb40\\udc41"],
     ["half \ud800 of a pair", "half \\ud800 of a pair"],
     ["größer 大きい 👩‍👩‍👧 ❤️ 👍🏽", "größer 大きい 👩‍👩‍👧 ❤️ 👍🏽"],
-  ])("renders %j as %s", (text, shown) => {
-    expect(escapeControls(text)).toBe(shown);
+  ])("renders %j as %s", (text, escaped) => {
+    expect(escapeControls(text)).toBe(escaped);
   });
 
   it("keeps each line on one line and aligns columns on the escaped text", () => {

@@ -36,11 +36,11 @@ test("redraws over the previous output, limited to the terminal's size", () => {
 });
 
 test("prints a watched list to a pipe again only when it changes", async () => {
-  let looks = 0;
+  let polls = 0;
   const master = createServer(({ url }, response) => {
     const isStatus = url === "/tepui/v1/status";
     // Every second poll returns the same result as the previous one.
-    const weight = isStatus ? 0 : Math.floor(looks++ / 2);
+    const weight = isStatus ? 0 : Math.floor(polls++ / 2);
     const role = { name: "web", weight, frameworks: [], allocated: {}, offered: {}, reserved: {} };
     const roles = [{ ...role, quota: { guarantee: {}, limit: {} } }];
     response.end(JSON.stringify(isStatus ? { ready: true, leader: null, members: [] } : { roles }));
@@ -51,14 +51,14 @@ test("prints a watched list to a pipe again only when it changes", async () => {
   const watching = spawn(command, ["roles", "--watch", "--master", address], {
     stdio: ["ignore", "pipe", "inherit"],
   });
-  let shown = "";
+  let output = "";
   for await (const part of watching.stdout) {
-    shown += String(part);
-    if (shown.includes("web   1 ")) break;
+    output += String(part);
+    if (output.includes("web   1 ")) break;
   }
   watching.kill();
   master.close();
-  expect(shown).toBe(
+  expect(output).toBe(
     "ROLE  WEIGHT  FRAMEWORKS\nweb   0       0\nROLE  WEIGHT  FRAMEWORKS\nweb   1       0\n",
   );
 });

@@ -14,7 +14,7 @@ function sampleCluster() {
   const executor = customExecutor("e1");
   cluster.accept([cluster.offer()], [taskSpec("t1", agentId), taskSpec("t2", agentId, { executor })], 5_000);
   cluster.acknowledge(id, "t1", cluster.status(id, "t1", "TASK_FINISHED").uuid);
-  cluster.loseAgent(agentId);
+  cluster.disconnectAgent(agentId);
   cluster.wait(75_000);
   cluster.do({ kind: "expire" });
   cluster.register(undefined, [], agentId);

@@ -37,7 +37,7 @@ beforeAll(() => {
     cluster.acknowledge(id, name, cluster.status(id, name, "TASK_RUNNING").uuid);
   for (let i = 0; i < 10; i++) cluster.decline(id, [cluster.offer().id], 0);
   cluster.status(id, "b", "TASK_FAILED");
-  cluster.loseAgent(agentId);
+  cluster.disconnectAgent(agentId);
   cluster.wait(1_000);
   const tasks = [
     [id, "a", "TASK_RUNNING"],
@@ -67,13 +67,13 @@ function createDebugLog(all: readonly Entry[], size: number): DebugLog {
     pause: () => Promise.resolve(),
     readState: (index, parse) => Promise.resolve(parse(stateAfter(index))),
     segmentAt(index) {
-      const begin = Math.floor((index - 1) / size) * size;
-      const part = all.slice(begin, begin + size);
+      const start = Math.floor((index - 1) / size) * size;
+      const part = all.slice(start, start + size);
       return Promise.resolve({
-        first: begin + 1,
-        last: begin + part.length,
-        start: () => stateAfter(begin),
-        entries: () => part.map((content, i) => ({ index: begin + i + 1, content })),
+        first: start + 1,
+        last: start + part.length,
+        start: () => stateAfter(start),
+        entries: () => part.map((content, i) => ({ index: start + i + 1, content })),
       });
     },
   };
@@ -135,38 +135,38 @@ describe("expressions", () => {
     ['leader == "m1', "unclosed quote"],
     ["leader.id", 'after "leader"'],
     ["[1]", "not supported"],
-  ])("rejects %s with a helpful message", (text, words) => {
+  ])("rejects %s with a helpful message", (text, message) => {
     const expression = parseExpression(text, matchTaskName);
-    expect(expression.ok ? "" : expression.error).toContain(words);
+    expect(expression.ok ? "" : expression.error).toContain(message);
   });
 });
 
 describe("breakpoints", () => {
-  const failed = { about: [new Set(["b"])], words: ["task_failed"], formatEvent: describeEvent };
+  const failed = { about: [new Set(["b"])], substrings: ["task_failed"], formatEvent: describeEvent };
 
   it("stops at a matching event, forward and backward", async () => {
-    const stop = { events: failed, condition: null, watched: null };
-    const hit = await findBreakpointHit(log, 0, 1, [stop]);
+    const breakpoint = { events: failed, condition: null, watched: null };
+    const hit = await findBreakpointHit(log, 0, 1, [breakpoint]);
     expect(kindsAt(hit?.index ?? 0)).toContain("TaskStatusUpdated");
-    expect(await findBreakpointHit(log, log.last, -1, [stop])).toEqual(hit);
-    expect(await findBreakpointHit(log, hit?.index ?? 0, 1, [stop])).toBeNull();
+    expect(await findBreakpointHit(log, log.last, -1, [breakpoint])).toEqual(hit);
+    expect(await findBreakpointHit(log, hit?.index ?? 0, 1, [breakpoint])).toBeNull();
   });
 
   it("stops when a condition becomes true, but not while it stays true", async () => {
-    const stop = { events: null, condition: parse("tasks.running >= 2"), watched: null };
-    const first = await findBreakpointHit(log, 0, 1, [stop]);
+    const breakpoint = { events: null, condition: parse("tasks.running >= 2"), watched: null };
+    const first = await findBreakpointHit(log, 0, 1, [breakpoint]);
     expect(parse("tasks.running").evaluate(stateAfter(first?.index ?? 0))).toBe(2);
-    expect(await findBreakpointHit(log, first?.index ?? 0, 1, [stop])).toBeNull();
-    expect(await findBreakpointHit(log, log.last, -1, [stop])).toEqual(first);
+    expect(await findBreakpointHit(log, first?.index ?? 0, 1, [breakpoint])).toBeNull();
+    expect(await findBreakpointHit(log, log.last, -1, [breakpoint])).toEqual(first);
   });
 
   it("stops at each change of a watched value", async () => {
-    const stop = { events: null, condition: null, watched: parse("tasks.running") };
+    const breakpoint = { events: null, condition: null, watched: parse("tasks.running") };
     const seen: unknown[] = [];
     for (
-      let hit = await findBreakpointHit(log, 0, 1, [stop]);
+      let hit = await findBreakpointHit(log, 0, 1, [breakpoint]);
       hit !== null;
-      hit = await findBreakpointHit(log, hit.index, 1, [stop])
+      hit = await findBreakpointHit(log, hit.index, 1, [breakpoint])
     )
       seen.push(hit.change?.to);
     expect(seen).toEqual([1, 2, 3, 2]);
@@ -175,11 +175,11 @@ describe("breakpoints", () => {
 
 describe("bisect", () => {
   it.each(["tasks.failed == 0", "tasks.running >= 3", 'task("b").state == running'])("%s", async (text) => {
-    const broken = await bisect(log, parse(text), 0, log.last);
-    const index = broken?.index ?? 0;
-    expect(Boolean(parse(text).evaluate(stateAfter(index)))).toBe(broken?.isTrue);
-    expect(Boolean(parse(text).evaluate(stateAfter(index - 1)))).toBe(!broken?.isTrue);
-    expect(broken?.events[broken.event]?.kind).toBe("TaskStatusUpdated");
+    const transition = await bisect(log, parse(text), 0, log.last);
+    const index = transition?.index ?? 0;
+    expect(Boolean(parse(text).evaluate(stateAfter(index)))).toBe(transition?.isTrue);
+    expect(Boolean(parse(text).evaluate(stateAfter(index - 1)))).toBe(!transition?.isTrue);
+    expect(transition?.events[transition.event]?.kind).toBe("TaskStatusUpdated");
   });
 
   it("returns null if the condition never changes", async () => {

@@ -39,7 +39,7 @@ function record(
   const snapshot = encodeSnapshot(cluster.state);
   const before = cluster.log.length;
   const agents: AgentId[] = [1, 2, 3, 4].map(() => cluster.agent(scalars({ cpus: 1, mem: 1_024 })));
-  const wanted = new Map(frameworks.map((id) => [id, 12]));
+  const remainingTasks = new Map(frameworks.map((id) => [id, 12]));
   let running: { readonly id: FrameworkId; readonly task: string; readonly until: number }[] = [];
   for (let second = 0; second < 60; second++) {
     const policy = policyAt.get(second);
@@ -50,11 +50,11 @@ function record(
     }
     running = running.filter(({ until }) => until > cluster.now);
     for (const offer of cluster.allocate()) {
-      const left = wanted.get(offer.frameworkId) ?? 0;
-      wanted.set(offer.frameworkId, left - 1);
+      const left = remainingTasks.get(offer.frameworkId) ?? 0;
+      remainingTasks.set(offer.frameworkId, left - 1);
       const task = `t${left}`;
       if (left > 0) {
-        take(cluster, offer, task);
+        launchOn(cluster, offer, task);
         running.push({ id: offer.frameworkId, task, until: cluster.now + TASK_MS });
       } else cluster.decline(offer.frameworkId, [offer.id], 3_600_000);
     }
@@ -64,7 +64,7 @@ function record(
   return { snapshot, entries: cluster.entries().slice(before) };
 }
 
-function take(cluster: Cluster, offer: Offer, task: string): void {
+function launchOn(cluster: Cluster, offer: Offer, task: string): void {
   const resources = scalars({ cpus: 1, mem: 1_024 });
   cluster.accept([offer], [taskSpec(task, offer.agentId, { resources })]);
 }
@@ -104,11 +104,11 @@ describe("whatif", () => {
   it("launches the recorded tasks at about the recorded times in the baseline", () => {
     const report = run(history, SAME);
     for (const role of [RICH, POOR]) {
-      const [really, simulated] = [rowOf(report, "recorded", role), rowOf(report, "baseline", role)];
-      expect(simulated).toMatchObject({ started: really.started, waiting: 0 });
-      expect(really.started).toBe(12);
-      expect(Math.abs((simulated.meanWaitMs ?? 0) - (really.meanWaitMs ?? 0))).toBeLessThan(1_000);
-      expect(Math.abs(simulated.meanShare - really.meanShare)).toBeLessThan(0.05);
+      const [recorded, simulated] = [rowOf(report, "recorded", role), rowOf(report, "baseline", role)];
+      expect(simulated).toMatchObject({ started: recorded.started, waiting: 0 });
+      expect(recorded.started).toBe(12);
+      expect(Math.abs((simulated.meanWaitMs ?? 0) - (recorded.meanWaitMs ?? 0))).toBeLessThan(1_000);
+      expect(Math.abs(simulated.meanShare - recorded.meanShare)).toBeLessThan(0.05);
     }
   });
 
@@ -152,9 +152,9 @@ describe("whatif", () => {
     ).toHaveLength(3);
     const report = run(drained, SAME);
     for (const role of [RICH, POOR]) {
-      const [really, simulated] = [rowOf(report, "recorded", role), rowOf(report, "baseline", role)];
-      expect(simulated.started).toBe(really.started);
-      expect(Math.abs((simulated.meanWaitMs ?? 0) - (really.meanWaitMs ?? 0))).toBeLessThan(1_000);
+      const [recorded, simulated] = [rowOf(report, "recorded", role), rowOf(report, "baseline", role)];
+      expect(simulated.started).toBe(recorded.started);
+      expect(Math.abs((simulated.meanWaitMs ?? 0) - (recorded.meanWaitMs ?? 0))).toBeLessThan(1_000);
     }
   });
 
@@ -164,14 +164,14 @@ describe("whatif", () => {
     const snapshot = encodeSnapshot(cluster.state);
     const before = cluster.log.length;
     cluster.agent(scalars({ cpus: 1, mem: 1_024 }));
-    const refuse = () => {
+    const declineAll = () => {
       for (const offer of cluster.allocate()) cluster.decline(framework, [offer.id], 5_000);
       cluster.wait(6_000);
     };
-    refuse();
+    declineAll();
     cluster.wait(21 * 24 * 3_600_000);
-    refuse();
-    for (const offer of cluster.allocate()) take(cluster, offer, "late");
+    declineAll();
+    for (const offer of cluster.allocate()) launchOn(cluster, offer, "late");
     cluster.wait(1_000);
     cluster.status(framework, "late", "TASK_RUNNING");
     const report = run({ snapshot, entries: cluster.entries().slice(before) }, SAME);
@@ -183,7 +183,7 @@ describe("whatif", () => {
     const cluster = new Cluster();
     const id = cluster.subscribe({ roles: [RICH] });
     cluster.agent(scalars({ cpus: 1, mem: 1_024 }));
-    for (const offer of cluster.allocate()) take(cluster, offer, "t");
+    for (const offer of cluster.allocate()) launchOn(cluster, offer, "t");
     cluster.wait(TASK_MS);
     cluster.acknowledge(id, "t", cluster.status(id, "t", "TASK_FINISHED").uuid);
     const entries = cluster.entries();
@@ -236,12 +236,12 @@ describe("whatif", () => {
 
 describe("whatif with recorded settings", () => {
   const LATE = 20;
-  const nobody: Partial<Policy> = { whitelist: new Set(["elsewhere"]), allocationIntervalMs: 2_000 };
-  const listed: Partial<Policy> = { ...nobody, whitelist: new Set(["host"]) };
+  const noAgentAllowed: Partial<Policy> = { whitelist: new Set(["elsewhere"]), allocationIntervalMs: 2_000 };
+  const agentAllowed: Partial<Policy> = { ...noAgentAllowed, whitelist: new Set(["host"]) };
   const late = record(
     new Map([
-      [0, nobody],
-      [LATE, listed],
+      [0, noAgentAllowed],
+      [LATE, agentAllowed],
     ]),
   );
   const waits = (report: WhatifReport, arm: "recorded" | "baseline" | "other") =>
@@ -276,8 +276,8 @@ describe("whatif with recorded settings", () => {
     const timeout = run(hoarded, { ...SAME, settings: { offerTimeoutMs: 3_000 } });
     expect(rowOf(timeout, "baseline", POOR)).toMatchObject({ started: 1, meanWaitMs: 60_000 });
     expect(rowOf(timeout, "other", POOR)).toMatchObject({ started: 1, meanWaitMs: 3_000 });
-    const shown = run(hoarded, { ...SAME, settings: { optimisticAfterMs: 5_000 } });
-    expect(rowOf(shown, "other", POOR)).toMatchObject({ started: 1, meanWaitMs: 4_000 });
+    const optimistic = run(hoarded, { ...SAME, settings: { optimisticAfterMs: 5_000 } });
+    expect(rowOf(optimistic, "other", POOR)).toMatchObject({ started: 1, meanWaitMs: 4_000 });
     const { meanOffered } = rowOf(timeout, "baseline", RICH);
     expect(meanOffered).toBeGreaterThan(0.9);
     expect(rowOf(timeout, "baseline", RICH).meanShare).toBe(0);
@@ -299,7 +299,7 @@ function hoarding(): History {
   cluster.subscribe({ name: POOR, roles: [POOR] });
   cluster.wait(60_000);
   cluster.do({ kind: "teardown", frameworkId: rich });
-  take(cluster, cluster.offer(), "late");
+  launchOn(cluster, cluster.offer(), "late");
   return { snapshot, entries: cluster.entries().slice(before) };
 }
 
@@ -309,8 +309,8 @@ describe("renderSharesSvg", () => {
     const waits = { waiting: 0, meanWaitMs: null, p99WaitMs: null, waitingTasks: [0, 0, 0] };
     const counts = { offers: 0, started: 0, ...waits, meanShare: 0.5, meanOffered: 0 };
     const role = asId<RoleName>('a<b&"c"\u0007');
-    const figures = { rows: [{ role, frameworkId: null, name: null, ...counts, shares }] };
-    const arms = { recorded: figures, baseline: figures, other: figures };
+    const stats = { rows: [{ role, frameworkId: null, name: null, ...counts, shares }] };
+    const arms = { recorded: stats, baseline: stats, other: stats };
     const offers = { moments: 0, differing: 0, first: [] };
     const policy = { plain: false, settings: {}, weights: [], quotas: [] };
     const svg = renderSharesSvg({ from: 0, until: 1_000, policy, ...arms, offers });

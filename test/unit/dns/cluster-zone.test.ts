@@ -151,7 +151,7 @@ test("resolves hosts that are given by name", async () => {
 test("keeps resolved hosts during a full sync", async () => {
   const address = { host: "known", port: 80 };
   const changes: readonly ZoneChange[] = [
-    { kind: "masters", masters: [{ ...address, leads: true }] },
+    { kind: "masters", masters: [{ ...address, isLeader: true }] },
     { kind: "agent", id: "c0ffee-S1", address },
     { kind: "framework", id: MARATHON, info: { name: "marathon", owner: "", ...address } },
   ];
@@ -167,8 +167,8 @@ test("keeps resolved hosts during a full sync", async () => {
 
 test("a full sync replaces the zone only when it is complete", () => {
   const zone = zoneOf(clusterOf(taskChange("a")));
-  const anew = clusterOf(taskChange("b", { name: "api" }));
-  for (const change of anew.slice(0, -1)) zone.apply(change);
+  const resync = clusterOf(taskChange("b", { name: "api" }));
+  for (const change of resync.slice(0, -1)) zone.apply(change);
   expect(lookUp(zone, "web.marathon")).toEqual(["10.0.1.1"]);
   zone.apply({ kind: "complete" });
   expect([lookUp(zone, "web.marathon"), lookUp(zone, "api.marathon")]).toEqual([null, ["10.0.1.1"]]);
@@ -177,16 +177,16 @@ test("a full sync replaces the zone only when it is complete", () => {
 test("applies the services framework's checks to its own tasks only", () => {
   const zone = zoneOf(clusterOf(taskChange("a"), taskChange("b", { agent: "c0ffee-S2" })));
   const health = { isHealthy: false, consecutiveFailures: 1 };
-  const kept = { id: "i", tasks: { _app: { id: "a", hostPorts: [], ipAddresses: [], health } } };
+  const stored = { id: "i", tasks: { _app: { id: "a", hostPorts: [], ipAddresses: [], health } } };
   const change = {
     kind: "health",
     owner: "",
     framework: "marathon",
     instanceKey: "/marathon/instance/i",
   } as const;
-  zone.apply({ ...change, framework: "other", instance: JSON.stringify(kept) });
+  zone.apply({ ...change, framework: "other", instance: JSON.stringify(stored) });
   expect(lookUp(zone, "web.marathon")).toEqual(["10.0.1.1", "10.0.1.2"]);
-  zone.apply({ ...change, instance: JSON.stringify(kept) });
+  zone.apply({ ...change, instance: JSON.stringify(stored) });
   expect(lookUp(zone, "web.marathon")).toEqual(["10.0.1.2"]);
   zone.apply({ ...change, instance: "no JSON" });
   expect(lookUp(zone, "web.marathon")).toEqual(["10.0.1.1", "10.0.1.2"]);

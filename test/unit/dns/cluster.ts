@@ -42,8 +42,8 @@ export function clusterOf(...tasks: readonly ZoneChange[]): readonly ZoneChange[
     {
       kind: "masters",
       masters: [
-        { host: "10.0.0.1", port: 5050, leads: false },
-        { host: "10.0.0.2", port: 5050, leads: true },
+        { host: "10.0.0.1", port: 5050, isLeader: false },
+        { host: "10.0.0.2", port: 5050, isLeader: true },
       ],
     },
     { kind: "agent", id: "c0ffee-S1", address: { host: "10.0.1.1", port: 5051 } },

@@ -5,7 +5,7 @@ import { decode, encode, type Packet } from "dns-packet";
 import { afterEach, expect, test } from "vitest";
 import { queryServer } from "../../../src/dns/forwarding/forwarder.ts";
 import { LoopSafeForwarder } from "../../../src/dns/forwarding/loop-safe-forwarder.ts";
-import { FAILURE_CACHED_MS } from "../../../src/dns/limits.ts";
+import { FAILURE_CACHE_TTL_MS } from "../../../src/dns/limits.ts";
 import { type Respond, startDnsListener } from "../../../src/dns/protocol/listener.ts";
 import { serverFailureResponse } from "../../../src/dns/protocol/responses.ts";
 import { startDnsServer } from "../../../src/dns/server.ts";
@@ -71,14 +71,14 @@ function lookup(server: Address): Promise<string> {
 
 test("two masters that forward to each other skip the loop and use their other upstream", async () => {
   const [ofA, ofB, seen, loops]: [Address[], Address[], string[], string[]] = [[], [], [], []];
-  const [a, b, outside] = [await master(ofA, loops), await master(ofB, loops), await serve(addressResponse)];
+  const [a, b, upstream] = [await master(ofA, loops), await master(ofB, loops), await serve(addressResponse)];
   const toB = await relay(b, seen);
-  ofA.push(toB, outside);
-  ofB.push(a, outside);
+  ofA.push(toB, upstream);
+  ofB.push(a, upstream);
   for (const server of [a, b, a]) expect(await lookup(server)).toBe("192.0.2.1");
   expect(seen.length).toBeLessThanOrEqual(3);
   expect(loops).not.toEqual([]);
-  expect(loops).not.toContain(formatAddress(outside));
+  expect(loops).not.toContain(formatAddress(upstream));
 });
 
 test.each(["udp", "tcp"] as const)("a loop with no working upstream fails, over %s", async (transport) => {
@@ -91,12 +91,12 @@ test.each(["udp", "tcp"] as const)("a loop with no working upstream fails, over 
 });
 
 test("concurrent lookups share one upstream query, and each gets its own id and letter case", async () => {
-  let asked = 0;
-  const outside = await serve((message) => {
-    if (decode(message).questions?.[0]?.type === "A") asked++;
+  let queries = 0;
+  const upstream = await serve((message) => {
+    if (decode(message).questions?.[0]?.type === "A") queries++;
     return addressResponse(message);
   });
-  const forwarder = new LoopSafeForwarder(() => [outside], expect.unreachable);
+  const forwarder = new LoopSafeForwarder(() => [upstream], expect.unreachable);
   const names = [NAME, NAME.toUpperCase()];
   const responses = await Promise.all(
     names.map((name, id) => forwarder.forward(encode(query(name, id)), "udp")),
@@ -104,13 +104,13 @@ test("concurrent lookups share one upstream query, and each gets its own id and 
   expect(responses.map((response) => response && decode(response))).toMatchObject(
     names.map((name, id) => ({ id, questions: [{ name }], answers: [{ data: "192.0.2.1" }] })),
   );
-  expect(asked).toBe(1);
+  expect(queries).toBe(1);
 });
 
 test("a query that has failed twice is not forwarded for a while, which ends loops slower than the timeout", async () => {
-  let [asked, now] = [0, 0];
+  let [queries, now] = [0, 0];
   const failing = await serve((message) => {
-    asked++;
+    queries++;
     return serverFailureResponse(message);
   });
   const forwarder = new LoopSafeForwarder(
@@ -119,8 +119,8 @@ test("a query that has failed twice is not forwarded for a while, which ends loo
     () => now,
   );
   for (let id = 0; id < 5; id++) await forwarder.forward(encode(query(NAME, id)), "udp");
-  expect(asked).toBe(2);
-  now += FAILURE_CACHED_MS;
+  expect(queries).toBe(2);
+  now += FAILURE_CACHE_TTL_MS;
   await forwarder.forward(encode(query(NAME, 9)), "udp");
-  expect(asked).toBe(3);
+  expect(queries).toBe(3);
 });

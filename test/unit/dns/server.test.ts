@@ -20,9 +20,9 @@ afterEach(() => {
 async function serve(
   changes: readonly ZoneChange[],
   settings: Partial<DnsSettings> = {},
-  taken: string[] = [],
+  bindErrors: string[] = [],
 ): Promise<Address> {
-  const whole: DnsSettings = {
+  const complete: DnsSettings = {
     hosts: [HOST],
     port: 0,
     httpPort: null,
@@ -34,7 +34,7 @@ async function serve(
     allowedHosts: [],
     ...settings,
   };
-  const server = await startDnsServer(whole, (address) => taken.push(address));
+  const server = await startDnsServer(complete, (address) => bindErrors.push(address));
   open.push(server);
   server.apply(changes);
   return server.dns[0] ?? { host: HOST, port: 0 };
@@ -50,15 +50,15 @@ function resolverOf(server: Address): Resolver {
 function exchange(server: Address, message: Buffer): Promise<DecodedPacket & { rcode?: string }> {
   const socket = createSocket("udp4");
   return new Promise((resolve) => {
-    socket.once("message", (answer) => {
+    socket.once("message", (response) => {
       socket.close();
-      resolve(decode(answer));
+      resolve(decode(response));
     });
     socket.send(message, server.port, server.host);
   });
 }
 
-function ask(server: Address, question: Question, more: Packet = {}): ReturnType<typeof exchange> {
+function sendQuery(server: Address, question: Question, more: Packet = {}): ReturnType<typeof exchange> {
   return exchange(server, encode({ type: "query", id: 7, questions: [question], ...more }));
 }
 
@@ -89,18 +89,18 @@ test("distinguishes NXDOMAIN from an empty answer", async () => {
   await expect(resolver.resolve4("nix.marathon.mesos")).rejects.toMatchObject({ code: "ENOTFOUND" });
   await expect(resolver.resolve6("web.marathon.mesos")).rejects.toMatchObject({ code: "ENODATA" });
   await expect(resolver.resolve4("example.com")).rejects.toMatchObject({ code: "EREFUSED" });
-  const unknown = await ask(server, { type: "HTTPS" as "A", name: "web.marathon.mesos" });
+  const unknown = await sendQuery(server, { type: "HTTPS" as "A", name: "web.marathon.mesos" });
   expect([unknown.rcode, unknown.authorities?.[0]?.type]).toEqual(["NOERROR", "SOA"]);
-  const any = await ask(server, { type: "ANY" as "A", name: "web.marathon.mesos" });
+  const any = await sendQuery(server, { type: "ANY" as "A", name: "web.marathon.mesos" });
   expect(any.answers).toHaveLength(1);
 });
 
 test("truncates an oversized UDP response and serves it in full over TCP", async () => {
   const server = await serve(clusterOf(...MANY));
   const question = { type: "A", name: "web.marathon.mesos" } as const;
-  const short = await ask(server, question);
+  const short = await sendQuery(server, question);
   const opt = { type: "OPT", name: ".", udpPayloadSize: 4_096, extendedRcode: 0, ednsVersion: 0 } as const;
-  const longer = await ask(server, question, {
+  const longer = await sendQuery(server, question, {
     additionals: [{ ...opt, flags: 0, flag_do: false, options: [] }],
   });
   expect([short.flag_tc, longer.flag_tc]).toEqual([true, true]);
@@ -123,17 +123,17 @@ test("responds to malformed messages with an error and keeps running", async () 
     questions: [{ type: "A", name: "leader.mesos" }],
   });
   expect((await exchange(server, status)).rcode).toBe("NOTIMP");
-  expect((await ask(server, { type: "A", name: "leader.mesos" })).answers).toHaveLength(1);
+  expect((await sendQuery(server, { type: "A", name: "leader.mesos" })).answers).toHaveLength(1);
 });
 
 test("does not return NXDOMAIN before the cluster state is loaded", async () => {
   const server = await serve([]);
-  expect((await ask(server, { type: "A", name: "web.marathon.mesos" })).rcode).toBe("SERVFAIL");
+  expect((await sendQuery(server, { type: "A", name: "web.marathon.mesos" })).rcode).toBe("SERVFAIL");
 });
 
 test("forwards other domains over UDP and TCP, skipping upstreams that are down", async () => {
   const seen: string[] = [];
-  const elsewhere: Respond = (message, transport) => {
+  const respondUpstream: Respond = (message, transport) => {
     const query = decode(message);
     const name = query.questions?.[0]?.name ?? "";
     seen.push(`${transport} ${name}`);
@@ -141,8 +141,8 @@ test("forwards other domains over UDP and TCP, skipping upstreams that are down"
     const answers = isShort ? [] : [{ type: "A", name, ttl: 60, data: "192.0.2.1" } as const];
     return encode({ ...query, type: "response", flags: isShort ? 1 << 9 : 0, answers });
   };
-  const other = await startDnsListener([HOST], 0, elsewhere, () => undefined);
-  const dead = await startDnsListener([HOST], 0, elsewhere, () => undefined);
+  const other = await startDnsListener([HOST], 0, respondUpstream, () => undefined);
+  const dead = await startDnsListener([HOST], 0, respondUpstream, () => undefined);
   open.push(other);
   dead.close();
   const forwarders = [...dead.addresses, ...other.addresses];
@@ -159,18 +159,18 @@ test("forwards other domains over UDP and TCP, skipping upstreams that are down"
 
 test("reports a port that is in use and serves the others", async () => {
   const { port } = await serve(clusterOf());
-  const taken: string[] = [];
-  await serve(clusterOf(), { port }, taken);
-  expect(taken).toEqual([`${HOST}:${port}`]);
+  const bindErrors: string[] = [];
+  await serve(clusterOf(), { port }, bindErrors);
+  expect(bindErrors).toEqual([`${HOST}:${port}`]);
 });
 
 test("the HTTP API matches Mesos-DNS", async () => {
   // Reuses the port of a stopped DNS server.
   const { port: httpPort } = await serve([]);
   open.splice(0)[0]?.close();
-  const taken: string[] = [];
-  await serve(clusterOf(taskChange("a", { ports: [31_000, 31_000] })), { httpPort }, taken);
-  expect(taken).toEqual([]);
+  const bindErrors: string[] = [];
+  await serve(clusterOf(taskChange("a", { ports: [31_000, 31_000] })), { httpPort }, bindErrors);
+  expect(bindErrors).toEqual([]);
   const get = async (path: string) => (await fetch(`http://${HOST}:${httpPort}/v1/${path}`)).json();
   expect(await get("hosts/web.marathon.mesos")).toEqual([{ host: "web.marathon.mesos.", ip: "10.0.1.1" }]);
   expect(await get("hosts/nix.mesos")).toEqual([{ host: "", ip: "" }]);
@@ -189,14 +189,14 @@ test("the HTTP API matches Mesos-DNS", async () => {
 
 test("any message is dropped or gets a response with its id", () => {
   const authority = { domain: "mesos", ttl: 5, forwards: false, serial: () => 1, addresses: () => [HOST] };
-  const whole = { ...authority, isReady: () => true, find: () => ({ records: [], exists: false }) };
+  const complete = { ...authority, isReady: () => true, find: () => ({ records: [], exists: false }) };
   const question = encode({ type: "query", id: 7, questions: [{ type: "A", name: "web.marathon.mesos" }] });
   const random = seededRandom(1);
   for (let i = 0; i < 3_000; i++) {
     const message = Buffer.from(question);
     for (let changed = 0; changed < 3; changed++)
       message[2 + below(random, message.length - 2)] = below(random, 256);
-    const reply = respondToQuery(message, i % 2 === 0 ? "udp" : "tcp", whole);
+    const reply = respondToQuery(message, i % 2 === 0 ? "udp" : "tcp", complete);
     if (reply.kind === "answer") expect(reply.bytes.readUInt16BE(0)).toBe(7);
   }
 });

@@ -40,8 +40,8 @@ test("limits.md lists every limit that an error message names", async () => {
 });
 
 test("every limit has a doc comment", async () => {
-  const silent = (await allLimits()).filter(({ text }) => text === "");
-  expect(silent.map(({ module, name }) => `${module} ${name}`)).toEqual([]);
+  const undocumented = (await allLimits()).filter(({ text }) => text === "");
+  expect(undocumented.map(({ module, name }) => `${module} ${name}`)).toEqual([]);
 });
 
 test.each(pages)("%s links only to existing files", (page) => {
@@ -92,7 +92,7 @@ test("the CLI guide mentions every command", () => {
 });
 
 /** The section of the compatibility page that must list the values of each Mesos enum. */
-const NAMED: readonly (readonly [heading: string, kind: keyof typeof enumNumbers])[] = [
+const ENUM_SECTIONS: readonly (readonly [heading: string, kind: keyof typeof enumNumbers])[] = [
   ["Scheduler API", "SchedulerCallType"],
   ["Scheduler API", "SchedulerEventType"],
   ["Scheduler API", "FrameworkInfoCapabilityType"],
@@ -105,7 +105,7 @@ const NAMED: readonly (readonly [heading: string, kind: keyof typeof enumNumbers
   ["Containers", "VolumeSourceType"],
 ];
 
-test.each(NAMED)("the compatibility section %s lists every %s", (heading, kind) => {
+test.each(ENUM_SECTIONS)("the compatibility section %s lists every %s", (heading, kind) => {
   const names = Object.keys(enumNumbers[kind]).filter((name) => name !== "UNKNOWN");
   const words = wordsUnder(heading);
   expect(names.filter((name) => !words.has(name))).toEqual([]);
@@ -118,8 +118,8 @@ const PATHS: readonly (readonly [heading: string, paths: readonly string[]])[] =
 
 test.each(PATHS)("the compatibility section %s lists every Mesos path", (heading, paths) => {
   const section = sectionUnder(heading);
-  const ofMesos = paths.filter((path) => !/^\/(?:tepui\/|ui$)/.test(path));
-  expect(ofMesos.filter((path) => !section.includes(`\`${path}\``))).toEqual([]);
+  const mesosPaths = paths.filter((path) => !/^\/(?:tepui\/|ui$)/.test(path));
+  expect(mesosPaths.filter((path) => !section.includes(`\`${path}\``))).toEqual([]);
 });
 
 function wordsUnder(heading: string): ReadonlySet<string> {

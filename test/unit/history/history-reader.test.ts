@@ -37,7 +37,7 @@ function sampleLog(): readonly Entry[] {
     cluster.acknowledge(id, `t${i}`, cluster.status(id, `t${i}`, "TASK_FINISHED").uuid);
     cluster.wait(1_000);
   }
-  cluster.loseAgent(agentId);
+  cluster.disconnectAgent(agentId);
   cluster.wait(75_000);
   cluster.do({ kind: "expire" });
   return cluster.entries();
@@ -49,8 +49,8 @@ async function createHistoryReader(entries: readonly Entry[], cutEvery: number):
   for (const [i, entry] of entries.entries()) {
     follower.apply({ index: i + 1, payload: encodeEntry(entry, FORMAT_VERSION) });
     if ((i + 1) % cutEvery !== 0) continue;
-    const { segment, marks, ...place } = follower.cut();
-    await cache.add(segment, place, marks);
+    const { segment, marks, ...range } = follower.cut();
+    await cache.add(segment, range, marks);
   }
   return new HistoryReader(cache, [follower]);
 }
@@ -86,14 +86,13 @@ test("finds entries appended to a segment after it was queried, also once it is 
   const cache = await SegmentCache.open(createNodeDisk(dir), compressors());
   const follower = new LogFollower(createClusterState(), 0).startCollecting();
   const historyReader = new HistoryReader(cache, [follower]);
-  const indexAt = (index: number) =>
-    historyReader.readState({ kind: "index", index }, (sight) => sight.index);
+  const indexAt = (index: number) => historyReader.readState({ kind: "index", index }, (view) => view.index);
   for (const [i, entry] of sampleLog().entries()) {
     follower.apply({ index: i + 1, payload: encodeEntry(entry, FORMAT_VERSION) });
     if (i === 4) expect(await indexAt(3)).toBe(3);
   }
-  const { segment, marks, ...place } = follower.cut();
-  const cached = cache.add(segment, place, marks);
+  const { segment, marks, ...range } = follower.cut();
+  const cached = cache.add(segment, range, marks);
   expect(await indexAt(9)).toBe(9);
   await cached;
   expect(await indexAt(8)).toBe(8);
@@ -112,9 +111,9 @@ test("reads only the requested part of a long log", async () => {
   const events = part.entries.reduce((sum, entry) => sum + entry.events.length, 0);
   expect(events).toBeGreaterThan(0);
   expect(events).toBeLessThanOrEqual(4);
-  const [again, whole] = [replay(part.snapshot, part.entries), replay(undefined, entries)];
-  if (!again.ok || !whole.ok) throw new Error("the replay failed");
-  expect(digest(again.value)).toBe(digest(whole.value));
+  const [replayed, whole] = [replay(part.snapshot, part.entries), replay(undefined, entries)];
+  if (!replayed.ok || !whole.ok) throw new Error("the replay failed");
+  expect(digest(replayed.value)).toBe(digest(whole.value));
 });
 
 test("reloads cached segments, and skips corrupt ones", async () => {
@@ -187,9 +186,9 @@ test("routes requests to views by path", async () => {
     return events.map(({ kind }) => kind);
   };
   expect(await kinds({})).toContain("OffersMade");
-  const heard = await kinds({ offers: "false" });
-  expect(heard).toContain("OffersAccepted");
-  expect(heard).not.toContain("OffersMade");
+  const withoutOffers = await kinds({ offers: "false" });
+  expect(withoutOffers).toContain("OffersAccepted");
+  expect(withoutOffers).not.toContain("OffersMade");
   // The short agent ID from the web UI, pasted with surrounding spaces.
   expect(await kinds({ about: " S0 " })).toContain("AgentUnreachable");
   expect(await request("tasks/%/x")).toMatchObject({ status: 400 });

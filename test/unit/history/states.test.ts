@@ -22,22 +22,22 @@ async function recorded(): Promise<readonly Entry[]> {
 }
 
 test.each([
-  { name: "copied", again: copyState },
-  { name: "packed", again: (state: Parameters<typeof encodeAnchor>[0]) => decodeAnchor(encodeAnchor(state)) },
-])("a $name state evolves independently of the original", async ({ again }) => {
+  { name: "copied", copy: copyState },
+  { name: "packed", copy: (state: Parameters<typeof encodeAnchor>[0]) => decodeAnchor(encodeAnchor(state)) },
+])("a $name state evolves independently of the original", async ({ copy }) => {
   const entries = await recorded();
   const state = createClusterState();
-  let begun = 0;
-  for (let place = 1; place <= SAMPLE_POINTS; place++) {
-    const end = Math.floor((entries.length * place) / SAMPLE_POINTS);
+  let start = 0;
+  for (let sample = 1; sample <= SAMPLE_POINTS; sample++) {
+    const end = Math.floor((entries.length * sample) / SAMPLE_POINTS);
     const before = digest(state);
-    const other = again(state);
+    const other = copy(state);
     expect(digest(other)).toBe(before);
     const untouched = structuredClone(state);
-    for (const entry of entries.slice(begun)) applyEntry(other, entry);
-    expect(state, `before entry ${begun}`).toEqual(untouched);
-    for (const entry of entries.slice(begun, end)) applyEntry(state, entry);
-    begun = end;
-    if (place === SAMPLE_POINTS) expect(digest(other)).toBe(digest(state));
+    for (const entry of entries.slice(start)) applyEntry(other, entry);
+    expect(state, `before entry ${start}`).toEqual(untouched);
+    for (const entry of entries.slice(start, end)) applyEntry(state, entry);
+    start = end;
+    if (sample === SAMPLE_POINTS) expect(digest(other)).toBe(digest(state));
   }
 });

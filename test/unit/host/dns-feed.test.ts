@@ -43,25 +43,25 @@ function masterOf(state: () => object, onWatch: (watcher: (event: Event) => void
 
 test("the zone follows state changes and state replacement", async () => {
   let state = stateOf("web", "api");
-  let before: (event: Event) => void = () => undefined;
+  let listener: (event: Event) => void = () => undefined;
   const master = masterOf(
     () => state,
     (watcher) => {
-      before = watcher;
+      listener = watcher;
     },
   );
-  const tell = (event: object): void => before(event as Event);
-  const names = new ClusterZone({ ipSources: ["host"], lookup: async () => [] });
+  const emit = (event: object): void => listener(event as Event);
+  const zone = new ClusterZone({ ipSources: ["host"], lookup: async () => [] });
   const feed = startDnsFeed(master, async (changes) => {
-    for (const change of changes) names.apply(change);
+    for (const change of changes) zone.apply(change);
   });
-  const count = (name: string) => names.find(name).records.length;
+  const count = (name: string) => zone.find(name).records.length;
   const all = () => ["web.marathon", "api.marathon", "marathon", "leader", "slave"].map(count);
   await expect.poll(all).toEqual([1, 1, 1, 1, 1]);
 
   const web = state.frameworks.get("F")?.tasks.get("web");
   Object.assign(web ?? {}, { state: "TASK_KILLING" });
-  tell({ kind: "TaskStatusUpdated", frameworkId: "F", taskId: "web" });
+  emit({ kind: "TaskStatusUpdated", frameworkId: "F", taskId: "web" });
   await expect.poll(all).toEqual([0, 1, 1, 1, 1]);
 
   // In the services framework's store format.
@@ -69,19 +69,19 @@ test("the zone follows state changes and state replacement", async () => {
   const spec = { kind: "app", definition: { healthChecks: [{ protocol: "HTTP" }] } };
   const checked = encodeValue({ kind: "spec", id: "/api", version: "1", value: spec as never });
   state.stores.all.set("/marathon", { ...store, entries: new Map([["spec//api@1", { value: checked }]]) });
-  const judge = (isHealthy?: boolean): void => {
+  const reportHealth = (isHealthy?: boolean): void => {
     const health = isHealthy === undefined ? {} : { health: { isHealthy, consecutiveFailures: 1 } };
     const tasks = { _app: { id: "api", hostPorts: [], ipAddresses: [], ...health } };
     const value = { id: "i", specId: "/api", specVersion: "1", condition: "Running", tasks } as never;
     const put = [{ key: "instance/i", value: encodeValue({ kind: "instance", id: "i", value }) }];
-    tell({ kind: "StoreChanged", store, put, deleted: [] });
+    emit({ kind: "StoreChanged", store, put, deleted: [] });
   };
-  judge(false);
+  reportHealth(false);
   await expect.poll(all).toEqual([0, 0, 1, 1, 1]);
-  judge();
-  await expect.poll(() => names.find("api.marathon").records[0]?.isHealthPending).toBe(true);
-  judge(true);
-  await expect.poll(() => names.find("api.marathon").records[0]?.isHealthPending).toBeUndefined();
+  reportHealth();
+  await expect.poll(() => zone.find("api.marathon").records[0]?.isHealthPending).toBe(true);
+  reportHealth(true);
+  await expect.poll(() => zone.find("api.marathon").records[0]?.isHealthPending).toBeUndefined();
   expect(all()).toEqual([0, 1, 1, 1, 1]);
 
   state = stateOf("web");

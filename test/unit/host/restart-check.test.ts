@@ -16,7 +16,7 @@ const ports = (begin: number, end: number): Resource => ({
   ranges: { range: [{ begin, end }] },
 });
 
-function work(
+function workload(
   name: string,
   resources: readonly Resource[],
   more: Partial<RunningWorkload> = {},
@@ -39,11 +39,11 @@ describe("an agent", () => {
   it("recovers tasks that fit, regardless of dynamic reservations and volumes", async () => {
     const reserved = cpus(1, { reservations: [{ type: "DYNAMIC", role: "dev" }] });
     const allocated = cpus(1, { allocation_info: { role: "dev" } });
-    expect(await check([cpus(2)], work("a", [reserved]), work("b", [allocated]))).toBeNull();
+    expect(await check([cpus(2)], workload("a", [reserved]), workload("b", [allocated]))).toBeNull();
   });
 
   it("does not start with fewer resources, and names the tasks that would not fit", async () => {
-    const all = [work("a", [cpus(1), ports(31_000, 31_000)]), work("b", [cpus(1.5)])];
+    const all = [workload("a", [cpus(1), ports(31_000, 31_000)]), workload("b", [cpus(1.5)])];
     expect(await check([cpus(2), ports(31_000, 32_000)], ...all)).toContain(
       'task "b" needs cpus:1.5 but has cpus:1.',
     );
@@ -52,15 +52,15 @@ describe("an agent", () => {
 
   it("does not start without the static reservation that a task uses", async () => {
     const fixed = cpus(1, { reservations: [{ type: "STATIC", role: "dev" }] });
-    expect(await check([cpus(4)], work("a", [fixed]))).toContain('task "a" needs');
-    expect(await check([cpus(4), cpus(1, { role: "dev" })], work("a", [fixed]))).toBeNull();
+    expect(await check([cpus(4)], workload("a", [fixed]))).toContain('task "a" needs');
+    expect(await check([cpus(4), cpus(1, { role: "dev" })], workload("a", [fixed]))).toBeNull();
   });
 
   it("does not start if it cannot reach a container, or an executor cannot reach it", async () => {
-    expect(await check([cpus(4)], work("a", [], { isManagedByRuntime: false }))).toContain("--runtime");
-    expect(await check([cpus(4)], work("a", [], { agentEndpoint: "10.0.0.1:5061" }))).toContain(
+    expect(await check([cpus(4)], workload("a", [], { isManagedByRuntime: false }))).toContain("--runtime");
+    expect(await check([cpus(4)], workload("a", [], { agentEndpoint: "10.0.0.1:5061" }))).toContain(
       "--port 5061",
     );
-    expect(await check([cpus(4)], work("a", [], { agentEndpoint: "10.0.0.1:5051" }))).toBeNull();
+    expect(await check([cpus(4)], workload("a", [], { agentEndpoint: "10.0.0.1:5051" }))).toBeNull();
   });
 });

@@ -17,14 +17,14 @@ function framed(frame: Uint8Array): Buffer {
 test("any chunking gives the same frames, including empty ones", () => {
   const frames = fc.array(fc.uint8Array({ maxLength: FRAME_BYTES_MAX }), { maxLength: 12 });
   fc.assert(
-    fc.property(frames, fc.array(fc.nat({ max: 400 }), { maxLength: 60 }), (sent, pieces) => {
+    fc.property(frames, fc.array(fc.nat({ max: 400 }), { maxLength: 60 }), (sent, chunkLengths) => {
       const bytes = Buffer.concat(sent.map(framed));
       const received: Uint8Array[] = [];
       const read = createFrameReader(FRAME_BYTES_MAX, (frame) => void received.push(Uint8Array.from(frame)));
       let at = 0;
-      for (const piece of [...pieces, bytes.length]) {
-        expect(read(bytes.subarray(at, at + piece))).toBe(true);
-        at = Math.min(bytes.length, at + piece);
+      for (const chunkLength of [...chunkLengths, bytes.length]) {
+        expect(read(bytes.subarray(at, at + chunkLength))).toBe(true);
+        at = Math.min(bytes.length, at + chunkLength);
       }
       expect(received).toEqual(sent);
     }),

@@ -6,8 +6,8 @@ import { assembleGzip, deflateChunk, deflateChunkAsync } from "../../../src/http
 it.each([[[]], [[0]], [[1, 0, 7]], [[70_000, 3, 65_536, 1, 100_001]]])(
   "chunks of %j bytes form one gzip stream",
   async (lengths) => {
-    const pieces = lengths.map((length, turn) => Buffer.alloc(length, `${turn} abc`));
-    for (const parts of [pieces.map(deflateChunk), await Promise.all(pieces.map(deflateChunkAsync))])
-      expect(gunzipSync(Buffer.concat(assembleGzip(parts)))).toEqual(Buffer.concat(pieces));
+    const chunks = lengths.map((length, index) => Buffer.alloc(length, `${index} abc`));
+    for (const parts of [chunks.map(deflateChunk), await Promise.all(chunks.map(deflateChunkAsync))])
+      expect(gunzipSync(Buffer.concat(assembleGzip(parts)))).toEqual(Buffer.concat(chunks));
   },
 );

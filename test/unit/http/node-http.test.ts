@@ -11,6 +11,6 @@ test("the SDK and the HTTP server do not load undici", () => {
   ];
   const script = `Promise.all(${JSON.stringify(paths)}.map((path) => import(path))).then(() =>
     console.log(process.moduleLoadList.filter((name) => name.includes("undici")).join()))`;
-  const words = ["--disable-warning=ExperimentalWarning", "-e", script];
-  expect(execFileSync(process.execPath, words, { encoding: "utf8" })).toBe("\n");
+  const args = ["--disable-warning=ExperimentalWarning", "-e", script];
+  expect(execFileSync(process.execPath, args, { encoding: "utf8" })).toBe("\n");
 });

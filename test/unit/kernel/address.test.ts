@@ -55,9 +55,9 @@ describe("an address", () => {
     ["[::1", '"[:" is not a valid hostname'],
     ["1::2::3", '"1::2:" is not a valid hostname'],
     ["fe80::1%eth0", "one network interface"],
-  ])("%j is rejected: %s", (text, why) => {
+  ])("%j is rejected: %s", (text, reason) => {
     expect(parse(text)).toMatch(/^refused: ".*" is not an address of the form host:port: /);
-    expect(parse(text)).toContain(why);
+    expect(parse(text)).toContain(reason);
   });
 
   it("requires a port if there is no default", () => {

@@ -82,11 +82,11 @@ const CASES: readonly [name: string, module: string, read: (amount: number) => u
   ["AGENT_RESOURCES_MAX", "state", (count) => reserve(count - 1, 0)],
 ];
 
-test.each(CASES)("%s", async (name, module, read, sign = `(${name})`) => {
+test.each(CASES)("%s", async (name, module, read, rejectionText = `(${name})`) => {
   const limit = await findLimit(module, name);
   const atLimit = (read(limit) ?? {}) as { ok?: boolean; kind?: string };
   expect([atLimit.ok, atLimit.kind]).not.toContain(false);
   expect(atLimit.kind).not.toBe("rejected");
-  expect(JSON.stringify(atLimit)).not.toContain(sign);
-  expect(JSON.stringify(read(limit + 1))).toContain(sign);
+  expect(JSON.stringify(atLimit)).not.toContain(rejectionText);
+  expect(JSON.stringify(read(limit + 1))).toContain(rejectionText);
 });

@@ -10,8 +10,8 @@ import { directory, entry, Machine, plain, point, smallLimits, stateAt } from ".
 /** Synchronous, so that virtual time does not advance during compression. */
 const gzip: Compressor = {
   suffix: ".gz",
-  compress: async (piece) => new Uint8Array(zlib.gzipSync(piece)),
-  decompress: async (packed) => new Uint8Array(zlib.gunzipSync(packed)),
+  compress: async (chunk) => new Uint8Array(zlib.gzipSync(chunk)),
+  decompress: async (compressed) => new Uint8Array(zlib.gunzipSync(compressed)),
 };
 const compressors = [gzip];
 
@@ -31,12 +31,12 @@ async function open(
 }
 
 /** Records the archive's log events. */
-function recording(): { readonly logger: Logger; readonly events: string[] } {
+function createRecordingLogger(): { readonly logger: Logger; readonly events: string[] } {
   const events: string[] = [];
-  const note = (event: string): void => {
+  const record = (event: string): void => {
     if (/^log\.archive(Failed|Recovered)$/.test(event)) events.push(event);
   };
-  return { events, logger: { debug: note, info: note, warn: note, error: note } };
+  return { events, logger: { debug: record, info: record, warn: record, error: record } };
 }
 
 function pause(machine: Machine, ms: number): Promise<void> {
@@ -44,7 +44,7 @@ function pause(machine: Machine, ms: number): Promise<void> {
 }
 
 /** Appends entries up to `last`, with a snapshot and a compaction after every tenth. */
-async function work(machine: Machine, log: Log, first: number, last: number): Promise<void> {
+async function appendAndCompact(machine: Machine, log: Log, first: number, last: number): Promise<void> {
   for (let index = first; index <= last; index++) {
     await machine.run(log.append({ entries: [entry(index, 1, 500)] }));
     if (index % 10 !== 0) continue;
@@ -79,7 +79,7 @@ function archived(machine: Machine): string[] {
 it("reading from an index skips the segments that end before it", async () => {
   const machine = new Machine();
   const log = await open(machine);
-  await work(machine, log, 1, 87);
+  await appendAndCompact(machine, log, 1, 87);
   await machine.run(log.close());
   for (const from of [1, 11, 40, 86, 87]) {
     const found = indexes(await records(machine, from));
@@ -92,7 +92,7 @@ it("reading from an index skips the segments that end before it", async () => {
 describe("the archive", () => {
   it("keeps the whole history readable and compressed", async () => {
     const machine = new Machine();
-    await work(machine, await open(machine), 1, 60);
+    await appendAndCompact(machine, await open(machine), 1, 60);
     const found = await records(machine);
     expect(indexes(found)).toEqual(upTo(60));
     const entries = found.flatMap((record) => (record.kind === "entry" ? [record.entry] : []));
@@ -103,7 +103,7 @@ describe("the archive", () => {
 
   it("retains snapshots from which the history can be replayed", async () => {
     const machine = new Machine();
-    await work(machine, await open(machine), 1, 60);
+    await appendAndCompact(machine, await open(machine), 1, 60);
     const points = (await records(machine)).flatMap((each) => (each.kind === "snapshot" ? [each] : []));
     const [oldest] = points.filter(({ isArchived }) => isArchived);
     expect(oldest?.point).toEqual(point(10));
@@ -115,29 +115,31 @@ describe("the archive", () => {
 
   it("deletes the oldest segments and their snapshots when over the size limit", async () => {
     const machine = new Machine();
-    await work(machine, await open(machine, { bytesMax: 6000 }), 1, 90);
+    await appendAndCompact(machine, await open(machine, { bytesMax: 6000 }), 1, 90);
     const bytes = archived(machine).reduce((sum, path) => sum + machine.bytesOf(path).length, 0);
     expect(bytes).toBeLessThanOrEqual(6000);
     const found = await records(machine);
-    const kept = indexes(found);
-    expect(kept.at(0)).toBeGreaterThan(1);
-    expect(kept).toEqual(upTo(90).slice((kept[0] as number) - 1));
+    const retained = indexes(found);
+    expect(retained.at(0)).toBeGreaterThan(1);
+    expect(retained).toEqual(upTo(90).slice((retained[0] as number) - 1));
     const first = found.find((record) => record.kind === "snapshot");
-    expect(first?.kind === "snapshot" && first.point.index).toBeGreaterThanOrEqual((kept[0] as number) - 1);
+    expect(first?.kind === "snapshot" && first.point.index).toBeGreaterThanOrEqual(
+      (retained[0] as number) - 1,
+    );
   });
 
   it("deletes files that exceed the age limit", async () => {
     const machine = new Machine("age", { latencyMs: { low: 1, high: 1 } });
     const log = await open(machine, { ageMsMax: 100 });
-    await work(machine, log, 1, 40);
+    await appendAndCompact(machine, log, 1, 40);
     await pause(machine, 200);
-    await work(machine, log, 41, 60);
+    await appendAndCompact(machine, log, 41, 60);
     expect(indexes(await records(machine))[0]).toBeGreaterThan(20);
   });
 
   it("retains nothing with a size limit of zero", async () => {
     const machine = new Machine();
-    await work(machine, await open(machine, { bytesMax: 0 }), 1, 60);
+    await appendAndCompact(machine, await open(machine, { bytesMax: 0 }), 1, 60);
     expect(archived(machine)).toEqual([]);
   });
 
@@ -145,17 +147,17 @@ describe("the archive", () => {
     for (let steps = 1; steps < 120; steps += 3) {
       const machine = new Machine(steps, { latencyMs: { low: 1, high: 3 } });
       const log = await open(machine);
-      await work(machine, log, 1, 39);
+      await appendAndCompact(machine, log, 1, 39);
       await machine.run(log.append({ entries: [entry(40, 1, 500)] }));
-      const doing = log
+      const compaction = log
         .writeSnapshot(point(40), [stateAt(point(40))])
         .then(() => log.compact(asIndex(41)))
         .then(() => log.waitForArchive());
-      doing.catch(() => undefined);
+      compaction.catch(() => undefined);
       for (let step = 0; step < steps; step++) await machine.clock.step();
       machine.sim.crash();
-      const again = await open(machine);
-      await machine.run(again.waitForArchive());
+      const reopened = await open(machine);
+      await machine.run(reopened.waitForArchive());
       expect(indexes(await records(machine)), `after ${steps} steps`).toEqual(upTo(40));
       expect(archived(machine).filter((path) => !path.endsWith(".gz"))).toEqual([]);
     }
@@ -165,18 +167,18 @@ describe("the archive", () => {
     const machine = new Machine();
     const log = await open(machine);
     machine.sim.failNext("rename", "/archive/");
-    await work(machine, log, 1, 60);
+    await appendAndCompact(machine, log, 1, 60);
     expect(machine.segments().filter((path) => !path.includes("/archive/")).length).toBeLessThan(4);
     await machine.run(log.close());
-    const again = await open(machine);
-    expect(again.lastIndex).toBe(60);
+    const reopened = await open(machine);
+    expect(reopened.lastIndex).toBe(60);
   });
 
   it("loses history but does not affect the log if it fails", async () => {
     const machine = new Machine();
     const log = await open(machine);
     machine.sim.failNext("write", "/archive/");
-    await work(machine, log, 1, 60);
+    await appendAndCompact(machine, log, 1, 60);
     await machine.run(log.append({ entries: [entry(61)] }));
     expect(log.lastIndex).toBe(61);
     expect(archived(machine).filter((path) => path.endsWith(".tmp"))).toEqual([]);
@@ -184,12 +186,12 @@ describe("the archive", () => {
 
   it("retains files while compression fails, and compresses them on a retry", async () => {
     const machine = new Machine();
-    const { events, logger } = recording();
+    const { events, logger } = createRecordingLogger();
     const log = await open(machine, {}, logger);
-    await work(machine, log, 1, 20);
+    await appendAndCompact(machine, log, 1, 20);
     expect(log.archiveHealth).toEqual({ kind: "working" });
     for (let i = 0; i < 1000; i++) machine.sim.failNext("write", ".gz.tmp");
-    await work(machine, log, 21, 60);
+    await appendAndCompact(machine, log, 21, 60);
     expect(log.archiveHealth).toMatchObject({ kind: "failing", why: expect.stringContaining("EIO") });
     expect(archived(machine).filter((path) => !path.endsWith(".gz")).length).toBeGreaterThan(2);
     machine.sim.clearFailures();
@@ -205,7 +207,7 @@ describe("the archive", () => {
     const machine = new Machine();
     const log = await open(machine, { bytesMax: 20_000 });
     for (let i = 0; i < 1000; i++) machine.sim.failNext("write", ".gz.tmp");
-    await work(machine, log, 1, 150);
+    await appendAndCompact(machine, log, 1, 150);
     const bytes = archived(machine).reduce((sum, path) => sum + machine.bytesOf(path).length, 0);
     expect(bytes).toBeGreaterThan(5000);
     expect(bytes).toBeLessThanOrEqual(20_000);
@@ -216,7 +218,7 @@ describe("the archive", () => {
     const log = await open(machine, { bytesMax: 20_000 });
     for (let i = 0; i < 1000; i++) machine.sim.failNext("write", ".gz.tmp");
     for (let i = 0; i < 1000; i++) machine.sim.failNext("remove", "/archive/");
-    await work(machine, log, 1, 150);
+    await appendAndCompact(machine, log, 1, 150);
     const bytes = archived(machine).reduce((sum, path) => sum + machine.bytesOf(path).length, 0);
     expect(bytes).toBeLessThanOrEqual(27_000);
     expect(machine.segments().filter((path) => !path.includes("/archive/")).length).toBeLessThan(4);
@@ -224,19 +226,19 @@ describe("the archive", () => {
 
   it("accepts no files while the disk is full", async () => {
     const machine = new Machine();
-    const { events, logger } = recording();
+    const { events, logger } = createRecordingLogger();
     const log = await open(machine, {}, logger);
-    await work(machine, log, 1, 20);
+    await appendAndCompact(machine, log, 1, 20);
     for (let i = 0; i < 1000; i++) machine.sim.failNext("write", "/archive/", "ENOSPC");
-    await work(machine, log, 21, 40);
-    const kept = archived(machine).length;
-    await work(machine, log, 41, 90);
-    expect(archived(machine).length).toBe(kept);
+    await appendAndCompact(machine, log, 21, 40);
+    const retained = archived(machine).length;
+    await appendAndCompact(machine, log, 41, 90);
+    expect(archived(machine).length).toBe(retained);
     machine.sim.clearFailures();
     await pause(machine, 600_000);
     await machine.run(log.waitForArchive());
-    await work(machine, log, 91, 120);
-    expect(archived(machine).length).toBeGreaterThan(kept);
+    await appendAndCompact(machine, log, 91, 120);
+    expect(archived(machine).length).toBeGreaterThan(retained);
     expect(events).toEqual(["log.archiveFailed", "log.archiveRecovered"]);
     expect(indexes(await records(machine)).at(-1)).toBe(120);
   });
@@ -245,12 +247,12 @@ describe("the archive", () => {
     "recovers after its directory failed at startup (%s)",
     async (operation) => {
       const machine = new Machine();
-      await work(machine, await open(machine), 1, 30);
+      await appendAndCompact(machine, await open(machine), 1, 30);
       machine.sim.failNext(operation, "/archive");
       const log = await open(machine);
       expect(log.archiveHealth?.kind).toBe("failing");
       await pause(machine, 1000);
-      await work(machine, log, 31, 60);
+      await appendAndCompact(machine, log, 31, 60);
       expect(log.archiveHealth).toEqual({ kind: "working" });
       expect(indexes(await records(machine))).toEqual(upTo(60));
     },
@@ -258,10 +260,10 @@ describe("the archive", () => {
 
   it("retries with backoff, and stops retrying when the log is closed", async () => {
     const machine = new Machine();
-    const { events, logger } = recording();
+    const { events, logger } = createRecordingLogger();
     const log = await open(machine, {}, logger);
     for (let i = 0; i < 10_000; i++) machine.sim.failNext("write", "/archive/");
-    await work(machine, log, 1, 20);
+    await appendAndCompact(machine, log, 1, 20);
     await pause(machine, 3_600_000);
     await machine.run(log.waitForArchive());
     const { tries } = log.archiveHealth as { tries: number };
@@ -276,24 +278,24 @@ describe("the archive", () => {
   it("can be read and replayed after a gap caused by a failure", async () => {
     const machine = new Machine();
     const log = await open(machine);
-    await work(machine, log, 1, 60);
+    await appendAndCompact(machine, log, 1, 60);
     for (let i = 0; i < 8; i++) machine.sim.failNext("rename", "/archive/");
-    await work(machine, log, 61, 120);
+    await appendAndCompact(machine, log, 61, 120);
     machine.sim.clearFailures();
     await machine.run(log.close());
-    await work(machine, await open(machine), 121, 180);
+    await appendAndCompact(machine, await open(machine), 121, 180);
     const found = await records(machine);
     const known = indexes(found);
-    const begins = known.find((index, at) => at > 0 && index !== (known[at - 1] as number) + 1) ?? 0;
-    expect(known).toEqual([...upTo(known.indexOf(begins)), ...upTo(180).slice(begins - 1)]);
+    const firstAfterGap = known.find((index, at) => at > 0 && index !== (known[at - 1] as number) + 1) ?? 0;
+    expect(known).toEqual([...upTo(known.indexOf(firstAfterGap)), ...upTo(180).slice(firstAfterGap - 1)]);
     const points = found.flatMap((each) => (each.kind === "snapshot" ? [each.point.index] : []));
-    expect(points.some((index) => index >= begins && index < 130)).toBe(true);
+    expect(points.some((index) => index >= firstAfterGap && index < 130)).toBe(true);
     expect(found.filter(({ kind }) => kind === "damage")).toEqual([]);
   });
 
   it("reports a corrupt file and continues with the next", async () => {
     const machine = new Machine();
-    await work(machine, await open(machine), 1, 60);
+    await appendAndCompact(machine, await open(machine), 1, 60);
     const [first] = archived(machine).filter((path) => path.includes(".log"));
     machine.sim.corrupt(first as string, 100, 1);
     const found = await records(machine);

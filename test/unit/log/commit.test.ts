@@ -4,7 +4,7 @@ import { asIndex } from "../../../src/kernel/ids.ts";
 import { SECTOR_BYTES } from "../../../src/log/wal/format.ts";
 import { entries, entry, Machine, point, stateAt, vote } from "./fixture.ts";
 
-async function reopened(machine: Machine) {
+async function crashAndReopen(machine: Machine) {
   machine.sim.crash();
   return machine.open();
 }
@@ -15,11 +15,11 @@ describe("the commit index", () => {
     const first = await machine.open();
     expect(first.commit).toBe(0);
     await machine.run(first.log.append({ entries: entries(1, 5), commit: asIndex(3) }));
-    const second = await reopened(machine);
+    const second = await crashAndReopen(machine);
     expect(second.commit).toBe(3);
     await machine.run(second.log.append({ commit: asIndex(5) }));
     await machine.run(second.log.append({ commit: asIndex(4), entries: [entry(6)] }));
-    expect((await reopened(machine)).commit).toBe(5);
+    expect((await crashAndReopen(machine)).commit).toBe(5);
   });
 
   it("survives compaction of the segments that contained it", async () => {
@@ -30,7 +30,7 @@ describe("the commit index", () => {
       await machine.run(log.append({ entries: [entry(index, 1, 900)] }));
     await machine.run(log.writeSnapshot(point(29), [stateAt(point(29))]));
     await machine.run(log.compact(asIndex(30)));
-    expect((await reopened(machine)).commit).toBe(5);
+    expect((await crashAndReopen(machine)).commit).toBe(5);
   });
 
   it("never exceeds the last index", async () => {
@@ -47,7 +47,7 @@ describe("the commit index", () => {
 });
 
 describe("the last entry of a corrupt log", () => {
-  async function damaged(inTail: boolean) {
+  async function createCorruptLog(inTail: boolean) {
     const machine = new Machine("lost end");
     const { log } = await machine.open();
     await machine.run(log.append({ hardState: vote(2, "a") }));
@@ -60,20 +60,20 @@ describe("the last entry of a corrupt log", () => {
   }
 
   it("is known if the corruption precedes it, across restarts, until the repair is complete", async () => {
-    const machine = await damaged(false);
+    const machine = await createCorruptLog(false);
     const lost = { ...vote(2, "a", true), lostEnd: point(8, 2) };
     const { log, hardState } = await machine.open("cut");
     expect(hardState).toEqual(lost);
     expect(log.lastIndex).toBeLessThan(8);
     await machine.run(log.append({ entries: [entry(log.lastIndex + 1, 2)] }));
-    const again = await reopened(machine);
+    const again = await crashAndReopen(machine);
     expect(again.hardState).toEqual(lost);
     await machine.run(again.log.append({ hardState: vote(3, "b", false) }));
-    expect((await reopened(machine)).hardState).toEqual(vote(3, "b"));
+    expect((await crashAndReopen(machine)).hardState).toEqual(vote(3, "b"));
   });
 
   it("is unknown if the last write is corrupt", async () => {
-    const machine = await damaged(true);
+    const machine = await createCorruptLog(true);
     expect((await machine.open("cut")).hardState).toEqual(vote(2, "a", true));
   });
 });

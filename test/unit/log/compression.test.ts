@@ -12,15 +12,15 @@ import { fc } from "../../support/seeded.ts";
 
 const mebibyte = 1024 * 1024;
 
-async function packed(compressor: Compressor, chunks: readonly Uint8Array[]): Promise<Uint8Array> {
+async function compressAll(compressor: Compressor, chunks: readonly Uint8Array[]): Promise<Uint8Array> {
   const parts: Uint8Array[] = [];
-  const packer = new ChunkCompressor(compressor, async (bytes) => void parts.push(bytes));
-  for (const chunk of chunks) await packer.write(chunk);
-  await packer.finish();
+  const chunkCompressor = new ChunkCompressor(compressor, async (bytes) => void parts.push(bytes));
+  for (const chunk of chunks) await chunkCompressor.write(chunk);
+  await chunkCompressor.finish();
   return Buffer.concat(parts);
 }
 
-async function unpacked(compressor: Compressor, bytes: Uint8Array): Promise<Buffer> {
+async function decompressAll(compressor: Compressor, bytes: Uint8Array): Promise<Buffer> {
   const readAt = async (offset: number, length: number): Promise<Uint8Array> =>
     bytes.subarray(offset, offset + length);
   const parts: Uint8Array[] = [];
@@ -40,7 +40,7 @@ describe.each(compressors())("bytes compressed as $suffix", (compressor) => {
     await fc.assert(
       fc.asyncProperty(lengths, async (chunks) => {
         const raw = chunks.map(bytesOf);
-        const again = await unpacked(compressor, await packed(compressor, raw));
+        const again = await decompressAll(compressor, await compressAll(compressor, raw));
         expect(Buffer.compare(again, Buffer.concat(raw))).toBe(0);
       }),
       { numRuns: 8 },
@@ -48,19 +48,23 @@ describe.each(compressors())("bytes compressed as $suffix", (compressor) => {
   });
 
   it("are rejected if any bit is flipped or the end is missing", async () => {
-    const whole = await packed(compressor, [bytesOf(700), bytesOf(mebibyte)]);
+    const whole = await compressAll(compressor, [bytesOf(700), bytesOf(mebibyte)]);
     for (let at = 0; at < whole.length; at += Math.max(1, Math.floor(whole.length / 150))) {
       const flipped = whole.slice();
       flipped[at] = (flipped[at] as number) ^ (1 << (at % 8));
-      await expect(unpacked(compressor, flipped), `byte ${at}`).rejects.toBeInstanceOf(LogCorruptionError);
-      await expect(unpacked(compressor, whole.subarray(0, at))).rejects.toBeInstanceOf(LogCorruptionError);
+      await expect(decompressAll(compressor, flipped), `byte ${at}`).rejects.toBeInstanceOf(
+        LogCorruptionError,
+      );
+      await expect(decompressAll(compressor, whole.subarray(0, at))).rejects.toBeInstanceOf(
+        LogCorruptionError,
+      );
     }
   });
 });
 
 it("zstd frames follow the chunk headers as the format specifies", async () => {
   const [best] = compressors();
-  const whole = await packed(best, [bytesOf(100)]);
+  const whole = await compressAll(best, [bytesOf(100)]);
   const view = new DataView(whole.buffer, whole.byteOffset, whole.byteLength);
   expect([view.getUint32(0, true), view.getUint32(4, true), view.getUint32(12, true)]).toEqual([
     0x184d2a5e, 16, 100,

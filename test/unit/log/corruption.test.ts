@@ -6,7 +6,7 @@ import { LogCorruptionError, readLog } from "../../../src/log/index.ts";
 import { directory, entries, entry, Machine, plain, point, stateAt, vote } from "./fixture.ts";
 
 /** Writes three segments of synced batches, with several batches in the newest. */
-async function filled(seed = "filled"): Promise<Machine> {
+async function createFilledLog(seed = "filled"): Promise<Machine> {
   const machine = new Machine(seed);
   const { log } = await machine.open();
   await machine.run(log.append({ hardState: vote(1, "a") }));
@@ -16,7 +16,7 @@ async function filled(seed = "filled"): Promise<Machine> {
   return machine;
 }
 
-async function opened(machine: Machine): Promise<OpenedLog | LogCorruptionError> {
+async function tryOpen(machine: Machine): Promise<OpenedLog | LogCorruptionError> {
   try {
     return await machine.open();
   } catch (error) {
@@ -27,7 +27,7 @@ async function opened(machine: Machine): Promise<OpenedLog | LogCorruptionError>
 
 describe("a flipped bit", () => {
   it("is detected anywhere in a synced segment, and the files stay unchanged", async () => {
-    const machine = await filled();
+    const machine = await createFilledLog();
     const segments = machine.segments();
     expect(segments.length).toBeGreaterThan(2);
     for (const path of segments) {
@@ -35,7 +35,7 @@ describe("a flipped bit", () => {
       for (let at = 0; at < length; at += 7) {
         const mask = 1 << (at % 8);
         machine.sim.corrupt(path, at, mask);
-        const result = await opened(machine);
+        const result = await tryOpen(machine);
         expect(result, `${path} byte ${at}`).toBeInstanceOf(LogCorruptionError);
         machine.sim.corrupt(path, at, mask);
       }
@@ -52,16 +52,16 @@ describe("a flipped bit", () => {
     const path = machine.segments()[0] as string;
     const { length } = machine.bytesOf(path);
     machine.sim.corrupt(path, length - 700, 4);
-    expect(await opened(machine)).toBeInstanceOf(LogCorruptionError);
+    expect(await tryOpen(machine)).toBeInstanceOf(LogCorruptionError);
   });
 
   it("is reported with the file, offset, reason and advice", async () => {
-    const machine = await filled();
+    const machine = await createFilledLog();
     const path = machine.segments()[0] as string;
     machine.sim.corrupt(path, 1100, 1);
-    const damage = await opened(machine);
-    expect(damage).toMatchObject({ name: "LogCorruptionError", file: path, offset: 1024 });
-    expect((damage as LogCorruptionError).message).toMatch(/durable|later segment.*tepui recover/);
+    const corruption = await tryOpen(machine);
+    expect(corruption).toMatchObject({ name: "LogCorruptionError", file: path, offset: 1024 });
+    expect((corruption as LogCorruptionError).message).toMatch(/durable|later segment.*tepui recover/);
   });
 });
 
@@ -77,30 +77,30 @@ async function shorten(machine: Machine, bytes: number): Promise<string> {
 
 describe("a torn tail", () => {
   it.each([1, 300, 512])("is truncated and reported if the file ends %i bytes early", async (missing) => {
-    const machine = await filled();
+    const machine = await createFilledLog();
     const path = await shorten(machine, missing);
-    const { log, entries: kept, repaired } = await machine.open();
+    const { log, entries: retained, repaired } = await machine.open();
     // Losing only the padding of the last batch is harmless. Losing part of its first sector is not.
-    expect(kept.length).toBe(missing < 400 ? 23 : 22);
+    expect(retained.length).toBe(missing < 400 ? 23 : 22);
     if (missing === 512) expect(repaired).toEqual([]);
-    await machine.run(log.append({ entries: [entry(kept.length + 1)] }));
-    expect((await machine.open()).entries.length).toBe(kept.length + 1);
+    await machine.run(log.append({ entries: [entry(retained.length + 1)] }));
+    expect((await machine.open()).entries.length).toBe(retained.length + 1);
     expect(machine.segments()).toContain(path);
   });
 
   it("is truncated and reported if it consists of zeros", async () => {
-    const machine = await filled();
+    const machine = await createFilledLog();
     const path = machine.segments().at(-1) as string;
     const { length } = machine.bytesOf(path);
     const file = await machine.run(machine.sim.mount().open(path));
     await machine.run(file.truncate(length + 4096));
-    const { entries: kept, repaired } = await machine.open();
-    expect(kept.length).toBe(23);
+    const { entries: retained, repaired } = await machine.open();
+    expect(retained.length).toBe(23);
     expect(repaired).toEqual([{ kind: "zerosCut", file: path, offset: length, bytes: 4096 }]);
   });
 
   it("is truncated if sectors in its middle were lost", async () => {
-    const machine = await filled();
+    const machine = await createFilledLog();
     const { log } = await machine.open();
     await machine.run(log.append({ entries: [entry(24, 1, 1500)] }));
     await machine.run(log.append({ entries: [entry(25, 1, 1500)] }));
@@ -124,51 +124,51 @@ describe("a torn tail", () => {
     await machine.run(log.close());
     const file = await machine.run(machine.sim.mount().open(path));
     await machine.run(file.write(length - 512, new Uint8Array(512)));
-    expect(await opened(machine)).toBeInstanceOf(LogCorruptionError);
+    expect(await tryOpen(machine)).toBeInstanceOf(LogCorruptionError);
   });
 
   it("counts as corruption if it starts before the recorded durable end", async () => {
-    const machine = await filled();
+    const machine = await createFilledLog();
     const { log } = await machine.open();
     await machine.run(log.append({ entries: [entry(24)] }));
     await machine.run(log.append({ hardState: vote(2, "b") }));
     await shorten(machine, 1024);
-    expect(await opened(machine)).toMatchObject({ why: expect.stringContaining("was durable up to byte") });
+    expect(await tryOpen(machine)).toMatchObject({ why: expect.stringContaining("was durable up to byte") });
   });
 
   it("is removed if it is a segment without a header", async () => {
-    const machine = await filled();
+    const machine = await createFilledLog();
     const name = "0000000000000063-0000000000000018.log";
     const next = machine.segments().length + 1;
     const path = `${directory}/${next.toString(16).padStart(16, "0")}${name.slice(16)}`;
     const file = await machine.run(machine.sim.mount().open(path));
     await machine.run(file.write(0, new Uint8Array(700)));
-    const { repaired, entries: kept } = await machine.open();
-    expect(kept.length).toBe(23);
+    const { repaired, entries: retained } = await machine.open();
+    expect(retained.length).toBe(23);
     expect(repaired).toMatchObject([{ kind: "segmentRemoved", file: path }]);
   });
 });
 
 describe("missing files", () => {
   it("are an error in the middle of the log", async () => {
-    const machine = await filled();
+    const machine = await createFilledLog();
     await machine.run(machine.sim.mount().remove(machine.segments()[1] as string));
-    expect(await opened(machine)).toBeInstanceOf(LogCorruptionError);
+    expect(await tryOpen(machine)).toBeInstanceOf(LogCorruptionError);
   });
 
   it("are an error at the start of the log, unless a snapshot covers them", async () => {
-    const machine = await filled();
+    const machine = await createFilledLog();
     await machine.run(machine.sim.mount().remove(machine.segments()[0] as string));
-    expect(await opened(machine)).toMatchObject({ name: "LogCorruptionError" });
+    expect(await tryOpen(machine)).toMatchObject({ name: "LogCorruptionError" });
   });
 
   it("are an error if there is a snapshot but no segment", async () => {
-    const machine = await filled();
+    const machine = await createFilledLog();
     const { log } = await machine.open();
     await machine.run(log.writeSnapshot(point(3), [stateAt(point(3))]));
     machine.sim.kill();
     for (const path of machine.segments()) await machine.run(machine.sim.mount().remove(path));
-    expect(await opened(machine)).toMatchObject({ why: expect.stringContaining("no segments") });
+    expect(await tryOpen(machine)).toMatchObject({ why: expect.stringContaining("no segments") });
   });
 });
 
@@ -191,7 +191,7 @@ describe("a concurrent reader", () => {
   });
 
   it("stops at a torn tail without an error and changes nothing", async () => {
-    const machine = await filled();
+    const machine = await createFilledLog();
     const path = await shorten(machine, 512);
     const { length } = machine.bytesOf(path);
     const seen = await kinds(machine);
@@ -201,7 +201,7 @@ describe("a concurrent reader", () => {
   });
 
   it("reports corruption and stops there", async () => {
-    const machine = await filled();
+    const machine = await createFilledLog();
     machine.sim.corrupt(machine.segments()[0] as string, 1600, 1);
     const seen = await kinds(machine);
     expect(seen.at(-1)).toBe("damage");

@@ -6,7 +6,7 @@ import { entries, Machine, vote } from "./fixture.ts";
 const ONE = "1".repeat(32);
 const TWO = "2".repeat(32);
 
-async function written(machine: Machine, ...names: string[]): Promise<void> {
+async function writeLogWithGroups(machine: Machine, ...names: string[]): Promise<void> {
   const { log } = await machine.open();
   await machine.run(log.append({ hardState: vote(1, "m1"), entries: entries(1, 20) }));
   for (const name of names) await machine.run(log.writeGroup(name));
@@ -17,9 +17,9 @@ describe("the group id of a log", () => {
   it("is the last value written", async () => {
     const machine = new Machine();
     expect((await machine.open()).group).toBeUndefined();
-    await written(new Machine());
+    await writeLogWithGroups(new Machine());
     const other = new Machine();
-    await written(other, ONE, TWO);
+    await writeLogWithGroups(other, ONE, TWO);
     expect((await other.open()).group).toBe(TWO);
   });
 
@@ -39,7 +39,7 @@ describe("the group id of a log", () => {
 
   it("is known even if the log is corrupt", async () => {
     const machine = new Machine();
-    await written(machine, ONE);
+    await writeLogWithGroups(machine, ONE);
     const [segment] = machine.segments();
     machine.sim.corrupt(segment as string, 600, 1);
     const opened = await machine.open("cut");
@@ -48,7 +48,7 @@ describe("the group id of a log", () => {
 
   it("marks an otherwise empty directory as having lost its data", async () => {
     const machine = new Machine();
-    await written(machine, ONE);
+    await writeLogWithGroups(machine, ONE);
     const disk = machine.sim.mount();
     for (const path of machine.sim.paths().filter((each) => !each.endsWith("/group")))
       await machine.run(disk.remove(path));
@@ -59,13 +59,13 @@ describe("the group id of a log", () => {
   it("is ignored if it is unreadable", async () => {
     for (const at of [0, 8, 9, 10, 200, 510]) {
       const machine = new Machine();
-      await written(machine, ONE);
+      await writeLogWithGroups(machine, ONE);
       machine.sim.corrupt("log/group", at, 4);
       const opened = await machine.open();
       expect([opened.group, opened.log.lastIndex, opened.repaired]).toEqual([undefined, 20, []]);
     }
     const machine = new Machine();
-    await written(machine, ONE);
+    await writeLogWithGroups(machine, ONE);
     machine.sim.failNext("read", "log/group");
     expect((await machine.open()).group).toBeUndefined();
   });

@@ -85,13 +85,13 @@ class History {
   readonly #machine: Machine;
   #opened: OpenedLog;
   /** The state recovered at the last start. */
-  #found: State;
+  #recovered: State;
   /** Changes since then, in order, and how many of them are acknowledged. */
   #changes: Change[] = [];
   #acknowledged = 0;
   /** Every entry ever appended, as index, term and length. */
   readonly #written = new Set<string>();
-  #snapshotsBegun: LogPoint[] = [];
+  #snapshotsStarted: LogPoint[] = [];
   #snapshotAcknowledged: SnapshotMeta | undefined;
   #covered = 0;
   #term = 1;
@@ -102,7 +102,7 @@ class History {
   constructor(machine: Machine, opened: OpenedLog) {
     this.#machine = machine;
     this.#opened = opened;
-    this.#found = emptyState;
+    this.#recovered = emptyState;
   }
 
   async play(next: Command): Promise<void> {
@@ -122,7 +122,7 @@ class History {
     if (how === "crash") this.#machine.sim.crash();
     else this.#machine.sim.kill();
     this.#opened = await this.#machine.open(this.#mayRot ? "cut" : "refuse");
-    if (this.#opened.hardState.healing) await this.#checkHealing();
+    if (this.#opened.hardState.healing) await this.#checkRepair();
     else await this.#check();
   }
 
@@ -139,27 +139,27 @@ class History {
    * Acknowledged entries may be lost, but the vote must survive and no entry may be invented. Then simulates the
    * leader's repair.
    */
-  async #checkHealing(): Promise<void> {
+  async #checkRepair(): Promise<void> {
     const { snapshot, entries, hardState, log } = this.#opened;
-    const acknowledged = this.#changes.slice(0, this.#acknowledged).reduce(apply, this.#found);
-    expect(isReached(hardState, acknowledged.hardState)).toBe(true);
-    expect(hardState.term).toBeLessThanOrEqual(this.#now.hardState.term);
+    const acknowledged = this.#changes.slice(0, this.#acknowledged).reduce(apply, this.#recovered);
+    expect(isAtLeast(hardState, acknowledged.hardState)).toBe(true);
+    expect(hardState.term).toBeLessThanOrEqual(this.#currentState.hardState.term);
     await this.#checkContent();
     for (const { index, term, payload } of entries)
       expect(this.#written).toContain(`${index}/${term}/${payload.length}`);
-    const healed = vote(hardState.term, hardState.votedFor, false);
-    await this.#machine.run(log.append({ hardState: healed }));
+    const repaired = vote(hardState.term, hardState.votedFor, false);
+    await this.#machine.run(log.append({ hardState: repaired }));
     const first = entries[0]?.index ?? log.lastIndex + 1;
     const base = { index: first - 1, term: log.termAt(asIndex(first - 1)) ?? 0 };
-    this.#begin({ hardState: healed, base, entries }, snapshot);
+    this.#continueFrom({ hardState: repaired, base, entries }, snapshot);
   }
 
-  get #now(): State {
-    return this.#changes.reduce(apply, this.#found);
+  get #currentState(): State {
+    return this.#changes.reduce(apply, this.#recovered);
   }
 
   #append({ count, back, newTerm, bytes }: Extract<Command, { kind: "append" }>): void {
-    const state = this.#now;
+    const state = this.#currentState;
     const first = Math.max(this.#covered, lastIndex(state) - back) + 1;
     if (first > lastIndex(state) + 1) return;
     if (newTerm || back > 0) this.#term += 1;
@@ -224,7 +224,7 @@ class History {
   }
 
   async #snapshot(at: number, stepsMax: number): Promise<void> {
-    const state = this.#now;
+    const state = this.#currentState;
     const index = Math.max(this.#covered + 1, lastIndex(state) - at);
     const term = termAt(state, index);
     if (term === undefined || this.#failed || index <= this.#covered) return;
@@ -232,14 +232,14 @@ class History {
   }
 
   async #writeSnapshot(point: LogPoint): Promise<void> {
-    this.#snapshotsBegun.push(point);
+    this.#snapshotsStarted.push(point);
     this.#covered = point.index;
     const { log } = this.#opened;
     this.#snapshotAcknowledged = await log.writeSnapshot(point, [stateAt(point)]);
   }
 
   async #install(ahead: number, stepsMax: number): Promise<void> {
-    const index = lastIndex(this.#now) + ahead;
+    const index = lastIndex(this.#currentState) + ahead;
     if (this.#failed || index <= this.#covered) return;
     this.#term += 1;
     const point = { index: asIndex(index), term: asTerm(this.#term) };
@@ -257,8 +257,8 @@ class History {
 
   async #compact(stepsMax: number): Promise<void> {
     if (this.#failed) return;
-    const firstKept = asIndex((this.#snapshotAcknowledged?.index ?? 0) + 1);
-    await this.#runOrCrash(this.#opened.log.compact(firstKept), stepsMax);
+    const firstRetained = asIndex((this.#snapshotAcknowledged?.index ?? 0) + 1);
+    await this.#runOrCrash(this.#opened.log.compact(firstRetained), stepsMax);
   }
 
   async #fail(operation: "write" | "sync"): Promise<void> {
@@ -276,22 +276,22 @@ class History {
     await this.#checkContent();
     for (const { index, term, payload } of entries)
       expect(this.#written).toContain(`${index}/${term}/${payload.length}`);
-    this.#found = {
+    this.#recovered = {
       ...this.#matching(entriesAfterSnapshot({ entries }, snapshot), hardState, snapshot),
       hardState,
     };
-    expect(log.lastIndex).toBe(lastIndex(this.#found));
-    this.#begin(this.#found, snapshot);
+    expect(log.lastIndex).toBe(lastIndex(this.#recovered));
+    this.#continueFrom(this.#recovered, snapshot);
   }
 
-  #begin(found: State, snapshot: SnapshotMeta | undefined): void {
-    this.#found = found;
+  #continueFrom(found: State, snapshot: SnapshotMeta | undefined): void {
+    this.#recovered = found;
     this.#changes = [];
     this.#acknowledged = 0;
     this.#outstanding = [];
     this.#failed = false;
     this.#snapshotAcknowledged = snapshot;
-    this.#snapshotsBegun = snapshot === undefined ? [] : [snapshot];
+    this.#snapshotsStarted = snapshot === undefined ? [] : [snapshot];
     this.#covered = snapshot?.index ?? 0;
   }
 
@@ -300,8 +300,8 @@ class History {
     if (this.#opened.repaired.some(({ kind }) => kind === "snapshotSkipped")) return;
     expect(snapshot?.index ?? 0).toBeGreaterThanOrEqual(this.#snapshotAcknowledged?.index ?? 0);
     if (snapshot === undefined) return;
-    const begun = [...this.#snapshotsBegun, this.#snapshotAcknowledged];
-    expect(begun.some((each) => each?.index === snapshot.index && each.term === snapshot.term)).toBe(true);
+    const started = [...this.#snapshotsStarted, this.#snapshotAcknowledged];
+    expect(started.some((each) => each?.index === snapshot.index && each.term === snapshot.term)).toBe(true);
   }
 
   async #checkContent(): Promise<void> {
@@ -316,17 +316,17 @@ class History {
    * entries, but never behind.
    */
   #matching(found: string, hardState: HardState, snapshot: LogPoint | undefined): State {
-    let state = this.#found;
+    let state = this.#recovered;
     let first: State | undefined;
     const candidates: string[] = [];
-    const final = this.#now.hardState;
+    const final = this.#currentState.hardState;
     expect(hardState.term).toBeLessThanOrEqual(final.term);
     for (let count = 0; count <= this.#changes.length; count++) {
       const change = this.#changes[count - 1];
       if (change !== undefined) state = apply(state, change);
       if (count < this.#acknowledged) continue;
       const candidate = withSnapshot(state, snapshot);
-      if (!isReached(hardState, state.hardState)) continue;
+      if (!isAtLeast(hardState, state.hardState)) continue;
       candidates.push(entriesAfterSnapshot(candidate, snapshot));
       if (candidates.at(-1) !== found) continue;
       first ??= candidate;
@@ -341,9 +341,9 @@ class History {
 }
 
 /** Whether the hard state is at least as new as the expected one. These tests never change a vote within a term. */
-function isReached(found: HardState, wanted: HardState): boolean {
-  if (found.term !== wanted.term) return found.term > wanted.term;
-  return found.votedFor === wanted.votedFor || wanted.votedFor === null;
+function isAtLeast(found: HardState, expected: HardState): boolean {
+  if (found.term !== expected.term) return found.term > expected.term;
+  return found.votedFor === expected.votedFor || expected.votedFor === null;
 }
 
 const faults = { latencyMs: { low: 0, high: 3 }, syncLatencyMs: { low: 1, high: 6 } };

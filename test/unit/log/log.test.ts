@@ -30,9 +30,9 @@ describe("append", () => {
   it("copies the payload before it returns", async () => {
     const machine = new Machine();
     const { log } = await machine.open();
-    const given = entry(1);
-    const appended = log.append({ entries: [given] });
-    given.payload.fill(0);
+    const original = entry(1);
+    const appended = log.append({ entries: [original] });
+    original.payload.fill(0);
     await machine.run(appended);
     expect(plain((await machine.open()).entries)).toEqual(plain([entry(1)]));
   });
@@ -87,7 +87,7 @@ describe("append", () => {
     const { log } = await machine.open();
     await machine.run(log.append({ entries: entries(1, 3, 2), hardState: vote(2, "a") }));
     await machine.run(log.writeSnapshot(point(2, 2), [stateAt(point(2, 2))]));
-    const wrong = [
+    const invalidRequests = [
       { entries: [entry(5, 2)] },
       { entries: [entry(2, 3)] },
       { entries: [entry(4, 1)] },
@@ -97,7 +97,7 @@ describe("append", () => {
       { hardState: vote(2, "b") },
       { hardState: vote(3, "x".repeat(201)) },
     ];
-    for (const request of wrong) expect(() => log.append(request)).toThrow();
+    for (const request of invalidRequests) expect(() => log.append(request)).toThrow();
     expect(log.lastIndex).toBe(3);
   });
 });
@@ -165,9 +165,9 @@ describe("a disk that fails", () => {
       machine.sim.failNext("sync", ".log");
       await expect(machine.run(log.append({ entries: [entry(1)] }))).rejects.toBeInstanceOf(LogIoError);
       machine.sim.kill();
-      const handedOut = plain((await machine.open()).entries);
+      const returned = plain((await machine.open()).entries);
       machine.sim.crash();
-      expect(plain((await machine.open()).entries)).toEqual(handedOut);
+      expect(plain((await machine.open()).entries)).toEqual(returned);
     }
   });
 

@@ -13,7 +13,7 @@ import { directory, entry, Machine, plain, point, smallLimits, stateAt, vote } f
 
 const LAST = 23;
 
-async function filled(): Promise<Machine> {
+async function createFilledLog(): Promise<Machine> {
   const machine = new Machine("unreadable");
   const { log } = await machine.open();
   await machine.run(log.append({ hardState: vote(1, "a") }));
@@ -37,9 +37,9 @@ interface BadRange {
 
 /** Wraps the disk with an unreadable range. Writing, renaming or truncating clears it. */
 function withBadRange(disk: Disk, bad: BadRange, code: string): Disk {
-  let gone = false;
+  let isCleared = false;
   const check = (path: string, from: number, to: number): void => {
-    if (gone || path !== bad.path || to <= bad.from || from >= bad.to) return;
+    if (isCleared || path !== bad.path || to <= bad.from || from >= bad.to) return;
     if (bad.times !== undefined && bad.times-- <= 0) return;
     throw Object.assign(new Error(`${code}: read`), { code });
   };
@@ -50,7 +50,7 @@ function withBadRange(disk: Disk, bad: BadRange, code: string): Disk {
       return file.read(offset, length);
     },
     async truncate(size) {
-      if (path === bad.path && size <= bad.from) gone = true;
+      if (path === bad.path && size <= bad.from) isCleared = true;
       return file.truncate(size);
     },
   });
@@ -62,7 +62,7 @@ function withBadRange(disk: Disk, bad: BadRange, code: string): Disk {
     },
     open: async (path) => watched(path, await disk.open(path)),
     async rename(from, to) {
-      if (from === bad.path) gone = true;
+      if (from === bad.path) isCleared = true;
       return disk.rename(from, to);
     },
   };
@@ -86,7 +86,7 @@ test("an unreadable block truncates the log there and sets the repair flag", asy
     [-1, 0],
     [0, 512],
   ] as const) {
-    const machine = await filled();
+    const machine = await createFilledLog();
     const bad = { path: segmentOf(machine, at), from, to: from + 512 };
     const opened = await open(machine, bad, "cut");
     expect(opened.hardState).toMatchObject(vote(3, "b", true));
@@ -100,7 +100,7 @@ test("an unreadable block truncates the log there and sets the repair flag", asy
 });
 
 test("an unreadable block at the very end is not treated as a torn write", async () => {
-  const machine = await filled();
+  const machine = await createFilledLog();
   const path = segmentOf(machine, -1);
   const from = Math.floor((machine.bytesOf(path).length - 1) / 512) * 512;
   const opened = await open(machine, { path, from, to: from + 512 }, "cut");
@@ -108,7 +108,7 @@ test("an unreadable block at the very end is not treated as a torn write", async
 });
 
 test("a cluster's only voter refuses to start and changes nothing", async () => {
-  const machine = await filled();
+  const machine = await createFilledLog();
   const before = machine.sim.paths().map((path) => [path, [...machine.bytesOf(path)]]);
   const opening = open(machine, { path: segmentOf(machine, 1), from: 600, to: 601 }, "refuse");
   await expect(opening).rejects.toBeInstanceOf(LogCorruptionError);
@@ -116,14 +116,14 @@ test("a cluster's only voter refuses to start and changes nothing", async () => 
 });
 
 test("a read that succeeds on retry is not corruption", async () => {
-  const machine = await filled();
+  const machine = await createFilledLog();
   const bad = { path: segmentOf(machine, 1), from: 600, to: 601, times: 2 };
   const { hardState, entries, repaired } = await open(machine, bad, "refuse");
   expect([hardState, entries.at(-1)?.index, repaired]).toEqual([vote(3, "b"), LAST, []]);
 });
 
 test("an unreadable snapshot is skipped in favor of the previous one", async () => {
-  const machine = await filled();
+  const machine = await createFilledLog();
   const path = machine.sim.paths().findLast((name) => name.endsWith(".snap")) ?? "";
   const { snapshot, hardState, repaired } = await open(machine, { path, from: 0, to: 64 }, "refuse");
   expect([snapshot?.index, hardState.healing]).toEqual([4, false]);
@@ -132,20 +132,20 @@ test("an unreadable snapshot is skipped in favor of the previous one", async () 
 
 test("one unreadable hard state slot does not lose the vote", async () => {
   for (const from of [0, 4096]) {
-    const machine = await filled();
+    const machine = await createFilledLog();
     const { hardState } = await open(machine, { path: "log/hard-state", from, to: from + 512 }, "refuse");
     expect(hardState).toEqual(vote(3, "b"));
   }
 });
 
 test("an error other than a media error is not corruption", async () => {
-  const machine = await filled();
+  const machine = await createFilledLog();
   const bad = { path: segmentOf(machine, 1), from: 600, to: 601 };
   await expect(open(machine, bad, "cut", "EMFILE")).rejects.toBeInstanceOf(LogIoError);
 });
 
 test("readLog reports the unreadable offset", async () => {
-  const machine = await filled();
+  const machine = await createFilledLog();
   const bad = { path: segmentOf(machine, 1), from: 4096, to: 4097 };
   const disk = withBadRange(machine.sim.mount(), bad, "EIO");
   const records: LogRecord[] = [];

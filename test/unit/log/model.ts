@@ -29,8 +29,8 @@ export function termAt(state: State, index: number): number | undefined {
 export function apply(state: State, change: Change): State {
   if (change.kind === "hardState") return { ...state, hardState: change.hardState };
   if (change.kind === "reset") return { ...state, base: { ...change.point }, entries: [] };
-  const kept = state.entries.filter((entry) => entry.index < change.entry.index);
-  return { ...state, entries: [...kept, change.entry] };
+  const retained = state.entries.filter((entry) => entry.index < change.entry.index);
+  return { ...state, entries: [...retained, change.entry] };
 }
 
 /** Returns the state after recovery: entries that do not match the newest snapshot are discarded. */

@@ -9,7 +9,7 @@ import { fc } from "../../support/seeded.ts";
 import { directory, entries, entry, Machine, plain, point, smallLimits, stateAt, vote } from "./fixture.ts";
 
 /** Writes several segments, a snapshot and a vote, then kills the process. */
-async function filled(last = 23): Promise<Machine> {
+async function createFilledLog(last = 23): Promise<Machine> {
   const machine = new Machine("filled");
   const { log } = await machine.open();
   await machine.run(log.append({ hardState: vote(1, "a") }));
@@ -21,7 +21,7 @@ async function filled(last = 23): Promise<Machine> {
   return machine;
 }
 
-async function refused(machine: Machine): Promise<LogCorruptionError | undefined> {
+async function openError(machine: Machine): Promise<LogCorruptionError | undefined> {
   try {
     await machine.open();
     return undefined;
@@ -45,15 +45,15 @@ function isPrefix(opened: OpenedLog): boolean {
 
 describe("corruption in the middle of the log", () => {
   it("is rejected unless repair is requested", async () => {
-    const machine = await filled();
+    const machine = await createFilledLog();
     machine.sim.corrupt(machine.segments()[1] as string, 1300, 8);
     const before = machine.sim.paths().map((path) => [path, [...machine.bytesOf(path)]]);
-    expect(await refused(machine)).toBeInstanceOf(LogCorruptionError);
+    expect(await openError(machine)).toBeInstanceOf(LogCorruptionError);
     expect(machine.sim.paths().map((path) => [path, [...machine.bytesOf(path)]])).toEqual(before);
   });
 
   it("is truncated, retaining earlier entries and the vote, and sets the repair flag", async () => {
-    const machine = await filled();
+    const machine = await createFilledLog();
     const [, second] = machine.segments();
     machine.sim.corrupt(second as string, 1300, 8);
     const opened = await machine.open("cut");
@@ -66,7 +66,7 @@ describe("corruption in the middle of the log", () => {
   });
 
   it("keeps the repair flag set during appends until Raft clears it", async () => {
-    const machine = await filled();
+    const machine = await createFilledLog();
     machine.sim.corrupt(machine.segments()[1] as string, 1300, 8);
     const { log } = await machine.open("cut");
     const next = log.lastIndex + 1;
@@ -77,22 +77,22 @@ describe("corruption in the middle of the log", () => {
     await machine.run(again.log.append({ hardState: { term: asTerm(4), votedFor: null } }));
     await machine.run(again.log.append({ hardState: vote(4, "c", false) }));
     machine.sim.crash();
-    const healed = await machine.open();
-    expect(healed.hardState).toEqual(vote(4, "c", false));
-    expect(healed.entries.length).toBe(23);
+    const repaired = await machine.open();
+    expect(repaired.hardState).toEqual(vote(4, "c", false));
+    expect(repaired.entries.length).toBe(23);
   });
 
   it("calls the repair callback with the earlier entries and the snapshot", async () => {
-    const machine = await filled();
+    const machine = await createFilledLog();
     machine.sim.corrupt(machine.segments()[1] as string, 1300, 8);
     let seen: unknown;
     const opening = openLog({
       disk: machine.sim.mount(),
       directory,
       limits: smallLimits,
-      repair: async ({ damage, entries: before, readSnapshot }) => {
+      repair: async ({ corruption, entries: before, readSnapshot }) => {
         const reader = await readSnapshot();
-        seen = [damage.file, before.length > 4, reader?.meta.index];
+        seen = [corruption.file, before.length > 4, reader?.meta.index];
         await reader?.close();
         return "refuse";
       },
@@ -102,7 +102,7 @@ describe("corruption in the middle of the log", () => {
   });
 
   it("is also truncated if a whole segment is missing", async () => {
-    const machine = await filled();
+    const machine = await createFilledLog();
     const [first, second, third] = machine.segments();
     await machine.run(machine.sim.mount().remove(second as string));
     const opened = await machine.open("cut");
@@ -113,7 +113,7 @@ describe("corruption in the middle of the log", () => {
   });
 
   it("falls back to the snapshot if the first segment is missing", async () => {
-    const machine = await filled();
+    const machine = await createFilledLog();
     await machine.run(machine.sim.mount().remove(machine.segments()[0] as string));
     const opened = await machine.open("cut");
     expect(opened.hardState).toEqual({ ...vote(3, "b", true), lostEnd: point(23) });
@@ -125,7 +125,7 @@ describe("corruption in the middle of the log", () => {
   });
 
   it("retains no more quarantined files than the limit", async () => {
-    const machine = await filled();
+    const machine = await createFilledLog();
     for (let round = 0; round < 12; round++) {
       machine.sim.corrupt(machine.segments()[0] as string, 520, 1);
       await machine.open("cut");
@@ -137,7 +137,7 @@ describe("corruption in the middle of the log", () => {
 
 describe("a corrupt snapshot", () => {
   it("empties the log and sets the repair flag if the entries depend on it", async () => {
-    const machine = await filled();
+    const machine = await createFilledLog();
     const { log } = await machine.open();
     await machine.run(log.writeSnapshot(point(20), [stateAt(point(20))]));
     await machine.run(log.writeSnapshot(point(21), [stateAt(point(21))]));
@@ -145,14 +145,14 @@ describe("a corrupt snapshot", () => {
     machine.sim.kill();
     const snapshots = machine.sim.paths().filter((path) => path.endsWith(".snap"));
     for (const path of snapshots) machine.sim.corrupt(path, 100, 1);
-    expect(await refused(machine)).toBeInstanceOf(LogCorruptionError);
+    expect(await openError(machine)).toBeInstanceOf(LogCorruptionError);
     const opened = await machine.open("cut");
     expect(opened).toMatchObject({ hardState: vote(3, "b", true), snapshot: undefined, entries: [] });
     expect(opened.log.lastIndex).toBe(0);
   });
 
   it("is skipped in favor of an older one that the log continues", async () => {
-    const machine = await filled();
+    const machine = await createFilledLog();
     const { log } = await machine.open();
     await machine.run(log.writeSnapshot(point(9), [stateAt(point(9))]));
     machine.sim.kill();
@@ -171,19 +171,19 @@ describe("the hard state", () => {
 
   it("survives corruption of any one sector of its file and of the log's newest record of it", async () => {
     for (const at of [20, 4096 + 20]) {
-      const machine = await filled();
+      const machine = await createFilledLog();
       machine.sim.corrupt(file, at, 4);
       const opened = await machine.open();
       expect(opened.hardState, `slot at ${at}`).toEqual(vote(3, "b"));
     }
-    const machine = await filled();
+    const machine = await createFilledLog();
     const newest = machine.segments().at(-1) as string;
     machine.sim.corrupt(newest, machine.bytesOf(newest).length - 500, 4);
     expect((await machine.open("cut")).hardState).toEqual(vote(3, "b", true));
   });
 
   it("is rewritten at startup", async () => {
-    const machine = await filled();
+    const machine = await createFilledLog();
     machine.sim.corrupt(file, 20, 4);
     await machine.open();
     machine.sim.kill();
@@ -192,7 +192,7 @@ describe("the hard state", () => {
   });
 
   it("is never guessed if both copies are lost", async () => {
-    const machine = await filled();
+    const machine = await createFilledLog();
     const newest = machine.segments().at(-1) as string;
     machine.sim.corrupt(newest, machine.bytesOf(newest).length - 500, 4);
     machine.sim.corrupt(file, 20, 4);
@@ -220,15 +220,15 @@ describe("the hard state", () => {
   });
 
   it("does not need its file if the log is intact", async () => {
-    const machine = await filled();
+    const machine = await createFilledLog();
     await machine.run(machine.sim.mount().remove(file));
     expect((await machine.open()).hardState).toEqual(vote(3, "b"));
   });
 
   it("survives the loss of the segment that contained it", async () => {
-    const machine = await filled();
+    const machine = await createFilledLog();
     for (const path of machine.segments()) await machine.run(machine.sim.mount().remove(path));
-    expect(await refused(machine)).toBeInstanceOf(LogCorruptionError);
+    expect(await openError(machine)).toBeInstanceOf(LogCorruptionError);
     const opened = await machine.open("cut");
     expect(opened.hardState).toEqual(vote(3, "b", true));
     expect(opened.log.lastIndex).toBe(4);
@@ -240,7 +240,7 @@ describe("a member with bit rot in one place", () => {
     const places = fc.record({ file: fc.nat(), at: fc.nat(), bit: fc.nat(7), power: fc.boolean() });
     await fc.assert(
       fc.asyncProperty(places, async ({ file, at, bit, power }) => {
-        const machine = await filled(12);
+        const machine = await createFilledLog(12);
         const paths = machine.sim.paths();
         const path = paths[file % paths.length] as string;
         machine.sim.corrupt(path, at % machine.bytesOf(path).length, 1 << bit);
@@ -260,7 +260,7 @@ describe("a member with bit rot in one place", () => {
   });
 
   it("has the repair flag after a crash at any point of the repair", async () => {
-    const clean = await filled();
+    const clean = await createFilledLog();
     const target = clean.segments()[1] as string;
     for (let steps = 0; ; steps++) {
       const machine = new Machine("filled", { latencyMs: { low: 1, high: 2 } });

@@ -2,7 +2,7 @@
 import { asMillis } from "../../../src/kernel/ids.ts";
 import type { Clock } from "../../../src/kernel/ports.ts";
 
-interface Due {
+interface ScheduledTimer {
   readonly at: number;
   readonly order: number;
   readonly action: () => void;
@@ -11,7 +11,7 @@ interface Due {
 export class VirtualClock implements Clock {
   #now = 0;
   #order = 0;
-  #due: Due[] = [];
+  #timers: ScheduledTimer[] = [];
 
   wallMs(): ReturnType<Clock["wallMs"]> {
     return asMillis(this.#now);
@@ -22,11 +22,11 @@ export class VirtualClock implements Clock {
   }
 
   after(delayMs: number, action: () => void): { cancel(): void } {
-    const due: Due = { at: this.#now + delayMs, order: this.#order++, action };
-    this.#due.push(due);
+    const timer: ScheduledTimer = { at: this.#now + delayMs, order: this.#order++, action };
+    this.#timers.push(timer);
     return {
       cancel: () => {
-        this.#due = this.#due.filter((each) => each !== due);
+        this.#timers = this.#timers.filter((each) => each !== timer);
       },
     };
   }
@@ -34,9 +34,9 @@ export class VirtualClock implements Clock {
   /** Runs the earliest timer after all pending promises. Returns false if there is none. */
   async step(): Promise<boolean> {
     await new Promise((resolve) => setImmediate(resolve));
-    const next = this.#due.toSorted((a, b) => a.at - b.at || a.order - b.order)[0];
+    const next = this.#timers.toSorted((a, b) => a.at - b.at || a.order - b.order)[0];
     if (next === undefined) return false;
-    this.#due = this.#due.filter((each) => each !== next);
+    this.#timers = this.#timers.filter((each) => each !== next);
     this.#now = next.at;
     next.action();
     return true;

@@ -12,8 +12,8 @@ import { subscribe } from "./leader/pipeline-rig.ts";
 /** Synchronous, so that virtual time does not advance during compression. */
 const gzip: Compressor = {
   suffix: ".gz",
-  compress: async (piece) => new Uint8Array(zlib.gzipSync(piece)),
-  decompress: async (packed) => new Uint8Array(zlib.gunzipSync(packed)),
+  compress: async (chunk) => new Uint8Array(zlib.gzipSync(chunk)),
+  decompress: async (compressed) => new Uint8Array(zlib.gunzipSync(compressed)),
 };
 const tuning = {
   snapshotIntervalEntries: 20,
@@ -31,14 +31,14 @@ afterEach(async () => {
   for (const dir of dirs.splice(0)) await rm(dir, { recursive: true });
 });
 
-async function started(bytesMax: number, laggardBytesMax = 0): Promise<MasterCluster> {
+async function startCluster(bytesMax: number, laggardBytesMax = 0): Promise<MasterCluster> {
   const raft = { ...tuning.raft, laggardBytesMax };
   const cluster = new MasterCluster(3, { ...tuning, raft }, { bytesMax, ageMsMax: 1e12, compressor: gzip });
   await cluster.start();
   return cluster;
 }
 
-async function work(cluster: MasterCluster, name: string, count: number): Promise<void> {
+async function submitSubscriptions(cluster: MasterCluster, name: string, count: number): Promise<void> {
   for (let i = 0; i < count; i++)
     expect((await cluster.submit(subscribe(`${name}${i}`, 1000))).kind).toBe("done");
 }
@@ -48,7 +48,7 @@ function archived(member: Member): string[] {
 }
 
 /** Verifies and replays everything on the member's disk. */
-async function verified({ disk }: Member): Promise<VerifyResult> {
+async function verifyMemberLog({ disk }: Member): Promise<VerifyResult> {
   const dir = await mkdtemp(join(tmpdir(), "archive-"));
   dirs.push(dir);
   for (const path of disk.paths()) {
@@ -59,23 +59,23 @@ async function verified({ disk }: Member): Promise<VerifyResult> {
 }
 
 test("every member can replay all committed entries, whichever member was down", async () => {
-  const cluster = await started(1e9, 1e9);
-  await work(cluster, "first", 60);
+  const cluster = await startCluster(1e9, 1e9);
+  await submitSubscriptions(cluster, "first", 60);
   const [down] = cluster.followers();
   if (down === undefined) throw new Error("no follower");
   cluster.kill(down);
-  await work(cluster, "down", 50);
+  await submitSubscriptions(cluster, "down", 50);
   await cluster.restart(down);
-  await work(cluster, "again", 60);
+  await submitSubscriptions(cluster, "again", 60);
   cluster.kill(cluster.leader());
   await cluster.clock.until(() => cluster.members.some(({ up, master }) => up && master.status().ready));
-  await work(cluster, "other", 60);
+  await submitSubscriptions(cluster, "other", 60);
   await cluster.waitUntilApplied();
   await cluster.clock.advance(1000);
   const alive = cluster.members.filter(({ up }) => up);
   const last = cluster.leader().master.status().lastIndex;
   for (const member of alive) {
-    const found = await verified(member);
+    const found = await verifyMemberLog(member);
     expect(found.problems).toEqual([]);
     expect([found.firstIndex, found.lastIndex]).toEqual([1, last]);
     expect(found.statesCompared).toBeGreaterThan(2);
@@ -85,10 +85,10 @@ test("every member can replay all committed entries, whichever member was down",
 });
 
 test("a failing archive appears in the master's status, does not affect the log, and recovers", async () => {
-  const cluster = await started(1e9);
+  const cluster = await startCluster(1e9);
   const leader = cluster.leader();
   for (let i = 0; i < 10_000; i++) leader.disk.failNext("write", "/archive/");
-  await work(cluster, "s", 100);
+  await submitSubscriptions(cluster, "s", 100);
   expect(leader.master.status().archive).toMatchObject({
     kind: "failing",
     why: expect.stringContaining("EIO"),
@@ -100,7 +100,7 @@ test("a failing archive appears in the master's status, does not affect the log,
   leader.disk.clearFailures();
   await cluster.clock.advance(300_000);
   expect(leader.master.status().archive).toEqual({ kind: "working" });
-  const found = await verified(leader);
+  const found = await verifyMemberLog(leader);
   expect(found.problems).toEqual([]);
   expect([found.firstIndex, found.lastIndex]).toEqual([1, leader.master.status().lastIndex]);
   expect(archived(leader).filter((path) => !path.endsWith(".gz"))).toEqual([]);
@@ -108,13 +108,13 @@ test("a failing archive appears in the master's status, does not affect the log,
 
 test("an archive without its oldest segments can be replayed from an archived snapshot", async () => {
   const bytesMax = 24 * 1024;
-  const cluster = await started(bytesMax);
-  await work(cluster, "s", 300);
+  const cluster = await startCluster(bytesMax);
+  await submitSubscriptions(cluster, "s", 300);
   await cluster.waitUntilApplied();
   await cluster.clock.advance(1000);
   const last = cluster.leader().master.status().lastIndex;
   for (const member of cluster.members) {
-    const found = await verified(member);
+    const found = await verifyMemberLog(member);
     expect(found.problems).toEqual([]);
     expect(found.firstIndex).toBeGreaterThan(1);
     expect(found.lastIndex).toBe(last);
@@ -126,17 +126,17 @@ test("an archive without its oldest segments can be replayed from an archived sn
 });
 
 test("a member that caught up by snapshot can replay its history on both sides of the gap", async () => {
-  const cluster = await started(1e9);
-  await work(cluster, "first", 60);
+  const cluster = await startCluster(1e9);
+  await submitSubscriptions(cluster, "first", 60);
   const [down] = cluster.followers();
   if (down === undefined) throw new Error("no follower");
   cluster.kill(down);
-  await work(cluster, "down", 100);
+  await submitSubscriptions(cluster, "down", 100);
   await cluster.restart(down);
-  await work(cluster, "again", 60);
+  await submitSubscriptions(cluster, "again", 60);
   await cluster.waitUntilApplied();
   await cluster.clock.advance(1000);
-  const found = await verified(down);
+  const found = await verifyMemberLog(down);
   expect(found.problems).toEqual([]);
   expect(found.firstIndex).toBe(1);
   expect(found.entries).toBeLessThan(found.lastIndex);

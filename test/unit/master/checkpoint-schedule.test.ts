@@ -23,17 +23,17 @@ const state = createClusterState();
 function dueAt(
   entries: readonly (Entry & { readonly index: number })[],
   interval: number,
-  parts = 0,
+  objectCount = 0,
   eventCount = 0,
 ) {
-  const evolving = { ...state, agents: new Map(), eventCount };
-  for (let i = 0; i < parts; i++) evolving.agents.set(asId(`${i}`), {} as never);
+  const current = { ...state, agents: new Map(), eventCount };
+  for (let i = 0; i < objectCount; i++) current.agents.set(asId(`${i}`), {} as never);
   const schedule = new CheckpointSchedule(interval);
-  schedule.restart(asIndex((entries[0]?.index ?? 1) - 1), evolving);
+  schedule.restart(asIndex((entries[0]?.index ?? 1) - 1), current);
   return entries
     .filter(({ index, bytes, events }) => {
-      evolving.eventCount += events;
-      return schedule.isDueAt(asIndex(index), bytes, evolving);
+      current.eventCount += events;
+      return schedule.isDueAt(asIndex(index), bytes, current);
     })
     .map(({ index }) => index);
 }
@@ -58,18 +58,18 @@ describe("a checkpoint is due", () => {
   });
 
   it("for a large state, only when the event count passes a multiple of its size rounded up to a power of two", () => {
-    const parts = CHECKPOINT_SMALL_STATE_OBJECTS + 1;
+    const objectCount = CHECKPOINT_SMALL_STATE_OBJECTS + 1;
     const each = { bytes: 1, events: 65_536 / 4 };
-    expect(dueAt(entries(13, each), 2, parts)).toEqual([4, 8, 12]);
+    expect(dueAt(entries(13, each), 2, objectCount)).toEqual([4, 8, 12]);
     expect(dueAt(entries(13, each), 2, 65_537)).toEqual([8]);
-    expect(dueAt(entries(13, each), 2, parts - 1)).toEqual([2, 4, 6, 8, 10, 12]);
+    expect(dueAt(entries(13, each), 2, objectCount - 1)).toEqual([2, 4, 6, 8, 10, 12]);
   });
 
   it("for a large state, at the same entries on replicas that were out of step", () => {
-    const parts = CHECKPOINT_SMALL_STATE_OBJECTS + 1;
+    const objectCount = CHECKPOINT_SMALL_STATE_OBJECTS + 1;
     const all = entries(2_000, { bytes: 1, events: 1_000 });
-    const inStep = dueAt(all, 20, parts);
-    const outOfStep = dueAt(all.slice(37), 20, parts, 37_000);
+    const inStep = dueAt(all, 20, objectCount);
+    const outOfStep = dueAt(all.slice(37), 20, objectCount, 37_000);
     expect(outOfStep).toEqual(inStep);
     expect(inStep.length).toBeGreaterThan(20);
   });
@@ -84,15 +84,15 @@ describe("a checkpoint is due", () => {
         fc.array(entry, { minLength: 5, maxLength: 60 }),
         fc.integer({ min: 1, max: 20 }),
         (all, interval) => {
-          const indexed = all.map((one, i) => ({ index: i + 1, ...one }));
+          const indexed = all.map((item, i) => ({ index: i + 1, ...item }));
           const due = dueAt(indexed, interval);
           for (const from of due) {
-            const evolving = { ...state, eventCount: 7 };
+            const current = { ...state, eventCount: 7 };
             const schedule = new CheckpointSchedule(interval);
-            schedule.restart(asIndex(from), evolving);
+            schedule.restart(asIndex(from), current);
             const later = indexed.slice(from).filter(({ index, bytes, events }) => {
-              evolving.eventCount += events;
-              return schedule.isDueAt(asIndex(index), bytes, evolving);
+              current.eventCount += events;
+              return schedule.isDueAt(asIndex(index), bytes, current);
             });
             expect(later.map(({ index }) => index)).toEqual(due.filter((index) => index > from));
           }

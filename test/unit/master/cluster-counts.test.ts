@@ -27,9 +27,9 @@ it("matches a full scan after each entry and after the state is replaced", () =>
         }
         expect(fromCounts(counts)).toEqual(fromScan(state));
       }
-      const anew = new ClusterCounts(asIndex(0));
-      anew.reset(state);
-      expect(fromCounts(anew)).toEqual(fromScan(state));
+      const recounted = new ClusterCounts(asIndex(0));
+      recounted.reset(state);
+      expect(fromCounts(recounted)).toEqual(fromScan(state));
       counts.reset(createClusterState());
       expect(fromCounts(counts)).toEqual(fromScan(createClusterState()));
     }),
@@ -49,33 +49,37 @@ it("matches a full scan after each entry and after the state is replaced", () =>
 it("counts each event once, and none from before the process started", () => {
   const log = fc.sample(steps, { numRuns: 10, seed: 7 }).map((all) => clusterAfter(all).log);
   const counted = log.map((entries) => {
-    const [whole, half, ended] = [
+    const [fromStart, restarted, ended] = [
       new ClusterCounts(asIndex(0)),
       new ClusterCounts(asIndex(entries.length)),
       0,
     ];
-    let ends = ended;
-    for (const counts of [whole, half, whole]) {
+    let terminalCount = ended;
+    for (const counts of [fromStart, restarted, fromStart]) {
       const state = createClusterState();
       counts.reset(state);
       for (const [at, { time, events }] of entries.entries()) {
         for (const event of events) {
-          const before = liveTasks(state).filter(({ state: was }) => !isTerminal(was));
+          const before = liveTasks(state).filter(({ state: previous }) => !isTerminal(previous));
           counts.before(state, event);
           evolve(state, event, time);
           counts.after(state, event, asIndex(at + 1));
-          if (counts !== half) ends += before.filter(({ state: is }) => isTerminal(is)).length;
-          if (counts !== half && event.kind === "TaskRefused") ends += 1;
+          if (counts !== restarted)
+            terminalCount += before.filter(({ state: current }) => isTerminal(current)).length;
+          if (counts !== restarted && event.kind === "TaskRefused") terminalCount += 1;
         }
         counts.entryDone(asIndex(at + 1));
       }
     }
     expect(
-      total(half.tasks.ended) + half.tasks.launched + half.offers.sums.made + half.agents.registered,
+      total(restarted.tasks.ended) +
+        restarted.tasks.launched +
+        restarted.offers.sums.made +
+        restarted.agents.registered,
     ).toBe(0);
     // Replaying the same entries did not count them again.
-    expect(total(whole.tasks.ended)).toBe(ends / 2);
-    return ends;
+    expect(total(fromStart.tasks.ended)).toBe(terminalCount / 2);
+    return terminalCount;
   });
   expect(Math.max(...counted)).toBeGreaterThan(4);
 });

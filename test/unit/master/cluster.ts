@@ -18,18 +18,18 @@ import { settings } from "../state/support/cluster.ts";
 /** Records a master's calls to its effect sink. */
 export class RecordingSink implements EffectSink {
   readonly effects: Effect[] = [];
-  readonly words: string[] = [];
+  readonly leadershipEvents: string[] = [];
 
   deliver(effect: Effect): void {
     this.effects.push(effect);
   }
 
   onLeading(term: Term): void {
-    this.words.push(`leading in ${term}`);
+    this.leadershipEvents.push(`leading in ${term}`);
   }
 
   onNotLeading(leader: MemberId | null): void {
-    this.words.push(`not leading: ${leader}`);
+    this.leadershipEvents.push(`not leading: ${leader}`);
   }
 }
 
@@ -46,26 +46,26 @@ class ThreadClock implements Clock {
   monotonicMs = () => this.clock.monotonicMs();
 
   after(delayMs: number, action: () => void): Timer {
-    let cancelled = false;
+    let canceled = false;
     const run = (): void => {
-      if (cancelled) return;
+      if (canceled) return;
       if (this.waiting === null) action();
       else this.waiting.push(run);
     };
     const timer = this.clock.after(delayMs, run);
     return {
       cancel() {
-        cancelled = true;
+        canceled = true;
         timer.cancel();
       },
     };
   }
 
-  beBusy(): void {
+  block(): void {
     this.waiting = [];
   }
 
-  goOn(): void {
+  unblock(): void {
     const { waiting } = this;
     this.waiting = null;
     for (const action of waiting ?? []) action();
@@ -76,7 +76,7 @@ export interface Member {
   readonly id: MemberId;
   readonly disk: SimDisk;
   master: Master;
-  ear: RecordingSink;
+  sink: RecordingSink;
   fatal: string[];
   up: boolean;
   /** The main thread's clock. */
@@ -167,12 +167,12 @@ export class MasterCluster {
 
   /** Awaits in virtual time. */
   async within<Value>(promise: Promise<Value>): Promise<Value> {
-    let over = false;
+    let isSettled = false;
     const done = promise.finally(() => {
-      over = true;
+      isSettled = true;
     });
     done.catch(() => undefined);
-    await this.clock.until(() => over);
+    await this.clock.until(() => isSettled);
     return done;
   }
 
@@ -184,7 +184,7 @@ export class MasterCluster {
     const { clock, die } = this.clock.ofProcess();
     const thread = new ThreadClock(clock);
     const fatal: string[] = [];
-    const ear = new RecordingSink();
+    const sink = new RecordingSink();
     const policy = this.policies.get(id);
     const master = await this.within(
       createMaster(
@@ -217,7 +217,7 @@ export class MasterCluster {
         clock,
       ),
     );
-    master.attach(ear);
-    return { id, disk, master, ear, fatal, up: true, thread, die };
+    master.attach(sink);
+    return { id, disk, master, sink, fatal, up: true, thread, die };
   }
 }

@@ -35,15 +35,15 @@ class Host {
   }
 
   /** Reads the whole newest snapshot in chunks. */
-  async snapshotBytes(storage: LogStorage, piece: number): Promise<Uint8Array> {
+  async snapshotBytes(storage: LogStorage, chunkBytes: number): Promise<Uint8Array> {
     const parts: number[] = [];
     for (;;) {
       const newest = storage.snapshot();
       if (newest === undefined) throw new Error("no snapshot");
-      const bytes = await this.run(storage.readSnapshotChunk(newest, parts.length, piece));
+      const bytes = await this.run(storage.readSnapshotChunk(newest, parts.length, chunkBytes));
       if (bytes === undefined) throw new Error("the newest snapshot cannot be read");
       parts.push(...bytes);
-      if (bytes.length < piece) return Uint8Array.from(parts);
+      if (bytes.length < chunkBytes) return Uint8Array.from(parts);
     }
   }
 }
@@ -138,8 +138,8 @@ test("a newer snapshot can be read while an older one is open", async () => {
 test("a pinned snapshot stays readable after newer ones arrive, until it is released", async () => {
   const host = new Host("kept");
   const storage = await withEntries(host, 6);
-  const save = async (index: number, kept: readonly number[]): Promise<void> => {
-    await host.run(storage.pinSnapshots(kept.map((each) => asIndex(each))));
+  const save = async (index: number, pinned: readonly number[]): Promise<void> => {
+    await host.run(storage.pinSnapshots(pinned.map((each) => asIndex(each))));
     await host.run(storage.writeSnapshot(meta(index), [new Uint8Array(100).fill(index)]));
   };
   const lastByte = async (index: number): Promise<number | undefined> => {

@@ -6,7 +6,7 @@ import { digest } from "../../../src/state/snapshot.ts";
 import { MasterCluster, type Member } from "./cluster.ts";
 import { subscribe } from "./leader/pipeline-rig.ts";
 
-async function started(size: number, tuning?: ConstructorParameters<typeof MasterCluster>[1]) {
+async function startCluster(size: number, tuning?: ConstructorParameters<typeof MasterCluster>[1]) {
   const cluster = new MasterCluster(size, tuning);
   await cluster.start();
   return cluster;
@@ -17,7 +17,7 @@ function fatal(cluster: MasterCluster): string[] {
 }
 
 test("commands resolve after their commit, and all members have the same state", async () => {
-  const cluster = await started(3);
+  const cluster = await startCluster(3);
   for (let i = 0; i < 5; i++) {
     expect((await cluster.submit(subscribe(`s${i}`))).kind).toBe("done");
   }
@@ -27,18 +27,20 @@ test("commands resolve after their commit, and all members have the same state",
 });
 
 test("a follower redirects to the leader, and reports the leader once", async () => {
-  const cluster = await started(3);
+  const cluster = await startCluster(3);
   await cluster.clock.advance(5_000);
   const leader = cluster.leader();
   for (const follower of cluster.followers()) {
     expect(await cluster.submit(subscribe("s"), follower)).toEqual({ kind: "not-leader", leader: leader.id });
     expect(await cluster.within(follower.master.confirmRead())).toBe(false);
-    expect(follower.ear.words.filter((word) => word === `not leading: ${leader.id}`)).toHaveLength(1);
+    expect(
+      follower.sink.leadershipEvents.filter((event) => event === `not leading: ${leader.id}`),
+    ).toHaveLength(1);
   }
 });
 
 test("a partitioned leader resolves all commands and discards its uncommitted state", async () => {
-  const cluster = await started(3);
+  const cluster = await startCluster(3);
   await cluster.submit(subscribe("before"));
   const old = cluster.leader();
   cluster.isolate(old);
@@ -53,12 +55,12 @@ test("a partitioned leader resolves all commands and discards its uncommitted st
   await cluster.waitUntilApplied();
   expect(new Set(cluster.digests()).size).toBe(1);
   expect(old.master.state().frameworks.size).toBe(2);
-  expect(old.ear.words.at(-1)).toMatch(/^not leading: m/);
+  expect(old.sink.leadershipEvents.at(-1)).toMatch(/^not leading: m/);
   expect(fatal(cluster)).toEqual([]);
 });
 
 test("a deposed leader whose log was compacted away is rebuilt from the new leader's snapshot", async () => {
-  const cluster = await started(3, { snapshotIntervalEntries: 20, raft: { trailingEntriesMax: 0 } });
+  const cluster = await startCluster(3, { snapshotIntervalEntries: 20, raft: { trailingEntriesMax: 0 } });
   const old = cluster.leader();
   cluster.isolate(old);
   old.master.submit(subscribe("lost")).catch(() => undefined);
@@ -71,21 +73,21 @@ test("a deposed leader whose log was compacted away is rebuilt from the new lead
 });
 
 test("a restarted member recovers its state from the snapshot and the log", async () => {
-  const cluster = await started(3, { snapshotIntervalEntries: 10 });
+  const cluster = await startCluster(3, { snapshotIntervalEntries: 10 });
   for (let i = 0; i < 25; i++) await cluster.submit(subscribe(`s${i}`));
   await cluster.waitUntilApplied();
-  const [one] = cluster.followers();
-  if (one === undefined) throw new Error("no follower");
-  cluster.kill(one);
+  const [follower] = cluster.followers();
+  if (follower === undefined) throw new Error("no follower");
+  cluster.kill(follower);
   await cluster.submit(subscribe("while away"));
-  await cluster.restart(one);
+  await cluster.restart(follower);
   await cluster.waitUntilApplied();
   expect(new Set(cluster.digests()).size).toBe(1);
-  expect(one.master.state().frameworks.size).toBe(26);
+  expect(follower.master.state().frameworks.size).toBe(26);
 });
 
 test("replicas record and compare digests at every interval", async () => {
-  const cluster = await started(3, { snapshotIntervalEntries: 10 });
+  const cluster = await startCluster(3, { snapshotIntervalEntries: 10 });
   for (let i = 0; i < 35; i++) await cluster.submit(subscribe(`s${i}`));
   await cluster.waitUntilApplied();
   const recorded = cluster
@@ -97,19 +99,22 @@ test("replicas record and compare digests at every interval", async () => {
 });
 
 test("a replica with a diverged state exits and reports both digests", async () => {
-  const cluster = await started(3, { snapshotIntervalEntries: 10 });
+  const cluster = await startCluster(3, { snapshotIntervalEntries: 10 });
   await cluster.submit(subscribe("s"));
   await cluster.waitUntilApplied();
-  const [wrong] = cluster.followers() as [Member];
-  wrong.master.state().minted.offers += 1;
-  for (let i = 0; i < 30 && wrong.fatal.length === 0; i++) await cluster.submit(subscribe(`s${i}`));
-  expect(wrong.fatal).toHaveLength(1);
-  expect(wrong.fatal[0]).toMatch(/^diverged: state digest at index 10 is [0-9a-f]{64}, the leader's is/);
+  const [diverged] = cluster.followers() as [Member];
+  diverged.master.state().minted.offers += 1;
+  for (let i = 0; i < 30 && diverged.fatal.length === 0; i++) await cluster.submit(subscribe(`s${i}`));
+  expect(diverged.fatal).toHaveLength(1);
+  expect(diverged.fatal[0]).toMatch(/^diverged: state digest at index 10 is [0-9a-f]{64}, the leader's is/);
   expect(fatal(cluster)).toHaveLength(1);
 });
 
 test("many large concurrent commands do not stop the leader, and followers get the same state", async () => {
-  const cluster = await started(3, { snapshotIntervalEntries: 4, raft: { uncommittedBytesMax: 2_000_000 } });
+  const cluster = await startCluster(3, {
+    snapshotIntervalEntries: 4,
+    raft: { uncommittedBytesMax: 2_000_000 },
+  });
   const leader = cluster.leader();
   const all = Array.from({ length: 40 }, (_, i) => leader.master.submit(subscribe(`s${i}`, 250_000)));
   const outcomes = await cluster.within(Promise.all(all));
@@ -121,7 +126,7 @@ test("many large concurrent commands do not stop the leader, and followers get t
 });
 
 test("stop resolves all pending commands, even during a rebuild", async () => {
-  const cluster = await started(3);
+  const cluster = await startCluster(3);
   const old = cluster.leader();
   cluster.isolate(old);
   const outcome = old.master.submit(subscribe("lost"));
@@ -134,7 +139,7 @@ test("stop resolves all pending commands, even during a rebuild", async () => {
 });
 
 test("a stopping leader transfers leadership, and its data directory can be reopened", async () => {
-  const cluster = await started(3);
+  const cluster = await startCluster(3);
   await cluster.submit(subscribe("s"));
   const old = cluster.leader();
   await cluster.within(old.master.stop());
@@ -146,7 +151,7 @@ test("a stopping leader transfers leadership, and its data directory can be reop
 });
 
 test("history returns the committed events, which replay to the state", async () => {
-  const cluster = await started(1);
+  const cluster = await startCluster(1);
   for (let i = 0; i < 3; i++) await cluster.submit(subscribe(`s${i}`));
   const { master } = cluster.leader();
   const kinds = [...(await cluster.within(master.history(asIndex(1))))].flatMap(({ events }) =>
@@ -168,7 +173,7 @@ describe("checkpoints that are encoded in many slices", () => {
   const tuning = { snapshotIntervalEntries: 10, snapshotChunkUnits: 1 };
 
   test("are taken, recorded and compared while commands continue", async () => {
-    const cluster = await started(3, tuning);
+    const cluster = await startCluster(3, tuning);
     for (let i = 0; i < 120; i++) await cluster.submit(subscribe(`s${i}`));
     await cluster.clock.advance(3_000);
     await cluster.waitUntilApplied();
@@ -180,19 +185,19 @@ describe("checkpoints that are encoded in many slices", () => {
   });
 
   test("stop a replica whose state has diverged", async () => {
-    const cluster = await started(3, tuning);
+    const cluster = await startCluster(3, tuning);
     await cluster.submit(subscribe("s"));
     await cluster.waitUntilApplied();
-    const [wrong] = cluster.followers() as [Member];
-    wrong.master.state().minted.offers += 1;
-    for (let i = 0; i < 60 && wrong.fatal.length === 0; i++) await cluster.submit(subscribe(`s${i}`));
-    expect(wrong.fatal).toHaveLength(1);
-    expect(wrong.fatal[0]).toMatch(/^diverged: state digest at index 10 is/);
+    const [diverged] = cluster.followers() as [Member];
+    diverged.master.state().minted.offers += 1;
+    for (let i = 0; i < 60 && diverged.fatal.length === 0; i++) await cluster.submit(subscribe(`s${i}`));
+    expect(diverged.fatal).toHaveLength(1);
+    expect(diverged.fatal[0]).toMatch(/^diverged: state digest at index 10 is/);
     expect(fatal(cluster)).toHaveLength(1);
   });
 
   test("are used to restart a member and to rebuild a deposed leader", async () => {
-    const cluster = await started(3, { ...tuning, raft: { trailingEntriesMax: 0 } });
+    const cluster = await startCluster(3, { ...tuning, raft: { trailingEntriesMax: 0 } });
     const old = cluster.leader();
     let done = 0;
     const submit = async (stream: string) => {

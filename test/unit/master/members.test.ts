@@ -16,22 +16,24 @@ const [m1, m2, m3, m9] = ["m1", "m2", "m3", "m9"].map((name) => asId<MemberId>(n
   MemberId,
 ];
 
-async function started(size: number): Promise<MasterCluster> {
+async function startCluster(size: number): Promise<MasterCluster> {
   const cluster = new MasterCluster(size);
   await cluster.start();
   return cluster;
 }
 
 test("lists members with addresses and kind, and only the leader reports progress", async () => {
-  const cluster = await started(3);
+  const cluster = await startCluster(3);
   await cluster.waitUntilApplied();
   const leader = cluster.leader();
-  const told = leader.master.members();
-  expect(told.map(({ id, raftAddress, apiAddress, kind }) => [id, raftAddress, apiAddress, kind])).toEqual([
-    ["m1", "m1", "m1:5050", "voter"],
-    ["m2", "m2", "m2:5050", "voter"],
-    ["m3", "m3", "m3:5050", "voter"],
-  ]);
+  const members = leader.master.members();
+  expect(members.map(({ id, raftAddress, apiAddress, kind }) => [id, raftAddress, apiAddress, kind])).toEqual(
+    [
+      ["m1", "m1", "m1:5050", "voter"],
+      ["m2", "m2", "m2:5050", "voter"],
+      ["m3", "m3", "m3:5050", "voter"],
+    ],
+  );
   const { lastIndex } = leader.master.status();
   await cluster.clock.advance(200);
   for (const { id, progress } of leader.master.members())
@@ -43,19 +45,19 @@ test("lists members with addresses and kind, and only the leader reports progres
 });
 
 test("transfers leadership to the target, and every concurrent command gets an outcome", async () => {
-  const cluster = await started(3);
+  const cluster = await startCluster(3);
   for (let round = 0; round < 5; round++) {
     const old = cluster.leader();
     const target = cluster.followers()[round % 2]?.id ?? m1;
-    const answers: Outcome[] = [];
-    const asked = 30;
+    const outcomes: Outcome[] = [];
+    const commandCount = 30;
     const transfer = old.master.transferLeadership(target);
-    for (let i = 0; i < asked; i++) {
-      void old.master.submit(subscribe(`r${round} ${i}`)).then((outcome) => answers.push(outcome));
+    for (let i = 0; i < commandCount; i++) {
+      void old.master.submit(subscribe(`r${round} ${i}`)).then((outcome) => outcomes.push(outcome));
       await cluster.clock.advance(1);
     }
     expect(await cluster.within(transfer)).toEqual({ kind: "done", leader: target });
-    await cluster.clock.until(() => cluster.leader().id === target && answers.length === asked);
+    await cluster.clock.until(() => cluster.leader().id === target && outcomes.length === commandCount);
   }
   await cluster.waitUntilApplied();
   expect(new Set(cluster.digests()).size).toBe(1);
@@ -63,44 +65,48 @@ test("transfers leadership to the target, and every concurrent command gets an o
 });
 
 test("rejects invalid requests, and requests to a non-leader", async () => {
-  const cluster = await started(3);
+  const cluster = await startCluster(3);
   const leader = cluster.leader();
   const [follower] = cluster.followers();
   if (follower === undefined) throw new Error("no follower");
-  const order = (promise: Promise<unknown>) => cluster.within(promise);
+  const run = (promise: Promise<unknown>) => cluster.within(promise);
   const notLeader = { kind: "refused", reason: "not-leader" };
-  expect(await order(follower.master.transferLeadership(null))).toEqual(notLeader);
-  expect(await order(follower.master.changeMembers({ kind: "remove", id: m1 }))).toEqual(notLeader);
+  expect(await run(follower.master.transferLeadership(null))).toEqual(notLeader);
+  expect(await run(follower.master.changeMembers({ kind: "remove", id: m1 }))).toEqual(notLeader);
   const unknown = { kind: "refused", reason: "unknown-member" };
-  expect(await order(leader.master.transferLeadership(m9))).toEqual(unknown);
-  expect(await order(leader.master.changeMembers({ kind: "promote", id: m9 }))).toEqual(unknown);
+  expect(await run(leader.master.transferLeadership(m9))).toEqual(unknown);
+  expect(await run(leader.master.changeMembers({ kind: "promote", id: m9 }))).toEqual(unknown);
   const contact = { raftAddress: "m9", apiAddress: "m9:5050" };
-  const learning = await order(leader.master.changeMembers({ kind: "add-learner", id: m9, contact }));
-  expect(learning).toMatchObject({ kind: "done" });
-  expect(await order(leader.master.transferLeadership(m9))).toEqual({ kind: "refused", reason: "not-voter" });
+  const added = await run(leader.master.changeMembers({ kind: "add-learner", id: m9, contact }));
+  expect(added).toMatchObject({ kind: "done" });
+  expect(await run(leader.master.transferLeadership(m9))).toEqual({ kind: "refused", reason: "not-voter" });
   expect(leader.master.members().find(({ id }) => id === m9)).toMatchObject({ kind: "learner", ...contact });
 });
 
 test("does not list a removed member, even on masters that have it in their flags", async () => {
-  const cluster = await started(3);
-  const [gone] = cluster.followers();
-  if (gone === undefined) throw new Error("no follower");
+  const cluster = await startCluster(3);
+  const [removed] = cluster.followers();
+  if (removed === undefined) throw new Error("no follower");
   const outcome = await cluster.within(
-    cluster.leader().master.changeMembers({ kind: "remove", id: gone.id }),
+    cluster.leader().master.changeMembers({ kind: "remove", id: removed.id }),
   );
   expect(outcome.kind).toBe("done");
   await cluster.submit(subscribe("after"));
   await cluster.clock.advance(1_000);
-  const rest = [m1, m2, m3].filter((id) => id !== gone.id);
-  for (const member of cluster.members.filter(({ id }) => id !== gone.id))
+  const rest = [m1, m2, m3].filter((id) => id !== removed.id);
+  for (const member of cluster.members.filter(({ id }) => id !== removed.id))
     expect(member.master.members().map(({ id }) => id)).toEqual(rest);
 });
 
 test("detects when the initial members could bootstrap a second cluster", () => {
-  const outgrown = (founders: readonly string[], voters: readonly string[]): boolean => {
+  const outgrown = (initialMembers: readonly string[], voters: readonly string[]): boolean => {
     const membership = { ...votersOnly(voters.map((id) => asId<MemberId>(id))) };
     const node = { status: () => ({ membership }) } as unknown as RemoteMember;
-    const configured = founders.map((id) => ({ id: asId<MemberId>(id), raftAddress: id, apiAddress: id }));
+    const configured = initialMembers.map((id) => ({
+      id: asId<MemberId>(id),
+      raftAddress: id,
+      apiAddress: id,
+    }));
     return new Members(node, configured, new VirtualClock()).hasOutgrownInitialMembers();
   };
   expect(outgrown(["m1"], [])).toBe(false);

@@ -10,7 +10,7 @@ import { Machine, point } from "../log/fixture.ts";
 const [a, b] = [asId<MemberId>("a"), asId<MemberId>("b")];
 
 /** A log without a snapshot, with one membership entry for each list of voters. */
-function damaged(...voters: (readonly MemberId[])[]): CorruptLog {
+function corruptLog(...voters: (readonly MemberId[])[]): CorruptLog {
   const entries = voters.map((each, at) => {
     const body = packMembership({ voters: each, outgoing: [], learners: [], contacts: {} });
     const payload = new Uint8Array([0xc1, 1, ...body]);
@@ -18,24 +18,24 @@ function damaged(...voters: (readonly MemberId[])[]): CorruptLog {
   });
   const noOp = { index: asIndex(entries.length + 1), term: asTerm(1), payload: new Uint8Array(0) };
   return {
-    damage: new LogCorruptionError("f", 0, "why"),
+    corruption: new LogCorruptionError("f", 0, "why"),
     entries: [...entries, noOp],
     readSnapshot: async () => undefined,
   };
 }
 
 test("truncates with several initial members, and refuses with one", async () => {
-  expect(await repairWithPeers(a, [a, b])(damaged())).toBe("cut");
-  expect(await repairWithPeers(a, [a])(damaged())).toBe("refuse");
+  expect(await repairWithPeers(a, [a, b])(corruptLog())).toBe("cut");
+  expect(await repairWithPeers(a, [a])(corruptLog())).toBe("refuse");
 });
 
 test("truncates on a joining member", async () => {
-  expect(await repairWithPeers(a, [])(damaged())).toBe("cut");
+  expect(await repairWithPeers(a, [])(corruptLog())).toBe("cut");
 });
 
 test("prefers the newest membership in the log to the configured one", async () => {
-  expect(await repairWithPeers(a, [a, b])(damaged([a, b], [a]))).toBe("refuse");
-  expect(await repairWithPeers(a, [a])(damaged([a], [a, b]))).toBe("cut");
+  expect(await repairWithPeers(a, [a, b])(corruptLog([a, b], [a]))).toBe("refuse");
+  expect(await repairWithPeers(a, [a])(corruptLog([a], [a, b]))).toBe("cut");
 });
 
 test("prefers the snapshot's membership to that of an earlier entry", async () => {
@@ -45,11 +45,11 @@ test("prefers the snapshot's membership to that of an earlier entry", async () =
   await machine.run(log.writeSnapshot(point(9), [alone]));
   const readSnapshot = () => log.readSnapshot();
   const choose = repairWithPeers(a, [a, b]);
-  expect(await machine.run(choose({ ...damaged([a, b]), readSnapshot }))).toBe("refuse");
-  const later = damaged([a], [a, b]).entries.map((each) => ({ ...each, index: asIndex(each.index + 8) }));
-  expect(await machine.run(choose({ ...damaged(), entries: later, readSnapshot }))).toBe("cut");
+  expect(await machine.run(choose({ ...corruptLog([a, b]), readSnapshot }))).toBe("refuse");
+  const later = corruptLog([a], [a, b]).entries.map((each) => ({ ...each, index: asIndex(each.index + 8) }));
+  expect(await machine.run(choose({ ...corruptLog(), entries: later, readSnapshot }))).toBe("cut");
 });
 
 test("truncates on a learner", async () => {
-  expect(await repairWithPeers(a, [a])(damaged([b]))).toBe("cut");
+  expect(await repairWithPeers(a, [a])(corruptLog([b]))).toBe("cut");
 });

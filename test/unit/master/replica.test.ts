@@ -12,7 +12,7 @@ import { frameworkSpec } from "../state/support/cluster.ts";
 
 const clock = new VirtualClock();
 const time = asMillis(1_000);
-const founded: Event = { kind: "ClusterFounded", clusterId: asId("c") };
+const clusterFounded: Event = { kind: "ClusterFounded", clusterId: asId("c") };
 
 function recorded(index: number, digest: string): Event {
   return { kind: "DigestRecorded", index: asIndex(index), digest };
@@ -36,7 +36,7 @@ function entry(...events: Event[]): Uint8Array {
 
 test("throws on entries out of order", () => {
   const replica = createReplica(clock, () => undefined);
-  expect(() => replica.applyEntry(asIndex(2), entry(founded))).toThrow(/in order/);
+  expect(() => replica.applyEntry(asIndex(2), entry(clusterFounded))).toThrow(/in order/);
 });
 
 /** Encodes a whole checkpoint at once. */
@@ -53,56 +53,57 @@ function restored(bytes: Uint8Array): ClusterState {
 }
 
 test("a restored snapshot leads to the same digests", () => {
-  const one = createReplica(clock, () => undefined);
-  one.applyEntry(asIndex(1), entry(founded));
-  const checkpoint = one.checkpoint();
+  const original = createReplica(clock, () => undefined);
+  original.applyEntry(asIndex(1), entry(clusterFounded));
+  const checkpoint = original.checkpoint();
   const other = createReplica(clock, () => undefined);
   other.reset(checkpoint.index, restored(bytesOf(checkpoint)));
-  for (const replica of [one, other]) replica.applyEntry(asIndex(2), entry(recorded(7, "x")));
-  expect(bytesOf(other.checkpoint())).toEqual(bytesOf(one.checkpoint()));
+  for (const replica of [original, other]) replica.applyEntry(asIndex(2), entry(recorded(7, "x")));
+  expect(bytesOf(other.checkpoint())).toEqual(bytesOf(original.checkpoint()));
 });
 
 test("reports a digest mismatch once, and compares only digests of the same index", () => {
-  const told: unknown[] = [];
-  const replica = createReplica(clock, (...facts) => void told.push(facts));
-  replica.applyEntry(asIndex(1), entry(founded));
+  const calls: unknown[] = [];
+  const replica = createReplica(clock, (...args) => void calls.push(args));
+  replica.applyEntry(asIndex(1), entry(clusterFounded));
   const digest = replica.checkpoint().digest();
   replica.applyEntry(asIndex(2), entry(recorded(9, "other")));
-  expect(told).toEqual([]);
+  expect(calls).toEqual([]);
   replica.applyEntry(asIndex(3), entry(recorded(1, "other"), recorded(1, "other")));
-  expect(told).toEqual([[1, digest, "other"]]);
+  expect(calls).toEqual([[1, digest, "other"]]);
 });
 
 test("a checkpoint encoded while entries are applied captures its own index and is compared when done", () => {
-  const told: unknown[] = [];
-  const replica = createReplica(clock, (...facts) => void told.push(facts), { chunkUnitsMax: 1 });
-  const quick = createReplica(clock, () => undefined, { chunkUnitsMax: 1 });
-  for (const each of [replica, quick]) each.applyEntry(asIndex(1), entry(founded, subscribed("f1")));
+  const calls: unknown[] = [];
+  const replica = createReplica(clock, (...args) => void calls.push(args), { chunkUnitsMax: 1 });
+  const reference = createReplica(clock, () => undefined, { chunkUnitsMax: 1 });
+  for (const each of [replica, reference])
+    each.applyEntry(asIndex(1), entry(clusterFounded, subscribed("f1")));
   const checkpoint = replica.checkpoint();
-  const expected = bytesOf(quick.checkpoint());
+  const expected = bytesOf(reference.checkpoint());
   expect(checkpoint.isDone()).toBe(false);
   expect(() => replica.checkpoint()).toThrow(/another checkpoint/);
   replica.applyEntry(asIndex(2), entry(subscribed("f2"), recorded(1, "other")));
-  expect(told).toEqual([]);
+  expect(calls).toEqual([]);
   expect(bytesOf(checkpoint)).toEqual(expected);
-  expect(told).toEqual([[1, checkpoint.digest(), "other"]]);
+  expect(calls).toEqual([[1, checkpoint.digest(), "other"]]);
 });
 
 test("an abandoned checkpoint is not compared and does not block another", () => {
-  const told: unknown[] = [];
-  const replica = createReplica(clock, (...facts) => void told.push(facts), { chunkUnitsMax: 1 });
-  replica.applyEntry(asIndex(1), entry(founded, subscribed("f1")));
+  const calls: unknown[] = [];
+  const replica = createReplica(clock, (...args) => void calls.push(args), { chunkUnitsMax: 1 });
+  replica.applyEntry(asIndex(1), entry(clusterFounded, subscribed("f1")));
   const checkpoint = replica.checkpoint();
   replica.applyEntry(asIndex(2), entry(recorded(1, "other")));
   checkpoint.abandon();
   bytesOf(checkpoint);
-  expect(told).toEqual([]);
+  expect(calls).toEqual([]);
   expect(replica.checkpoint().index).toBe(2);
 });
 
 test("returns the newest digest that no leader has recorded", () => {
   const replica = createReplica(clock, () => undefined);
-  replica.applyEntry(asIndex(1), entry(founded));
+  replica.applyEntry(asIndex(1), entry(clusterFounded));
   expect(replica.unrecordedDigest()).toBeNull();
   const digest = replica.checkpoint().digest();
   expect(replica.unrecordedDigest()).toEqual({ index: 1, digest });
@@ -113,7 +114,7 @@ test("returns the newest digest that no leader has recorded", () => {
 test("detects that it is ahead of the log by an entry or by unproposed events", () => {
   const replica = createReplica(clock, () => undefined);
   expect(replica.isAheadOf(asIndex(0))).toBe(false);
-  replica.applyUncommitted(founded, time, time);
+  replica.applyUncommitted(clusterFounded, time, time);
   expect(replica.isAheadOf(asIndex(0))).toBe(true);
   expect(() => replica.checkpoint()).toThrow(/between two entries/);
   replica.markEntry(asIndex(1), 10);
@@ -130,16 +131,16 @@ test("throws on an entry that this version cannot decode", () => {
 
 test("notifies a watcher before each event, until it unsubscribes or the state is replaced", () => {
   const replica = createReplica(clock, () => undefined);
-  const told: [string, number][] = [];
-  const watch = () => replica.watch(({ kind }) => void told.push([kind, replica.state().frameworks.size]));
-  const end = watch();
-  replica.applyEntry(asIndex(1), entry(founded, subscribed("f1")));
-  end();
+  const calls: [string, number][] = [];
+  const watch = () => replica.watch(({ kind }) => void calls.push([kind, replica.state().frameworks.size]));
+  const unwatch = watch();
+  replica.applyEntry(asIndex(1), entry(clusterFounded, subscribed("f1")));
+  unwatch();
   replica.applyEntry(asIndex(2), entry(subscribed("f2")));
   watch();
   replica.reset(asIndex(2), null);
-  replica.applyEntry(asIndex(3), entry(founded));
-  expect(told).toEqual([
+  replica.applyEntry(asIndex(3), entry(clusterFounded));
+  expect(calls).toEqual([
     ["ClusterFounded", 0],
     ["FrameworkSubscribed", 0],
   ]);

@@ -51,9 +51,9 @@ it("a candidate with a stalled disk withholds only one request per voter", () =>
 
 it("rejects reads above the limit, whatever they are waiting for", async () => {
   let applied = 0;
-  const handed: number[] = [];
+  const submitted: number[] = [];
   const reads = new ReadBatcher(
-    (ids) => void handed.push(...ids),
+    (ids) => void submitted.push(...ids),
     () => asIndex(applied),
   );
   const outcomes: Promise<string>[] = [];
@@ -63,7 +63,7 @@ it("rejects reads above the limit, whatever they are waiting for", async () => {
   };
   for (let i = 0; i < QUEUED_READS_MAX / 2; i++) add();
   await Promise.resolve();
-  for (const id of handed) reads.settle(id, { ok: true, index: asIndex(7) });
+  for (const id of submitted) reads.settle(id, { ok: true, index: asIndex(7) });
   for (let i = 0; i < QUEUED_READS_MAX / 2 + 3; i++) add();
   expect(await Promise.all(outcomes.slice(-3))).toEqual(["overloaded", "overloaded", "overloaded"]);
   applied = 7;

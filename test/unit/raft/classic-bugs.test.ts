@@ -154,16 +154,16 @@ describe("elections", () => {
     const core = new SingleCore({ term: 9 });
     const reply = ofKind(core.receive(preVote(2, 3, [5, 3])), "pre-vote-reply")[0];
     expect(reply).toMatchObject({ granted: false, term: 9 });
-    const asker = new SingleCore({ term: 3 });
-    asker.timeOut();
-    asker.receive({
+    const candidate = new SingleCore({ term: 3 });
+    candidate.timeOut();
+    candidate.receive({
       kind: "pre-vote-reply",
       ...from(2, 9),
       forTerm: asTerm(4),
       granted: false,
       amnesia: false,
     });
-    expect(asker.state.term).toBe(9);
+    expect(candidate.state.term).toBe(9);
   });
 
   it("the member with the longer log wins although another has a higher term (in both pre-vote orders)", () => {
@@ -231,17 +231,17 @@ describe("elections", () => {
 
   it("the timeout is randomized once per election, not at every tick", () => {
     const core = new SingleCore({ term: 1 });
-    const drawn = new Set<number>();
+    const timeouts = new Set<number>();
     for (let election = 0; election < 40; election++) {
       const { timeout } = core.state;
-      drawn.add(timeout);
+      timeouts.add(timeout);
       core.tick();
       expect(core.state.timeout).toBe(timeout);
       core.timeOut();
     }
-    expect(drawn.size).toBeGreaterThan(5);
-    expect(Math.min(...drawn)).toBeGreaterThanOrEqual(core.state.tuning.electionMinTicks);
-    expect(Math.max(...drawn)).toBeLessThanOrEqual(core.state.tuning.electionMaxTicks);
+    expect(timeouts.size).toBeGreaterThan(5);
+    expect(Math.min(...timeouts)).toBeGreaterThanOrEqual(core.state.tuning.electionMinTicks);
+    expect(Math.max(...timeouts)).toBeLessThanOrEqual(core.state.tuning.electionMaxTicks);
   });
 
   it("an even number of members does not split the vote forever", () => {
@@ -296,13 +296,13 @@ describe("membership", () => {
   it("ignores responses from non-members, and a non-member that claims to lead our own term", () => {
     const core = new SingleCore({ term: 1 });
     core.becomeLeader();
-    const strange = [
+    const unexpected = [
       { ...accepted(2, 9, 0), from: memberId(77) },
       { ...heartbeatReply(2, 9, 0), from: memberId(77) },
       { ...heartbeat(2, 2), from: memberId(77) },
       { ...append(2, 2, [0, 0]), from: memberId(77) },
     ];
-    for (const message of strange) {
+    for (const message of unexpected) {
       expect(core.receive(message).logEvents[0]?.event).toBe("raft.unknown-peer");
       expect(core.state).toMatchObject({ term: 2, role: { kind: "leader" } });
     }
@@ -369,7 +369,7 @@ describe("reads", () => {
 
 describe("disks", () => {
   it("a leader whose write failed does not reuse the index and term for other content", () => {
-    const cluster = new CoreCluster(3, { founded: true });
+    const cluster = new CoreCluster(3, { bootstrapped: true });
     cluster.elect(1);
     cluster.autoPersist = false;
     cluster.propose(1, "lost");
@@ -424,7 +424,7 @@ describe("disks", () => {
   });
 
   it("a follower that lost its log catches up again", () => {
-    const cluster = new CoreCluster(3, { founded: true });
+    const cluster = new CoreCluster(3, { bootstrapped: true });
     cluster.elect(1);
     cluster.propose(1, "a", "b");
     cluster.settle();

@@ -16,19 +16,19 @@ interface Totals {
   leaders: number;
   restores: number;
   memberships: number;
-  healed: number;
+  repairs: number;
   reads: number;
 }
 
 function search(name: string, faults: FaultOptions): Totals {
-  const totals: Totals = { committed: 0, leaders: 0, restores: 0, memberships: 0, healed: 0, reads: 0 };
+  const totals: Totals = { committed: 0, leaders: 0, restores: 0, memberships: 0, repairs: 0, reads: 0 };
   for (let seed = 1; seed <= SEEDS; seed++) {
     const invariants = run(`${name} ${seed}`, faults);
     totals.committed += invariants.committed.size;
     totals.leaders += invariants.leaders.size;
     totals.restores += invariants.restores;
     totals.memberships += invariants.memberships.size;
-    totals.healed += invariants.repairs;
+    totals.repairs += invariants.repairs;
     totals.reads += invariants.reads;
   }
   return totals;
@@ -68,19 +68,19 @@ describe("random schedules", () => {
 
   it("preserve safety when disks lose durable data", () => {
     const totals = search("losses", { losses: true });
-    expect(totals.healed).toBeGreaterThan(SEEDS * 3);
+    expect(totals.repairs).toBeGreaterThan(SEEDS * 3);
     expect(totals.committed).toBeGreaterThan(SEEDS * 20);
   });
 
   it("preserve safety when any number of logs are corrupted", () => {
     const totals = search("rot", { rot: true });
-    expect(totals.healed).toBeGreaterThan(SEEDS);
+    expect(totals.repairs).toBeGreaterThan(SEEDS);
     expect(totals.committed).toBeGreaterThan(SEEDS * 10);
   });
 
   it("preserve safety under both membership changes and data loss", () => {
     const totals = search("both", { names: 7, losses: true });
-    expect(totals.healed).toBeGreaterThan(SEEDS * 3);
+    expect(totals.repairs).toBeGreaterThan(SEEDS * 3);
     expect(totals.memberships).toBeGreaterThan(SEEDS);
   });
 

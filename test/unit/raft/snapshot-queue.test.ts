@@ -1,5 +1,5 @@
 // Concurrent snapshots: their chunks never mix, and the newest wins.
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { setImmediate as nextTick } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { describe, expect, it } from "vitest";
@@ -13,7 +13,7 @@ import { bytes, memberId } from "./support/core-cluster.ts";
 import { MemoryStorage } from "./support/memory-storage.ts";
 import { VirtualClock } from "./support/virtual-clock.ts";
 
-function harness(logReplaced = (): Promise<void> => Promise.resolve(), sending: number[] = []) {
+function harness(waitForLogReset = (): Promise<void> => Promise.resolve(), sending: number[] = []) {
   const clock = new VirtualClock();
   const storage = new MemoryStorage(clock);
   const fed: Input[] = [];
@@ -22,11 +22,11 @@ function harness(logReplaced = (): Promise<void> => Promise.resolve(), sending: 
     storage,
     chunkBytes: 4,
     sending: () => sending.map(asIndex),
-    waitForLogReset: logReplaced,
+    waitForLogReset: waitForLogReset,
     feed: (input) => fed.push(input),
     onFailure: (error) => failures.push(error),
   });
-  return { clock, storage, fed, failures, lane: queue };
+  return { clock, storage, fed, failures, queue: queue };
 }
 
 function metaAt(index: number): SnapshotMeta {
@@ -34,10 +34,10 @@ function metaAt(index: number): SnapshotMeta {
   return { index: asIndex(index), term: asTerm(1), membership };
 }
 
-const nothing = (): void => undefined;
+const noop = (): void => undefined;
 
 /** A chunk source that the test controls. */
-function slow() {
+function createManualSource() {
   const waiting: ((result: IteratorResult<Uint8Array>) => void)[] = [];
   let ended = false;
   const iterator: AsyncIterator<Uint8Array> = {
@@ -49,7 +49,7 @@ function slow() {
   };
   return {
     data: { [Symbol.asyncIterator]: () => iterator },
-    give: (piece: string) => waiting.shift()?.({ done: false, value: bytes(piece) }),
+    push: (chunk: string) => waiting.shift()?.({ done: false, value: bytes(chunk) }),
     end: () => waiting.shift()?.({ done: true, value: undefined }),
     isEnded: () => ended,
   };
@@ -57,9 +57,9 @@ function slow() {
 
 describe("the snapshot queue", () => {
   it("aborts a received snapshot that a local one has superseded", async () => {
-    const { clock, storage, fed, lane: queue } = harness();
+    const { clock, storage, fed, queue } = harness();
     queue.receive({ kind: "begin", meta: metaAt(5) });
-    void queue.save(metaAt(8), bytes("own"), nothing);
+    void queue.save(metaAt(8), bytes("own"), noop);
     await clock.advance(20);
     queue.receive({ kind: "chunk", meta: metaAt(5), offset: 0, bytes: bytes("old"), done: true });
     await clock.advance(20);
@@ -68,24 +68,24 @@ describe("the snapshot queue", () => {
   });
 
   it("skips a local snapshot if a newer one was received", async () => {
-    const { clock, storage, fed, lane: queue } = harness();
+    const { clock, storage, fed, queue } = harness();
     queue.receive({ kind: "begin", meta: metaAt(9) });
     queue.receive({ kind: "chunk", meta: metaAt(9), offset: 0, bytes: bytes("new"), done: true });
-    void queue.save(metaAt(8), bytes("own"), nothing);
+    void queue.save(metaAt(8), bytes("own"), noop);
     await clock.advance(20);
     expect(storage.snapshot()?.index).toBe(9);
     expect(fed.map(({ kind }) => kind)).toEqual(["snapshot-received"]);
   });
 
   it("publishes no snapshot while the log is being reset to the previous one", async () => {
-    let open = nothing;
+    let open = noop;
     const gate = new Promise<void>((resolve) => {
       open = resolve;
     });
-    const { clock, storage, lane: queue } = harness(() => gate);
+    const { clock, storage, queue } = harness(() => gate);
     queue.receive({ kind: "begin", meta: metaAt(9) });
     queue.receive({ kind: "chunk", meta: metaAt(9), offset: 0, bytes: bytes("new"), done: true });
-    void queue.save(metaAt(10), bytes("own"), nothing);
+    void queue.save(metaAt(10), bytes("own"), noop);
     await clock.advance(20);
     expect(storage.snapshot()).toBeUndefined();
     open();
@@ -94,71 +94,71 @@ describe("the snapshot queue", () => {
   });
 
   it("serves chunks of the newest snapshot only", async () => {
-    const { clock, lane: queue } = harness();
+    const { clock, queue } = harness();
     const sent: Message[] = [];
     const request = { to: memberId(2), term: asTerm(1), meta: metaAt(5), offset: 0 };
-    void queue.save(metaAt(5), bytes("12345"), nothing);
+    void queue.save(metaAt(5), bytes("12345"), noop);
     await clock.advance(20);
     queue.serve(request, memberId(1), (message) => sent.push(message));
     queue.serve({ ...request, offset: 4 }, memberId(1), (message) => sent.push(message));
-    void queue.save(metaAt(6), bytes("another"), nothing);
+    void queue.save(metaAt(6), bytes("another"), noop);
     await clock.advance(20);
     queue.serve(request, memberId(1), (message) => sent.push(message));
     await clock.advance(30);
-    const pieces = sent.map((message) =>
+    const source = sent.map((message) =>
       message.kind === "snapshot-chunk" ? [message.offset, message.done] : [],
     );
-    expect(pieces).toEqual([
+    expect(source).toEqual([
       [0, false],
       [4, true],
     ]);
   });
 
   it("reports a failure once and does nothing more", async () => {
-    const { clock, storage, fed, failures, lane: queue } = harness();
+    const { clock, storage, fed, failures, queue } = harness();
     storage.broken = true;
-    void queue.save(metaAt(5), bytes("x"), nothing);
-    void queue.save(metaAt(6), bytes("y"), nothing);
+    void queue.save(metaAt(5), bytes("x"), noop);
+    void queue.save(metaAt(6), bytes("y"), noop);
     await clock.advance(20);
     expect([fed, failures.length]).toEqual([[], 1]);
   });
 
   it("serves, receives and restores while a local snapshot is being written", async () => {
-    const { clock, storage, fed, lane: queue } = harness();
+    const { clock, storage, fed, queue } = harness();
     const sent: Message[] = [];
-    void queue.save(metaAt(5), bytes("five"), nothing);
+    void queue.save(metaAt(5), bytes("five"), noop);
     await clock.advance(10);
-    const pieces = slow();
+    const source = createManualSource();
     let saved = false;
-    void queue.save(metaAt(8), pieces.data, () => {
+    void queue.save(metaAt(8), source.data, () => {
       saved = true;
     });
     await clock.advance(10);
-    pieces.give("eig");
+    source.push("eig");
     const request = { to: memberId(2), term: asTerm(1), meta: metaAt(5), offset: 0 };
     queue.serve(request, memberId(1), (message) => sent.push(message));
     await clock.advance(10);
     expect(sent).toHaveLength(1);
-    pieces.give("ht");
+    source.push("ht");
     await clock.advance(10);
     expect([storage.snapshot()?.index, saved]).toEqual([5, false]);
-    pieces.end();
+    source.end();
     await clock.advance(10);
     expect([storage.snapshot()?.index, saved]).toEqual([8, true]);
     expect(fed.map(({ kind }) => kind)).toEqual(["snapshot-saved", "snapshot-saved"]);
   });
 
   it("aborts a local snapshot as soon as a newer one is received, and saves the next", async () => {
-    const { clock, storage, fed, failures, lane: queue } = harness();
-    const pieces = slow();
+    const { clock, storage, fed, failures, queue } = harness();
+    const source = createManualSource();
     let saved = 0;
-    void queue.save(metaAt(8), pieces.data, () => saved++);
+    void queue.save(metaAt(8), source.data, () => saved++);
     await clock.advance(10);
     queue.receive({ kind: "begin", meta: metaAt(9) });
     queue.receive({ kind: "chunk", meta: metaAt(9), offset: 0, bytes: bytes("new"), done: true });
     void queue.save(metaAt(10), bytes("ten"), () => saved++);
     await clock.advance(20);
-    expect(pieces.isEnded()).toBe(true);
+    expect(source.isEnded()).toBe(true);
     expect(storage.snapshot()?.index).toBe(10);
     expect([fed.map(({ kind }) => kind), saved, failures]).toEqual([
       ["snapshot-received", "snapshot-saved"],
@@ -168,31 +168,31 @@ describe("the snapshot queue", () => {
   });
 
   it("stops without waiting for a stalled state machine", async () => {
-    const { clock, storage, fed, lane: queue } = harness();
-    const pieces = slow();
-    void queue.save(metaAt(8), pieces.data, nothing);
-    void queue.save(metaAt(9), bytes("nine"), nothing);
+    const { clock, storage, fed, queue } = harness();
+    const source = createManualSource();
+    void queue.save(metaAt(8), source.data, noop);
+    void queue.save(metaAt(9), bytes("nine"), noop);
     await clock.advance(10);
     let stopped = false;
     void queue.stop().then(() => {
       stopped = true;
     });
     await clock.advance(10);
-    expect([stopped, pieces.isEnded(), storage.snapshot(), fed]).toEqual([true, true, undefined, []]);
+    expect([stopped, source.isEnded(), storage.snapshot(), fed]).toEqual([true, true, undefined, []]);
   });
 
   it("publishes nothing while a queued task reads the previous snapshot", async () => {
-    const { clock, storage, lane: queue } = harness();
-    void queue.save(metaAt(5), bytes("five"), nothing);
+    const { clock, storage, queue } = harness();
+    void queue.save(metaAt(5), bytes("five"), noop);
     await clock.advance(10);
-    let finish = nothing;
+    let finish = noop;
     void queue.run(
       () =>
         new Promise((resolve) => {
           finish = resolve;
         }),
     );
-    void queue.save(metaAt(8), bytes("eight"), nothing);
+    void queue.save(metaAt(8), bytes("eight"), noop);
     await clock.advance(20);
     expect(storage.snapshot()?.index).toBe(5);
     finish();
@@ -201,8 +201,8 @@ describe("the snapshot queue", () => {
   });
 
   it("coalesces duplicate requests for a chunk", async () => {
-    const { clock, storage, lane: queue } = harness();
-    void queue.save(metaAt(5), bytes("five"), nothing);
+    const { clock, storage, queue } = harness();
+    void queue.save(metaAt(5), bytes("five"), noop);
     await clock.advance(10);
     const sent: Message[] = [];
     const request = { to: memberId(2), term: asTerm(1), meta: metaAt(5), offset: 0 };
@@ -220,19 +220,19 @@ describe("a snapshot that is being saved", () => {
   it("does not retain chunks that storage has consumed", async () => {
     setFlagsFromString("--expose-gc");
     const collect = runInNewContext("gc") as () => void;
-    const given: WeakRef<Uint8Array>[] = [];
-    async function* pieces(): AsyncGenerator<Uint8Array> {
+    const yielded: WeakRef<Uint8Array>[] = [];
+    async function* source(): AsyncGenerator<Uint8Array> {
       for (let i = 0; i < 40; i++) {
-        const piece = new Uint8Array(1024);
-        given.push(new WeakRef(piece));
-        yield piece;
+        const chunk = new Uint8Array(1024);
+        yielded.push(new WeakRef(chunk));
+        yield chunk;
       }
     }
-    const chunks = new SnapshotSave(pieces(), () => Promise.resolve(null)).chunks();
+    const chunks = new SnapshotSave(source(), () => Promise.resolve(null)).chunks();
     for (let i = 0; i < 40; i++) await chunks.next();
-    await nextTurn();
+    await nextTick();
     collect();
-    expect(given.filter((piece) => piece.deref() !== undefined).length).toBeLessThan(5);
+    expect(yielded.filter((chunk) => chunk.deref() !== undefined).length).toBeLessThan(5);
     await chunks.return(undefined);
   });
 });

@@ -46,7 +46,7 @@ describe("over every history", () => {
   });
 });
 
-type Habit =
+type Behavior =
   /** Never responds. */
   | "hoard"
   /** Responds late, uses a little and returns the rest without a filter. */
@@ -60,7 +60,7 @@ type Habit =
   /** Holds each offer for slightly less than the configured time. */
   | "hold-just-under-timeout";
 
-const habits = fc.constantFrom<Habit>(
+const behaviors = fc.constantFrom<Behavior>(
   "hoard",
   "respond-late",
   "decline-at-once",
@@ -71,7 +71,7 @@ const habits = fc.constantFrom<Habit>(
 
 interface Rival {
   readonly id: FrameworkId;
-  readonly habit: Habit;
+  readonly behavior: Behavior;
 }
 
 const CYCLE_MS = 1_000;
@@ -86,19 +86,22 @@ class Contest {
   readonly #rivals: readonly Rival[];
   #tasks = 0;
 
-  constructor(cluster: Cluster, rivals: readonly Habit[], agents: number) {
+  constructor(cluster: Cluster, rivals: readonly Behavior[], agents: number) {
     this.cluster = cluster;
     for (let n = 0; n < agents; n++) cluster.agent(scalars({ cpus: 4, mem: 1_024 }));
     this.victim = cluster.subscribe({
       roles: [asId("victim")],
       minimums: [{ role: asId("victim"), minimum: [{ cpus: 3_000 }] }],
     });
-    this.#becomeBig();
-    this.#rivals = rivals.map((habit, n) => ({ habit, id: cluster.subscribe({ roles: [asId(`r${n}`)] }) }));
+    this.#takeLargestShare();
+    this.#rivals = rivals.map((behavior, n) => ({
+      behavior,
+      id: cluster.subscribe({ roles: [asId(`r${n}`)] }),
+    }));
   }
 
   /** Uses part of each agent, so that the victim has the largest share and is served last. */
-  #becomeBig(): void {
+  #takeLargestShare(): void {
     for (const offer of this.cluster.allocate()) {
       this.cluster.accept([offer], [taskSpec(`big-${this.#tasks++}`, offer.agentId, { cpus: 0.9 })]);
     }
@@ -110,7 +113,7 @@ class Contest {
     for (const offer of this.cluster.allocate()) {
       if (offer.frameworkId === this.victim) this.offeredAt.push(this.cluster.now);
     }
-    for (const rival of this.#rivals) this.#answer(rival);
+    for (const rival of this.#rivals) this.#respond(rival);
     const own = this.#offersOf(this.victim).map(({ id }) => id);
     if (own.length > 0) this.cluster.decline(this.victim, own, 0);
   }
@@ -119,7 +122,7 @@ class Contest {
     return [...this.cluster.state.offers.values()].filter((offer) => offer.frameworkId === frameworkId);
   }
 
-  #answer({ id, habit }: Rival): void {
+  #respond({ id, behavior }: Rival): void {
     const { cluster } = this;
     const offers = this.#offersOf(id);
     const agedAtLeast = (ms: number) => offers.filter(({ madeAt }) => madeAt + ms <= cluster.now);
@@ -131,15 +134,16 @@ class Contest {
           refuseMs,
         );
     };
-    if (habit === "decline-at-once") decline(offers, 0);
-    if (habit === "decline-for-5s") decline(offers, 5_000);
-    if (habit === "hold-just-under-timeout") decline(agedAtLeast(TIMEOUT_MS - CYCLE_MS), 0);
-    if (habit === "respond-late") for (const offer of agedAtLeast(SLOW_MS)) this.#takeCrumb(id, offer);
-    if (habit === "launch-tiny-tasks") for (const offer of offers) this.#takeCrumb(id, offer);
+    if (behavior === "decline-at-once") decline(offers, 0);
+    if (behavior === "decline-for-5s") decline(offers, 5_000);
+    if (behavior === "hold-just-under-timeout") decline(agedAtLeast(TIMEOUT_MS - CYCLE_MS), 0);
+    if (behavior === "respond-late")
+      for (const offer of agedAtLeast(SLOW_MS)) this.#launchTinyTask(id, offer);
+    if (behavior === "launch-tiny-tasks") for (const offer of offers) this.#launchTinyTask(id, offer);
   }
 
   /** Uses 0.01 CPUs for one cycle. */
-  #takeCrumb(id: FrameworkId, offer: Offer): void {
+  #launchTinyTask(id: FrameworkId, offer: Offer): void {
     const { cluster } = this;
     if (!cluster.state.offers.has(offer.id)) return;
     const before = [...cluster.framework(id).tasks.keys()];
@@ -157,15 +161,20 @@ class Contest {
   }
 }
 
-function contest(afterMs: number | null, rivals: readonly Habit[], agents: number, cycles: number): Contest {
+function contest(
+  afterMs: number | null,
+  rivals: readonly Behavior[],
+  agents: number,
+  cycles: number,
+): Contest {
   const cluster = afterMs === null ? new Cluster() : new StarvationCheckingCluster(afterMs);
-  const made = new Contest(cluster, rivals, agents);
-  for (let n = 0; n < cycles; n++) made.cycle();
-  return made;
+  const result = new Contest(cluster, rivals, agents);
+  for (let n = 0; n < cycles; n++) result.cycle();
+  return result;
 }
 
 describe("a framework that has the largest share and wants most of an agent", () => {
-  it.each<readonly [string, readonly Habit[], number]>([
+  it.each<readonly [string, readonly Behavior[], number]>([
     ["a framework that hoards offers", ["hoard"], 1],
     ["a slow framework", ["respond-late"], 1],
     [
@@ -186,15 +195,15 @@ describe("a framework that has the largest share and wants most of an agent", ()
   ])("is starved by %s as in Mesos, but not with optimistic offers", (_, rivals, agents) => {
     const starved = contest(null, rivals, agents, 100);
     expect(starved.offeredAt.length).toBeLessThanOrEqual(1);
-    const fed = contest(TIMEOUT_MS, rivals, agents, 100);
-    expect(fed.offeredAt.length).toBeGreaterThan(10);
-    expect(fed.longestGap()).toBeLessThanOrEqual(TIMEOUT_MS + 2 * CYCLE_MS);
+    const served = contest(TIMEOUT_MS, rivals, agents, 100);
+    expect(served.offeredAt.length).toBeGreaterThan(10);
+    expect(served.longestGap()).toBeLessThanOrEqual(TIMEOUT_MS + 2 * CYCLE_MS);
   });
 
   it("is not starved by any combination or number of rivals", () => {
     fc.assert(
       fc.property(
-        fc.array(habits, { minLength: 1, maxLength: 8 }),
+        fc.array(behaviors, { minLength: 1, maxLength: 8 }),
         fc.integer({ min: 1, max: 3 }),
         fc.constantFrom(0, TIMEOUT_MS),
         (rivals, agents, afterMs) => {
@@ -207,10 +216,10 @@ describe("a framework that has the largest share and wants most of an agent", ()
   });
 
   it("is not starved by hundreds of frameworks with small shares (eBay's Jenkins masters beside Marathon)", () => {
-    const masters = Array.from({ length: 200 }, (): Habit => "decline-for-5s");
+    const masters = Array.from({ length: 200 }, (): Behavior => "decline-for-5s");
     const starved = contest(null, masters, 3, 15);
     expect(starved.offeredAt).toEqual([]);
-    const fed = contest(TIMEOUT_MS, masters, 3, 15);
-    expect(fed.offeredAt.length).toBeGreaterThan(1);
+    const served = contest(TIMEOUT_MS, masters, 3, 15);
+    expect(served.offeredAt.length).toBeGreaterThan(1);
   });
 });

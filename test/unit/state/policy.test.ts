@@ -112,14 +112,14 @@ describe("a policy change", () => {
 describe("a log", () => {
   it("contains all allocation inputs: every rebuilt state produces the offers that were logged next", () => {
     fc.assert(
-      fc.property(steps, fc.array(policies, { minLength: 1, maxLength: 3 }), (all, given) => {
+      fc.property(steps, fc.array(policies, { minLength: 1, maxLength: 3 }), (all, settings) => {
         const cluster = new Cluster();
-        const before = Math.ceil(all.length / given.length);
-        given.forEach((policy, turn) => {
+        const before = Math.ceil(all.length / settings.length);
+        settings.forEach((policy, index) => {
           cluster.setPolicy(policy as Partial<Policy>);
-          clusterAfter(all.slice(turn * before, (turn + 1) * before), cluster);
+          clusterAfter(all.slice(index * before, (index + 1) * before), cluster);
         });
-        expect(offersMadeAgain(cluster)).toBe(cluster.state.minted.offers);
+        expect(replayAllocations(cluster)).toBe(cluster.state.minted.offers);
       }),
       { numRuns: 40 },
     );
@@ -130,7 +130,7 @@ describe("a log", () => {
  * Decides every logged allocation cycle again from the preceding state and compares the results.
  * @returns the number of offers, including inverse offers, which share the id counter
  */
-function offersMadeAgain(cluster: Cluster): number {
+function replayAllocations(cluster: Cluster): number {
   const state = createClusterState();
   let offers = 0;
   for (const { time, events } of cluster.entries()) {
@@ -159,7 +159,7 @@ describe("settings", () => {
     fc.assert(
       fc.property(fc.array(policies, { minLength: 1, maxLength: 4 }), (all) => {
         const cluster = new Cluster();
-        for (const given of all) cluster.setPolicy(given as Partial<Policy>);
+        for (const settings of all) cluster.setPolicy(settings as Partial<Policy>);
         const last = policyOf((all.at(-1) ?? {}) as Partial<Policy>);
         expect(policyChanges(cluster.state.policy, last)).toEqual({});
         const replica = createClusterState();

@@ -15,14 +15,14 @@ const ops = asId<RoleName>("ops");
 const onHost = (value: string): RoleConstraints => [
   [{ selector: { kind: "hostname" }, predicate: { kind: "text-equals", value } }],
 ];
-const wanting = (value: string, role = dev): OfferConstraints => [{ role, constraints: onHost(value) }];
+const requireHost = (value: string, role = dev): OfferConstraints => [{ role, constraints: onHost(value) }];
 
 function register(cluster: Cluster, hostname: string): void {
-  const facts = { hostname, region: null, zone: null, attributes: [] };
+  const properties = { hostname, region: null, zone: null, attributes: [] };
   cluster.do({
     kind: "register-agent",
     agentId: null,
-    spec: { ...agentSpec(scalars({ cpus: 2, mem: 256 }), hostname), facts },
+    spec: { ...agentSpec(scalars({ cpus: 2, mem: 256 }), hostname), facts: properties },
     connectionId: hostname,
     tasks: [],
     executors: [],
@@ -69,15 +69,15 @@ function twoAgents(): Cluster {
 describe("offer constraints", () => {
   it("in a subscription exclude other agents", () => {
     const cluster = twoAgents();
-    subscribe(cluster, wanting("h2"));
+    subscribe(cluster, requireHost("h2"));
     expect(offered(cluster)).toEqual(["h2 dev"]);
   });
 
   it("are replaced by an update, without rescinding outstanding offers", () => {
     const cluster = twoAgents();
-    const id = subscribe(cluster, wanting("h2"));
+    const id = subscribe(cluster, requireHost("h2"));
     offered(cluster);
-    const effects = cluster.do(update(id, {}, { offerConstraints: wanting("h1") }));
+    const effects = cluster.do(update(id, {}, { offerConstraints: requireHost("h1") }));
     expect(effects).toMatchObject([
       { to: "operators", event: { kind: "framework-updated", frameworkId: id } },
     ]);
@@ -88,23 +88,23 @@ describe("offer constraints", () => {
 
   it("keep their object identity when repeated, so cached results stay valid", () => {
     const cluster = twoAgents();
-    const id = subscribe(cluster, wanting("h2"));
+    const id = subscribe(cluster, requireHost("h2"));
     const before = cluster.framework(id).offerConstraints;
-    cluster.do(update(id, {}, { offerConstraints: wanting("h2") }));
+    cluster.do(update(id, {}, { offerConstraints: requireHost("h2") }));
     expect(cluster.framework(id).offerConstraints).toBe(before);
   });
 
   it("have no effect for a role until the framework has it", () => {
     const cluster = twoAgents();
-    const id = subscribe(cluster, wanting("h2", ops));
+    const id = subscribe(cluster, requireHost("h2", ops));
     expect(offered(cluster)).toEqual(["h1 dev", "h2 dev"]);
-    cluster.do(update(id, { roles: [ops] }, { offerConstraints: wanting("h2", ops) }));
+    cluster.do(update(id, { roles: [ops] }, { offerConstraints: requireHost("h2", ops) }));
     expect(offered(cluster)).toEqual(["h2 ops"]);
   });
 
   it("are the same after a restore, with a cache or without one", () => {
     const cluster = twoAgents();
-    subscribe(cluster, wanting("h2"));
+    subscribe(cluster, requireHost("h2"));
     const bytes = encodeSnapshot(cluster.state);
     const restored = decodeSnapshot(bytes);
     if (!restored.ok) throw new Error(restored.error.message);
@@ -124,13 +124,13 @@ describe("offer constraints", () => {
   it("match agents from an older log by hostname and text attributes", () => {
     const cluster = new Cluster();
     cluster.agent(scalars({ cpus: 1, mem: 64 }));
-    subscribe(cluster, wanting("host"));
+    subscribe(cluster, requireHost("host"));
     expect(offered(cluster)).toEqual(["host dev"]);
   });
 
   it("appear in the why report, with the value that failed", () => {
     const cluster = twoAgents();
-    const frameworkId = subscribe(cluster, wanting("h2"));
+    const frameworkId = subscribe(cluster, requireHost("h2"));
     const report = why(cluster.state, asMillis(cluster.now), { frameworkId });
     expect(report?.agents.find(({ hostname }) => hostname === "h1")?.verdict).toMatchObject({
       kind: "closed",
@@ -236,7 +236,7 @@ describe("an update of a framework", () => {
           "'UpdateFramework' call is not valid: Suppressed roles { ops } are not contained in the set of roles",
       },
     });
-    cluster.loseFramework(id);
+    cluster.disconnectFramework(id);
     expect(cluster.try(update(id, {})).decision).toMatchObject({
       rejection: { code: "framework-not-connected" },
     });

@@ -15,18 +15,18 @@ import {
   taskSpec,
 } from "./support/cluster.ts";
 
-const OWN = scalars({ cpus: 2, disk: 100, mem: 4096 });
+const DECLARED = scalars({ cpus: 2, disk: 100, mem: 4096 });
 const RESERVED = [{ type: "DYNAMIC", role: "dev" }];
 
-interface Use {
+interface VolumeOptions {
   readonly path?: string;
   readonly mode?: string;
   readonly source?: object;
   readonly principal?: string;
 }
 
-function disk(megabytes: number, id?: string, use: Use = {}): Resources {
-  const { path = "data", mode = "RW", source, principal } = use;
+function disk(megabytes: number, id?: string, options: VolumeOptions = {}): Resources {
+  const { path = "data", mode = "RW", source, principal } = options;
   const persistence = { id, ...(principal === undefined ? {} : { principal }) };
   const parts = {
     ...(id === undefined ? {} : { persistence, volume: { mode, container_path: path } }),
@@ -48,7 +48,7 @@ function operation(type: ConversionType, resources: Resources): Conversion {
 function withAgent(): { readonly cluster: Cluster; readonly agentId: AgentId } {
   const cluster = new Cluster();
   cluster.subscribe({ capabilities: ["MULTI_ROLE", "RESERVATION_REFINEMENT"] });
-  return { cluster, agentId: cluster.agent(OWN) };
+  return { cluster, agentId: cluster.agent(DECLARED) };
 }
 
 function accept(cluster: Cluster, ...operations: readonly Operation[]): readonly Effect[] {
@@ -110,14 +110,18 @@ describe("an agent receives its volume list", () => {
 
   it("on reregistration, even if empty, because the cluster may have lost some", () => {
     const { cluster, agentId } = withAgent();
-    cluster.loseAgent(agentId);
-    const [first] = sentVolumes(cluster.register(OWN, [], agentId).effects);
+    cluster.disconnectAgent(agentId);
+    const [first] = sentVolumes(cluster.register(DECLARED, [], agentId).effects);
     expect(first).toMatchObject({ volumes: [], asOf: 0 });
     accept(cluster, operation("RESERVE", disk(10)), operation("CREATE", disk(10, "a")));
-    cluster.loseAgent(agentId);
-    const away = cluster.try({ kind: "operate", agentId, operation: operation("DESTROY", disk(10, "a")) });
-    expect(away.decision.kind).toBe("accepted");
-    const [message] = sentVolumes(cluster.register(OWN, [], agentId).effects);
+    cluster.disconnectAgent(agentId);
+    const whileDisconnected = cluster.try({
+      kind: "operate",
+      agentId,
+      operation: operation("DESTROY", disk(10, "a")),
+    });
+    expect(whileDisconnected.decision.kind).toBe("accepted");
+    const [message] = sentVolumes(cluster.register(DECLARED, [], agentId).effects);
     expect(message).toMatchObject({
       agentId,
       volumes: [],

@@ -18,7 +18,7 @@ function runHistory(
   populate(cluster);
   cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
   walk.forEach((step, i) => {
-    cluster.wallAhead = jumps[i % jumps.length] ?? 0;
+    cluster.wallOffsetMs = jumps[i % jumps.length] ?? 0;
     runStep(cluster, step);
     cluster.do({ kind: "expire" });
   });

@@ -77,7 +77,7 @@ test("stopping a scheduler after the simulation, as in a test hook, does not blo
 
 test("simulates timers, clocks and randomness, whichever API the code uses", async () => {
   const seen: unknown[][] = [];
-  const look = () =>
+  const sample = () =>
     simulate({ seed: "globals" }, async (cluster) => {
       const from = Date.now();
       await new Promise((resolve) => setTimeout(resolve, 20_000));
@@ -90,8 +90,8 @@ test("simulates timers, clocks and randomness, whichever API the code uses", asy
       await readFile(import.meta.filename);
       expect(Date.now()).toBe(before);
     });
-  await look();
-  await look();
+  await sample();
+  await sample();
   expect(seen[0]).toEqual(seen[1]);
   expect(Date.now()).toBeGreaterThan(0);
 });
@@ -176,25 +176,25 @@ test("overlapping faults that kill a scheduler restart it only once", async () =
   let starts = 0;
   await simulate({ seed: 12, agents: 0 }, async (cluster) => {
     await cluster.start(() => void starts++);
-    const dies = (at: string, lasts: string) => ({ fault: "scheduler dies", at, for: lasts }) as const;
+    const dies = (at: string, duration: string) => ({ fault: "scheduler dies", at, for: duration }) as const;
     await cluster.run("1 minute", { faults: [dies("5 s", "10 s"), dies("8 s", "20 s")] });
   });
   expect(starts).toBe(2);
 });
 
 test("runs a real fetch outside the simulated process", async () => {
-  const asked: unknown[] = [];
+  const observed: unknown[] = [];
   await simulate({ seed: 13, agents: 0 }, async () => {
     const process = currentProcess();
     if (process === undefined) throw new Error("not running in a simulated process");
     const real = async () => {
-      asked.push(currentProcess());
+      observed.push(currentProcess());
       return new Response("hello");
     };
-    const answer = await virtualFetch(process, real, "http://elsewhere.test/");
-    asked.push(await answer.text());
+    const response = await virtualFetch(process, real, "http://elsewhere.test/");
+    observed.push(await response.text());
   });
-  expect(asked).toEqual([undefined, "hello"]);
+  expect(observed).toEqual([undefined, "hello"]);
 });
 
 test("refresh restarts a fired timer but not a cleared one", async () => {
@@ -228,8 +228,8 @@ test("does not overwrite an unrelated log directory", async () => {
     const failing = simulate({ seed: 15, agents: 0, shrinkFor: 0, logDir: dir }, () => {
       throw new Error("expected failure");
     });
-    const said = await failing.then(String, String);
-    const [written = ""] = /\S+tepui-simulation-15-\w+/.exec(said) ?? [];
+    const message = await failing.then(String, String);
+    const [written = ""] = /\S+tepui-simulation-15-\w+/.exec(message) ?? [];
     expect(await readEvents(written)).not.toHaveLength(0);
     await rm(written, { recursive: true });
     expect(await readFile(join(dir, "log", "development.log"), "utf8")).toBe("mine");
@@ -239,9 +239,9 @@ test("does not overwrite an unrelated log directory", async () => {
 });
 
 test("rejects an unknown fault and an invalid duration", async () => {
-  const run = (span: string, fault: string) =>
+  const run = (duration: string, fault: string) =>
     simulate({ seed: 1, shrinkFor: 0, logDir: LOG_DIR }, (cluster) =>
-      cluster.run(span, { faults: [fault as FaultName] }),
+      cluster.run(duration, { faults: [fault as FaultName] }),
     );
   await expect(run("1 minute", "leader dead")).rejects.toThrow(
     /unknown fault "leader dead"; expected one of: leader dies/,

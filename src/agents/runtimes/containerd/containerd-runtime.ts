@@ -28,7 +28,7 @@ import {
 } from "../limits.ts";
 import { pause } from "../pause.ts";
 import { belongsToContainer, pidExists } from "../proc.ts";
-import { openKeyboard, waitUntilFlushed } from "../terminals.ts";
+import { openTerminalInput, waitUntilFlushed } from "../terminals.ts";
 import { assertValidSpec } from "../validate-spec.ts";
 import { WAIT_STATUS_KILLED, waitStatusOfCode } from "../wait-status.ts";
 import { asRuntimeFailure, isStatus } from "./client/connection.ts";
@@ -82,19 +82,16 @@ export function createContainerdRuntime(options: ContainerdRuntimeOptions): Runt
  * Kills the shims of launches that were interrupted by an agent crash.
  * @returns the IDs of those containers
  */
-async function abortInterruptedLaunches(
-  { records: books }: Session,
-  clock: Clock,
-): Promise<ReadonlySet<string>> {
-  const ids = await books.list();
-  const stages = await Promise.all(ids.map(async (id) => (await books.read(id))?.stage));
+async function abortInterruptedLaunches({ records }: Session, clock: Clock): Promise<ReadonlySet<string>> {
+  const ids = await records.list();
+  const stages = await Promise.all(ids.map(async (id) => (await records.read(id))?.stage));
   const interrupted = new Set<string>(ids.filter((_, index) => stages[index] === "preparing"));
   if (interrupted.size > 0) await killShims(interrupted, clock);
   return interrupted;
 }
 
 /** The state of a launched or recovered container, until it is removed. */
-interface Tracked {
+interface TrackedContainer {
   readonly pid: number;
   ended: boolean;
   outOfMemory: boolean;
@@ -105,8 +102,8 @@ interface RuntimeState {
   /** Containers whose launch was interrupted by an agent crash. */
   readonly interrupted: ReadonlySet<string>;
   readonly handler: (exit: ContainerExit) => void;
-  readonly containers: Map<ContainerId, Tracked>;
-  readonly inside: ExecProcesses;
+  readonly containers: Map<ContainerId, TrackedContainer>;
+  readonly execs: ExecProcesses;
   /** Buffers the exits of containers whose launch has not resolved yet. */
   readonly launching: Map<ContainerId, { exitStatus?: number }>;
   stopEvents(): void;
@@ -147,7 +144,7 @@ class ContainerdRuntime implements Runtime {
       interrupted,
       handler,
       containers: new Map(),
-      inside: new ExecProcesses({
+      execs: new ExecProcesses({
         session,
         dir: join(directory, "pipes"),
         recordsDir: join(directory, "inside"),
@@ -162,15 +159,15 @@ class ContainerdRuntime implements Runtime {
       listing: undefined,
     };
     this.#state = state;
-    await state.inside.start();
+    await state.execs.start();
     const listener = {
       onExit: (id: string, exitStatus: number) => this.#onExit(state, asId<ContainerId>(id), exitStatus),
-      onProcessExit: (id: string, exitStatus: number) => state.inside.onExit(id, exitStatus),
+      onProcessExit: (id: string, exitStatus: number) => state.execs.onExit(id, exitStatus),
       onOutOfMemory: (id: string) => {
         const tracked = state.containers.get(asId<ContainerId>(id));
         // A pod's OOM event is sent for all its containers. Each container's own cgroup shows whether it was the
         // victim.
-        if (tracked !== undefined && !session.groups.has(id)) tracked.outOfMemory = true;
+        if (tracked !== undefined && !session.podByContainer.has(id)) tracked.outOfMemory = true;
       },
       onGap: () => this.#reconcile(state, RECONCILE_FIRST_MS),
     };
@@ -179,17 +176,17 @@ class ContainerdRuntime implements Runtime {
     state.exitRecorder = await startExitRecorder(directory);
   }
 
-  launch(spec: ContainerSpec, aside: WithoutSlot = (work) => work()): Promise<ContainerStarted> {
+  launch(spec: ContainerSpec, withoutSlot: WithoutSlot = (work) => work()): Promise<ContainerStarted> {
     return this.#guarded(async (state) => {
       assertValidSpec(spec);
-      if (spec.inside !== undefined) return await state.inside.launch(spec, spec.inside);
-      const { records: books } = state.session;
-      if (!(await books.create(spec.id))) {
+      if (spec.inside !== undefined) return await state.execs.launch(spec, spec.inside);
+      const { records } = state.session;
+      if (!(await records.create(spec.id))) {
         throw new RuntimeFailure("launch-failed", `container ${spec.id} already exists`);
       }
       state.launching.set(spec.id, {});
       try {
-        const pid = await startContainer(state.session, spec, aside);
+        const pid = await startContainer(state.session, spec, withoutSlot);
         this.#track(state, spec.id, pid, state.launching.get(spec.id)?.exitStatus);
         return { id: spec.id, pid };
       } catch (error) {
@@ -208,14 +205,14 @@ class ContainerdRuntime implements Runtime {
   recover(id: ContainerId, inside?: ContainerId): Promise<ContainerStarted | "gone"> {
     return this.#guarded(async (state) => {
       if (inside !== undefined) {
-        await state.inside.killAndDelete(id, inside);
+        await state.execs.killAndDelete(id, inside);
         return "gone";
       }
       const tracked = state.containers.get(id);
       if (tracked !== undefined) return { id, pid: tracked.pid };
       const record = await state.session.records.read(id);
       if (record?.stage === "running" && record.group !== undefined)
-        state.session.groups.set(id, record.group);
+        state.session.podByContainer.set(id, record.group);
       if (record?.stage === "ended") return this.#reportAgain(state, id, record);
       if (record?.stage === "preparing") {
         await this.#removeAll(state, id);
@@ -284,18 +281,18 @@ class ContainerdRuntime implements Runtime {
   }
 
   streams(id: ContainerId): ContainerStreams | undefined {
-    return this.#state?.inside.streams(id);
+    return this.#state?.execs.streams(id);
   }
 
   terminalInput(id: ContainerId): TerminalInput | undefined {
     const session = this.#state?.session;
-    const keys = session && openKeyboard(terminalDir(session, id));
-    return keys && { keys, resize: (size) => resizeTerminalOf(session, id, size) };
+    const stdin = session && openTerminalInput(terminalDir(session, id));
+    return stdin && { stdin, resize: (size) => resizeTerminalOf(session, id, size) };
   }
 
   signal(id: ContainerId, signal: "SIGTERM" | "SIGKILL"): Promise<void> {
     return this.#guarded((state) =>
-      state.inside.has(id) ? state.inside.signal(id, signal) : signalContainer(state.session, id, signal),
+      state.execs.has(id) ? state.execs.signal(id, signal) : signalContainer(state.session, id, signal),
     );
   }
 
@@ -312,7 +309,7 @@ class ContainerdRuntime implements Runtime {
 
   remove(id: ContainerId): Promise<void> {
     return this.#guarded((state) =>
-      state.inside.has(id) ? state.inside.remove(id) : this.#removeAll(state, id),
+      state.execs.has(id) ? state.execs.remove(id) : this.#removeAll(state, id),
     );
   }
 
@@ -351,7 +348,7 @@ class ContainerdRuntime implements Runtime {
 
   async #removeAll(state: RuntimeState, id: ContainerId): Promise<void> {
     state.containers.delete(id);
-    state.inside.forget(id);
+    state.execs.forget(id);
     await removeContainer(state.session, id, this.#options.clock);
     await state.session.records.remove(id);
   }
@@ -391,19 +388,19 @@ class ContainerdRuntime implements Runtime {
   async #finish(
     state: RuntimeState,
     id: ContainerId,
-    tracked: Tracked,
+    tracked: TrackedContainer,
     exitStatus: number | "lost",
   ): Promise<void> {
     const isUnseen = exitStatus === "lost" ? ({ isUnseen: true } as const) : {};
     const waitStatus = exitStatus === "lost" ? WAIT_STATUS_KILLED : waitStatusOfCode(exitStatus);
     const outOfMemory = (await ranOutOfMemory(state.session, id)) || tracked.outOfMemory;
-    const end = { waitStatus, outOfMemory, ...isUnseen };
-    await state.session.records.write(id, { stage: "ended", pid: tracked.pid, ...end });
+    const exit = { waitStatus, outOfMemory, ...isUnseen };
+    await state.session.records.write(id, { stage: "ended", pid: tracked.pid, ...exit });
     await deleteStoppedTask(state.session, id).catch((error: unknown) => {
       this.#options.logger.warn("runtime.task-not-deleted", { id, error });
     });
     await waitUntilFlushed(terminalDir(state.session, id), this.#options.clock);
-    this.#report(state, tracked, { id, ...end });
+    this.#report(state, tracked, { id, ...exit });
   }
 
   #reportAgain(
@@ -411,14 +408,14 @@ class ContainerdRuntime implements Runtime {
     id: ContainerId,
     record: LifecycleRecord & { stage: "ended" },
   ): ContainerStarted {
-    const { stage: _ended, pid, ...end } = record;
-    const tracked = { pid, ended: true, outOfMemory: end.outOfMemory };
+    const { stage: _ended, pid, ...exit } = record;
+    const tracked = { pid, ended: true, outOfMemory: exit.outOfMemory };
     state.containers.set(id, tracked);
-    this.#options.clock.after(0, () => this.#report(state, tracked, { id, ...end }));
+    this.#options.clock.after(0, () => this.#report(state, tracked, { id, ...exit }));
     return { id, pid };
   }
 
-  #report(state: RuntimeState, tracked: Tracked, exit: ContainerExit): void {
+  #report(state: RuntimeState, tracked: TrackedContainer, exit: ContainerExit): void {
     if (this.#state === state && state.containers.get(exit.id) === tracked) state.handler(exit);
   }
 
@@ -453,7 +450,7 @@ class ContainerdRuntime implements Runtime {
    */
   async #pollShimsUntil<Result>(
     state: RuntimeState,
-    running: readonly (readonly [ContainerId, Tracked])[],
+    running: readonly (readonly [ContainerId, TrackedContainer])[],
     response: Promise<Result>,
   ): Promise<Result> {
     let isPending = true;
@@ -476,7 +473,7 @@ class ContainerdRuntime implements Runtime {
   async #pollShim(
     state: RuntimeState,
     id: ContainerId,
-    tracked: Tracked,
+    tracked: TrackedContainer,
     shim: number | undefined,
   ): Promise<void> {
     if (tracked.ended || pidExists(tracked.pid) || shim === undefined) return;
@@ -485,7 +482,7 @@ class ContainerdRuntime implements Runtime {
   }
 
   /** If an agent deleted the task, the exit is in the container's record. */
-  async #onTaskGone(state: RuntimeState, id: ContainerId, tracked: Tracked): Promise<void> {
+  async #onTaskGone(state: RuntimeState, id: ContainerId, tracked: TrackedContainer): Promise<void> {
     const record = await state.session.records.read(id);
     // The exit event may have arrived in the meantime.
     if (tracked.ended) return;

@@ -51,17 +51,17 @@ const SIGNAL_NUMBERS = { SIGTERM: 15, SIGKILL: 9 } as const;
 export async function startContainer(
   session: Session,
   spec: ContainerSpec,
-  aside: WithoutSlot,
+  withoutSlot: WithoutSlot,
 ): Promise<number> {
   if (spec.image === undefined) {
     throw new RuntimeFailure("launch-failed", "the containerd runtime requires a task to have an image");
   }
   const { group } = spec;
-  if (group !== undefined) session.groups.set(spec.id, group);
+  if (group !== undefined) session.podByContainer.set(spec.id, group);
   const image = await session.images.ensure(
     spec.image,
     spec.pullAlways === true ? "always" : "if-missing",
-    aside,
+    withoutSlot,
     // A full disk must not fail the launch here.
     (line) => void appendFile(join(spec.sandbox, "stderr"), `${line}\n`).catch(() => undefined),
     spec.imageLogins,
@@ -192,7 +192,7 @@ export async function removeContainer(session: Session, id: ContainerId, clock: 
   const { memory } = cgroups;
   const path = cgroupPathOf(session, id);
   if (memory !== undefined) await removeCgroups([join(memory.mount, path)]).catch(() => undefined);
-  session.groups.delete(id);
+  session.podByContainer.delete(id);
 }
 
 /**

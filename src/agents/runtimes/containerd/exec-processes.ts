@@ -77,8 +77,8 @@ export class ExecProcesses {
     const { recordsDir, logger } = this.#options;
     await mkdir(recordsDir, { recursive: true, mode: 0o700 });
     for (const id of await readdir(recordsDir)) {
-      const ending = this.#killRecorded(id as ContainerId);
-      ending.catch((error: unknown) => logger.warn("runtime.process-not-killed", { id, error }));
+      const killing = this.#killRecorded(id as ContainerId);
+      killing.catch((error: unknown) => logger.warn("runtime.process-not-killed", { id, error }));
     }
   }
 
@@ -113,10 +113,15 @@ export class ExecProcesses {
     this.#running.set(id, running);
     try {
       await writeFile(join(this.#options.recordsDir, id), containerId);
-      const named = { containerId, execId: id };
+      const processRef = { containerId, execId: id };
       const value = { typeUrl: PROCESS_TYPE, value: Buffer.from(JSON.stringify(process)) };
-      await connection.call(execProcess, { ...named, ...pipes, terminal: terminal !== null, spec: value });
-      const { pid } = await connection.call(startProcess, named);
+      await connection.call(execProcess, {
+        ...processRef,
+        ...pipes,
+        terminal: terminal !== null,
+        spec: value,
+      });
+      const { pid } = await connection.call(startProcess, processRef);
       running.isStarted = true;
       // Deferred, so that the caller sees the start before the exit.
       const { exitStatus } = running;
@@ -229,8 +234,8 @@ export class ExecProcesses {
 
   /** The OCI process spec: a copy of the init process's, with the requested overrides. */
   async #processOf(spec: ContainerSpec, containerId: ContainerId): Promise<object> {
-    const { init: finding, users } = this.#templateOf(containerId);
-    const init = await finding;
+    const { init: pendingInit, users } = this.#templateOf(containerId);
+    const init = await pendingInit;
     const { user } = spec;
     if (user !== undefined && !users.has(user)) {
       const found = this.#userOf(user, containerId);

@@ -49,7 +49,7 @@ export interface Session {
   readonly agentKey: string;
   readonly cgroups: CgroupLayout;
   /** Maps a container to the pod whose cgroup contains it. */
-  readonly groups: Map<string, ContainerId>;
+  readonly podByContainer: Map<string, ContainerId>;
   /** Shared IPC resources by pod ID. */
   readonly ipcs: Map<string, Promise<PodIpc>>;
   /** The agent's oom_score_adj. */
@@ -93,7 +93,7 @@ export async function openSession(options: SessionOptions): Promise<Session> {
     options.logger.info("runtime.containerd-connected", { address, version, snapshotter });
     const oomScoreAdj = Number.parseInt(await readFile("/proc/self/oom_score_adj", "latin1"), 10);
     const { directory, isolation } = options;
-    const found = { agentKey, cgroups, oomScoreAdj, groups: new Map(), ipcs: new Map() };
+    const found = { agentKey, cgroups, oomScoreAdj, podByContainer: new Map(), ipcs: new Map() };
     return { connection, records, outputScript, images, snapshotter, directory, isolation, ...found };
   } catch (error) {
     connection.close();
@@ -102,7 +102,7 @@ export async function openSession(options: SessionOptions): Promise<Session> {
 }
 
 /** A container's cgroup path, relative to the hierarchy root. */
-export function cgroupPathOf({ cgroups, groups }: Session, id: string): string {
+export function cgroupPathOf({ cgroups, podByContainer: groups }: Session, id: string): string {
   const pod = groups.get(id);
   return `${pod === undefined ? cgroups.parent : podCgroup(pod)}/${id}`;
 }

@@ -31,7 +31,7 @@ export async function prepareStdio(session: Session, spec: ContainerSpec): Promi
   const script = join(dir, "output.sh");
   await writeFile(script, terminalScript(session.outputScript, files), { mode: 0o600 });
   return {
-    stdin: files.keyboard,
+    stdin: files.inputFifo,
     stdout: logUri(script, spec.sandbox),
     stderr: "",
     terminal: true,
@@ -39,10 +39,10 @@ export async function prepareStdio(session: Session, spec: ContainerSpec): Promi
 }
 
 /** A terminal has a single output stream. The stderr descriptor is redirected, because it would never reach EOF. */
-function terminalScript(outputScript: string, { keyboard, flushed }: TerminalFiles): string {
+function terminalScript(outputScript: string, { inputFifo, flushed }: TerminalFiles): string {
   return [
     "trap '' HUP PIPE TERM",
-    `exec 8<>${quote(keyboard)}`,
+    `exec 8<>${quote(inputFifo)}`,
     `/bin/sh ${quote(outputScript)} "$1" 4</dev/null`,
     `: 2>/dev/null >${quote(flushed)}`,
     "",

@@ -12,7 +12,7 @@ export interface ExitWatch {
   stop(): void;
 }
 
-export interface Watched {
+export interface WatchedTask {
   /** The shim's state directory; null if the agent receives the shim's messages. */
   readonly dir: string | null;
   /** Whether the task and its shim are running. Not called again after "ended". */
@@ -23,7 +23,7 @@ export interface Watched {
   onError(error: unknown): void;
 }
 
-export function watchExit(watched: Watched, clock: Clock): ExitWatch {
+export function watchExit(watched: WatchedTask, clock: Clock): ExitWatch {
   let [stopped, inspecting, rerun] = [false, false, false];
   let timer: Timer | undefined;
   const files = watched.dir === null ? undefined : watchDir(watched.dir, () => run());

@@ -44,13 +44,13 @@ import {
 import { findProgram } from "../programs.ts";
 import { RetainedStreams } from "../retained-streams.ts";
 import { SpawnThrottle } from "../spawn-throttle.ts";
-import { createTerminalFiles, openKeyboard, waitUntilFlushed } from "../terminals.ts";
+import { createTerminalFiles, openTerminalInput, waitUntilFlushed } from "../terminals.ts";
 import { assertEnoughGpus, assertValidSpec } from "../validate-spec.ts";
 import { linkMounts, linkVolumes, prepareVolumes } from "../volumes.ts";
 import { WAIT_STATUS_KILLED, waitStatusOfCode } from "../wait-status.ts";
 import { type AttachedPipes, attachedStreams, attachPipes, resize } from "./attached-streams.ts";
 import { ExecCommands } from "./exec-commands.ts";
-import { type ExitWatch, type Watched, watchExit } from "./exit-watch.ts";
+import { type ExitWatch, type WatchedTask, watchExit } from "./exit-watch.ts";
 import { networkPrefix } from "./network-prefix.ts";
 import {
   EXEC_DIR,
@@ -95,7 +95,7 @@ interface RuntimeState {
   /** The command line arguments of running processes, read once to find shims by their script path. */
   shims: Promise<ReadonlySet<string>> | undefined;
   readonly handler: (exit: ContainerExit) => void;
-  readonly inside: ExecCommands;
+  readonly execs: ExecCommands;
   readonly shimLauncher: ShimLauncher;
 }
 
@@ -140,23 +140,23 @@ class ProcessRuntime implements Runtime {
     }
     const tools = await findTools();
     const records = await openRecordStore(this.#directory);
-    const inside = new ExecCommands({
+    const execs = new ExecCommands({
       dir: join(this.#directory, EXEC_DIR),
       env: tools.env,
       clock: this.#clock,
       logger: this.#logger,
       onExit: handler,
     });
-    await inside.start();
-    const onEnded = (id: string) => this.#watches.get(asId<ContainerId>(id))?.inspect();
-    const shimLauncher = new ShimLauncher({ setsid: tools.setsid, clock: this.#clock, onEnded });
+    await execs.start();
+    const onExit = (id: string) => this.#watches.get(asId<ContainerId>(id))?.inspect();
+    const shimLauncher = new ShimLauncher({ setsid: tools.setsid, clock: this.#clock, onExit });
     const bootId = await readBootId();
     this.#state = {
       tools,
       records,
       bootId,
       handler,
-      inside,
+      execs,
       shimLauncher,
       shims: undefined,
       hierarchies: await usableHierarchies(this.#cgroupParent, this.#logger),
@@ -178,7 +178,7 @@ class ProcessRuntime implements Runtime {
     if (spec.inside !== undefined && spec.io === undefined) {
       const cgroups = await this.#parentCgroups(spec.inside, state);
       const command = this.#command(spec, state, program, identity, network);
-      return await state.inside.launch(spec.id, { ...command, cgroups, sandbox: spec.sandbox });
+      return await state.execs.launch(spec.id, { ...command, cgroups, sandbox: spec.sandbox });
     }
     const cgroups = await this.#cgroupsOf(spec, state);
     const inside = spec.inside === undefined ? {} : ({ inside: true } as const);
@@ -252,13 +252,13 @@ class ProcessRuntime implements Runtime {
   }
 
   terminalInput(id: ContainerId, pid: number): TerminalInput | undefined {
-    const keys = openKeyboard(this.#started().records.dirOf(id));
-    return keys && { keys, resize: (size) => resize(pid, size) };
+    const stdin = openTerminalInput(this.#started().records.dirOf(id));
+    return stdin && { stdin, resize: (size) => resize(pid, size) };
   }
 
   async signal(id: ContainerId, signal: "SIGTERM" | "SIGKILL"): Promise<void> {
     const state = this.#started();
-    if (state.inside.has(id)) return await state.inside.signal(id, signal);
+    if (state.execs.has(id)) return await state.execs.signal(id, signal);
     const task = this.#tasks.get(id) ?? (await readTask(id, state));
     if (task === undefined || task.launch.bootId !== state.bootId) return;
     this.#includeInScans(task);
@@ -272,7 +272,7 @@ class ProcessRuntime implements Runtime {
 
   async remove(id: ContainerId): Promise<void> {
     const state = this.#started();
-    if (state.inside.has(id)) return await state.inside.remove(id);
+    if (state.execs.has(id)) return await state.execs.remove(id);
     this.#watches.get(id)?.stop();
     this.#watches.delete(id);
     this.#streams.release(id);
@@ -303,7 +303,7 @@ class ProcessRuntime implements Runtime {
   async stop(): Promise<void> {
     const state = this.#state;
     this.#state = undefined;
-    state?.inside.stop();
+    state?.execs.stop();
     state?.shimLauncher.stop();
     for (const watch of this.#watches.values()) watch.stop();
     this.#watches.clear();
@@ -430,7 +430,7 @@ class ProcessRuntime implements Runtime {
     exitSource: ChildProcess | ShimLauncher | null,
   ): void {
     this.#tasks.set(id, task);
-    const watched: Watched = {
+    const watched: WatchedTask = {
       dir: exitSource instanceof ShimLauncher ? null : state.records.dirOf(id),
       inspect: async () => {
         const status = await this.#inspectTask(id, task, state);

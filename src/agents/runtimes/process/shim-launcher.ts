@@ -11,7 +11,7 @@ export interface ShimLauncherOptions {
   readonly setsid: string;
   readonly clock: Clock;
   /** Called when a shim reports that its command has exited. Not called for killed shims. */
-  readonly onEnded: (id: string) => void;
+  readonly onExit: (id: string) => void;
 }
 
 export interface ShimLaunch {
@@ -92,7 +92,7 @@ export class ShimLauncher {
     const pending = this.#pending.get(id);
     if (event === "ready") pending?.started();
     else if (pending !== undefined) pending.failed(`it exited with ${code}, see the task's stderr`);
-    else this.#options.onEnded(id);
+    else this.#options.onExit(id);
   }
 
   /**

@@ -73,13 +73,13 @@ const scriptArgs = (script: string) => ["-qfec", `/bin/sh ${quote(script)}`, "/d
 const TERMINAL_ENVIRONMENT = { PATH: process.env.PATH, SHELL: "/bin/sh" };
 
 /** The input FIFO is opened read-write, so that it does not reach EOF when the last client detaches. */
-function inTerminal(script: string, { keyboard, flushed }: TerminalFiles): readonly string[] {
+function inTerminal(script: string, { inputFifo, flushed }: TerminalFiles): readonly string[] {
   return [
     "-c",
     'shown=$1; keyboard=$2; shift 2; script "$@" <>"$keyboard"; : 2>/dev/null >"$shown"',
     "sh",
     flushed,
-    keyboard,
+    inputFifo,
     ...scriptArgs(script),
   ];
 }

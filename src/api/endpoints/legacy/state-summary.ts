@@ -45,29 +45,29 @@ class TaskCounts<RelatedId extends string> {
 }
 
 interface CountedAgent {
-  readonly inUse: AgentWithUsage;
-  readonly tally: TaskCounts<FrameworkId>;
+  readonly agentWithUsage: AgentWithUsage;
+  readonly taskCounts: TaskCounts<FrameworkId>;
 }
 
 export class StateSummary {
   readonly #cache = new PageCache();
 
   /** Clears the page cache. */
-  forget(): void {
-    this.#cache.forget();
+  clear(): void {
+    this.#cache.clear();
   }
 
   /** @param hostname the hostname of the responding master */
   *build(readView: ReadView, hostname: string): Steps<Chunks> {
     const { agents, usage } = yield* clusterUsage(readView);
-    const tallies = new Map<AgentId, TaskCounts<FrameworkId>>();
+    const countsByAgent = new Map<AgentId, TaskCounts<FrameworkId>>();
     const frameworks: object[] = [];
     for (const framework of readView.frameworks) {
       const frameworkCounts = new TaskCounts<AgentId>();
       for (const task of tasksOf(readView, framework)) {
         const { state, agentId } = readView.readTask(task);
         frameworkCounts.add(state, agentId);
-        tallyOf(tallies, agentId).add(state, framework.id);
+        countsOf(countsByAgent, agentId).add(state, framework.id);
         yield;
       }
       readView.leave(framework);
@@ -80,8 +80,11 @@ export class StateSummary {
     }
     const counted = agents
       .filter(({ agent }) => isReachable(agent))
-      .map((inUse) => ({ inUse, tally: tallyOf(tallies, inUse.agent.id) }));
-    const slaves = yield* this.#cache.of(readView.agentsKey, counted, AGENTS);
+      .map((agentWithUsage) => ({
+        agentWithUsage,
+        taskCounts: countsOf(countsByAgent, agentWithUsage.agent.id),
+      }));
+    const slaves = yield* this.#cache.pagesOf(readView.agentsKey, counted, AGENTS);
     return spliceLists({ hostname, slaves: [], frameworks }, { slaves });
   }
 }
@@ -92,28 +95,31 @@ function* tasksOf(readView: ReadView, framework: Framework): Generator<Task, voi
   yield* readView.completedTasksOf(framework);
 }
 
-function tallyOf(tallies: Map<AgentId, TaskCounts<FrameworkId>>, id: AgentId): TaskCounts<FrameworkId> {
-  const existing = tallies.get(id);
+function countsOf(
+  countsByAgent: Map<AgentId, TaskCounts<FrameworkId>>,
+  id: AgentId,
+): TaskCounts<FrameworkId> {
+  const existing = countsByAgent.get(id);
   if (existing !== undefined) return existing;
   const created = new TaskCounts<FrameworkId>();
-  tallies.set(id, created);
+  countsByAgent.set(id, created);
   return created;
 }
 
 const AGENT_LIST_KIND = agentListKind(() => "");
 
 const AGENTS: ListKind<CountedAgent, CountedAgent> = {
-  key: ({ inUse }) => inUse.key,
+  key: ({ agentWithUsage }) => agentWithUsage.key,
   read: (agent) => agent,
-  dependencies: ({ inUse, tally }) => [
-    ...Object.values(tally.counts()),
-    ...tally.relatedIds,
-    ...AGENT_LIST_KIND.dependencies(inUse),
+  dependencies: ({ agentWithUsage, taskCounts }) => [
+    ...Object.values(taskCounts.counts()),
+    ...taskCounts.relatedIds,
+    ...AGENT_LIST_KIND.dependencies(agentWithUsage),
   ],
-  encode: ({ inUse, tally }) =>
+  encode: ({ agentWithUsage, taskCounts }) =>
     encodeListItem({
-      ...agentJson(inUse.agent, inUse.usage),
-      ...tally.counts(),
-      framework_ids: [...tally.relatedIds],
+      ...agentJson(agentWithUsage.agent, agentWithUsage.usage),
+      ...taskCounts.counts(),
+      framework_ids: [...taskCounts.relatedIds],
     }),
 };

@@ -34,9 +34,9 @@ export class LegacyState {
   }
 
   /** Clears the page caches. */
-  forget(): void {
-    this.#cache.forget();
-    this.#fullAgentsCache.forget();
+  clear(): void {
+    this.#cache.clear();
+    this.#fullAgentsCache.clear();
   }
 
   *build(readView: ReadView): Steps<Chunks> {
@@ -44,7 +44,7 @@ export class LegacyState {
     const cluster = yield* clusterUsage(readView);
     const agents = cluster.agents.filter(({ agent }) => isReachable(agent));
     const active = agents.filter(({ agent }) => isOfferable(agent)).length;
-    const slaves = yield* this.#cache.of(
+    const slaves = yield* this.#cache.pagesOf(
       readView.agentsKey,
       agents,
       agentListKind(({ agent, usage }) => encodeListItem(agentJson(agent, usage))),
@@ -69,26 +69,26 @@ export class LegacyState {
     return spliceLists(json, { slaves, frameworks, completed_frameworks });
   }
 
-  /** @param wantedId selects one agent; null selects all */
-  *slaves(readView: ReadView, wantedId: string | null): Steps<Chunks> {
+  /** @param selectedId selects one agent; null selects all */
+  *slaves(readView: ReadView, selectedId: string | null): Steps<Chunks> {
     const { agents } = yield* clusterUsage(readView);
     const reachable = agents.filter(({ agent }) => isReachable(agent));
     const slaves =
-      wantedId === null
-        ? yield* this.#fullAgentsCache.of(readView.agentsKey, reachable, FULL_AGENTS)
+      selectedId === null
+        ? yield* this.#fullAgentsCache.pagesOf(readView.agentsKey, reachable, FULL_AGENTS)
         : yield* encodeUncached(
-            reachable.filter(({ agent }) => agent.id === wantedId),
+            reachable.filter(({ agent }) => agent.id === selectedId),
             FULL_AGENTS,
           );
     return spliceLists({ slaves: [], recovered_slaves: [] }, { slaves });
   }
 
-  /** @param wantedId selects one framework; null selects all */
-  *frameworks(readView: ReadView, wantedId: string | null): Steps<Chunks> {
+  /** @param selectedId selects one framework; null selects all */
+  *frameworks(readView: ReadView, selectedId: string | null): Steps<Chunks> {
     const cluster = yield* clusterUsage(readView);
-    const isWanted = ({ id }: Framework) => wantedId === null || id === wantedId;
+    const isSelected = ({ id }: Framework) => selectedId === null || id === selectedId;
     const [active, completed] = [readView.frameworks, readView.completedFrameworks].map((all) =>
-      all.filter(isWanted),
+      all.filter(isSelected),
     );
     const frameworks = yield* this.#frameworks(readView, cluster, active ?? []);
     const completed_frameworks = yield* this.#frameworks(readView, cluster, completed ?? []);
@@ -108,7 +108,7 @@ export class LegacyState {
           readView.unreachableTasksOf(framework),
         ),
         completed_tasks: yield* this.#tasks(readView, completedTasks, readView.completedTasksOf(framework)),
-        offers: yield* this.#cache.of(list, cluster.offers.get(framework.id) ?? [], OFFERS),
+        offers: yield* this.#cache.pagesOf(list, cluster.offers.get(framework.id) ?? [], OFFERS),
       };
       const json = frameworkJson(
         framework,
@@ -123,7 +123,7 @@ export class LegacyState {
   }
 
   #tasks(readView: ReadView, list: object, tasks: readonly Task[]): Steps<Chunks> {
-    return this.#cache.of(
+    return this.#cache.pagesOf(
       list,
       tasks,
       taskListKind(readView, (task) => encodeListItem(taskJson(task))),

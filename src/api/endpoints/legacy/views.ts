@@ -19,7 +19,7 @@ import { agentTotal } from "../../../state/agent-resources.ts";
 import { isOfferable } from "../../../state/evolve/availability.ts";
 import type { Agent, Executor, Framework, Offer, Task } from "../../../state/model.ts";
 import { constraintsToWire } from "../../convert/constraints.ts";
-import { agentParts } from "../../convert/offers.ts";
+import { passThroughAgentFields } from "../../convert/offers.ts";
 import { resourcesToWire } from "../../convert/resources.ts";
 import { statusToWire } from "../../convert/statuses.ts";
 import { secondsOf } from "../../convert/times.ts";
@@ -41,7 +41,7 @@ function drainFields(agent: Agent): Json {
 export function agentJson(agent: Agent, usage: Usage): Json {
   const { id, spec, registeredAt, reregisteredAt } = agent;
   const total = agentTotal(agent);
-  const { domain } = agentParts(spec);
+  const { domain } = passThroughAgentFields(spec);
   return {
     id,
     hostname: spec.hostname,

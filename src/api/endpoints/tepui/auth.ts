@@ -45,12 +45,12 @@ export async function canI(
   context: ApiContext,
   { body, principal: requester, target }: PathRequest,
 ): Promise<Reply> {
-  const { words, as } = parseJsonFields(body);
+  const { words: args, as } = parseJsonFields(body);
   const principal =
     as === undefined || requester === null ? requester : principalFromCertificate(context, as);
   if (principal === null && requester !== null)
     return text(401, "The certificate is revoked, or names an unknown role");
-  const query = Array.isArray(words) && words.every(isString) ? parsePermissionQuery(words) : null;
+  const query = Array.isArray(args) && args.every(isString) ? parsePermissionQuery(args) : null;
   if (query === null) return badRequest(`Expecting a query such as: ${QUERY_EXAMPLES.join("; ")}`);
   const object = resolveObject(context.master.state(), query);
   if (object === null)

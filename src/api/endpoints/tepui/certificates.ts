@@ -38,14 +38,14 @@ export const issueCertificate: EndpointHandler = async (context, pathRequest, { 
   return await replyToOutcome(context, outcome, text(200, signed.value), pathRequest.target);
 };
 
-export function certificates(context: ApiContext, { target }: PathRequest): Promise<Reply> {
+export function listCertificates(context: ApiContext, { target }: PathRequest): Promise<Reply> {
   const { certificates: active, revokedCertificates, agents } = context.master.state();
   const agentOf = new Map([...agents.values()].map(({ id, holder }) => [holder, id]));
-  const existing = [...active.values(), ...revokedCertificates.values()].map((each) => ({
+  const all = [...active.values(), ...revokedCertificates.values()].map((each) => ({
     ...each,
     agentId: agentOf.get(each.name) ?? null,
   }));
-  const unexpired = existing.filter(({ expiresAt }) => expiresAt > context.clock.wallMs());
+  const unexpired = all.filter(({ expiresAt }) => expiresAt > context.clock.wallMs());
   return confirmReply(context, legacyJson(JSON.stringify({ certificates: unexpired }), null), target);
 }
 

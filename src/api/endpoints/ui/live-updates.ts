@@ -21,15 +21,15 @@ const HEADERS = ["Content-Type", "text/event-stream", "Cache-Control", "no-store
 
 export class LiveUpdates {
   readonly #history: HistoryService;
-  readonly #basics: BaseContext;
+  readonly #context: BaseContext;
   readonly #backlog: Backlog;
   readonly #clients = new Set<EventStream>();
   #unfollow: () => void = () => undefined;
   #heartbeat: Timer | null = null;
 
-  constructor(history: HistoryService, basics: BaseContext, backlog: Backlog) {
+  constructor(history: HistoryService, context: BaseContext, backlog: Backlog) {
     this.#history = history;
-    this.#basics = basics;
+    this.#context = context;
     this.#backlog = backlog;
   }
 
@@ -46,7 +46,7 @@ export class LiveUpdates {
     });
     this.#clients.add(client);
     if (this.#clients.size === 1) this.#start();
-    client.open(HEADERS, this.#basics.date(), [this.#record({})]);
+    client.open(HEADERS, this.#context.date(), [this.#record({})]);
     return null;
   }
 
@@ -76,12 +76,12 @@ export class LiveUpdates {
   }
 
   #scheduleHeartbeat(): void {
-    this.#heartbeat = this.#basics.clock.after(HEARTBEAT_MS, () => this.#broadcast({}));
+    this.#heartbeat = this.#context.clock.after(HEARTBEAT_MS, () => this.#broadcast({}));
   }
 
   #record(changes: object): Buffer {
     return Buffer.from(
-      `data: ${JSON.stringify({ ...changes, leader: this.#basics.master.status().leader })}\n\n`,
+      `data: ${JSON.stringify({ ...changes, leader: this.#context.master.status().leader })}\n\n`,
     );
   }
 }

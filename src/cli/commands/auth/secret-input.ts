@@ -7,16 +7,16 @@ import { Interrupted } from "../../../host/exit-codes.ts";
 import { print, prompt } from "../../output/terminal.ts";
 
 /** @throws Interrupted on Ctrl-C, Error if the input is empty */
-export async function readSecret(question: string): Promise<string> {
+export async function readSecret(promptText: string): Promise<string> {
   const secret = process.stdin.isTTY
-    ? await promptWithoutEcho(question)
+    ? await promptWithoutEcho(promptText)
     : (await text(process.stdin)).replace(/\r?\n$/, "");
   if (secret === "") throw new Error("no value given: type it at the prompt or pipe it to standard input");
   return secret;
 }
 
-async function promptWithoutEcho(question: string): Promise<string> {
-  prompt(question);
+async function promptWithoutEcho(promptText: string): Promise<string> {
+  prompt(promptText);
   const output = new Writable({ write: (_bytes, _encoding, done) => done() });
   const terminal = createInterface({ input: process.stdin, output, terminal: true });
   try {

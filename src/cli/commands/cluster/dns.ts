@@ -65,12 +65,12 @@ async function list(filters: readonly string[], flags: OperatorFlags): Promise<v
 
 /** One row for all instances of a task. An unhealthy instance is listed under its per-task name. */
 export function toDnsRows({ frameworks }: EnumerateResponse): readonly DnsRow[] {
-  const places = new Map<string, Set<string>>();
+  const addressesByName = new Map<string, Set<string>>();
   for (const { records } of frameworks.flatMap(({ tasks }) => tasks)) {
     const [first] = records;
     if (first === undefined || first.rtype === "SRV") continue;
-    const known = places.get(first.name) ?? new Set();
-    places.set(first.name, known);
+    const known = addressesByName.get(first.name) ?? new Set();
+    addressesByName.set(first.name, known);
     const ports = portsOf(first.name, records);
     for (const { host, rtype } of records.filter(({ name }) => name === first.name)) {
       if (rtype === "SRV") continue;
@@ -78,7 +78,7 @@ export function toDnsRows({ frameworks }: EnumerateResponse): readonly DnsRow[] 
       for (const port of ports) known.add(formatAddress({ host, port }));
     }
   }
-  return [...places]
+  return [...addressesByName]
     .map(([name, all]) => ({ name: name.replace(/\.$/, ""), places: [...all].sort() }))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 }

@@ -168,22 +168,22 @@ async function put(store: string, key: string, argument: string | undefined, fla
     flags.secret === true
       ? ({ value: await readSecret(`Value of ${key}: `), secret: true } as const)
       : (argument ?? (await text(process.stdin)).replace(/\r?\n$/, ""));
-  await change(store, { put: { [key]: value }, ...expected(key, flags) }, flags);
+  await applyChange(store, { put: { [key]: value }, ...expectedVersion(key, flags) }, flags);
 }
 
 async function remove(store: string, keys: readonly string[], flags: StoreFlags): Promise<void> {
-  await change(store, { delete: keys }, flags);
+  await applyChange(store, { delete: keys }, flags);
 }
 
 async function watch(store: string, prefix: string | undefined, flags: StoreFlags): Promise<void> {
   for await (const event of openStore(store, flags).watch(prefix)) print(JSON.stringify(event));
 }
 
-function expected(key: string, { expect }: PutFlags): Pick<StoreChange, "expect"> {
+function expectedVersion(key: string, { expect }: PutFlags): Pick<StoreChange, "expect"> {
   return expect === undefined ? {} : { expect: { [key]: expect } };
 }
 
-async function change(store: string, update: StoreChange, flags: StoreFlags): Promise<void> {
+async function applyChange(store: string, update: StoreChange, flags: StoreFlags): Promise<void> {
   const result = await openStore(store, flags).change(update);
   if (result.ok) {
     if (flags.json === true) printJson(result.value);

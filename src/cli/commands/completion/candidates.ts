@@ -13,10 +13,10 @@ export interface ListedCommand {
 /** @param words the arguments after `tepui`; the last one is being completed and may be empty */
 export async function findCandidates(
   commands: readonly ListedCommand[],
-  words: readonly string[],
+  args: readonly string[],
 ): Promise<readonly Candidate[]> {
-  const prefix = words.at(-1) ?? "";
-  const found = await allCandidates(commands, words.slice(0, -1), prefix);
+  const prefix = args.at(-1) ?? "";
+  const found = await allCandidates(commands, args.slice(0, -1), prefix);
   return found.filter(({ word }) => word.startsWith(prefix));
 }
 
@@ -49,11 +49,11 @@ const HELP_FLAG = { word: "--help", description: "show help" };
 /** Returns the subcommand that the arguments select, and the remaining arguments. */
 function resolveSubcommand(
   command: Command,
-  words: readonly string[],
+  args: readonly string[],
 ): { readonly command: Command; readonly rest: readonly string[] } {
-  const at = words.findIndex((word) => !word.startsWith("-"));
-  const child = command.commands.find((each) => [each.name(), ...each.aliases()].includes(words[at] ?? ""));
-  return child === undefined ? { command, rest: words } : resolveSubcommand(child, words.slice(at + 1));
+  const at = args.findIndex((word) => !word.startsWith("-"));
+  const child = command.commands.find((each) => [each.name(), ...each.aliases()].includes(args[at] ?? ""));
+  return child === undefined ? { command, rest: args } : resolveSubcommand(child, args.slice(at + 1));
 }
 
 function matchesOption({ short, long }: Option, word: string | undefined): boolean {

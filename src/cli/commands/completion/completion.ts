@@ -13,20 +13,20 @@ export function completionCommand(commands: readonly ListedCommand[]): Command {
     .description("Print a script that completes commands, flags, and names from the running cluster.")
     .addArgument(new Argument("<shell>", "shell to print the script for").choices(SHELLS))
     .argument("[words...]", "used by the script: the command line to complete, after --")
-    .action((shell: Shell, words: readonly string[]) => complete(commands, shell, words));
+    .action((shell: Shell, args: readonly string[]) => complete(commands, shell, args));
 }
 
 async function complete(
   commands: readonly ListedCommand[],
   shell: Shell,
-  words: readonly string[],
+  args: readonly string[],
 ): Promise<void> {
-  if (words.length === 0) {
+  if (args.length === 0) {
     print(SCRIPTS[shell].trim().split("\n"));
     return;
   }
-  const { findCandidates: candidatesFor } = await import("./candidates.ts");
-  const candidates = await candidatesFor(commands, shell === "bash" ? words.map(unescapeBash) : words);
+  const { findCandidates } = await import("./candidates.ts");
+  const candidates = await findCandidates(commands, shell === "bash" ? args.map(unescapeBash) : args);
   print(candidates.map((candidate) => FORMATTERS[shell](candidate)));
   // Do not wait for pending requests to an unresponsive master.
   process.exit();

@@ -253,7 +253,7 @@ function toRuntimeConfig(flags: AgentFlags): Parameters<typeof runAgent>[0]["run
     registryHosts: flags.registryHosts,
     dockerConfig: flags.dockerConfig ?? null,
     isolation: toIsolation(flags),
-    collection:
+    imageGc:
       flags.imageDiskHeadroom === undefined
         ? null
         : {

@@ -50,7 +50,7 @@ export const masterAccessSettings: readonly Setting[] = [
       `rules that map claims to roles, such as groups:admins=admin,*=operator. Roles: ${PRINCIPAL_ROLES.join(", ")}. ` +
       "The first match wins; users without a match are viewers",
     separator: ",",
-    parse: (text) => validated(text, roleRuleFlag),
+    parse: (text) => validated(text, parseRoleRuleFlag),
   },
   authenticationSetting("frameworks", "frameworks"),
   {
@@ -135,7 +135,7 @@ export function toMasterAccessConfig(flags: MasterAccessFlags): MasterAccessConf
       ...toAccessPaths(flags.credentials, flags),
       ...(flags.rateLimits === undefined ? {} : { rateLimits: flags.rateLimits }),
     },
-    asks: {
+    requiresAuthentication: {
       readonly: isEnabled(flags.authenticateHttpReadonly, hasAuthMethod),
       readwrite: isEnabled(flags.authenticateHttpReadwrite, hasAuthMethod),
       frameworks: isEnabled(flags.authenticateHttpFrameworks, hasAuthMethod),
@@ -154,7 +154,7 @@ function toOidcSettings({
   if (oidcIssuer === undefined && oidcClientId === undefined) return null;
   if (oidcIssuer === undefined || oidcClientId === undefined)
     throw new Error("--oidc-issuer and --oidc-client-id must be set together");
-  const roles = oidcRoles.map(roleRuleFlag);
+  const roles = oidcRoles.map(parseRoleRuleFlag);
   return { issuer: oidcIssuer, clientId: oidcClientId.trim(), principal: oidcPrincipal.trim(), roles };
 }
 
@@ -165,7 +165,7 @@ function parseIssuer(text: string): string {
   throw new InvalidArgumentError("It must start with https://.");
 }
 
-function roleRuleFlag(text: string): RoleRule {
+function parseRoleRuleFlag(text: string): RoleRule {
   const rule = parseRoleRule(text);
   if (rule !== null) return rule;
   throw new InvalidArgumentError(
@@ -179,7 +179,7 @@ export function toAgentAccessConfig(flags: AgentAccessFlags): AgentAccessConfig 
   return {
     paths: toAccessPaths(httpCredentials, flags),
     ...(credential === undefined ? {} : { credential }),
-    asks: {
+    requiresAuthentication: {
       readonly: isEnabled(flags.authenticateHttpReadonly, hasAuthMethod),
       readwrite: isEnabled(flags.authenticateHttpReadwrite, hasAuthMethod),
       executor: isEnabled(flags.authenticateHttpExecutors, hasAuthMethod),

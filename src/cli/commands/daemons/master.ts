@@ -217,7 +217,7 @@ async function run(flags: MasterFlags): Promise<void> {
     snapshotIntervalEntries: flags.snapshotInterval,
     archive: { bytesMax: flags.logArchiveBytes, ageMsMax: flags.logArchiveAge * 1000 },
     exportRedis: flags.exportRedis ?? null,
-    names: toDnsConfig(flags),
+    dns: toDnsConfig(flags),
     allowedHosts: parseAllowedHosts(flags.allowedHosts ?? []),
     allowJsonp: flags.allowJsonp === true,
     access: toMasterAccessConfig(flags),

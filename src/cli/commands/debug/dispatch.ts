@@ -92,7 +92,7 @@ async function candidates(session: DebugSession, before: string, word: string): 
 async function objectNames({ history, at }: DebugSession, kind: string): Promise<readonly string[]> {
   const table = findTableBySingular(kind);
   const column = ["name", "host"].find((each) => table?.columns.includes(each)) ?? "id";
-  return await history.past.readState(at, (state) => [
+  return await history.log.readState(at, (state) => [
     ...new Set([...(table?.rows(state) ?? [])].map((row) => quoted(String(row.cell(column))))),
   ]);
 }

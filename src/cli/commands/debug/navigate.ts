@@ -22,8 +22,8 @@ export async function step(session: DebugSession, direction: 1 | -1, rest: strin
   const count = rest.trim() === "" ? 1 : Number(rest);
   if (!Number.isSafeInteger(count) || count < 1)
     throw new Error("the number of entries must be a positive integer, such as 10");
-  const { past } = session.history;
-  const entries = direction === 1 ? entriesAfter(past, session.at) : entriesUpTo(past, session.at - 1);
+  const { log } = session.history;
+  const entries = direction === 1 ? entriesAfter(log, session.at) : entriesUpTo(log, session.at - 1);
   let found: IndexedEntry | null = null;
   let steps = 0;
   for await (const entry of entries) {
@@ -47,7 +47,7 @@ export async function moveToEntry(
 function endOfLogReply({ history, at }: DebugSession, direction: 1 | -1): Reply {
   const text =
     direction === 1
-      ? `Reached the end of the log (entry ${history.past.last}).`
+      ? `Reached the end of the log (entry ${history.log.last}).`
       : "Reached the start of the log.";
   return { json: null, lines: [`${text} Current position: ${at}.`], isNotFound: true };
 }
@@ -60,7 +60,7 @@ export async function moveToIndex(
   const entry = await entryAt(session, index);
   if (entry !== null) return await moveToEntry(session, entry, undefined, note);
   session.at = index;
-  const wall = await session.history.past.readState(index, (state) => state.wall);
+  const wall = await session.history.log.readState(index, (state) => state.wall);
   return {
     json: { index, time: formatTime(wall), events: [] },
     lines: [
@@ -77,26 +77,28 @@ export async function runToBreakpoint(
   direction: 1 | -1,
   rest: string,
 ): Promise<Reply> {
-  const { past } = session.history;
-  const stops: readonly NumberedBreakpoint[] =
+  const { log } = session.history;
+  const breakpoints: readonly NumberedBreakpoint[] =
     rest.trim() === "" ? [...session.breakpoints.values()] : [await parseBreakpoint(session, rest)];
-  const hit = stops.length === 0 ? null : await findBreakpointHit(past, session.at, direction, stops);
+  const hit =
+    breakpoints.length === 0 ? null : await findBreakpointHit(log, session.at, direction, breakpoints);
   if (hit === null) {
     if (rest.trim() !== "")
       return { json: null, lines: [`No match. Current position: ${session.at}.`], isNotFound: true };
-    session.at = direction === 1 ? past.last : past.first;
+    session.at = direction === 1 ? log.last : log.first;
     return endOfLogReply(session, direction);
   }
-  const stop = stops[hit.stop];
+  const breakpoint = breakpoints[hit.stop];
   const entry = await entryAt(session, hit.index);
-  if (entry === null || stop === undefined) throw new Error(`entry ${hit.index} is no longer in the log`);
+  if (entry === null || breakpoint === undefined)
+    throw new Error(`entry ${hit.index} is no longer in the log`);
   const note =
     hit.change === null
       ? []
-      : [`${stop.watched?.text}: ${hit.change.from ?? "none"} → ${hit.change.to ?? "none"}`];
-  return await moveToEntry(session, entry, matchingEvents(entry, stop), [
+      : [`${breakpoint.watched?.text}: ${hit.change.from ?? "none"} → ${hit.change.to ?? "none"}`];
+  return await moveToEntry(session, entry, matchingEvents(entry, breakpoint), [
     ...note,
-    ...(rest.trim() === "" ? [`breakpoint: ${stop.text}`] : []),
+    ...(rest.trim() === "" ? [`breakpoint: ${breakpoint.text}`] : []),
   ]);
 }
 
@@ -106,14 +108,14 @@ function matchingEvents({ content }: IndexedEntry, { events }: Breakpoint): Read
   );
 }
 
-export function addBreakpoint(session: DebugSession, stop: NumberedBreakpoint): Reply {
+export function addBreakpoint(session: DebugSession, breakpoint: NumberedBreakpoint): Reply {
   const number = maxOf(session.breakpoints.keys(), 0) + 1;
-  session.breakpoints.set(number, stop);
-  return { json: { number, text: stop.text }, lines: [`${number}  ${stop.text}`] };
+  session.breakpoints.set(number, breakpoint);
+  return { json: { number, text: breakpoint.text }, lines: [`${number}  ${breakpoint.text}`] };
 }
 
-export function listBreakpoints({ breakpoints: stops }: DebugSession): Reply {
-  const all = [...stops].map(([number, { text }]) => ({ number, text }));
+export function listBreakpoints({ breakpoints }: DebugSession): Reply {
+  const all = [...breakpoints].map(([number, { text }]) => ({ number, text }));
   const lines = all.map(({ number, text }) => `${number}  ${text}`);
   return {
     json: all,

@@ -30,11 +30,11 @@ export async function runPrompt(
   if (isInteractive) {
     lines.on("history", (history: readonly string[]) => void writeHistory(history));
     lines.on("SIGINT", () => onInterrupt(lines, cancellation));
-    const { past } = session.history;
+    const { log } = session.history;
     show(await showOverview(session));
     show({
       json: null,
-      lines: [`Loaded entries ${past.first + 1} to ${past.last}. Type "help" for a list of commands.`],
+      lines: [`Loaded entries ${log.first + 1} to ${log.last}. Type "help" for a list of commands.`],
     });
   }
   const prompt = (): void => {

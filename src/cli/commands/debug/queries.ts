@@ -28,14 +28,14 @@ const DEFAULT_EVENT_COUNT = 20;
 
 export async function printValue(session: DebugSession, rest: string): Promise<Reply> {
   const expression = requireExpression(session, rest);
-  const value = await session.history.past.readState(session.at, (state) => expression.evaluate(state));
+  const value = await session.history.log.readState(session.at, (state) => expression.evaluate(state));
   return { json: value, lines: [String(value ?? "none")] };
 }
 
 export async function explainWaiting(session: DebugSession, rest: string): Promise<Reply> {
   const [subject = "", needs] = splitArguments(rest);
   const query = { at: queryPosition(session), subject, ...(needs === undefined ? {} : { needs }) };
-  const { status, value } = await session.history.ask({ path: "why", query });
+  const { status, value } = await session.history.query({ path: "why", query });
   if (status !== 200 || !Array.isArray(value)) throw new Error(String(value));
   const reports = value as readonly { readonly text: readonly string[] }[];
   return {
@@ -47,13 +47,13 @@ export async function explainWaiting(session: DebugSession, rest: string): Promi
 }
 
 export async function diffPositions(session: DebugSession, rest: string): Promise<Reply> {
-  const { past } = session.history;
+  const { log } = session.history;
   const [from, to] = await Promise.all(splitArguments(rest).map((word) => resolvePosition(session, word)));
-  const before = from ?? Math.max(past.first, session.at - 1);
+  const before = from ?? Math.max(log.first, session.at - 1);
   const after = to ?? session.at;
   const differences = diffSummaries(
-    await past.readState(before, summarizeState),
-    await past.readState(after, summarizeState),
+    await log.readState(before, summarizeState),
+    await log.readState(after, summarizeState),
   );
   const lines = differences.map(formatDifference);
   const head = `From ${before} to ${after}`;
@@ -68,7 +68,7 @@ export async function listEvents(session: DebugSession, rest: string): Promise<R
   const limit = count === undefined ? DEFAULT_EVENT_COUNT : Number(count);
   const test = await parseEventFilter(session, filter);
   const found: EventView[] = [];
-  for await (const entry of entriesUpTo(session.history.past, session.at)) {
+  for await (const entry of entriesUpTo(session.history.log, session.at)) {
     const matches = entry.content.events.map((event) => test === null || matchesEvent(event, test));
     if (matches.includes(true))
       pushAll(
@@ -92,17 +92,17 @@ export async function listEvents(session: DebugSession, rest: string): Promise<R
 }
 
 export async function bisectCondition(session: DebugSession, rest: string): Promise<Reply> {
-  const { past } = session.history;
+  const { log } = session.history;
   const [, condition = "", from, to] = /^(.*?)(?:\s+from\s+(\S+))?(?:\s+to\s+(\S+))?\s*$/s.exec(rest) ?? [];
   const expression = requireExpression(session, condition);
   const [start, last] = [
-    from === undefined ? past.first : await resolvePosition(session, from),
-    to === undefined ? past.last : await resolvePosition(session, to),
+    from === undefined ? log.first : await resolvePosition(session, from),
+    to === undefined ? log.last : await resolvePosition(session, to),
   ];
   if (start >= last) throw new Error(`there are no entries between ${start} and ${last}`);
-  const found = await bisect(past, expression, start, last);
+  const found = await bisect(log, expression, start, last);
   if (found === null) {
-    const value = await past.readState(last, (state) => expression.evaluate(state));
+    const value = await log.readState(last, (state) => expression.evaluate(state));
     const text = `The condition is ${Boolean(value)} throughout entries ${start} to ${last}.`;
     return { json: null, lines: [text], isNotFound: true };
   }
@@ -114,13 +114,13 @@ export async function bisectCondition(session: DebugSession, rest: string): Prom
 }
 
 export async function exportEntries(session: DebugSession, rest: string): Promise<Reply> {
-  const { past, dataDirectory } = session.history;
+  const { log, dataDirectory } = session.history;
   const [file, ...positions] = splitArguments(rest);
   if (file === undefined) throw new Error("a file name is required, such as: export slice.tepui 800 812");
   const [from, to] = await Promise.all(positions.map((word) => resolvePosition(session, word)));
-  const first = Math.max(past.first + 1, from ?? session.at);
+  const first = Math.max(log.first + 1, from ?? session.at);
   const last = Math.max(first, to ?? session.at);
-  const state = first === 1 ? null : await past.readState(first - 1, encodeSnapshot);
+  const state = first === 1 ? null : await log.readState(first - 1, encodeSnapshot);
   const { bytes } = await exportSlice(dataDirectory, file, { first, last, state });
   return {
     json: { file, first, last, bytes },

@@ -53,7 +53,7 @@ export async function startDebugSession(
     source,
     history,
     names: new DisplayNames(),
-    at: history.past.last,
+    at: history.log.last,
     breakpoints: new Map(),
     bisection: { good: null, bad: null },
   };
@@ -64,7 +64,7 @@ export async function startDebugSession(
 
 /** Collects the names of the frameworks and agents at the current position. */
 export async function collectNames({ history, names, at }: DebugSession): Promise<void> {
-  await history.past.readState(at, (state) => names.addFrom(state));
+  await history.log.readState(at, (state) => names.addFrom(state));
 }
 
 export const POSITION_HELP =
@@ -72,30 +72,30 @@ export const POSITION_HELP =
 
 /** Resolves a position to an entry index. @throws Error that lists the valid forms */
 export async function resolvePosition({ history, at }: DebugSession, text: string): Promise<number> {
-  const { past } = history;
+  const { log } = history;
   const named: Readonly<Record<string, number>> = {
-    first: past.first,
-    last: past.last,
-    end: past.last,
+    first: log.first,
+    last: log.last,
+    end: log.last,
     here: at,
   };
   const name = Object.hasOwn(named, text) ? named[text] : undefined;
   if (name !== undefined) return name;
-  if (/^[+-]\d{1,12}$/.test(text)) return clampToLog(past, at + Number(text));
-  const end = await past.readState(past.last, ({ wall }) => wall);
+  if (/^[+-]\d{1,12}$/.test(text)) return clampToLog(log, at + Number(text));
+  const end = await log.readState(log.last, ({ wall }) => wall);
   const position = parsePosition(text, end);
   if (position.kind === "time") return await history.indexAt(position.ms);
-  if (position.index < past.first || position.index > past.last)
-    throw new Error(`position out of range: the log has entries ${past.first} to ${past.last}`);
+  if (position.index < log.first || position.index > log.last)
+    throw new Error(`position out of range: the log has entries ${log.first} to ${log.last}`);
   return position.index;
 }
 
 /** The current position for history queries, which do not accept a position before the first entry. */
 export function queryPosition({ history, at }: DebugSession): string {
-  return String(Math.max(at, history.past.first + 1));
+  return String(Math.max(at, history.log.first + 1));
 }
 
-function clampToLog({ first, last }: OfflineHistory["past"], index: number): number {
+function clampToLog({ first, last }: OfflineHistory["log"], index: number): number {
   return Math.min(Math.max(index, first), last);
 }
 
@@ -109,7 +109,7 @@ function parsePosition(text: string, end: number) {
 
 /** @throws Error if the expression is invalid */
 export function requireExpression({ history }: DebugSession, text: string): Expression {
-  const read = parseExpression(text, history.past.matchTaskName);
+  const read = parseExpression(text, history.log.matchTaskName);
   if (read.ok) return read.value;
   throw new Error(`${text.trim() === "" ? "" : `"${text.trim()}": `}${read.error}`);
 }
@@ -131,24 +131,24 @@ export async function parseBreakpoint(session: DebugSession, text: string): Prom
 
 /** Null if the filter is empty. */
 export async function parseEventFilter(session: DebugSession, text: string): Promise<EventFilter | null> {
-  const words = splitArguments(text).filter((word) => word !== "event");
-  const about: ReadonlySet<string>[] = [];
+  const terms = splitArguments(text).filter((word) => word !== "event");
+  const idSets: ReadonlySet<string>[] = [];
   const rest: string[] = [];
-  for (let i = 0; i < words.length; i++) {
-    const word = words[i] ?? "";
-    const name = words[i + 1];
+  for (let i = 0; i < terms.length; i++) {
+    const word = terms[i] ?? "";
+    const name = terms[i + 1];
     const table = findTableBySingular(word);
     if (table === undefined || name === undefined) rest.push(word.toLowerCase());
     else {
-      about.push(await resolveIds(session, table, name));
+      idSets.push(await resolveIds(session, table, name));
       i++;
     }
   }
-  const lineOf = (event: Event): string => {
+  const formatEvent = (event: Event): string => {
     const line = describeEvent(event);
     return `${line}\n${session.names.substitute(line)}`;
   };
-  return words.length === 0 ? null : { about, words: rest, formatEvent: lineOf };
+  return terms.length === 0 ? null : { about: idSets, substrings: rest, formatEvent: formatEvent };
 }
 
 /** Splits at whitespace, except inside quotes. */
@@ -165,12 +165,12 @@ async function resolveIds(
   table: Table,
   name: string,
 ): Promise<ReadonlySet<string>> {
-  const { past } = history;
+  const { log } = history;
   const ids = new Set<string>([name]);
-  for (const index of new Set([at, past.last])) {
-    await past.readState(index, (state) => {
+  for (const index of new Set([at, log.last])) {
+    await log.readState(index, (state) => {
       for (const row of table.rows(state))
-        if (row.hasName(name, past.matchTaskName)) ids.add(String(row.cell("id") ?? row.cell("name")));
+        if (row.hasName(name, log.matchTaskName)) ids.add(String(row.cell("id") ?? row.cell("name")));
     });
   }
   return ids;
@@ -178,8 +178,8 @@ async function resolveIds(
 
 /** Null for Raft's internal entries. */
 export async function entryAt({ history }: DebugSession, index: number): Promise<IndexedEntry | null> {
-  if (index <= history.past.first) return null;
-  const part = await history.past.segmentAt(index);
-  for (const entry of part.entries()) if (entry.index === index) return entry;
+  if (index <= history.log.first) return null;
+  const segment = await history.log.segmentAt(index);
+  for (const entry of segment.entries()) if (entry.index === index) return entry;
   return null;
 }

@@ -25,7 +25,7 @@ interface Overview {
 type Amounts = Readonly<Record<"cpus" | "mem" | "gpus", number>>;
 
 export async function showOverview(session: DebugSession): Promise<Reply> {
-  const { status, value } = await session.history.ask({
+  const { status, value } = await session.history.query({
     path: "overview",
     query: { at: queryPosition(session) },
   });
@@ -55,7 +55,7 @@ function formatCounts(counts: Readonly<Record<string, number>>): string {
 /** @param args the table name, followed by terms that each row must contain */
 export async function showTable({ history, at }: DebugSession, args: readonly string[]): Promise<Reply> {
   const [name = "", ...terms] = args;
-  const found = Object.entries(TABLES).find(([plural, { singular: one }]) => plural === name || one === name);
+  const found = Object.entries(TABLES).find(([plural, { singular }]) => plural === name || singular === name);
   if (found === undefined) {
     const near = closestMatch(name, Object.keys(TABLES));
     throw new Error(
@@ -63,7 +63,7 @@ export async function showTable({ history, at }: DebugSession, args: readonly st
     );
   }
   const [, { columns, rows }] = found;
-  const cells = await history.past.readState(at, (state) =>
+  const cells = await history.log.readState(at, (state) =>
     [...rows(state)]
       .map((row) => columns.map((column) => row.cell(column)))
       .filter((all) => terms.every((word) => all.some((cell) => cellContains(cell, word)))),
@@ -98,5 +98,5 @@ function formatCell(value: Value): string {
 export const EXPRESSION_NAMES: readonly string[] = [
   ...Object.keys(TABLES),
   ...Object.keys(CLUSTER_VARIABLES),
-  ...Object.values(TABLES).map(({ singular: one }) => one),
+  ...Object.values(TABLES).map(({ singular }) => singular),
 ];

@@ -72,13 +72,13 @@ function createFramework(masters: readonly string[], timeline: Timeline): Framew
  * listener.
  */
 function noteOffers(framework: Framework, timeline: Timeline): void {
-  let again = false;
+  let hasResubscribed = false;
   framework.on("subscribed", () => {
-    again = true;
+    hasResubscribed = true;
   });
   framework.on("offers", (offers) => {
     timeline.note("offers", `first offers: ${offers.length}`);
-    if (again) timeline.note("offers2", "offers from the new leader");
+    if (hasResubscribed) timeline.note("offers2", "offers from the new leader");
   });
 }
 

@@ -66,20 +66,22 @@ function parsePorts(resources: string): readonly number[] {
   );
 }
 
-function tooLarge(agents: readonly Agent[], wanted: ReadonlyMap<string, number>): PendingReason {
-  const short = [...wanted].flatMap(([name, amount]) => {
-    const least = minOf(agents.map(({ lacksTotal }) => parseScalars(lacksTotal).get(name) ?? 0));
-    return least > 0 ? [{ name, amount, largest: Math.round((amount - least) * 1_000) / 1_000 }] : [];
+function tooLarge(agents: readonly Agent[], required: ReadonlyMap<string, number>): PendingReason {
+  const shortages = [...required].flatMap(([name, amount]) => {
+    const smallestShortfall = minOf(agents.map(({ lacksTotal }) => parseScalars(lacksTotal).get(name) ?? 0));
+    return smallestShortfall > 0
+      ? [{ name, amount, largest: Math.round((amount - smallestShortfall) * 1_000) / 1_000 }]
+      : [];
   });
   const text =
-    short.length > 0
-      ? short
+    shortages.length > 0
+      ? shortages
           .map(
             ({ name, amount, largest }) =>
               `no agent has ${formatAmount(name, amount)}; the largest has ${largest}`,
           )
           .join(", and ")
-      : `no agent has ${[...wanted].map(([name, amount]) => formatAmount(name, amount)).join(" and ")} together`;
+      : `no agent has ${[...required].map(([name, amount]) => formatAmount(name, amount)).join(" and ")} together`;
   return { key: text, text };
 }
 

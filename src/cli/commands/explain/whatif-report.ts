@@ -32,13 +32,13 @@ export function formatWhatifReport(report: WhatifReport): readonly Line[] {
     "Each column shows recorded policy → alternative policy (difference). Both are simulated. USED is the mean dominant",
     "share used by tasks; OFFERED is the mean dominant share held in offers.",
     "",
-    ...differences(baseline.rows, other.rows),
+    ...comparisonTable(baseline.rows, other.rows),
     "",
     ...formatOfferChanges(report),
     "",
     "Accuracy of the simulation under the recorded policy (actual → simulated):",
     "",
-    ...differences(recorded.rows.filter(isRoleRow), baseline.rows.filter(isRoleRow)),
+    ...comparisonTable(recorded.rows.filter(isRoleRow), baseline.rows.filter(isRoleRow)),
     formatShareError(shareDistance(recorded.rows, baseline.rows)),
     "",
     ...ASSUMPTIONS,
@@ -63,7 +63,7 @@ function formatQuota({ role, quota }: RoleQuota): string {
   return `quota of ${role} ${guarantees}/${limits}`;
 }
 
-function differences(before: readonly StatsRow[], after: readonly StatsRow[]): readonly Line[] {
+function comparisonTable(before: readonly StatsRow[], after: readonly StatsRow[]): readonly Line[] {
   const others = new Map(after.map((row) => [keyOf(row), row]));
   const rows = before.map((row) => [row, others.get(keyOf(row)) ?? EMPTY_ROW] as const);
   const known = new Set(before.map(keyOf));
@@ -75,7 +75,7 @@ function differences(before: readonly StatsRow[], after: readonly StatsRow[]): r
     rows.map(([a, b]) => [
       a.role,
       ...(hasFrameworks ? [isRoleRow(a) ? "" : formatFramework(a)] : []),
-      ...cells(a, b),
+      ...comparisonCells(a, b),
     ]),
   );
 }
@@ -89,7 +89,7 @@ const EMPTY_ROW = {
   meanShare: 0,
   meanOffered: 0,
 };
-type Numbers = typeof EMPTY_ROW | StatsRow;
+type RowValues = typeof EMPTY_ROW | StatsRow;
 
 /** Formats one kind of value. */
 interface Unit {
@@ -102,22 +102,22 @@ const COUNT: Unit = { round: (value) => value, text: String };
 const SECONDS: Unit = { round: Math.round, text: (ms) => `${(ms / 1_000).toFixed(3)} s` };
 const PERCENT: Unit = {
   round: (part) => Math.round(part * 1_000),
-  text: (mille) => `${(mille / 10).toFixed(1)} %`,
+  text: (permille) => `${(permille / 10).toFixed(1)} %`,
 };
 
-function cells(a: StatsRow, b: Numbers): readonly string[] {
+function comparisonCells(a: StatsRow, b: RowValues): readonly string[] {
   return [
-    change(a.started, b.started, COUNT),
-    change(a.waiting, b.waiting, COUNT),
-    change(a.meanWaitMs, b.meanWaitMs, SECONDS),
-    change(a.p99WaitMs, b.p99WaitMs, SECONDS),
-    change(a.meanShare, b.meanShare, PERCENT),
-    change(a.meanOffered, b.meanOffered, PERCENT),
-    change(a.offers, b.offers, COUNT),
+    formatChange(a.started, b.started, COUNT),
+    formatChange(a.waiting, b.waiting, COUNT),
+    formatChange(a.meanWaitMs, b.meanWaitMs, SECONDS),
+    formatChange(a.p99WaitMs, b.p99WaitMs, SECONDS),
+    formatChange(a.meanShare, b.meanShare, PERCENT),
+    formatChange(a.meanOffered, b.meanOffered, PERCENT),
+    formatChange(a.offers, b.offers, COUNT),
   ];
 }
 
-function change(a: number | null, b: number | null, { round, text }: Unit): string {
+function formatChange(a: number | null, b: number | null, { round, text }: Unit): string {
   const [before, after] = [a, b].map((value) => (value === null ? "-" : text(round(value))));
   if (before === after) return `${before}`;
   if (a === null || b === null) return `${before} → ${after}`;

@@ -6,7 +6,7 @@ import { type DiagnosisReport, reportLines } from "../../../frameworks/diagnosis
 import {
   BUILT_IN_FRAMEWORKS,
   findDiagnoses,
-  findWaiter,
+  findPendingWorkloadByName,
   formatResourceRequest,
   type PendingWorkload,
 } from "../../../host/format/waiters.ts";
@@ -93,10 +93,10 @@ async function explain(subject: string, flags: WhyFlags): Promise<void> {
       flags.dataDir === undefined ? await linesWithStderr(diagnosis, flags.master) : reportLines(diagnosis),
     );
   // The allocator's report helps only when the diagnosis finds nothing but a missing offer.
-  const wantsOffers =
+  const showsOffers =
     flags.needs !== undefined || diagnoses.some(({ causes }) => causes[0]?.kind === "waiting-for-offer");
   const relevant = preferActive(reports).filter(
-    ({ framework }) => wantsOffers || !BUILT_IN_FRAMEWORK_NAMES.includes(framework.name),
+    ({ framework }) => showsOffers || !BUILT_IN_FRAMEWORK_NAMES.includes(framework.name),
   );
   if (relevant.length > 0) print(["", ...joinReports(relevant.map(formatWhyReport))]);
 }
@@ -107,7 +107,7 @@ interface Source {
   reports(subject: string, needs: string | undefined): Promise<readonly Report[]>;
   diagnoses(name: string): Promise<readonly DiagnosisReport[]>;
   /** Returns null if nothing with this name is pending, or if that cannot be determined. */
-  waiter(name: string): Promise<PendingWorkload | null>;
+  pendingWorkload(name: string): Promise<PendingWorkload | null>;
 }
 
 /** A pending instance of a service or job is not a task yet, so the report is requested for its framework. */
@@ -121,9 +121,10 @@ async function fetchReports(
   if (found instanceof Error && !(found instanceof SubjectNotFoundError)) throw found;
   const isBuiltIn = ({ framework, task }: Report) =>
     (task !== null || diagnosis !== undefined) && BUILT_IN_FRAMEWORK_NAMES.includes(framework.name);
-  const waiter = found instanceof Error || found.every(isBuiltIn) ? await source.waiter(subject) : null;
-  if (waiter !== null)
-    return await source.reports(waiter.frameworkId, needs ?? formatResourceRequest(waiter.needs));
+  const pending =
+    found instanceof Error || found.every(isBuiltIn) ? await source.pendingWorkload(subject) : null;
+  if (pending !== null)
+    return await source.reports(pending.frameworkId, needs ?? formatResourceRequest(pending.needs));
   if (!(found instanceof Error)) return found;
   if (diagnosis === undefined) throw found;
   return await source.reports(BUILT_IN_FRAMEWORKS[diagnosis.kind], needs);
@@ -153,8 +154,8 @@ async function promptForMatch(subject: string, reports: readonly Report[]): Prom
     return `  ${i + 1}  ${task === null ? frameworkLabel : `task ${task.id} (${task.state}) of ${frameworkLabel}`}`;
   });
   print([`"${subject}" has several matches:`, ...choice]);
-  const answer = await promptLine(`Which one? 1 to ${reports.length}, or Enter for all: `);
-  return answer === "" ? reports : reports.slice(Number(answer) - 1, Number(answer));
+  const selection = await promptLine(`Which one? 1 to ${reports.length}, or Enter for all: `);
+  return selection === "" ? reports : reports.slice(Number(selection) - 1, Number(selection));
 }
 
 /** Also supports past positions, which the master reads from its history. */
@@ -179,9 +180,9 @@ function leaderSource({ master, at }: WhyFlags): Source {
       }
     },
     diagnoses: (name) => fetchDiagnoses(master, { search: name, ...atQuery }),
-    waiter: (name) =>
+    pendingWorkload: (name) =>
       get(`history/waiting/${encodeURIComponent(name)}`, {}).then(
-        (waiter) => waiter as PendingWorkload,
+        (pending) => pending as PendingWorkload,
         () => null,
       ),
   };
@@ -191,18 +192,18 @@ async function logSource(dataDirectory: string, at: LogPosition | undefined): Pr
   const { state, now } = await stateAt(dataDirectory, at);
   return {
     async reports(subject, needs) {
-      const wanted = needs === undefined ? null : parseResources(needs);
-      if (wanted?.ok === false) throw new Error(`--needs: ${wanted.error}`);
+      const required = needs === undefined ? null : parseResources(needs);
+      if (required?.ok === false) throw new Error(`--needs: ${required.error}`);
       const found = findSubjects(state, subject, historyQueryHelpers.matchTaskName(subject));
       if (found.length === 0)
         throw new SubjectNotFoundError(
           `no framework, task or role named "${subject}" existed at that position`,
         );
-      const reports = found.flatMap((each) => why(state, now, each, wanted?.value ?? null) ?? []);
+      const reports = found.flatMap((each) => why(state, now, each, required?.value ?? null) ?? []);
       return reports.map((report) => JSON.parse(whyJson(report)) as Report);
     },
     diagnoses: async (name) => findDiagnoses(state, name),
-    waiter: async (name) => findWaiter(state, name),
+    pendingWorkload: async (name) => findPendingWorkloadByName(state, name),
   };
 }
 

@@ -96,13 +96,13 @@ async function setup(name: string, flags: SetupFlags): Promise<void> {
   rejectDuplicates([...masters, ...agents]);
   const plan: ClusterPlan = { cluster, masters, agents, initialMembers: isNew ? masters : null };
   if (isNew) await writeAdminPassword(dir);
-  const authorities = await loadOrCreateAuthorities(join(dir, "authority"), cluster);
+  const secrets = await loadOrCreateSecrets(join(dir, "authority"), cluster);
   const now = Date.now();
   for (const machine of added.masters)
-    await write(join(dir, machine.name), await masterFiles(plan, machine, authorities, now));
+    await write(join(dir, machine.name), await masterFiles(plan, machine, secrets, now));
   for (const machine of added.agents)
-    await write(join(dir, machine.name), await agentFiles(plan, machine, authorities, now));
-  await write(join(dir, "admin"), await adminFiles(plan, authorities, join(dir, "admin"), now));
+    await write(join(dir, machine.name), await agentFiles(plan, machine, secrets, now));
+  await write(join(dir, "admin"), await adminFiles(plan, secrets, join(dir, "admin"), now));
   await write(dir, { "machines.json": `${JSON.stringify({ masters, agents }, null, 2)}\n` });
   print(nextSteps(name, plan, added));
   for (const { address } of isNew ? masters.slice(0, 1) : [])
@@ -122,16 +122,16 @@ async function writeAdminPassword(directory: string): Promise<void> {
 const RENEWED_FILES = ["tls.pem", "tls.key", "raft.pem", "raft.key", "services.pem", "services.key"];
 
 async function renew(dir: string, plan: ClusterPlan): Promise<void> {
-  const authorities = await loadOrCreateAuthorities(join(dir, "authority"), plan.cluster);
+  const secrets = await loadOrCreateSecrets(join(dir, "authority"), plan.cluster);
   const now = Date.now();
   const renewed = (files: Files): Files =>
     Object.fromEntries(Object.entries(files).filter(([name]) => RENEWED_FILES.includes(name)));
   for (const machine of plan.masters)
-    await write(join(dir, machine.name), renewed(await masterFiles(plan, machine, authorities, now)));
+    await write(join(dir, machine.name), renewed(await masterFiles(plan, machine, secrets, now)));
   for (const machine of plan.agents)
-    await write(join(dir, machine.name), renewed(await agentFiles(plan, machine, authorities, now)));
+    await write(join(dir, machine.name), renewed(await agentFiles(plan, machine, secrets, now)));
   const admin = join(dir, "admin");
-  await write(admin, renewed(await adminFiles(plan, authorities, admin, now)));
+  await write(admin, renewed(await adminFiles(plan, secrets, admin, now)));
 }
 
 async function renewalSteps(name: string, dir: string, plan: ClusterPlan): Promise<readonly string[]> {
@@ -190,7 +190,7 @@ function rejectDuplicates(machines: readonly Machine[]): void {
   }
 }
 
-async function loadOrCreateAuthorities(dir: string, cluster: string): Promise<ClusterSecrets> {
+async function loadOrCreateSecrets(dir: string, cluster: string): Promise<ClusterSecrets> {
   return {
     cluster: await loadOrCreateCa(dir, "ca", cluster),
     masters: await loadOrCreateCa(dir, "raft-ca", `${cluster} masters`),

@@ -135,13 +135,13 @@ async function run(args: readonly string[], flags: RunFlags, command: Command): 
   const client = await createServicesClient(flags);
   const existing = await undefinedIfNotFound(client.get<JobView>(jobPath(name)));
   const exists = existing !== undefined;
-  const isDefined = args.length > 0 || image !== undefined;
-  if (!isDefined && !exists)
+  const hasDefinition = args.length > 0 || image !== undefined;
+  if (!hasDefinition && !exists)
     return command.error(`error: job ${name} does not exist; pass a command or --image to create it`);
-  const unused = isDefined ? undefined : findDefinitionFlag(command);
-  if (unused !== undefined)
-    return command.error(`error: ${unused} redefines the job, so its command or --image is also required`);
-  const job = isDefined
+  const strayFlag = hasDefinition ? undefined : findDefinitionFlag(command);
+  if (strayFlag !== undefined)
+    return command.error(`error: ${strayFlag} redefines the job, so its command or --image is also required`);
+  const job = hasDefinition
     ? await defineJob(client, toJobDefinition(name, args, flags, existing), exists)
     : undefined;
   if (job === undefined || (cron ?? after) === undefined) return await startAndFollow(client, name, flags);

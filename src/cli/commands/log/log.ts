@@ -101,13 +101,13 @@ interface CatFlags {
 
 async function cat(dataDirectory: string, flags: CatFlags): Promise<void> {
   const { first, last } = await resolveRange(dataDirectory, flags.from, flags.to);
-  let changes: Inspector | null = null;
+  let inspector: Inspector | null = null;
   let printed = 0;
   let newest = 0;
   for await (const record of effectiveEntries(dataDirectory)) {
     if (record.kind === "damage") {
       reportCorruption(record);
-      changes = null;
+      inspector = null;
       continue;
     }
     const { index, term } = record.entry;
@@ -116,8 +116,8 @@ async function cat(dataDirectory: string, flags: CatFlags): Promise<void> {
     if (index > last) break;
     const content = decodeLogEntry(record.entry);
     if (content === null) continue;
-    if (flags.patches === true) changes ??= createInspector(await stateBefore(dataDirectory, index));
-    const patches = changes?.(content) ?? [];
+    if (flags.patches === true) inspector ??= createInspector(await stateBefore(dataDirectory, index));
+    const patches = inspector?.(content) ?? [];
     printed += content.events.length;
     content.events.forEach((event, i) => {
       const printed = { event: toWallClockEvent(event, content), patches: patches[i] };

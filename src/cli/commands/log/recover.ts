@@ -2,7 +2,7 @@
 import { Command } from "commander";
 import { EXIT } from "../../../host/exit-codes.ts";
 import { lockDir } from "../../../host/lock/dir-lock.ts";
-import { type Candidate, lossOfRecovering } from "../../../host/log-tools/compare-survivors.ts";
+import { type Candidate, describeRecoveryLoss } from "../../../host/log-tools/compare-survivors.ts";
 import {
   inspectSurvivor,
   type Recovered,
@@ -94,7 +94,7 @@ async function compare(chosen: Candidate, directories: readonly string[]): Promi
   const others: Candidate[] = [];
   for (const dataDirectory of directories)
     others.push({ dataDirectory, log: await inspectSurvivor(dataDirectory) });
-  const loss = lossOfRecovering(chosen, others);
+  const loss = describeRecoveryLoss(chosen, others);
   if (loss !== null) throw new Error(loss);
   print(`This log contains every acknowledged write in ${directories.join(" and ")}.`);
 }

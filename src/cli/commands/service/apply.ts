@@ -41,9 +41,9 @@ export function addApply(parent: Command): void {
 
 export async function applyItems(items: readonly DefinitionItem[], flags: ApplyFlags): Promise<void> {
   const client = await createServicesClient(flags);
-  const situation = await fetchCurrentDefinitions(client);
-  const completed = items.map((item) => withInstances(item, situation.wanted));
-  const preview = previewChanges(completed, situation);
+  const current = await fetchCurrentDefinitions(client);
+  const resolved = items.map((item) => withInstances(item, current.desired));
+  const preview = previewChanges(resolved, current);
   if (flags.dryRun === true) {
     if (flags.json === true) printJson(preview);
     else print(previewLines(preview));
@@ -52,12 +52,12 @@ export async function applyItems(items: readonly DefinitionItem[], flags: ApplyF
   for (const each of preview.ignored) printNotice(formatIgnored(each).slice(2));
   const deleted = preview.changes.flatMap(({ id, kind }) => (kind === "deleted" ? id : []));
   await requireVolumeRetention(client, deleted);
-  const done = preview.changes.length === 0 ? [] : await send(client, completed, flags);
+  const deployments = preview.changes.length === 0 ? [] : await send(client, resolved, flags);
   if (items.some(({ place }) => place === "--name")) reportDropped(preview);
-  for (const deployed of done) await followDeployment(client, deployed, flags);
+  for (const deployed of deployments) await followDeployment(client, deployed, flags);
   await reportRetainedVolumes(client, deleted);
-  if (flags.json === true) printJson({ ...preview, deployments: done });
-  else if (flags.detach === true) print(done.map(({ deploymentId }) => deploymentId));
+  if (flags.json === true) printJson({ ...preview, deployments: deployments });
+  else if (flags.detach === true) print(deployments.map(({ deploymentId }) => deploymentId));
   else print(resultLines(preview));
 }
 
@@ -99,15 +99,18 @@ async function send(
 ): Promise<readonly DeploymentResult[]> {
   const apps = items.filter(({ kind }) => kind === "app").map(({ body }) => body);
   const query = `force=${force}`;
-  const done: DeploymentResult[] = [];
+  const deployments: DeploymentResult[] = [];
   if (apps.length > 0) {
-    done.push(await client.send<DeploymentResult>("PUT", `/v2/apps?partialUpdate=false&${query}`, apps));
+    deployments.push(
+      await client.send<DeploymentResult>("PUT", `/v2/apps?partialUpdate=false&${query}`, apps),
+    );
   }
   for (const { body, kind } of items) {
-    if (kind === "group") done.push(await client.send<DeploymentResult>("PUT", `/v2/groups?${query}`, body));
-    if (kind === "pod") done.push(await sendPod(client, body, query));
+    if (kind === "group")
+      deployments.push(await client.send<DeploymentResult>("PUT", `/v2/groups?${query}`, body));
+    if (kind === "pod") deployments.push(await sendPod(client, body, query));
   }
-  return done;
+  return deployments;
 }
 
 /** The response contains only the pod, so the deployment is looked up by the pods that it affects. */

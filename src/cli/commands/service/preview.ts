@@ -55,7 +55,7 @@ interface InfoResponse {
 }
 
 export interface CurrentDefinitions {
-  readonly wanted: DesiredState;
+  readonly desired: DesiredState;
   readonly settings: DefinitionSettings;
 }
 
@@ -64,9 +64,9 @@ export async function fetchCurrentDefinitions(client: ServicesClient): Promise<C
     client.get<InfoResponse>("/v2/info"),
     client.get<unknown>("/v2/groups"),
   ]);
-  const wanted = parseGroupTree(groups);
-  if (!wanted.ok)
-    throw new Error(`invalid response from the services API: ${formatValidationError(wanted.error.body)}`);
+  const desired = parseGroupTree(groups);
+  if (!desired.ok)
+    throw new Error(`invalid response from the services API: ${formatValidationError(desired.error.body)}`);
   const { default_network_name: network, features, mesos_role: role } = info.marathon_config;
   const settings = {
     ...defaultSettings,
@@ -74,17 +74,17 @@ export async function fetchCurrentDefinitions(client: ServicesClient): Promise<C
     features: new Set((features ?? []) as readonly Feature[]),
     ...(network ? { defaultNetworkName: network } : {}),
   };
-  return { settings, wanted: wanted.value };
+  return { settings, desired: desired.value };
 }
 
 /** @throws MultiError with all validation errors */
 export function previewChanges(
   items: readonly DefinitionItem[],
-  { settings, wanted }: CurrentDefinitions,
+  { settings, desired }: CurrentDefinitions,
 ): Preview {
   const problems: string[] = [];
   const ignored: Preview["ignored"][number][] = [];
-  let after = wanted;
+  let after = desired;
   for (const item of items) {
     const edit = toEdit(item, settings);
     const changed = edit.ok
@@ -105,7 +105,7 @@ export function previewChanges(
     .filter(({ nearest }) => nearest !== undefined)
     .map((each) => formatIgnored(each).slice(2));
   if (problems.length > 0) throw new MultiError([...typos, ...problems]);
-  return { changes: diffSpecs(wanted, after), ignored };
+  return { changes: diffSpecs(desired, after), ignored };
 }
 
 function formatValidationErrors({ place }: DefinitionItem, { body }: Rejection): string {

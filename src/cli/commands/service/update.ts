@@ -59,7 +59,7 @@ async function update(
 ): Promise<void> {
   const client = await createServicesClient(flags);
   const id = absolutePath(name);
-  const spec = (await fetchCurrentDefinitions(client)).wanted.specs.get(id);
+  const spec = (await fetchCurrentDefinitions(client)).desired.specs.get(id);
   if (spec === undefined) throw new NotFoundError(`service ${id} not found; see tepui service ls`);
   if (spec.kind === "pod") throw new RejectedError(`${id} is a pod; change it with tepui service apply`);
   const changes = changedFields(spec.definition, argv, flags);

@@ -61,8 +61,8 @@ function covers(id: string, service: string): boolean {
  */
 export async function requireVolumeRetention(client: ServicesClient, ids: readonly string[]): Promise<void> {
   if (ids.length === 0 || (await undefinedIfNotFound(client.get("/v2/volumes"))) !== undefined) return;
-  const { wanted } = await fetchCurrentDefinitions(client);
-  for (const [id, spec] of wanted.specs) {
+  const { desired } = await fetchCurrentDefinitions(client);
+  for (const [id, spec] of desired.specs) {
     if (!isResident(spec) || !ids.some((each) => covers(each, id))) continue;
     throw new RejectedError(
       `the active services process runs an older release that would delete the volumes of ${id}; ` +

@@ -51,9 +51,9 @@ export class AttachedTask {
   async attach(): Promise<AttachResult> {
     const { stdin } = process;
     const { hasInput } = this.#options;
-    const type = (keys: Uint8Array): void => this.#forwardInput(keys);
+    const onKeys = (keys: Uint8Array): void => this.#forwardInput(keys);
     // Input is buffered until the connection is open.
-    if (hasInput) stdin.on("data", type).pause();
+    if (hasInput) stdin.on("data", onKeys).pause();
     const terminal = {
       isRaw: hasInput && stdin.isTTY,
       resize: (window: Parameters<ContainerInput["resize"]>[0]) => this.#input?.resize(window),
@@ -61,7 +61,7 @@ export class AttachedTask {
     try {
       return await withLocalTerminal(terminal, () => this.#follow());
     } finally {
-      if (hasInput) stdin.off("data", type).pause();
+      if (hasInput) stdin.off("data", onKeys).pause();
       this.#input?.close();
     }
   }
@@ -148,11 +148,11 @@ export class AttachedTask {
 
   #forwardInput(keys: Uint8Array): void {
     const input = this.#input;
-    const { rest, shouldDetach: isLeaving } = this.#options.detachKeys?.take(keys) ?? {
+    const { rest, shouldDetach } = this.#options.detachKeys?.take(keys) ?? {
       rest: keys,
       shouldDetach: false,
     };
-    if (isLeaving || (input === null && keys.includes(CTRL_C))) this.#detached.abort();
+    if (shouldDetach || (input === null && keys.includes(CTRL_C))) this.#detached.abort();
     else if (input !== null && rest.length > 0 && !input.type(rest)) {
       process.stdin.pause();
       void input.drained().then(() => process.stdin.resume());

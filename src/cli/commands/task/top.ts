@@ -53,7 +53,7 @@ export interface TaskUsage {
 interface Sample {
   readonly tasks: readonly ClusterTask[];
   /** Keyed by container id. */
-  readonly measured: ReadonlyMap<string, ResourceStatistics>;
+  readonly statistics: ReadonlyMap<string, ResourceStatistics>;
   /** One error message for each agent that could not be queried. */
   readonly agentErrors: readonly string[];
 }
@@ -97,21 +97,21 @@ async function top(terms: readonly string[], flags: TopFlags): Promise<void> {
 async function takeSample(terms: readonly string[], flags: TopFlags): Promise<Sample> {
   const all = await fetchTasks(clusterTarget(flags));
   const tasks = all.filter((task) => !task.isOver && matchesAll(terms, task));
-  const measured = new Map<string, ResourceStatistics>();
+  const statistics = new Map<string, ResourceStatistics>();
   const agentErrors: string[] = [];
   const agents = new Map(tasks.map((task) => [task.agent.address, task]));
   await Promise.all(
     [...agents].map(async ([address, task]) => {
       try {
         for (const each of await fetchContainers(address)) {
-          if (each.resource_statistics) measured.set(each.container_id.value, each.resource_statistics);
+          if (each.resource_statistics) statistics.set(each.container_id.value, each.resource_statistics);
         }
       } catch (error) {
         agentErrors.push(`${formatAgentAddress(task)}: ${errorMessage(error)}`);
       }
     }),
   );
-  return { tasks, measured, agentErrors };
+  return { tasks, statistics, agentErrors };
 }
 
 async function fetchContainers(address: string | null): Promise<readonly Container[]> {
@@ -125,22 +125,22 @@ async function fetchContainers(address: string | null): Promise<readonly Contain
 
 /** Sorted by CPU usage, highest first. */
 export function computeUsage(
-  before: Pick<Sample, "measured">,
-  now: Pick<Sample, "tasks" | "measured">,
+  before: Pick<Sample, "statistics">,
+  now: Pick<Sample, "tasks" | "statistics">,
 ): readonly TaskUsage[] {
   const usage = now.tasks.map((task) => {
     const id = task.containers.at(-1) ?? "";
-    const measured = now.measured.get(id);
+    const statistics = now.statistics.get(id);
     return {
       id: task.id,
       name: task.name,
       framework: task.framework.name,
       agent: formatAgentAddress(task),
-      cpus: cpusUsed(before.measured.get(id), measured),
-      cpusWanted: measured?.cpus_soft_limit ?? null,
-      memoryBytes: measured?.mem_rss_bytes ?? null,
-      memoryLimitBytes: measured?.mem_limit_bytes ?? null,
-      processes: measured?.processes ?? null,
+      cpus: cpusUsed(before.statistics.get(id), statistics),
+      cpusWanted: statistics?.cpus_soft_limit ?? null,
+      memoryBytes: statistics?.mem_rss_bytes ?? null,
+      memoryLimitBytes: statistics?.mem_limit_bytes ?? null,
+      processes: statistics?.processes ?? null,
     };
   });
   return usage.sort((a, b) => (b.cpus ?? -1) - (a.cpus ?? -1));

@@ -20,7 +20,7 @@ export class JobForbidden extends Error {
 
 /** Write methods reject with JobForbidden if the principal lacks permission. */
 export function restrictedJobs(jobs: RunningJobs, rights: Rights): RunningJobs {
-  const maySee = (id: string): boolean => rights.mayView(pathOfJob(id));
+  const mayView = (id: string): boolean => rights.mayView(pathOfJob(id));
   const runSpecOf = (id: string): RunSpec | undefined => jobs.state().jobs.get(id)?.definition.run;
   const authorize = (id: string, runSpec?: RunSpec): void => {
     const rejection =
@@ -40,19 +40,19 @@ export function restrictedJobs(jobs: RunningJobs, rights: Rights): RunningJobs {
       : jobs.onBehalfOf({ principal, action, about: [pathOfJob(id)] }, act));
     visibleState = undefined;
     if (result.ok || result.error.kind !== "has-dependents") return result;
-    const dependents = result.error.dependents.map((id) => (maySee(id) ? id : "(hidden)"));
+    const dependents = result.error.dependents.map((id) => (mayView(id) ? id : "(hidden)"));
     return err({ kind: "has-dependents", dependents });
   };
   return {
     ...jobs,
     state() {
-      visibleState ??= rights.mayViewAll ? jobs.state() : visibleJobs(jobs.state(), maySee);
+      visibleState ??= rights.mayViewAll ? jobs.state() : visibleJobs(jobs.state(), mayView);
       return visibleState;
     },
     async define(definition, ...rest) {
       await rights.loadUserVerdicts(requirementsOfJob(definition.run));
       authorize(definition.id, definition.run);
-      const hidden = definition.dependencies.map(({ id }) => id).filter((id) => !maySee(id));
+      const hidden = definition.dependencies.map(({ id }) => id).filter((id) => !mayView(id));
       if (hidden.length > 0) return err({ kind: "unknown-dependencies", ids: hidden });
       return await change("defined job", definition.id, () => jobs.define(definition, ...rest));
     },
@@ -77,12 +77,12 @@ export function restrictedJobs(jobs: RunningJobs, rights: Rights): RunningJobs {
   };
 }
 
-function visibleJobs(state: JobsState, maySee: (id: string) => boolean): JobsState {
-  const dependents = [...state.dependents].filter(([id]) => maySee(id));
+function visibleJobs(state: JobsState, mayView: (id: string) => boolean): JobsState {
+  const dependents = [...state.dependents].filter(([id]) => mayView(id));
   return {
     ...state,
-    jobs: new Map([...state.jobs].filter(([id]) => maySee(id))),
-    runs: new Map([...state.runs].filter(([, { run }]) => maySee(run.jobId))),
-    dependents: new Map(dependents.map(([id, others]) => [id, new Set([...others].filter(maySee))])),
+    jobs: new Map([...state.jobs].filter(([id]) => mayView(id))),
+    runs: new Map([...state.runs].filter(([, { run }]) => mayView(run.jobId))),
+    dependents: new Map(dependents.map(([id, others]) => [id, new Set([...others].filter(mayView))])),
   };
 }

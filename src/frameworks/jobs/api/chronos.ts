@@ -63,7 +63,7 @@ export async function runJob(jobs: RunningJobs, { params, query }: ApiRequest): 
 /** Splits at whitespace outside quotes. */
 function splitArguments(line: string): readonly string[] {
   const tokens = line.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? [];
-  return tokens.map((word) => word.replaceAll(/"([^"]*)"|'([^']*)'/g, "$1$2"));
+  return tokens.map((token) => token.replaceAll(/"([^"]*)"|'([^']*)'/g, "$1$2"));
 }
 
 export async function markSuccess(jobs: RunningJobs, { params }: ApiRequest): Promise<Reply> {

@@ -70,15 +70,13 @@ async function define(
   mode: "create" | "replace",
 ): Promise<Reply> {
   const defined = await jobs.define(definition, mode);
-  if (!defined.ok) return rejectionResponse(defined.error, request);
+  if (!defined.ok) return rejectionReply(defined.error, request);
   return json(jobView(jobs, defined.value, new Set()), mode === "create" ? 201 : 200);
 }
 
 export async function deleteJob(jobs: RunningJobs, request: ApiRequest): Promise<Reply> {
   const removed = await jobs.remove(idOf(request), { stopRuns: queryFlag(request, "stopCurrentJobRuns") });
-  return removed.ok
-    ? json(jobView(jobs, removed.value, new Set()))
-    : rejectionResponse(removed.error, request);
+  return removed.ok ? json(jobView(jobs, removed.value, new Set())) : rejectionReply(removed.error, request);
 }
 
 export function listSchedules(jobs: RunningJobs, request: ApiRequest): Reply {
@@ -145,7 +143,7 @@ async function updateSchedules(
   if (schedules.length > 0 && existing.dependencies.length > 0)
     return validationError("/dependencies", "a job cannot have both schedules and dependencies");
   const defined = await jobs.define({ ...existing, schedules }, "replace");
-  if (!defined.ok) return rejectionResponse(defined.error, request);
+  if (!defined.ok) return rejectionReply(defined.error, request);
   if (schedule === undefined) return { status };
   return json(renderSchedule(schedule, jobs.next(defined.value, schedule)), status);
 }
@@ -158,9 +156,7 @@ export function listRuns(jobs: RunningJobs, request: ApiRequest): Reply {
 
 export async function postRun(jobs: RunningJobs, request: ApiRequest): Promise<Reply> {
   const started = await jobs.start(idOf(request));
-  return started.ok
-    ? runReply(jobs, request, started.value.id, 201)
-    : rejectionResponse(started.error, request);
+  return started.ok ? runReply(jobs, request, started.value.id, 201) : rejectionReply(started.error, request);
 }
 
 /** Also returns finished runs that are still in the history. */
@@ -171,7 +167,7 @@ export function getRun(jobs: RunningJobs, request: ApiRequest): Reply {
 export async function stopRun(jobs: RunningJobs, request: ApiRequest): Promise<Reply> {
   const { run = "" } = request.params;
   const stopped = await jobs.stopRun(idOf(request), run);
-  return stopped.ok ? runReply(jobs, request, run, 200) : rejectionResponse(stopped.error, request);
+  return stopped.ok ? runReply(jobs, request, run, 200) : rejectionReply(stopped.error, request);
 }
 
 function runReply(jobs: RunningJobs, request: ApiRequest, runId: string, status: number): Reply {
@@ -225,7 +221,7 @@ function validationError(path: string, error: string): Reply {
   return errorReply(validationRejection([{ path, errors: [error] }]));
 }
 
-function rejectionResponse(rejection: JobRejection, request: ApiRequest): Reply {
+function rejectionReply(rejection: JobRejection, request: ApiRequest): Reply {
   switch (rejection.kind) {
     case "job-not-found":
       return jobNotFound(request);

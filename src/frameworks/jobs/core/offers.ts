@@ -10,15 +10,15 @@ import { expectStatusUpdate } from "./reconciliation.ts";
 import { canLaunch, refreshWaiting } from "./runs.ts";
 import { roleOf, type Step, saveTask, taskIdOf } from "./step.ts";
 
-interface OfferInUse {
+interface OfferPlan {
   readonly offer: Offer;
-  rest: RemainingOffer;
+  remaining: RemainingOffer;
   readonly operations: OfferOperation[];
 }
 
 export function handleOffers(step: Step, offers: readonly Offer[]): void {
-  const available = offers.map((offer): OfferInUse => {
-    return { offer, rest: { offer, resources: offer.resources }, operations: [] };
+  const available = offers.map((offer): OfferPlan => {
+    return { offer, remaining: { offer, resources: offer.resources }, operations: [] };
   });
   const hitLaunchLimit = launchAll(step, available);
   const refuseSeconds = hitLaunchLimit ? 0 : DECLINE_SECONDS;
@@ -33,7 +33,7 @@ export function handleOffers(step: Step, offers: readonly Offer[]): void {
 }
 
 /** @returns true if the launch limit per step was reached, so the offers may still fit more tasks */
-function launchAll(step: Step, available: readonly OfferInUse[]): boolean {
+function launchAll(step: Step, available: readonly OfferPlan[]): boolean {
   let launches = 0;
   for (const runState of sortedWaitingRuns(step)) {
     let next = 0;
@@ -63,7 +63,7 @@ function sortedWaitingRuns({ state }: Step): readonly RunState[] {
 function launchNext(
   step: Step,
   runState: RunState,
-  available: readonly OfferInUse[],
+  available: readonly OfferPlan[],
   first: number,
 ): number | undefined {
   const [index = runState.tasks.size] = runState.ready;
@@ -75,9 +75,9 @@ function launchNext(
     const candidate = available[offerIndex];
     if (candidate === undefined) return undefined;
     if ((candidate.offer.allocation_info?.role ?? role) !== role) continue;
-    const placement = step.ports.place(candidate.rest, request);
+    const placement = step.ports.place(candidate.remaining, request);
     if (placement.kind === "rejected") continue;
-    candidate.rest = placement.rest;
+    candidate.remaining = placement.remaining;
     pushAll(candidate.operations, placement.operations);
     saveTask(step, runState, newLaunchedTask(step, candidate.offer, request, previous));
     expectStatusUpdate(step, request.taskId);

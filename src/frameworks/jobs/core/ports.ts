@@ -48,7 +48,7 @@ export type TaskPlacement =
   | {
       readonly kind: "placed";
       readonly operations: Extract<SchedulerAction, { kind: "accept" }>["operations"];
-      readonly rest: RemainingOffer;
+      readonly remaining: RemainingOffer;
     };
 
 export type JobsInput =
@@ -61,7 +61,7 @@ export type JobsInput =
 export interface RunningJobs {
   /** Callers must not modify the result. */
   state(): JobsState;
-  take(input: JobsInput): Promise<void>;
+  handle(input: JobsInput): Promise<void>;
   /** @param mode "create" fails if the job exists, "replace" fails if it does not, and "upsert" allows both */
   define(
     definition: JobDefinition,

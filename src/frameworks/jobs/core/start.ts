@@ -51,7 +51,7 @@ export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): 
   resetTimer();
   return {
     state: () => state,
-    take: (input) => runStep((step) => handleInput(step, input)),
+    handle: (input) => runStep((step) => handleInput(step, input)),
     define: (definition, mode) => runStep((step) => defineJob(step, definition, mode)),
     remove: (id, { stopRuns = false } = {}) => runStep((step) => removeJob(step, id, stopRuns)),
     start: (id, args) => runStep((step) => startJob(step, id, args)),

@@ -50,10 +50,10 @@ export function createCalendar(): Calendar {
   };
 }
 
-function memoize<Value>(read: (text: string) => Value): (text: string) => Value {
+function memoize<Value>(compute: (text: string) => Value): (text: string) => Value {
   const cache = new Map<string, Value>();
   return (text) => {
-    const value = cache.get(text) ?? read(text);
+    const value = cache.get(text) ?? compute(text);
     cacheSet(cache, text, value);
     return value;
   };

@@ -120,8 +120,8 @@ export class Checker {
       const { intervalMs, graceMs } = probe;
       const tracker = new HealthTracker(task, probe);
       const check = { checked, tracker, probe };
-      const newMs = graceMs > 0 ? FIRST_PROBE_DELAY_MS : intervalMs;
-      const firstMs = tracker.hasPassed ? this.#jitter(intervalMs) : newMs;
+      const initialDelayMs = graceMs > 0 ? FIRST_PROBE_DELAY_MS : intervalMs;
+      const firstMs = tracker.hasPassed ? this.#jitter(intervalMs) : initialDelayMs;
       this.#schedule(checked, firstMs, () => this.#probeHealth(check, 1));
     }
     if (readiness.length > 0)
@@ -131,9 +131,9 @@ export class Checker {
   async #probeHealth(check: RunningCheck, attempt: number): Promise<void> {
     const { checked, tracker, probe } = check;
     const hadPassed = tracker.hasPassed;
-    const answer = await this.#semaphore.run(() => this.#options.prober(probe));
+    const probeResult = await this.#semaphore.run(() => this.#options.prober(probe));
     if (checked.isCancelled) return;
-    const verdict = tracker.record(answer, this.#options.clock.wallMs());
+    const verdict = tracker.record(probeResult, this.#options.clock.wallMs());
     const result = { kind: "health", taskId: checked.taskId, check: probe.check } as const;
     if (verdict.kind === "healthy") this.#report({ ...result, isHealthy: true });
     else if (verdict.kind === "unhealthy") {

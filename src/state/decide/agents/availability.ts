@@ -113,7 +113,7 @@ export function decideMarkGone(state: ClusterState, command: MarkAgentGone, cont
   const agent = state.agents.get(agentId);
   if (agent === undefined) return rejected("agent-not-found", `Agent '${agentId}' not found`);
   const connectionId = begun === undefined ? connectionIdOf(agent) : begun.connectionId;
-  const { events, isComplete: isWhole } = planAgentRemoval(
+  const { events, isComplete } = planAgentRemoval(
     state,
     agent,
     GONE,
@@ -121,7 +121,7 @@ export function decideMarkGone(state: ClusterState, command: MarkAgentGone, cont
     TASKS_AT_ONCE_MAX,
     context.wall,
   );
-  if (isWhole) return accepted(events);
+  if (isComplete) return accepted(events);
   const disconnection = disconnectionEvents(state, agent, connectionId ?? "", "agent-removed", context);
   return partiallyAccepted([...disconnection, ...events], { ...command, begun: { connectionId } });
 }

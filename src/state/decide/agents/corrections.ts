@@ -49,8 +49,13 @@ export function acceptWithCorrections(
 export function decideCorrect(state: ClusterState, { agentId, connectionId, rest }: CorrectAgent): Accepted {
   const connection = state.agents.get(agentId)?.connection;
   if (connection?.kind !== "connected" || connection.connectionId !== connectionId) return dropped();
-  const { first, rest: left } = splitCorrections(rest);
-  return acceptWithCorrections([{ kind: "AgentCorrected", agentId, ...first }], agentId, connectionId, left);
+  const { first, rest: remaining } = splitCorrections(rest);
+  return acceptWithCorrections(
+    [{ kind: "AgentCorrected", agentId, ...first }],
+    agentId,
+    connectionId,
+    remaining,
+  );
 }
 
 /** @param budget the remaining budget, updated in place. The entry's first item is taken even if it does not fit. */

@@ -63,10 +63,11 @@ export function decideInverseOfferResponse(
   const { frameworkId, offerIds, status, refuseMs } = command;
   const found = connectedFramework(state, frameworkId);
   if ("rejection" in found) return found.rejection;
-  const named = new Set(offerIds.slice(0, OFFERS_PER_CALL_MAX));
+  const requestedIds = new Set(offerIds.slice(0, OFFERS_PER_CALL_MAX));
   const offers = [];
   for (const [agentId, ownerId, { offerId }] of pairsOf(state.maintenance.inverse)) {
-    if (ownerId === frameworkId && offerId !== null && named.has(offerId)) offers.push({ offerId, agentId });
+    if (ownerId === frameworkId && offerId !== null && requestedIds.has(offerId))
+      offers.push({ offerId, agentId });
   }
   const until = refuseUntil(state, now, refuseMs);
   const event = {

@@ -42,8 +42,8 @@ export function reconcileAgent(
 ): AgentReconciliation {
   const isDraining = (agent?.deactivation?.drain ?? null) !== null;
   const reported: Reported = new Map();
-  for (const { frameworkId, taskId, state: name } of command.tasks) {
-    setPair(reported, frameworkId, taskId, name);
+  for (const { frameworkId, taskId, state: taskState } of command.tasks) {
+    setPair(reported, frameworkId, taskId, taskState);
   }
   const draft: Draft = {
     isDraining,
@@ -55,10 +55,10 @@ export function reconcileAgent(
     groups: agent === null ? new Map() : undeliveredGroups(state, agent, reported, command.spec),
   };
   if (agent !== null) reconcileKnownTasks(state, agent, reported, draft, wall);
-  for (const [frameworkId, taskId, name] of pairsOf(reported)) {
+  for (const [frameworkId, taskId, taskState] of pairsOf(reported)) {
     if (agent?.tasks.get(frameworkId)?.has(taskId) === true) continue;
     if (!state.frameworks.has(frameworkId)) draft.shutdownFrameworks.add(frameworkId);
-    else if (!isTerminal(name)) draft.kill.push({ frameworkId, taskId });
+    else if (!isTerminal(taskState)) draft.kill.push({ frameworkId, taskId });
   }
   const shutdownExecutors = findUnknownExecutors(state, agent, command, draft);
   const lost = agent === null ? [] : lostExecutors(agent, command, draft);
@@ -81,29 +81,29 @@ function reconcileKnownTasks(
   for (const [frameworkId, taskId] of pairsOf(agent.tasks)) {
     const framework = frameworkOf(state, frameworkId);
     const task = taskOf(state, frameworkId, taskId);
-    const name = reported.get(frameworkId)?.get(taskId);
-    if (name === undefined) reconcileMissingTask(framework, task, draft, wall);
-    else reconcilePresentTask(framework, task, name, draft, wall);
+    const taskState = reported.get(frameworkId)?.get(taskId);
+    if (taskState === undefined) reconcileMissingTask(framework, task, draft, wall);
+    else reconcilePresentTask(framework, task, taskState, draft, wall);
   }
 }
 
 function reconcilePresentTask(
   framework: Framework,
   task: Task,
-  name: TaskStateName,
+  taskState: TaskStateName,
   draft: Draft,
   wall: WallMillis,
 ): void {
   if (framework.unreachableTasks.has(task.id)) {
     const parts = {
-      state: name,
+      state: taskState,
       reason: "AGENT_REREGISTERED",
       message: "Unreachable agent re-registered",
     } as const;
     const status = statusOfTask(task, parts, wall);
     draft.events.push({ kind: "TaskRecovered", ...taskRef(framework, task), status });
   }
-  if (isTerminal(name)) return;
+  if (isTerminal(taskState)) return;
   requireExecutor(draft, framework, task);
   if (task.kill !== null) draft.kill.push({ frameworkId: framework.id, taskId: task.id });
 }
@@ -123,7 +123,7 @@ function dropUnrecoverable(
   if (!draft.events.some(({ kind }) => kind === "TaskRecovered")) return draft.events;
   // Some events may be applied before the agent's new resources are, so the tasks must fit both totals.
   const totals = [agentTotal(agent), agentTotalWith(agent, spec.resources) ?? NO_RESOURCES];
-  let left = totals.map(
+  let remaining = totals.map(
     (total) => subtractUses(total, heldAfterReregistration(state, agent, lost)) ?? NO_RESOURCES,
   );
   const terminations: Event[] = [];
@@ -131,8 +131,8 @@ function dropUnrecoverable(
     if (event.kind !== "TaskRecovered" || isTerminal(event.status.state)) return true;
     const { frameworkId, taskId } = event;
     const task = taskOf(state, frameworkId, taskId);
-    if (left.every((each) => contains(each, task.resources))) {
-      left = left.map((each) => withoutExclusive(each, task.resources));
+    if (remaining.every((each) => contains(each, task.resources))) {
+      remaining = remaining.map((each) => withoutExclusive(each, task.resources));
       return true;
     }
     draft.kill.push({ frameworkId, taskId });
@@ -143,10 +143,10 @@ function dropUnrecoverable(
 }
 
 function taskGoneEvent(framework: Framework, task: Task, wall: WallMillis): Event {
-  const name = orLost(framework, "TASK_GONE");
+  const taskState = orLost(framework, "TASK_GONE");
   const message = "Task was reported as terminated, and its resources are now in use by other tasks";
-  const status = statusOfTask(task, { state: name, reason: "AGENT_REREGISTERED", message }, wall);
-  return { kind: "TaskStatusUpdated", ...taskRef(framework, task), status, latestState: name };
+  const status = statusOfTask(task, { state: taskState, reason: "AGENT_REREGISTERED", message }, wall);
+  return { kind: "TaskStatusUpdated", ...taskRef(framework, task), status, latestState: taskState };
 }
 
 /** Yields the resources already held on the agent, and those its executors will hold once it has reregistered. */
@@ -209,14 +209,19 @@ function reconcileUndeliveredTask(
 function terminateTask(
   framework: Framework,
   task: Task,
-  name: TaskStateName,
+  taskState: TaskStateName,
   reason: MasterReason,
   message: string,
   draft: Draft,
   wall: WallMillis,
 ): void {
-  const status = statusOfTask(task, { state: name, reason, message }, wall);
-  draft.events.push({ kind: "TaskStatusUpdated", ...taskRef(framework, task), status, latestState: name });
+  const status = statusOfTask(task, { state: taskState, reason, message }, wall);
+  draft.events.push({
+    kind: "TaskStatusUpdated",
+    ...taskRef(framework, task),
+    status,
+    latestState: taskState,
+  });
 }
 
 function requireExecutor(draft: Draft, framework: Framework, task: Task): void {

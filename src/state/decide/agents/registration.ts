@@ -67,10 +67,10 @@ export function decideRegister(state: ClusterState, command: RegisterAgent, cont
 /** A leader without a fault domain cannot tell whether an agent with one is in a remote region. */
 function validateDomain(
   { leader }: ClusterState,
-  { spec: { hostname, facts } }: RegisterAgent,
+  { spec: { hostname, facts: properties } }: RegisterAgent,
   { settings }: Context,
 ): string | null {
-  const region = facts?.region ?? null;
+  const region = properties?.region ?? null;
   if (region !== null && leader?.domain === undefined)
     return `Agent at ${hostname} has a domain (region ${region}), but the leading master has none: start every master with --domain`;
   if (region === null && settings.requireAgentDomain === true)
@@ -83,7 +83,7 @@ function checkForeignTasks({ clusterId, frameworks }: ClusterState, command: Reg
   const { agentId, tasks, executors } = command;
   const originCluster = /^(.+)-S\d+$/.exec(agentId ?? "")?.[1];
   if (originCluster === undefined || originCluster === clusterId) return null;
-  const live = [...tasks.filter(({ state: name }) => !isTerminal(name)), ...executors];
+  const live = [...tasks.filter(({ state: taskState }) => !isTerminal(taskState)), ...executors];
   if (!live.some(({ frameworkId }) => !frameworks.has(frameworkId))) return null;
   return (
     `Agent ${agentId} runs tasks of another cluster, ${originCluster}, which this cluster (${clusterId}) would kill. To move the agent ` +
@@ -168,11 +168,12 @@ function validateResourceChange(
     return `Agent ${agent.id} came back with ${formatResources(resources)}, which is less than its reserved resources`;
   }
   const running = new Map<FrameworkId, Map<TaskId, true>>();
-  for (const { frameworkId, taskId, state: name } of tasks) {
-    if (!isTerminal(name)) setPair(running, frameworkId, taskId, true);
+  for (const { frameworkId, taskId, state: taskState } of tasks) {
+    if (!isTerminal(taskState)) setPair(running, frameworkId, taskId, true);
   }
-  const runs = (frameworkId: FrameworkId, taskId: TaskId) => running.get(frameworkId)?.has(taskId) === true;
-  if (subtractUses(total, usesOf(state, agent, runs)) === null) {
+  const isRunning = (frameworkId: FrameworkId, taskId: TaskId) =>
+    running.get(frameworkId)?.has(taskId) === true;
+  if (subtractUses(total, usesOf(state, agent, isRunning)) === null) {
     return `Agent ${agent.id} came back with ${formatResources(resources)}, which is less than its tasks use`;
   }
   return canAddToTotals(state.allocator, total)
@@ -205,7 +206,7 @@ export function decideUnregister(
   if (agent === undefined) return dropped();
   const message = `Agent ${agent.spec.hostname} removed: the agent unregistered`;
   const notice = { cause: "unregistered", message } as const;
-  const { events, isComplete: isWhole } = planAgentRemoval(
+  const { events, isComplete } = planAgentRemoval(
     state,
     agent,
     notice,
@@ -213,7 +214,7 @@ export function decideUnregister(
     TASKS_AT_ONCE_MAX,
     context.wall,
   );
-  if (isWhole) return accepted(events);
+  if (isComplete) return accepted(events);
   const connectionId = connectionIdOf(agent) ?? "";
   return partiallyAccepted(
     [...disconnectionEvents(state, agent, connectionId, "agent-removed", context), ...events],

@@ -96,8 +96,8 @@ export function decideAccept(state: ClusterState, command: Accept, { now, wall }
   return accepted([...rescinded, acceptedEvent, ...events]);
 }
 
-function untouchedOf({ remaining: left, untouched }: LaunchContext): Resources {
-  return without(left, without(left, untouched));
+function untouchedOf({ remaining, untouched }: LaunchContext): Resources {
+  return without(remaining, without(remaining, untouched));
 }
 
 /** Skips offers that the framework does not hold. */
@@ -110,9 +110,9 @@ export function decideDecline(
   if ("rejection" in found) return found.rejection;
   const { frameworkId, refuseMs } = command;
   const offerIds = ownOffers(found.framework, command.offerIds);
-  const refused = { kind: "OffersDeclined", frameworkId, offerIds } as const;
+  const declined = { kind: "OffersDeclined", frameworkId, offerIds } as const;
   const events =
-    offerIds.length === 0 ? [] : [{ ...refused, refuseUntil: refuseUntil(state, now, refuseMs) }];
+    offerIds.length === 0 ? [] : [{ ...declined, refuseUntil: refuseUntil(state, now, refuseMs) }];
   const rest = command.offerIds.slice(OFFERS_PER_CALL_MAX);
   return rest.length === 0 ? accepted(events) : partiallyAccepted(events, { ...command, offerIds: rest });
 }
@@ -237,22 +237,22 @@ function applyConversion(
   uses: () => Iterable<Resources>,
 ): readonly Event[] {
   const { framework, role, agentId, total } = launch;
-  const refused = (error: string) => operationError(framework, requested, error);
+  const fail = (error: string) => operationError(framework, requested, error);
   if (++launch.conversions > CONVERSIONS_PER_ACCEPT_MAX) {
-    return refused(
+    return fail(
       `More than ${CONVERSIONS_PER_ACCEPT_MAX} operations on resources in one call (CONVERSIONS_PER_ACCEPT_MAX)`,
     );
   }
   const operation = resolveVolumes(requested, total);
   const error = validateConversion(operation, total, { framework, role }, uses);
-  if (error !== null) return refused(error);
+  if (error !== null) return fail(error);
   const outcome = convert(launch.remaining, operation, role);
-  if (typeof outcome === "string") return refused(outcome);
-  const { left, consumed, converted } = outcome;
+  if (typeof outcome === "string") return fail(outcome);
+  const { remaining, consumed, converted } = outcome;
   if (consumed.length === 0) return [];
   const by = initiator(launch, operation, outcome);
-  if (typeof by === "string") return refused(by);
-  launch.remaining = left;
+  if (typeof by === "string") return fail(by);
+  launch.remaining = remaining;
   launch.untouched = without(launch.untouched, consumed);
   launch.total = add(without(total, consumed), converted);
   launch.converted = add(without(launch.converted, consumed), converted);

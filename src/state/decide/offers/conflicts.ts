@@ -24,17 +24,17 @@ import type { Agent, ClusterState, Offer } from "../../model.ts";
 export function rescindConflictingOffers(
   state: ClusterState,
   agent: Agent,
-  ended: readonly OfferId[],
+  removedIds: readonly OfferId[],
   before: Resources,
   after: Resources,
 ): readonly Event[] {
   const gone = sharedOf(before).filter((resource) => !hasResource(after, resource));
   if (gone.length === 0 && !hasOptimistic(state, agent)) return [];
-  const offers = [...offersOn(state, agent)].filter(({ id }) => !ended.includes(id));
-  const left = add(without(unusedOn(state, agent), exclusiveOf(before)), exclusiveOf(after));
+  const offers = [...offersOn(state, agent)].filter(({ id }) => !removedIds.includes(id));
+  const remaining = add(without(unusedOn(state, agent), exclusiveOf(before)), exclusiveOf(after));
   const surviving = selectSurvivingOffers(
     offers.filter(({ resources }) => !gone.some((resource) => hasResource(resources, resource))),
-    left,
+    remaining,
   );
   const lost = offers.filter((offer) => !surviving.has(offer.id));
   if (lost.length === 0) return [];
@@ -62,10 +62,10 @@ function unusedOn(state: ClusterState, agent: Agent): Resources {
  * Chooses the offers that still fit, newest first. Exclusive offers must fit together across frameworks. An optimistic
  * offer must fit together with its framework's other offers, because the framework may accept them in one call.
  */
-function selectSurvivingOffers(offers: readonly Offer[], left: Resources): ReadonlySet<OfferId> {
+function selectSurvivingOffers(offers: readonly Offer[], remaining: Resources): ReadonlySet<OfferId> {
   const surviving = new Set<OfferId>();
   const own = new Map<FrameworkId, Resources>();
-  let rest = left;
+  let rest = remaining;
   const newestFirst = [...offers].reverse();
   for (const { id, frameworkId, resources, optimistic } of newestFirst) {
     const needed = exclusiveOf(resources);
@@ -77,7 +77,7 @@ function selectSurvivingOffers(offers: readonly Offer[], left: Resources): Reado
   for (const { id, frameworkId, resources, optimistic } of newestFirst) {
     const needed = exclusiveOf(resources);
     const before = own.get(frameworkId) ?? NO_RESOURCES;
-    if (optimistic !== true || !contains(without(left, before), needed)) continue;
+    if (optimistic !== true || !contains(without(remaining, before), needed)) continue;
     own.set(frameworkId, add(before, needed));
     surviving.add(id);
   }

@@ -19,48 +19,48 @@ import {
 export function launchGroup(launch: LaunchContext, group: LaunchGroup): TaskGroupLaunched | string {
   if (group.operationId !== null) return "A LAUNCH_GROUP operation must not have an id";
   if (group.invalid !== null) return group.invalid;
-  const taken: TaskId[] = [];
-  const outcome = reserveTaskIds(launch, group, taken) ?? launchReserved(launch, group);
-  if (typeof outcome === "string") for (const taskId of taken) launch.taskIds.delete(taskId);
+  const reservedIds: TaskId[] = [];
+  const outcome = reserveTaskIds(launch, group, reservedIds) ?? launchReserved(launch, group);
+  if (typeof outcome === "string") for (const taskId of reservedIds) launch.taskIds.delete(taskId);
   return outcome;
 }
 
 /** @param taken collects the task ids added to the context, so that the caller can roll them back */
-function reserveTaskIds(launch: LaunchContext, { tasks }: LaunchGroup, taken: TaskId[]): string | null {
+function reserveTaskIds(launch: LaunchContext, { tasks }: LaunchGroup, reservedIds: TaskId[]): string | null {
   for (const task of tasks) {
     const error = validateTaskInState(launch, task);
     if (error !== null) return `Task '${task.taskId}' is invalid: ${error}`;
     launch.taskIds.add(task.taskId);
-    taken.push(task.taskId);
+    reservedIds.push(task.taskId);
   }
   return null;
 }
 
 function launchReserved(launch: LaunchContext, { executor, tasks }: LaunchGroup): TaskGroupLaunched | string {
-  const { framework, agentId, role, remaining: left } = launch;
+  const { framework, agentId, role, remaining } = launch;
   const { executorId, limitsEachTask } = executor;
   const wire = filledExecutor(executor.wire, framework.id, role);
-  const starts = resolveExecutor(launch, executor, wire);
-  if (typeof starts === "string") return starts;
+  const startedExecutor = resolveExecutor(launch, executor, wire);
+  if (typeof startedExecutor === "string") return startedExecutor;
   const running = launch.executors.get(executorId) ?? findExecutor(framework, agentId, executorId);
   if (running !== undefined && (running.limitsEachTask === true) !== limitsEachTask) {
     return "If set, the value of 'share_cgroups' must be the same for all tasks in each task group and under a single executor";
   }
-  const all = tasks.map(({ resources }) => withKnownVolumes(resources, left));
-  const needed = starts === null ? all : [...all, starts.resources];
+  const all = tasks.map(({ resources }) => withKnownVolumes(resources, remaining));
+  const needed = startedExecutor === null ? all : [...all, startedExecutor.resources];
   const error =
     validateGroupSupport(launch) ??
     consumeResources(launch, needed, () => insufficientResourcesMessage(launch, needed));
   if (error !== null) return error;
   const limits = limitsEachTask ? { limitsEachTask } : {};
-  if (starts !== null) launch.executors.set(executorId, { ...starts, ...limits });
+  if (startedExecutor !== null) launch.executors.set(executorId, { ...startedExecutor, ...limits });
   return {
     kind: "TaskGroupLaunched",
     ...{ frameworkId: framework.id, agentId, role },
     executor: {
       executorId,
       wire,
-      starts: starts === null ? null : { resources: starts.resources, ...limits },
+      starts: startedExecutor === null ? null : { resources: startedExecutor.resources, ...limits },
     },
     tasks: tasks.map(({ taskId, wire: info }, at) => ({ taskId, resources: all[at] ?? [], wire: info })),
   };
@@ -78,9 +78,9 @@ function validateGroupSupport({ state, agentId }: LaunchContext): string | null 
 }
 
 function insufficientResourcesMessage(
-  { remaining: left, role }: LaunchContext,
+  { remaining, role }: LaunchContext,
   needed: Parameters<typeof sum>[0],
 ): string {
-  const [total, available] = [sum(needed), left].map((each) => formatAllocated(each, role));
+  const [total, available] = [sum(needed), remaining].map((each) => formatAllocated(each, role));
   return `Total resources ${total} required by task group and its executor are more than available ${available}`;
 }

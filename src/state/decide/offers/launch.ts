@@ -153,10 +153,10 @@ export function consumeResources(
   parts: readonly Resources[],
   insufficientResourcesMessage: () => string,
 ): string | null {
-  let { remaining: left, heldCopies, usedCopies } = launch;
+  let { remaining, heldCopies, usedCopies } = launch;
   for (const part of parts) {
-    if (!containsWhole(left, part)) return insufficientResourcesMessage();
-    left = withoutExclusive(left, part);
+    if (!containsWhole(remaining, part)) return insufficientResourcesMessage();
+    remaining = withoutExclusive(remaining, part);
     for (const each of sharedOf(part)) {
       if (copiesIn(heldCopies, each) >= SHARED_COPIES_MAX)
         return `${formatResources([each])} has reached the limit of ${SHARED_COPIES_MAX} shared copies`;
@@ -164,23 +164,23 @@ export function consumeResources(
       usedCopies = add(usedCopies, [each]);
     }
   }
-  Object.assign(launch, { remaining: left, heldCopies, usedCopies });
+  Object.assign(launch, { remaining: remaining, heldCopies, usedCopies });
   return null;
 }
 
 function insufficientResourcesMessage(
-  { remaining: left, role }: LaunchContext,
+  { remaining, role }: LaunchContext,
   task: Resources,
   executor: Resources,
 ): string {
   const required =
-    executor.length > 0 && containsWhole(left, task) && containsWhole(left, executor)
+    executor.length > 0 && containsWhole(remaining, task) && containsWhole(remaining, executor)
       ? formatAllocated(add(task, executor), role)
       : [task, executor]
           .filter((part) => part.length > 0)
           .map((part) => formatAllocated(part, role))
           .join("; ");
-  return `Total resources ${required} required by task and its executor is more than available ${formatAllocated(left, role)}`;
+  return `Total resources ${required} required by task and its executor is more than available ${formatAllocated(remaining, role)}`;
 }
 
 export function formatAllocated(resources: Resources, role: RoleName): string {

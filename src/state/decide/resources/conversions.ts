@@ -34,7 +34,7 @@ import { isResize, validateResize } from "./resize.ts";
 export type Initiator = { readonly framework: Framework; readonly role: RoleName } | null;
 
 export interface ConversionOutcome {
-  readonly left: Resources;
+  readonly remaining: Resources;
   readonly consumed: Resources;
   readonly converted: Resources;
 }
@@ -47,13 +47,13 @@ export interface ConversionOutcome {
 export function validateConversion(
   operation: Conversion,
   total: Resources,
-  by: Initiator,
+  initiator: Initiator,
   uses: () => Iterable<Resources>,
 ): string | null {
   const { type, resources, source } = operation;
   if (operation.invalid !== null) return operation.invalid;
   if (!isResize(type) && source !== null) {
-    if (by !== null) return "Only operators may specify a source";
+    if (initiator !== null) return "Only operators may specify a source";
     if (!equalIgnoringReservations(source, resources))
       return "The source must differ from the resources only in its reservations";
   }
@@ -65,9 +65,9 @@ export function validateConversion(
   }
   if (isResize(type)) return validateResize(type, resources, source);
   if (type === "RESERVE")
-    return firstError(resources, (resource, meta) => validateReserve(resource, meta, by));
+    return firstError(resources, (resource, meta) => validateReserve(resource, meta, initiator));
   if (type === "UNRESERVE") return firstError(resources, validateUnreserve);
-  if (type === "CREATE") return validateCreate(resources, total, by);
+  if (type === "CREATE") return validateCreate(resources, total, initiator);
   const error = firstError(resources, (resource, meta) => validateDestroy(resource, meta, total));
   return error ?? (isInUse(uses(), resources) ? "Persistent volumes in use" : null);
 }
@@ -89,14 +89,18 @@ export function convert(
   operation: Conversion,
   role: RoleName | null,
 ): ConversionOutcome | string {
-  let left = available;
+  let remaining = available;
   const steps = stepsOf(operation);
   for (const { from, to } of steps) {
-    if (!containsWhole(left, from))
-      return `${describeResources(left, role)} does not contain ${describeResources(from, role)}`;
-    left = add(without(left, from), to);
+    if (!containsWhole(remaining, from))
+      return `${describeResources(remaining, role)} does not contain ${describeResources(from, role)}`;
+    remaining = add(without(remaining, from), to);
   }
-  return { left, consumed: sum(steps.map(({ from }) => from)), converted: sum(steps.map(({ to }) => to)) };
+  return {
+    remaining,
+    consumed: sum(steps.map(({ from }) => from)),
+    converted: sum(steps.map(({ to }) => to)),
+  };
 }
 
 /** Returns the resources that the operation consumes. */
@@ -146,14 +150,15 @@ function firstError(
   return null;
 }
 
-function validateReserve(resource: Resource, meta: Meta, by: Initiator): string | null {
+function validateReserve(resource: Resource, meta: Meta, initiator: Initiator): string | null {
   const error = validateDynamic(resource, meta);
   if (error !== null) return error;
   if (meta.revocable !== undefined) return `Resource ${formatResources([resource])} is revocable`;
   if (meta.disk?.persistence !== undefined)
     return `Resource ${formatResources([resource])} is a persistent volume`;
   return (
-    validateRefinements(resource, meta.reservations ?? []) ?? validateInitiator(meta.reservations ?? [], by)
+    validateRefinements(resource, meta.reservations ?? []) ??
+    validateInitiator(meta.reservations ?? [], initiator)
   );
 }
 
@@ -182,10 +187,10 @@ function validateRefinements(resource: Resource, stack: readonly Reservation[]):
   return null;
 }
 
-function validateInitiator(stack: readonly Reservation[], by: Initiator): string | null {
+function validateInitiator(stack: readonly Reservation[], initiator: Initiator): string | null {
   const innermost = stack.at(-1);
-  if (by === null || innermost === undefined) return null;
-  const { framework, role } = by;
+  if (initiator === null || innermost === undefined) return null;
+  const { framework, role } = initiator;
   if (innermost.role !== role) {
     return `Resources that are allocated to role '${role}' cannot be reserved for role '${innermost.role}'`;
   }
@@ -206,11 +211,11 @@ function validatePrincipal(
     : `The ${subject} has the principal '${principal}', but the framework's principal is '${spec.principal}'`;
 }
 
-function validateCreate(volumes: Resources, total: Resources, by: Initiator): string | null {
+function validateCreate(volumes: Resources, total: Resources, initiator: Initiator): string | null {
   const taken = new Set(total.flatMap(keyOfVolume));
   for (const volume of volumes) {
     const meta = parseMeta(volume.meta);
-    const error = validateVolume(volume, meta, by);
+    const error = validateVolume(volume, meta, initiator);
     if (error !== null) return error;
     for (const key of keyOfVolume(volume)) {
       if (taken.has(key)) return `Persistence ID '${meta.disk?.persistence?.id}' is not unique`;
@@ -227,7 +232,7 @@ function keyOfVolume({ meta }: Resource): readonly string[] {
   return id === undefined ? [] : [JSON.stringify([reservations.at(-1)?.role, id])];
 }
 
-function validateVolume(resource: Resource, meta: Meta, by: Initiator): string | null {
+function validateVolume(resource: Resource, meta: Meta, initiator: Initiator): string | null {
   const { disk, reservations = [] } = meta;
   const text = formatResources([resource]);
   if (disk?.persistence === undefined) return `Resource ${text} is not a persistent volume`;
@@ -240,11 +245,11 @@ function validateVolume(resource: Resource, meta: Meta, by: Initiator): string |
   if (volume.host_path !== undefined) return `Persistent volume ${text} must not have a 'host_path'`;
   if (volume.mode !== "RW") return `Persistent volume ${text} must be created in mode RW`;
   const error = validatePersistenceId(disk.persistence.id) ?? validateContainerPath(volume.container_path);
-  if (error !== null || by === null) return error;
-  if (meta.shared !== undefined && !by.framework.spec.capabilities.includes("SHARED_RESOURCES")) {
+  if (error !== null || initiator === null) return error;
+  if (meta.shared !== undefined && !initiator.framework.spec.capabilities.includes("SHARED_RESOURCES")) {
     return "The framework lacks the SHARED_RESOURCES capability";
   }
-  return validatePrincipal("persistent volume", disk.persistence.principal, by.framework);
+  return validatePrincipal("persistent volume", disk.persistence.principal, initiator.framework);
 }
 
 /** The id becomes a directory name on the agent. */

@@ -63,11 +63,11 @@ export function decideReconcileOperations(
 export function checkFeedbackLimits(
   state: ClusterState,
   unacknowledged: number,
-  more: number,
+  additional: number,
 ): string | null {
-  if (state.operations.size + more > OPERATIONS_MAX)
+  if (state.operations.size + additional > OPERATIONS_MAX)
     return `${OPERATIONS_MAX} operations are unacknowledged (OPERATIONS_MAX)`;
-  return unacknowledged + more > OPERATIONS_PER_FRAMEWORK_MAX
+  return unacknowledged + additional > OPERATIONS_PER_FRAMEWORK_MAX
     ? `${OPERATIONS_PER_FRAMEWORK_MAX} operations of the framework are unacknowledged (OPERATIONS_PER_FRAMEWORK_MAX)`
     : null;
 }
@@ -75,9 +75,9 @@ export function checkFeedbackLimits(
 /** Returns an event for the statuses that are due for a retry, at most OPERATION_RETRIES_MAX. */
 export function operationsDue(state: ClusterState, now: Millis): readonly Event[] {
   const operations = [];
-  for (const { number, frameworkId, told } of state.operations.values()) {
-    if (told.againAt > now || !isConnected(state.frameworks.get(frameworkId))) continue;
-    const waitMs = Math.min(told.waitMs * 2, OPERATION_RETRY_MS_MAX);
+  for (const { number, frameworkId, told: retry } of state.operations.values()) {
+    if (retry.againAt > now || !isConnected(state.frameworks.get(frameworkId))) continue;
+    const waitMs = Math.min(retry.waitMs * 2, OPERATION_RETRY_MS_MAX);
     operations.push({ number, againAt: after(now, waitMs), waitMs });
     if (operations.length === OPERATION_RETRIES_MAX) break;
   }
@@ -107,8 +107,8 @@ function unknownEffect(
   operationId: string,
   agentId: AgentId | null,
 ): Effect {
-  const [name, message] = unknownOn(state, agentId);
-  return toFramework(id, { kind: "operation-unknown", operationId, agentId, state: name, message });
+  const [operationState, message] = unknownOn(state, agentId);
+  return toFramework(id, { kind: "operation-unknown", operationId, agentId, state: operationState, message });
 }
 
 type UnknownOperation = readonly [Extract<FrameworkEvent, { kind: "operation-unknown" }>["state"], string];

@@ -33,7 +33,7 @@ export function decideOperate(
   if (error !== null) return rejected("operation-invalid", error);
   const { offers, outcome } = selectOffersToRescind(state, agent, operation);
   if (typeof outcome === "string") return rejected("operation-conflict", outcome);
-  if (!leavesRoomForTasks(state, agent, outcome)) {
+  if (!fitsUnreachableTasks(state, agent, outcome)) {
     return rejected("operation-conflict", "The resources are in use by unreachable tasks on the agent");
   }
   const events: Event[] = [];
@@ -44,8 +44,8 @@ export function decideOperate(
   }
   const { consumed, converted } = outcome;
   if (consumed.length > 0) {
-    const ended = offers.map(({ id }) => id);
-    pushAll(events, rescindConflictingOffers(state, agent, ended, consumed, converted));
+    const rescindedIds = offers.map(({ id }) => id);
+    pushAll(events, rescindConflictingOffers(state, agent, rescindedIds, consumed, converted));
     const { type } = operation;
     events.push({ kind: "AgentResourcesConverted", agentId, operation: type, consumed, converted, by: null });
   }
@@ -56,7 +56,7 @@ export function decideOperate(
  * Checks that an agent that is not connected still has room for its unreachable tasks, which reclaim their resources
  * when it returns.
  */
-function leavesRoomForTasks(
+function fitsUnreachableTasks(
   state: ClusterState,
   agent: Agent,
   { consumed, converted }: ConversionOutcome,

@@ -120,19 +120,19 @@ describe("a crash at any operation", () => {
         fc.array(batch, { maxLength: 6 }),
         fc.integer({ min: 1, max: 30 }),
         fc.double({ min: 0, max: 1, noNaN: true }),
-        async (batches, crashAt, kept) => {
+        async (batches, crashAt, keptFraction) => {
           const disk = new MemoryDisk();
-          let liveRecords = true;
+          let isAlive = true;
           disk.beforeOperation = (operation) => {
             if (operation !== crashAt) return;
-            liveRecords = false;
-            disk.losePower(kept);
+            isAlive = false;
+            disk.losePower(keptFraction);
           };
           let done = 0;
           void commitAll(
             disk,
             batches,
-            () => liveRecords,
+            () => isAlive,
             () => done++,
           );
           await settled();

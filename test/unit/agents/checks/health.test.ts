@@ -5,7 +5,7 @@ import { evaluateHealth, type Health } from "../../../../src/agents/checks/healt
 import { fc } from "../../../support/seeded.ts";
 
 interface Check {
-  readonly isWell: boolean;
+  readonly passed: boolean;
   readonly atMs: number;
 }
 
@@ -14,37 +14,37 @@ const configs = fc.record({
   failuresMax: fc.integer({ min: 0, max: 4 }),
 });
 const checks = fc
-  .array(fc.record({ isWell: fc.boolean(), afterMs: fc.nat(20) }), { maxLength: 20 })
+  .array(fc.record({ passed: fc.boolean(), afterMs: fc.nat(20) }), { maxLength: 20 })
   .map((steps) => {
     let atMs = 0;
-    return steps.map(({ isWell, afterMs }): Check => {
+    return steps.map(({ passed, afterMs }): Check => {
       atMs += afterMs;
-      return { isWell, atMs };
+      return { passed, atMs };
     });
   });
 
 /** Drops the failures in the grace period that precede the first success. */
 function counted(history: readonly Check[], graceMs: number): readonly Check[] {
-  const firstSuccess = history.findIndex(({ isWell }) => isWell);
-  return history.filter(({ isWell, atMs }, at) => {
+  const firstSuccess = history.findIndex(({ passed }) => passed);
+  return history.filter(({ passed, atMs }, at) => {
     const wasHealthy = firstSuccess >= 0 && firstSuccess < at;
-    return isWell || wasHealthy || graceMs === 0 || atMs > graceMs;
+    return passed || wasHealthy || graceMs === 0 || atMs > graceMs;
   });
 }
 
 test("reports each counted failure and each recovery, and kills the task after too many consecutive failures", () => {
   fc.assert(
-    fc.property(configs, checks, (given, history) => {
+    fc.property(configs, checks, (config, history) => {
       let health: Health = { failures: 0 };
       history.forEach((check, at) => {
-        const evaluation = evaluateHealth(health, check.isWell, check.atMs, given);
+        const evaluation = evaluateHealth(health, check.passed, check.atMs, config);
         health = evaluation.health;
-        const prefix = counted(history.slice(0, at + 1), given.graceMs);
+        const prefix = counted(history.slice(0, at + 1), config.graceMs);
         const isCounted = prefix.at(-1) === check;
-        const consecutive = prefix.length - 1 - prefix.findLastIndex(({ isWell }) => isWell);
-        const isTransition = check.isWell && prefix.at(-2)?.isWell !== true;
-        expect(evaluation.shouldReport).toBe(isCounted && (!check.isWell || isTransition));
-        expect(evaluation.mustKill).toBe(isCounted && !check.isWell && consecutive >= given.failuresMax);
+        const consecutive = prefix.length - 1 - prefix.findLastIndex(({ passed }) => passed);
+        const isTransition = check.passed && prefix.at(-2)?.passed !== true;
+        expect(evaluation.shouldReport).toBe(isCounted && (!check.passed || isTransition));
+        expect(evaluation.mustKill).toBe(isCounted && !check.passed && consecutive >= config.failuresMax);
         expect(health.failures).toBe(consecutive);
       });
     }),

@@ -112,7 +112,7 @@ describe("sources", () => {
     ["/silent", "no data received for 0.2 s"],
     ["/stuck", "no data received for 0.2 s"],
     ["/", "the URI has no file name"],
-  ])("%s fails: %s", async (path, said) => {
+  ])("%s fails: %s", async (path, expected) => {
     replies = {
       "/loop": (_, response) => response.writeHead(301, { location: "/loop" }).end(),
       "/to-file": (_, response) => response.writeHead(302, { location: "file:///etc/passwd" }).end(),
@@ -122,9 +122,9 @@ describe("sources", () => {
       "/silent": () => undefined,
       "/stuck": (_, response) => void response.writeHead(200).write("begin"),
     };
-    const message = await failure(`${base}${path}`, said.startsWith("no data") ? { stallMs: 200 } : {});
+    const message = await failure(`${base}${path}`, expected.startsWith("no data") ? { stallMs: 200 } : {});
     expect(message).toContain(`Failed to fetch '${base}${path}': `);
-    expect(message).toContain(said);
+    expect(message).toContain(expected);
   });
 
   test.each([
@@ -133,8 +133,8 @@ describe("sources", () => {
     ["http://:x/a", "not a valid URL"],
     ["/dev/zero", "not a regular file"],
     ["/nowhere/at/all", "ENOENT"],
-  ])("%s fails: %s", async (uri, said) => {
-    expect(await failure(uri)).toContain(said);
+  ])("%s fails: %s", async (uri, expected) => {
+    expect(await failure(uri)).toContain(expected);
   });
 
   test("redacts a URL's secrets from messages", async () => {
@@ -175,10 +175,10 @@ describe("output files", () => {
     ["zip", () => zipOf(entries)],
   ];
 
-  test.each(archives)("extracts %s beside the archive", async (ending, archive) => {
-    replies = { [`/a.${ending}`]: archive() };
-    await fetchAll([`${base}/a.${ending}`]);
-    expect((await readdir(sandbox)).sort()).toEqual([`a.${ending}`, "d", "stderr", "top", "ünï"]);
+  test.each(archives)("extracts %s beside the archive", async (extension, archive) => {
+    replies = { [`/a.${extension}`]: archive() };
+    await fetchAll([`${base}/a.${extension}`]);
+    expect((await readdir(sandbox)).sort()).toEqual([`a.${extension}`, "d", "stderr", "top", "ünï"]);
     expect(await readText("d/run")).toBe("run");
     expect(await modeOf("d/run")).toBe(0o755);
     expect(await readlink(join(sandbox, "d/link"))).toBe("../top");
@@ -317,21 +317,23 @@ describe("the cache", () => {
       shared.fetch({ sandbox: path, user: null, uris: [cached("/unannounced")] }, signal);
     await Promise.all(paths.map(fetchInto));
     for (const path of paths) expect(await readFile(join(path, "unannounced"), "utf8")).toBe(large);
-    const left = await readdir(join(dir, "cache"));
-    const sizes = await Promise.all(left.map(async (name) => (await lstat(join(dir, "cache", name))).size));
+    const remaining = await readdir(join(dir, "cache"));
+    const sizes = await Promise.all(
+      remaining.map(async (name) => (await lstat(join(dir, "cache", name))).size),
+    );
     expect(sizes.reduce((sum, size) => sum + size, 0)).toBeLessThanOrEqual(1_000);
   });
 
   test("aborts a shared download only when its last waiter is killed", async () => {
     const started: ServerResponse[] = [];
-    const asked = () =>
+    const nextResponse = () =>
       new Promise<ServerResponse>((resolve) => server.once("request", (_, each) => resolve(each)));
     replies = { "/a": (_, response) => void (started.push(response) && response.writeHead(200).write("a")) };
     const shared = fetcher();
     const [one = "", two = ""] = await sandboxes(2);
     const stops = [new AbortController(), new AbortController()] as const;
     const first = shared.fetch({ sandbox: one, user: null, uris: [cached("/a")] }, stops[0].signal);
-    const response = asked();
+    const response = nextResponse();
     const second = shared.fetch({ sandbox: two, user: null, uris: [cached("/a")] }, stops[1].signal);
     await response;
     // Wait until the second fetch has joined the first one's download.

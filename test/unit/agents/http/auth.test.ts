@@ -19,7 +19,7 @@ async function serve(rig: Rig, acls: object = {}) {
   const rules = parseAcls(acls);
   if (!rules.ok) throw new Error(rules.error);
   const workDirectory = await mkdtemp(join(tmpdir(), "tepui-agent-access-"));
-  const register = {
+  const identityStore = {
     digest: (text: string) => text,
     credentials: () => new Map(),
     findToken: () => null,
@@ -38,8 +38,8 @@ async function serve(rig: Rig, acls: object = {}) {
     port: 0,
     workDirectory,
     access: {
-      asks: { readonly: true, readwrite: true, executor: true },
-      admit: (shown, isAsked) => authenticateRequest(register, shown, isAsked),
+      requiresAuthentication: { readonly: true, readwrite: true, executor: true },
+      admit: (credential, isAuthRequired) => authenticateRequest(identityStore, credential, isAuthRequired),
       acls: () => rules.value,
     },
   });
@@ -137,8 +137,8 @@ test("does not let an executor's token launch containers as another user", async
   const launch = async (name: string, user?: string) => {
     const container_id = { value: name, parent: { value: container?.containerId } };
     const command = { value: "id", ...(user === undefined ? {} : { user }) };
-    const wanted = { type: "LAUNCH_NESTED_CONTAINER", launch_nested_container: { container_id, command } };
-    return (await call(port, "/api/v1", wanted, authHeaders(`executor:${container?.containerId}`))).status;
+    const request = { type: "LAUNCH_NESTED_CONTAINER", launch_nested_container: { container_id, command } };
+    return (await call(port, "/api/v1", request, authHeaders(`executor:${container?.containerId}`))).status;
   };
   expect([await launch("a", "root"), await launch("b", "web"), await launch("c")]).toEqual([403, 200, 200]);
 });

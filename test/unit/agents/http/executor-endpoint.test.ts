@@ -1,6 +1,6 @@
 // The executor API over real sockets, compared with exchanges recorded from Mesos.
 import { readdirSync, readFileSync } from "node:fs";
-import { Agent as Connections, type IncomingMessage, request } from "node:http";
+import { Agent as HttpAgent, type IncomingMessage, request } from "node:http";
 import { afterEach, describe, expect, test } from "vitest";
 import type { Agent } from "../../../../src/agents/agent-types.ts";
 import { type AgentHttp, startAgentHttp } from "../../../../src/agents/http/server.ts";
@@ -51,7 +51,7 @@ function recordingNames(prefix: string): readonly string[] {
 
 const open: AgentHttp[] = [];
 /** Uses keep-alive connections, as executors do. */
-const connections = new Connections({ keepAlive: true });
+const connections = new HttpAgent({ keepAlive: true });
 afterEach(async () => {
   for (const http of open.splice(0)) await http.close();
 });
@@ -81,9 +81,9 @@ function send(port: number, call: RecordedRequest, body = bodyOf(call)): Promise
 }
 
 async function readText(response: IncomingMessage): Promise<string> {
-  const pieces: Buffer[] = [];
-  for await (const piece of response) pieces.push(piece as Buffer);
-  return Buffer.concat(pieces).toString();
+  const chunks: Buffer[] = [];
+  for await (const chunk of response) chunks.push(chunk as Buffer);
+  return Buffer.concat(chunks).toString();
 }
 
 function call(body: unknown): RecordedRequest {
@@ -131,21 +131,21 @@ test("ignores an HTTP/2 upgrade and does not announce that the connection will c
 
 /** Reads the events of one subscription. */
 class Events {
-  readonly #pieces: AsyncIterator<Buffer>;
+  readonly #chunks: AsyncIterator<Buffer>;
   readonly #decoder = new RecordDecoder();
   readonly #ready: Uint8Array[] = [];
 
   constructor(response: IncomingMessage) {
-    this.#pieces = response[Symbol.asyncIterator]() as AsyncIterator<Buffer>;
+    this.#chunks = response[Symbol.asyncIterator]() as AsyncIterator<Buffer>;
   }
 
   async next(): Promise<Uint8Array> {
     for (;;) {
       const event = this.#ready.shift();
       if (event !== undefined) return event;
-      const piece = await this.#pieces.next();
-      if (piece.done === true) throw new Error("the stream has ended");
-      const records = this.#decoder.push(piece.value);
+      const chunk = await this.#chunks.next();
+      if (chunk.done === true) throw new Error("the stream has ended");
+      const records = this.#decoder.push(chunk.value);
       if (!records.ok) throw new Error(records.error);
       this.#ready.push(...records.value);
     }
@@ -216,12 +216,12 @@ describe("replays a whole exchange as recorded from Mesos", () => {
         if (event !== firstLaunch) triggerEvent(rig, event, subscribed);
         await rig.clock.advance(20);
         const bytes = (await stream?.next()) ?? expect.fail("an event before the subscription");
-        const came = unwrap(
+        const received = unwrap(
           step.event === undefined
             ? decodeProtobuf(messageTypes.ExecutorEvent, bytes)
             : decodeJson(messageTypes.ExecutorEvent, Buffer.from(bytes).toString()),
         );
-        expect(withoutContainer(came)).toEqual(withoutContainer(event));
+        expect(withoutContainer(received)).toEqual(withoutContainer(event));
         if (step.event !== undefined && event.subscribed === undefined) {
           expect(JSON.parse(Buffer.from(bytes).toString())).toEqual(step.event);
         }
@@ -237,10 +237,13 @@ describe("replays a whole exchange as recorded from Mesos", () => {
     }
   });
 
-  function compareEnvironment(ours: Readonly<Record<string, string>>, theirs: Record<string, string>): void {
+  function compareEnvironment(
+    actual: Readonly<Record<string, string>>,
+    expected: Record<string, string>,
+  ): void {
     const runs = /[0-9a-f-]{36}$/;
-    for (const [key, value] of Object.entries(theirs)) {
-      const own = (ours[key] ?? `(no ${key})`)
+    for (const [key, value] of Object.entries(expected)) {
+      const own = (actual[key] ?? `(no ${key})`)
         .replace("/var/lib/agent/", "/var/lib/mesos/agent/")
         .replace(runs, "");
       expect(`${key}=${own}`).toBe(`${key}=${value.replace(runs, "")}`);
@@ -322,10 +325,10 @@ describe("cases that the recordings do not cover", () => {
       200,
       { type: "GET_VERSION", get_version: { version_info: { version: "1.11.0", git_tag: "tepui-0.1.0" } } },
     ],
-  ])("operator call %j", async (body, status, answer) => {
+  ])("operator call %j", async (body, status, expected) => {
     const { port } = await serve(new Rig());
     const response = await send(port, { ...call(body), path: "/api/v1" });
     expect(response.statusCode).toBe(status);
-    expect(JSON.parse(await readText(response))).toEqual(answer);
+    expect(JSON.parse(await readText(response))).toEqual(expected);
   });
 });

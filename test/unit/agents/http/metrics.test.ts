@@ -25,11 +25,11 @@ test("reports tasks, resource usage and message counts in both formats", async (
   const http = await startAgentHttp(options);
   const read = async (path: string) => (await sendRequest(http.port, { path })).text;
   const snapshot = async () => JSON.parse(await read("/metrics/snapshot?timeout=5secs"));
-  const says = (call: Partial<ExecutorCall>) =>
+  const sendCall = (call: Partial<ExecutorCall>) =>
     agent.executors.call({ ...FROM, ...call } as ExecutorCall, null);
   const update = (state: TaskState, last: number) => {
     const uuid = uuidBytes(`00000000-0000-4000-8000-00000000000${last}`);
-    return says({
+    return sendCall({
       type: "UPDATE",
       update: { status: { task_id: { value: "t1" }, state, source: "SOURCE_EXECUTOR", uuid } },
     });
@@ -55,7 +55,7 @@ test("reports tasks, resource usage and message counts in both formats", async (
 
     await update("TASK_FINISHED", 1);
     await update("TASK_RUNNING", 2);
-    await says({ type: "MESSAGE", message: { data: new Uint8Array(1) } });
+    await sendCall({ type: "MESSAGE", message: { data: new Uint8Array(1) } });
     const data = new Uint8Array(1);
     rig.master.send({ kind: "framework-message", frameworkId: FRAMEWORK, executorId: "nobody", data });
     await rig.clock.advance(20);

@@ -43,7 +43,8 @@ const rows = [
 // One agent per call, because a call might otherwise wait for a container that another call launched.
 test.each(rows)("%s %s", async (path, type) => {
   const errors: string[] = [];
-  const error = (event: string, facts: object = {}) => void errors.push(`${event} ${JSON.stringify(facts)}`);
+  const error = (event: string, fields: object = {}) =>
+    void errors.push(`${event} ${JSON.stringify(fields)}`);
   const silent = () => undefined;
   const logger = { debug: silent, info: silent, warn: silent, error };
   const agent = await new Rig().startAgent();
@@ -52,11 +53,11 @@ test.each(rows)("%s %s", async (path, type) => {
   const random = seededRandom(`${path} ${type}`);
   const requests = requestsTo(path, type);
   for (let i = 0; i < MUTANTS; i++) {
-    const asked = mutateRequest(random, requests[i % requests.length] ?? {});
-    const { status, text: said, close } = await requestHead(http.port, asked);
-    const about = `${JSON.stringify(asked)}: ${status} ${said}`;
-    if (status !== 501) expect(status, about).toBeLessThan(500);
-    if (status >= 400 && status !== 404 && status !== 501) expect(said, about).not.toBe("");
+    const mutated = mutateRequest(random, requests[i % requests.length] ?? {});
+    const { status, text, close } = await requestHead(http.port, mutated);
+    const description = `${JSON.stringify(mutated)}: ${status} ${text}`;
+    if (status !== 501) expect(status, description).toBeLessThan(500);
+    if (status >= 400 && status !== 404 && status !== 501) expect(text, description).not.toBe("");
     close();
   }
   expect(errors).toEqual([]);

@@ -74,8 +74,8 @@ test("returns a custom executor as its framework described it", async () => {
   const { framework_id, ...info } = recorded.executor_info;
   const decoded = decodeJson(messageTypes.ExecutorInfo, JSON.stringify(info));
   await rig.run(runInExecutor("t", decoded.ok ? decoded.value : expect.fail(decoded.error)));
-  const [shown] = (await callAgent(port, "GET_EXECUTORS")).get_executors?.executors ?? [];
-  expect(shown?.executor_info).toEqual({ ...info, framework_id: { value: FRAMEWORK } });
+  const [listed] = (await callAgent(port, "GET_EXECUTORS")).get_executors?.executors ?? [];
+  expect(listed?.executor_info).toEqual({ ...info, framework_id: { value: FRAMEWORK } });
   expect(framework_id).toBeDefined();
 });
 
@@ -88,9 +88,9 @@ test("reports a drain's start time and maximum grace period", async () => {
   await rig.clock.advance(20);
   rig.master.send({ kind: "drain", order: { maxGracePeriod: seconds(2.5), markGone: false } });
   await rig.clock.advance(20);
-  const { agent_info: _ours, ...drains } = (await callAgent(port, "GET_AGENT")).get_agent ?? {};
-  const began = { nanoseconds: Number(since + 1_000_000n) };
-  expect(drains).toEqual({ ...recorded, estimated_drain_start_time: began });
+  const { agent_info: _agentInfo, ...drainFields } = (await callAgent(port, "GET_AGENT")).get_agent ?? {};
+  const startTime = { nanoseconds: Number(since + 1_000_000n) };
+  expect(drainFields).toEqual({ ...recorded, estimated_drain_start_time: startTime });
 });
 
 test("lists no resource providers and rejects adding one", async () => {
@@ -114,10 +114,10 @@ test("lists no resource providers and rejects adding one", async () => {
       "",
     ],
   ];
-  for (const [body, status, words] of responses) {
+  for (const [body, status, expected] of responses) {
     const response = await call(port, "/api/v1", body);
     expect([body.type, response.status]).toEqual([body.type, status]);
-    expect(response.text).toContain(words);
+    expect(response.text).toContain(expected);
   }
 });
 
@@ -148,11 +148,11 @@ test("does not report containers during recovery", async () => {
   const http = await startAgentHttp({ ...options, workDirectory: "/nonexistent" });
   cleanups.push(() => http.close());
   const statuses = async () => {
-    const asks = [
+    const responses = [
       call(http.port, "/api/v1", { type: "GET_TASKS" }),
       sendRequest(http.port, { path: "/state" }),
     ];
-    return (await Promise.all(asks)).map(({ status }) => status);
+    return (await Promise.all(responses)).map(({ status }) => status);
   };
   expect(await statuses()).toEqual([503, 503]);
   expect((await call(http.port, "/api/v1", { type: "GET_HEALTH" })).status).toBe(200);
@@ -171,9 +171,9 @@ test("lists a pod's tasks under its executor, and their containers on request", 
   rig.master.send({ kind: "run-group", framework, executor: pod, tasks });
   await rig.clock.advance(2_000);
   const { frameworks } = JSON.parse((await sendRequest(port, { path: "/state" })).text);
-  const [shown] = frameworks[0].executors;
+  const [listed] = frameworks[0].executors;
   const ids = (list: readonly { readonly id: string }[]) => list.map(({ id }) => id);
-  expect([shown.id, ids(shown.tasks), ids(shown.completed_tasks)]).toEqual(["pod", ["a", "c"], ["b"]]);
+  expect([listed.id, ids(listed.tasks), ids(listed.completed_tasks)]).toEqual(["pod", ["a", "c"], ["b"]]);
   const containers = async (get_containers: object) => {
     const { text } = await call(port, "/api/v1", { type: "GET_CONTAINERS", get_containers });
     const { containers: all } = (JSON.parse(text) as AgentResponse).get_containers ?? {};
@@ -186,8 +186,8 @@ test("lists a pod's tasks under its executor, and their containers on request", 
   expect(await containers({})).toEqual([["pod", undefined, 2]]);
   expect(await containers({ show_nested: true })).toEqual([
     ["pod", undefined, 2],
-    [undefined, shown.container, 1],
-    [undefined, shown.container, 1],
+    [undefined, listed.container, 1],
+    [undefined, listed.container, 1],
   ]);
 });
 
@@ -241,9 +241,9 @@ describe("completed objects", () => {
 
   test("evicts the oldest entries at the limits", async () => {
     const rig = new Rig();
-    const { state: facts } = await rig.startAgent();
+    const { state } = await rig.startAgent();
     await rig.run(runCommand("t", "run"));
-    const [container = expect.fail()] = facts.containers.values();
+    const [container = expect.fail()] = state.containers.values();
     const retained = new Set<string>();
     const history = new History((key, record) =>
       record === null ? expect(retained.delete(key)).toBe(true) : retained.add(key),
@@ -267,9 +267,9 @@ test("completed objects survive an agent crash", async () => {
   await rig.run(runCommand("u", "exit:1"));
   const { history } = (await rig.startAgent()).state;
   expect(history.frameworks()).toEqual(before.state.history.frameworks());
-  const [past] = history.frameworks();
-  expect(past?.info.name).toBe(framework.name);
-  expect(past?.executors.map(({ tasks }) => tasks)).toMatchObject([
+  const [completed] = history.frameworks();
+  expect(completed?.info.name).toBe(framework.name);
+  expect(completed?.executors.map(({ tasks }) => tasks)).toMatchObject([
     [{ state: "TASK_FINISHED", kill_policy: { grace_period: seconds(1) } }],
     [{ state: "TASK_FAILED" }],
   ]);
@@ -286,10 +286,10 @@ describe("streaming calls", () => {
         for await (const next of following) ids.push(next.attach_container_input?.container_id?.value);
         return { status: 200, text: ids.join() };
       },
-      ATTACH_CONTAINER_OUTPUT: async (_api, { stream, closed: over }) => {
+      ATTACH_CONTAINER_OUTPUT: async (_api, { stream, closed }) => {
         const output = stream(messageTypes.AgentProcessIO);
         output.send({ type: "DATA" });
-        await new Promise((resolve) => over.addEventListener("abort", resolve));
+        await new Promise((resolve) => closed.addEventListener("abort", resolve));
         return null;
       },
     },
@@ -297,15 +297,15 @@ describe("streaming calls", () => {
 
   /** Uses a request timeout so short that any request subject to it fails. */
   async function echoPort(): Promise<number> {
-    const lasting = new WeakSet<Socket>();
+    const longLived = new WeakSet<Socket>();
     const agent = await new Rig().startAgent();
     const options = { agent, version: "", logger: silentLogger, host: "", port: 0, workDirectory: "" };
-    const api = createAgentApi(options, ({ socket }) => void lasting.add(socket));
+    const api = createAgentApi(options, ({ socket }) => void longLived.add(socket));
     const server = createHttpServer(
       {
         timeoutMs: 100,
         connections: { name: "CONNECTIONS_MAX", max: 10 },
-        isLongLived: (socket) => lasting.has(socket),
+        isLongLived: (socket) => longLived.has(socket),
       },
       (incoming, response) => void serveCall(echo, api, incoming, response),
     );
@@ -357,8 +357,8 @@ describe("streaming calls", () => {
       ["application/json", "application/json"],
       ["application/recordio", "application/recordio"],
     ] as const) {
-      const asks = { ...headers, Accept: accept, "Message-Accept": "application/json" };
-      const options = { method: "POST", path: "/api/v1", headers: asks, body: JSON.stringify(body) };
+      const requestInputs = { ...headers, Accept: accept, "Message-Accept": "application/json" };
+      const options = { method: "POST", path: "/api/v1", headers: requestInputs, body: JSON.stringify(body) };
       const output = await RecordStream.open(port, options);
       expect(output.head.headers["content-type"]).toBe(type);
       expect(await output.next()).toEqual({ type: "DATA" });

@@ -44,11 +44,11 @@ async function get(path: string, query: Record<string, string>): Promise<{ statu
 
 test("reads a file from any offset by its virtual path", async () => {
   await writeFile(join(sandbox, "stdout"), "0123456789");
-  const place = { agent: agent(), path: RUN };
-  expect((await readSandboxFile(place, "stdout")).toString()).toBe("0123456789");
-  expect((await readSandboxFile(place, "stdout", 7)).toString()).toBe("789");
-  expect((await readSandboxFile(place, "stdout", 10)).toString()).toBe("");
-  await expect(readSandboxFile(place, "stderr")).rejects.toThrow("404");
+  const location = { agent: agent(), path: RUN };
+  expect((await readSandboxFile(location, "stdout")).toString()).toBe("0123456789");
+  expect((await readSandboxFile(location, "stdout", 7)).toString()).toBe("789");
+  expect((await readSandboxFile(location, "stdout", 10)).toString()).toBe("");
+  await expect(readSandboxFile(location, "stderr")).rejects.toThrow("404");
 });
 
 test("reads chunks as JSON by the real path, and returns the size for offset -1", async () => {

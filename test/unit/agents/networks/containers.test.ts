@@ -11,8 +11,8 @@ test("reports IP addresses in statuses, also after an agent restart, and removes
   const rig = new Rig();
   await rig.startAgent();
   await rig.run(runCommand("t", "run", { container }));
-  const told = () => rig.master.statuses("t").at(-1)?.container_status?.network_infos;
-  expect(told()).toEqual([{ name: "web", groups: ["g"], ip_addresses: [address] }]);
+  const reportedNetworks = () => rig.master.statuses("t").at(-1)?.container_status?.network_infos;
+  expect(reportedNetworks()).toEqual([{ name: "web", groups: ["g"], ip_addresses: [address] }]);
   expect(rig.machine.launched[0]?.environment).toMatchObject({
     LIBPROCESS_IP: "0.0.0.0",
     MESOS_CONTAINER_IP: "10.1.0.2",
@@ -30,7 +30,7 @@ test("reports IP addresses in statuses, also after an agent restart, and removes
   rig.master.send({ kind: "kill", frameworkId: FRAMEWORK, taskId: "t" });
   await rig.clock.advance(10_000);
   expect(rig.master.states("t").at(-1)).toBe("TASK_KILLED");
-  expect(told()?.[0]?.ip_addresses).toEqual([address]);
+  expect(reportedNetworks()?.[0]?.ip_addresses).toEqual([address]);
   expect(rig.networks.joined.size).toBe(0);
 });
 
@@ -56,7 +56,7 @@ test("a task group shares its pod's network, which is removed after the last tas
   expect(addresses).toEqual(["a", "b"].map(() => [expect.objectContaining({ ip_addresses: [address] })]));
   const [first, second] = rig.machine.launched;
   expect(first?.joined).toEqual(second?.joined);
-  for (const { id } of rig.machine.launched) rig.machine.end(id, 0);
+  for (const { id } of rig.machine.launched) rig.machine.exit(id, 0);
   await rig.clock.advance(100);
   expect(rig.networks.joined.size).toBe(0);
 });

@@ -24,13 +24,15 @@ describe("Mesos containers", () => {
   });
 
   test("cannot have a duplicate network, port mappings without a network, or invalid ports", () => {
-    const faults = (...infos: NonNullable<ContainerInfo["network_infos"]>) =>
+    const unsupported = (...infos: NonNullable<ContainerInfo["network_infos"]>) =>
       parseNetworkSpec(mesos(...infos), []).unsupported.join();
-    expect(faults({ name: "a" }, { name: "a" })).toContain('"a" twice');
-    expect(faults({ port_mappings: [web] })).toContain("port mappings");
-    expect(faults({ name: "a", port_mappings: [{ ...web, container_port: 70_000 }] })).toContain("70000");
-    expect(faults({ name: "a", port_mappings: [{ ...web, protocol: "icmp" }] })).toContain("icmp");
-    expect(faults({ name: "a", port_mappings: [{ ...web, protocol: "udp,tcp" }] })).toBe("");
+    expect(unsupported({ name: "a" }, { name: "a" })).toContain('"a" twice');
+    expect(unsupported({ port_mappings: [web] })).toContain("port mappings");
+    expect(unsupported({ name: "a", port_mappings: [{ ...web, container_port: 70_000 }] })).toContain(
+      "70000",
+    );
+    expect(unsupported({ name: "a", port_mappings: [{ ...web, protocol: "icmp" }] })).toContain("icmp");
+    expect(unsupported({ name: "a", port_mappings: [{ ...web, protocol: "udp,tcp" }] })).toBe("");
   });
 });
 
@@ -58,11 +60,11 @@ describe("Docker containers", () => {
   });
 
   test("can map only ports in the task's resources, and only with their own network", () => {
-    const asked = (network: "BRIDGE" | "HOST", host_port: number) =>
+    const parse = (network: "BRIDGE" | "HOST", host_port: number) =>
       parseNetworkSpec(docker({ network, port_mappings: [{ ...web, host_port }] }), ports);
-    expect(asked("BRIDGE", 31_001).network?.networks[0]?.info.port_mappings).toHaveLength(1);
-    expect(asked("BRIDGE", 31_002).unsupported.join()).toContain("31002");
-    expect(asked("HOST", 31_001).unsupported).toHaveLength(1);
+    expect(parse("BRIDGE", 31_001).network?.networks[0]?.info.port_mappings).toHaveLength(1);
+    expect(parse("BRIDGE", 31_002).unsupported.join()).toContain("31002");
+    expect(parse("HOST", 31_001).unsupported).toHaveLength(1);
   });
 
   test("a hostname applies only to a container with its own network", () => {

@@ -12,7 +12,7 @@ test.each([
   [["search ."], [SERVER, OPTIONS]],
   [["nameserver 10.0.0.9"], [SEARCH, OPTIONS, "nameserver 10.0.0.9"]],
   [["options rotate"], [SERVER, SEARCH, "options rotate"]],
-])("%j", (given, expected) => {
+])("%j", (overrides, expected) => {
   const base = [SERVER, SEARCH, OPTIONS].join("\n");
-  expect(overrideResolvConf(base, parseResolvConfLines(given))).toBe(`${expected.join("\n")}\n`);
+  expect(overrideResolvConf(base, parseResolvConfLines(overrides))).toBe(`${expected.join("\n")}\n`);
 });

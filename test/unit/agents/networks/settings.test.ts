@@ -5,12 +5,12 @@ import { parseRoutes, parseSubnet } from "../../../../src/agents/networks/defaul
 import { defaultDnsOf, parseDefaultDns } from "../../../../src/agents/networks/default-dns.ts";
 import { addressesIn, dnsIn } from "../../../../src/agents/networks/results.ts";
 
-const read = (whole: object) => parseConfiguration(JSON.stringify(whole));
+const read = (config: object) => parseConfiguration(JSON.stringify(config));
 
 describe("a network configuration", () => {
   test("accepts a single plugin or a list, and sorts its versions newest first", () => {
-    const one = read({ name: "old", type: "bridge", bridge: "br0" });
-    expect(one).toMatchObject({ versions: ["0.1.0"], plugins: [{ type: "bridge", bridge: "br0" }] });
+    const single = read({ name: "old", type: "bridge", bridge: "br0" });
+    expect(single).toMatchObject({ versions: ["0.1.0"], plugins: [{ type: "bridge", bridge: "br0" }] });
     const plugins = [{ type: "bridge" }, { type: "portmap" }];
     const list = read({
       name: "new",
@@ -30,12 +30,12 @@ describe("a network configuration", () => {
 });
 
 test("reads addresses and name servers from a CNI result of any version", () => {
-  const told = { protocol: "IPv4", ip_address: "10.1.0.2" };
+  const address = { protocol: "IPv4", ip_address: "10.1.0.2" };
   expect(addressesIn({ ips: [{ address: "10.1.0.2/16" }, { address: "fd00::2/64" }] })).toEqual([
-    told,
+    address,
     { protocol: "IPv6", ip_address: "fd00::2" },
   ]);
-  expect(addressesIn({ ip4: { ip: "10.1.0.2/16" } })).toEqual([told]);
+  expect(addressesIn({ ip4: { ip: "10.1.0.2/16" } })).toEqual([address]);
   expect(dnsIn({ dns: {} })).toEqual({});
   expect(dnsIn({ dns: { search: ["own"] } }, { nameservers: ["10.1.0.9"], search: ["default"] })).toEqual({
     nameservers: ["10.1.0.9"],

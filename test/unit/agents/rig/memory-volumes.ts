@@ -25,7 +25,7 @@ export class MemoryVolumes {
         : Promise.reject(new Error(this.failure));
     return {
       absolute: (path) => (path.startsWith("/") ? path : `/var/lib/agent/${path}`),
-      make: ({ path }) =>
+      create: ({ path }) =>
         operate(() => {
           this.operations.push(`make ${path}`);
           if (!this.dirs.has(path)) this.dirs.set(path, []);

@@ -93,7 +93,7 @@ export class ScriptedMachine {
   }
 
   /** Makes a running container exit. */
-  end(id: ContainerId, waitStatus: number, overrides: Partial<ContainerExit> = {}): void {
+  exit(id: ContainerId, waitStatus: number, overrides: Partial<ContainerExit> = {}): void {
     const container = this.containers.get(id);
     if (container === undefined || container.exit !== null) return;
     container.exit = { id, waitStatus, outOfMemory: false, ...overrides };
@@ -129,9 +129,9 @@ export class ScriptedMachine {
     this.launched.push(spec);
     const pid = this.#nextPid++;
     this.containers.set(spec.id, { spec, pid, exit: null, watcher: report });
-    if (verb === "oom") this.clock.after(1, () => this.end(spec.id, 9, { outOfMemory: true }));
-    if (verb === "exit" && second === undefined) this.end(spec.id, Number(first) * 256);
-    else if (verb === "exit") this.clock.after(Number(second), () => this.end(spec.id, Number(first) * 256));
+    if (verb === "oom") this.clock.after(1, () => this.exit(spec.id, 9, { outOfMemory: true }));
+    if (verb === "exit" && second === undefined) this.exit(spec.id, Number(first) * 256);
+    else if (verb === "exit") this.clock.after(Number(second), () => this.exit(spec.id, Number(first) * 256));
     return { id: spec.id, pid };
   }
 
@@ -150,7 +150,7 @@ export class ScriptedMachine {
     const stubborn = this.containers.get(id)?.spec.argv.at(-1)?.startsWith("stubborn") === true;
     if (signal === "SIGTERM" && stubborn) return;
     if (this.containers.get(id)?.spec.argv.at(-1)?.startsWith("undying") === true) return;
-    this.end(id, signal === "SIGTERM" ? 15 : 9);
+    this.exit(id, signal === "SIGTERM" ? 15 : 9);
   }
 
   #remove(id: ContainerId): void {

@@ -17,15 +17,16 @@ const specOf = (id: string, image?: string): ContainerSpec => ({
 
 /** @param found the IDs that `recover` finds */
 function runtimeOf(name: "containerd" | "process", calls: string[], found: readonly string[]): Runtime {
-  const ask = (what: string) => async (id: ContainerId) => void calls.push(`${name} ${what} ${id}`);
+  const recordCall = (method: string) => async (id: ContainerId) =>
+    void calls.push(`${name} ${method} ${id}`);
   return {
     name,
     start: async () => undefined,
     launch: async ({ id }) => ({ id, pid: 1 }),
     recover: async (id) => (found.includes(id) ? { id, pid: 1 } : "gone"),
     inspect: async () => "ended",
-    signal: ask("signal"),
-    remove: ask("remove"),
+    signal: recordCall("signal"),
+    remove: recordCall("remove"),
     list: async () => [],
     stop: async () => undefined,
   };

@@ -12,9 +12,9 @@ test("each caller sees the processes that existed at the time of its call", asyn
     const members = await Promise.all(children.map(({ pid = 0 }) => table.sessionMembers(pid)));
     expect(members.map((found) => found.map(({ pid }) => pid))).toEqual(children.map(({ pid }) => [pid]));
     await before;
-    const [quiet, other] = children.map(({ pid = 0 }) => pid);
-    const apart = new ProcessTable((pid) => pid === quiet);
-    const found = await Promise.all([quiet, other].map((pid = 0) => apart.sessionMembers(pid)));
+    const [skipped, other] = children.map(({ pid = 0 }) => pid);
+    const skippingTable = new ProcessTable((pid) => pid === skipped);
+    const found = await Promise.all([skipped, other].map((pid = 0) => skippingTable.sessionMembers(pid)));
     expect(found.map(({ length }) => length)).toEqual([0, 1]);
   } finally {
     for (const child of children) child.kill("SIGKILL");

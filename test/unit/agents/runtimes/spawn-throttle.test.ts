@@ -4,14 +4,14 @@ import { SpawnThrottle } from "../../../../src/agents/runtimes/spawn-throttle.ts
 
 test("lets only one caller pass per event-loop tick", async () => {
   const throttle = new SpawnThrottle();
-  let turn = 0;
+  let tick = 0;
   let isDone = false;
   const count = () => {
-    turn += 1;
+    tick += 1;
     if (!isDone) setImmediate(count);
   };
   setImmediate(count);
-  const passed = await Promise.all(Array.from({ length: 8 }, () => throttle.pass().then(() => turn)));
+  const passed = await Promise.all(Array.from({ length: 8 }, () => throttle.pass().then(() => tick)));
   isDone = true;
   expect(new Set(passed).size).toBe(8);
 });

@@ -81,13 +81,15 @@ describe("cgroup settings", () => {
   });
   test("sets a separate hard limit, a soft limit and a process limit", () => {
     const all = { ...both, controllers: ["cpu", "memory", "pids"] } as const;
-    const wishes = { ...limits, cpuQuotaMillis: 3000, softMemoryBytes: 512, pids: 9 };
-    const written = settingsFor({ ...all, version: 2 }, wishes).map(({ file, value }) => `${file}=${value}`);
+    const allLimits = { ...limits, cpuQuotaMillis: 3000, softMemoryBytes: 512, pids: 9 };
+    const written = settingsFor({ ...all, version: 2 }, allLimits).map(
+      ({ file, value }) => `${file}=${value}`,
+    );
     expect(written).toEqual(
       expect.arrayContaining(["cpu.weight=59", "cpu.max=300000 100000", "memory.low=512", "pids.max=9"]),
     );
-    const unsaid = settingsFor({ ...all, version: 1 }, limits);
-    expect(unsaid).toContainEqual({ file: "pids.max", value: `${CONTAINER_PIDS_MAX}`, optional: false });
+    const defaults = settingsFor({ ...all, version: 1 }, limits);
+    expect(defaults).toContainEqual({ file: "pids.max", value: `${CONTAINER_PIDS_MAX}`, optional: false });
   });
   test("writes nothing without limits, and no quota for a soft limit", () => {
     expect(lines(1, { cpuMillis: 0, cpuHard: true, memoryBytes: 0 })).toEqual([]);

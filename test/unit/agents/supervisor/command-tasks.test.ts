@@ -108,10 +108,10 @@ describe("the container spec", () => {
   test("splits a script that is too long for one argument without changing its behavior", async () => {
     const text = "ä€𝄞'$x`\\\n".repeat(30_000);
     const value = `printf '%s|%s|%s' "$0" "$#" '${text.replaceAll("'", "'\\''")}'`;
-    const [program = "", ...words] = (await launchedSpec({ command: { value } }))?.argv ?? [];
-    expect(words.every((word) => Buffer.byteLength(word) < 128 * 1024)).toBe(true);
-    const ran = spawnSync(program, words, { encoding: "utf8" });
-    expect(ran.stdout === `/bin/sh|0|${text}`, ran.stderr.slice(0, 200)).toBe(true);
+    const [program = "", ...args] = (await launchedSpec({ command: { value } }))?.argv ?? [];
+    expect(args.every((word) => Buffer.byteLength(word) < 128 * 1024)).toBe(true);
+    const result = spawnSync(program, args, { encoding: "utf8" });
+    expect(result.stdout === `/bin/sh|0|${text}`, result.stderr.slice(0, 200)).toBe(true);
   });
 
   test.each([
@@ -130,13 +130,13 @@ describe("the container spec", () => {
       '"" is not a valid environment variable name',
     ],
     [{ value: "a\0b" }, "NUL byte"],
-  ])("rejects a command that cannot be executed with TASK_ERROR: %#", async (command, said) => {
+  ])("rejects a command that cannot be executed with TASK_ERROR: %#", async (command, expected) => {
     const rig = await startRig();
     await rig.run(runCommand("t", "run", { command }));
     expect(lastStatus(rig, "t")).toMatchObject({
       state: "TASK_ERROR",
       reason: "REASON_TASK_INVALID",
-      message: expect.stringContaining(said),
+      message: expect.stringContaining(expected),
     });
     expect(rig.machine.launched).toEqual([]);
   });
@@ -275,9 +275,9 @@ describe("killing", () => {
     rig.master.send({ ...kill, killPolicy: { grace_period: seconds(2) } });
     rig.master.send({ ...kill, killPolicy: { grace_period: seconds(100) } });
     await rig.clock.advance(5_000);
-    const [term, hard] = rig.machine.signals;
+    const [term, sigkill] = rig.machine.signals;
     expect(rig.machine.signals).toHaveLength(2);
-    expect((hard?.atMs ?? 0) - (term?.atMs ?? 0)).toBe(2_000);
+    expect((sigkill?.atMs ?? 0) - (term?.atMs ?? 0)).toBe(2_000);
   });
 
   test.each([

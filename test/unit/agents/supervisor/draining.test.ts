@@ -31,16 +31,19 @@ function graceMs({ machine }: Rig): number {
 describe("a draining agent", () => {
   test("kills its tasks and reports the reason in KILLING and KILLED", async () => {
     const rig = await startRig();
-    const knows = {
+    const killingAware = {
       ...framework,
       capabilities: [...(framework.capabilities ?? []), { type: "TASK_KILLING_STATE" }],
     } as const;
-    await rig.run({ ...runCommand("t", "run"), framework: knows });
+    await rig.run({ ...runCommand("t", "run"), framework: killingAware });
     await drain(rig, { markGone: false });
     expect(rig.master.states("t")).toEqual(["TASK_STARTING", "TASK_RUNNING", "TASK_KILLING", "TASK_KILLED"]);
-    const [starting, runningStatus, ...ending] = rig.master.statuses("t");
+    const [starting, runningStatus, ...killUpdates] = rig.master.statuses("t");
     expect([starting?.reason, runningStatus?.reason]).toEqual([undefined, undefined]);
-    expect(ending.map(({ reason }) => reason)).toEqual(["REASON_AGENT_DRAINING", "REASON_AGENT_DRAINING"]);
+    expect(killUpdates.map(({ reason }) => reason)).toEqual([
+      "REASON_AGENT_DRAINING",
+      "REASON_AGENT_DRAINING",
+    ]);
   });
 
   test("does not change the reason of a task that exits by itself", async () => {
@@ -56,11 +59,11 @@ describe("a draining agent", () => {
     ["the task's own, if the drain has no maximum", 7, null, 7_000],
     ["the default, if the task has none and it is shorter", null, 5, 3_000],
     ["the drain's maximum, if the default is longer", null, 1, 1_000],
-  ])("uses as the grace period %s", async (_name, own, most, expected) => {
+  ])("uses as the grace period %s", async (_name, own, maxSeconds, expected) => {
     const rig = await startRig();
     const policy = own === null ? {} : { kill_policy: { grace_period: seconds(own) } };
     await rig.run(runCommand("t", "stubborn", policy));
-    const longest = most === null ? {} : { maxGracePeriod: seconds(most) };
+    const longest = maxSeconds === null ? {} : { maxGracePeriod: seconds(maxSeconds) };
     await drain(rig, { markGone: false, ...longest });
     expect(graceMs(rig)).toBe(expected);
   });
@@ -106,16 +109,16 @@ describe("a draining agent", () => {
 });
 
 describe("a task with a handover label on a draining agent", () => {
-  const patient = { labels: { labels: [{ key: "TEPUI_HANDOVER_SECONDS", value: "60" }] } };
+  const handoverLabel = { labels: { labels: [{ key: "TEPUI_HANDOVER_SECONDS", value: "60" }] } };
 
   test("announces the drain and keeps running until its framework kills it", async () => {
     const rig = await startRig();
-    await rig.run(runCommand("t", "run", patient));
+    await rig.run(runCommand("t", "run", handoverLabel));
     await drain(rig, { markGone: false });
     await drain(rig, { markGone: false });
-    const [, before, told, ...more] = rig.master.statuses("t");
-    expect(told).toMatchObject({ state: "TASK_RUNNING", reason: "REASON_AGENT_DRAINING" });
-    expect(told?.container_status).toEqual(before?.container_status);
+    const [, before, announcement, ...more] = rig.master.statuses("t");
+    expect(announcement).toMatchObject({ state: "TASK_RUNNING", reason: "REASON_AGENT_DRAINING" });
+    expect(announcement?.container_status).toEqual(before?.container_status);
     expect(more).toEqual([]);
     rig.master.send({ kind: "kill", frameworkId: FRAMEWORK, taskId: "t" });
     await rig.clock.advance(1_000);
@@ -126,10 +129,13 @@ describe("a task with a handover label on a draining agent", () => {
     ["the requested time at most", undefined, 60_000],
     ["the drain's maximum minus its grace period", 10, 7_000],
     ["no time if its grace period uses up the maximum", 3, 0],
-  ])("keeps running for %s", async (_name, most, expected) => {
+  ])("keeps running for %s", async (_name, maxSeconds, expected) => {
     const rig = await startRig();
-    await rig.run(runCommand("t", "stubborn", patient));
-    const config = { markGone: false, ...(most === undefined ? {} : { maxGracePeriod: seconds(most) }) };
+    await rig.run(runCommand("t", "stubborn", handoverLabel));
+    const config = {
+      markGone: false,
+      ...(maxSeconds === undefined ? {} : { maxGracePeriod: seconds(maxSeconds) }),
+    };
     const { agentId } = rig.master;
     rig.master.onRegister = (_frame, reply) =>
       reply({ kind: "registered", agentId, silenceMsMax: 1_000_000, drain: config });
@@ -146,11 +152,11 @@ describe("a task with a handover label on a draining agent", () => {
 describe("an agent that drains with markGone", () => {
   test("reports killed tasks as gone to partition-aware frameworks", async () => {
     const rig = await startRig();
-    const knows = {
+    const killingAware = {
       ...framework,
       capabilities: [{ type: "PARTITION_AWARE" }, { type: "TASK_KILLING_STATE" }],
     } as const;
-    await rig.run({ ...runCommand("t", "run"), framework: knows });
+    await rig.run({ ...runCommand("t", "run"), framework: killingAware });
     await drain(rig, { markGone: true });
     const [killing, gone] = rig.master.statuses("t").slice(-2);
     expect(killing).toMatchObject({ state: "TASK_KILLING", reason: "REASON_AGENT_DRAINING" });

@@ -251,7 +251,7 @@ describe("killing", () => {
 describe("an executor's termination", () => {
   test("is reported before its tasks' TASK_FAILED", async () => {
     const { rig, executor } = await withExecutor();
-    rig.machine.end(rig.machine.running()[0] ?? expect.fail(), 9 * 256);
+    rig.machine.exit(rig.machine.running()[0] ?? expect.fail(), 9 * 256);
     await rig.clock.advance(100);
     const events = rig.master.frames.slice(-2);
     expect(events[0]).toEqual({

@@ -14,11 +14,11 @@ const kinds: readonly (readonly [string, () => RunTask])[] = [
 
 /** A fetcher that finishes only when the test completes it or the agent aborts it. */
 class HeldFetches {
-  readonly orders: FetchRequest[] = [];
+  readonly requests: FetchRequest[] = [];
   #finish: (() => void)[] = [];
 
-  fetch = (order: FetchRequest, signal: AbortSignal): Promise<void> => {
-    this.orders.push(order);
+  fetch = (request: FetchRequest, signal: AbortSignal): Promise<void> => {
+    this.requests.push(request);
     return new Promise((resolve, reject) => {
       this.#finish.push(resolve);
       signal.addEventListener("abort", () => reject(new Error("aborted")));
@@ -44,7 +44,7 @@ test.each(kinds)("%s is launched after its files are fetched", async (_kind, run
   expect(rig.machine.launched).toEqual([]);
   fetches.finish();
   await rig.clock.advance(100);
-  expect(fetches.orders).toEqual([{ sandbox: rig.machine.launched[0]?.sandbox, user: "nobody", uris }]);
+  expect(fetches.requests).toEqual([{ sandbox: rig.machine.launched[0]?.sandbox, user: "nobody", uris }]);
 });
 
 test.each(kinds)("%s fails with Mesos' message if the fetch fails", async (_kind, run) => {
@@ -81,7 +81,7 @@ test("kills a task immediately while its fetch is queued", async () => {
   const { rig, fetches } = await fetching(runCommand("t0", "", { command }));
   for (let task = 1; task <= FETCHES_IN_FLIGHT_MAX; task++)
     await rig.run(runCommand(`t${task}`, "", { command }));
-  expect(fetches.orders).toHaveLength(FETCHES_IN_FLIGHT_MAX);
+  expect(fetches.requests).toHaveLength(FETCHES_IN_FLIGHT_MAX);
   const last = `t${FETCHES_IN_FLIGHT_MAX}`;
   rig.master.send({ kind: "kill", frameworkId: FRAMEWORK, taskId: last });
   await rig.clock.advance(100);
@@ -95,21 +95,21 @@ test.each(kinds)("%s is fetched again after an agent restart", async (_kind, run
   const { rig, fetches } = await fetching(run());
   rig.kill();
   await rig.startAgent();
-  expect(fetches.orders).toHaveLength(2);
-  expect(fetches.orders[1]).toEqual(fetches.orders[0]);
+  expect(fetches.requests).toHaveLength(2);
+  expect(fetches.requests[1]).toEqual(fetches.requests[0]);
   fetches.finish();
   await rig.clock.advance(100);
   expect(rig.machine.launched).toHaveLength(1);
 });
 
 test("does not run the task again from a copy of the work directory on another machine", async () => {
-  const place = (name: string) => ({ machineId: name, bootId: name });
-  const rig = new Rig({ settings: { place: place("a") } });
+  const identity = (name: string) => ({ machineId: name, bootId: name });
+  const rig = new Rig({ settings: { machineIdentity: identity("a") } });
   rig.fetch = new HeldFetches().fetch;
   await rig.startAgent();
   await rig.run(runCommand("t", "", { command }));
   rig.kill();
-  rig.reconfigure({ place: place("b") });
+  rig.reconfigure({ machineIdentity: identity("b") });
   await rig.startAgent();
   await rig.clock.advance(100);
   expect(rig.master.states("t")).toEqual(["TASK_DROPPED"]);

@@ -16,7 +16,7 @@ test("assigns whole GPUs to a task until it terminates, also across an agent res
   await rig.run(runCommand("c", "run", withGpus(1)));
   expect(held()).toEqual([["gpu=0", "gpu=1"], undefined, ["gpu=2"]]);
   const [first] = rig.machine.launched;
-  if (first !== undefined) rig.machine.end(first.id, 0);
+  if (first !== undefined) rig.machine.exit(first.id, 0);
   await rig.clock.advance(100);
   await rig.run(runCommand("d", "run", withGpus(1)));
   expect(held().at(-1)).toEqual(["gpu=0"]);

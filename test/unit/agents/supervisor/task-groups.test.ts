@@ -21,11 +21,11 @@ async function rigWith(...tasks: readonly TaskInfo[]) {
 const statesOf = (rig: Rig, id: string) => rig.master.statuses(id).map(({ state }) => state);
 
 async function acknowledgeAll(rig: Rig, ms = 100): Promise<void> {
-  const told = new Set<TaskStatus>();
+  const acknowledged = new Set<TaskStatus>();
   for (let passedMs = 0; passedMs < ms; passedMs += 10) {
     for (const status of rig.master.statuses()) {
-      if (!told.has(status)) rig.master.acknowledge(status, FRAMEWORK);
-      told.add(status);
+      if (!acknowledged.has(status)) rig.master.acknowledge(status, FRAMEWORK);
+      acknowledged.add(status);
     }
     await rig.clock.advance(10);
   }
@@ -174,16 +174,18 @@ test("kills all tasks on executor shutdown, each within its own grace period", a
 });
 
 test("rejects the whole group if one task is invalid", async () => {
-  const odd = commandTask("b", "run", { container: { type: "MESOS", mesos: { image: { type: "APPC" } } } });
-  const { rig } = await rigWith(commandTask("a", "run"), odd);
+  const invalid = commandTask("b", "run", {
+    container: { type: "MESOS", mesos: { image: { type: "APPC" } } },
+  });
+  const { rig } = await rigWith(commandTask("a", "run"), invalid);
   expect(rig.machine.running()).toEqual([]);
   for (const id of ["a", "b"]) {
-    const refused = {
+    const rejected = {
       state: "TASK_ERROR",
       reason: "REASON_TASK_GROUP_INVALID",
       executor_id: { value: "pod" },
     };
-    expect(rig.master.statuses(id)).toMatchObject([refused]);
+    expect(rig.master.statuses(id)).toMatchObject([rejected]);
   }
 });
 

@@ -35,7 +35,7 @@ class World {
     this.#agent = await this.rig.startAgent();
   }
 
-  async tell(...volumes: readonly string[]): Promise<void> {
+  async sendVolumes(...volumes: readonly string[]): Promise<void> {
     this.rig.master.send(frame(...volumes));
     await this.rig.clock.advance(20);
   }
@@ -73,7 +73,7 @@ class World {
 async function startWorld(...volumes: readonly string[]): Promise<World> {
   const world = new World();
   await world.start();
-  await world.tell(...volumes);
+  await world.sendVolumes(...volumes);
   return world;
 }
 
@@ -82,7 +82,7 @@ test("mounts the executor's and its first task's volumes, and releases the task'
   await world.run("t1", [use("v1")]);
   const [spec] = world.rig.machine.launched;
   expect(spec?.volumes?.map(({ target }) => target)).toEqual(["own", "v1"]);
-  await world.tell("own");
+  await world.sendVolumes("own");
   expect(world.rig.volumes.dirs.has(dir("v1"))).toBe(true);
   world.rig.master.send({ kind: "kill", frameworkId: FRAMEWORK, taskId: "t1" });
   await world.rig.clock.advance(50);
@@ -93,7 +93,7 @@ test("keeps a task's volume until the executor exits, even after the framework i
   const world = await startWorld("own", "v1");
   await world.run("t1", [use("v1")]);
   world.rig.master.send({ kind: "shutdown-framework", frameworkId: FRAMEWORK });
-  await world.tell();
+  await world.sendVolumes();
   expect([...world.rig.volumes.dirs.keys()].sort()).toEqual([dir("own"), dir("v1")]);
   await world.rig.clock.advance(60_000);
   expect(world.rig.machine.running()).toEqual([]);
@@ -117,7 +117,7 @@ test("delays the task until its volume is created", async () => {
   world.rig.volumes.gate = new Promise((resolve) => {
     release = resolve;
   });
-  await world.tell("own", "v1");
+  await world.sendVolumes("own", "v1");
   await world.run("t2", [use("v1")]);
   expect(world.launched()).toEqual(["t1"]);
   release();
@@ -132,7 +132,7 @@ test("fails the task, not the executor, if a volume cannot be attached or create
   world.rig.machine.attachFailure = "the disk is gone";
   await world.run("t2", [use("v1")]);
   world.rig.volumes.failure = "ENOSPC";
-  await world.tell("own", "v1", "v2");
+  await world.sendVolumes("own", "v1", "v2");
   await world.run("t3", [use("v2")]);
   for (const [taskId, message] of [
     ["t2", "the disk is gone"],
@@ -177,7 +177,7 @@ test("rejects a task that would add volumes to a running executor with an image"
   const rig = new Rig({ runtime: "containerd" });
   Object.assign(world, { rig });
   await world.start();
-  await world.tell("own", "v1");
+  await world.sendVolumes("own", "v1");
   const image: ContainerInfo = {
     type: "MESOS",
     mesos: { image: { type: "DOCKER", docker: { name: "busybox" } } },

@@ -40,9 +40,9 @@ afterEach(() => rm(join(work, ".."), { recursive: true, force: true }));
 describe("a volume", () => {
   test("is created with its parents, and keeps its contents when created again", async () => {
     const volumes = createHostVolumes(work);
-    await volumes.make(LOCATION);
+    await volumes.create(LOCATION);
     await writeFile(join(dir, "file"), "data");
-    await volumes.make(LOCATION);
+    await volumes.create(LOCATION);
     expect(await readFile(join(dir, "file"), "utf8")).toBe("data");
     expect(volumes.absolute(LOCATION.path)).toBe(dir);
     expect(volumes.absolute("/mnt/disk/volumes/roles/r/v")).toBe("/mnt/disk/volumes/roles/r/v");
@@ -52,23 +52,23 @@ describe("a volume", () => {
     const volumes = createHostVolumes(work);
     await mkdir(join(dir, ".."), { recursive: true });
     await symlink(outside, dir);
-    await expect(volumes.make(LOCATION)).rejects.toThrow("cannot create the persistent volume");
+    await expect(volumes.create(LOCATION)).rejects.toThrow("cannot create the persistent volume");
     await volumes.remove(LOCATION);
     expect(await readdir(outside)).toEqual(["file"]);
     await writeFile(dir, "");
-    await expect(volumes.make(LOCATION)).rejects.toThrow("cannot create the persistent volume");
+    await expect(volumes.create(LOCATION)).rejects.toThrow("cannot create the persistent volume");
   });
 
   test("may be below a symlink that the operator created", async () => {
     await symlink(outside, join(work, "..", "disk"));
-    const place = { path: join(work, "..", "disk", "volumes/roles/r/v"), mounted: false };
-    await createHostVolumes(work).make(place);
+    const location = { path: join(work, "..", "disk", "volumes/roles/r/v"), mounted: false };
+    await createHostVolumes(work).create(location);
     expect((await stat(join(outside, "volumes/roles/r/v"))).isDirectory()).toBe(true);
   });
 
   test("is removed with its contents, idempotently", async () => {
     const volumes = createHostVolumes(work);
-    await volumes.make(LOCATION);
+    await volumes.create(LOCATION);
     await mkdir(join(dir, "a/b/c"), { recursive: true });
     for (const name of ["x", "a/x", "a/b/x", "a/b/c/x"]) await writeFile(join(dir, name), "data");
     await volumes.remove(LOCATION);
@@ -78,7 +78,7 @@ describe("a volume", () => {
 
   test("is removed without following any symlink", async () => {
     const volumes = createHostVolumes(work);
-    await volumes.make(LOCATION);
+    await volumes.create(LOCATION);
     await mkdir(join(dir, "deep/er"), { recursive: true });
     for (const name of ["link", "deep/link", "deep/er/link"]) await symlink(outside, join(dir, name));
     await symlink(join(outside, "file"), join(dir, "deep/file"));
@@ -89,7 +89,7 @@ describe("a volume", () => {
 
   test("is removed even if its tree is deeper than the maximum path length", async () => {
     const volumes = createHostVolumes(work);
-    await volumes.make(LOCATION);
+    await volumes.create(LOCATION);
     await makeDeep(dir, 60);
     await volumes.remove(LOCATION);
     expect(await readdir(join(dir, ".."))).toEqual([]);
@@ -97,10 +97,10 @@ describe("a volume", () => {
 
   test("is removed even if it contains invalid UTF-8 names or the names that the removal uses", async () => {
     const volumes = createHostVolumes(work);
-    await volumes.make(LOCATION);
-    const strange = Buffer.concat([Buffer.from(`${dir}/`), Buffer.from([0xff, 0xfe, 0x80])]);
-    await mkdir(strange);
-    await writeFile(Buffer.concat([strange, Buffer.from([0x2f, 0xc3])]), "data");
+    await volumes.create(LOCATION);
+    const invalidName = Buffer.concat([Buffer.from(`${dir}/`), Buffer.from([0xff, 0xfe, 0x80])]);
+    await mkdir(invalidName);
+    await writeFile(Buffer.concat([invalidName, Buffer.from([0x2f, 0xc3])]), "data");
     await writeFile(join(dir, ".tepui-removed-0"), "data");
     await mkdir(join(dir, ".tepui-removed-1/x"), { recursive: true });
     await mkdir(join(dir, "a/b/c/d"), { recursive: true });
@@ -110,9 +110,9 @@ describe("a volume", () => {
 
   test("on a MOUNT disk is neither created nor emptied if the disk is not mounted", async () => {
     const volumes = createHostVolumes(work);
-    const place = { path: outside, mounted: true };
-    await expect(volumes.make(place)).rejects.toThrow("no disk is mounted there");
-    await expect(volumes.remove(place)).rejects.toThrow("no disk is mounted there");
+    const location = { path: outside, mounted: true };
+    await expect(volumes.create(location)).rejects.toThrow("no disk is mounted there");
+    await expect(volumes.remove(location)).rejects.toThrow("no disk is mounted there");
     expect(await readdir(outside)).toEqual(["file"]);
   });
 });

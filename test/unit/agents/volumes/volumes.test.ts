@@ -289,9 +289,9 @@ test("keeps the volumes when the agent unregisters permanently", async () => {
   const agent = await rig.startAgent();
   await sendVolumes(rig, volume("v1"));
   rig.volumes.write(PATH, "precious");
-  const left = agent.shutdown();
+  const remaining = agent.shutdown();
   await rig.clock.advance(2_000);
-  await left;
+  await remaining;
   rig.master.agentId = "cluster-S1";
   await rig.startAgent();
   rig.master.send({ kind: "volumes", registration: "cluster-S1 2", asOf: AS_OF, volumes: [] });
@@ -469,9 +469,9 @@ describe("a crash at any disk or volume operation", () => {
     expect(new Map([...rig.volumes.dirs].sort())).toEqual(new Map(expected.sort()));
   }
 
-  function planCrash(world: World, left: number[], kept: number): void {
+  function planCrash(world: World, remaining: number[], kept: number): void {
     const { rig } = world;
-    const gap = left.shift();
+    const gap = remaining.shift();
     if (gap === undefined) return;
     const at = rig.disk.operations + gap;
     rig.disk.beforeOperation = (operation) => {
@@ -481,7 +481,7 @@ describe("a crash at any disk or volume operation", () => {
       world.agent = null;
       rig.disk.losePower(kept);
       rig.clock.after(2, () => {
-        planCrash(world, left, kept);
+        planCrash(world, remaining, kept);
         start(world);
       });
     };

@@ -20,13 +20,13 @@ import { agent } from "../helpers.ts";
 
 const agentProperties = (
   attributes: Record<string, string | null>,
-  more: Partial<AgentProperties> = {},
+  overrides: Partial<AgentProperties> = {},
 ): AgentProperties => ({
   hostname: "node-1.example.com",
   region: null,
   zone: null,
   attributes: Object.entries(attributes).map(([name, text]) => ({ name, text })),
-  ...more,
+  ...overrides,
 });
 const rack: Selector = { kind: "attribute", name: "rack" };
 const singleConstraint = (predicate: Predicate, selector: Selector = rack): RoleConstraints => [
@@ -46,13 +46,13 @@ const TABLE: readonly (readonly [Predicate, boolean, boolean, boolean, boolean])
 
 describe("a constraint", () => {
   it.each(TABLE)("$kind", (predicate, first, second, notText, missing) => {
-    const held = [
+    const agents = [
       agentProperties({ rack: "r1" }),
       agentProperties({ rack: "r2" }),
       agentProperties({ rack: null }),
       agentProperties({ other: "r1" }),
     ];
-    expect(held.map((each) => satisfies(singleConstraint(predicate), each, matches))).toEqual([
+    expect(agents.map((each) => satisfies(singleConstraint(predicate), each, matches))).toEqual([
       first,
       second,
       notText,
@@ -164,8 +164,8 @@ describe("a regular expression", () => {
     ["(?=a)", "Failed to construct regex from pattern '(?=a)': invalid perl operator: (?="],
     ["\\", "Failed to construct regex from pattern '\\': trailing \\"],
     ["\\8", "Failed to construct regex from pattern '\\8': invalid escape sequence: \\8"],
-  ])("%s", (regex, problem) => {
-    expect(validateRegex(regex, DEFAULT_REGEX_LIMITS)).toBe(problem);
+  ])("%s", (regex, expectedError) => {
+    expect(validateRegex(regex, DEFAULT_REGEX_LIMITS)).toBe(expectedError);
   });
 
   it("is subject to the operator's size limits", () => {
@@ -201,7 +201,8 @@ describe("a regular expression", () => {
 
 describe("the constraint cache", () => {
   const constraints = singleConstraint({ kind: "text-equals", value: "r1" });
-  const fleet = (size: number) => new Map(Array.from({ length: size }, (_, number) => [agent(number), true]));
+  const createAgents = (size: number) =>
+    new Map(Array.from({ length: size }, (_, number) => [agent(number), true]));
   const inRacks = (count: number) => {
     const all = Array.from({ length: count }, (_, number) => agentProperties({ rack: `r${number}` }));
     return (agentId: AgentId) => all[numberOf(agentId) % count] ?? agentProperties({});
@@ -210,23 +211,23 @@ describe("the constraint cache", () => {
 
   it("evaluates each pair of constraints and agent once", () => {
     const cache = new ConstraintCache();
-    const [agents, factsOf] = [fleet(200), inRacks(4)];
+    const [agents, propertiesOf] = [createAgents(200), inRacks(4)];
     for (let cycle = 0; cycle < 3; cycle++) {
-      cache.startCycle(agents, factsOf, [constraints]);
+      cache.startCycle(agents, propertiesOf, [constraints]);
       for (const agentId of agents.keys()) {
-        const excluded = cache.excludes(constraints, cache.slotOf(agentId, factsOf(agentId)));
+        const excluded = cache.excludes(constraints, cache.slotOf(agentId, propertiesOf(agentId)));
         expect(excluded).toBe(numberOf(agentId) % 4 !== 1);
       }
     }
     expect(cache.evaluations).toBe(200);
     const equal = singleConstraint({ kind: "text-equals", value: "r1" });
-    expect(cache.excludes(equal, cache.slotOf(agent(1), factsOf(agent(1))))).toBe(false);
+    expect(cache.excludes(equal, cache.slotOf(agent(1), propertiesOf(agent(1))))).toBe(false);
     expect(cache.evaluations).toBe(200);
   });
 
   it("reevaluates only when the agent's properties or the constraints change", () => {
     const cache = new ConstraintCache();
-    cache.startCycle(fleet(1), () => agentProperties({ rack: "r1" }), [constraints]);
+    cache.startCycle(createAgents(1), () => agentProperties({ rack: "r1" }), [constraints]);
     expect(cache.excludes(constraints, cache.slotOf(agent(0), agentProperties({ rack: "r1" })))).toBe(false);
     expect(cache.excludes(constraints, cache.slotOf(agent(0), agentProperties({ rack: "r1" })))).toBe(false);
     expect(cache.evaluations).toBe(1);
@@ -240,13 +241,13 @@ describe("the constraint cache", () => {
     const all = Array.from({ length: 10 }, (_, at) =>
       singleConstraint({ kind: "text-equals", value: `r${at}` }),
     );
-    const [agents, factsOf] = [fleet(100), inRacks(10)];
+    const [agents, propertiesOf] = [createAgents(100), inRacks(10)];
     for (const bytesMax of [0, 128, 1_000]) {
       const cache = new ConstraintCache({ bytesMax });
       for (let cycle = 0; cycle < 2; cycle++) {
-        cache.startCycle(agents, factsOf, all);
+        cache.startCycle(agents, propertiesOf, all);
         for (const agentId of agents.keys()) {
-          const slot = cache.slotOf(agentId, factsOf(agentId));
+          const slot = cache.slotOf(agentId, propertiesOf(agentId));
           for (const [at, each] of all.entries()) {
             expect(cache.excludes(each, slot)).toBe(at !== numberOf(agentId) % 10);
           }
@@ -259,26 +260,26 @@ describe("the constraint cache", () => {
   it("evicts unused constraints and removed agents", () => {
     const cache = new ConstraintCache({ bytesMax: 64 });
     const others = singleConstraint({ kind: "exists" });
-    const factsOf = inRacks(1);
+    const propertiesOf = inRacks(1);
     for (const each of [constraints, others, others]) {
-      cache.startCycle(fleet(1), factsOf, [each]);
-      cache.excludes(each, cache.slotOf(agent(0), factsOf(agent(0))));
+      cache.startCycle(createAgents(1), propertiesOf, [each]);
+      cache.excludes(each, cache.slotOf(agent(0), propertiesOf(agent(0))));
     }
     expect(cache.evaluations).toBe(2);
-    for (let number = 1; number < 100; number++) cache.slotOf(agent(number), factsOf(agent(number)));
-    cache.startCycle(fleet(1), factsOf, [others]);
+    for (let number = 1; number < 100; number++) cache.slotOf(agent(number), propertiesOf(agent(number)));
+    cache.startCycle(createAgents(1), propertiesOf, [others]);
     expect(cache.bytes).toBe(0);
   });
 
   it("spreads expensive evaluation over several cycles and excludes unevaluated agents", () => {
     const cache = new ConstraintCache({ workMax: 30 });
-    const [agents, factsOf] = [fleet(100), inRacks(2)];
-    const wanted = singleConstraint({ kind: "text-not-equals", value: "r1" });
+    const [agents, propertiesOf] = [createAgents(100), inRacks(2)];
+    const notInR1 = singleConstraint({ kind: "text-not-equals", value: "r1" });
     const excluded: number[] = [];
     for (let cycle = 0; cycle < 5; cycle++) {
-      cache.startCycle(agents, factsOf, [wanted]);
-      const slots = [...agents.keys()].map((agentId) => cache.slotOf(agentId, factsOf(agentId)));
-      excluded.push(slots.filter((slot) => cache.excludes(wanted, slot)).length);
+      cache.startCycle(agents, propertiesOf, [notInR1]);
+      const slots = [...agents.keys()].map((agentId) => cache.slotOf(agentId, propertiesOf(agentId)));
+      excluded.push(slots.filter((slot) => cache.excludes(notInR1, slot)).length);
       expect(cache.isBehind).toBe(cycle < 3);
     }
     expect(excluded).toEqual([85, 70, 55, 50, 50]);

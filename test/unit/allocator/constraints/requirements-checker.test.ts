@@ -43,24 +43,24 @@ function options(
   racks: Readonly<Record<string, string>> = {},
   cache?: ConstraintCache,
 ): AllocateOptions {
-  const facts = Object.fromEntries(
+  const properties = Object.fromEntries(
     Object.entries(racks).map(([agentId, text]): [string, AgentProperties] => [
       agentId,
       { hostname: agentId, region: null, zone: null, attributes: [{ name: "rack", text }] },
     ]),
   );
-  const nothing = { hostname: "", region: null, zone: null, attributes: [] };
+  const noProperties = { hostname: "", region: null, zone: null, attributes: [] };
   return {
     requirements: {
       requirementsOf: (frameworkId, name) => requirements[`${frameworkId} ${name}`] ?? null,
-      propertiesOf: (agentId) => facts[agentId] ?? nothing,
+      propertiesOf: (agentId) => properties[agentId] ?? noProperties,
       ...(cache === undefined ? {} : { cache }),
     },
   };
 }
 
-const offers = (state: AllocatorState, more: AllocateOptions): string[] =>
-  allocate(state, at(0), more).map(formatAllocation);
+const offers = (state: AllocatorState, allocateOptions: AllocateOptions): string[] =>
+  allocate(state, at(0), allocateOptions).map(formatAllocation);
 const RACKS = { "c-S0": "r1", "c-S1": "r2", "c-S2": "r1" };
 const small = "cpus:1;mem:64";
 
@@ -129,25 +129,25 @@ describe("offer constraints", () => {
 });
 
 describe("a role's minimum allocatable resources", () => {
-  const asks = (minimum: MinAllocatable) => ({ "c-0001 a": requirementsWith(null, minimum) });
+  const withMinimum = (minimum: MinAllocatable) => ({ "c-0001 a": requirementsWith(null, minimum) });
 
   it("exclude offers that contain none of the alternatives", () => {
     const state = cluster(["cpus:4;mem:8", "cpus:1;mem:64", "cpus:1;mem:8"], ["a"]);
-    expect(offers(state, options(asks([{ cpus: 2_000 }, { mem: 64_000 }])))).toEqual([
+    expect(offers(state, options(withMinimum([{ cpus: 2_000 }, { mem: 64_000 }])))).toEqual([
       "c-S0 c-0001 a: cpus:4; mem:8",
       "c-S1 c-0001 a: cpus:1; mem:64",
     ]);
-    expect(offers(state, options(asks([{ cpus: 2_000, mem: 9_000 }])))).toEqual([]);
+    expect(offers(state, options(withMinimum([{ cpus: 2_000, mem: 9_000 }])))).toEqual([]);
   });
 
   it("override the cluster-wide minimum, even when lower or empty", () => {
     const state = cluster(["disk:5", small], ["a", "b"]);
     expect(offers(state, options({}))).toEqual(["c-S1 c-0001 a: cpus:1; mem:64"]);
-    expect(offers(state, options(asks([{ disk: 1_000 }])))).toEqual([
+    expect(offers(state, options(withMinimum([{ disk: 1_000 }])))).toEqual([
       "c-S0 c-0001 a: disk:5",
       "c-S1 c-0002 b: cpus:1; mem:64",
     ]);
-    expect(offers(state, options(asks([])))).toEqual([
+    expect(offers(state, options(withMinimum([])))).toEqual([
       "c-S0 c-0001 a: disk:5",
       "c-S1 c-0002 b: cpus:1; mem:64",
     ]);
@@ -157,8 +157,8 @@ describe("a role's minimum allocatable resources", () => {
 describe("explain", () => {
   it("reports the failing constraint and the agent's value", () => {
     const state = cluster([small, small], ["a", "b"]);
-    const more = options({ "c-0001 a": requirementsWith(inRack("r2")) }, RACKS);
-    const [first, second] = explain(state, at(0), framework(1), [], more).agents;
+    const allocateOptions = options({ "c-0001 a": requirementsWith(inRack("r2")) }, RACKS);
+    const [first, second] = explain(state, at(0), framework(1), [], allocateOptions).agents;
     expect(first?.verdict).toEqual({
       kind: "refused",
       reasons: [
@@ -182,8 +182,8 @@ describe("explain", () => {
   it("reports the shortfall for each alternative of a minimum", () => {
     const state = cluster([small], ["a", "b"]);
     const minimum = [{ cpus: 3_000, mem: 1_000 }, { disk: 5 }];
-    const more = options({ "c-0001 a": requirementsWith(null, minimum) });
-    expect(explain(state, at(0), framework(1), [], more).agents[0]?.verdict).toMatchObject({
+    const allocateOptions = options({ "c-0001 a": requirementsWith(null, minimum) });
+    expect(explain(state, at(0), framework(1), [], allocateOptions).agents[0]?.verdict).toMatchObject({
       reasons: [{ role: "a", reason: { kind: "minimum", minimum, lacks: [{ cpus: 2_000 }, { disk: 5 }] } }],
     });
   });
@@ -205,11 +205,11 @@ describe("explain", () => {
   });
 });
 
-function skippedAgents(state: AllocatorState, more: AllocateOptions): Record<string, string> {
-  const closed = explain(state, at(0), framework(1), [], more).agents.flatMap(({ agentId, verdict }) =>
-    verdict.kind === "closed" ? [[agentId, verdict.reason.kind]] : [],
+function skippedAgents(state: AllocatorState, allocateOptions: AllocateOptions): Record<string, string> {
+  const skipped = explain(state, at(0), framework(1), [], allocateOptions).agents.flatMap(
+    ({ agentId, verdict }) => (verdict.kind === "closed" ? [[agentId, verdict.reason.kind]] : []),
   );
-  return Object.fromEntries(closed);
+  return Object.fromEntries(skipped);
 }
 
 const text = fc.constantFrom("a", "b", "ab");
@@ -246,20 +246,24 @@ const minimum: fc.Arbitrary<MinAllocatable> = fc.array(
 );
 
 type RequirementsStep =
-  | { readonly kind: "properties"; readonly agent: number; readonly facts: AgentProperties }
+  | { readonly kind: "properties"; readonly agent: number; readonly properties: AgentProperties }
   | {
       readonly kind: "requirements";
       readonly framework: number;
       readonly role: string;
-      readonly asked: Requirements | null;
+      readonly requirements: Requirements | null;
     };
 const requirementsStep: fc.Arbitrary<RequirementsStep> = fc.oneof(
-  fc.record({ kind: fc.constant("properties" as const), agent: fc.nat({ max: 6 }), facts: agentProperties }),
+  fc.record({
+    kind: fc.constant("properties" as const),
+    agent: fc.nat({ max: 6 }),
+    properties: agentProperties,
+  }),
   fc.record({
     kind: fc.constant("requirements" as const),
     framework: fc.nat({ max: 5 }),
     role: fc.constantFrom(...ROLES),
-    asked: fc.option(fc.record({ constraints: fc.option(constraints), minimum: fc.option(minimum) })),
+    requirements: fc.option(fc.record({ constraints: fc.option(constraints), minimum: fc.option(minimum) })),
   }),
 );
 const steps = fc.array(
@@ -271,37 +275,41 @@ const steps = fc.array(
 );
 
 interface RequirementsModel {
-  readonly asked: Map<string, Requirements>;
-  readonly facts: Map<number, AgentProperties>;
+  readonly requirements: Map<string, Requirements>;
+  readonly properties: Map<number, AgentProperties>;
 }
 const UNKNOWN: AgentProperties = { hostname: "", region: null, zone: null, attributes: [] };
 const CLUSTER_MINIMUM: MinAllocatable = [{ cpus: 500 }];
 
 /** A naive implementation of the requirement semantics, using JavaScript's regex engine. */
-function naive({ asked: requirements, facts }: RequirementsModel, offer: Offer): boolean {
-  const wanted = requirements.get(`${offer.framework} ${offer.role}`);
-  const least = wanted?.minimum ?? CLUSTER_MINIMUM;
-  const enough = least.some((set) =>
+function naiveAccepts({ requirements, properties }: RequirementsModel, offer: Offer): boolean {
+  const roleRequirements = requirements.get(`${offer.framework} ${offer.role}`);
+  const effectiveMinimum = roleRequirements?.minimum ?? CLUSTER_MINIMUM;
+  const enough = effectiveMinimum.some((set) =>
     Object.entries(set).every(([name, millis]) => scalarOf(offer.resources, name) >= millis),
   );
-  if (offer.resources.length === 0 || (least.length > 0 && !enough)) return false;
-  const known = facts.get(offer.agent) ?? UNKNOWN;
-  return wanted?.constraints?.some((group) => group.every((entry) => naiveHolds(entry, known))) ?? true;
+  if (offer.resources.length === 0 || (effectiveMinimum.length > 0 && !enough)) return false;
+  const known = properties.get(offer.agent) ?? UNKNOWN;
+  return (
+    roleRequirements?.constraints?.some((group) => group.every((entry) => naiveHolds(entry, known))) ?? true
+  );
 }
 
-function naiveHolds(entry: RoleConstraints[number][number], known: AgentProperties): boolean {
-  const { selector: chosen, predicate: wanted } = entry;
-  const held =
-    chosen.kind === "attribute"
-      ? known.attributes.filter(({ name }) => name === chosen.name).slice(0, 1)
-      : [{ text: known[chosen.kind] }].filter((each) => each.text !== null);
-  const exists = held.length > 0;
-  const [value] = held.map((each) => each.text);
-  if (wanted.kind === "exists" || wanted.kind === "not-exists") return exists === (wanted.kind === "exists");
-  const negative = wanted.kind.includes("not");
+function naiveHolds(entry: RoleConstraints[number][number], properties: AgentProperties): boolean {
+  const { selector, predicate } = entry;
+  const values =
+    selector.kind === "attribute"
+      ? properties.attributes.filter(({ name }) => name === selector.name).slice(0, 1)
+      : [{ text: properties[selector.kind] }].filter((each) => each.text !== null);
+  const exists = values.length > 0;
+  const [value] = values.map((each) => each.text);
+  if (predicate.kind === "exists" || predicate.kind === "not-exists")
+    return exists === (predicate.kind === "exists");
+  const negative = predicate.kind.includes("not");
   if (!exists) return negative;
   if (value === null || value === undefined) return true;
-  const same = "regex" in wanted ? new RegExp(`^(?:${wanted.regex})$`).test(value) : wanted.value === value;
+  const same =
+    "regex" in predicate ? new RegExp(`^(?:${predicate.regex})$`).test(value) : predicate.value === value;
   return same !== negative;
 }
 
@@ -309,26 +317,29 @@ describe("over random histories", () => {
   it.each([0, 64, 1_000_000])("offers match the reference with a cache of %i bytes", (bytes) => {
     fc.assert(
       fc.property(steps, (all) => {
-        const [state, facts] = [createAllocatorState(), emptyModel()];
+        const [state, model] = [createAllocatorState(), emptyModel()];
         const world = { now: 0, nextAgent: 0, nextFramework: 0 };
-        const wishes: RequirementsModel = { asked: new Map(), facts: new Map() };
+        const requirementsModel: RequirementsModel = { requirements: new Map(), properties: new Map() };
         const cache = new ConstraintCache({ bytesMax: bytes });
-        const begin = ["agent", "framework", "agent", "framework", "agent"].map((kind) => ({ kind }) as Step);
-        for (const step of [...begin, ...all]) {
-          if (step.kind === "properties") wishes.facts.set(step.agent, step.facts);
+        const initialSteps = ["agent", "framework", "agent", "framework", "agent"].map(
+          (kind) => ({ kind }) as Step,
+        );
+        for (const step of [...initialSteps, ...all]) {
+          if (step.kind === "properties") requirementsModel.properties.set(step.agent, step.properties);
           else if (step.kind === "requirements") {
-            if (step.asked === null) wishes.asked.delete(`${step.framework} ${step.role}`);
-            else wishes.asked.set(`${step.framework} ${step.role}`, step.asked);
-          } else apply(state, facts, world, step);
-          const wants = (offer: Offer) => naive(wishes, offer);
-          const expected = referenceCycle(facts, world.now, 0, wants).map(
+            if (step.requirements === null)
+              requirementsModel.requirements.delete(`${step.framework} ${step.role}`);
+            else requirementsModel.requirements.set(`${step.framework} ${step.role}`, step.requirements);
+          } else apply(state, model, world, step);
+          const accepts = (offer: Offer) => naiveAccepts(requirementsModel, offer);
+          const expected = referenceCycle(model, world.now, 0, accepts).map(
             (offer) =>
               `${agent(offer.agent)} ${framework(offer.framework)} ${offer.role}: ${formatResources(offer.resources)}`,
           );
-          const more = sourceOf(wishes, cache);
-          expect(allocate(state, at(world.now), more).map(formatAllocation)).toEqual(expected);
+          const allocateOptions = sourceOf(requirementsModel, cache);
+          expect(allocate(state, at(world.now), allocateOptions).map(formatAllocation)).toEqual(expected);
           const evaluations = cache.evaluations;
-          expect(allocate(state, at(world.now), more).map(formatAllocation)).toEqual(expected);
+          expect(allocate(state, at(world.now), allocateOptions).map(formatAllocation)).toEqual(expected);
           if (bytes === 1_000_000) expect(cache.evaluations).toBe(evaluations);
         }
       }),
@@ -337,16 +348,13 @@ describe("over random histories", () => {
   });
 });
 
-function sourceOf(
-  { asked: requirements, facts }: RequirementsModel,
-  cache: ConstraintCache,
-): AllocateOptions {
+function sourceOf({ requirements, properties }: RequirementsModel, cache: ConstraintCache): AllocateOptions {
   const numberOf = (id: string): number => Number(/\d+$/.exec(id)?.[0]);
   return {
     minimum: CLUSTER_MINIMUM,
     requirements: {
       requirementsOf: (frameworkId, name) => requirements.get(`${numberOf(frameworkId)} ${name}`) ?? null,
-      propertiesOf: (agentId) => facts.get(numberOf(agentId)) ?? UNKNOWN,
+      propertiesOf: (agentId) => properties.get(numberOf(agentId)) ?? UNKNOWN,
       cache,
     },
   };

@@ -68,13 +68,13 @@ describe("an allocation cycle", () => {
 
   it("starts after the last allocated agent, so the offer limit starves no agent", () => {
     const state = cluster([small, small, small], ["*"]);
-    const given = [1, 2, 3, 4].map(() => {
+    const offered = [1, 2, 3, 4].map(() => {
       const [offer] = cycle(state, 0, 1);
       if (offer !== undefined)
         recoverResources(state, offer.frameworkId, star, offer.agentId, offer.resources);
       return offer?.agentId;
     });
-    expect(given).toEqual([agent(0), agent(1), agent(2), agent(0)]);
+    expect(offered).toEqual([agent(0), agent(1), agent(2), agent(0)]);
   });
 
   it("makes at most offersMax offers", () => {
@@ -114,8 +114,8 @@ describe("fairness", () => {
       Array.from({ length: 6 }, () => small),
       ["a", "a", "b"],
     );
-    const given = cycle(state).map((offer) => `${offer.frameworkId} ${offer.role}`);
-    expect(given).toEqual([1, 3, 2, 3, 1, 3].map((n) => `${framework(n)} ${n === 3 ? "b" : "a"}`));
+    const offered = cycle(state).map((offer) => `${offer.frameworkId} ${offer.role}`);
+    expect(offered).toEqual([1, 3, 2, 3, 1, 3].map((n) => `${framework(n)} ${n === 3 ? "b" : "a"}`));
   });
 
   it("divides a role's share by its weight", () => {
@@ -124,8 +124,8 @@ describe("fairness", () => {
       ["a", "b"],
     );
     setWeight(state, role("b"), 3_000);
-    const given = cycle(state).map((offer) => offer.role);
-    expect(given.filter((name) => name === "b")).toHaveLength(6);
+    const offered = cycle(state).map((offer) => offer.role);
+    expect(offered.filter((name) => name === "b")).toHaveLength(6);
   });
 
   it("distinguishes shares that differ by a thousandth in a billion", () => {
@@ -140,33 +140,33 @@ describe("fairness", () => {
 
   it("alternates between equal shares, whether offers are accepted or declined", () => {
     const state = cluster([small], ["*", "*", "*"]);
-    const given = [1, 2, 3, 4, 5].map(() => {
+    const offered = [1, 2, 3, 4, 5].map(() => {
       const [offer] = cycle(state);
       if (offer !== undefined) recoverResources(state, offer.frameworkId, star, agent(0), offer.resources);
       return offer?.frameworkId;
     });
-    expect(given).toEqual([1, 2, 3, 1, 2].map(framework));
+    expect(offered).toEqual([1, 2, 3, 1, 2].map(framework));
   });
 
   it("does not let a new framework win every tie until it has caught up", () => {
     const state = cluster([small], ["*", "a"]);
-    const turn = () => {
+    const offerAndDecline = () => {
       const [offer] = cycle(state);
       if (offer !== undefined)
         recoverResources(state, offer.frameworkId, offer.role, agent(0), offer.resources);
       return offer?.frameworkId;
     };
-    for (let round = 0; round < 20; round++) turn();
+    for (let round = 0; round < 20; round++) offerAndDecline();
     subscribe(state, 3, "*");
     subscribe(state, 4, "b");
-    const next = Array.from({ length: 12 }, turn);
-    for (const [number, turns] of [
+    const next = Array.from({ length: 12 }, offerAndDecline);
+    for (const [number, offerCount] of [
       [1, 2],
       [2, 4],
       [3, 2],
       [4, 4],
     ] as const) {
-      expect(next.filter((id) => id === framework(number))).toHaveLength(turns);
+      expect(next.filter((id) => id === framework(number))).toHaveLength(offerCount);
     }
   });
 

@@ -23,7 +23,7 @@ interface World {
 }
 
 /** Creates the hoarder, which holds all agents, and `others` frameworks, each in its own role. */
-function hoarded(others: number, agents: number): World {
+function createHoardedCluster(others: number, agents: number): World {
   const roles = Array.from({ length: others + 1 }, (_, n) => `r${n}`);
   const totals = Array.from({ length: agents }, () => "cpus:4;mem:64");
   const state = cluster(totals, roles);
@@ -53,7 +53,7 @@ describe("when all frameworks except the hoarder have waited for the optimistic 
         fc.integer({ min: 1, max: 4 }),
         fc.integer({ min: 1, max: 6 }),
         (others, agents, offersMax) => {
-          const world = hoarded(others, agents);
+          const world = createHoardedCluster(others, agents);
           const seen = new Set<string>();
           const cycles = Math.ceil((others + 1) / offersMax);
           for (let cycle = 0; cycle < cycles; cycle++) {
@@ -76,7 +76,7 @@ describe("when all frameworks except the hoarder have waited for the optimistic 
   it("each gets an offer within ⌈L / B⌉ cycles if they decline immediately and wait again", () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 20 }), fc.integer({ min: 1, max: 6 }), (others, offersMax) => {
-        const world = hoarded(others, 2);
+        const world = createHoardedCluster(others, 2);
         const seen = new Set<string>();
         const cycles = Math.ceil((others + 1) / offersMax);
         for (let cycle = 0; cycle < cycles; cycle++) {
@@ -97,17 +97,17 @@ describe("when all frameworks except the hoarder have waited for the optimistic 
 
 describe("sliced cycles", () => {
   it("end with the same optimistic offers as a full cycle", () => {
-    const world = hoarded(5, 3);
+    const world = createHoardedCluster(5, 3);
     const whole = allocate(world.state, at(OPTIMISTIC_AFTER_MS), options(world, 100));
-    const cut = new SlicedCycles().next(world.state, at(OPTIMISTIC_AFTER_MS), options(world, 100), 0);
-    expect(cut).toEqual(whole);
+    const sliced = new SlicedCycles().next(world.state, at(OPTIMISTIC_AFTER_MS), options(world, 100), 0);
+    expect(sliced).toEqual(whole);
     expect(whole.map(({ optimistic }) => optimistic)).not.toContain(undefined);
   });
 });
 
 describe("with optimistic offers disabled", () => {
   it("the cycle does not read the outstanding offers", () => {
-    const world = hoarded(5, 3);
+    const world = createHoardedCluster(5, 3);
     const outstanding = () => {
       throw new Error("outstanding must not be called");
     };

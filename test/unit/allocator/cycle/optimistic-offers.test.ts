@@ -15,7 +15,7 @@ import {
 import { fc } from "../../../support/seeded.ts";
 import { agent, at, cluster, framework, res, role } from "../helpers.ts";
 
-const NONE = new Map([
+const ZERO_LIMITS = new Map([
   ["cpus", 0],
   ["mem", 0],
 ]);
@@ -23,7 +23,7 @@ const NONE = new Map([
 describe("a framework that has declined an agent", () => {
   it("gets no optimistic offer for its free resources after waiting, if no other framework can use them either", () => {
     const state = cluster(["cpus:4;mem:64"], ["a", "b"]);
-    setQuota(state, role("b"), { guarantees: new Map(), limits: NONE });
+    setQuota(state, role("b"), { guarantees: new Map(), limits: ZERO_LIMITS });
     addFilter(state, framework(1), role("a"), agent(0), res("cpus:4;mem:64"), at(1_000_000));
     for (const number of [1, 2]) startWaitTimers(state, framework(number), at(0));
     const options = { optimisticAfterMs: 1_000, outstanding: () => [] };
@@ -49,7 +49,7 @@ interface Plan {
   readonly frameworks: readonly {
     readonly roles: number;
     readonly since: number;
-    readonly refused: readonly number[];
+    readonly declined: readonly number[];
   }[];
   readonly limit: number | null;
 }
@@ -66,7 +66,7 @@ const plans: fc.Arbitrary<Plan> = fc.record({
     fc.record({
       roles: fc.nat({ max: ROLES.length - 1 }),
       since: fc.constantFrom(0, 1_000, 4_000, 4_500),
-      refused: fc.uniqueArray(fc.nat({ max: 7 }), { maxLength: 8 }),
+      declined: fc.uniqueArray(fc.nat({ max: 7 }), { maxLength: 8 }),
     }),
     { minLength: 1, maxLength: 8 },
   ),
@@ -81,12 +81,12 @@ function worldOf({ agents, frameworks, limit }: Plan): World {
   );
   if (limit !== null)
     setQuota(state, role("a"), { guarantees: new Map(), limits: new Map([["cpus", limit]]) });
-  for (const [index, { since, refused }] of frameworks.entries()) {
+  for (const [index, { since, declined }] of frameworks.entries()) {
     const ids = [framework(index + 1), role(roles[index]?.split(" ")[0] ?? "c")] as const;
     startWaitTimers(state, ids[0], at(since));
-    for (const n of refused)
+    for (const n of declined)
       if (n < agents.length)
-        addFilter(state, ...ids, agent(n), res(TOTAL), at(refused.length % 3 === 0 ? 4_000 : 9_000));
+        addFilter(state, ...ids, agent(n), res(TOTAL), at(declined.length % 3 === 0 ? 4_000 : 9_000));
   }
   const offers: OutstandingOffer[] = [];
   for (const [n, { holder, madeAt }] of agents.entries()) {
@@ -121,8 +121,8 @@ describe("the slices of a cycle", () => {
           outstanding: () => offers,
           minimum: [{ cpus: 500 }],
         });
-        const one = worldOf(plan);
-        const whole = allocate(one.state, at(NOW), optionsOf(one));
+        const unsliced = worldOf(plan);
+        const whole = allocate(unsliced.state, at(NOW), optionsOf(unsliced));
         const world = worldOf(plan);
         const cycles = new SlicedCycles();
         const all: Allocation[] = [];
@@ -145,9 +145,9 @@ describe("the slices of a cycle", () => {
   });
 
   it("check a bounded number of clients each, however many have declined everything", () => {
-    const refused = Array.from({ length: 50 }, (_, n) => n);
-    const frameworks = Array.from({ length: 40 }, () => ({ roles: 2, since: 0, refused }));
-    const agents = refused.map(() => ({ holder: 0, madeAt: 0 }));
+    const declined = Array.from({ length: 50 }, (_, n) => n);
+    const frameworks = Array.from({ length: 40 }, () => ({ roles: 2, since: 0, declined }));
+    const agents = declined.map(() => ({ holder: 0, madeAt: 0 }));
     const { state, offers } = worldOf({ agents, frameworks, limit: null });
     const cycles = new SlicedCycles();
     const options = { optimisticAfterMs: OPTIMISTIC_AFTER_MS, outstanding: () => offers, workMax: 400 };

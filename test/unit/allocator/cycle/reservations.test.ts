@@ -21,8 +21,8 @@ function reserved(text: string, ...stack: readonly string[]): Resources {
   return withMeta(text, { reservations });
 }
 
-function withMeta(text: string, more: object): Resources {
-  const meta = JSON.stringify({ name: "", type: "SCALAR", ...more });
+function withMeta(text: string, fields: object): Resources {
+  const meta = JSON.stringify({ name: "", type: "SCALAR", ...fields });
   return res(text).map((resource) => ({ ...resource, meta }));
 }
 
@@ -96,8 +96,8 @@ describe("revocable and shared resources", () => {
   it.each([
     ["revocable", { revocable: {} }],
     ["shared", { shared: {} }],
-  ])("%s resources are offered only to frameworks with the capability", (kind, more) => {
-    const state = withAgent(["*"], plain, withMeta("cpus:4", more));
+  ])("%s resources are offered only to frameworks with the capability", (kind, fields) => {
+    const state = withAgent(["*"], plain, withMeta("cpus:4", fields));
     expect(offersWithoutMeta(state)).toEqual(["c-S0 c-0001 *: cpus:1; mem:64"]);
     const capabilities = { gpu: false, [kind]: true };
     updateFramework(state, framework(1), { roles: [role("*")], suppressed: [], capabilities });
@@ -116,8 +116,8 @@ describe("revocable and shared resources", () => {
 describe("the remainder of an agent", () => {
   it("is merged with the same role's earlier allocation into one offer", () => {
     const state = withAgent(["a", "b"], plain, reserved("cpus:2", "a"), reserved("cpus:3", "b"));
-    const made = cycle(state);
-    expect(made).toHaveLength(2);
+    const allocations = cycle(state);
+    expect(allocations).toHaveLength(2);
     checkAllocator(state);
   });
 
@@ -133,11 +133,11 @@ describe("the remainder of an agent", () => {
 function setFilter(
   state: AllocatorState,
   number: number,
-  on: number,
+  agentNumber: number,
   name: string,
   resources: Resources,
 ): void {
-  addFilter(state, framework(number), role(name), agent(on), resources, at(60_000));
+  addFilter(state, framework(number), role(name), agent(agentNumber), resources, at(60_000));
 }
 
 it("a framework that subscribes later is offered its role's reservations", () => {

@@ -74,19 +74,19 @@ function slicesOf(
   cycles: SlicedCycles,
   state: AllocatorState,
   now: number,
-  cut: SliceLimits,
+  limits: SliceLimits,
   before: number,
 ): Allocation[] {
   const all: Allocation[] = [];
   let slices = 0;
   do {
-    const turn = before + all.length;
-    const slice = cycles.next(state, at(now), { minimum, ...cut }, turn);
-    const made = afterRewind(cycles, state, slice, now, cut, turn, slices++);
-    for (const { frameworkId, role, agentId, resources } of made) {
+    const version = before + all.length;
+    const slice = cycles.next(state, at(now), { minimum, ...limits }, version);
+    const allocations = afterRewind(cycles, state, slice, now, limits, version, slices++);
+    for (const { frameworkId, role, agentId, resources } of allocations) {
       allocateTo(state, frameworkId, role, agentId, resources);
     }
-    all.push(...made);
+    all.push(...allocations);
   } while (cycles.isInProgress);
   return all;
 }
@@ -97,8 +97,8 @@ function afterRewind(
   state: AllocatorState,
   slice: readonly Allocation[],
   now: number,
-  cut: SliceLimits,
-  turn: number,
+  limits: SliceLimits,
+  version: number,
   number: number,
 ): readonly Allocation[] {
   if (slice.length > 1 && number % 3 === 1) {
@@ -106,7 +106,7 @@ function afterRewind(
     return slice.slice(0, 1);
   }
   if (slice.length === 0 || number % 3 !== 2) return slice;
-  const again = cycles.next(state, at(now), { minimum, ...cut }, turn);
+  const again = cycles.next(state, at(now), { minimum, ...limits }, version);
   // The repeated slice may get further, because it starts at the first discarded allocation.
   expect(again.slice(0, slice.length)).toEqual(slice);
   return again;
@@ -133,16 +133,16 @@ describe("the slices of a cycle", () => {
     ["with shared volumes", historiesWithShared],
   ])("produce the same offers as a full cycle after every step: %s", (_, all) => {
     fc.assert(
-      fc.property(all, sliceLimits, (steps, cut) => {
-        const [state, facts] = [createAllocatorState(), emptyModel()];
+      fc.property(all, sliceLimits, (steps, limits) => {
+        const [state, model] = [createAllocatorState(), emptyModel()];
         const world = { now: 0, nextAgent: 0, nextFramework: 0 };
         const cycles = new SlicedCycles();
-        let turn = 0;
+        let version = 0;
         for (const step of steps) {
-          apply(state, facts, world, step);
+          apply(state, model, world, step);
           const whole = allocate(state, at(world.now), { minimum }).map(formatAllocation);
-          const slices = slicesOf(cycles, structuredClone(state), world.now, cut, turn);
-          turn += slices.length;
+          const slices = slicesOf(cycles, structuredClone(state), world.now, limits, version);
+          version += slices.length;
           expect(mergeAllocations(slices)).toEqual(whole);
         }
       }),

@@ -25,8 +25,8 @@ function declinedByAllButOne(): AllocatorState {
     Array.from({ length: FRAMEWORKS }, () => "*"),
   );
   for (let number = 1; number < FRAMEWORKS; number++) {
-    for (let place = 0; place < AGENTS; place++) {
-      addFilter(state, framework(number), star, agent(place), res("cpus:1;mem:64"), at(1_000));
+    for (let index = 0; index < AGENTS; index++) {
+      addFilter(state, framework(number), star, agent(index), res("cpus:1;mem:64"), at(1_000));
     }
   }
   return state;
@@ -68,7 +68,7 @@ describe("a slice", () => {
   it("sorts a bounded number of new agents", () => {
     const state = cluster([], ["*"]);
     const number = 2 * NEW_AGENTS_PER_SLICE_MAX + 1;
-    for (let place = 0; place < number; place++) addAgent(state, agent(place), res("mem:1"));
+    for (let index = 0; index < number; index++) addAgent(state, agent(index), res("mem:1"));
     const cycles = new SlicedCycles();
     expect(cycles.next(state, at(0), { workMax: number }, 0)).toEqual([]);
     expect(cycles.isInProgress).toBe(true);
@@ -85,18 +85,18 @@ describe("a cycle", () => {
       ["*"],
     );
     const cycles = new SlicedCycles();
-    let turn = 0;
+    let offerCount = 0;
     let count = 0;
     do {
-      const allocations = cycles.next(state, at(0), { offersMax: 3 }, turn);
-      turn += allocations.length;
+      const allocations = cycles.next(state, at(0), { offersMax: 3 }, offerCount);
+      offerCount += allocations.length;
       applyOffers(state, allocations);
       for (const { frameworkId, role, agentId, resources } of allocations) {
         recoverResources(state, frameworkId, role, agentId, resources);
       }
       count++;
     } while (cycles.isInProgress && count < 100);
-    expect(turn).toBe(AGENTS);
+    expect(offerCount).toBe(AGENTS);
   });
 });
 
@@ -107,26 +107,26 @@ describe("a cycle with expensive constraints", () => {
       Array.from({ length: agents }, () => "cpus:1;mem:64"),
       ["a", "b"],
     );
-    const facts = { hostname: "h", region: null, zone: null, attributes: [] };
+    const properties = { hostname: "h", region: null, zone: null, attributes: [] };
     const constraints = [
       [{ selector: { kind: "hostname" }, predicate: { kind: "text-equals", value: "h" } }],
     ] as const;
     const requirements = {
       cache: new ConstraintCache({ workMax: 1 }),
-      propertiesOf: () => facts,
+      propertiesOf: () => properties,
       requirementsOf: (frameworkId: string) =>
         frameworkId === framework(1) ? { constraints, minimum: null } : null,
     };
     const cycles = new SlicedCycles();
     const allocations: Allocation[] = [];
-    let slicesMade = 0;
+    let sliceCount = 0;
     do {
       const slice = cycles.next(state, at(0), { requirements }, allocations.length);
       applyOffers(state, slice);
       allocations.push(...slice);
-      slicesMade++;
-    } while (cycles.isInProgress && slicesMade < 1_000);
-    expect(slicesMade).toBeLessThanOrEqual(BEHIND_SLICES_MAX + 2);
+      sliceCount++;
+    } while (cycles.isInProgress && sliceCount < 1_000);
+    expect(sliceCount).toBeLessThanOrEqual(BEHIND_SLICES_MAX + 2);
     expect(allocations).toHaveLength(agents);
   });
 });

@@ -49,15 +49,15 @@ export function fill(agents: readonly Quantities[], users: readonly User[]): Fil
   for (const [index, { weight = 1_000 }] of users.entries()) setWeight(state, role(`r${index}`), weight);
   const needs = users.map(({ demand }) => res(formatQuantities(demand)));
   const tasks = users.map(() => 0);
-  const turns: OfferRecord[] = [];
+  const offers: OfferRecord[] = [];
   for (;;) {
     const [offer] = allocate(state, at(0), { offersMax: 1, minimum: [] });
-    if (offer === undefined) return { tasks, offers: turns, state };
+    if (offer === undefined) return { tasks, offers: offers, state };
     const user = Number(offer.role.slice(1));
     const before = [...tasks];
     const accepted = respondToOffer(state, offer, needs[user] ?? []);
     if (accepted) tasks[user] = (tasks[user] ?? 0) + 1;
-    turns.push({ user, agent: offer.agentId, accepted, before });
+    offers.push({ user, agent: offer.agentId, accepted, before });
   }
 }
 

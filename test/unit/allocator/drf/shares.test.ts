@@ -3,12 +3,16 @@ import { compareFractions } from "../../../../src/allocator/drf/shares.ts";
 import { compareIds } from "../../../../src/allocator/id-order.ts";
 import { fc } from "../../../support/seeded.ts";
 
-const whole = fc.oneof(
+const positiveInteger = fc.oneof(
   fc.integer({ min: 1, max: 50 }),
   fc.maxSafeInteger().map((n) => Math.abs(n) + 1),
 );
 const weight = fc.oneof(fc.constant(1), fc.integer({ min: 1, max: 1_000_000_000 }));
-const fraction = fc.record({ amount: fc.oneof(fc.constant(0), whole), total: whole, weight });
+const fraction = fc.record({
+  amount: fc.oneof(fc.constant(0), positiveInteger),
+  total: positiveInteger,
+  weight,
+});
 type Fraction = Parameters<typeof compareFractions>[0];
 
 function compareExactly(a: Fraction, b: Fraction): number {

@@ -22,11 +22,11 @@ it("moves the first taken element to its new sorted position", () => {
   fc.assert(
     fc.property(members, moves, (list, all) => {
       const sorted = list.map((each) => ({ ...each }));
-      const turns = new SortedList(list, compare);
+      const sortedList = new SortedList(list, compare);
       for (const { passed, by } of all) {
-        let asked = 0;
-        const taken = turns.takeFirst((each) => {
-          if (asked++ < passed) return null;
+        let visited = 0;
+        const taken = sortedList.takeFirst((each) => {
+          if (visited++ < passed) return null;
           each.key += by;
           return each.id;
         });
@@ -34,7 +34,7 @@ it("moves the first taken element to its new sorted position", () => {
         if (expected !== undefined) expected.key += by;
         expect(taken).toBe(expected?.id ?? null);
         sorted.sort(compare);
-        expect([...turns]).toEqual(sorted);
+        expect([...sortedList]).toEqual(sorted);
       }
     }),
     { numRuns: 60 },

@@ -82,8 +82,8 @@ describe("the random sorter", () => {
     const state = cluster(agents().slice(0, 40), ["a", "b", "b"]);
     const offered = allocate(state, at(0), RANDOM).filter((each) => each.frameworkId === framework(2));
     const verdicts = explain(state, at(0), framework(2), [], RANDOM).agents;
-    const told = verdicts.filter(({ verdict }) => verdict.kind === "offered");
-    expect(told.map(({ agentId }) => agentId)).toEqual(offered.map(({ agentId }) => agentId));
+    const explainedOffers = verdicts.filter(({ verdict }) => verdict.kind === "offered");
+    expect(explainedOffers.map(({ agentId }) => agentId)).toEqual(offered.map(({ agentId }) => agentId));
     expect(offered.length).toBeGreaterThan(0);
   });
 
@@ -92,23 +92,23 @@ describe("the random sorter", () => {
       ["cpus:1;mem:64", "cpus:1;mem:64;gpus:1", ...agents().slice(0, 60)],
       ["a", "b", "b"],
     );
-    const takers = new Map(allocate(state, at(0), RANDOM).map((each) => [each.agentId, each]));
+    const winners = new Map(allocate(state, at(0), RANDOM).map((each) => [each.agentId, each]));
     const { agents: verdicts } = explain(state, at(0), framework(2), [], RANDOM);
-    let gone = 0;
+    let notPicked = 0;
     for (const { agentId, drawn } of verdicts) {
-      const taker = takers.get(agentId);
-      if (taker === undefined) {
+      const winner = winners.get(agentId);
+      if (winner === undefined) {
         expect(drawn).toBeUndefined();
         continue;
       }
       const last = drawn?.turns.at(-1);
-      expect(last).toEqual({ frameworkId: taker.frameworkId, role: taker.role });
+      expect(last).toEqual({ frameworkId: winner.frameworkId, role: winner.role });
       expect(drawn?.of).toBe(drawn?.turns.length);
       const own = drawn?.turns.findIndex(({ frameworkId }) => frameworkId === framework(2)) ?? -1;
       expect(drawn?.own).toBe(own < 0 ? null : own + 1);
-      if (own < 0) gone += 1;
+      if (own < 0) notPicked += 1;
     }
-    expect(gone).toBeGreaterThan(0);
+    expect(notPicked).toBeGreaterThan(0);
   });
 
   it("is explained with probabilities instead of shares: weighted for roles, uniform for frameworks", () => {
@@ -133,7 +133,7 @@ describe("the random sorter", () => {
 describe("a resource excluded from fair sharing", () => {
   const excluded: AllocateOptions = { fairShareExcluded: new Set(["gpus"]) };
 
-  function holding(): AllocatorState {
+  function clusterWithGpuHolder(): AllocatorState {
     const state = cluster(["cpus:10;gpus:2", "cpus:10"], ["a", "b"]);
     trackAllocation(state, framework(1), role("a"), agent(0), res("cpus:1;gpus:2"));
     trackAllocation(state, framework(2), role("b"), agent(0), res("cpus:3"));
@@ -141,14 +141,15 @@ describe("a resource excluded from fair sharing", () => {
   }
 
   it("does not affect the sort order, even for a client that holds all of it", () => {
-    const first = (options: AllocateOptions) => allocate(holding(), at(0), options)[0]?.frameworkId;
+    const first = (options: AllocateOptions) =>
+      allocate(clusterWithGpuHolder(), at(0), options)[0]?.frameworkId;
     expect(first({})).toBe(framework(2));
     expect(first(excluded)).toBe(framework(1));
   });
 
   it("is not reported as the dominant resource", () => {
     const share = (options: AllocateOptions) =>
-      explain(holding(), at(0), framework(1), [], options).roles[0]?.share;
+      explain(clusterWithGpuHolder(), at(0), framework(1), [], options).roles[0]?.share;
     expect(share({})?.resource).toBe("gpus");
     expect(share(excluded)).toEqual({ resource: "cpus", numerator: 1_000n, denominator: 20_000n });
   });

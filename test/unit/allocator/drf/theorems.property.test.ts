@@ -43,8 +43,8 @@ const cluster = fc.array(
 );
 const runs = { numRuns: 150 };
 
-function sharesOf(all: readonly User[], whole: Quantities): number[] {
-  return all.map((user) => taskShare(user.demand, whole));
+function sharesOf(all: readonly User[], capacity: Quantities): number[] {
+  return all.map((user) => taskShare(user.demand, capacity));
 }
 
 function sum(numbers: readonly number[]): number {
@@ -56,9 +56,9 @@ describe("on one agent", () => {
   // other users' d(i). Because a declined, they sum to more than 1 - d(a). With weights, w(a) / W replaces 1/n.
   it("sharing incentive: each user gets its weighted fraction of the cluster, within one task per user", () => {
     fc.assert(
-      fc.property(pool, weighted, (whole, all) => {
-        const { tasks } = fill([whole], all);
-        const sizes = sharesOf(all, whole);
+      fc.property(pool, weighted, (capacity, all) => {
+        const { tasks } = fill([capacity], all);
+        const sizes = sharesOf(all, capacity);
         const weights = sum(all.map(({ weight }) => weight));
         for (const [index, { weight }] of all.entries()) {
           const share = (tasks[index] ?? 0) * (sizes[index] ?? 0);
@@ -73,13 +73,13 @@ describe("on one agent", () => {
   // declines. By (b), b's later allocations of r fit less than one more of a's tasks.
   it("envy-freeness: no user could run more tasks with another's allocation, within one task of each", () => {
     fc.assert(
-      fc.property(pool, users, (whole, all) => {
-        const { tasks } = fill([whole], all);
-        const sizes = sharesOf(all, whole);
-        for (const [a, { demand: mine }] of all.entries()) {
+      fc.property(pool, users, (capacity, all) => {
+        const { tasks } = fill([capacity], all);
+        const sizes = sharesOf(all, capacity);
+        for (const [a, { demand: ownDemand }] of all.entries()) {
           for (const [b, { demand: other }] of all.entries()) {
             const slack = 1 + (sizes[b] ?? 0) / (sizes[a] ?? 1);
-            const couldRun = Math.floor(equivalentTasks(tasks[b] ?? 0, other, mine) + ROUNDING);
+            const couldRun = Math.floor(equivalentTasks(tasks[b] ?? 0, other, ownDemand) + ROUNDING);
             expect(couldRun).toBeLessThanOrEqual((tasks[a] ?? 0) + slack + ROUNDING);
           }
         }
@@ -93,16 +93,16 @@ describe("on one agent", () => {
   // empirical, not proved: it held in 10,000 runs, and half of it did not.
   it("strategy-proofness: misreporting the task size gains at most two tasks per user", () => {
     fc.assert(
-      fc.property(pool, users, fc.nat(), demand, (whole, all, pick, lie) => {
+      fc.property(pool, users, fc.nat(), demand, (capacity, all, pick, lie) => {
         const liar = pick % all.length;
         const truth = all[liar]?.demand ?? lie;
-        const honest = fill([whole], all).tasks[liar] ?? 0;
+        const honest = fill([capacity], all).tasks[liar] ?? 0;
         const lying = all.map((user, index) => (index === liar ? { demand: lie } : user));
         const gained = Math.floor(
-          equivalentTasks(fill([whole], lying).tasks[liar] ?? 0, lie, truth) + ROUNDING,
+          equivalentTasks(fill([capacity], lying).tasks[liar] ?? 0, lie, truth) + ROUNDING,
         );
-        const slack = 2 * (sum(sharesOf(all, whole)) + taskShare(lie, whole));
-        expect((gained - honest) * taskShare(truth, whole)).toBeLessThanOrEqual(slack + ROUNDING);
+        const slack = 2 * (sum(sharesOf(all, capacity)) + taskShare(lie, capacity));
+        expect((gained - honest) * taskShare(truth, capacity)).toBeLessThanOrEqual(slack + ROUNDING);
       }),
       { numRuns: 300 },
     );
@@ -111,10 +111,10 @@ describe("on one agent", () => {
   // Table 2: the remaining users lose nothing when a user leaves.
   it("population monotonicity: when a user leaves, no other loses more than two tasks per user", () => {
     fc.assert(
-      fc.property(pool, users, (whole, all) => {
-        const before = fill([whole], all).tasks;
-        const after = fill([whole], all.slice(0, -1)).tasks;
-        const sizes = sharesOf(all, whole);
+      fc.property(pool, users, (capacity, all) => {
+        const before = fill([capacity], all).tasks;
+        const after = fill([capacity], all.slice(0, -1)).tasks;
+        const sizes = sharesOf(all, capacity);
         for (const [index, left] of after.entries()) {
           const lost = ((before[index] ?? 0) - left) * (sizes[index] ?? 0);
           expect(lost).toBeLessThanOrEqual(2 * sum(sizes) + ROUNDING);
@@ -137,13 +137,13 @@ describe("on several agents", () => {
   it("(a) an agent goes to the lowest weighted share among the users that have not declined it", () => {
     fc.assert(
       fc.property(cluster, weighted, (agents, all) => {
-        const whole = total(agents);
-        const refused = new Set<string>();
-        for (const { user, agent, accepted: took, before } of fill(agents, all).offers) {
-          const rivals = [...all.keys()].filter((rival) => !refused.has(`${rival} ${agent}`));
-          const lower = rivals.filter((rival) => isLower(all, before, rival, user, whole));
+        const capacity = total(agents);
+        const declined = new Set<string>();
+        for (const { user, agent, accepted, before } of fill(agents, all).offers) {
+          const rivals = [...all.keys()].filter((rival) => !declined.has(`${rival} ${agent}`));
+          const lower = rivals.filter((rival) => isLower(all, before, rival, user, capacity));
           expect(lower).toEqual([]);
-          if (!took) refused.add(`${user} ${agent}`);
+          if (!accepted) declined.add(`${user} ${agent}`);
         }
       }),
       runs,
@@ -175,11 +175,11 @@ function isLower(
   tasks: readonly number[],
   first: number,
   other: number,
-  whole: Quantities,
+  capacity: Quantities,
 ): boolean {
   const shareTimes = (user: number, weight: number) => {
     const { cpus = 0, mem = 0 } = all[user]?.demand ?? {};
-    return (tasks[user] ?? 0) * Math.max(cpus * whole.mem, mem * whole.cpus) * weight;
+    return (tasks[user] ?? 0) * Math.max(cpus * capacity.mem, mem * capacity.cpus) * weight;
   };
   return shareTimes(first, all[other]?.weight ?? 1) < shareTimes(other, all[first]?.weight ?? 1);
 }

@@ -42,9 +42,9 @@ interface FrameworkRequirements {
 
 interface World {
   readonly state: AllocatorState;
-  readonly facts: ReferenceModel;
+  readonly model: ReferenceModel;
   readonly now: number;
-  readonly wishes: ReadonlyMap<FrameworkId, FrameworkRequirements>;
+  readonly requirements: ReadonlyMap<FrameworkId, FrameworkRequirements>;
   readonly minimum: MinAllocatable;
   readonly whitelist: ReadonlySet<string> | null;
 }
@@ -52,23 +52,23 @@ interface World {
 /** Odd-numbered agents are in rack b. Every third host may be missing from the allowlist. */
 const rackOf = (agentId: AgentId) => (Number(agentId.slice(3)) % 2 === 0 ? "a" : "b");
 
-function optionsOf({ wishes: requirements, minimum, whitelist }: World): AllocateOptions {
+function optionsOf({ requirements, minimum, whitelist }: World): AllocateOptions {
   const requirementsOf = (id: FrameworkId): Requirements | null => {
     const { rack = null, cpus = null } = requirements.get(id) ?? {};
     if (rack === null && cpus === null) return null;
-    const isThere = {
+    const inRack = {
       selector: { kind: "attribute", name: "rack" },
       predicate: { kind: "text-equals", value: rack ?? "" },
     } as const;
-    return { constraints: rack === null ? null : [[isThere]], minimum: cpus === null ? null : [{ cpus }] };
+    return { constraints: rack === null ? null : [[inRack]], minimum: cpus === null ? null : [{ cpus }] };
   };
-  const factsOf = (agentId: AgentId) => ({
+  const propertiesOf = (agentId: AgentId) => ({
     hostname: agentId,
     region: "r",
     zone: null,
     attributes: [{ name: "rack", text: rackOf(agentId) }],
   });
-  return { minimum, whitelist, requirements: { requirementsOf, propertiesOf: factsOf } };
+  return { minimum, whitelist, requirements: { requirementsOf, propertiesOf: propertiesOf } };
 }
 
 function verdictOn(world: World, id: FrameworkId, agentId: AgentId): AgentVerdict["verdict"] {
@@ -79,8 +79,8 @@ function verdictOn(world: World, id: FrameworkId, agentId: AgentId): AgentVerdic
 }
 
 function isOffered(world: World, id: FrameworkId, agentId: AgentId): boolean {
-  const made = allocate(world.state, at(world.now), optionsOf(world));
-  return made.some((each) => each.frameworkId === id && each.agentId === agentId);
+  const allocations = allocate(world.state, at(world.now), optionsOf(world));
+  return allocations.some((each) => each.frameworkId === id && each.agentId === agentId);
 }
 
 /** Removes all competition, so that the framework competes only for this agent in `role` (in all its roles if null). */
@@ -112,14 +112,14 @@ function worldWithout(
   agentId: AgentId,
   obstacles: readonly Obstacle[],
 ): World {
-  let next: World = { ...world, state: structuredClone(world.state), facts: structuredClone(world.facts) };
+  let next: World = { ...world, state: structuredClone(world.state), model: structuredClone(world.model) };
   for (const obstacle of obstacles) next = removeObstacle(next, id, agentId, obstacle);
   return next;
 }
 
 function removeObstacle(world: World, id: FrameworkId, agentId: AgentId, { role, reason }: Obstacle): World {
-  const { state, wishes: requirements } = world;
-  const wished = requirements.get(id) ?? { rack: null, cpus: null };
+  const { state, requirements } = world;
+  const declared = requirements.get(id) ?? { rack: null, cpus: null };
   switch (reason.kind) {
     case "inactive":
       setAgentActive(state, agentId, true);
@@ -137,19 +137,24 @@ function removeObstacle(world: World, id: FrameworkId, agentId: AgentId, { role,
       makePlain(state, agentId);
       return world;
     case "constraint":
-      return { ...world, wishes: new Map([...requirements, [id, { ...wished, rack: null }]]) };
+      return { ...world, requirements: new Map([...requirements, [id, { ...declared, rack: null }]]) };
     case "minimum":
-      return wished.cpus === null
+      return declared.cpus === null
         ? { ...world, minimum: [] }
-        : { ...world, minimum: [], wishes: new Map([...requirements, [id, { ...wished, cpus: null }]]) };
+        : {
+            ...world,
+            minimum: [],
+            requirements: new Map([...requirements, [id, { ...declared, cpus: null }]]),
+          };
     case "filter":
       clearFilters(state, id, role);
       declineOtherAgents(state, id, agentId);
       return world;
     case "quota":
       for (const bound of reason.bounds) {
-        if (bound.kind === "limit") change(state, bound.role, "limits", bound.name);
-        else for (const { role: other } of bound.roles) change(state, other, "guarantees", bound.name);
+        if (bound.kind === "limit") removeQuotaBound(state, bound.role, "limits", bound.name);
+        else
+          for (const { role: other } of bound.roles) removeQuotaBound(state, other, "guarantees", bound.name);
       }
       return world;
     default:
@@ -164,10 +169,10 @@ function release(state: AllocatorState, agentId: AgentId): void {
   }
 }
 
-function withCapability(world: World, id: FrameworkId, what: "gpu" | "regionAware"): World {
-  const known = [...world.facts.frameworks].find(([number]) => framework(number) === id)?.[1];
+function withCapability(world: World, id: FrameworkId, capability: "gpu" | "regionAware"): World {
+  const known = [...world.model.frameworks].find(([number]) => framework(number) === id)?.[1];
   if (known === undefined) throw new Error("the framework is unknown");
-  known[what] = true;
+  known[capability] = true;
   const { gpu, regionAware, special } = known;
   const clients = [...(world.state.frameworks.get(id)?.clients ?? [])].filter(
     ([, number]) => world.state.clients.get(number)?.subscribed === true,
@@ -188,11 +193,16 @@ function makePlain(state: AllocatorState, agentId: AgentId): void {
   updateAgent(state, agentId, sum([allocated, ...plain]));
 }
 
-function change(state: AllocatorState, role: RoleName, what: "limits" | "guarantees", name: string): void {
+function removeQuotaBound(
+  state: AllocatorState,
+  role: RoleName,
+  field: "limits" | "guarantees",
+  name: string,
+): void {
   const quota = state.roles.get(role)?.quota;
   if (quota === null || quota === undefined) throw new Error(`${role} has no quota`);
-  const rest = new Map([...quota[what]].filter(([each]) => each !== name));
-  setQuota(state, role, { ...quota, [what]: rest });
+  const rest = new Map([...quota[field]].filter(([each]) => each !== name));
+  setQuota(state, role, { ...quota, [field]: rest });
 }
 
 /** Skip reasons that depend only on the agent. */
@@ -208,8 +218,8 @@ function obstaclesIn(verdict: AgentVerdict["verdict"]): readonly Obstacle[] {
 
 /** Quota is cluster-wide, so freeing or unreserving an agent's resources also changes the quota bounds. */
 function affectsQuotas(obstacles: readonly Obstacle[], { state }: World): boolean {
-  const moving = new Set(["inactive", "nothing-free", "not-for-it"]);
-  return state.quotas.size > 0 && obstacles.some(({ reason }) => moving.has(reason.kind));
+  const affectingKinds = new Set(["inactive", "nothing-free", "not-for-it"]);
+  return state.quotas.size > 0 && obstacles.some(({ reason }) => affectingKinds.has(reason.kind));
 }
 
 /** A shared volume cannot be converted while a task uses it. */
@@ -255,24 +265,24 @@ const tooLarge: Step[] = [
 it("reports exactly the obstacles that prevent an offer", () => {
   const seen = new Set<string>();
   fc.assert(
-    fc.property(histories, arbitraryRequirements, hosts, (steps, wished, whitelist) => {
-      const [state, facts] = [createAllocatorState(), emptyModel()];
+    fc.property(histories, arbitraryRequirements, hosts, (steps, declared, whitelist) => {
+      const [state, model] = [createAllocatorState(), emptyModel()];
       const time = { now: 0, nextAgent: 0, nextFramework: 0 };
-      for (const step of steps) apply(state, facts, time, step);
-      const requirements = new Map(wished.map((each, number) => [framework(number), each]));
-      const crowd: World = {
+      for (const step of steps) apply(state, model, time, step);
+      const requirements = new Map(declared.map((each, number) => [framework(number), each]));
+      const contended: World = {
         state,
-        facts,
+        model,
         now: time.now,
-        wishes: requirements,
+        requirements: requirements,
         minimum: COMMON_MINIMUM,
         whitelist,
       };
       for (const id of state.frameworks.keys()) {
         for (const agentId of state.agents.keys()) {
-          for (const role of competingRoles(crowd, id))
-            checkAlone(withoutCompetitors(crowd, id, agentId, role), id, agentId, seen);
-          checkWithCompetitors(crowd, id, agentId);
+          for (const role of competingRoles(contended, id))
+            checkAlone(withoutCompetitors(contended, id, agentId, role), id, agentId, seen);
+          checkWithCompetitors(contended, id, agentId);
         }
       }
     }),
@@ -302,42 +312,42 @@ it("reports exactly the obstacles that prevent an offer", () => {
 function checkAlone(world: World, id: FrameworkId, agentId: AgentId, seen: Set<string>): void {
   const verdict = verdictOn(world, id, agentId);
   const obstacles = obstaclesIn(verdict);
-  const said = `${id} ${agentId} ${JSON.stringify(verdict)}`;
+  const message = `${id} ${agentId} ${JSON.stringify(verdict)}`;
   for (const { reason } of obstacles) seen.add(reason.kind);
-  expect(isOffered(world, id, agentId), said).toBe(verdict.kind === "offered");
+  expect(isOffered(world, id, agentId), message).toBe(verdict.kind === "offered");
   if (
     verdict.kind === "offered" ||
     affectsQuotas(obstacles, world) ||
     isSharedAndHeld(world, agentId, obstacles)
   )
     return;
-  expect(obstacles.length, said).toBeGreaterThan(0);
-  expect(isOffered(worldWithout(world, id, agentId, obstacles), id, agentId), `without all ${said}`).toBe(
+  expect(obstacles.length, message).toBeGreaterThan(0);
+  expect(isOffered(worldWithout(world, id, agentId, obstacles), id, agentId), `without all ${message}`).toBe(
     true,
   );
-  for (const kept of obstacles) {
-    const others = obstacles.filter((each) => each !== kept);
-    const isStill = isOffered(worldWithout(world, id, agentId, others), id, agentId);
-    expect(isStill, `with ${kept.reason.kind} alone ${said}`).toBe(false);
+  for (const remaining of obstacles) {
+    const others = obstacles.filter((each) => each !== remaining);
+    const isOfferedAnyway = isOffered(worldWithout(world, id, agentId, others), id, agentId);
+    expect(isOfferedAnyway, `with ${remaining.reason.kind} alone ${message}`).toBe(false);
   }
 }
 
 /**
  * With competitors: an outranked framework gets the offer once they are removed, and the obstacles are still complete.
  */
-function checkWithCompetitors(crowd: World, id: FrameworkId, agentId: AgentId): void {
-  const verdict = verdictOn(crowd, id, agentId);
-  const said = `with competitors: ${id} ${agentId} ${JSON.stringify(verdict)}`;
+function checkWithCompetitors(contended: World, id: FrameworkId, agentId: AgentId): void {
+  const verdict = verdictOn(contended, id, agentId);
+  const message = `with competitors: ${id} ${agentId} ${JSON.stringify(verdict)}`;
   const obstacles = obstaclesIn(verdict);
   if (
     verdict.kind === "offered" ||
     verdict.kind === "not-competing" ||
-    affectsQuotas(obstacles, crowd) ||
-    isSharedAndHeld(crowd, agentId, obstacles)
+    affectsQuotas(obstacles, contended) ||
+    isSharedAndHeld(contended, agentId, obstacles)
   )
     return;
-  const then = worldWithout(withoutCompetitors(crowd, id, agentId, null), id, agentId, obstacles);
-  expect(isOffered(then, id, agentId), said).toBe(true);
+  const unobstructed = worldWithout(withoutCompetitors(contended, id, agentId, null), id, agentId, obstacles);
+  expect(isOffered(unobstructed, id, agentId), message).toBe(true);
 }
 
 function competingRoles({ state }: World, id: FrameworkId): readonly RoleName[] {

@@ -99,8 +99,8 @@ describe("an agent", () => {
   it("in another region is withheld from frameworks that are not region-aware", () => {
     const state = cluster([small], ["*"]);
     setAgentRemote(state, agent(0), true);
-    const factsOf = () => ({ hostname: "h", region: "us", zone: "us-1", attributes: [] });
-    const options = { requirements: { requirementsOf: () => null, propertiesOf: factsOf } };
+    const propertiesOf = () => ({ hostname: "h", region: "us", zone: "us-1", attributes: [] });
+    const options = { requirements: { requirementsOf: () => null, propertiesOf: propertiesOf } };
     const verdict = () => explain(state, at(0), framework(1), [], options).agents[0]?.verdict;
     const own = [{ role: "*", reason: { kind: "remote-region", region: "us" } }];
     expect(verdict()).toEqual({ kind: "closed", reason: { kind: "nobody-competes" }, own });
@@ -118,11 +118,11 @@ describe("an agent", () => {
     const state = cluster(["cpus:4;mem:64", "cpus:2;mem:512"], ["*", "*"]);
     trackAllocation(state, framework(2), star, agent(0), res("cpus:3"));
     const { agents } = explainFramework(state, 1, res("cpus:2;mem:128"));
-    const lacking = agents.map(({ lacksFree, lacksTotal }) => [
+    const shortfalls = agents.map(({ lacksFree, lacksTotal }) => [
       formatResources(lacksFree),
       formatResources(lacksTotal),
     ]);
-    expect(lacking).toEqual([
+    expect(shortfalls).toEqual([
       ["cpus:1; mem:64", "mem:64"],
       ["", ""],
     ]);
@@ -180,22 +180,22 @@ function byAgentAndRole(a: { agentId: string; role: string }, b: { agentId: stri
 }
 
 describe("over random histories", () => {
-  const beginning = ["agent", "framework", "agent", "framework", "agent", "framework"].map(
+  const initialSteps = ["agent", "framework", "agent", "framework", "agent", "framework"].map(
     (kind) => ({ kind }) as Step,
   );
   const histories = fc
     .array(arbitraryStep, { minLength: 1, maxLength: 50 })
-    .map((rest) => [...beginning, ...rest]);
+    .map((rest) => [...initialSteps, ...rest]);
 
   it("reported offers match the cycle, and the outranking framework gets the agent", () => {
     fc.assert(
       fc.property(histories, (steps) => {
-        const [state, facts] = [createAllocatorState(), emptyModel()];
+        const [state, model] = [createAllocatorState(), emptyModel()];
         const world = { now: 0, nextAgent: 0, nextFramework: 0 };
-        for (const step of steps) apply(state, facts, world, step);
+        for (const step of steps) apply(state, model, world, step);
         const options = { minimum: [{ cpus: MINIMUM_CPUS_MILLIS }] };
-        const given = allocate(state, at(world.now), options);
-        for (const number of facts.frameworks.keys()) {
+        const allocations = allocate(state, at(world.now), options);
+        for (const number of model.frameworks.keys()) {
           const { agents } = explain(state, at(world.now), framework(number), [], options);
           expect(agents.map(({ agentId }) => agentId).sort()).toEqual([...state.agents.keys()].sort());
           const offered = agents.flatMap(({ agentId, verdict }) =>
@@ -208,11 +208,11 @@ describe("over random histories", () => {
                 }))
               : [],
           );
-          const mine = given.filter(({ frameworkId }) => frameworkId === framework(number));
-          expect(offered.sort(byAgentAndRole)).toEqual(mine.sort(byAgentAndRole));
+          const own = allocations.filter(({ frameworkId }) => frameworkId === framework(number));
+          expect(offered.sort(byAgentAndRole)).toEqual(own.sort(byAgentAndRole));
           for (const { agentId, verdict } of agents) {
             if (verdict.kind === "outranked") {
-              expect(given).toContainEqual(
+              expect(allocations).toContainEqual(
                 expect.objectContaining({ agentId, frameworkId: verdict.by, role: verdict.role }),
               );
             }
@@ -226,11 +226,11 @@ describe("over random histories", () => {
   it("explain does not modify the state", () => {
     fc.assert(
       fc.property(histories, (steps) => {
-        const [state, facts] = [createAllocatorState(), emptyModel()];
+        const [state, model] = [createAllocatorState(), emptyModel()];
         const world = { now: 0, nextAgent: 0, nextFramework: 0 };
-        for (const step of steps) apply(state, facts, world, step);
+        for (const step of steps) apply(state, model, world, step);
         const before = structuredClone(state);
-        for (const number of facts.frameworks.keys()) explain(state, at(world.now), framework(number));
+        for (const number of model.frameworks.keys()) explain(state, at(world.now), framework(number));
         expect(state).toEqual(before);
       }),
       { numRuns: 50 },

@@ -14,8 +14,8 @@ import { agent, at, framework, res, role } from "../helpers.ts";
 
 const MINIMUM = [{ cpus: 100 }];
 
-function withMeta(text: string, more: object): Resources {
-  const meta = JSON.stringify({ name: "", type: "SCALAR", ...more });
+function withMeta(text: string, fields: object): Resources {
+  const meta = JSON.stringify({ name: "", type: "SCALAR", ...fields });
   return res(text).map((resource) => ({ ...resource, meta }));
 }
 

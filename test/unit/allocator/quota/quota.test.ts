@@ -13,7 +13,7 @@ import {
 } from "../../../../src/allocator/index.ts";
 import { agent, at, cluster, cycle, framework, offers, res, role } from "../helpers.ts";
 
-const four = "cpus:4;mem:64";
+const fourCpus = "cpus:4;mem:64";
 
 function quota(state: AllocatorState, name: string, guarantees: string, limits: string): void {
   setQuota(state, role(name), { guarantees: amounts(guarantees), limits: amounts(limits) });
@@ -36,13 +36,13 @@ function reserved(text: string, to: string): Resources {
 
 describe("a limit", () => {
   it("shrinks an offer to the remaining limit", () => {
-    const state = cluster([four], ["a"]);
+    const state = cluster([fourCpus], ["a"]);
     quota(state, "a", "", "cpus:2.5");
     expect(offersWithoutMeta(state)).toEqual(["c-S0 c-0001 a: cpus:2.5; mem:64"]);
   });
 
   it("leaves the remainder for other roles", () => {
-    const state = cluster([four], ["a", "b"]);
+    const state = cluster([fourCpus], ["a", "b"]);
     quota(state, "a", "", "cpus:3;mem:32");
     expect(offersWithoutMeta(state)).toEqual([
       "c-S0 c-0001 a: cpus:3; mem:32",
@@ -51,7 +51,7 @@ describe("a limit", () => {
   });
 
   it("applies to a parent's whole subtree, and a child's limit only to the child", () => {
-    const state = cluster([four], ["a/x", "a/y"]);
+    const state = cluster([fourCpus], ["a/x", "a/y"]);
     quota(state, "a", "", "cpus:3");
     quota(state, "a/x", "", "cpus:1;mem:10");
     expect(offersWithoutMeta(state)).toEqual([
@@ -62,7 +62,7 @@ describe("a limit", () => {
 
   it("counts the role's reservations exactly once, allocated or not", () => {
     const state = cluster([], ["a"]);
-    addAgent(state, agent(0), sum([res(four), reserved("cpus:2", "a")]));
+    addAgent(state, agent(0), sum([res(fourCpus), reserved("cpus:2", "a")]));
     quota(state, "a", "", "cpus:3");
     expect(offersWithoutMeta(state)).toEqual(["c-S0 c-0001 a: cpus:1; cpus:2; mem:64"]);
     trackAllocation(state, framework(1), role("a"), agent(0), reserved("cpus:2", "a"));
@@ -71,7 +71,7 @@ describe("a limit", () => {
   });
 
   it("of zero withholds all unreserved scalars of that name", () => {
-    const state = cluster([four], ["a"]);
+    const state = cluster([fourCpus], ["a"]);
     quota(state, "a", "", "cpus:0;mem:0");
     setQuota(state, role("a"), {
       guarantees: new Map(),
@@ -101,22 +101,22 @@ describe("a limit", () => {
 
 describe("a guarantee", () => {
   it("takes precedence over fair sharing", () => {
-    const state = cluster([four, four], ["a", "b"]);
+    const state = cluster([fourCpus, fourCpus], ["a", "b"]);
     trackAllocation(state, framework(2), role("b"), agent(0), res("cpus:4;mem:64"));
     quota(state, "b", "cpus:8", "");
     expect(offersWithoutMeta(state)).toEqual(["c-S1 c-0002 b: cpus:4; mem:64"]);
   });
 
   it("reserves headroom while the role's frameworks do not use it", () => {
-    const state = cluster([four, four], ["a", "b"]);
+    const state = cluster([fourCpus, fourCpus], ["a", "b"]);
     quota(state, "b", "cpus:5", "");
-    for (const on of [0, 1])
-      addFilter(state, framework(2), role("b"), agent(on), res("cpus:99;mem:99"), at(99));
+    for (const agentNumber of [0, 1])
+      addFilter(state, framework(2), role("b"), agent(agentNumber), res("cpus:99;mem:99"), at(99));
     expect(offersWithoutMeta(state)).toEqual(["c-S0 c-0001 a: cpus:3; mem:64", "c-S1 c-0001 a: mem:64"]);
   });
 
   it("reserves no headroom once satisfied", () => {
-    const state = cluster([four, four], ["a", "b"]);
+    const state = cluster([fourCpus, fourCpus], ["a", "b"]);
     quota(state, "b", "cpus:4", "");
     trackAllocation(state, framework(2), role("b"), agent(0), res("cpus:4"));
     addFilter(state, framework(2), role("b"), agent(1), res("cpus:99;mem:99"), at(99));
@@ -124,7 +124,7 @@ describe("a guarantee", () => {
   });
 
   it("of a child role is part of its parent's guarantee, not added to it", () => {
-    const state = cluster([four], ["b", "a/x"]);
+    const state = cluster([fourCpus], ["b", "a/x"]);
     quota(state, "a", "cpus:3", "");
     quota(state, "a/x", "cpus:2", "");
     addFilter(state, framework(2), role("a/x"), agent(0), res("cpus:99;mem:99"), at(99));
@@ -146,7 +146,7 @@ describe("a guarantee", () => {
   });
 
   it("is combined with the surplus of the same agent into one offer", () => {
-    const state = cluster([four], ["a"]);
+    const state = cluster([fourCpus], ["a"]);
     quota(state, "a", "cpus:1", "");
     expect(cycle(state)).toHaveLength(1);
     checkAllocator(state);

@@ -19,26 +19,26 @@ import { arbitraryResources } from "./arbitrary.ts";
 
 interface Naive {
   readonly scalars: Map<string, bigint>;
-  readonly things: Set<string>;
+  readonly items: Set<string>;
 }
 
 function naive(resources: Resources): Naive {
   const scalars = new Map<string, bigint>();
-  const things = new Set<string>();
+  const items = new Set<string>();
   for (const { name, meta, value } of resources) {
     const key = `${name}/${meta}`;
     if (value.kind === "scalar") scalars.set(key, BigInt(value.millis));
-    if (value.kind === "set") for (const item of value.items) things.add(`${key}/${item}`);
+    if (value.kind === "set") for (const item of value.items) items.add(`${key}/${item}`);
     if (value.kind !== "ranges") continue;
-    for (const { begin, end } of value.ranges) for (let n = begin; n <= end; n++) things.add(`${key}/${n}`);
+    for (const { begin, end } of value.ranges) for (let n = begin; n <= end; n++) items.add(`${key}/${n}`);
   }
-  return { scalars, things };
+  return { scalars, items };
 }
 
 function naiveAdd(a: Naive, b: Naive): Naive {
   const scalars = new Map(a.scalars);
   for (const [key, value] of b.scalars) scalars.set(key, (scalars.get(key) ?? 0n) + value);
-  return { scalars, things: new Set([...a.things, ...b.things]) };
+  return { scalars, items: new Set([...a.items, ...b.items]) };
 }
 
 function naiveWithout(a: Naive, b: Naive): Naive {
@@ -47,12 +47,12 @@ function naiveWithout(a: Naive, b: Naive): Naive {
     const rest = value - (b.scalars.get(key) ?? 0n);
     if (rest > 0n) scalars.set(key, rest);
   }
-  return { scalars, things: new Set([...a.things].filter((thing) => !b.things.has(thing))) };
+  return { scalars, items: new Set([...a.items].filter((item) => !b.items.has(item))) };
 }
 
 function naiveContains(a: Naive, b: Naive): boolean {
   const scalars = [...b.scalars].every(([key, value]) => (a.scalars.get(key) ?? 0n) >= value);
-  return scalars && [...b.things].every((thing) => a.things.has(thing));
+  return scalars && [...b.items].every((item) => a.items.has(item));
 }
 
 /** Checks the canonical form, in which equal resources are deeply equal. */
@@ -60,12 +60,12 @@ function expectCanonical(resources: Resources): void {
   expect(makeResources(resources)).toEqual({ ok: true, value: resources });
 }
 
-const any = arbitraryResources(["", "", "reserved"]);
+const anyResources = arbitraryResources(["", "", "reserved"]);
 
 describe("resource arithmetic matches the naive implementation", () => {
   it("add", () => {
     fc.assert(
-      fc.property(any, any, (a, b) => {
+      fc.property(anyResources, anyResources, (a, b) => {
         expect(naive(add(a, b))).toEqual(naiveAdd(naive(a), naive(b)));
         expectCanonical(add(a, b));
         expect(add(a, b)).toEqual(add(b, a));
@@ -76,7 +76,7 @@ describe("resource arithmetic matches the naive implementation", () => {
 
   it("without and subtract", () => {
     fc.assert(
-      fc.property(any, any, (a, b) => {
+      fc.property(anyResources, anyResources, (a, b) => {
         expect(naive(without(a, b))).toEqual(naiveWithout(naive(a), naive(b)));
         expectCanonical(without(a, b));
         if (contains(a, b)) expect(subtract(a, b)).toEqual(without(a, b));
@@ -87,7 +87,7 @@ describe("resource arithmetic matches the naive implementation", () => {
 
   it("contains and equal", () => {
     fc.assert(
-      fc.property(any, any, (a, b) => {
+      fc.property(anyResources, anyResources, (a, b) => {
         expect(contains(a, b)).toBe(naiveContains(naive(a), naive(b)));
         expect(contains(add(a, b), b)).toBe(true);
         expect(equal(a, b)).toBe(contains(a, b) && contains(b, a));
@@ -98,8 +98,8 @@ describe("resource arithmetic matches the naive implementation", () => {
 
   it("overlap", () => {
     fc.assert(
-      fc.property(any, any, (a, b) => {
-        const shared = [...naive(b).things].some((thing) => naive(a).things.has(thing));
+      fc.property(anyResources, anyResources, (a, b) => {
+        const shared = [...naive(b).items].some((item) => naive(a).items.has(item));
         expect(overlap(a, b)).toBe(shared);
       }),
     );
@@ -107,7 +107,7 @@ describe("resource arithmetic matches the naive implementation", () => {
 
   it("sum and scalarOf", () => {
     fc.assert(
-      fc.property(fc.array(any, { maxLength: 4 }), (all) => {
+      fc.property(fc.array(anyResources, { maxLength: 4 }), (all) => {
         const cpus = all.map((resources) => scalarOf(resources, "cpus"));
         expect(scalarOf(sum(all), "cpus")).toBe(cpus.reduce((a, b) => a + b, 0));
         expectCanonical(sum(all));
@@ -117,7 +117,7 @@ describe("resource arithmetic matches the naive implementation", () => {
 
   it("does not modify its arguments", () => {
     fc.assert(
-      fc.property(any, any, (a, b) => {
+      fc.property(anyResources, anyResources, (a, b) => {
         const before = structuredClone([a, b]);
         add(a, b);
         without(a, b);

@@ -90,10 +90,10 @@ describe("makeResources", () => {
       "is both scalar and ranges",
     ],
     ["too many resources", Array.from({ length: 1_001 }, (_v, i) => scalar(`r${i}`, 1)), "more than 1000"],
-  ])("rejects %s", (_what, parts, problem) => {
+  ])("rejects %s", (_name, parts, expectedError) => {
     const result = makeResources(parts);
     expect(result).toMatchObject({ ok: false });
-    expect(result.ok ? "" : result.error).toContain(problem);
+    expect(result.ok ? "" : result.error).toContain(expectedError);
   });
 
   it("accepts many parts with the same name", () => {

@@ -39,8 +39,8 @@ describe("the --resources syntax", () => {
     ["ports:[2-1]", "Resource 'ports': the range 2-1 ends before it begins"],
     ["ports:[1-2", "Resource 'ports': '[1-2' is not a number"],
     ["mem:1000000000.001", "Resource 'mem': '1000000000.001' exceeds 1000000000"],
-  ])("rejects %s", (text, problem) => {
-    expect(parseResources(text)).toEqual({ ok: false, error: problem });
+  ])("rejects %s", (text, expectedError) => {
+    expect(parseResources(text)).toEqual({ ok: false, error: expectedError });
   });
 
   it("reserves resources that name a role other than *", () => {

@@ -41,7 +41,7 @@ const REGISTER = {
 };
 
 /** A valid message with one field, at any depth, replaced by an arbitrary value. */
-const wrongRegister = fc
+const invalidRegister = fc
   .record({
     path: fc.constantFrom(
       ["protocolVersion"],
@@ -74,7 +74,7 @@ const report = {
 } as const;
 
 /** A frame of statuses with some corrupted bytes. */
-const wrongReports = fc
+const corruptReports = fc
   .array(fc.tuple(fc.nat(60), fc.nat(255)), { minLength: 1, maxLength: 4 })
   .map((changes) => {
     const bytes = new Uint8Array(encodeReports([report, report]));
@@ -84,14 +84,14 @@ const wrongReports = fc
 
 const nested = fc.integer({ min: 1, max: 200_000 }).map((depth) => new Uint8Array(depth).fill(0x91));
 
-const hostile = fc.oneof(
+const malformedFrame = fc.oneof(
   fc.uint8Array({ maxLength: 200 }),
   anything.map(packed),
   fc
     .record({ kind: fc.constantFrom("executor-message", "executor-exited", "pong"), value: anything })
     .map(packed),
-  wrongRegister,
-  wrongReports,
+  invalidRegister,
+  corruptReports,
   nested,
 );
 
@@ -115,7 +115,7 @@ describe("malformed frames", () => {
   it("never crash the master, before or after registration", async () => {
     const { port } = await startApi();
     await fc.assert(
-      fc.asyncProperty(hostile, fc.boolean(), async (bytes, registersFirst) => {
+      fc.asyncProperty(malformedFrame, fc.boolean(), async (bytes, registersFirst) => {
         const agent = new FakeAgent(port);
         if (registersFirst) {
           agent.register();
@@ -125,11 +125,11 @@ describe("malformed frames", () => {
         agent.send({ kind: "unregister" });
         if (registersFirst) await agent.untilClosed();
         agent.close();
-        const honest = new FakeAgent(port);
-        honest.register();
-        expect((await honest.nextOf("registered")).kind).toBe("registered");
-        honest.send({ kind: "unregister" });
-        await honest.untilClosed();
+        const validAgent = new FakeAgent(port);
+        validAgent.register();
+        expect((await validAgent.nextOf("registered")).kind).toBe("registered");
+        validAgent.send({ kind: "unregister" });
+        await validAgent.untilClosed();
       }),
       { numRuns: RUNS },
     );

@@ -67,14 +67,16 @@ describe("an agent", () => {
     const first = new FakeAgent(port);
     first.register(undefined, AGENT_INFO, { instance: "one" });
     const { agentId } = await first.nextOf("registered");
-    const comeAgain = async () => {
+    const registerDuplicate = async () => {
       const copy = new FakeAgent(port);
       copy.register(agentId, AGENT_INFO, { instance: "another" });
       return copy.nextOf("redirect");
     };
-    expect(await comeAgain()).toEqual({ kind: "redirect", leader: null });
+    expect(await registerDuplicate()).toEqual({ kind: "redirect", leader: null });
     await first.nextOf("ping");
-    await expect.poll(comeAgain).toMatchObject({ twin: true, reason: expect.stringContaining(agentId) });
+    await expect
+      .poll(registerDuplicate)
+      .toMatchObject({ twin: true, reason: expect.stringContaining(agentId) });
     expect(first.closeReason).toBeNull();
     first.close();
   });
@@ -85,9 +87,9 @@ describe("an agent", () => {
     first.register();
     const { agentId } = await first.nextOf("registered");
     first.respondsToPings = false;
-    const hasty = new FakeAgent(port);
-    hasty.register(agentId);
-    expect(await hasty.nextOf("redirect")).toEqual({ kind: "redirect", leader: null });
+    const early = new FakeAgent(port);
+    early.register(agentId);
+    expect(await early.nextOf("redirect")).toEqual({ kind: "redirect", leader: null });
     clock.advance(10_000);
     const next = new FakeAgent(port);
     next.register(agentId);
@@ -150,7 +152,7 @@ describe("an agent", () => {
 
   it("is redirected to the leader by a follower", async () => {
     const { master, port } = await startApi();
-    master.lose(OTHER);
+    master.loseLeadership(OTHER);
     const agent = new FakeAgent(port);
     agent.register();
     expect(await agent.next()).toEqual({ kind: "redirect", leader: "127.0.0.2:5050" });

@@ -15,23 +15,23 @@ const short: TaskStatus = {
   uuid: new Uint8Array(16).fill(7),
 };
 
-function bounded(status: TaskStatus) {
-  const cut = limitStatusSize(encodeStatus(status));
-  expect(cut.bytes.length + (cut.data?.length ?? 0)).toBeLessThanOrEqual(STATUS_BYTES_MAX);
-  const decoded = decodeStatus(cut);
+function limitAndDecode(status: TaskStatus) {
+  const limited = limitStatusSize(encodeStatus(status));
+  expect(limited.bytes.length + (limited.data?.length ?? 0)).toBeLessThanOrEqual(STATUS_BYTES_MAX);
+  const decoded = decodeStatus(limited);
   return decoded.ok ? decoded.value : null;
 }
 
 it("leaves a status within the limit unchanged", () => {
   const status = { ...short, message: "m", agent_id: { value: "a" }, data: new Uint8Array(1_000) };
-  expect(bounded(status)).toEqual(status);
+  expect(limitAndDecode(status)).toEqual(status);
 });
 
 it("drops the data, the labels and the end of the message first", () => {
   const rest = { ...short, agent_id: { value: "a" }, healthy: false };
   const labels = { labels: [{ key: "k" }] };
   const status = { ...rest, labels, message: large, data: new Uint8Array([1]) };
-  expect(bounded(status)).toEqual({ ...rest, message: large.slice(0, STATUS_TEXT_CHARACTERS_MAX) });
+  expect(limitAndDecode(status)).toEqual({ ...rest, message: large.slice(0, STATUS_TEXT_CHARACTERS_MAX) });
 });
 
 it.each<[string, Partial<TaskStatus>]>([
@@ -39,5 +39,5 @@ it.each<[string, Partial<TaskStatus>]>([
   ["an agent's id", { agent_id: { value: large } }],
   ["an executor's id", { executor_id: { value: large } }],
 ])("stays within the limit for other large fields: %s", (_, overrides) => {
-  expect(bounded({ ...short, ...overrides, message: "m" })).toEqual({ ...short, message: "m" });
+  expect(limitAndDecode({ ...short, ...overrides, message: "m" })).toEqual({ ...short, message: "m" });
 });

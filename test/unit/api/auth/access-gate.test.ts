@@ -25,23 +25,23 @@ async function startSecured(acls: object = {}, readwrite = true, readonly = true
   const credentials = parseCredentialsJson(CREDENTIALS, digest);
   const rules = parseAcls(acls);
   if (!credentials.ok || !rules.ok) throw new Error("invalid test credentials or ACLs");
-  const found: { master?: Master } = {};
-  const register = {
+  const lateBound: { master?: Master } = {};
+  const authenticator = {
     digest,
     credentials: () => credentials.value,
-    findToken: (id: string) => found.master?.state().tokens.get(id) ?? null,
+    findToken: (id: string) => lateBound.master?.state().tokens.get(id) ?? null,
     isCertificateValid: () => true,
     verifyJwt: async () => null,
   };
-  const asks = { readonly, readwrite, frameworks: false, agents: false };
+  const requiresAuthentication = { readonly, readwrite, frameworks: false, agents: false };
   const fixture = await startApi({}, undefined, {
     gate: createAccessGate({
-      authenticator: register,
+      authenticator: authenticator,
       acls: () => rules.value,
-      requiresAuthentication: asks,
+      requiresAuthentication: requiresAuthentication,
     }),
   });
-  found.master = fixture.master;
+  lateBound.master = fixture.master;
   await fixture.master.submit({ kind: "raise-format", format: FORMAT_VERSION });
   return fixture;
 }
@@ -86,8 +86,10 @@ test("each principal sees only its own frameworks in lists, legacy JSON and the 
     ["web", ["own"]],
     ["vera", ["own", "foreign"]],
   ] as const) {
-    const call1 = JSON.parse((await call(port, "/api/v1", { type: "GET_FRAMEWORKS" }, as(principal))).text);
-    const infos = call1.get_frameworks.frameworks.map((each: Json) => each.framework_info);
+    const v1Response = JSON.parse(
+      (await call(port, "/api/v1", { type: "GET_FRAMEWORKS" }, as(principal))).text,
+    );
+    const infos = v1Response.get_frameworks.frameworks.map((each: Json) => each.framework_info);
     expect(namesIn(infos)).toEqual(names);
     const state = JSON.parse((await sendRequest(port, { path: "/state", headers: as(principal) })).text);
     expect(namesIn(state.frameworks)).toEqual(names);
@@ -129,13 +131,13 @@ test("an unauthorized task fails individually, and the status names the rule", a
 
 test("a login token replaces the secret until it is revoked, and is never exposed", async () => {
   const { port } = await startSecured();
-  const made = await sendRequest(port, {
+  const response = await sendRequest(port, {
     method: "POST",
     path: "/tepui/v1/login",
     headers: as("kim"),
     body: "{}",
   });
-  const { token } = JSON.parse(made.text);
+  const { token } = JSON.parse(response.text);
   const bearer = { Authorization: formatAuthorization({ kind: "bearer", token }) };
   const principal = () => sendRequest(port, { path: "/tepui/v1/whoami", headers: bearer });
   expect(JSON.parse((await principal()).text)).toEqual({ name: "kim", role: null });
@@ -155,26 +157,26 @@ test("a ticket identifies its holder to one agent, and masters reject it", async
   agent.register();
   const { agentId } = await agent.nextOf("registered");
   const body = JSON.stringify({ agent: "127.0.0.1:5051" });
-  const made = await sendRequest(port, {
+  const response = await sendRequest(port, {
     method: "POST",
     path: "/tepui/v1/tickets",
     headers: as("kim"),
     body,
   });
   const ticket = {
-    Authorization: formatAuthorization({ kind: "bearer", token: JSON.parse(made.text).token }),
+    Authorization: formatAuthorization({ kind: "bearer", token: JSON.parse(response.text).token }),
   };
-  const whoFor = (pendingRequest: object) =>
-    sendRequest(port, { path: "/tepui/v1/whoami", headers: { ...ticket, ...pendingRequest } });
-  expect(JSON.parse((await whoFor({ "tepui-agent": agentId })).text)).toEqual({ name: "kim", role: null });
+  const whoAmIFor = (extraHeaders: object) =>
+    sendRequest(port, { path: "/tepui/v1/whoami", headers: { ...ticket, ...extraHeaders } });
+  expect(JSON.parse((await whoAmIFor({ "tepui-agent": agentId })).text)).toEqual({ name: "kim", role: null });
   for (const other of ["another", ""])
-    expect([other, (await whoFor({ "tepui-agent": other })).status]).toEqual([other, 401]);
+    expect([other, (await whoAmIFor({ "tepui-agent": other })).status]).toEqual([other, 401]);
   const again = { method: "POST", path: "/tepui/v1/tickets", headers: ticket, body };
   for (const request of [{ path: "/state", headers: ticket }, again])
     expect((await sendRequest(port, request)).status).toBe(401);
   // An unauthenticated master may not know a principal that the agent knows. The agent then gets the secret itself.
-  const open = await startSecured({}, false, false);
-  expect((await sendRequest(open.port, { ...again, headers: as("stranger") })).status).toBe(404);
+  const unsecured = await startSecured({}, false, false);
+  expect((await sendRequest(unsecured.port, { ...again, headers: as("stranger") })).status).toBe(404);
   const elsewhere = JSON.stringify({ agent: "10.0.0.1:5051" });
   expect((await sendRequest(port, { ...again, headers: as("kim"), body: elsewhere })).status).toBe(400);
   const list = await sendRequest(port, { path: "/tepui/v1/tokens", headers: as("kim") });
@@ -184,8 +186,8 @@ test("a ticket identifies its holder to one agent, and masters reject it", async
 
 test("an unused certificate can be revoked by its file, after which its holder has no access", async () => {
   const { port } = await startSecured();
-  const authority = await createCa("trial", Date.now());
-  const { cert } = await issueCertificate(authority, { name: "ada", role: "admin", hosts: [] }, Date.now());
+  const ca = await createCa("trial", Date.now());
+  const { cert } = await issueCertificate(ca, { name: "ada", role: "admin", hosts: [] }, Date.now());
   const revoke = (certificate: string) =>
     sendRequest(port, {
       method: "POST",
@@ -199,7 +201,7 @@ test("an unused certificate can be revoked by its file, after which its holder h
     ["", 400],
   ] as const)
     expect([input, (await revoke(input)).status]).toEqual([input, status]);
-  const master = await issueCertificate(authority, { name: "m1", hosts: ["127.0.0.1"] }, Date.now());
+  const master = await issueCertificate(ca, { name: "m1", hosts: ["127.0.0.1"] }, Date.now());
   const { revoked: servers } = JSON.parse((await revoke(master.cert)).text);
   expect(servers).toMatchObject([{ name: "m1", role: "server" }]);
   const { revoked } = JSON.parse((await revoke(cert)).text);

@@ -17,7 +17,7 @@ const paths: readonly (readonly [string, PathSpec])[] = Object.entries(MASTER_PA
 /** Rejects every unauthenticated client. */
 const SECURED_GATE: Gate = {
   ...ALLOW_ALL_GATE,
-  authenticate: (_request, isOpen) => (isOpen ? ok(null) : err(text(401, "Authentication required"))),
+  authenticate: (_request, isPublic) => (isPublic ? ok(null) : err(text(401, "Authentication required"))),
 };
 
 describe("routing", () => {
@@ -54,19 +54,19 @@ describe("routing", () => {
 describe("a secured master", () => {
   it("serves only public endpoints to unauthenticated clients", async () => {
     const { port } = await startApi({}, undefined, { gate: SECURED_GATE });
-    const open: string[] = [];
+    const publicEndpoints: string[] = [];
     for (const [name] of paths) {
       const [method = "", path = ""] = name.split(" ");
       const { status } = await sendRequest(port, { method: method === "ANY" ? "GET" : method, path });
-      if (status !== 401) open.push(path);
+      if (status !== 401) publicEndpoints.push(path);
     }
     for (const type of Object.keys(MASTER_CALLS)) {
-      if ((await call(port, "/api/v1", { type })).status !== 401) open.push(type);
+      if ((await call(port, "/api/v1", { type })).status !== 401) publicEndpoints.push(type);
     }
     for (const type of Object.keys(SCHEDULER_CALLS)) {
-      if ((await call(port, "/api/v1/scheduler", { type })).status !== 401) open.push(type);
+      if ((await call(port, "/api/v1/scheduler", { type })).status !== 401) publicEndpoints.push(type);
     }
-    expect(open).toEqual([
+    expect(publicEndpoints).toEqual([
       "/health",
       "/version",
       "/redirect",
@@ -78,12 +78,12 @@ describe("a secured master", () => {
   });
 
   it("requires the same permissions on the same objects for a call and its legacy endpoint", async () => {
-    const request: (readonly RequiredPermission[])[] = [];
+    const recorded: (readonly RequiredPermission[])[] = [];
     const gate: Gate = {
       ...ALLOW_ALL_GATE,
       authenticate: async () => ok({ name: "ops" }),
       authorize: (principal, requests) => {
-        request.push(requests);
+        recorded.push(requests);
         return requests.length === 0 ? null : text(403, `${principal?.name} may not`);
       },
     };
@@ -97,7 +97,7 @@ describe("a secured master", () => {
     expect(responses.map(({ status, text }) => `${status} ${text}`)).toEqual(
       Array(2).fill("403 ops may not"),
     );
-    expect(request).toEqual(Array(2).fill([{ permission: "update_weights", object: { role: "dev" } }]));
+    expect(recorded).toEqual(Array(2).fill([{ permission: "update_weights", object: { role: "dev" } }]));
     expect(master.state().weights.size).toBe(0);
     expect((await sendRequest(port, { path: "/weights" })).status).toBe(200);
   });

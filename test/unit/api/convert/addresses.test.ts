@@ -38,8 +38,8 @@ it("shows an agent's IPv6 address and accepts it as a machine id", async () => {
   const schedule = {
     windows: [{ machine_ids: [machine], unavailability: { start: { nanoseconds: 1 } } }],
   };
-  const sendCall = { type: "UPDATE_MAINTENANCE_SCHEDULE", update_maintenance_schedule: { schedule } };
-  expect(await call(port, "/api/v1", sendCall)).toMatchObject({ status: 200 });
+  const scheduleCall = { type: "UPDATE_MAINTENANCE_SCHEDULE", update_maintenance_schedule: { schedule } };
+  expect(await call(port, "/api/v1", scheduleCall)).toMatchObject({ status: 200 });
   expect((await sendRequest(port, { path: "/maintenance/schedule" })).text).toContain('"ip":"fd00::7"');
   const down = await sendRequest(port, {
     method: "POST",

@@ -37,7 +37,7 @@ const ports = fc.record({
   type: fc.constant("RANGES" as const),
   ranges: fc.record({
     range: fc.array(
-      fc.tuple(fc.nat(60_000), fc.nat(500)).map(([begin, overrides]) => ({ begin, end: begin + overrides })),
+      fc.tuple(fc.nat(60_000), fc.nat(500)).map(([begin, length]) => ({ begin, end: begin + length })),
       { minLength: 1, maxLength: 4 },
     ),
   }),
@@ -63,9 +63,9 @@ describe("resources", () => {
   it("round-trip through every reservation format", () => {
     fc.assert(
       fc.property(resources, fc.constantFrom("refined" as const, "plain" as const), (list, format) => {
-        const held = resourcesFromWire(list);
-        if (!held.ok) throw new Error(held.error);
-        expect(resourcesFromWire(resourcesToWire(held.value, format, "dev"))).toEqual(held);
+        const parsed = resourcesFromWire(list);
+        if (!parsed.ok) throw new Error(parsed.error);
+        expect(resourcesFromWire(resourcesToWire(parsed.value, format, "dev"))).toEqual(parsed);
       }),
     );
   });
@@ -97,9 +97,9 @@ describe("resources", () => {
       { ...disk, provider_id: { value: "rp" } },
       { ...disk, role: "dev" },
     ];
-    const held = resourcesFromWire(list);
-    expect(held.ok && held.value.length).toBe(list.length);
-    expect(held.ok && resourcesFromWire(resourcesToWire(held.value, "refined", null))).toEqual(held);
+    const parsed = resourcesFromWire(list);
+    expect(parsed.ok && parsed.value.length).toBe(list.length);
+    expect(parsed.ok && resourcesFromWire(resourcesToWire(parsed.value, "refined", null))).toEqual(parsed);
   });
 
   const cpus = { name: "cpus", type: "SCALAR" } as const;
@@ -304,12 +304,12 @@ describe("ids and roles", () => {
     for (const bad of ["", ".", "..", "a/b", "a\\b", "a\nb", "a\u007f", "x".repeat(256)]) {
       expect(validateId(bad), JSON.stringify(bad)).not.toBeNull();
     }
-    for (const fine of ["a", "a b", "...", "x".repeat(255), "ünïcödé"])
-      expect(validateId(fine), fine).toBeNull();
+    for (const valid of ["a", "a b", "...", "x".repeat(255), "ünïcödé"])
+      expect(validateId(valid), valid).toBeNull();
     for (const bad of ["", "/a", "a/", "a//b", "a/../b", "a/*", "-a", "a/-b", "a b", "a\tb"]) {
       expect(validateRole(bad), JSON.stringify(bad)).not.toBeNull();
     }
-    for (const fine of ["*", "a", "a/b/c", "a-b", "a.b"]) expect(validateRole(fine), fine).toBeNull();
+    for (const valid of ["*", "a", "a/b/c", "a-b", "a.b"]) expect(validateRole(valid), valid).toBeNull();
   });
 
   it("have a limited length and depth, because each level of a role is another role", () => {
@@ -388,18 +388,18 @@ describe("frames", () => {
 });
 
 describe("the resources of the tasks in one call", () => {
-  const few = fc.record({
+  const plainScalar = fc.record({
     name: fc.constantFrom("cpus", "mem"),
     type: fc.constant("SCALAR" as const),
     scalar: fc.record({ value: fc.constantFrom(0, 0.5, 1, -1, Number.NaN) }),
   });
   const special = fc.tuple(
-    few,
+    plainScalar,
     fc.constantFrom<Partial<Resource>>({ role: "dev" }, { role: "*" }, { revocable: {} }, { shared: {} }),
   );
   const list = fc.array(
     fc.oneof(
-      { weight: 4, arbitrary: few },
+      { weight: 4, arbitrary: plainScalar },
       special.map(([a, b]) => ({ ...a, ...b })),
       ports,
     ),

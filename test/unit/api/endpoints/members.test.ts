@@ -24,8 +24,8 @@ describe("the leader", () => {
 
   it("executes a valid request", async () => {
     const { master, port } = await startApi();
-    for (const sendCall of [ADD, { kind: "promote", id: "m4" }, { kind: "remove", id: "m2" }])
-      expect((await post(port, sendCall)).status).toBe(200);
+    for (const change of [ADD, { kind: "promote", id: "m4" }, { kind: "remove", id: "m2" }])
+      expect((await post(port, change)).status).toBe(200);
     expect(master.changes).toEqual([
       {
         kind: "add-learner",
@@ -90,7 +90,7 @@ describe("the leader", () => {
 describe("a follower", () => {
   it("redirects to the leader", async () => {
     const { master, port } = await startApi();
-    master.lose(OTHER);
+    master.loseLeadership(OTHER);
     expect(await post(port, ADD)).toMatchObject({ status: 307, location: `//127.0.0.2:5050${PATH}` });
     expect(master.changes).toEqual([]);
   });

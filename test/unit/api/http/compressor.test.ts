@@ -17,9 +17,9 @@ it.each([
   ["*", true],
   ["gzip;q=0", false],
   ["gzip; q=0.000, *", false],
-])("%s accepts gzip: %s", (accepted, asks) => {
-  expect(shouldGzip(1_024, accepted)).toBe(asks);
-  expect(shouldGzip(1_023, accepted)).toBe(false);
+])("%s accepts gzip: %s", (acceptEncoding, expected) => {
+  expect(shouldGzip(1_024, acceptEncoding)).toBe(expected);
+  expect(shouldGzip(1_023, acceptEncoding)).toBe(false);
 });
 
 it("compresses long responses on request, whether they are sent at once or in pieces", async () => {

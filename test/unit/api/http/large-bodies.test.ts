@@ -49,7 +49,7 @@ test.each([
 
 test("a follower's redirect reaches a client that sends an oversized body", async () => {
   const { master, port } = await startApi();
-  master.lose(OTHER);
+  master.loseLeadership(OTHER);
   const head = `POST /api/v1 HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: ${32 * MIB}\r\n\r\n`;
   expect(await sendFirst(port, head, Buffer.alloc(MIB, "x"), "")).toMatch(/^HTTP\/1.1 307 /);
 });

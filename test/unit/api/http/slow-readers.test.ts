@@ -118,9 +118,9 @@ it("a long response is streamed to a slow client and arrives complete", async ()
   const frameworks = await Promise.all(Array.from({ length: 8 }, () => subscribe(fixture.port, info)));
   for (const framework of frameworks) await framework.next();
   const [host, headers] = ["127.0.0.1", { "Content-Type": "application/json" }];
-  const asked = request({ host, port: fixture.port, method: "POST", path: "/api/v1", headers });
-  asked.end('{"type":"GET_FRAMEWORKS"}');
-  const [response] = (await once(asked, "response")) as [IncomingMessage];
+  const pending = request({ host, port: fixture.port, method: "POST", path: "/api/v1", headers });
+  pending.end('{"type":"GET_FRAMEWORKS"}');
+  const [response] = (await once(pending, "response")) as [IncomingMessage];
   let text = "";
   for await (const piece of response) {
     text += String(piece);

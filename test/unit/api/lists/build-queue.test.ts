@@ -90,7 +90,7 @@ function buildDuringEvents(
   build: Builder,
   state: ClusterState,
   events: readonly TimedEvent[],
-  pace: number,
+  stepsPerEvent: number,
 ): string {
   const readView = new ReadView(state);
   const building = build(readView);
@@ -98,7 +98,7 @@ function buildDuringEvents(
   for (let i = 1; ; i++) {
     const step = building.next();
     if (step.done === true) return Buffer.concat(step.value).toString("latin1");
-    const next = i % pace === 0 ? rest.shift() : undefined;
+    const next = i % stepsPerEvent === 0 ? rest.shift() : undefined;
     if (next === undefined) continue;
     readView.before(next.event);
     evolve(state, next.event, next.time);
@@ -126,7 +126,7 @@ function expectSame(actual: Usage, expected: Usage | undefined): void {
 
 describe("a response built while the state changes", () => {
   it("reflects the state at its start in every format, whatever it reuses from earlier responses", () => {
-    const forms: readonly (() => Builder)[] = [
+    const builders: readonly (() => Builder)[] = [
       () => {
         const lists = new OperatorLists("json");
         return (readView) => lists.state(readView);
@@ -159,16 +159,16 @@ describe("a response built while the state changes", () => {
         fc.nat(),
         fc.integer({ min: 1, max: 4 }),
         fc.nat({ max: 6 }),
-        (all, from, pace, form) => {
+        (all, from, stepsPerEvent, builderIndex) => {
           const history = historyOf(all);
-          const newBuilder = forms[form] ?? forms[0];
+          const newBuilder = builders[builderIndex] ?? builders[0];
           if (newBuilder === undefined) throw new Error("no builder for this format");
           const build = newBuilder();
           const start = from % history.length;
           const state = stateAfter(history.slice(0, start));
           for (let at = start; at <= history.length; at = state.eventCount) {
             const expected = buildAtOnce(newBuilder(), state);
-            expectSameText(buildDuringEvents(build, state, history.slice(at), pace), expected);
+            expectSameText(buildDuringEvents(build, state, history.slice(at), stepsPerEvent), expected);
             if (state.eventCount === at) break;
           }
         },
@@ -231,32 +231,32 @@ describe("builds", () => {
 
   it("are interleaved, are shared by requests that arrive before they start, and fail independently", async () => {
     const clock = new BusyClock();
-    const responses = new BuildQueue({ master: new LocalMaster(clock), clock });
+    const queue = new BuildQueue({ master: new LocalMaster(clock), clock });
     const log: string[] = [];
-    const long = responses.request("long", () => counting(log, "long", 50));
-    const again = [1, 2].map((n) => responses.request("long", () => counting(log, `again ${n}`, 1)));
-    const short = responses.request("short", () => counting(log, "short", 2));
-    const bad = responses.request("bad", () => {
+    const long = queue.request("long", () => counting(log, "long", 50));
+    const again = [1, 2].map((n) => queue.request("long", () => counting(log, `again ${n}`, 1)));
+    const short = queue.request("short", () => counting(log, "short", 2));
+    const bad = queue.request("bad", () => {
       throw new Error("build failed");
     });
     const failed = expect(bad).rejects.toThrow("build failed");
     expect(log.length).toBeLessThan(5);
     for (let i = 0; i < 400; i++) clock.advance(10);
     await failed;
-    const made = await Promise.all([long, ...again, short]);
-    expect(made.map((each) => each?.value)).toEqual(["long", "again 1", "again 1", "short"]);
+    const results = await Promise.all([long, ...again, short]);
+    expect(results.map((each) => each?.value)).toEqual(["long", "again 1", "again 1", "short"]);
     expect(log.indexOf("short")).toBeLessThan(log.lastIndexOf("long"));
   });
 
   it("are aborted when the master stops serving", async () => {
     const clock = new BusyClock();
     const master = new LocalMaster(clock);
-    const responses = new BuildQueue({ master, clock });
+    const queue = new BuildQueue({ master, clock });
     const log: string[] = [];
-    const request = [1, 2].map((n) => responses.request("long", () => counting(log, `${n}`, 50)));
-    responses.abort();
+    const pending = [1, 2].map((n) => queue.request("long", () => counting(log, `${n}`, 50)));
+    queue.abort();
     clock.advance(1_000);
-    expect(await Promise.all(request)).toEqual([null, null]);
+    expect(await Promise.all(pending)).toEqual([null, null]);
     expect(log.length).toBeLessThan(5);
   });
 });

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import { HEARTBEAT_INTERVAL_MS } from "../../../../src/api/limits.ts";
 import { call, sendRequest, subscribe, subscribeOperator } from "../support/client.ts";
 import { type Fixture, startApi } from "../support/fixture.ts";
-import { createListReader, type TestListReader } from "../support/list-reader.ts";
+import { createReadReplica, type TestReadReplica } from "../support/list-reader.ts";
 import { OTHER } from "../support/local-master.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 
@@ -17,7 +17,7 @@ let leader: Fixture;
 /** The port at which the follower expects the leader. */
 let leaderPort: number;
 let follower: Fixture;
-let reader: TestListReader;
+let replica: TestReadReplica;
 let framework: Awaited<ReturnType<typeof subscribe>>;
 
 beforeEach(async () => {
@@ -26,12 +26,12 @@ beforeEach(async () => {
   leaderPort = leader.port;
   framework = await subscribe(leader.port, { user: "root", name: "one" });
   await framework.nextOf("SUBSCRIBED");
-  reader = createListReader(() => leader.master, clock);
+  replica = createReadReplica(() => leader.master, clock);
   follower = await startApi({}, clock, {
-    lists: reader,
+    lists: replica,
     memberApiAddress: (id) => (id === OTHER ? `127.0.0.1:${leaderPort}` : null),
   });
-  follower.master.lose(OTHER);
+  follower.master.loseLeadership(OTHER);
 });
 
 afterEach(() => framework.close());
@@ -50,7 +50,7 @@ it("a follower serves lists on request, and otherwise redirects to the leader", 
     expect([type, status]).toEqual([type, 200]);
     expect(body).toEqual((await call(leader.port, "/api/v1?from=here", { type })).body);
   }
-  expect(reader.queries.every(([, known]) => known === asOf)).toBe(true);
+  expect(replica.queries.every(([, known]) => known === asOf)).toBe(true);
   const state = JSON.parse((await sendRequest(follower.port, { path: "/master/state?from=here" })).text);
   expect(state.leader).toBe(`master@127.0.0.1:${leader.port}`);
 });
@@ -71,7 +71,7 @@ it("a response may be as old as max_age allows, and reports its age", async () =
   const path = "/state?from=here&max_age=10";
   await sendRequest(follower.port, { path });
   follower.clock.advance(4_000);
-  leader.master.lose(null);
+  leader.master.loseLeadership(null);
   const { status, headers } = await sendRequest(follower.port, { path });
   expect([status, headers.age]).toEqual([200, "4"]);
   expect((await sendRequest(follower.port, { path: "/state?from=here" })).status).toBe(307);
@@ -99,13 +99,13 @@ it("an operator stream from a follower survives an election, and ends when no le
   expect((await stream.next()).subscribed.get_state.get_frameworks.frameworks).toHaveLength(1);
   const status = follower.master.status.bind(follower.master);
   follower.master.status = () => ({ ...status(), commitIndex: leader.master.status().commitIndex });
-  for (const leads of [OTHER, OTHER, null, OTHER, null, null]) {
+  for (const leaderId of [OTHER, OTHER, null, OTHER, null, null]) {
     await stream.nextOf("HEARTBEAT");
-    follower.master.lose(leads);
+    follower.master.loseLeadership(leaderId);
     follower.clock.advance(HEARTBEAT_INTERVAL_MS);
   }
   expect([await stream.nextRecord(), stream.ended]).toEqual([null, "clean"]);
-  expect(reader.feeds.map(({ signal }) => signal.aborted)).toEqual([true]);
+  expect(replica.feeds.map(({ signal }) => signal.aborted)).toEqual([true]);
 });
 
 it("an operator stream ends when the leader responds but the follower stops receiving its commits", async () => {

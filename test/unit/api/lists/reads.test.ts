@@ -10,7 +10,7 @@ import { err, ok } from "../../../../src/kernel/result.ts";
 import { call, sendRequest, subscribe, subscribeOperator } from "../support/client.ts";
 import { FakeAgent } from "../support/fake-agent.ts";
 import { type Fixture, startApi } from "../support/fixture.ts";
-import { createListReader, type TestListReader } from "../support/list-reader.ts";
+import { createReadReplica, type TestReadReplica } from "../support/list-reader.ts";
 import { OTHER } from "../support/local-master.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 
@@ -24,46 +24,46 @@ const PATHS = [
   "/slaves?slave_id=no",
 ];
 const CALLS = ["GET_STATE", "GET_AGENTS", "GET_FRAMEWORKS", "GET_EXECUTORS", "GET_TASKS", "GET_ROLES"];
-const closing: { close(): void }[] = [];
+const toClose: { close(): void }[] = [];
 
 afterEach(() => {
-  for (const each of closing.splice(0)) each.close();
+  for (const each of toClose.splice(0)) each.close();
 });
 
 async function start(
   objectsMin: number,
   gate: Gate = ALLOW_ALL_GATE,
-): Promise<Fixture & { readonly reader: TestListReader }> {
+): Promise<Fixture & { readonly reader: TestReadReplica }> {
   const clock = new ManualClock();
-  const reader = createListReader(() => fixture.master, clock);
-  const fixture = await startApi({ listsElsewhereObjectsMin: objectsMin }, clock, { lists: reader, gate });
+  const reader = createReadReplica(() => fixture.master, clock);
+  const fixture = await startApi({ readReplicaObjectsMin: objectsMin }, clock, { lists: reader, gate });
   const agent = new FakeAgent(fixture.port);
   agent.register();
   await agent.nextOf("registered");
   const framework = await subscribe(fixture.port, { user: "root", name: "one" });
   await framework.nextOf("OFFERS");
-  closing.push(agent, framework);
+  toClose.push(agent, framework);
   return { ...fixture, reader };
 }
 
 async function responses({ port }: Fixture): Promise<readonly string[]> {
-  const input: string[] = [];
-  for (const path of PATHS) input.push((await sendRequest(port, { path })).text);
+  const bodies: string[] = [];
+  for (const path of PATHS) bodies.push((await sendRequest(port, { path })).text);
   for (const type of CALLS) {
     for (const Accept of ["application/json", "application/x-protobuf"])
-      input.push((await call(port, "/api/v1", { type }, { Accept })).body.toString("latin1"));
+      bodies.push((await call(port, "/api/v1", { type }, { Accept })).body.toString("latin1"));
   }
-  return input;
+  return bodies;
 }
 
 it("each list is byte-identical from either thread and includes everything committed", async () => {
   const fixture = await start(1);
   const { reader, master } = fixture;
-  const elsewhere = await responses(fixture);
+  const fromReplica = await responses(fixture);
   expect(reader.queries.length).toBe(PATHS.length + 2 * CALLS.length);
   expect(reader.queries.every(([, asOf]) => asOf === master.status().commitIndex)).toBe(true);
   reader.isAvailable = false;
-  expect(await responses(fixture)).toEqual(elsewhere);
+  expect(await responses(fixture)).toEqual(fromReplica);
 });
 
 it("a filtered list is the same from either thread", async () => {
@@ -76,15 +76,16 @@ it("a filtered list is the same from either thread", async () => {
   const fixture = await start(1, {
     ...ALLOW_ALL_GATE,
     acls: () => acls.value,
-    canView: (_nobody, { permission, object }) => authorize(acls.value, null, permission, object).isAllowed,
+    canView: (_principal, { permission, object }) =>
+      authorize(acls.value, null, permission, object).isAllowed,
     canViewAll: () => false,
   });
-  const elsewhere = await responses(fixture);
-  const [state = ""] = elsewhere;
+  const fromReplica = await responses(fixture);
+  const [state = ""] = fromReplica;
   expect(JSON.parse(state)).toMatchObject({ frameworks: [], slaves: [{ hostname: "127.0.0.1" }] });
   expect(JSON.parse(state)).not.toHaveProperty("flags");
   fixture.reader.isAvailable = false;
-  expect(await responses(fixture)).toEqual(elsewhere);
+  expect(await responses(fixture)).toEqual(fromReplica);
 });
 
 it("a small cluster does not use the replica", async () => {
@@ -95,23 +96,23 @@ it("a small cluster does not use the replica", async () => {
 
 it("a follower does not query the replica by default", async () => {
   const { master, port, reader } = await start(1);
-  master.lose(OTHER);
+  master.loseLeadership(OTHER);
   expect((await sendRequest(port, { path: "/state" })).status).toBe(307);
   expect(reader.queries).toEqual([]);
 });
 
 it("operator events come only from the replica, or from the main thread if the replica is unavailable", async () => {
   const { port, reader } = await start(1);
-  const fed = await subscribeOperator(port);
+  const replicaStream = await subscribeOperator(port);
   reader.isAvailable = false;
   const sent = await subscribeOperator(port);
   const framework = await subscribe(port, { user: "root", name: "two" });
-  closing.push(fed, sent, framework);
+  toClose.push(replicaStream, sent, framework);
   const added = await sent.nextOf("FRAMEWORK_ADDED");
   expect(reader.feeds).toHaveLength(1);
   reader.feeds[0]?.end();
-  await fed.untilEnd();
-  expect(fed.records.slice(2).map((record) => JSON.parse(`${record}`))).toEqual([added]);
+  await replicaStream.untilEnd();
+  expect(replicaStream.records.slice(2).map((record) => JSON.parse(`${record}`))).toEqual([added]);
 });
 
 it("the replica filters events for a restricted subscriber", async () => {
@@ -122,7 +123,7 @@ it("the replica filters events for a restricted subscriber", async () => {
   for (const user of ["root", "web"]) {
     const framework = await subscribe(port, { user, name: user });
     await framework.nextOf("SUBSCRIBED");
-    closing.push(framework);
+    toClose.push(framework);
   }
   const { framework_added } = await stream.nextOf("FRAMEWORK_ADDED");
   expect(framework_added.framework.framework_info.name).toBe("web");
@@ -130,10 +131,10 @@ it("the replica filters events for a restricted subscriber", async () => {
 
 it("a stream ends when leadership is lost, unless it uses from=here", async () => {
   const { port, master, reader } = await start(1);
-  const leaders = await subscribeOperator(port);
-  closing.push(await subscribeOperator(port, "?from=here"));
-  master.lose(OTHER);
-  await leaders.untilEnd();
+  const leaderStream = await subscribeOperator(port);
+  toClose.push(await subscribeOperator(port, "?from=here"));
+  master.loseLeadership(OTHER);
+  await leaderStream.untilEnd();
   expect(reader.feeds.map(({ signal }) => signal.aborted)).toEqual([true, false]);
 });
 
@@ -142,49 +143,49 @@ it("a stream that the replica filters by outdated ACLs ends", async () => {
   const gate = { ...ALLOW_ALL_GATE, acls: () => (acls.ok ? acls.value : null), canViewAll: () => false };
   const { port, clock } = await start(1, gate);
   const stream = await subscribeOperator(port);
-  const beat = async () => {
+  const nextHeartbeat = async () => {
     await stream.nextOf("HEARTBEAT");
     clock.advance(HEARTBEAT_INTERVAL_MS);
   };
-  for (let i = 0; i < 3; i++) await beat();
+  for (let i = 0; i < 3; i++) await nextHeartbeat();
   await stream.nextOf("HEARTBEAT");
   acls = parseAcls({ view_frameworks: [{ principals: "ANY", users: "NONE" }] });
   clock.advance(HEARTBEAT_INTERVAL_MS);
-  await beat();
+  await nextHeartbeat();
   expect(await stream.nextRecord()).toBeNull();
 });
 
 it("an unfiltered stream ends when its principal becomes restricted", async () => {
-  let seesAll = true;
-  const { port, clock } = await start(1, { ...ALLOW_ALL_GATE, canViewAll: () => seesAll });
+  let canViewAll = true;
+  const { port, clock } = await start(1, { ...ALLOW_ALL_GATE, canViewAll: () => canViewAll });
   const stream = await subscribeOperator(port, "?from=here");
-  for (const sees of [true, true, true, false, false]) {
+  for (const value of [true, true, true, false, false]) {
     await stream.nextOf("HEARTBEAT");
-    seesAll = sees;
+    canViewAll = value;
     clock.advance(HEARTBEAT_INTERVAL_MS);
   }
   expect(await stream.nextRecord()).toBeNull();
 });
 
 it("a from=here stream ends when its credential is no longer valid", async () => {
-  let identified: Identity = ok(null);
-  const { port, clock } = await start(1, { ...ALLOW_ALL_GATE, authenticate: () => identified });
+  let identity: Identity = ok(null);
+  const { port, clock } = await start(1, { ...ALLOW_ALL_GATE, authenticate: () => identity });
   const stream = await subscribeOperator(port, "?from=here");
   for (const status of [429, 429, 429, 401, 401]) {
     await stream.nextOf("HEARTBEAT");
-    identified = err(text(status, "no"));
+    identity = err(text(status, "no"));
     clock.advance(HEARTBEAT_INTERVAL_MS);
   }
   expect(await stream.nextRecord()).toBeNull();
 });
 
 it("a page from the previous response is transferred once and reuses the same buffer", () => {
-  const [handing, taking] = [new PageSender(), new PageReceiver()];
+  const [sender, receiver] = [new PageSender(), new PageReceiver()];
   const [a, b, c] = ["a", "b", "c"].map((text) => Buffer.alloc(10_000, text));
   if (a === undefined || b === undefined || c === undefined) throw new Error("missing test buffer");
   const transfer = (series: string | null, ...pieces: readonly Uint8Array[]) => {
-    const packed = structuredClone(handing.pack(series, pieces));
-    return { sent: packed.pages.size, received: taking.unpack(series, packed) };
+    const packed = structuredClone(sender.pack(series, pieces));
+    return { sent: packed.pages.size, received: receiver.unpack(series, packed) };
   };
   const head = Buffer.from("head");
   const first = transfer("one", head, a.subarray(1), b);
@@ -194,8 +195,8 @@ it("a page from the previous response is transferred once and reuses the same bu
   expect(second.received[1]).toBe(first.received[1]);
   expect(transfer("other", a).sent).toBe(1);
   expect(transfer("one", a, b).sent, "a different range of the same buffer").toBe(1);
-  handing.forget("one");
-  taking.forget("one");
+  sender.forget("one");
+  receiver.forget("one");
   expect(transfer("one", a, b).sent).toBe(2);
   expect([transfer(null, a).sent, transfer(null, a).sent]).toEqual([1, 1]);
 });

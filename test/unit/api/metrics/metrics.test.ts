@@ -18,7 +18,7 @@ async function snapshot({ port }: Fixture): Promise<Record<string, number>> {
   return JSON.parse((await sendRequest(port, { path: "/metrics/snapshot" })).text);
 }
 
-async function exposed({ port }: Fixture): Promise<string> {
+async function prometheusText({ port }: Fixture): Promise<string> {
   const response = await sendRequest(port, { path: "/metrics" });
   expect(response.headers["content-type"]).toBe("text/plain; version=0.0.4; charset=utf-8");
   return response.text;
@@ -88,7 +88,7 @@ it("tracks agents, offers, tasks and frameworks in both formats", async () => {
     [`${own}/tasks/active/task_staging`]: 1,
   });
   fixture.clock.advance(5_000);
-  const waiting = await exposed(fixture);
+  const waiting = await prometheusText(fixture);
   expect(waiting).toContain('\ntepui_tasks{state="staging"} 1\n');
   expect(waiting).toContain("\ntepui_task_start_wait_seconds 5\n");
   expect(waiting).toContain('\ntepui_cluster_memory_bytes{kind="used"} 33554432\n');
@@ -154,7 +154,7 @@ it("reports a role's quota and its allocation", async () => {
     "allocator/mesos/quota/roles/dev/resources/cpus/limit": 3,
     "allocator/mesos/quota/roles/dev/resources/cpus/offered_or_allocated": 0,
   });
-  const text = await exposed(fixture);
+  const text = await prometheusText(fixture);
   expect(text).toContain('\ntepui_role_cpus{role="dev",kind="guaranteed"} 1.5\n');
   expect(text).toContain('\ntepui_role_cpus{role="dev",kind="limit"} 3\n');
   expect(text).not.toContain('tepui_role_gpus{role="dev",kind="limit"}');
@@ -163,9 +163,9 @@ it("reports a role's quota and its allocation", async () => {
 it("is served by a follower, with or without a leader", async () => {
   const fixture = await startApi();
   for (const leader of ["m2", null]) {
-    fixture.master.lose(leader as Parameters<typeof fixture.master.lose>[0]);
+    fixture.master.loseLeadership(leader as Parameters<typeof fixture.master.loseLeadership>[0]);
     expect(await snapshot(fixture)).toMatchObject({ "master/elected": 0, "master/slaves_active": 0 });
-    const text = await exposed(fixture);
+    const text = await prometheusText(fixture);
     expect(text).toContain("\ntepui_master_leading 0\n");
     expect(text).toContain(`\ntepui_raft_leader_known ${leader === null ? 0 : 1}\n`);
   }
@@ -192,7 +192,7 @@ it("returns the same values for GET_METRICS", async () => {
 });
 
 /** The metrics that docs/guides/monitoring.md lists as omitted. */
-const LEFT_OUT = [
+const OMITTED = [
   /^master\/operations\/|^master\/\w+_operation_status_updates?$|\/F\/operations/,
   /^frameworks\/|\/consumed$/,
   /\/F\/(calls\/(request|teardown)|events\/(error|heartbeat))$/,
@@ -208,19 +208,19 @@ it("has every metric recorded from Mesos, except those documented as omitted", a
   const fixture = await startApi();
   const stream = await subscribe(fixture.port, INFO);
   await stream.nextOf("SUBSCRIBED");
-  const ours = new Set(Object.keys(await snapshot(fixture)).map(general));
-  const missing = [...new Set(recorded.map(general))].filter((name) => !ours.has(name));
-  expect(missing.filter((name) => !LEFT_OUT.some((left) => left.test(name)))).toEqual([]);
-  for (const left of LEFT_OUT)
+  const served = new Set(Object.keys(await snapshot(fixture)).map(withPlaceholders));
+  const missing = [...new Set(recorded.map(withPlaceholders))].filter((name) => !served.has(name));
+  expect(missing.filter((name) => !OMITTED.some((pattern) => pattern.test(name)))).toEqual([]);
+  for (const pattern of OMITTED)
     expect(
-      missing.some((name) => left.test(name)),
-      String(left),
+      missing.some((name) => pattern.test(name)),
+      String(pattern),
     ).toBe(true);
   stream.close();
 });
 
 /** Replaces the names of frameworks and roles with placeholders. */
-function general(name: string): string {
+function withPlaceholders(name: string): string {
   return name
     .replace(/^master\/frameworks\/[^/]+\/[^/]+/, "master/frameworks/F")
     .replace(/\/roles\/.+\/(suppressed|active|shares\/dominant)$/, "/roles/R/$1");

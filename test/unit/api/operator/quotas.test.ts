@@ -146,7 +146,7 @@ describe("quotas", () => {
     expect(bad.text).toMatch(/^Failed to parse set quota request JSON '{': /);
     const put = await sendRequest(port, { method: "PUT", path: "/quota", headers: JSON_TYPE, body });
     expect(put).toMatchObject({ status: 405, headers: { allow: "GET, POST, DELETE" } });
-    master.lose(OTHER);
+    master.loseLeadership(OTHER);
     expect((await sendRequest(port, { path: "/quota" })).headers.location).toBe("//127.0.0.2:5050/quota");
   });
 

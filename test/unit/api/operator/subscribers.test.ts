@@ -71,7 +71,7 @@ describe("the operator event stream", () => {
     const { master, port } = await startApi();
     const stream = await subscribeOperator(port);
     await stream.next();
-    master.lose(OTHER);
+    master.loseLeadership(OTHER);
     expect(await stream.untilEnd()).toBe("clean");
   });
 });
@@ -82,7 +82,7 @@ describe("a read", () => {
     async (type) => {
       const { master, port } = await startApi();
       master.confirmRead = async () => {
-        master.lose(OTHER);
+        master.loseLeadership(OTHER);
         return false;
       };
       const response = await call(port, "/api/v1", { type });
@@ -96,7 +96,7 @@ describe("a read", () => {
     expect(wrapped.headers["content-type"]).toBe("text/javascript");
     expect(wrapped.text.startsWith("cb({") && wrapped.text.endsWith(");")).toBe(true);
     master.confirmRead = async () => {
-      master.lose(null);
+      master.loseLeadership(null);
       return false;
     };
     expect((await sendRequest(port, { path: "/state" })).status).toBe(503);
@@ -126,7 +126,7 @@ describe("a rejection that depends on the state", () => {
     const { master, port } = await startApi();
     expect((await call(port, path, body)).status).toBe(400);
     master.confirmRead = async () => {
-      master.lose(OTHER);
+      master.loseLeadership(OTHER);
       return false;
     };
     const response = await call(port, path, body);

@@ -78,7 +78,7 @@ describe("weights", () => {
 
   it("are served only by the leader", async () => {
     const { master, port } = await startApi();
-    master.lose(OTHER);
+    master.loseLeadership(OTHER);
     expect((await put(port, "[]")).headers.location).toBe("//127.0.0.2:5050/master/weights");
     expect((await sendRequest(port, { method: "GET", path: "/weights" })).status).toBe(307);
   });

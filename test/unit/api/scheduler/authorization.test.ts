@@ -6,15 +6,18 @@ import type { OfferOperation } from "../../../../src/contract/types.ts";
 
 /** @param kind the operation's kind in the command */
 function requestsFor(kind: string, operation: OfferOperation): readonly RequiredPermission[] {
-  const request: RequiredPermission[] = [];
+  const requests: RequiredPermission[] = [];
   const accept = { kind: "accept", operations: [{ kind, invalid: null, tasks: [] }] } as never;
   const framework = { user: "web", principal: "web" } as never;
-  const needs = (needed: readonly RequiredPermission[]) => {
-    for (const need of needed) request.push(need);
+  const checkPermissions = (needed: readonly RequiredPermission[]) => {
+    for (const need of needed) requests.push(need);
     return null;
   };
-  authorizeAccept(accept, [operation], framework, {} as never, { needs, secrets: () => null });
-  return request;
+  authorizeAccept(accept, [operation], framework, {} as never, {
+    checkPermissions,
+    checkSecrets: () => null,
+  });
+  return requests;
 }
 
 const cpus = { name: "cpus", type: "SCALAR", scalar: { value: 1 } } as const;

@@ -167,7 +167,7 @@ describe("a framework", () => {
     const { agent } = await registeredAgent(fixture);
     const stream = await subscribe(fixture.port, INFO);
     await stream.nextOf("SUBSCRIBED");
-    fixture.master.lose(OTHER);
+    fixture.master.loseLeadership(OTHER);
     expect(await stream.untilEnd()).toBe("clean");
     expect(await agent.nextOf("redirect")).toEqual({ kind: "redirect", leader: "127.0.0.2:5050" });
     await agent.untilClosed();

@@ -68,7 +68,7 @@ describe("an operator", () => {
 it("an agent with a domain is rejected by a master without one, but keeps its tasks", async () => {
   const fixture = await startApi();
   fixture.master.domain = undefined;
-  fixture.master.win();
+  fixture.master.winLeadership();
   const agent = new FakeAgent(fixture.port);
   agent.register(undefined, { ...AGENT_INFO, domain: REMOTE });
   await agent.untilClosed();

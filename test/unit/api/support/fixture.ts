@@ -29,7 +29,14 @@ export async function startApi(
   options: Partial<
     Pick<
       ApiOptions,
-      "allowedHosts" | "allowJsonp" | "flags" | "gate" | "lists" | "memberApiAddress" | "secrets" | "watch"
+      | "allowedHosts"
+      | "allowJsonp"
+      | "flags"
+      | "gate"
+      | "lists"
+      | "memberApiAddress"
+      | "secrets"
+      | "observeCall"
     >
   > = {},
 ): Promise<Fixture> {

@@ -4,12 +4,12 @@ import { filterList } from "../../../../src/api/lists/filter-list.ts";
 import { Lists } from "../../../../src/api/lists/lists.ts";
 import { PageReceiver, PageSender } from "../../../../src/api/lists/page-transfer.ts";
 import { type ListQuery, seriesOf } from "../../../../src/api/lists/queries.ts";
-import type { Feed, ListReader } from "../../../../src/api/types.ts";
+import type { Feed, ReadReplica } from "../../../../src/api/types.ts";
 import { EventStreamHandler } from "../../../../src/host/read-replica/event-handler.ts";
 import type { Clock } from "../../../../src/kernel/ports.ts";
 import type { LocalMaster } from "./local-master.ts";
 
-export interface TestListReader extends ListReader {
+export interface TestReadReplica extends ReadReplica {
   /** Each query, with the log index that its response had to include. */
   readonly queries: (readonly [ListQuery["kind"], number])[];
   /** The feeds of all subscribers. */
@@ -18,7 +18,7 @@ export interface TestListReader extends ListReader {
   isAvailable: boolean;
 }
 
-export function createListReader(master: () => LocalMaster, clock: Clock): TestListReader {
+export function createReadReplica(master: () => LocalMaster, clock: Clock): TestReadReplica {
   const [sender, receiver] = [new PageSender(), new PageReceiver()];
   let lists: Lists | null = null;
   let handler: EventStreamHandler | null = null;

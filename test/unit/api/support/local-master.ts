@@ -46,7 +46,7 @@ export const CLUSTER = asId<ClusterId>("11111111-2222-4333-8444-555555555555");
 /** The master's fault domain. */
 export const DOMAIN = { region: "eu", zone: "eu-0" };
 
-const TRIGGERS: ReadonlySet<Command["kind"]> = new Set<Command["kind"]>([
+const ALLOCATION_TRIGGERS: ReadonlySet<Command["kind"]> = new Set<Command["kind"]>([
   "subscribe",
   "revive",
   "register-agent",
@@ -85,18 +85,18 @@ export class LocalMaster implements Master {
   }
 
   async start(): Promise<void> {
-    this.win();
+    this.winLeadership();
   }
 
   async stop(): Promise<void> {
-    this.lose(null);
+    this.loseLeadership(null);
   }
 
   attach(sink: EffectSink): void {
     this.sink = sink;
   }
 
-  win(): void {
+  winLeadership(): void {
     this.leader = SELF;
     this.recovering = false;
     this.term += 1;
@@ -105,7 +105,7 @@ export class LocalMaster implements Master {
     this.sink?.onLeading(asTerm(this.term));
   }
 
-  lose(leader: MemberId | null): void {
+  loseLeadership(leader: MemberId | null): void {
     this.leader = leader;
     this.recovering = false;
     this.sink?.onNotLeading(leader);
@@ -113,7 +113,7 @@ export class LocalMaster implements Master {
 
   /** Simulates a leader that has been elected but has not finished recovery. */
   recover(): void {
-    this.lose(SELF);
+    this.loseLeadership(SELF);
     this.recovering = true;
   }
 
@@ -124,7 +124,7 @@ export class LocalMaster implements Master {
     if (forced !== null) return forced;
     if (this.leader !== SELF || this.recovering) return { kind: "not-leader", leader: this.leader };
     const outcome = this.execute(command);
-    if (this.allocates && TRIGGERS.has(command.kind)) setImmediate(() => this.allocate());
+    if (this.allocates && ALLOCATION_TRIGGERS.has(command.kind)) setImmediate(() => this.allocate());
     return outcome;
   }
 

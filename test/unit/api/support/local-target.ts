@@ -16,7 +16,7 @@ import { silentLogger } from "../../../../src/kernel/ports.ts";
 import { randomUuid, seededRandom } from "../../../../src/kernel/random.ts";
 import { registeredAgent, type Target } from "../../../conformance/recorded/target.ts";
 import { FakeAgent } from "./fake-agent.ts";
-import { createListReader } from "./list-reader.ts";
+import { createReadReplica } from "./list-reader.ts";
 import { LocalMaster } from "./local-master.ts";
 import { ManualClock } from "./manual-clock.ts";
 
@@ -37,8 +37,8 @@ export async function startLocalTarget(): Promise<Target> {
     memberApiAddress: () => null,
     flags: { port: "5050" },
     // Serves all lists from the read replica, as in a large cluster.
-    lists: createListReader(() => master, clock),
-    limits: { listsElsewhereObjectsMin: 0 },
+    lists: createReadReplica(() => master, clock),
+    limits: { readReplicaObjectsMin: 0 },
     // Any file will do.
     logFile: import.meta.filename,
   });
@@ -55,7 +55,7 @@ export async function startLocalTarget(): Promise<Target> {
     port,
     agentId: () => registeredAgent(port),
     async unregisterAgent() {
-      agent.leave();
+      agent.unregister();
       await agent.untilClosed();
     },
     async startAgent() {
@@ -105,7 +105,7 @@ class ScriptedAgent extends FakeAgent {
   }
 
   /** Reports all tasks as killed and unregisters. */
-  leave(): void {
+  unregister(): void {
     for (const taskId of this.frameworks.keys()) {
       this.pending.set(taskId, [KILLED]);
       this.report(taskId);
@@ -129,7 +129,7 @@ class ScriptedAgent extends FakeAgent {
     if (frame.kind === "drain" && frame.order !== null) this.drain();
     if (frame.kind === "acknowledge") {
       this.report(frame.taskId);
-      this.endPod(frame.taskId);
+      this.exitExecutorIfDone(frame.taskId);
     }
     if (frame.kind === "shutdown-framework") {
       for (const [taskId, frameworkId] of this.frameworks) {
@@ -147,7 +147,7 @@ class ScriptedAgent extends FakeAgent {
   }
 
   /** Reports the executor's exit when its last task has finished. */
-  private endPod(taskId: string): void {
+  private exitExecutorIfDone(taskId: string): void {
     const executorId = this.pods.get(taskId);
     if (executorId === undefined || (this.pending.get(taskId)?.length ?? 0) > 0) return;
     this.pods.delete(taskId);

@@ -77,8 +77,8 @@ describe("finding a task", () => {
     ["web", "web-2"],
     ["b-2", "web-2"],
     ["d", "d"],
-  ])("resolves %s to %s", (which, id) => {
-    expect(findTask(which, tasks).id).toBe(id);
+  ])("resolves %s to %s", (query, id) => {
+    expect(findTask(query, tasks).id).toBe(id);
   });
 
   test("rejects an ambiguous or unknown name", () => {
@@ -103,14 +103,14 @@ test("computes CPU usage between two samples and sorts by it, highest first", ()
     mem_limit_bytes: 32 * 1024 * 1024,
   });
   const before = {
-    measured: new Map([
+    statistics: new Map([
       ["of-busy", at(10, 5)],
       ["of-idle", at(10, 1)],
     ]),
   };
   const now = {
     tasks,
-    measured: new Map([
+    statistics: new Map([
       ["of-busy", at(12, 8)],
       ["of-idle", at(12, 1)],
     ]),

@@ -29,8 +29,8 @@ beforeAll(async () => {
 
 afterAll(() => new Promise((resolve) => void master.close(resolve)));
 
-const complete = async (...words: string[]): Promise<readonly string[]> =>
-  (await findCandidates(COMMANDS, words)).map(({ word }) => word);
+const complete = async (...args: string[]): Promise<readonly string[]> =>
+  (await findCandidates(COMMANDS, args)).map(({ word }) => word);
 
 test("completes commands, subcommands, flags and flag values", async () => {
   expect(await complete("serv")).toEqual(["service", "services"]);

@@ -50,7 +50,7 @@ afterAll(async () => {
 });
 
 test("stepping forward and back returns to the same entry and state", async () => {
-  const { last } = session.history.past;
+  const { last } = session.history.log;
   await run("goto 100");
   const digest = await run("print digest");
   await run("step 30");
@@ -65,8 +65,8 @@ test("stepping forward and back returns to the same entry and state", async () =
 test("breakpoints trigger in both directions, and commands can be abbreviated", async () => {
   await run("goto first");
   await run("break AgentRegistered");
-  const forth = await run("c");
-  expect(forth.lines.join("\n")).toMatch(/> AgentRegistered/);
+  const forward = await run("c");
+  expect(forward.lines.join("\n")).toMatch(/> AgentRegistered/);
   const { at } = session;
   await run("step");
   await run("rc");
@@ -88,16 +88,16 @@ test("manual and automatic bisection find the same entry, and a mark can be chan
 
 test("an exported slice reproduces the same states byte for byte", async () => {
   const file = join(dir, "slice.tepui");
-  const { last } = session.history.past;
+  const { last } = session.history.log;
   await run("goto last");
   const digest = (await run("print digest")).json;
   await run(`export ${file} ${last - 20} ${last}`);
-  const here = session;
+  const original = session;
   session = await open(file);
   expect((await run("print digest")).json).toBe(digest);
-  expect(session.history.past).toMatchObject({ first: last - 21, last });
-  expect((await run("list 5")).json).toEqual((await runDebugCommand(here, "list 5")).json);
-  session = here;
+  expect(session.history.log).toMatchObject({ first: last - 21, last });
+  expect((await run("list 5")).json).toEqual((await runDebugCommand(original, "list 5")).json);
+  session = original;
   await expect(run(`export ${file}`)).rejects.toThrow("already exists");
 });
 
@@ -109,7 +109,7 @@ test("unpacks a file again after an interrupted unpack", async () => {
   await close();
   await rename(join(dataDirectory, "log"), join(dataDirectory, "log.importing"));
   const again = await openOfflineHistory(file, options);
-  expect(again.past.last).toBe(20);
+  expect(again.log.last).toBe(20);
   await again.close();
 });
 
@@ -131,10 +131,10 @@ test("hides secret values in stores", async () => {
   cluster.do({ kind: "change-store", store: { owner: "", name: "web" }, expect: [], put, deleted: [] });
   const other = await openSession(cluster, "secrets");
   const lines = ["list", "diff first last", "show", "print events"];
-  const said = JSON.stringify(await Promise.all(lines.map((line) => runDebugCommand(other, line))));
-  expect(said).toContain("password (secret)");
-  expect(said).toContain("+ store web: keys 1");
-  expect(said).not.toContain("sealed-text");
+  const output = JSON.stringify(await Promise.all(lines.map((line) => runDebugCommand(other, line))));
+  expect(output).toContain("password (secret)");
+  expect(output).toContain("+ store web: keys 1");
+  expect(output).not.toContain("sealed-text");
 });
 
 test.each([
@@ -146,12 +146,12 @@ test.each([
   ["why nobody", "named 'nobody' at this point in time"],
   ["bisect tasks >", "expected expression after >"],
   ["step none", "must be a positive integer"],
-])("rejects %s with a helpful message", async (line, words) => {
-  const answer = await run(line).then(
+])("rejects %s with a helpful message", async (line, message) => {
+  const output = await run(line).then(
     ({ lines }) => lines.join("\n"),
     (error: Error) => error.message,
   );
-  expect(answer).toContain(words);
+  expect(output).toContain(message);
 });
 
 test("completes commands, names and columns", async () => {

@@ -4,16 +4,16 @@ import { diffJob, preserveIntervalStart, summarizeJob } from "../../../../src/cl
 import { job, schedule } from "../../frameworks/jobs/world.ts";
 
 test("an interval without a start time keeps its original start unless the interval changes", () => {
-  const begun = "R/2026-12-24T18:00:00.000Z/PT1H";
-  const sent = (interval: string) => {
+  const startedInterval = "R/2026-12-24T18:00:00.000Z/PT1H";
+  const sentSchedules = (interval: string) => {
     const { cron: _, ...times } = { ...schedule("* * * * *"), interval };
     const definition = job("a", { schedules: [times] });
-    const before = { schedules: [{ id: times.id, interval: begun }] };
+    const before = { schedules: [{ id: times.id, interval: startedInterval }] };
     return preserveIntervalStart({ definition, body: { id: "a" }, chronos: undefined }, before).body
       .schedules;
   };
-  expect(sent("R//PT1H")).toMatchObject([{ interval: begun }]);
-  expect(sent("R//PT2H")).toMatchObject([{ interval: "R//PT2H" }]);
+  expect(sentSchedules("R//PT1H")).toMatchObject([{ interval: startedInterval }]);
+  expect(sentSchedules("R//PT2H")).toMatchObject([{ interval: "R//PT2H" }]);
 });
 
 test("the change for a new job lists the fields of its run", () => {

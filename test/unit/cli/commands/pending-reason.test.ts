@@ -59,8 +59,8 @@ it.each<[string, Report]>([
       { lacksTotal: "cpus:1" },
     ),
   ],
-])("%s", (text, given) => {
-  expect(pendingReason(given)?.text).toBe(text);
+])("%s", (text, whyReport) => {
+  expect(pendingReason(whyReport)?.text).toBe(text);
 });
 
 it("prints nothing while an offer is in flight", () => {

@@ -8,12 +8,12 @@ import {
 import { toAppDefinition } from "../../../../src/cli/commands/service/run.ts";
 import { Requests } from "../../frameworks/services/definitions/samples.ts";
 
-function situation(): CurrentDefinitions {
+function currentDefinitions(): CurrentDefinitions {
   const requests = new Requests();
   const port = { port: 10_000, name: "default" };
   requests.post({ id: "/web", cmd: "sleep 9", env: { A: "1" }, portDefinitions: [port] });
   requests.post({ id: "/shop/old", cmd: "sleep 9" });
-  return { wanted: requests.desired, settings: requests.settings };
+  return { desired: requests.desired, settings: requests.settings };
 }
 
 function item(body: Readonly<Record<string, unknown>>, kind: "app" | "group" = "app") {
@@ -28,7 +28,7 @@ test("reports changed, new, deleted and ignored items", () => {
       "group",
     ),
   ];
-  expect(previewLines(previewChanges(items, situation()))).toEqual([
+  expect(previewLines(previewChanges(items, currentDefinitions()))).toEqual([
     "+ /shop/new will be created: 1 instance of nginx",
     "- /shop/old will be deleted",
     "~ /web will be updated",
@@ -41,7 +41,7 @@ test("reports changed, new, deleted and ignored items", () => {
 test("reports the changed elements of a list whose length is the same", () => {
   const ports = (name: string) => ({ portDefinitions: [{ port: 10_000, name }] });
   const renamed = item({ id: "web", cmd: "sleep 9", env: { A: "1" }, ...ports("http") });
-  expect(previewLines(previewChanges([renamed], situation()))).toEqual([
+  expect(previewLines(previewChanges([renamed], currentDefinitions()))).toEqual([
     "~ /web will be updated",
     "    portDefinitions(0).name: default → http",
   ]);
@@ -49,12 +49,12 @@ test("reports the changed elements of a list whose length is the same", () => {
 
 test("does not report an assigned port as a change", () => {
   const same = item({ id: "web", cmd: "sleep 9", env: { A: "1" } });
-  expect(previewLines(previewChanges([same], situation()))).toEqual(["no changes"]);
+  expect(previewLines(previewChanges([same], currentDefinitions()))).toEqual(["no changes"]);
 });
 
 test("reports all validation errors at once", () => {
   const items = [item({ id: "A B", cmd: "sleep 9", cpus: "1" }), item({ id: "b" })];
-  expect(() => previewChanges(items, situation())).toThrow(
+  expect(() => previewChanges(items, currentDefinitions())).toThrow(
     /f\.json: \/id: contains invalid characters; \/cpus: must be a number\nf\.json: AppDefinition must either/,
   );
 });

@@ -10,8 +10,8 @@ test("rejects a host with the same name as the directory that holds the cluster'
   const dir = await mkdtemp(join(tmpdir(), "tepui-setup-names-"));
   onTestFinished(() => rm(dir, { recursive: true }));
   for (const name of ["authority", "admin", "Admin", "machines.json"]) {
-    const words = [join(dir, "trial"), "--masters", "10.0.0.1", "--agents", `${name}=10.0.0.2`];
-    await expect(setupCommand().parseAsync(words, { from: "user" })).rejects.toThrow(`"${name}"`);
+    const args = [join(dir, "trial"), "--masters", "10.0.0.1", "--agents", `${name}=10.0.0.2`];
+    await expect(setupCommand().parseAsync(args, { from: "user" })).rejects.toThrow(`"${name}"`);
   }
   expect(await readdir(dir)).toEqual([]);
 });
@@ -20,7 +20,7 @@ test("renews the certificates of all hosts and leaves their other files unchange
   const dir = await mkdtemp(join(tmpdir(), "tepui-setup-renew-"));
   onTestFinished(() => rm(dir, { recursive: true }));
   const trial = join(dir, "trial");
-  const setup = (...words: string[]) => setupCommand().parseAsync([trial, ...words], { from: "user" });
+  const setup = (...args: string[]) => setupCommand().parseAsync([trial, ...args], { from: "user" });
   await expect(setup("--renew")).rejects.toThrow("nothing to renew");
   const printed = vi.spyOn(process.stdout, "write").mockReturnValue(true);
   onTestFinished(() => printed.mockRestore());
@@ -41,8 +41,8 @@ test("renews the certificates of all hosts and leaves their other files unchange
   );
   const after = await read();
   expect(after.map((text, i) => text === before[i])).toEqual([false, false, false, false, true, true]);
-  const authority = new X509Certificate(after[4] ?? "");
-  expect(new X509Certificate(after[0] ?? "").verify(authority.publicKey)).toBe(true);
+  const ca = new X509Certificate(after[4] ?? "");
+  expect(new X509Certificate(after[0] ?? "").verify(ca.publicKey)).toBe(true);
 });
 
 test("a master that is added later gets the same credentials as the others, if they have any", async () => {

@@ -9,15 +9,15 @@ import {
 import { toOption } from "../../../../src/cli/flags/setting-values.ts";
 
 /** @throws CommanderError on a usage error */
-function read(...words: string[]): ContainerFlags {
+function parseFlags(...args: string[]): ContainerFlags {
   const command = new Command().exitOverride().configureOutput({ writeErr: () => undefined });
   command.option("--image <image>");
   for (const setting of containerSettings) command.addOption(toOption(setting));
-  return command.parse(words, { from: "user" }).opts();
+  return command.parse(args, { from: "user" }).opts();
 }
 
 test("converts flags to Docker parameters in the TaskInfo", () => {
-  const flags = read(
+  const flags = parseFlags(
     ...["--image", "app", "-v", "/a:/b:ro", "-v", "/c:/d", "-e", "X=1=2", "-w", "/w", "--cap-drop", "all"],
     ...["--privileged", "--memory-limit", "1g"],
   );
@@ -41,15 +41,15 @@ test("converts flags to Docker parameters in the TaskInfo", () => {
 });
 
 test("a task without an image accepts only environment variables, limits and volumes", () => {
-  const flags = read("-e", "PATH", "--memory-limit", "64", "-v", "/a:b");
+  const flags = parseFlags("-e", "PATH", "--memory-limit", "64", "-v", "/a:b");
   expect(validateContainerFlags(flags)).toBeNull();
   expect(toContainerFields(flags)).toEqual({
     container: { volumes: [{ container_path: "b", host_path: "/a", mode: "RW" }] },
     environment: { PATH: process.env.PATH },
     limits: { mem: { value: 64 } },
   });
-  expect(validateContainerFlags(read("--workdir", "/tmp"))).toContain("--workdir");
-  expect(validateContainerFlags(read("--privileged"))).toContain("--image");
+  expect(validateContainerFlags(parseFlags("--workdir", "/tmp"))).toContain("--workdir");
+  expect(validateContainerFlags(parseFlags("--privileged"))).toContain("--image");
 });
 
 test.each([
@@ -58,6 +58,6 @@ test.each([
   [["-e", "NO_SUCH_VARIABLE_HERE"], "NO_SUCH_VARIABLE_HERE"],
   [["--memory-limit", "1k"], "512m"],
   [["-w", "tmp"], "absolute"],
-])("rejects %s and states the expected format", (words, expected) => {
-  expect(() => read(...words)).toThrow(expected);
+])("rejects %s and states the expected format", (args, expected) => {
+  expect(() => parseFlags(...args)).toThrow(expected);
 });

@@ -10,18 +10,18 @@ import {
 import { withSettings } from "../../../../src/cli/flags/settings.ts";
 import { toHealthCheck as healthCheckOf } from "../../../../src/frameworks/sdk/tasks/health-check.ts";
 
-async function flagsOf(...words: readonly string[]): Promise<HealthFlags> {
+async function parseFlags(...args: readonly string[]): Promise<HealthFlags> {
   const command = withSettings(new Command().exitOverride(), healthSettings)
     .configureOutput({ writeErr: () => undefined })
     .hook("preAction", validateHealthFlags)
     .action(() => undefined);
-  await command.parseAsync(words, { from: "user" });
+  await command.parseAsync(args, { from: "user" });
   return command.opts<HealthFlags>();
 }
 
 test("converts Docker's flags to a Mesos health check", async () => {
   const { healthCheck } = toHealthCheck(
-    await flagsOf(
+    await parseFlags(
       "--health-cmd",
       "curl -f localhost",
       "--health-interval",
@@ -41,20 +41,20 @@ test("converts Docker's flags to a Mesos health check", async () => {
 });
 
 test("treats a plain number as seconds and zero as Docker's default", async () => {
-  const flags = await flagsOf("--health-cmd", "true", "--health-interval", "5", "--health-timeout", "0s");
+  const flags = await parseFlags("--health-cmd", "true", "--health-interval", "5", "--health-timeout", "0s");
   expect(toHealthCheck(flags).healthCheck).toMatchObject({ intervalSeconds: 5, timeoutSeconds: 30 });
-  expect(toHealthCheck(await flagsOf())).toEqual({});
+  expect(toHealthCheck(await parseFlags())).toEqual({});
 });
 
 test("rejects invalid values and combinations", async () => {
-  await expect(flagsOf("--health-retries", "3")).rejects.toThrow(
+  await expect(parseFlags("--health-retries", "3")).rejects.toThrow(
     "--health-retries <n> requires --health-cmd",
   );
-  await expect(flagsOf("--health-cmd", " ")).rejects.toThrow("requires --health-cmd with a command");
-  await expect(flagsOf("--health-cmd", "true", "--health-interval", "soon")).rejects.toThrow(
+  await expect(parseFlags("--health-cmd", " ")).rejects.toThrow("requires --health-cmd with a command");
+  await expect(parseFlags("--health-cmd", "true", "--health-interval", "soon")).rejects.toThrow(
     "must be a duration",
   );
-  await expect(flagsOf("--health-cmd", "true", "--health-retries", "-1")).rejects.toThrow("whole number");
+  await expect(parseFlags("--health-cmd", "true", "--health-retries", "-1")).rejects.toThrow("whole number");
 });
 
 test("builds the SDK's other health check types", () => {

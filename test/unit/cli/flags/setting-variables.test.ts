@@ -6,8 +6,8 @@ import { COMMANDS } from "../../../../src/cli/commands/registry.ts";
 import { environmentVariable } from "../../../../src/cli/flags/setting-variables.ts";
 import { redact } from "../../../../src/cli/output/redact.ts";
 
-const LOGIN = ["PRINCIPAL", "SECRET", "TOKEN", "CA", "CERT", "KEY", "MASTERS"];
-const OF_TASKS = ["JOB", "RUN", "INDEX", "INSTANCES", "ATTEMPT", "SCHEDULED_AT"];
+const LOGIN_VARIABLES = ["PRINCIPAL", "SECRET", "TOKEN", "CA", "CERT", "KEY", "MASTERS"];
+const TASK_VARIABLES = ["JOB", "RUN", "INDEX", "INSTANCES", "ATTEMPT", "SCHEDULED_AT"];
 
 function optionsOf(command: Command): readonly Option[] {
   return [...command.options, ...command.commands.flatMap(optionsOf)];
@@ -15,12 +15,12 @@ function optionsOf(command: Command): readonly Option[] {
 
 test("no flag of any command reads a variable that has another meaning", async () => {
   const options = (await Promise.all(COMMANDS.map(({ load }) => load()))).flatMap(optionsOf);
-  const variablesOf = (isWanted: (option: Option) => boolean) =>
-    new Set(options.filter(isWanted).flatMap(({ envVar }) => envVar ?? []));
+  const variablesOf = (predicate: (option: Option) => boolean) =>
+    new Set(options.filter(predicate).flatMap(({ envVar }) => envVar ?? []));
   const switches = variablesOf((option) => !option.required && !option.optional);
   const values = variablesOf((option) => option.required);
   expect(values.size).toBeGreaterThan(100);
-  const reserved = [...LOGIN, ...OF_TASKS].map((name) => `TEPUI_${name}`);
+  const reserved = [...LOGIN_VARIABLES, ...TASK_VARIABLES].map((name) => `TEPUI_${name}`);
   expect(reserved.filter((name) => switches.has(name) || values.has(name))).toEqual([]);
   expect([...switches].filter((name) => values.has(name))).toEqual([]);
 }, 120_000);

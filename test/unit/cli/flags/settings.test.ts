@@ -59,8 +59,8 @@ async function writeTempFile(name: string, content: string | Uint8Array): Promis
 async function parseSettings(...args: string[]): Promise<Record<string, unknown>> {
   let flags: Record<string, unknown> = {};
   const command = new Command("test").exitOverride().configureOutput({ writeErr: () => undefined });
-  withSettings(command, settings).action((given: Record<string, unknown>) => {
-    flags = given;
+  withSettings(command, settings).action((parsed: Record<string, unknown>) => {
+    flags = parsed;
   });
   await command.parseAsync(args, { from: "user" });
   return flags;
@@ -133,7 +133,7 @@ const CLEAN = {
   once: true,
   "work-dir": "/srv/zürich",
 };
-const BY_HAND = `// Settings of the agent, "port": 9 among them
+const HAND_WRITTEN = `// Settings of the agent, "port": 9 among them
 {
   port: " 7 ", /* "once": false */
   'MASTER': "http://A:1/ , ::1",
@@ -148,12 +148,12 @@ const utf16 = (text: string): Buffer => Buffer.from(`\ufeff${text}`, "utf16le");
 test.each([
   [
     "with a byte order mark and Windows line endings",
-    Buffer.from(`\ufeff${BY_HAND.replaceAll("\n", "\r\n")}`),
+    Buffer.from(`\ufeff${HAND_WRITTEN.replaceAll("\n", "\r\n")}`),
   ],
-  ["in UTF-16", utf16(BY_HAND)],
-  ["in big-endian UTF-16", utf16(BY_HAND).swap16()],
-  ["in UTF-16 without a byte order mark", utf16(BY_HAND).subarray(2)],
-  ["with comments and inconsistent spelling", Buffer.from(BY_HAND)],
+  ["in UTF-16", utf16(HAND_WRITTEN)],
+  ["in big-endian UTF-16", utf16(HAND_WRITTEN).swap16()],
+  ["in UTF-16 without a byte order mark", utf16(HAND_WRITTEN).subarray(2)],
+  ["with comments and inconsistent spelling", Buffer.from(HAND_WRITTEN)],
 ])("a file saved %s is parsed like a clean one", async (_, content) => {
   const expected = { ...(await parseSettings("--config", await config(CLEAN))) };
   expect(expected).toMatchObject({ port: 7, master: ["a:1", "[::1]:5050"], workDir: "/srv/zürich" });

@@ -25,13 +25,15 @@ test("a job rejects container flags that it does not support", () => {
 });
 
 test("a redefined job keeps its schedules unless new ones are set", () => {
-  const asked = { ...flags, master: [], instances: 1, priority: 0, timezone: "UTC" };
+  const runFlags = { ...flags, master: [], instances: 1, priority: 0, timezone: "UTC" };
   const schedules = [{ id: "default", cron: "0 3 * * *", timezone: "UTC", enabled: true }];
-  expect(toJobDefinition("a", ["true"], asked, { schedules })).toMatchObject({
+  expect(toJobDefinition("a", ["true"], runFlags, { schedules })).toMatchObject({
     schedules,
     run: { cmd: "true" },
   });
-  const other = toJobDefinition("a", ["true"], { ...asked, cron: "0 4 * * *" }, { schedules });
+  const other = toJobDefinition("a", ["true"], { ...runFlags, cron: "0 4 * * *" }, { schedules });
   expect(other.schedules).toEqual([{ id: "default", cron: "0 4 * * *", timezone: "UTC" }]);
-  expect(toJobDefinition("a", ["true"], { ...asked, after: ["b"] }, { schedules }).schedules).toBeUndefined();
+  expect(
+    toJobDefinition("a", ["true"], { ...runFlags, after: ["b"] }, { schedules }).schedules,
+  ).toBeUndefined();
 });

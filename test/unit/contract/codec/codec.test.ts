@@ -239,7 +239,7 @@ describe("JSON decoding", () => {
 describe("protobuf decoding", () => {
   const hex = (text: string) => new Uint8Array(Buffer.from(text.replaceAll(" ", ""), "hex"));
   const call = (text: string) => decodeProtobuf(types.SchedulerCall, hex(text));
-  const refused = { ok: false, error: "Failed to parse body into Call protobuf" };
+  const rejected = { ok: false, error: "Failed to parse body into Call protobuf" };
 
   it("skips unknown fields, groups, unknown enum values and fields with the wrong wire type", () => {
     expect(call("1005 b0060f")).toEqual({ ok: true, value: { type: "REVIVE" } });
@@ -249,8 +249,8 @@ describe("protobuf decoding", () => {
   });
 
   it("merges repeated occurrences of a message field", () => {
-    const pieces = hex("0a03 0a0161 0a00");
-    expect(decodeProtobuf(types.SchedulerCall, pieces)).toEqual({
+    const split = hex("0a03 0a0161 0a00");
+    expect(decodeProtobuf(types.SchedulerCall, split)).toEqual({
       ok: true,
       value: { framework_id: { value: "a" } },
     });
@@ -292,17 +292,17 @@ describe("protobuf decoding", () => {
   });
 
   it("rejects truncated input, invalid lengths and unmatched group ends", () => {
-    expect(call("10")).toEqual(refused);
-    expect(call("0a05 0a0161")).toEqual(refused);
-    expect(call("0affffffff07")).toEqual(refused);
-    expect(call("0a03 0a0561")).toEqual(refused);
-    expect(call("0c")).toEqual(refused);
-    expect(call("00")).toEqual(refused);
-    expect(call("10ffffffffffffffffffffff01")).toEqual(refused);
+    expect(call("10")).toEqual(rejected);
+    expect(call("0a05 0a0161")).toEqual(rejected);
+    expect(call("0affffffff07")).toEqual(rejected);
+    expect(call("0a03 0a0561")).toEqual(rejected);
+    expect(call("0c")).toEqual(rejected);
+    expect(call("00")).toEqual(rejected);
+    expect(call("10ffffffffffffffffffffff01")).toEqual(rejected);
   });
 
   it("rejects missing required fields and unknown values of required enums", () => {
-    expect(call("0a00")).toEqual(refused);
+    expect(call("0a00")).toEqual(rejected);
     expect(decodeProtobuf(types.Attribute, hex("0a0161 107f")).ok).toBe(false);
   });
 
@@ -328,7 +328,7 @@ describe("protobuf decoding", () => {
     };
     expect(decodeProtobuf(types.ContainerID, nested(PROTOBUF_DEPTH_MAX)).ok).toBe(true);
     expect(decodeProtobuf(types.ContainerID, nested(PROTOBUF_DEPTH_MAX + 1)).ok).toBe(false);
-    expect(call("b306".repeat(100_000))).toEqual(refused);
+    expect(call("b306".repeat(100_000))).toEqual(rejected);
   });
 
   it("keeps no reference to the input bytes", () => {

@@ -48,11 +48,11 @@ describe("an encoded status", () => {
   it("survives a round trip", () => {
     fc.assert(
       fc.property(anyStatus, (status) => {
-        const carried = read(status);
-        if (!carried.ok) throw new Error(carried.error);
+        const parsed = read(status);
+        if (!parsed.ok) throw new Error(parsed.error);
         const sent = decodeProtobuf(type, encodeProtobuf(type, status));
         const { data, ...rest } = sent.ok ? sent.value : status;
-        const decoded = decodeStatus(carried.value.status);
+        const decoded = decodeStatus(parsed.value.status);
         expect(decoded).toEqual({ ok: true, value: data === undefined ? rest : { ...rest, data } });
       }),
     );
@@ -61,10 +61,10 @@ describe("an encoded status", () => {
   it("yields its summary", () => {
     fc.assert(
       fc.property(anyStatus, (status) => {
-        const carried = read(status);
+        const parsed = read(status);
         const { timestamp, uuid } = status;
         const sent = decodeProtobuf(type, encodeProtobuf(type, status));
-        expect(carried).toMatchObject({
+        expect(parsed).toMatchObject({
           ok: true,
           value: {
             summary: {
@@ -81,22 +81,22 @@ describe("an encoded status", () => {
 
   it("has embedded data moved out of its bytes", () => {
     const status = { task_id: { value: "t" }, state: "TASK_RUNNING", data: new Uint8Array([1, 2]) } as const;
-    const carried = readStatus(Buffer.from(encodeProtobuf(type, status)), null);
-    expect(carried.ok && [...(carried.value.status.data ?? [])]).toEqual([1, 2]);
-    expect(carried.ok && decodeStatus(carried.value.status)).toEqual({ ok: true, value: status });
+    const parsed = readStatus(Buffer.from(encodeProtobuf(type, status)), null);
+    expect(parsed.ok && [...(parsed.value.status.data ?? [])]).toEqual([1, 2]);
+    expect(parsed.ok && decodeStatus(parsed.value.status)).toEqual({ ok: true, value: status });
   });
 
   it("is accepted without its unknown fields", () => {
     const bytes = encodeProtobuf(type, { task_id: { value: "t" }, state: "TASK_RUNNING" });
-    const carried = readStatus(Buffer.concat([bytes, Uint8Array.of(0xfa, 0x07, 0x01, 0x41)]), null);
-    expect(carried.ok && [...carried.value.status.bytes]).toEqual([...bytes]);
+    const parsed = readStatus(Buffer.concat([bytes, Uint8Array.of(0xfa, 0x07, 0x01, 0x41)]), null);
+    expect(parsed.ok && [...parsed.value.status.bytes]).toEqual([...bytes]);
   });
 
   it.each([1e16, -1e16, 1e300, Number.MAX_VALUE, Number.NaN])(
     "has no timestamp if it is invalid: %d",
     (timestamp) => {
-      const carried = read({ task_id: { value: "t" }, state: "TASK_RUNNING", timestamp });
-      expect(carried).toMatchObject({ ok: true, value: { summary: { timestamp: null } } });
+      const parsed = read({ task_id: { value: "t" }, state: "TASK_RUNNING", timestamp });
+      expect(parsed).toMatchObject({ ok: true, value: { summary: { timestamp: null } } });
     },
   );
 
@@ -105,10 +105,10 @@ describe("an encoded status", () => {
       encodeProtobuf(type, { task_id: { value: "t" }, state: "TASK_RUNNING", message: "text" }),
     );
     bytes[bytes.indexOf("text") + 1] = 0xff;
-    const carried = readStatus(bytes, null);
+    const parsed = readStatus(bytes, null);
     const decoded = decodeProtobuf(type, bytes);
-    expect(carried.ok && decodeStatus(carried.value.status)).toEqual(decoded);
-    expect(carried.ok && Buffer.from(carried.value.status.bytes).includes("t\ufffdxt")).toBe(true);
+    expect(parsed.ok && decodeStatus(parsed.value.status)).toEqual(decoded);
+    expect(parsed.ok && Buffer.from(parsed.value.status.bytes).includes("t\ufffdxt")).toBe(true);
   });
 
   it.each([
@@ -131,9 +131,9 @@ describe("canonical bytes", () => {
   it("decode, and re-encode to the same bytes", () => {
     const shortMessages = fc.tuple(anyStatus, fc.array(fc.tuple(fc.nat(60), fc.nat(255)), { maxLength: 3 }));
     fc.assert(
-      fc.property(shortMessages, ([status, spoilt]) => {
+      fc.property(shortMessages, ([status, corruptions]) => {
         const bytes = Buffer.from(encodeStatus(status).bytes);
-        for (const [at, byte] of spoilt) if (at < bytes.length) bytes[at] = byte;
+        for (const [at, byte] of corruptions) if (at < bytes.length) bytes[at] = byte;
         if (!isCanonical(type, bytes)) return;
         expect(decodeProtobuf(type, bytes).ok).toBe(true);
       }),
@@ -189,9 +189,9 @@ describe("a status report frame", () => {
   });
 
   it("is rejected if it is truncated, padded or otherwise malformed", () => {
-    const one = { frameworkId: "f", latestState: "TASK_RUNNING" } as const;
+    const report = { frameworkId: "f", latestState: "TASK_RUNNING" } as const;
     const frame = encodeReports([
-      { ...one, status: { task_id: { value: "t" }, state: "TASK_RUNNING", data: new Uint8Array(3) } },
+      { ...report, status: { task_id: { value: "t" }, state: "TASK_RUNNING", data: new Uint8Array(3) } },
     ]);
     for (let end = 0; end < frame.length; end++) expect(decodeReports(frame.subarray(0, end))).toBeNull();
     expect(decodeReports(Buffer.concat([frame, Uint8Array.of(0)]))).toBeNull();
@@ -204,13 +204,13 @@ describe("a status report frame", () => {
   });
 
   it("is rejected if it has too many reports", () => {
-    const one = {
+    const report = {
       frameworkId: "f",
       latestState: "TASK_RUNNING",
       status: { task_id: { value: "t" }, state: "TASK_RUNNING" },
     } as const;
-    const all = Array.from({ length: STATUSES_PER_FRAME_MAX }, () => one);
+    const all = Array.from({ length: STATUSES_PER_FRAME_MAX }, () => report);
     expect(decodeReports(encodeReports(all))).toHaveLength(STATUSES_PER_FRAME_MAX);
-    expect(decodeReports(encodeReports([...all, one]))).toBeNull();
+    expect(decodeReports(encodeReports([...all, report]))).toBeNull();
   });
 });

@@ -1,6 +1,10 @@
 // Encoded TaskInfos.
 import { describe, expect, it } from "vitest";
-import { decodeProtobuf, type EncodedForms, encodeProtobuf } from "../../../../src/contract/codec/codec.ts";
+import {
+  decodeProtobuf,
+  type EncodedBytesCollector,
+  encodeProtobuf,
+} from "../../../../src/contract/codec/codec.ts";
 import { encodedTaskInfo, readTaskInfo, taskInfoOf } from "../../../../src/contract/codec/encoded.ts";
 import { messageTypes } from "../../../../src/contract/message-types.ts";
 import type { TaskInfo } from "../../../../src/contract/types.ts";
@@ -38,11 +42,11 @@ describe("a TaskInfo", () => {
       type: "ACCEPT",
       accept: { offer_ids: [], operations: [{ type: "LAUNCH", launch: { task_infos: tasks } }] },
     });
-    const forms: EncodedForms = { of: messageTypes.TaskInfo, found: null };
-    const call = decodeProtobuf(messageTypes.SchedulerCall, bytes, forms);
+    const collector: EncodedBytesCollector = { messageType: messageTypes.TaskInfo, bytesByMessage: null };
+    const call = decodeProtobuf(messageTypes.SchedulerCall, bytes, collector);
     const decoded = (call.ok && call.value.accept?.operations?.[0]?.launch?.task_infos) || [];
     expect(decoded).toEqual(tasks);
-    expect(decoded.map((each) => forms.found?.get(each))).toEqual(tasks.map(encodedTaskInfo));
+    expect(decoded.map((each) => collector.bytesByMessage?.get(each))).toEqual(tasks.map(encodedTaskInfo));
   });
 
   it("is rejected if it is malformed", () => {

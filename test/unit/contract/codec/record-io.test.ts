@@ -10,13 +10,13 @@ function bytes(text: string): Uint8Array {
 }
 
 function splitIntoChunks(stream: Uint8Array, lengths: readonly number[]): readonly Uint8Array[] {
-  const cut: Uint8Array[] = [];
+  const chunks: Uint8Array[] = [];
   let at = 0;
   for (const length of [...lengths, stream.length]) {
-    cut.push(stream.subarray(at, at + length));
+    chunks.push(stream.subarray(at, at + length));
     at += length;
   }
-  return cut;
+  return chunks;
 }
 
 describe("encodeRecord", () => {
@@ -37,12 +37,12 @@ describe("RecordDecoder", () => {
       fc.property(records, cuts, (sent, lengths) => {
         const decoder = new RecordDecoder();
         const stream = new Uint8Array(Buffer.concat(sent.map(encodeRecord)));
-        const got: Uint8Array[] = [];
-        for (const piece of splitIntoChunks(stream, lengths)) {
-          const result = decoder.push(piece);
-          if (result.ok) got.push(...result.value);
+        const received: Uint8Array[] = [];
+        for (const chunk of splitIntoChunks(stream, lengths)) {
+          const result = decoder.push(chunk);
+          if (result.ok) received.push(...result.value);
         }
-        expect(got.map((record) => [...record])).toEqual(sent.map((record) => [...record]));
+        expect(received.map((record) => [...record])).toEqual(sent.map((record) => [...record]));
         expect(decoder.isBetweenRecords()).toBe(true);
       }),
     );
@@ -60,9 +60,9 @@ describe("RecordDecoder", () => {
   });
 
   it("returns copies", () => {
-    const piece = bytes("3\nabc");
-    const result = new RecordDecoder().push(piece);
-    piece.fill(0);
+    const chunk = bytes("3\nabc");
+    const result = new RecordDecoder().push(chunk);
+    chunk.fill(0);
     expect(result).toEqual({ ok: true, value: [bytes("abc")] });
   });
 

@@ -99,9 +99,9 @@ describe("pairs of the same message in both encodings", () => {
 });
 
 describe("responses and events", () => {
-  const answers = recordedResponses();
-  const json = answers.filter(({ body }) => body.kind === "json");
-  const binary = answers.filter(({ body }) => body.kind === "protobuf");
+  const responses = recordedResponses();
+  const json = responses.filter(({ body }) => body.kind === "json");
+  const binary = responses.filter(({ body }) => body.kind === "protobuf");
 
   it("exist in both encodings", () => {
     expect(json.length).toBeGreaterThan(300);
@@ -125,7 +125,7 @@ describe("responses and events", () => {
   });
 
   it("decode to the same message from both encodings", () => {
-    for (const recorded of answers) {
+    for (const recorded of responses) {
       const message = decoded(recorded);
       const bytes = encodeProtobuf(recorded.type, message);
       expect(decodeProtobuf(recorded.type, bytes), recorded.source).toEqual({ ok: true, value: message });

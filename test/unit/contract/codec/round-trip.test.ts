@@ -78,15 +78,15 @@ describe("arbitrary messages", () => {
 });
 
 describe("hostile input", () => {
-  const damage = fc.tuple(typed, fc.nat(), fc.nat({ max: 255 }), fc.boolean());
+  const corruption = fc.tuple(typed, fc.nat(), fc.nat({ max: 255 }), fc.boolean());
 
   it("corrupt protobuf gives a message or an error, and never throws", () => {
     fc.assert(
-      fc.property(damage, ([{ type, message }, at, byte, cut]) => {
+      fc.property(corruption, ([{ type, message }, at, byte, isTruncated]) => {
         const bytes = encodeProtobuf(type, message).slice();
-        const place = at % Math.max(1, bytes.length);
-        if (place < bytes.length) bytes[place] = byte;
-        const read = decodeProtobuf(type, cut ? bytes.subarray(0, place) : bytes);
+        const offset = at % Math.max(1, bytes.length);
+        if (offset < bytes.length) bytes[offset] = byte;
+        const read = decodeProtobuf(type, isTruncated ? bytes.subarray(0, offset) : bytes);
         if (read.ok) expect(decodeProtobuf(type, encodeProtobuf(type, read.value))).toEqual(read);
         else expect(read.error).toMatch(/^Failed to parse body into \w+ protobuf$/);
       }),
@@ -106,11 +106,11 @@ describe("hostile input", () => {
 
   it("corrupt JSON gives a message or an error, and never throws", () => {
     fc.assert(
-      fc.property(damage, ([{ type, message }, at, byte, cut]) => {
+      fc.property(corruption, ([{ type, message }, at, byte, isTruncated]) => {
         const text = encodeJson(type, message);
-        const place = at % text.length;
-        const rest = cut ? "" : text.slice(place + 1);
-        const read = decodeJson(type, text.slice(0, place) + String.fromCharCode(byte) + rest);
+        const offset = at % text.length;
+        const rest = isTruncated ? "" : text.slice(offset + 1);
+        const read = decodeJson(type, text.slice(0, offset) + String.fromCharCode(byte) + rest);
         if (read.ok) expect(decodeJson(type, encodeJson(type, read.value)).ok).toBe(true);
         else expect(read.error).toMatch(/^Failed to (parse body into JSON|convert JSON into \w+ protobuf): /);
       }),

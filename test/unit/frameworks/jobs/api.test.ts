@@ -24,25 +24,25 @@ const EVERY_MINUTE = { id: "everyminute", cron: "* * * * *", timezone: "America/
 
 async function call(method: string, url: string, body?: unknown) {
   const [path = "", query] = url.split("?");
-  const rows = JOB_ROUTES.filter((route) => route.method === method).flatMap((route) => {
+  const matches = JOB_ROUTES.filter((route) => route.method === method).flatMap((route) => {
     const pattern = new RegExp(`^${route.path.replaceAll(/\{(\w+)\}/g, "(?<$1>[^/]+)")}$`);
-    const named = pattern.exec(path);
-    return named === null ? [] : [{ route, named: { ...named.groups } }];
+    const params = pattern.exec(path);
+    return params === null ? [] : [{ route, named: { ...params.groups } }];
   });
-  const [row] = rows;
+  const [match] = matches;
   const { jobs } = world;
-  if (row === undefined || jobs === undefined) throw new Error(`no route ${method} ${path}`);
+  if (match === undefined || jobs === undefined) throw new Error(`no route ${method} ${path}`);
   const bytes = body === undefined ? new Uint8Array() : Buffer.from(JSON.stringify(body));
   const request = {
     method,
     path,
-    params: row.named,
+    params: match.named,
     query: new URLSearchParams(query),
     body: bytes,
     clientIp: "",
     origin: "http://",
   };
-  const reply = row.route.handle({ jobs }, request);
+  const reply = match.route.handle({ jobs }, request);
   await world.advance(1);
   const { status, content } = await reply;
   if (content?.kind === "text") return { status, body: content.text };

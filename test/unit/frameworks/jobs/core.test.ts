@@ -152,13 +152,13 @@ describe("dependencies", () => {
   it("must exist and must not form a cycle", async () => {
     const world = await worldWith([job("a"), job("b", { dependencies: [{ id: "a" }] })]);
     const define = (definition: JobDefinition) => world.jobs?.define(definition, "upsert");
-    const answers = Promise.all([
+    const results = Promise.all([
       define(job("a", { dependencies: [{ id: "b" }] })),
       define(job("c", { dependencies: [{ id: "x" }] })),
       world.jobs?.remove("a"),
     ]);
     await world.advance(1);
-    expect((await answers).map((answer) => answer?.ok === false && answer.error.kind)).toEqual([
+    expect((await results).map((result) => result?.ok === false && result.error.kind)).toEqual([
       "cycle",
       "unknown-dependencies",
       "has-dependents",
@@ -197,7 +197,7 @@ describe("a schedule", () => {
     ["REPLACE", 6, ["stopped", "stopped", "stopped", "stopped", "stopped", undefined]],
   ] as const)(
     "applies the concurrency policy %s to overlapping runs",
-    async (concurrencyPolicy, count, ends) => {
+    async (concurrencyPolicy, count, expected) => {
       const world = await worldWith(
         [job("a", { schedules: [schedule("* * * * *", { concurrencyPolicy })] })],
         {
@@ -206,7 +206,7 @@ describe("a schedule", () => {
       );
       await world.advance(6 * 60 + 5);
       expect(runsOf(world, "a")).toHaveLength(count);
-      expect(outcomes(world, "a")).toEqual(ends);
+      expect(outcomes(world, "a")).toEqual(expected);
     },
   );
 

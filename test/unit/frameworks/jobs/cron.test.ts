@@ -12,18 +12,18 @@ import { schedule } from "./world.ts";
 const calendar = createCalendar();
 const FROM = Date.parse("2027-01-01T00:00:30Z");
 
-function nextThree(of: Schedule): string {
+function nextThree(stored: Schedule): string {
   const times: string[] = [];
-  let at = calendar.next(of, FROM);
-  for (; at !== undefined && times.length < 3; at = calendar.next(of, at))
+  let at = calendar.next(stored, FROM);
+  for (; at !== undefined && times.length < 3; at = calendar.next(stored, at))
     times.push(new Date(at).toISOString().slice(2, 16));
   return times.join(" ");
 }
 
 function posted(fields: object): Schedule {
-  const read = parseSchedule({ id: "default", ...fields });
-  if (!read.ok) throw new Error(JSON.stringify(read.error.body.details));
-  return read.value;
+  const parsed = parseSchedule({ id: "default", ...fields });
+  if (!parsed.ok) throw new Error(JSON.stringify(parsed.error.body.details));
+  return parsed.value;
 }
 
 describe("on Metronome's API", () => {

@@ -46,7 +46,7 @@ class Harness {
       agent_id: { value },
       hostname: value,
     }));
-    await this.jobs.take({ kind: "offers", offers });
+    await this.jobs.handle({ kind: "offers", offers });
     return this.placed.splice(0);
   }
 
@@ -55,8 +55,11 @@ class Harness {
     return (await this.offer()).map(({ taskId }) => taskId);
   }
 
-  status(taskId: string | undefined, state: TaskState, more: Partial<TaskStatus> = {}): Promise<void> {
-    return this.jobs.take({ kind: "status", status: { task_id: { value: taskId ?? "" }, state, ...more } });
+  status(taskId: string | undefined, state: TaskState, overrides: Partial<TaskStatus> = {}): Promise<void> {
+    return this.jobs.handle({
+      kind: "status",
+      status: { task_id: { value: taskId ?? "" }, state, ...overrides },
+    });
   }
 
   /** Returns the calls of one kind, and clears the list of all calls. */
@@ -76,7 +79,7 @@ class Harness {
         calendar: createCalendar(),
         place: (rest, request) => {
           this.placed.push(request);
-          return { kind: "placed", operations: [{ type: "LAUNCH" }], rest };
+          return { kind: "placed", operations: [{ type: "LAUNCH" }], remaining: rest };
         },
         persist: async (groups) => {
           for (const entry of groups.flat()) {
@@ -91,14 +94,14 @@ class Harness {
   }
 }
 
-async function defined(...definitions: readonly JobDefinition[]): Promise<Harness> {
+async function harnessWith(...definitions: readonly JobDefinition[]): Promise<Harness> {
   const core = new Harness();
   for (const definition of definitions) await core.jobs.define(definition, "create");
   return core;
 }
 
-async function started(run: Partial<RunSpec> = {}) {
-  const core = await defined(job("a", { run }));
+async function startRun(run: Partial<RunSpec> = {}) {
+  const core = await harnessWith(job("a", { run }));
   await core.jobs.start("a");
   const tasks = await core.launch();
   core.calls.length = 0;
@@ -114,10 +117,10 @@ describe("a retry", () => {
     ["TASK_GONE", {}, true, true],
     ["TASK_KILLED", { reason: "REASON_AGENT_DRAINING" }, true, true],
     ["TASK_FAILED", {}, false, false],
-  ])("after %s %j counts only the task's own failures", async (state, more, hadStarted, isRetried) => {
-    const { core, taskId } = await started({ restart: { ...RESTART_ON_FAILURE, retries: 0 } });
+  ])("after %s %j counts only the task's own failures", async (state, overrides, hadStarted, isRetried) => {
+    const { core, taskId } = await startRun({ restart: { ...RESTART_ON_FAILURE, retries: 0 } });
     if (hadStarted) await core.status(taskId, "TASK_RUNNING");
-    await core.status(taskId, state, more);
+    await core.status(taskId, state, overrides);
     expect(await core.launch()).toHaveLength(isRetried ? 1 : 0);
     expect(core.runs()[0]?.end?.outcome).toBe(isRetried ? undefined : "failed");
   });
@@ -130,16 +133,16 @@ describe("a retry", () => {
     ["TASK_UNKNOWN", {}, "TASK_RUNNING", false],
   ])(
     "with the policy NEVER happens only if nothing ran: %s %j after %s",
-    async (state, more, before, isRetried) => {
-      const { core, taskId } = await started();
+    async (state, overrides, before, isRetried) => {
+      const { core, taskId } = await startRun();
       await core.status(taskId, before);
-      await core.status(taskId, state, more);
+      await core.status(taskId, state, overrides);
       expect(await core.launch()).toHaveLength(isRetried ? 1 : 0);
     },
   );
 
   it("of a dropped launch is limited", async () => {
-    const { core, taskId } = await started();
+    const { core, taskId } = await startRun();
     let launches = 0;
     for (let id: string | undefined = taskId; id !== undefined; [id] = await core.launch()) {
       launches++;
@@ -156,7 +159,7 @@ describe("a retry", () => {
       maxBackoffSeconds: 10,
       activeDeadlineSeconds: 18,
     };
-    let { core, tasks } = await started({ restart });
+    let { core, tasks } = await startRun({ restart });
     for (const seconds of [2, 6, 10]) {
       await core.status(tasks[0], "TASK_FAILED");
       core.failOver();
@@ -171,7 +174,7 @@ describe("a retry", () => {
   });
 
   it("ignores and kills the earlier attempt", async () => {
-    const { core, taskId } = await started({ restart: RESTART_ON_FAILURE });
+    const { core, taskId } = await startRun({ restart: RESTART_ON_FAILURE });
     await core.status(taskId, "TASK_GONE");
     await core.launch();
     for (const state of ["TASK_FINISHED", "TASK_UNREACHABLE", "TASK_UNKNOWN"] as const)
@@ -184,7 +187,7 @@ describe("a retry", () => {
 
 describe("an unreachable task", () => {
   it.each([false, true])("fails after the timeout; with a failover: %s", async (hasFailover) => {
-    const { core, taskId } = await started();
+    const { core, taskId } = await startRun();
     await core.status(taskId, "TASK_UNREACHABLE");
     if (hasFailover) core.failOver();
     await core.clock.advance(UNREACHABLE_MS_MAX - 1);
@@ -200,7 +203,7 @@ describe("an unreachable task", () => {
   it.each([false, true])(
     "gets a new timeout after it returned; unreachable again: %s",
     async (isLostAgain) => {
-      const { core, taskId } = await started();
+      const { core, taskId } = await startRun();
       await core.status(taskId, "TASK_UNREACHABLE");
       await core.clock.advance(MINUTE);
       await core.status(taskId, "TASK_RUNNING");
@@ -217,15 +220,15 @@ describe("a run", () => {
     [{}, { message: "" }, /^TASK_FAILED$/],
     [{ timeLimitSeconds: 7 }, { reason: "REASON_MAX_COMPLETION_TIME_REACHED" }, /limit of 7 s/],
     [{ instances: 3 }, { message: "exit 3" }, /^1 of 3 tasks .*task 2: exit 3$/],
-  ])("reports the first task failure in its message: %j %j", async (work, more, message) => {
-    const { core, tasks } = await started(work);
+  ])("reports the first task failure in its message: %j %j", async (runSpec, overrides, message) => {
+    const { core, tasks } = await startRun(runSpec);
     for (const taskId of tasks.slice(0, -1)) await core.status(taskId, "TASK_FINISHED");
-    await core.status(tasks.at(-1), "TASK_FAILED", more);
+    await core.status(tasks.at(-1), "TASK_FAILED", overrides);
     expect(core.runs()[0]?.end?.message).toMatch(message);
   });
 
   it("that is stopping kills its live tasks until they exit, also after a failover", async () => {
-    const { core, tasks, runId } = await started({ instances: 2, restart: RESTART_ON_FAILURE });
+    const { core, tasks, runId } = await startRun({ instances: 2, restart: RESTART_ON_FAILURE });
     const [done, taskId] = tasks;
     await core.status(done, "TASK_FINISHED");
     await core.jobs.stopRun("a", runId);
@@ -234,7 +237,7 @@ describe("a run", () => {
     expect(core.sent("kill")).toEqual([{ kind: "kill", taskId, agentId: "a0" }]);
     await core.status(taskId, "TASK_RUNNING");
     core.failOver();
-    await core.jobs.take({ kind: "subscribed", frameworkId: "F" });
+    await core.jobs.handle({ kind: "subscribed", frameworkId: "F" });
     expect(core.sent("kill")).toMatchObject([{ taskId }, { taskId }]);
     await core.status(taskId, "TASK_KILLED");
     expect(core.runs()[0]?.end?.outcome).toBe("stopped");
@@ -242,7 +245,7 @@ describe("a run", () => {
   });
 
   it("is not failed by maxLaunchDelay once a task was launched", async () => {
-    const { core } = await started({ maxLaunchDelay: 1 });
+    const { core } = await startRun({ maxLaunchDelay: 1 });
     await core.clock.advance(2 * SECOND);
     expect(core.runs()[0]?.stopping).toBeUndefined();
   });
@@ -252,13 +255,13 @@ describe("a run", () => {
     [{ cmd: "echo " }, [], { cmd: "echo " }],
     [{ args: ["x"] }, ["a b"], { args: ["x", "a b"] }],
   ])("appends arguments to the command %j: %j", async (command, args, expected) => {
-    const { cmd: _, ...work } = job("a").run;
-    const core = await defined({ ...job("a"), run: { ...work, ...command } });
+    const { cmd: _, ...runSpec } = job("a").run;
+    const core = await harnessWith({ ...job("a"), run: { ...runSpec, ...command } });
     expect(await core.jobs.start("a", args)).toMatchObject({ value: { work: expected } });
   });
 
   it("stays in the history until enough newer runs had the same outcome", async () => {
-    const core = await defined(job("a"));
+    const core = await harnessWith(job("a"));
     const ids = [];
     for (const state of ["TASK_FAILED", ...Array(FINISHED_RUNS_MAX + 1).fill("TASK_FINISHED")]) {
       await core.jobs.start("a");
@@ -280,7 +283,7 @@ describe("a run", () => {
 
 describe("offers", () => {
   it("are shared round-robin, declined if unused, and suppressed when no run waits", async () => {
-    const core = await defined(job("a", { run: { instances: 2 } }));
+    const core = await harnessWith(job("a", { run: { instances: 2 } }));
     await core.jobs.start("a");
     await core.offer(["a0", "a1", "a2"]);
     expect(core.calls).toMatchObject([
@@ -293,7 +296,7 @@ describe("offers", () => {
   });
 
   it("go to older runs first", async () => {
-    const core = await defined(...["c", "a", "d", "b"].map((id) => job(id, { labels: { owner: id } })));
+    const core = await harnessWith(...["c", "a", "d", "b"].map((id) => job(id, { labels: { owner: id } })));
     for (const id of ["c", "a", "d", "b"]) {
       await core.jobs.start(id);
       await core.clock.advance(1);
@@ -302,14 +305,14 @@ describe("offers", () => {
   });
 
   it("are not filtered while a large run is launched in batches", async () => {
-    const core = await defined(job("a", { run: { instances: LAUNCHES_PER_STEP_MAX + 1 } }));
+    const core = await harnessWith(job("a", { run: { instances: LAUNCHES_PER_STEP_MAX + 1 } }));
     await core.jobs.start("a");
     expect(await core.launch()).toHaveLength(LAUNCHES_PER_STEP_MAX);
     expect(core.calls).toMatchObject([{ kind: "revive" }, { kind: "accept", refuseSeconds: 0 }]);
   });
 
   it("are revived periodically while a run waits", async () => {
-    const core = await defined(job("a"));
+    const core = await harnessWith(job("a"));
     await core.jobs.start("a");
     await core.jobs.start("a");
     await core.clock.advance(2 * REVIVE_INTERVAL_MS);
@@ -322,7 +325,7 @@ describe("offers", () => {
 
 describe("reconciliation", () => {
   it("repeats for a launch until its first status update", async () => {
-    const { core, tasks } = await started({ instances: 2 });
+    const { core, tasks } = await startRun({ instances: 2 });
     const [silent, confirmed] = tasks;
     await core.status(confirmed, "TASK_STARTING");
     await core.clock.advance(2 * RECONCILE_INTERVAL_MS);
@@ -334,9 +337,9 @@ describe("reconciliation", () => {
   });
 
   it("after a subscription covers the live tasks, and then all tasks", async () => {
-    const { core, tasks } = await started({ instances: 2 });
+    const { core, tasks } = await startRun({ instances: 2 });
     await core.status(tasks[0], "TASK_FINISHED");
-    await core.jobs.take({ kind: "subscribed", frameworkId: "F" });
+    await core.jobs.handle({ kind: "subscribed", frameworkId: "F" });
     expect(core.calls).toEqual([
       { kind: "reconcile", tasks: [{ taskId: tasks[1], agentId: "a0" }] },
       { kind: "reconcile", tasks: [] },
@@ -350,7 +353,7 @@ describe("reconciliation", () => {
 
 describe("a job", () => {
   it("rejects requests that do not apply", async () => {
-    const { core, runId } = await started();
+    const { core, runId } = await startRun();
     const { jobs } = core;
     await jobs.define(job("b"), "upsert");
     const results = await Promise.all([
@@ -378,7 +381,7 @@ describe("a job", () => {
   });
 
   it("leaves nothing in the store after it is removed with its runs", async () => {
-    const { core, tasks } = await started({ instances: ORPHAN_DELETES_PER_STEP_MAX + 1 });
+    const { core, tasks } = await startRun({ instances: ORPHAN_DELETES_PER_STEP_MAX + 1 });
     const all = [...tasks, ...(await core.launch())];
     await core.jobs.start("a");
     await core.jobs.remove("a", { stopRuns: true });
@@ -390,7 +393,7 @@ describe("a job", () => {
 
   it("can be removed once no job depends on it", async () => {
     const dependent = (id: string) => job(id, { dependencies: [{ id: "a" }] });
-    const core = await defined(job("a"), dependent("b"), dependent("c"));
+    const core = await harnessWith(job("a"), dependent("b"), dependent("c"));
     await core.jobs.define(job("b"), "replace");
     expect(await core.jobs.remove("a")).toMatchObject({ error: { dependents: ["c"] } });
     await core.jobs.remove("c");
@@ -398,7 +401,7 @@ describe("a job", () => {
   });
 
   it("is not started by a dependency that failed", async () => {
-    const { core, taskId } = await started();
+    const { core, taskId } = await startRun();
     await core.jobs.define(job("b", { dependencies: [{ id: "a" }] }), "create");
     await core.status(taskId, "TASK_FAILED");
     expect(core.runs()).toHaveLength(1);
@@ -406,7 +409,7 @@ describe("a job", () => {
 
   it("remembers only the met dependencies that it still has", async () => {
     const dependingOn = (...ids: string[]) => job("z", { dependencies: ids.map((id) => ({ id })) });
-    const core = await defined(job("a"), job("b"), job("c"), dependingOn("a", "b", "c"));
+    const core = await harnessWith(job("a"), job("b"), job("c"), dependingOn("a", "b", "c"));
     await core.jobs.markSucceeded("a");
     await core.jobs.markSucceeded("b");
     expect(await core.jobs.define(dependingOn("a", "c"), "replace")).toMatchObject({
@@ -416,8 +419,8 @@ describe("a job", () => {
 });
 
 describe("a schedule", () => {
-  const everyMinute = (more: Partial<Schedule> = {}) =>
-    job("a", { schedules: [schedule("* * * * *", more)] });
+  const everyMinute = (overrides: Partial<Schedule> = {}) =>
+    job("a", { schedules: [schedule("* * * * *", overrides)] });
 
   it.each<[Partial<Schedule>, Partial<Schedule>, number]>([
     [{}, { startingDeadlineSeconds: 800 }, 1],
@@ -427,7 +430,7 @@ describe("a schedule", () => {
     [{ enabled: false }, {}, 0],
     [{}, { enabled: false }, 0],
   ])("catches up on a missed run only if its times are unchanged: %j to %j", async (before, after, runs) => {
-    const core = await defined(everyMinute(before));
+    const core = await harnessWith(everyMinute(before));
     core.clock.pause(5 * MINUTE);
     await core.jobs.define(everyMinute(after), "replace");
     await core.clock.advance(SECOND);
@@ -435,7 +438,7 @@ describe("a schedule", () => {
   });
 
   it.each([true, false])("reports its next time and runs then only if it is enabled: %s", async (enabled) => {
-    const core = await defined(everyMinute({ enabled }));
+    const core = await harnessWith(everyMinute({ enabled }));
     const at = Math.ceil(core.clock.wallMs() / MINUTE) * MINUTE;
     const next = [...core.jobs.state().jobs.values()].map((each) =>
       core.jobs.next(each, schedule("* * * * *", { enabled })),
@@ -446,7 +449,7 @@ describe("a schedule", () => {
   });
 
   it("fails a run that is not launched by the starting deadline", async () => {
-    const core = await defined(everyMinute({ startingDeadlineSeconds: 5 }));
+    const core = await harnessWith(everyMinute({ startingDeadlineSeconds: 5 }));
     await core.clock.advance(MINUTE);
     expect(core.runs()).toMatchObject([
       { end: { outcome: "failed", message: expect.stringContaining(" 5 s") } },
@@ -454,7 +457,7 @@ describe("a schedule", () => {
   });
 
   it("with REPLACE launches the new run only after the old one has exited", async () => {
-    const core = await defined(everyMinute({ concurrencyPolicy: "REPLACE" }));
+    const core = await harnessWith(everyMinute({ concurrencyPolicy: "REPLACE" }));
     await core.clock.advance(MINUTE);
     const [old] = await core.launch();
     await core.clock.advance(MINUTE);
@@ -466,7 +469,7 @@ describe("a schedule", () => {
 
 describe("a failover", () => {
   it("resumes a waiting run in its role", async () => {
-    const core = await defined(job("a", { run: { role: "eng" } }));
+    const core = await harnessWith(job("a", { run: { role: "eng" } }));
     await core.jobs.start("a");
     await core.jobs.start("a");
     expect(core.sent("roles")).toEqual([{ kind: "roles", roles: ["*", "eng"] }]);
@@ -475,7 +478,7 @@ describe("a failover", () => {
   });
 
   it("finishes deleting the tasks of a removed job", async () => {
-    const { core, taskId } = await started();
+    const { core, taskId } = await startRun();
     await core.status(taskId, "TASK_FINISHED");
     await core.jobs.remove("a");
     core.failOver();
@@ -484,7 +487,7 @@ describe("a failover", () => {
   });
 
   it("leaves the former leader unable to start runs", async () => {
-    const core = await defined(job("a"));
+    const core = await harnessWith(job("a"));
     const former = core.jobs;
     core.failOver();
     await expect(former.start("a")).rejects.toThrow("no longer active");
@@ -492,14 +495,14 @@ describe("a failover", () => {
 });
 
 it("counts a repeated terminal update once", async () => {
-  const { core, taskId } = await started({ restart: { ...RESTART_ON_FAILURE, retries: 1 } });
+  const { core, taskId } = await startRun({ restart: { ...RESTART_ON_FAILURE, retries: 1 } });
   await core.status(taskId, "TASK_FAILED");
   await core.status(taskId, "TASK_FAILED");
   expect(core.runs()[0]?.end).toBeUndefined();
 });
 
 it("bounds the history of failed runs, and never drops an active run", async () => {
-  const { core, runId } = await started();
+  const { core, runId } = await startRun();
   for (let i = 0; i <= FINISHED_RUNS_MAX; i++) {
     await core.jobs.start("a");
     await core.status((await core.launch())[0], "TASK_FAILED");
@@ -509,7 +512,7 @@ it("bounds the history of failed runs, and never drops an active run", async () 
 
 it("runs each schedule of a job at its own times", async () => {
   const schedules = [schedule("0 0 1 1 *", { id: "yearly" }), schedule("* * * * *", { id: "often" })];
-  const core = await defined(job("a", { schedules }));
+  const core = await harnessWith(job("a", { schedules }));
   await core.clock.advance(MINUTE);
   expect(core.runs()).toMatchObject([{ cause: { scheduleId: "often" } }]);
   await core.jobs.remove("a", { stopRuns: true });

@@ -43,9 +43,9 @@ function taskOf(run: Partial<RunSpec>, scheduledAt?: number): TaskInfo | undefin
 
 it("uses the role's reserved resources first", () => {
   const reserved = { ...scalar("cpus", 0.4), reservations: [{ type: "STATIC", role: "eng" }] } as const;
-  const left = [...(offer.resources ?? []), reserved];
+  const resources = [...(offer.resources ?? []), reserved];
   const placement = place(
-    { offer, resources: left },
+    { offer, resources: resources },
     { ...request, work: job("a", { run: { role: "eng" } }).run },
   );
   const task = placement.kind === "placed" ? placement.operations[0]?.launch?.task_infos?.[0] : undefined;

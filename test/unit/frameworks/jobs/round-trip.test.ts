@@ -8,12 +8,13 @@ import type { JobDefinition } from "../../../../src/frameworks/jobs/definitions/
 import type { Result } from "../../../../src/kernel/result.ts";
 import { fc } from "../../../support/seeded.ts";
 
-const one = fc.constantFrom;
-const some = (fields: Record<string, fc.Arbitrary<unknown>>) => fc.record(fields, { requiredKeys: [] });
-const joined = (...parts: fc.Arbitrary<object>[]) =>
+const oneOf = fc.constantFrom;
+const optionalFields = (fields: Record<string, fc.Arbitrary<unknown>>) =>
+  fc.record(fields, { requiredKeys: [] });
+const merged = (...parts: fc.Arbitrary<object>[]) =>
   fc.tuple(...parts).map((all) => Object.fromEntries(all.flatMap(Object.entries)));
 
-function accepted<Value>(result: Result<Value, unknown>): Value {
+function unwrap<Value>(result: Result<Value, unknown>): Value {
   if (!result.ok) throw new Error(JSON.stringify(result.error));
   return result.value;
 }
@@ -22,30 +23,30 @@ function asChronos(definition: JobDefinition): object {
   return JSON.parse(JSON.stringify(renderChronosJob({ definition, progress: NO_PROGRESS })));
 }
 
-const chronosJobs = joined(
-  fc.record({ name: one("a", "SAMPLE_JOB.1"), command: one("echo 'a b'", "/bin/true") }),
+const chronosJobs = merged(
+  fc.record({ name: oneOf("a", "SAMPLE_JOB.1"), command: oneOf("echo 'a b'", "/bin/true") }),
   fc.oneof(
     fc.record({
-      schedule: one("R/2027-01-01T10:00:00Z/P1D", "R3/2027-01-01T10:00:00+02:00/PT1H", "R/2027-01-01/P1M"),
-      scheduleTimeZone: one("", "Europe/Berlin"),
-      disabled: one<unknown>(true, "false"),
+      schedule: oneOf("R/2027-01-01T10:00:00Z/P1D", "R3/2027-01-01T10:00:00+02:00/PT1H", "R/2027-01-01/P1M"),
+      scheduleTimeZone: oneOf("", "Europe/Berlin"),
+      disabled: oneOf<unknown>(true, "false"),
       concurrent: fc.boolean(),
     }),
-    fc.record({ parents: one(["P_1"], ["p", "q"]) }),
+    fc.record({ parents: oneOf(["P_1"], ["p", "q"]) }),
   ),
-  some({
-    shell: one<unknown>("true", false),
-    arguments: one<unknown>([], ["-v", 1]),
-    epsilon: one("PT60S", "PT2H"),
-    retries: one<unknown>(0, "5"),
-    mem: one<unknown>(16, "512", 0),
+  optionalFields({
+    shell: oneOf<unknown>("true", false),
+    arguments: oneOf<unknown>([], ["-v", 1]),
+    epsilon: oneOf("PT60S", "PT2H"),
+    retries: oneOf<unknown>(0, "5"),
+    mem: oneOf<unknown>(16, "512", 0),
     highPriority: fc.boolean(),
-    owner: one("", "ops@example.com"),
-    environmentVariables: one([{ name: "N", value: 1 }]),
-    uris: one(["file:///a.tgz"]),
-    fetch: one([{ uri: "file:///b", executable: "true", output_file: "c" }]),
-    constraints: one([["rack", "EQUALS", "1"]], [["rack", "like", "a.*"]]),
-    container: one<unknown>(
+    owner: oneOf("", "ops@example.com"),
+    environmentVariables: oneOf([{ name: "N", value: 1 }]),
+    uris: oneOf(["file:///a.tgz"]),
+    fetch: oneOf([{ uri: "file:///b", executable: "true", output_file: "c" }]),
+    constraints: oneOf([["rack", "EQUALS", "1"]], [["rack", "like", "a.*"]]),
+    container: oneOf<unknown>(
       {
         type: "docker",
         image: "i",
@@ -55,14 +56,14 @@ const chronosJobs = joined(
       { type: "MESOS", image: "i", networkInfos: [{ name: "n", labels: [{ key: "k", value: "v" }] }] },
     ),
   }),
-).map((json) => accepted(parseChronosJob(json)));
+).map((json) => unwrap(parseChronosJob(json)));
 
-const metronomeJobs = joined(
+const metronomeJobs = merged(
   fc.record({
-    id: one("a", "prod.b"),
-    run: joined(
-      one<object>({ cmd: "true" }, { args: ["a", "b"] }, { docker: { image: "i", privileged: true } }),
-      one<object>(
+    id: oneOf("a", "prod.b"),
+    run: merged(
+      oneOf<object>({ cmd: "true" }, { args: ["a", "b"] }, { docker: { image: "i", privileged: true } }),
+      oneOf<object>(
         {},
         {
           env: { A: "1", S: { secret: "s" } },
@@ -70,22 +71,22 @@ const metronomeJobs = joined(
           volumes: [{ containerPath: "f", secret: "s" }],
         },
       ),
-      some({
-        gpus: one(0, 1),
-        instances: one(1, 3),
-        priority: one(-1, 5),
-        role: one("batch"),
-        restart: one<object>(
+      optionalFields({
+        gpus: oneOf(0, 1),
+        instances: oneOf(1, 3),
+        priority: oneOf(-1, 5),
+        role: oneOf("batch"),
+        restart: oneOf<object>(
           { policy: "on_failure" },
           { policy: "NEVER" },
           { policy: "ON_FAILURE", backoffSeconds: 9 },
         ),
-        artifacts: one([{ uri: "file:///a" }]),
+        artifacts: oneOf([{ uri: "file:///a" }]),
       }),
     ),
   }),
-  some({ labels: one({ team: "a" }), description: fc.string() }),
-  one<object>(
+  optionalFields({ labels: oneOf({ team: "a" }), description: fc.string() }),
+  oneOf<object>(
     {},
     { dependencies: [{ id: "p" }] },
     { schedules: [{ id: "s", cron: "0 0/6 1-7 * MON", concurrencyPolicy: "REPLACE" }] },
@@ -96,13 +97,13 @@ const metronomeJobs = joined(
       ],
     },
   ),
-).map((json) => accepted(parseJob(json)));
+).map((json) => unwrap(parseJob(json)));
 
 it("a job that either API returns is accepted back unchanged, whichever API defined it", () => {
   fc.assert(
     fc.property(fc.oneof(chronosJobs, metronomeJobs), (job) => {
-      expect(accepted(parseJob(JSON.parse(JSON.stringify(renderDefinition(job)))))).toEqual(job);
-      expect(accepted(parseChronosJob(asChronos(job), () => job))).toEqual(job);
+      expect(unwrap(parseJob(JSON.parse(JSON.stringify(renderDefinition(job)))))).toEqual(job);
+      expect(unwrap(parseChronosJob(asChronos(job), () => job))).toEqual(job);
     }),
     { numRuns: 400 },
   );
@@ -111,7 +112,7 @@ it("a job that either API returns is accepted back unchanged, whichever API defi
 it("a Chronos job is the same when it is posted to another cluster", () => {
   fc.assert(
     fc.property(chronosJobs, (job) => {
-      const copy = accepted(parseChronosJob(asChronos(job)));
+      const copy = unwrap(parseChronosJob(asChronos(job)));
       expect(copy.run).toEqual(job.run);
       expect(asChronos(copy)).toEqual(asChronos(job));
     }),
@@ -119,15 +120,15 @@ it("a Chronos job is the same when it is posted to another cluster", () => {
 });
 
 it("an update through Chronos' API preserves settings that its format cannot express", () => {
-  const job = accepted(
+  const job = unwrap(
     parseJob({ id: "a", run: { cmd: "x", gpus: 1 }, schedules: [{ id: "s", cron: "0 4 * * *" }] }),
   );
-  expect(
-    accepted(parseChronosJob({ ...asChronos(job), disabled: true, retries: 3 }, () => job)),
-  ).toMatchObject({
-    run: { gpus: 1, restart: { policy: "ON_FAILURE", retries: 3 } },
-    schedules: [{ cron: "0 4 * * *", enabled: false }],
-  });
+  expect(unwrap(parseChronosJob({ ...asChronos(job), disabled: true, retries: 3 }, () => job))).toMatchObject(
+    {
+      run: { gpus: 1, restart: { policy: "ON_FAILURE", retries: 3 } },
+      schedules: [{ cron: "0 4 * * *", enabled: false }],
+    },
+  );
 });
 
 it.each([
@@ -140,7 +141,7 @@ it.each([
   [{ constraints: [["rack", "GROUP_BY", "2"]] }, "constraints(0) must be"],
   [{ schedule: "R//P1D", parents: ["p"] }, "cannot have both schedule and parents"],
 ])("Chronos' API rejects %j and names the field", (fields, reason) => {
-  expect(() => accepted(parseChronosJob({ name: "a", command: "x", ...fields }))).toThrow(reason);
+  expect(() => unwrap(parseChronosJob({ name: "a", command: "x", ...fields }))).toThrow(reason);
 });
 
 it.each([
@@ -149,5 +150,5 @@ it.each([
   [{ ucr: { image: { id: "i", kind: "appc" } } }, "/run/ucr/image/kind"],
   [{ ucr: { image: { id: "i" }, privileged: true } }, "/run/ucr/privileged"],
 ])("Metronome's API rejects %j and names the field", (run, path) => {
-  expect(() => accepted(parseJob({ id: "a", run: { cmd: "x", ...run } }))).toThrow(path);
+  expect(() => unwrap(parseJob({ id: "a", run: { cmd: "x", ...run } }))).toThrow(path);
 });

@@ -57,8 +57,8 @@ export class JobsWorld {
   jobs: RunningJobs | undefined;
 
   private readonly loop = new EventLoop();
-  private readonly world: Incarnation = { name: "cluster", alive: true };
-  private life: Incarnation = { name: "process", alive: false };
+  private readonly cluster: Incarnation = { name: "cluster", alive: true };
+  private process: Incarnation = { name: "process", alive: false };
   private readonly store = new Map<string, string>();
   private readonly random;
   private readonly options: Required<WorldOptions>;
@@ -88,18 +88,18 @@ export class JobsWorld {
 
   /** Crashes the process. Calls that it has already sent stay in flight. */
   crash(): void {
-    this.life.alive = false;
+    this.process.alive = false;
     this.jobs = undefined;
   }
 
   start(): void {
-    const life: Incarnation = { name: "process", alive: true };
-    this.life = life;
+    const incarnation: Incarnation = { name: "process", alive: true };
+    this.process = incarnation;
     const clock = {
       wallMs: () => asMillis(Math.floor(this.nowMs())),
       monotonicMs: () => asMillis(this.loop.now / 1_000),
       after: (delayMs: number, action: () => void) => {
-        const event = this.loop.schedule(delayMs * 1_000, life, action);
+        const event = this.loop.schedule(delayMs * 1_000, incarnation, action);
         return { cancel: () => this.loop.cancel(event) };
       },
     };
@@ -109,15 +109,15 @@ export class JobsWorld {
       random: this.random,
       calendar: createCalendar(),
       place,
-      persist: (batches: readonly (readonly JobsStoreEntry[])[]) => this.persist(batches, life),
-      send: (action: SchedulerAction) => this.receive(action, life),
+      persist: (batches: readonly (readonly JobsStoreEntry[])[]) => this.persist(batches, incarnation),
+      send: (action: SchedulerAction) => this.receive(action, incarnation),
     };
     const jobs = startJobs(ports, entries);
     this.jobs = jobs;
     this.wantsOffers = false;
     this.openOffers.clear();
-    this.later(50, life, () => void jobs.take({ kind: "subscribed", frameworkId: "F" }).catch(noop));
-    this.later(200, life, () => this.tick(life, jobs));
+    this.later(50, incarnation, () => void jobs.handle({ kind: "subscribed", frameworkId: "F" }).catch(noop));
+    this.later(200, incarnation, () => this.tick(incarnation, jobs));
   }
 
   /** Makes the agent unreachable for a while. Its tasks keep running, but their updates are not delivered. */
@@ -125,7 +125,7 @@ export class JobsWorld {
     this.unreachableAgents.add(agent);
     for (const [id, task] of this.tasks)
       if (task.agent === agent && !isTerminal(task.state)) this.sendStatus(id, task, "TASK_UNREACHABLE");
-    this.later(seconds * SECOND_MS, this.world, () => {
+    this.later(seconds * SECOND_MS, this.cluster, () => {
       this.unreachableAgents.delete(agent);
       for (const [id, task] of this.tasks)
         if (task.agent === agent && !task.isAcknowledged) this.sendStatus(id, task);
@@ -139,17 +139,17 @@ export class JobsWorld {
     }
   }
 
-  private later(ms: number, life: Incarnation, action: () => void): void {
-    this.loop.schedule(ms * 1_000, life, action);
+  private later(ms: number, incarnation: Incarnation, action: () => void): void {
+    this.loop.schedule(ms * 1_000, incarnation, action);
   }
 
   /** A process that crashes during a write does not learn whether the write succeeded. */
-  private persist(batches: readonly (readonly JobsStoreEntry[])[], life: Incarnation): Promise<void> {
+  private persist(batches: readonly (readonly JobsStoreEntry[])[], incarnation: Incarnation): Promise<void> {
     return new Promise((resolve) => {
-      this.later(below(this.random, 20), this.world, () => {
-        if (life !== this.life) return;
+      this.later(below(this.random, 20), this.cluster, () => {
+        if (incarnation !== this.process) return;
         for (const entry of batches.flat()) this.write(entry);
-        this.later(below(this.random, 20), life, resolve);
+        this.later(below(this.random, 20), incarnation, resolve);
       });
     });
   }
@@ -160,11 +160,11 @@ export class JobsWorld {
     if (entry.kind === "run" && entry.value !== undefined) this.runs.set(entry.id, entry.value);
   }
 
-  private receive(action: SchedulerAction, life: Incarnation): void {
+  private receive(action: SchedulerAction, incarnation: Incarnation): void {
     if (chance(this.random, this.options.lossRate)) return;
-    this.later(below(this.random, 20), this.world, () => {
+    this.later(below(this.random, 20), this.cluster, () => {
       // The master ignores calls from an earlier subscription.
-      if (life === this.life) this.handleCall(action);
+      if (incarnation === this.process) this.handleCall(action);
     });
   }
 
@@ -197,7 +197,7 @@ export class JobsWorld {
         this.tasks.set(request.taskId, task);
         if (agent === undefined)
           this.setTaskState(request.taskId, task, "TASK_LOST", "REASON_INVALID_OFFERS");
-        else this.later(100, this.world, () => this.run(request.taskId, task));
+        else this.later(100, this.cluster, () => this.run(request.taskId, task));
       }
     }
   }
@@ -213,7 +213,7 @@ export class JobsWorld {
     this.launches.push(task.request.jobId);
     this.setTaskState(id, task, "TASK_RUNNING");
     const { seconds, fails = false } = this.options.behave(task.request);
-    this.later(seconds * SECOND_MS, this.world, () => {
+    this.later(seconds * SECOND_MS, this.cluster, () => {
       if (!isTerminal(task.state)) this.setTaskState(id, task, fails ? "TASK_FAILED" : "TASK_FINISHED");
     });
   }
@@ -232,8 +232,8 @@ export class JobsWorld {
       ...(reason === undefined ? {} : { reason }),
     } as TaskStatus;
     const { jobs } = this;
-    const taken = jobs?.take({ kind: "status", status });
-    taken?.then(
+    const handled = jobs?.handle({ kind: "status", status });
+    handled?.then(
       () => {
         if (task.state === state) task.isAcknowledged = true;
       },
@@ -248,17 +248,17 @@ export class JobsWorld {
       const task = this.tasks.get(id);
       if (task === undefined) {
         const status = { task_id: { value: id }, state: "TASK_UNKNOWN" } as const;
-        void this.jobs?.take({ kind: "status", status }).catch(noop);
+        void this.jobs?.handle({ kind: "status", status }).catch(noop);
       } else if (this.unreachableAgents.has(task.agent)) this.sendStatus(id, task, "TASK_UNREACHABLE");
       else this.sendStatus(id, task);
     }
   }
 
   /** Sends offers and resends unacknowledged status updates. */
-  private tick(life: Incarnation, jobs: RunningJobs): void {
+  private tick(incarnation: Incarnation, jobs: RunningJobs): void {
     for (const [id, task] of this.tasks) if (!task.isAcknowledged) this.sendStatus(id, task);
-    if (this.wantsOffers) void jobs.take({ kind: "offers", offers: this.offers() }).catch(noop);
-    this.later(SECOND_MS, life, () => this.tick(life, jobs));
+    if (this.wantsOffers) void jobs.handle({ kind: "offers", offers: this.offers() }).catch(noop);
+    this.later(SECOND_MS, incarnation, () => this.tick(incarnation, jobs));
   }
 
   private offers(): readonly Offer[] {
@@ -297,7 +297,7 @@ const place: PlaceTask = ({ offer, resources = [] }, request) => {
   return {
     kind: "placed",
     operations: [{ type: "LAUNCH", launch: { task_infos: [info] } }],
-    rest: { offer, resources: rest },
+    remaining: { offer, resources: rest },
   };
 };
 

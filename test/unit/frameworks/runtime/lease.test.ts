@@ -9,19 +9,19 @@ class Group {
   readonly clock = new VirtualClock();
   readonly store = new MemoryStore();
   /** The probe result for each address. */
-  readonly states = new Map<string, ProbeResult>();
+  readonly probeResults = new Map<string, ProbeResult>();
   /** The lease version of each process that considers itself the leader. */
   readonly active = new Map<string, number>();
   readonly errors: unknown[] = [];
   #ids = 0;
 
-  async add(address: string): Promise<{ readonly lease: Lease; kill(): void; cutOff(): void }> {
+  async add(address: string): Promise<{ readonly lease: Lease; kill(): void; partition(): void }> {
     const { clock, die } = this.clock.ofProcess();
-    this.states.set(address, "alive");
-    let isCut = false;
+    this.probeResults.set(address, "alive");
+    let isPartitioned = false;
     const store = new Proxy(this.store, {
       get: (target, name, receiver) => {
-        if (isCut) return () => new Promise(() => undefined);
+        if (isPartitioned) return () => new Promise(() => undefined);
         const value: unknown = Reflect.get(target, name, receiver);
         return typeof value === "function" ? value.bind(target) : value;
       },
@@ -31,26 +31,26 @@ class Group {
       clock,
       newId: () => `id-${++this.#ids}`,
       address,
-      probe: (other) => Promise.resolve(this.states.get(other) ?? "timeout"),
+      probe: (other) => Promise.resolve(this.probeResults.get(other) ?? "timeout"),
       onAcquired: (version) => void this.active.set(address, version),
       onLost: () => void this.active.delete(address),
       onError: (error) => void this.errors.push(error),
     });
     void lease.run();
     await this.clock.advance(0);
-    const cutOff = (): void => {
-      isCut = true;
+    const partition = (): void => {
+      isPartitioned = true;
     };
     const kill = (): void => {
-      cutOff();
+      partition();
       die();
-      this.states.set(address, "refused");
+      this.probeResults.set(address, "refused");
       this.active.delete(address);
     };
-    return { lease, kill, cutOff };
+    return { lease, kill, partition };
   }
 
-  names(): readonly string[] {
+  leaders(): readonly string[] {
     return [...this.active.keys()];
   }
 }
@@ -64,7 +64,7 @@ async function groupOfTwo() {
 
 test("the first process leads, the second knows its address, and an idle group writes nothing", async () => {
   const { group, two } = await groupOfTwo();
-  expect(group.names()).toEqual(["one:1"]);
+  expect(group.leaders()).toEqual(["one:1"]);
   expect(two.lease.leader).toBe("one:1");
   const { revision } = await group.store.list();
   await group.clock.advance(3_600_000);
@@ -74,42 +74,42 @@ test("the first process leads, the second knows its address, and an idle group w
 test("a standby takes over in about a second when the leader refuses connections", async () => {
   const { group, one } = await groupOfTwo();
   one.kill();
-  expect(await group.clock.until(() => group.names()[0] === "two:1")).toBeLessThan(1_100);
+  expect(await group.clock.until(() => group.leaders()[0] === "two:1")).toBeLessThan(1_100);
 });
 
 test("the challenge is shortened when the leader dies during a probe", async () => {
   const { group, one } = await groupOfTwo();
   one.kill();
-  group.states.set("one:1", "timeout");
+  group.probeResults.set("one:1", "timeout");
   await group.clock.advance(600);
   expect(await group.store.get("lease/doubt")).toBeDefined();
-  group.states.set("one:1", "refused");
-  expect(await group.clock.until(() => group.names()[0] === "two:1")).toBeLessThan(1_600);
+  group.probeResults.set("one:1", "refused");
+  expect(await group.clock.until(() => group.leaders()[0] === "two:1")).toBeLessThan(1_600);
 });
 
 test("a leader that cleared a challenge and then dies is challenged again at once", async () => {
   const { group, one } = await groupOfTwo();
-  group.states.set("one:1", "timeout");
+  group.probeResults.set("one:1", "timeout");
   await group.clock.advance(1_000);
-  group.states.set("one:1", "alive");
+  group.probeResults.set("one:1", "alive");
   await group.clock.advance(5_000);
-  expect(group.names()).toEqual(["one:1"]);
+  expect(group.leaders()).toEqual(["one:1"]);
   one.kill();
-  expect(await group.clock.until(() => group.names()[0] === "two:1")).toBeLessThan(1_600);
+  expect(await group.clock.until(() => group.leaders()[0] === "two:1")).toBeLessThan(1_600);
 });
 
 test("a released lease is acquired at once", async () => {
   const { group, one } = await groupOfTwo();
   await one.lease.stop();
   await group.clock.advance(0);
-  expect(group.names()).toEqual(["two:1"]);
+  expect(group.leaders()).toEqual(["two:1"]);
 });
 
 test("an unreachable leader keeps the lease as long as it clears challenges", async () => {
   const { group } = await groupOfTwo();
-  group.states.set("one:1", "timeout");
+  group.probeResults.set("one:1", "timeout");
   await group.clock.advance(600_000);
-  expect(group.names()).toEqual(["one:1"]);
+  expect(group.leaders()).toEqual(["one:1"]);
   expect((await group.store.list()).revision).toBeLessThan(50);
 });
 
@@ -118,39 +118,39 @@ test("a process restarted at the same address takes over without probing itself"
   const before = await group.add("one:1");
   before.kill();
   await group.add("one:1");
-  expect(await group.clock.until(() => group.names()[0] === "one:1")).toBeLessThan(1_100);
+  expect(await group.clock.until(() => group.leaders()[0] === "one:1")).toBeLessThan(1_100);
 });
 
 test("after a release the other processes get a head start, and the lease does not stay vacant", async () => {
   const { group, one, two } = await groupOfTwo();
   await one.lease.release(1_000);
   await group.clock.advance(0);
-  expect(group.names()).toEqual(["two:1"]);
+  expect(group.leaders()).toEqual(["two:1"]);
   two.kill();
   await group.clock.advance(2_000);
-  expect(group.names()).toEqual(["one:1"]);
+  expect(group.leaders()).toEqual(["one:1"]);
   await one.lease.release(1_000);
-  expect(group.names()).toEqual([]);
+  expect(group.leaders()).toEqual([]);
   await group.clock.advance(1_000);
-  expect(group.names()).toEqual(["one:1"]);
+  expect(group.leaders()).toEqual(["one:1"]);
 });
 
 test("a former leader's writes are rejected once another process holds the lease", async () => {
   const { group, one } = await groupOfTwo();
-  const writerOfOne = StoreWriter.forLeaseStore(group.store, group.active.get("one:1") ?? 0);
-  await writerOfOne.write([[["wanted//web", '"v"']]]);
+  const oldWriter = StoreWriter.forLeaseStore(group.store, group.active.get("one:1") ?? 0);
+  await oldWriter.write([[["wanted//web", '"v"']]]);
   one.kill();
   await group.clock.advance(2_000);
-  await expect(writerOfOne.write([[["wanted//web", '"late"']]])).rejects.toThrow(LeaseLost);
+  await expect(oldWriter.write([[["wanted//web", '"late"']]])).rejects.toThrow(LeaseLost);
   expect((await group.store.get("wanted//web"))?.value).toBe('"v"');
-  const writerOfTwo = StoreWriter.forLeaseStore(group.store, group.active.get("two:1") ?? 0);
-  await writerOfTwo.write([[["wanted//web", undefined]]]);
+  const newWriter = StoreWriter.forLeaseStore(group.store, group.active.get("two:1") ?? 0);
+  await newWriter.write([[["wanted//web", undefined]]]);
   expect(await group.store.get("wanted//web")).toBeUndefined();
 });
 
 test("a process can be stopped when no master responds", async () => {
   const { group, one } = await groupOfTwo();
-  one.cutOff();
+  one.partition();
   let isStopped = false;
   void one.lease.stop().then(() => {
     isStopped = true;
@@ -162,11 +162,11 @@ test("a process can be stopped when no master responds", async () => {
 test("a leader that times out gets longer to clear a challenge than one that refuses connections", async () => {
   const { group, one } = await groupOfTwo();
   one.kill();
-  group.states.set("one:1", "timeout");
+  group.probeResults.set("one:1", "timeout");
   await group.clock.advance(3_400);
-  expect(group.names()).toEqual([]);
+  expect(group.leaders()).toEqual([]);
   await group.clock.advance(200);
-  expect(group.names()).toEqual(["two:1"]);
+  expect(group.leaders()).toEqual(["two:1"]);
 });
 
 test.each(["timeout", "refused"] as const)(
@@ -174,10 +174,10 @@ test.each(["timeout", "refused"] as const)(
   async (result) => {
     const { group } = await groupOfTwo();
     const change = vi.spyOn(group.store, "change");
-    group.states.set("one:1", result);
+    group.probeResults.set("one:1", result);
     await group.clock.advance(45_000);
     expect(change.mock.calls.filter(([{ put }]) => put !== undefined)).toHaveLength(2);
-    expect(group.names()).toEqual(["one:1"]);
+    expect(group.leaders()).toEqual(["one:1"]);
   },
 );
 
@@ -185,18 +185,18 @@ test("a leader steps down when it sees another holder", async () => {
   const { group, one } = await groupOfTwo();
   await group.store.change({ put: { lease: '{"id":"other","address":"two:9"}' } });
   await group.clock.advance(0);
-  expect([group.names(), one.lease.leader]).toEqual([[], "two:9"]);
+  expect([group.leaders(), one.lease.leader]).toEqual([[], "two:9"]);
 });
 
 test.each(["not JSON", "null", '{"id":"x"}', '{"address":"old:1"}'])(
   "takes over the invalid lease %s",
   async (lease) => {
     const group = new Group();
-    group.states.set("old:1", "alive");
+    group.probeResults.set("old:1", "alive");
     await group.store.change({ put: { lease } });
     await group.add("one:1");
     await group.clock.advance(1_000);
-    expect(group.names()).toEqual(["one:1"]);
+    expect(group.leaders()).toEqual(["one:1"]);
   },
 );
 
@@ -207,9 +207,9 @@ test.each(["watch", "change"] as const)("reports a failed %s and retries after a
     throw error;
   });
   await group.add("one:1");
-  expect([group.names(), group.errors]).toEqual([[], [error]]);
+  expect([group.leaders(), group.errors]).toEqual([[], [error]]);
   await group.clock.advance(500);
-  expect(group.names()).toEqual(["one:1"]);
+  expect(group.leaders()).toEqual(["one:1"]);
 });
 
 test("a standby that stops neither releases the lease nor acquires it later", async () => {

@@ -11,7 +11,7 @@ import { VirtualClock } from "../../raft/support/virtual-clock.ts";
 import { ScriptedMaster } from "../sdk/scripted-master.ts";
 
 /** The toy core: counts its kill requests. */
-interface Killer {
+interface ToyCore {
   count(): number;
   kill(taskId: string): Promise<void>;
 }
@@ -20,7 +20,7 @@ async function toyFramework(name: string) {
   const master = await new ScriptedMaster().start();
   onTestFinished(() => master.close());
   const store = new MemoryStore();
-  const framework: BuiltInFramework<KeyWrite, Killer> = {
+  const framework: BuiltInFramework<KeyWrite, ToyCore> = {
     store,
     scheduler: { name, masters: master.address },
     encode: (entry) => entry,

@@ -56,9 +56,9 @@ test("follows a redirect to the leader", async () => {
 });
 
 test("skips masters that do not respond", async () => {
-  const gone = await newMaster();
-  const address = gone.address;
-  await gone.close();
+  const closed = await newMaster();
+  const address = closed.address;
+  await closed.close();
   const leader = await newMaster();
   const framework = createFramework(address, leader.address);
   await framework.start();
@@ -234,12 +234,12 @@ test("accepts a grace period as a number or a bigint", async () => {
 test("instanceof recognizes errors from another copy of the SDK, and distinguishes subclasses", async () => {
   const again = "../../../../src/frameworks/sdk/errors.ts?again";
   const other = (await import(again)) as { readonly FrameworkError: typeof FrameworkError };
-  class Own extends FrameworkError {}
+  class Subclass extends FrameworkError {}
   expect(other.FrameworkError).not.toBe(FrameworkError);
   expect(new other.FrameworkError("refused", "no")).toBeInstanceOf(FrameworkError);
   expect(new Error("no")).not.toBeInstanceOf(FrameworkError);
-  expect(new FrameworkError("refused", "no")).not.toBeInstanceOf(Own);
-  expect(new Own("refused", "no")).toBeInstanceOf(Own);
+  expect(new FrameworkError("refused", "no")).not.toBeInstanceOf(Subclass);
+  expect(new Subclass("refused", "no")).toBeInstanceOf(Subclass);
 });
 
 test("reports a call on a replaced stream as having no effect", async () => {
@@ -325,12 +325,12 @@ test("throws an uncaught exception for an error without a handler", async () => 
 });
 
 test("accepts one or several master addresses, and rejects an empty or invalid list", () => {
-  const of = (masters: string | string[]) => () => new Framework({ masters, name: "f" });
-  expect(of("localhost")).not.toThrow();
-  expect(of(" 10.0.0.1:5050, 10.0.0.2 ,")).not.toThrow();
-  expect(of([])).toThrow('"masters" is empty');
-  expect(of(" ")).toThrow('"masters" is empty');
-  expect(of(["10.0.0.1:port"])).toThrow("10.0.0.1:port");
+  const create = (masters: string | string[]) => () => new Framework({ masters, name: "f" });
+  expect(create("localhost")).not.toThrow();
+  expect(create(" 10.0.0.1:5050, 10.0.0.2 ,")).not.toThrow();
+  expect(create([])).toThrow('"masters" is empty');
+  expect(create(" ")).toThrow('"masters" is empty');
+  expect(create(["10.0.0.1:port"])).toThrow("10.0.0.1:port");
 });
 
 test("reports failed attempts with their reason", async () => {

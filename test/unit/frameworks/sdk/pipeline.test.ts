@@ -51,9 +51,9 @@ const bodies = Array.from({ length: 300 }, (_, i) => `é${i}`);
 
 test("sends hundreds of calls on one connection and matches their responses", async () => {
   await serve((body) => ({ status: body === "é7" ? 400 : 202, text: `${body}!` }));
-  const answers = await Promise.all(bodies.map(call));
-  expect(answers.map(readText)).toEqual(bodies.map((body) => `${body}!`));
-  expect(answers[7]?.status).toBe(400);
+  const responses = await Promise.all(bodies.map(call));
+  expect(responses.map(readText)).toEqual(bodies.map((body) => `${body}!`));
+  expect(responses[7]?.status).toBe(400);
   expect(new Set(ports).size).toBe(1);
 });
 

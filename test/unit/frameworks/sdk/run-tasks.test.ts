@@ -223,7 +223,7 @@ test("does not count launches lost in a failover as attempts, and sends one REVI
 
 test("declines offers that fit no task with a long filter, and reports the reason", async () => {
   await setUp();
-  const told = new Promise<string>((resolve) => {
+  const warning = new Promise<string>((resolve) => {
     void runTasks(framework, [task("big", 64)], {
       onWaiting: ({ id }, reason) => resolve(`${id}: ${reason}`),
     }).catch(() => undefined);
@@ -231,5 +231,5 @@ test("declines offers that fit no task with a long filter, and reports the reaso
   offer(2);
   await master.until(() => master.ofType("DECLINE").length === 1);
   expect(master.ofType("DECLINE")[0]?.decline?.filters?.refuse_seconds).toBeGreaterThanOrEqual(60);
-  expect(await told).toBe("big: it needs 64 CPUs and 32 MB; the largest offers have 2 CPUs and 1024 MB");
+  expect(await warning).toBe("big: it needs 64 CPUs and 32 MB; the largest offers have 2 CPUs and 1024 MB");
 });

@@ -14,7 +14,7 @@ import { silentLogger } from "../../../../src/kernel/ports.ts";
 const HOST = "127.0.0.1";
 const cleanups: (() => void)[] = [];
 afterEach(() => {
-  for (const end of cleanups.splice(0)) end();
+  for (const cleanup of cleanups.splice(0)) cleanup();
 });
 
 /** Starts a server that responds with its name and the request body. */
@@ -53,19 +53,19 @@ test("balances round-robin, skips dead instances and logs them once", async () =
   const warn = (event: string, fields?: object) => void logged.push({ event, ...fields });
   const ingress = new Ingress(HOST, { ...silentLogger, warn });
   cleanups.push(() => ingress.close());
-  const [port, gone] = [await freePort(), { host: HOST, port: await freePort() }];
-  ingress.setTargets(new Map([[port, [await instance("a"), gone, await instance("b")]]]));
-  const answers = new Set([
+  const [port, dead] = [await freePort(), { host: HOST, port: await freePort() }];
+  ingress.setTargets(new Map([[port, [await instance("a"), dead, await instance("b")]]]));
+  const responses = new Set([
     await sendRequest(port),
     await sendRequest(port),
     await sendRequest(port),
     await sendRequest(port),
   ]);
-  expect(answers).toEqual(new Set(["a", "b"]));
+  expect(responses).toEqual(new Set(["a", "b"]));
   const long = "x".repeat(1_000_000);
   expect((await sendRequest(port, long)).slice(1)).toBe(long);
   const error = expect.stringContaining("ECONNREFUSED");
-  expect(logged).toEqual([{ event: "ingress.connect-failed", port, address: `${HOST}:${gone.port}`, error }]);
+  expect(logged).toEqual([{ event: "ingress.connect-failed", port, address: `${HOST}:${dead.port}`, error }]);
 });
 
 test("holds a connection until an instance is available", async () => {
@@ -79,13 +79,13 @@ test("holds a connection until an instance is available", async () => {
 });
 
 test("a slow client receives the entire response after the instance has closed", async () => {
-  const taken: string[] = [];
-  let take = (): void => undefined;
+  const received: string[] = [];
+  let finishWrite = (): void => undefined;
   const client = new Duplex({
     read: () => undefined,
     write(part, _, done) {
-      taken.push(String(part));
-      take = done;
+      received.push(String(part));
+      finishWrite = done;
     },
   });
   const instance = new Duplex({ read: () => undefined, write: (_part, _encoding, done) => done() });
@@ -95,9 +95,9 @@ test("a slow client receives the entire response after the instance has closed",
   instance.push(null);
   instance.end();
   await new Promise((resolve) => instance.once("close", resolve));
-  take();
+  finishWrite();
   await new Promise((resolve) => setImmediate(resolve));
-  expect(taken.join("")).toBe("firstlast");
+  expect(received.join("")).toBe("firstlast");
 });
 
 test("uses running, healthy tasks as targets if the leader reports no backends", () => {

@@ -53,7 +53,7 @@ test.each([
   ["agents s3cret\n", { kind: "basic", principal: "agents", secret: "s3cret" }],
   ['{"principal": "agents", "secret": "s3cret"}', { kind: "basic", principal: "agents", secret: "s3cret" }],
   ["tepui_00000000_11\n", { kind: "bearer", token: "tepui_00000000_11" }],
-])("parses a credential file: %s", async (text, proof) => {
-  expect(await parseCredentialFile(text)).toEqual(proof);
+])("parses a credential file: %s", async (text, credential) => {
+  expect(await parseCredentialFile(text)).toEqual(credential);
   await expect(parseCredentialFile(`${text} and more s3cret`)).rejects.toThrow(/^(?!.*s3cret)/);
 });

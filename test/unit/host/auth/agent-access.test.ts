@@ -12,9 +12,10 @@ test("an executor token is valid after an agent restart, and not on other agents
   onTestFinished(async () => {
     for (const dir of dirs) await rm(dir, { recursive: true });
   });
-  const asks = { readonly: true, readwrite: true, executor: true };
+  const requiresAuthentication = { readonly: true, readwrite: true, executor: true };
   const masters = { addresses: [], leader: () => null, agentId: () => null, trust: () => null };
-  const open = (dir = "") => openAgentAccess({ paths: {}, asks }, masters, dir, silentLogger);
+  const open = (dir = "") =>
+    openAgentAccess({ paths: {}, requiresAuthentication }, masters, dir, silentLogger);
   const container = { frameworkId: "f", executorId: "e", containerId: "c" };
   const token = await (await open(dirs[0])).tokenOf(container as never);
 
@@ -28,12 +29,12 @@ test("an executor token is valid after an agent restart, and not on other agents
 
 test("a busy master does not make authentication fail, and the leader is asked first", async () => {
   const dir = await mkdtemp(join(tmpdir(), "tepui-agent-asks-"));
-  const answers = [
+  const responses = [
     [429, "Too many calls"],
     [200, '{"name":"kim","role":"viewer"}'],
     [401, "These credentials are not known here"],
   ] as const;
-  const servers = answers.map(([status, text]) =>
+  const servers = responses.map(([status, text]) =>
     createServer((_request, response) => response.writeHead(status).end(text)),
   );
   for (const server of servers) await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
@@ -42,10 +43,10 @@ test("a busy master does not make authentication fail, and the leader is asked f
     await rm(dir, { recursive: true });
   });
   const addresses = servers.map((server) => `127.0.0.1:${(server.address() as AddressInfo).port}`);
-  const asks = { readonly: true, readwrite: true, executor: true };
+  const requiresAuthentication = { readonly: true, readwrite: true, executor: true };
   const open = (masters: readonly string[], leader: string | null = null) =>
     openAgentAccess(
-      { paths: {}, asks },
+      { paths: {}, requiresAuthentication },
       { addresses: masters, leader: () => leader, agentId: () => null, trust: () => null },
       dir,
       silentLogger,

@@ -16,17 +16,17 @@ const SILENT = { debug: () => undefined, info: () => undefined, error: () => und
 test("logs only the certificate files that expire soon", async () => {
   const dir = await mkdtemp(join(tmpdir(), "tepui-expiries-"));
   onTestFinished(() => rm(dir, { recursive: true }));
-  const authority = await createCa("trial", Date.now());
-  const old = await issueCertificate(authority, { name: "m1", hosts: [] }, Date.now() - 345 * DAY_MS);
+  const caKeyPair = await createCa("trial", Date.now());
+  const old = await issueCertificate(caKeyPair, { name: "m1", hosts: [] }, Date.now() - 345 * DAY_MS);
   const [cert, ca] = [join(dir, "tls.pem"), join(dir, "ca.pem")];
   await writeFile(cert, old.cert);
-  await writeFile(ca, authority.cert);
+  await writeFile(ca, caKeyPair.cert);
   const warned: unknown[] = [];
-  const logger = { ...SILENT, warn: (event: string, facts?: object) => void warned.push([event, facts]) };
+  const logger = { ...SILENT, warn: (event: string, fields?: object) => void warned.push([event, fields]) };
   const watch = await watchExpiries(certificateFiles({ cert, ca }, "tls"), () => [], logger);
   watch.stop();
   expect(warned).toMatchObject([["expires soon", { what: "--tls-cert", name: cert }]]);
-  expect(watch.soon()).toMatchObject([{ what: "--tls-cert" }]);
+  expect(watch.expiringSoon()).toMatchObject([{ what: "--tls-cert" }]);
 });
 
 test("reports long-lived tokens and each principal's newest certificate", () => {

@@ -9,18 +9,18 @@ const CERTIFICATE = { kind: "certificate", id: "c1", name: "kim", role: "admin",
 
 /** The commands that a master submits when a client presents the same certificate twice. */
 function submittedCommands(ready: boolean, format: number): readonly Command["kind"][] {
-  const told: Command["kind"][] = [];
+  const submitted: Command["kind"][] = [];
   const master = {
     state: () => ({ certificates: new Map(), revokedCertificates: new Map(), format }),
     status: () => ({ ready }),
     submit: ({ kind }: Command) => {
-      told.push(kind);
+      submitted.push(kind);
       return new Promise(() => undefined);
     },
   } as unknown as Master;
-  const holds = createCertificateCheck(master);
-  expect([holds(CERTIFICATE), holds(CERTIFICATE)]).toEqual([true, true]);
-  return told;
+  const isValid = createCertificateCheck(master);
+  expect([isValid(CERTIFICATE), isValid(CERTIFICATE)]).toEqual([true, true]);
+  return submitted;
 }
 
 test("records a certificate once, only on the leader and only if the log format supports it", () => {

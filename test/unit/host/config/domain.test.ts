@@ -18,7 +18,7 @@ describe("--domain", () => {
     ['{"fault_domain":{"region":{"name":"eu"}}}', "the zone must be a name"],
     ['{"fault_domain":{"region":{"name":""},"zone":{"name":"z"}}}', "the region must be a name"],
     [`{"fault_domain":{"region":"${"x".repeat(257)}","zone":"z"}}`, "1 to 256 characters"],
-  ])("rejects %s with a helpful error", (text, words) => {
-    expect(() => parseDomain(text)).toThrow(words);
+  ])("rejects %s with a helpful error", (text, message) => {
+    expect(() => parseDomain(text)).toThrow(message);
   });
 });

@@ -31,9 +31,9 @@ it("links immutable files and copies mutable ones", async () => {
 
 it("copies files across devices or if hard links are unsupported", async () => {
   for (const code of ["EXDEV", "EPERM", "EMLINK"]) {
-    const refuses: typeof link = () => Promise.reject(Object.assign(new Error(code), { code }));
+    const failingLink: typeof link = () => Promise.reject(Object.assign(new Error(code), { code }));
     const to = join(dir, `copy-${code}`);
-    await copyTree(join(dir, "log"), to, refuses);
+    await copyTree(join(dir, "log"), to, failingLink);
     for (const name of ["1.log", "1.snap", "archive/2.zst"]) {
       expect(await readFile(join(to, name), "utf8")).toBe(name);
     }
@@ -41,6 +41,6 @@ it("copies files across devices or if hard links are unsupported", async () => {
 });
 
 it("fails on any other link error", async () => {
-  const refuses: typeof link = () => Promise.reject(Object.assign(new Error("full"), { code: "ENOSPC" }));
-  await expect(copyTree(join(dir, "log"), join(dir, "copy"), refuses)).rejects.toThrow("full");
+  const failingLink: typeof link = () => Promise.reject(Object.assign(new Error("full"), { code: "ENOSPC" }));
+  await expect(copyTree(join(dir, "log"), join(dir, "copy"), failingLink)).rejects.toThrow("full");
 });

@@ -23,9 +23,9 @@ it("an export can be imported and leaves no temporary files", async () => {
 
 it("an aborted export leaves no file", async () => {
   for (const writes of [1, 2, 3]) {
-    const given = new AbortController();
+    const controller = new AbortController();
     let left = writes;
-    const signal = Object.assign(given.signal, {
+    const signal = Object.assign(controller.signal, {
       throwIfAborted(): void {
         left -= 1;
         if (left === 0) throw new Interrupted();

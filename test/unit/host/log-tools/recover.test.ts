@@ -78,8 +78,8 @@ it("makes the member the only voter in a higher term, after a backup", async () 
   const { hardState, last, membership } = await reopened();
   expect(hardState).toEqual({ term: 4, votedFor: self, healing: false });
   expect([last?.index, last?.term]).toEqual([914, 4]);
-  const nobody = { outgoing: [], learners: [] };
-  expect(membership).toEqual({ voters: [self], ...nobody, contacts: { [self]: contact }, groupId });
+  const noOtherMembers = { outgoing: [], learners: [] };
+  expect(membership).toEqual({ voters: [self], ...noOtherMembers, contacts: { [self]: contact }, groupId });
   expect(groupId).toMatch(/^[0-9a-f]{32}$/);
   expect(groupId).not.toBe(old);
   expect((await verifyLog(dir)).problems).toEqual([]);

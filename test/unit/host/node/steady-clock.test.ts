@@ -18,8 +18,8 @@ afterEach(async () => {
 });
 
 function setWallClock(aheadMs: number): void {
-  const right = Date.now;
-  vi.spyOn(Date, "now").mockImplementation(() => right() + aheadMs);
+  const realNow = Date.now;
+  vi.spyOn(Date, "now").mockImplementation(() => realNow() + aheadMs);
 }
 
 test("starts at the wall time and continues in the next process, even if the wall clock was changed", async () => {

@@ -23,23 +23,30 @@ const OWN = {
   flags: {},
 };
 
-function listRequest(kind: "state" | "summary", eyes: ListRequest["filter"] = null): ListRequest {
-  return { query: { kind }, asOf: asIndex(0), self: OWN, filter: eyes, leader: null, wantsCompressed: false };
+function listRequest(kind: "state" | "summary", filter: ListRequest["filter"] = null): ListRequest {
+  return {
+    query: { kind },
+    asOf: asIndex(0),
+    self: OWN,
+    filter: filter,
+    leader: null,
+    wantsCompressed: false,
+  };
 }
 
 test("identical requests share a response, and a restricted principal gets a separate one", async () => {
   const follower = new LogFollower(createClusterState(), 0);
   const posted: (readonly [ids: string, frameworks: number])[] = [];
-  const taking = new PageReceiver();
-  const take = (message: FromThread): void => {
-    if (message.kind !== "list" || message.answer === null) return;
-    const text = Buffer.concat(taking.unpack(message.series, message.answer)).toString();
+  const receiver = new PageReceiver();
+  const onMessage = (message: FromThread): void => {
+    if (message.kind !== "list" || message.response === null) return;
+    const text = Buffer.concat(receiver.unpack(message.series, message.response)).toString();
     posted.push([message.ids.join(), JSON.parse(text).frameworks.length]);
   };
-  const handler = new ListHandler(follower, OWN, take, silentLogger);
-  for (const id of [1, 2]) handler.ask(id, listRequest("state"));
-  handler.ask(3, listRequest("summary"));
-  handler.ask(4, listRequest("state", { principal: { name: "web", role: "framework" }, acls: null }));
+  const handler = new ListHandler(follower, OWN, onMessage, silentLogger);
+  for (const id of [1, 2]) handler.enqueue(id, listRequest("state"));
+  handler.enqueue(3, listRequest("summary"));
+  handler.enqueue(4, listRequest("state", { principal: { name: "web", role: "framework" }, acls: null }));
   await eventually("the first answers", () => posted.length === 3);
   expect(posted.toSorted()).toEqual([
     ["1,2", 0],
@@ -51,8 +58,8 @@ test("identical requests share a response, and a restricted principal gets a sep
   cluster.subscribe();
   for (const [i, entry] of cluster.entries().entries())
     follower.apply({ index: i + 1, payload: encodeEntry(entry, FORMAT_VERSION) });
-  handler.ask(5, listRequest("state"));
-  handler.ask(6, listRequest("state", { principal: { name: "web", role: "framework" }, acls: null }));
+  handler.enqueue(5, listRequest("state"));
+  handler.enqueue(6, listRequest("state", { principal: { name: "web", role: "framework" }, acls: null }));
   await eventually("the next answers", () => posted.length === 5);
   expect(posted.slice(3).toSorted()).toEqual([
     ["5", 1],
@@ -63,23 +70,26 @@ test("identical requests share a response, and a restricted principal gets a sep
 test("compresses responses on the replica, once per state", async () => {
   const flags = Object.fromEntries(Array.from({ length: 1_000 }, (_, i) => [`flag_${i}`, "some value"]));
   const follower = new LogFollower(createClusterState(), 0);
-  const taking = new PageReceiver();
-  const posted: { readonly sent: number; readonly pieces: Chunks }[] = [];
-  const take = (message: FromThread): void => {
-    if (message.kind !== "list" || message.answer === null) return;
-    const { pages, compressed: packed } = message.answer;
-    posted.push({ sent: pages.size + packed.size, pieces: taking.unpack(message.series, message.answer) });
+  const receiver = new PageReceiver();
+  const posted: { readonly sent: number; readonly chunks: Chunks }[] = [];
+  const onMessage = (message: FromThread): void => {
+    if (message.kind !== "list" || message.response === null) return;
+    const { pages, compressed } = message.response;
+    posted.push({
+      sent: pages.size + compressed.size,
+      chunks: receiver.unpack(message.series, message.response),
+    });
   };
-  const handler = new ListHandler(follower, { ...OWN, flags }, take, silentLogger);
+  const handler = new ListHandler(follower, { ...OWN, flags }, onMessage, silentLogger);
   for (const id of [1, 2]) {
-    handler.ask(id, { ...listRequest("state"), wantsCompressed: true });
+    handler.enqueue(id, { ...listRequest("state"), wantsCompressed: true });
     await eventually("the answer", () => posted.length === id);
   }
   expect(posted.map(({ sent }) => sent)).toEqual([2, 0]);
-  for (const { pieces } of posted) {
-    const parts = pieces.map((piece) => taking.compressed(piece) ?? deflateChunk(piece));
-    expect(pieces.some((piece) => taking.compressed(piece) !== undefined)).toBe(true);
-    expect(gunzipSync(Buffer.concat(assembleGzip(parts)))).toEqual(Buffer.concat(pieces));
+  for (const { chunks } of posted) {
+    const parts = chunks.map((chunk) => receiver.compressed(chunk) ?? deflateChunk(chunk));
+    expect(chunks.some((chunk) => receiver.compressed(chunk) !== undefined)).toBe(true);
+    expect(gunzipSync(Buffer.concat(assembleGzip(parts)))).toEqual(Buffer.concat(chunks));
   }
 });
 
@@ -93,7 +103,7 @@ test("expires cached responses that only restricted principals requested", async
       (message) => posted.push(message),
       silentLogger,
     );
-    handler.ask(1, listRequest("state", { principal: { name: "kim" }, acls: null }));
+    handler.enqueue(1, listRequest("state", { principal: { name: "kim" }, acls: null }));
     while (posted.length === 0) await vi.advanceTimersByTimeAsync(1);
     await vi.advanceTimersByTimeAsync(PAGE_CACHE_TTL_MS);
     expect(posted.map(({ kind }) => kind)).toEqual(["list", "forget"]);

@@ -27,7 +27,7 @@ async function readPast(dir: string, last: number): Promise<readonly number[]> {
   const history = await LogHistory.open(dir, new LogFollower(await stateBefore(dir, last + 1), last));
   await history.readPast();
   for (const index of [1, last - 1]) {
-    const seen = await history.historian.readState({ kind: "index", index }, ({ state }) => digest(state));
+    const seen = await history.reader.readState({ kind: "index", index }, ({ state }) => digest(state));
     expect(seen).toBe(digest(await stateBefore(dir, index + 1)));
   }
   const names = await readdir(join(dir, "history"));
@@ -84,9 +84,9 @@ test("restarts after corruption, at the next known state", async () => {
   await truncate(join(archive, segments[Math.floor(segments.length / 2)] ?? ""), 1);
   const history = await LogHistory.open(dir, new LogFollower(await stateBefore(dir, 66), 65));
   await history.readPast();
-  const { first } = history.historian.span().first;
+  const { first } = history.reader.span().first;
   expect(first % 10).toBe(1);
-  const seen = history.historian.readState({ kind: "index", index: first }, ({ state }) => digest(state));
+  const seen = history.reader.readState({ kind: "index", index: first }, ({ state }) => digest(state));
   expect(await seen).toBe(digest(await stateBefore(dir, first + 1)));
 });
 
@@ -102,11 +102,11 @@ test("the thread skips canceled queries about the current or a past state", asyn
   const logging = { level: "silent", name: "test", pretty: false } as const;
   const reader = createReadReplica({ dataDirectory, logging }, master, silentLogger);
   onTestFinished(() => reader.stop());
-  const gone = new AbortController();
-  const answers = [{}, { at: "1" }].flatMap((query) => {
-    const question = { path: "overview", query };
-    return [reader.query(question, gone.signal), reader.query(question)];
+  const controller = new AbortController();
+  const responses = [{}, { at: "1" }].flatMap((query) => {
+    const request = { path: "overview", query };
+    return [reader.query(request, controller.signal), reader.query(request)];
   });
-  gone.abort();
-  expect((await Promise.all(answers)).map(({ status }) => status)).toEqual([503, 200, 503, 200]);
+  controller.abort();
+  expect((await Promise.all(responses)).map(({ status }) => status)).toEqual([503, 200, 503, 200]);
 });

@@ -27,15 +27,15 @@ test("falls back to the main thread if there is no log to read", async () => {
   const logging = { level: "silent", name: "test", pretty: false } as const;
   const reader = createReadReplica({ dataDirectory, logging }, new LocalMaster(nodeClock), logger);
   expect(await reader.list(REQUEST)).toBeNull();
-  let isTold = false;
+  let isNotified = false;
   reader.follow(
     () => undefined,
     () => {
-      isTold = true;
+      isNotified = true;
     },
   );
   await eventually("the thread to end", () => errors.length > 0);
-  expect(isTold).toBe(true);
+  expect(isNotified).toBe(true);
   expect(errors).toEqual(["read-replica.exited"]);
   expect(await reader.list(REQUEST)).toBeNull();
   await reader.stop();

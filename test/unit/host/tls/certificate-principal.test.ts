@@ -5,12 +5,12 @@ import { requestCredential } from "../../../../src/contract/auth/request-credent
 import { createCa, issueCertificate } from "../../../../src/host/tls/ca.ts";
 
 test("uses the common name as the principal, even if it contains a comma", async () => {
-  const authority = await createCa("trial", Date.now());
+  const ca = await createCa("trial", Date.now());
   for (const name of ["kim", "Smith, Kim", "a+b", "kim\nOU=admin"]) {
-    const { cert } = await issueCertificate(authority, { name, role: "viewer", hosts: [] }, Date.now());
+    const { cert } = await issueCertificate(ca, { name, role: "viewer", hosts: [] }, Date.now());
     const certificate = new X509Certificate(cert);
     const socket = { encrypted: true, authorized: true, getPeerX509Certificate: () => certificate };
-    const shown = requestCredential({ headers: {}, socket } as never);
-    expect(shown).toMatchObject({ kind: "certificate", name, role: "viewer" });
+    const credential = requestCredential({ headers: {}, socket } as never);
+    expect(credential).toMatchObject({ kind: "certificate", name, role: "viewer" });
   }
 });

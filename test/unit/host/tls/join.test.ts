@@ -21,8 +21,8 @@ async function startFakeMaster(ca: KeyPair): Promise<number> {
     const body = Buffer.concat(await request.toArray()).toString("utf8");
     if (request.method === "GET") response.end(ca.cert);
     else {
-      const { request: wanted, name } = JSON.parse(body);
-      response.end(await signRequest(ca, wanted, { ...SELF, name: `agent:${name}` }, NOW));
+      const { request: csr, name } = JSON.parse(body);
+      response.end(await signRequest(ca, csr, { ...SELF, name: `agent:${name}` }, NOW));
     }
   });
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
@@ -34,26 +34,26 @@ async function startFakeMaster(ca: KeyPair): Promise<number> {
 }
 
 test("replaces an unusable certificate and keeps a valid one", async () => {
-  const [authority, other] = await Promise.all(["this", "other"].map((name) => createCa(name, NOW)));
-  if (authority === undefined || other === undefined) throw new Error("expected two CAs");
-  const port = await startFakeMaster(authority);
+  const [clusterCa, other] = await Promise.all(["this", "other"].map((name) => createCa(name, NOW)));
+  if (clusterCa === undefined || other === undefined) throw new Error("expected two CAs");
+  const port = await startFakeMaster(clusterCa);
   const [good, foreign, expired] = await Promise.all([
-    issueCertificate(authority, SELF, NOW),
+    issueCertificate(clusterCa, SELF, NOW),
     issueCertificate(other, SELF, NOW),
-    issueCertificate(authority, SELF, NOW - YEARS_MS),
+    issueCertificate(clusterCa, SELF, NOW - YEARS_MS),
   ]);
-  const left = {
-    good: { ...good, ca: authority.cert },
-    expired: { ...expired, ca: authority.cert },
+  const existingFiles = {
+    good: { ...good, ca: clusterCa.cert },
+    expired: { ...expired, ca: clusterCa.cert },
     "of another cluster": { ...foreign, ca: other.cert },
-    "without its key": { cert: good.cert, key: expired.key, ca: authority.cert },
+    "without its key": { cert: good.cert, key: expired.key, ca: clusterCa.cert },
   };
   const invitation = formatInvitation({
     masters: [`127.0.0.1:${port}`],
-    authority: certificateDigest(authority.cert),
+    authority: certificateDigest(clusterCa.cert),
     token: "t",
   });
-  for (const [what, { cert, key, ca }] of Object.entries(left)) {
+  for (const [caseName, { cert, key, ca }] of Object.entries(existingFiles)) {
     const dir = await mkdtemp(join(tmpdir(), "tepui-join-"));
     onTestFinished(() => rm(dir, { recursive: true }));
     await mkdir(join(dir, "tls"));
@@ -62,11 +62,11 @@ test("replaces an unusable certificate and keeps a valid one", async () => {
     const { tls } = await joinWithInvitation(dir, invitation, { hostname: "a1", ip: "127.0.0.1" });
     const now = new X509Certificate(await readFile(tls.cert));
     const isValid =
-      now.verify(new X509Certificate(authority.cert).publicKey) && Date.parse(now.validTo) > NOW;
-    expect([what, isValid, now.raw.equals(new X509Certificate(cert).raw)]).toEqual([
-      what,
+      now.verify(new X509Certificate(clusterCa.cert).publicKey) && Date.parse(now.validTo) > NOW;
+    expect([caseName, isValid, now.raw.equals(new X509Certificate(cert).raw)]).toEqual([
+      caseName,
       true,
-      what === "good",
+      caseName === "good",
     ]);
   }
 });
@@ -76,21 +76,21 @@ test("requests a new certificate only for a new invitation, since the old one ma
   const port = await startFakeMaster(ca);
   const dir = await mkdtemp(join(tmpdir(), "tepui-join-"));
   onTestFinished(() => rm(dir, { recursive: true }));
-  const certificateBy = async (token: string, at = port, hostname = "a1"): Promise<string> => {
+  const joinWithToken = async (token: string, at = port, hostname = "a1"): Promise<string> => {
     const masters = [`127.0.0.1:${at}`];
     const invitation = formatInvitation({ masters, authority: certificateDigest(ca.cert), token });
     const { tls } = await joinWithInvitation(dir, invitation, { hostname, ip: "127.0.0.1" });
     return await readFile(tls.cert, "utf8");
   };
-  const first = await certificateBy("first");
-  expect(await certificateBy("first")).toBe(first);
-  const second = await certificateBy("second");
+  const first = await joinWithToken("first");
+  expect(await joinWithToken("first")).toBe(first);
+  const second = await joinWithToken("second");
   expect(second).not.toBe(first);
   // The server belongs to another cluster, so the agent keeps its certificate.
   const foreignPort = await startFakeMaster(await createCa("other", NOW));
-  expect(await certificateBy("third", foreignPort)).toBe(second);
+  expect(await joinWithToken("third", foreignPort)).toBe(second);
   // The invitation is retried, and the agent keeps its name although its host name has changed.
-  const third = await certificateBy("third", port, "renamed");
+  const third = await joinWithToken("third", port, "renamed");
   expect(third).not.toBe(second);
   expect(new X509Certificate(third).subject).toContain("CN=agent:a1");
 });

@@ -10,24 +10,24 @@ import { createUpgradeDialer } from "../../../../src/host/net/upgrade-dialer.ts"
 import { createCa, issueCertificate } from "../../../../src/host/tls/ca.ts";
 
 test("an agent disconnects from a master whose certificate is revoked", async () => {
-  const authority = await createCa("trial", Date.now());
-  const { cert, key } = await issueCertificate(authority, { name: "m1", hosts: ["127.0.0.1"] }, Date.now());
-  const heard: (string | undefined)[] = [];
+  const ca = await createCa("trial", Date.now());
+  const { cert, key } = await issueCertificate(ca, { name: "m1", hosts: ["127.0.0.1"] }, Date.now());
+  const received: (string | undefined)[] = [];
   const server = createServer({ cert, key }, ({ headers }, response) => {
-    heard.push(headers.authorization);
+    received.push(headers.authorization);
     response.writeHead(403).end();
   });
   server.on("upgrade", ({ headers }, socket) => {
-    heard.push(headers.authorization);
+    received.push(headers.authorization);
     socket.end("HTTP/1.1 403 Forbidden\r\n\r\n");
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   const { port } = server.address() as AddressInfo;
   const files = Object.fromEntries(
-    Object.entries({ cert, key, ca: authority.cert }).map(([name, pem]) => [name, Buffer.from(pem)]),
+    Object.entries({ cert, key, ca: ca.cert }).map(([name, pem]) => [name, Buffer.from(pem)]),
   ) as Record<"cert" | "key" | "ca", Buffer>;
   const revoked = new Set<string>();
-  const reasonOfEnd = () =>
+  const closeReason = () =>
     new Promise<string>((resolve) => {
       const options = {
         authorization: () => "Basic secret",
@@ -37,10 +37,10 @@ test("an agent disconnects from a master whose certificate is revoked", async ()
       const handler = { onOpen: () => undefined, onFrame: () => undefined, onClose: resolve };
       createUpgradeDialer(options).dial(`127.0.0.1:${port}`, handler as never);
     });
-  expect(await reasonOfEnd()).toContain("may not register");
+  expect(await closeReason()).toContain("may not register");
   revoked.add(certificateId(new X509Certificate(cert)));
-  expect(await reasonOfEnd()).toContain("is revoked");
-  expect(heard).toEqual(["Basic secret"]);
+  expect(await closeReason()).toContain("is revoked");
+  expect(received).toEqual(["Basic secret"]);
   server.close();
   server.closeAllConnections();
 });

@@ -14,14 +14,14 @@ const MASTERS = ["m1.example", "fd00::1", "10.0.0.1"];
 async function signer(key?: string) {
   const dir = await mkdtemp(join(tmpdir(), "tepui-signer-"));
   onTestFinished(() => rm(dir, { recursive: true }));
-  const authority = await createCa("trial", NOW);
+  const ca = await createCa("trial", NOW);
   const own = await issueCertificate(
-    authority,
+    ca,
     { name: "m1", hosts: ["alias.example", "localhost", "127.0.0.1"] },
     NOW,
   );
-  await writeFile(join(dir, "ca.key"), key ?? authority.key);
-  const now = { ca: authority.cert };
+  await writeFile(join(dir, "ca.key"), key ?? ca.key);
+  const now = { ca: ca.cert };
   const files = {
     current: () => ({
       ca: Buffer.from(now.ca),

@@ -17,10 +17,10 @@ class Rig {
   readonly slices: number[] = [];
   readonly schedule: AllocationSchedule;
   readonly #timers = new Set<{ readonly at: number; readonly action: () => void }>();
-  readonly #makes: (time: number) => SliceResult | "rejected" | "pending";
+  readonly #runSlice: (time: number) => SliceResult | "rejected" | "pending";
 
-  constructor(makes: (time: number) => SliceResult | "rejected" | "pending") {
-    this.#makes = makes;
+  constructor(runSlice: (time: number) => SliceResult | "rejected" | "pending") {
+    this.#runSlice = runSlice;
     const clock = {
       monotonicMs: () => asMillis(this.now),
       after: (delayMs: number, action: () => void) => {
@@ -38,16 +38,16 @@ class Rig {
 
   #slice(): void {
     this.slices.push(this.now);
-    const made = this.#makes(this.now);
-    if (made === "rejected") this.schedule.onSliceRejected();
-    else if (made !== "pending") this.schedule.onSliceDone(made);
+    const result = this.#runSlice(this.now);
+    if (result === "rejected") this.schedule.onSliceRejected();
+    else if (result !== "pending") this.schedule.onSliceDone(result);
   }
 
   /** @param onMs called for every millisecond that passes */
-  run(ms: number, each: () => void = () => undefined): void {
+  run(ms: number, onMs: () => void = () => undefined): void {
     const end = this.now + ms;
     while (this.now < end) {
-      each();
+      onMs();
       this.now++;
       for (const timer of [...this.#timers]) {
         if (timer.at > this.now) continue;
@@ -58,7 +58,7 @@ class Rig {
   }
 }
 
-const quick: SliceResult = { tookMs: 0, offers: 0, isUnderWay: false };
+const quick: SliceResult = { tookMs: 0, offers: 0, isInProgress: false };
 
 describe("allocation cycles", () => {
   it("start soon after a request, and coalesce requests", () => {
@@ -79,13 +79,13 @@ describe("allocation cycles", () => {
 
   it("limit the offer rate, however often a framework declines and revives", () => {
     for (const agents of [10, 1_000, 5_000, 50_000]) {
-      let left = agents;
+      let remaining = agents;
       const offered: { readonly time: number; readonly offers: number }[] = [];
       const rig = new Rig((time) => {
-        const offers = Math.min(left, 1_000);
-        left = left === offers ? agents : left - offers;
+        const offers = Math.min(remaining, 1_000);
+        remaining = remaining === offers ? agents : remaining - offers;
         offered.push({ time, offers });
-        return { tookMs: 1, offers, isUnderWay: left !== agents };
+        return { tookMs: 1, offers, isInProgress: remaining !== agents };
       });
       rig.run(60_000, () => rig.schedule.request());
       const perSecond = offered.reduce((all, { offers }) => all + offers, 0) / 60;
@@ -102,8 +102,8 @@ describe("allocation cycles", () => {
   });
 
   it("run to completion, then restart if requested meanwhile", () => {
-    const ends = [true, true, false, false];
-    const rig = new Rig(() => ({ ...quick, isUnderWay: ends.shift() ?? false }));
+    const inProgress = [true, true, false, false];
+    const rig = new Rig(() => ({ ...quick, isInProgress: inProgress.shift() ?? false }));
     rig.schedule.request();
     rig.run(ALLOCATION_GAP_MS);
     expect(rig.slices).toHaveLength(1);
@@ -113,9 +113,9 @@ describe("allocation cycles", () => {
   });
 
   it("are retried after overload, even in mid-cycle", () => {
-    const answers = [{ ...quick, isUnderWay: true }, "rejected", "rejected", quick] as const;
+    const results = [{ ...quick, isInProgress: true }, "rejected", "rejected", quick] as const;
     let at = 0;
-    const rig = new Rig(() => answers[at++] ?? quick);
+    const rig = new Rig(() => results[at++] ?? quick);
     rig.schedule.request();
     rig.run(1_000);
     expect(rig.slices).toHaveLength(4);

@@ -93,11 +93,11 @@ test("decides one entry per tick, however long the queue is", async () => {
   const rig = new PipelineRig();
   for (let i = 0; i < 3 * EVENTS_PER_ENTRY_MAX; i++) rig.submit("", digestRecorded(i));
   const seen: number[] = [];
-  const look = (): void => {
+  const sample = (): void => {
     seen.push(rig.log.length);
-    if (seen.length < 4) rig.clock.after(0, look);
+    if (seen.length < 4) rig.clock.after(0, sample);
   };
-  rig.clock.after(0, look);
+  rig.clock.after(0, sample);
   await rig.flush();
   expect(seen).toEqual([1, 2, 3, 3]);
 });

@@ -6,7 +6,7 @@ import { DEFAULT_POLICY, type Policy, policyOf } from "../../../../src/state/pol
 import { MasterCluster } from "../cluster.ts";
 import { subscribe } from "./pipeline-rig.ts";
 
-async function startedWith(...policies: readonly (() => Policy)[]): Promise<MasterCluster> {
+async function startCluster(...policies: readonly (() => Policy)[]): Promise<MasterCluster> {
   const cluster = new MasterCluster(policies.length);
   for (const [at, policy] of policies.entries()) cluster.policies.set(`m${at + 1}`, policy);
   await cluster.start();
@@ -20,7 +20,7 @@ function policies(cluster: MasterCluster): readonly Policy[] {
 
 test("the leader's policy applies on every member, and a new leader logs the settings that differ", async () => {
   const own = [1_000, 2_000, 3_000].map((offerTimeoutMs) => policyOf({ offerTimeoutMs }));
-  const cluster = await startedWith(...own.map((policy) => () => policy));
+  const cluster = await startCluster(...own.map((policy) => () => policy));
   await cluster.submit(subscribe("s"));
   await cluster.waitUntilApplied();
   const first = cluster.leader();
@@ -42,7 +42,7 @@ test("the leader's policy applies on every member, and a new leader logs the set
 
 test("a policy change on the leader is written to the log once", async () => {
   let policy = policyOf({ whitelist: new Set(["h1"]) });
-  const cluster = await startedWith(() => policy);
+  const cluster = await startCluster(() => policy);
   const { master } = cluster.leader();
   expect(master.state().policy.whitelist).toEqual(new Set(["h1"]));
   await cluster.clock.until(() => master.state().format === FORMAT_VERSION);
@@ -58,20 +58,20 @@ test("a policy change on the leader is written to the log once", async () => {
 });
 
 test("a master restarted with other flags applies them, and one without a policy keeps the stored one", async () => {
-  const cluster = await startedWith(() => policyOf({ roleSorter: "random" }));
+  const cluster = await startCluster(() => policyOf({ roleSorter: "random" }));
   const [only] = cluster.members;
   if (only === undefined) throw new Error("the cluster has no member");
-  for (const [given, held] of [
+  for (const [configured, expected] of [
     [() => policyOf({ offerTimeoutMs: 5_000 }), policyOf({ offerTimeoutMs: 5_000 })],
     [undefined, policyOf({ offerTimeoutMs: 5_000 })],
     [() => DEFAULT_POLICY, DEFAULT_POLICY],
   ] as const) {
-    if (given === undefined) cluster.policies.delete("m1");
-    else cluster.policies.set("m1", given);
+    if (configured === undefined) cluster.policies.delete("m1");
+    else cluster.policies.set("m1", configured);
     cluster.kill(only);
     await cluster.restart(only);
     await cluster.clock.until(() => only.master.status().ready);
-    expect(only.master.state().policy).toEqual(held);
+    expect(only.master.state().policy).toEqual(expected);
   }
   expect(cluster.warnings).toEqual([]);
 });

@@ -23,13 +23,13 @@ const promote = (number: number): MembershipChange => ({ kind: "promote", id: me
 const remove = (number: number): MembershipChange => ({ kind: "remove", id: memberId(number) });
 
 function change(cluster: CoreCluster, leader: number, request: MembershipChange): string {
-  const { change: answer } = cluster.input(leader, { kind: "change-membership", change: request });
-  if (answer === null) throw new Error("no change outcome");
-  return answer.ok ? "started" : answer.reason;
+  const { change: outcome } = cluster.input(leader, { kind: "change-membership", change: request });
+  if (outcome === null) throw new Error("no change outcome");
+  return outcome.ok ? "started" : outcome.reason;
 }
 
 function bootstrapped(size: number): CoreCluster {
-  const cluster = new CoreCluster(size, { founded: true });
+  const cluster = new CoreCluster(size, { bootstrapped: true });
   cluster.elect(1);
   runTicks(cluster, 4);
   return cluster;
@@ -67,17 +67,17 @@ describe("a change", () => {
   it("is rejected until the previous change and the leader's no-op are committed", () => {
     const core = new SingleCore({ term: 1, entries: entriesOfTerms(1) });
     core.becomeLeader();
-    const ask = (request: MembershipChange) =>
+    const requestChange = (request: MembershipChange) =>
       core.step({ kind: "change-membership", change: request }).change;
-    expect(ask(add(4))).toEqual({ ok: false, reason: "busy" });
+    expect(requestChange(add(4))).toEqual({ ok: false, reason: "busy" });
     core.receive(accepted(2, 2, 2));
-    expect(ask(add(4))).toEqual({ ok: true, index: 3 });
-    expect(ask(remove(3))).toEqual({ ok: false, reason: "busy" });
+    expect(requestChange(add(4))).toEqual({ ok: true, index: 3 });
+    expect(requestChange(remove(3))).toEqual({ ok: false, reason: "busy" });
     core.receive(accepted(2, 2, 3));
-    expect(ask(remove(3))).toEqual({ ok: true, index: 4 });
+    expect(requestChange(remove(3))).toEqual({ ok: true, index: 4 });
     core.receive(accepted(2, 2, 4));
     expect(formatMembership(core.state.membership)).toBe("{m1,m2<m1,m2,m3+m4}");
-    expect(ask(remove(4))).toEqual({ ok: false, reason: "busy" });
+    expect(requestChange(remove(4))).toEqual({ ok: false, reason: "busy" });
   });
 
   it("is rejected during a leadership transfer", () => {
@@ -267,9 +267,9 @@ describe("removal", () => {
     core.timeOut();
     expect(core.state.role.kind).toBe("precandidate");
     core.state.commit = asIndex(3);
-    const quiet = new SingleCore({ term: 1, members: 2, entries, commit: 3 });
-    quiet.tick(100);
-    expect(quiet.state.role.kind).toBe("follower");
+    const removed = new SingleCore({ term: 1, members: 2, entries, commit: 3 });
+    removed.tick(100);
+    expect(removed.state.role.kind).toBe("follower");
   });
 
   it("completes even if the leader crashes while it has the only copy of the entry", () => {
@@ -300,10 +300,10 @@ describe("removal", () => {
       round: 0,
       nonce: 1,
     });
-    const ask = () => core.step({ kind: "change-membership", change: remove(3) }).change;
-    expect(ask()).toEqual({ ok: false, reason: "busy" });
+    const requestChange = () => core.step({ kind: "change-membership", change: remove(3) }).change;
+    expect(requestChange()).toEqual({ ok: false, reason: "busy" });
     core.receive(accepted(2, 2, 2));
-    expect(ask()?.ok).toBe(true);
+    expect(requestChange()?.ok).toBe(true);
   });
 
   it("does not let an uninformed removed member disrupt the leader (leader stickiness)", () => {

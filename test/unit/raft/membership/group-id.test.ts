@@ -27,10 +27,10 @@ function membershipEntry(index: number, term: number, membership: Membership) {
 describe("the group id", () => {
   it("is 16 random bytes in hex", () => {
     const random = seededRandom("ids");
-    const drawn = Array.from({ length: 20 }, () => generateGroupId(random));
-    for (const id of drawn) expect(id).toMatch(/^[0-9a-f]{32}$/);
-    expect(new Set(drawn).size).toBe(20);
-    expect(generateGroupId(seededRandom("ids"))).toBe(drawn[0]);
+    const ids = Array.from({ length: 20 }, () => generateGroupId(random));
+    for (const id of ids) expect(id).toMatch(/^[0-9a-f]{32}$/);
+    expect(new Set(ids).size).toBe(20);
+    expect(generateGroupId(seededRandom("ids"))).toBe(ids[0]);
   });
 
   it("is encoded with the membership, optional in older encodings, and validated", () => {
@@ -45,8 +45,8 @@ describe("the group id", () => {
   it("is in a group's first entry and in every later membership", () => {
     const cluster = new CoreCluster(3);
     cluster.elect(1);
-    const founding = decodeMembershipEntry(cluster.core(1).log.entries[0]?.payload ?? new Uint8Array(0));
-    expect(founding).toMatchObject({ voters: three.voters, contacts: {} });
+    const bootstrap = decodeMembershipEntry(cluster.core(1).log.entries[0]?.payload ?? new Uint8Array(0));
+    expect(bootstrap).toMatchObject({ voters: three.voters, contacts: {} });
     cluster.join(4);
     const contact = { raftAddress: "m4", apiAddress: "" };
     cluster.input(1, {
@@ -54,24 +54,24 @@ describe("the group id", () => {
       change: { kind: "add-learner", id: memberId(4), contact },
     });
     cluster.settle();
-    expect(cluster.core(1).membership).toMatchObject({ learners: ["m4"], groupId: founding?.groupId });
+    expect(cluster.core(1).membership).toMatchObject({ learners: ["m4"], groupId: bootstrap?.groupId });
     cluster.crash(1);
     cluster.elect(2);
     expect(cluster.core(2).log.entries.at(-1)?.payload).toHaveLength(0);
-    expect(groupIdOf(cluster.core(2))).toBe(founding?.groupId);
+    expect(groupIdOf(cluster.core(2))).toBe(bootstrap?.groupId);
   });
 
   it("is enforced by the first leader only once it is durable there", () => {
     const core = new SingleCore({ membership: three });
     core.becomeLeader();
     expect(groupIdOf(core.state)).toMatch(/^[0-9a-f]{32}$/);
-    const hasty = new SingleCore({ membership: votersOnly([memberId(1)]) });
-    hasty.stepWithoutPersisting({ kind: "tick" });
-    hasty.persist();
-    expect(hasty.state.role.kind).toBe("leader");
-    expect(groupIdOf(hasty.state)).toBeNull();
-    hasty.persist();
-    expect(groupIdOf(hasty.state)).not.toBeNull();
+    const soleVoter = new SingleCore({ membership: votersOnly([memberId(1)]) });
+    soleVoter.stepWithoutPersisting({ kind: "tick" });
+    soleVoter.persist();
+    expect(soleVoter.state.role.kind).toBe("leader");
+    expect(groupIdOf(soleVoter.state)).toBeNull();
+    soleVoter.persist();
+    expect(groupIdOf(soleVoter.state)).not.toBeNull();
   });
 
   it("is written without the initial members' addresses, which the first membership change adds", () => {
@@ -88,8 +88,8 @@ describe("the group id", () => {
   });
 
   it("survives a restart and a snapshot", () => {
-    const founding = membershipEntry(1, 1, { ...three, groupId: ONE });
-    const restarted = new SingleCore({ term: 1, membership: three, entries: [founding, entry(2, 1, "a")] });
+    const bootstrap = membershipEntry(1, 1, { ...three, groupId: ONE });
+    const restarted = new SingleCore({ term: 1, membership: three, entries: [bootstrap, entry(2, 1, "a")] });
     expect(groupIdOf(restarted.state)).toBe(ONE);
     const snapshot = { index: asIndex(9), term: asTerm(1), membership: { ...three, groupId: TWO } };
     expect(groupIdOf(new SingleCore({ term: 1, membership: three, snapshot }).state)).toBe(TWO);
@@ -103,14 +103,14 @@ describe("the group id", () => {
   });
 
   it("is taken from the group file during repair, and blocks bootstrap", () => {
-    const damaged = new SingleCore({ membership: three, amnesiac: true, groupId: TWO });
-    expect(groupIdOf(damaged.state)).toBe(TWO);
-    damaged.tick(100);
-    expect(damaged.state.role.kind).toBe("follower");
-    expect(damaged.state.term).toBe(0);
+    const repairing = new SingleCore({ membership: three, amnesiac: true, groupId: TWO });
+    expect(groupIdOf(repairing.state)).toBe(TWO);
+    repairing.tick(100);
+    expect(repairing.state.role.kind).toBe("follower");
+    expect(repairing.state.term).toBe(0);
     const entries = [membershipEntry(1, 1, { ...three, groupId: ONE }), entry(2, 1, "a")];
     const recovered = new SingleCore({ term: 1, membership: three, entries, groupId: TWO });
-    recovered.state.healing = { ...damaged.state.healing } as never;
+    recovered.state.healing = { ...repairing.state.healing } as never;
     expect(groupIdOf(recovered.state)).toBe(TWO);
     recovered.state.healing = null;
     expect(groupIdOf(recovered.state)).toBe(ONE);
@@ -151,9 +151,9 @@ describe("the group id", () => {
 describe("a sole initial member", () => {
   it("campaigns immediately, unless it has heard from a leader, even one without a group id", () => {
     const alone = { membership: votersOnly([memberId(1)]), amnesiac: true };
-    const founder = new SingleCore(alone);
-    founder.tick();
-    expect(founder.state.role.kind).toBe("leader");
+    const initialMember = new SingleCore(alone);
+    initialMember.tick();
+    expect(initialMember.state.role.kind).toBe("leader");
     const wiped = new SingleCore(alone);
     wiped.receive(heartbeat(2, 3));
     wiped.tick(100);
@@ -168,10 +168,10 @@ describe("a sole initial member", () => {
     expect(ofKind(wiped.receive(vote(2, 4, [9, 3])), "vote-reply")[0]?.granted).toBe(true);
     wiped.tick(100);
     expect(wiped.state.role.kind).toBe("follower");
-    const founder = new SingleCore({ membership: votersOnly([memberId(1)]), amnesiac: true });
-    founder.receive(vote(2, 4, [0, 0]));
-    founder.tick(100);
-    expect(founder.state.role.kind).toBe("leader");
+    const initialMember = new SingleCore({ membership: votersOnly([memberId(1)]), amnesiac: true });
+    initialMember.receive(vote(2, 4, [0, 0]));
+    initialMember.tick(100);
+    expect(initialMember.state.role.kind).toBe("leader");
   });
 });
 
@@ -208,7 +208,7 @@ describe("a group that predates ids", () => {
  * Runs in virtual time.
  * @returns true if the change succeeded
  */
-async function changed(cluster: NodeCluster, request: MembershipChange): Promise<boolean> {
+async function tryChange(cluster: NodeCluster, request: MembershipChange): Promise<boolean> {
   let outcome: boolean | undefined;
   const settle = (value: boolean) => () => {
     outcome = value;
@@ -225,8 +225,8 @@ async function grown(): Promise<NodeCluster> {
   for (const number of [2, 3]) {
     cluster.join(number);
     const id = memberId(number);
-    await changed(cluster, { kind: "add-learner", id, contact: { raftAddress: id, apiAddress: "" } });
-    while (!(await changed(cluster, { kind: "promote", id }))) await cluster.clock.advance(20);
+    await tryChange(cluster, { kind: "add-learner", id, contact: { raftAddress: id, apiAddress: "" } });
+    while (!(await tryChange(cluster, { kind: "promote", id }))) await cluster.clock.advance(20);
   }
   cluster.propose("old");
   await cluster.clock.until(() => cluster.hosts.every(({ machine }) => machine.texts.includes("old")));
@@ -255,14 +255,14 @@ describe("a member that has lost its log", () => {
     two.storage.hardState = { ...two.storage.hardState, healing: true };
     cluster.restart(two);
     const contact = { raftAddress: two.id, apiAddress: "" };
-    await changed(cluster, { kind: "add-learner", id: two.id, contact });
+    await tryChange(cluster, { kind: "add-learner", id: two.id, contact });
     one.node.propose(new TextEncoder().encode("new"));
     await cluster.clock.advance(10 * RECONNECT_MS_MAX);
     expect(two.node.status().groupId).toBe(old);
     expect(one.node.status().groupId).not.toBe(old);
     expect(two.machine.texts).toEqual([]);
-    const met = cluster.errors.filter(({ event }) => event === "raft.other-cluster");
-    expect(met.map(({ facts }) => facts?.ours)).toContain(old);
+    const mismatches = cluster.errors.filter(({ event }) => event === "raft.other-cluster");
+    expect(mismatches.map(({ fields }) => fields?.ours)).toContain(old);
   });
 
   it("is repaired by its group", async () => {
@@ -318,15 +318,15 @@ describe("an initial member that is wiped after its cluster has grown", () => {
     expect(groups([two, three])).toEqual([old, old]);
     expect(one.node.status().groupId).not.toBe(old);
     expect([one, two, three].map(({ fatal }) => fatal)).toEqual([null, null, null]);
-    const reasons = cluster.errors.map(({ event, facts }) => `${event}: ${facts?.reason}`);
+    const reasons = cluster.errors.map(({ event, fields }) => `${event}: ${fields?.reason}`);
     const advice = "stop it, empty its data directory and start it with --join under a new name";
-    for (const [who, what] of [
+    for (const [member, prefix] of [
       ["m2", "refused: this data directory belongs to another cluster"],
       ["m1", "refused: the data directory of m1 (m1) belongs to another cluster"],
     ])
       expect(
-        reasons.filter((each) => each.includes(`${what}`) && each.includes(advice)).length,
-        who,
+        reasons.filter((each) => each.includes(`${prefix}`) && each.includes(advice)).length,
+        member,
       ).toBeGreaterThan(0);
     const leader = [two, three].find(({ node }) => node.status().ready);
     expect(leader?.node.propose(new TextEncoder().encode("later"))).toMatchObject({ ok: true });
@@ -343,6 +343,6 @@ describe("an initial member that is wiped after its cluster has grown", () => {
     await cluster.clock.until(() => one.node.status().ready);
     cluster.network.heal();
     await cluster.clock.advance(60 * RECONNECT_MS_MAX);
-    expect(cluster.errors.map(({ facts }) => facts?.member).sort()).toEqual(["m1", "m1", "m2", "m3"]);
+    expect(cluster.errors.map(({ fields }) => fields?.member).sort()).toEqual(["m1", "m1", "m2", "m3"]);
   });
 });

@@ -7,12 +7,12 @@ import type { Membership } from "../../../../src/raft/types.ts";
 import { fc } from "../../../support/seeded.ts";
 import { memberId } from "../support/core-cluster.ts";
 
-const some = (min: number): fc.Arbitrary<MemberId[]> =>
+const memberIds = (min: number): fc.Arbitrary<MemberId[]> =>
   fc.uniqueArray(fc.integer({ min: 1, max: 8 }).map(memberId), { minLength: min, maxLength: 7 });
 const membership: fc.Arbitrary<Membership> = fc.record({
-  voters: some(1),
-  outgoing: fc.oneof(fc.constant([]), some(1)),
-  learners: some(0),
+  voters: memberIds(1),
+  outgoing: fc.oneof(fc.constant([]), memberIds(1)),
+  learners: memberIds(0),
   contacts: fc.constant({}),
 });
 const reached = fc.dictionary(fc.integer({ min: 1, max: 8 }).map(memberId), fc.nat(6));

@@ -11,23 +11,23 @@ const after = votersOnly([1, 2].map(memberId));
 const promote: MembershipChange = { kind: "promote", id: memberId(2) };
 
 it("a membership that the leader appends on its own does not resolve a change that has not started", async () => {
-  const handed: MembershipChange[] = [];
-  const changing = new PendingMembershipChange((change) => void handed.push(change));
-  const outcome = changing.add(promote);
-  changing.settle(before);
+  const submitted: MembershipChange[] = [];
+  const pending = new PendingMembershipChange((change) => void submitted.push(change));
+  const outcome = pending.add(promote);
+  pending.settle(before);
   await Promise.resolve();
-  expect(handed).toEqual([promote]);
-  changing.onOutcome({ ok: true, index: asIndex(5) });
-  changing.settle(after);
+  expect(submitted).toEqual([promote]);
+  pending.onOutcome({ ok: true, index: asIndex(5) });
+  pending.settle(after);
   expect(await outcome).toEqual(after);
 });
 
 it("a rejected change is no longer pending", async () => {
-  const changing = new PendingMembershipChange(() =>
-    changing.onOutcome({ ok: false, reason: "not-caught-up" }),
+  const pending = new PendingMembershipChange(() =>
+    pending.onOutcome({ ok: false, reason: "not-caught-up" }),
   );
-  await expect(changing.add(promote)).rejects.toMatchObject({ reason: "not-caught-up" });
-  const again = changing.add(promote);
-  await expect(changing.add(promote)).rejects.toMatchObject({ reason: "busy" });
+  await expect(pending.add(promote)).rejects.toMatchObject({ reason: "not-caught-up" });
+  const again = pending.add(promote);
+  await expect(pending.add(promote)).rejects.toMatchObject({ reason: "busy" });
   await expect(again).rejects.toMatchObject({ reason: "not-caught-up" });
 });

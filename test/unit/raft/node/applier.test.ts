@@ -14,7 +14,7 @@ function rig(costMs = 0) {
   const calls: number[][] = [];
   const failures: unknown[] = [];
   let isBroken = false;
-  const breakIt = (): void => {
+  const injectFailure = (): void => {
     isBroken = true;
   };
   const applier = new Applier(asIndex(0), {
@@ -27,7 +27,7 @@ function rig(costMs = 0) {
     onApplied: () => undefined,
     onFailure: (error) => failures.push(error),
   });
-  return { clock, applier, calls, failures, breakIt };
+  return { clock, applier, calls, failures, injectFailure };
 }
 
 function bound(clock: VirtualClock) {
@@ -57,10 +57,10 @@ test("applies a few entries immediately, and a backlog in slices", async () => {
   applier.push(entries(4, last - 1));
   applier.push(entries(last, last));
   expect(applier.applied()).toBe(3 + APPLY_ENTRIES_MAX);
-  let turns = 0;
-  clock.after(0, () => turns++);
+  let otherTicks = 0;
+  clock.after(0, () => otherTicks++);
   await clock.advance(10);
-  expect(turns).toBe(1);
+  expect(otherTicks).toBe(1);
   expect(applier.applied()).toBe(last);
   expect(calls.flat()).toEqual(upTo(last));
 });
@@ -89,7 +89,7 @@ test("a restore drops the queued entries that it covers, and the rest follow it"
 test("reports an error in a deferred slice, and applies nothing after stop", async () => {
   const broken = rig();
   broken.applier.push(entries(1, 2 * APPLY_ENTRIES_MAX));
-  broken.breakIt();
+  broken.injectFailure();
   await broken.clock.advance(10);
   expect(broken.failures).toHaveLength(1);
   const stopped = rig();

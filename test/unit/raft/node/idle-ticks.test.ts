@@ -25,8 +25,8 @@ function contentOf({ random: _, ...state }: RaftState): Omit<RaftState, "random"
 }
 
 /** @returns the number of ticks skipped */
-function compare(core: RaftState, most: number): number {
-  const count = Math.min(most, idleTicks(core));
+function compare(core: RaftState, countMax: number): number {
+  const count = Math.min(countMax, idleTicks(core));
   const ticked = copyOf(core);
   const skipped = copyOf(core);
   for (let i = 0; i < count; i++) expect(step(ticked, { kind: "tick" })).toEqual(emptyOutput());
@@ -82,7 +82,7 @@ describe("idle ticks", () => {
     ["alone", 1],
   ])("also apply to an initial member whose bootstrap is blocked: %s", (_, members) => {
     const core = new SingleCore({ amnesiac: true, members });
-    core.step({ kind: "existing-group", by: memberId(2) });
+    core.step({ kind: "existing-group", peer: memberId(2) });
     core.timeOut();
     expect(core.state.role.kind).toBe("follower");
     expect(idleTicks(core.state)).toBeGreaterThanOrEqual(core.state.tuning.electionMinTicks - 1);

@@ -5,13 +5,13 @@ import type { Membership, MembershipChange } from "../../../../src/raft/types.ts
 import { memberId } from "../support/core-cluster.ts";
 import { NodeCluster } from "../support/node-cluster.ts";
 
-async function started(size = 3, options: ConstructorParameters<typeof NodeCluster>[1] = {}) {
+async function startCluster(size = 3, options: ConstructorParameters<typeof NodeCluster>[1] = {}) {
   const cluster = new NodeCluster(size, options);
   await cluster.start();
   return cluster;
 }
 
-function addition(number: number): MembershipChange {
+function addLearner(number: number): MembershipChange {
   const id = memberId(number);
   return { kind: "add-learner", id, contact: { raftAddress: id, apiAddress: `api ${id}` } };
 }
@@ -62,13 +62,13 @@ function host(cluster: NodeCluster, number: number) {
 
 describe("a member that joins", () => {
   it("catches up without knowing any peer, then votes and counts toward the quorum", async () => {
-    const cluster = await started();
+    const cluster = await startCluster();
     await commit(cluster, "before", [1, 2, 3]);
     const four = cluster.join(4);
     await cluster.clock.advance(3000);
     expect([four.node.status().role, four.machine.texts]).toEqual(["follower", []]);
-    const learning = await change(cluster, addition(4));
-    expect(learning.learners).toEqual(["m4"]);
+    const withLearner = await change(cluster, addLearner(4));
+    expect(withLearner.learners).toEqual(["m4"]);
     await commit(cluster, "learnt", [1, 2, 3, 4]);
     expect(four.machine.texts).toEqual(["before", "learnt"]);
     const grown = await promote(cluster, 4);
@@ -87,18 +87,18 @@ describe("a member that joins", () => {
   });
 
   it("joins by snapshot if the log is compacted, and across a leader change", async () => {
-    const cluster = await started(3, { tuning: { trailingEntriesMax: 2, snapshotChunkBytes: 16 } });
+    const cluster = await startCluster(3, { tuning: { trailingEntriesMax: 2, snapshotChunkBytes: 16 } });
     for (let i = 0; i < 20; i++) await commit(cluster, `e${i}`, [1, 2, 3]);
     for (const { node, machine } of cluster.hosts)
       void node.saveSnapshot(node.status().applied, machine.image());
     await cluster.clock.advance(50);
     const four = cluster.join(4);
-    void cluster.leader().node.changeMembership(addition(4));
+    void cluster.leader().node.changeMembership(addLearner(4));
     await cluster.clock.advance(10);
     cluster.kill(cluster.leader());
     await cluster.clock.until(() => cluster.readyLeader() !== undefined);
     if (!cluster.leader().node.status().membership.learners.includes(memberId(4)))
-      await change(cluster, addition(4));
+      await change(cluster, addLearner(4));
     await commit(cluster, "last", [4]);
     expect([four.machine.restores.length, four.machine.texts.length]).toEqual([1, 21]);
   });
@@ -106,7 +106,7 @@ describe("a member that joins", () => {
 
 describe("a member that is removed", () => {
   it("learns of its removal and does not disrupt the cluster, even if it was the leader", async () => {
-    const cluster = await started(5);
+    const cluster = await startCluster(5);
     const old = cluster.leader();
     const number = Number(old.id.slice(1));
     const rest = [1, 2, 3, 4, 5].filter((each) => each !== number);
@@ -121,13 +121,13 @@ describe("a member that is removed", () => {
   });
 
   it("can be replaced by a member with a new name", async () => {
-    const cluster = await started();
+    const cluster = await startCluster();
     const [dead] = cluster.followers();
     if (dead === undefined) throw new Error("no follower");
     cluster.losePower(dead);
     await change(cluster, { kind: "remove", id: dead.id });
     cluster.join(4);
-    await change(cluster, addition(4));
+    await change(cluster, addLearner(4));
     await commit(cluster, "a learner has it", [4]);
     const now = await promote(cluster, 4);
     expect(now.voters).toHaveLength(3);
@@ -142,7 +142,7 @@ describe("a leader whose process is killed", () => {
   it("is replaced within tens of milliseconds, because its host refuses connections", async () => {
     const times: number[] = [];
     for (let seed = 1; seed <= 15; seed++) {
-      const cluster = await started(3, { seed });
+      const cluster = await startCluster(3, { seed });
       await cluster.clock.advance(500 + seed * 7);
       cluster.kill(cluster.leader());
       times.push(await cluster.clock.until(() => cluster.readyLeader() !== undefined));
@@ -154,7 +154,7 @@ describe("a leader whose process is killed", () => {
   });
 
   it("is replaced only after the election timeout if its host is unreachable", async () => {
-    const cluster = await started();
+    const cluster = await startCluster();
     await cluster.clock.advance(500);
     cluster.losePower(cluster.leader());
     const ms = await cluster.clock.until(() => cluster.readyLeader() !== undefined);
@@ -162,12 +162,12 @@ describe("a leader whose process is killed", () => {
   });
 
   it("is not deposed early if it was only partitioned", async () => {
-    const cluster = await started();
+    const cluster = await startCluster();
     await cluster.clock.advance(500);
     const leader = cluster.leader();
-    const [one] = cluster.followers();
-    if (one === undefined) throw new Error("no follower");
-    cluster.network.cut(leader.id, one.id);
+    const [follower] = cluster.followers();
+    if (follower === undefined) throw new Error("no follower");
+    cluster.network.cut(leader.id, follower.id);
     await cluster.clock.advance(100);
     cluster.network.heal();
     await cluster.clock.advance(2000);
@@ -177,7 +177,7 @@ describe("a leader whose process is killed", () => {
 });
 
 it("the common format rises when the last member is upgraded, and falls when an older learner joins", async () => {
-  const cluster = await started();
+  const cluster = await startCluster();
   const formats = () => cluster.hosts.map(({ node }) => node.status().commonFormat);
   cluster.format = 4;
   for (const number of [1, 2, 3]) {
@@ -190,7 +190,7 @@ it("the common format rises when the last member is upgraded, and falls when an 
   expect(formats()).toEqual([4, 4, 4]);
   cluster.format = undefined;
   cluster.join(4);
-  await change(cluster, addition(4));
+  await change(cluster, addLearner(4));
   await cluster.clock.advance(2000);
   expect(formats()).toEqual([3, 3, 3, 3]);
 });

@@ -5,7 +5,7 @@ import { type ProposeResult, type RaftStatus, ReadIndexError } from "../../../..
 import { bytes, text } from "../support/core-cluster.ts";
 import { NodeCluster } from "../support/node-cluster.ts";
 
-async function started(
+async function startCluster(
   size = 3,
   options: ConstructorParameters<typeof NodeCluster>[1] = {},
 ): Promise<NodeCluster> {
@@ -20,11 +20,11 @@ function allHave(cluster: NodeCluster, last: string): () => boolean {
 
 describe("a cluster of nodes", () => {
   it("applies the same entries on every member, each once and in order", async () => {
-    const cluster = await started();
+    const cluster = await startCluster();
     const texts = Array.from({ length: 500 }, (_, i) => `t${i}`);
-    for (const one of texts) {
-      cluster.propose(one);
-      if (one.endsWith("7")) await cluster.clock.advance(1);
+    for (const payload of texts) {
+      cluster.propose(payload);
+      if (payload.endsWith("7")) await cluster.clock.advance(1);
     }
     await cluster.clock.until(allHave(cluster, "t499"));
     for (const { machine } of cluster.hosts) {
@@ -34,7 +34,7 @@ describe("a cluster of nodes", () => {
   });
 
   it("returns the index at which each proposal then commits", async () => {
-    const cluster = await started();
+    const cluster = await startCluster();
     const index = cluster.propose("a", "b", "c");
     await cluster.clock.until(allHave(cluster, "c"));
     const entry = cluster.leader().node.readCommitted(index)[0];
@@ -42,7 +42,7 @@ describe("a cluster of nodes", () => {
   });
 
   it("batches the proposals of one tick into one append and one write", async () => {
-    const cluster = await started();
+    const cluster = await startCluster();
     const leader = cluster.leader();
     await cluster.clock.advance(100);
     const writes = leader.storage.appends;
@@ -53,7 +53,7 @@ describe("a cluster of nodes", () => {
   });
 
   it("pipelines writes, and batches more when the disk is slow", async () => {
-    const cluster = await started();
+    const cluster = await startCluster();
     const leader = cluster.leader();
     leader.storage.delayMs = 50;
     const writes = leader.storage.appends;
@@ -66,7 +66,7 @@ describe("a cluster of nodes", () => {
   });
 
   it("returns not-leader and the leader's id on a follower", async () => {
-    const cluster = await started();
+    const cluster = await startCluster();
     await cluster.clock.advance(100);
     const leader = cluster.leader();
     for (const { node } of cluster.followers()) {
@@ -76,13 +76,13 @@ describe("a cluster of nodes", () => {
   });
 
   it("is ready only once its own no-op is applied", async () => {
-    const cluster = await started();
+    const cluster = await startCluster();
     const roles = cluster.leader().machine.roles.filter(({ role }) => role === "leader");
     expect(roles.map(({ ready }) => ready)).toEqual([false, true]);
   });
 
   it("rejects proposals above the uncommitted bytes limit", async () => {
-    const cluster = await started(3, { tuning: { uncommittedBytesMax: 8500 } });
+    const cluster = await startCluster(3, { tuning: { uncommittedBytesMax: 8500 } });
     const leader = cluster.leader();
     for (const follower of cluster.followers()) cluster.network.cut(leader.id, follower.id);
     const results: ProposeResult[] = Array.from({ length: 30 }, () =>
@@ -97,7 +97,7 @@ describe("failover", () => {
   it("goes from SIGKILL of the leader to the first commit of the next one in 500 ms (median)", async () => {
     const times: number[] = [];
     for (let seed = 1; seed <= 31; seed++) {
-      const cluster = await started(3, { seed });
+      const cluster = await startCluster(3, { seed });
       await cluster.clock.advance(200 + seed * 7);
       cluster.kill(cluster.leader());
       times.push(await cluster.clock.until(() => cluster.readyLeader() !== undefined));
@@ -108,7 +108,7 @@ describe("failover", () => {
   });
 
   it("retains committed entries, and the old leader discards uncommitted ones", async () => {
-    const cluster = await started();
+    const cluster = await startCluster();
     cluster.propose("kept");
     await cluster.clock.until(allHave(cluster, "kept"));
     const old = cluster.leader();
@@ -124,7 +124,7 @@ describe("failover", () => {
   });
 
   it("drops batched proposals when leadership is lost", async () => {
-    const cluster = await started(3, { tuning: { storageStallMs: 60_000 } });
+    const cluster = await startCluster(3, { tuning: { storageStallMs: 60_000 } });
     const old = cluster.leader();
     old.storage.delayMs = 3000;
     cluster.isolate(old);
@@ -143,7 +143,7 @@ describe("failover", () => {
   });
 
   it("recovers all state after every member is killed and restarted", async () => {
-    const cluster = await started();
+    const cluster = await startCluster();
     cluster.propose("a", "b");
     await cluster.clock.until(allHave(cluster, "b"));
     for (const host of cluster.hosts) cluster.kill(host);
@@ -155,7 +155,7 @@ describe("failover", () => {
   });
 
   it("does not campaign after a process pause while the leader's messages are buffered", async () => {
-    const cluster = await started();
+    const cluster = await startCluster();
     const term = cluster.leader().node.status().term;
     await cluster.clock.advance(100);
     cluster.clock.pause(2000);
@@ -164,7 +164,7 @@ describe("failover", () => {
   });
 
   it("transfers leadership on a graceful stop, faster than an election timeout", async () => {
-    const cluster = await started();
+    const cluster = await startCluster();
     const old = cluster.leader();
     await cluster.clock.advance(100);
     old.up = false;
@@ -177,7 +177,7 @@ describe("failover", () => {
   });
 
   it("commits proposals made before a transfer, and rejects those made during it", async () => {
-    const cluster = await started();
+    const cluster = await startCluster();
     const old = cluster.leader();
     await cluster.clock.advance(100);
     cluster.propose("before");
@@ -192,7 +192,7 @@ describe("failover", () => {
 
 describe("reads", () => {
   it("resolve to an index that covers all committed entries, once it is applied", async () => {
-    const cluster = await started();
+    const cluster = await startCluster();
     const index = cluster.propose("a");
     await cluster.clock.until(allHave(cluster, "a"));
     const read = cluster.leader().node.readIndex();
@@ -201,7 +201,7 @@ describe("reads", () => {
   });
 
   it("share one heartbeat round when they arrive together", async () => {
-    const cluster = await started();
+    const cluster = await startCluster();
     await cluster.clock.advance(101);
     const frames = cluster.network.frames;
     const reads = Array.from({ length: 100 }, () => cluster.leader().node.readIndex());
@@ -211,7 +211,7 @@ describe("reads", () => {
   });
 
   it("are batched for the next round while one is in flight", async () => {
-    const cluster = await started();
+    const cluster = await startCluster();
     await cluster.clock.advance(101);
     const frames = cluster.network.frames;
     cluster.network.delayMs = 10;
@@ -226,7 +226,7 @@ describe("reads", () => {
   });
 
   it("fail on a partitioned leader", async () => {
-    const cluster = await started();
+    const cluster = await startCluster();
     const old = cluster.leader();
     cluster.isolate(old);
     const read = old.node.readIndex();
@@ -239,7 +239,7 @@ describe("reads", () => {
   });
 
   it("fail when the node stops", async () => {
-    const cluster = await started(1);
+    const cluster = await startCluster(1);
     const read = cluster.host(1).node.readIndex();
     const outcome = read.catch((error: ReadIndexError) => error.reason);
     void cluster.host(1).node.stop();
@@ -251,7 +251,7 @@ describe("reads", () => {
 describe("snapshots", () => {
   const tuning = { trailingEntriesMax: 2, laggardBytesMax: 0, snapshotChunkBytes: 16 };
 
-  async function compacted(cluster: NodeCluster): Promise<void> {
+  async function fillAndCompact(cluster: NodeCluster): Promise<void> {
     cluster.propose(...Array.from({ length: 20 }, (_, i) => `s${i}`));
     await cluster.clock.until(allHave(cluster, "s19"));
     for (const { up, node, machine } of cluster.hosts) {
@@ -261,83 +261,83 @@ describe("snapshots", () => {
   }
 
   it("are saved, and compact the log except for the trailing window", async () => {
-    const cluster = await started(3, { tuning });
-    await compacted(cluster);
+    const cluster = await startCluster(3, { tuning });
+    await fillAndCompact(cluster);
     const { storage, node } = cluster.leader();
     const { snapshot, last }: RaftStatus = node.status();
     expect(snapshot).toBe(last);
     expect(storage.snapshot()?.index).toBe(last);
-    expect(storage.firstKept).toBe(last - 1);
+    expect(storage.firstRetained).toBe(last - 1);
     expect(node.readCommitted(asIndex(last - 1)).length).toBe(2);
   });
 
   it("catch up a follower that needs compacted entries", async () => {
-    const cluster = await started(3, { tuning });
-    const [late] = cluster.followers();
-    if (late === undefined) throw new Error("no follower");
-    cluster.kill(late);
-    await compacted(cluster);
-    cluster.restart(late);
+    const cluster = await startCluster(3, { tuning });
+    const [laggard] = cluster.followers();
+    if (laggard === undefined) throw new Error("no follower");
+    cluster.kill(laggard);
+    await fillAndCompact(cluster);
+    cluster.restart(laggard);
     cluster.propose("after");
     await cluster.clock.until(allHave(cluster, "after"));
-    expect(late.machine.restores.length).toBe(1);
-    expect(late.machine.texts).toEqual(cluster.leader().machine.texts);
+    expect(laggard.machine.restores.length).toBe(1);
+    expect(laggard.machine.texts).toEqual(cluster.leader().machine.texts);
     const state = cluster
       .leader()
       .node.status()
-      .followers.find(({ id }) => id === late.id)?.state;
+      .followers.find(({ id }) => id === laggard.id)?.state;
     expect(state).toBe("replicate");
   });
 
   it("are sent again after the follower crashes in mid-transfer", async () => {
-    const cluster = await started(3, { tuning: { ...tuning, snapshotChunkBytes: 4 } });
-    const [late] = cluster.followers();
-    if (late === undefined) throw new Error("no follower");
-    cluster.kill(late);
-    await compacted(cluster);
-    cluster.restart(late);
+    const cluster = await startCluster(3, { tuning: { ...tuning, snapshotChunkBytes: 4 } });
+    const [laggard] = cluster.followers();
+    if (laggard === undefined) throw new Error("no follower");
+    cluster.kill(laggard);
+    await fillAndCompact(cluster);
+    cluster.restart(laggard);
     const mode = () =>
       cluster
         .leader()
         .node.status()
-        .followers.find(({ id }) => id === late.id)?.state;
+        .followers.find(({ id }) => id === laggard.id)?.state;
     await cluster.clock.until(() => mode() === "snapshot");
     await cluster.clock.advance(5);
-    expect(late.machine.restores).toEqual([]);
-    cluster.kill(late);
-    cluster.restart(late);
+    expect(laggard.machine.restores).toEqual([]);
+    cluster.kill(laggard);
+    cluster.restart(laggard);
     cluster.propose("after");
     await cluster.clock.until(allHave(cluster, "after"));
-    expect(late.machine.texts).toEqual(cluster.leader().machine.texts);
+    expect(laggard.machine.texts).toEqual(cluster.leader().machine.texts);
   });
 
   it("do not starve a slow follower if they are taken faster than they can be sent", async () => {
     const tuning = { trailingEntriesMax: 0, snapshotChunkBytes: 4, snapshotWindowChunks: 1 };
-    const cluster = await started(3, { tuning: { ...tuning, laggardSilentMs: 500 } });
-    const [late] = cluster.followers();
-    if (late === undefined) throw new Error("no follower");
-    cluster.kill(late);
+    const cluster = await startCluster(3, { tuning: { ...tuning, laggardSilentMs: 500 } });
+    const [laggard] = cluster.followers();
+    if (laggard === undefined) throw new Error("no follower");
+    cluster.kill(laggard);
     await cluster.clock.advance(600);
-    await compacted(cluster);
-    cluster.restart(late);
+    await fillAndCompact(cluster);
+    cluster.restart(laggard);
     const { node, machine } = cluster.leader();
-    for (let i = 0; i < 400 && late.machine.texts.length === 0; i++) {
+    for (let i = 0; i < 400 && laggard.machine.texts.length === 0; i++) {
       cluster.propose(`n${i}`);
       await cluster.clock.advance(20);
       void node.saveSnapshot(node.status().applied, machine.image());
     }
-    expect(late.machine.restores.length).toBe(1);
-    await cluster.clock.until(() => late.machine.texts.length === cluster.leader().machine.texts.length);
-    expect(late.machine.restores.length).toBe(1);
-    expect(late.machine.texts).toEqual(cluster.leader().machine.texts);
+    expect(laggard.machine.restores.length).toBe(1);
+    await cluster.clock.until(() => laggard.machine.texts.length === cluster.leader().machine.texts.length);
+    expect(laggard.machine.restores.length).toBe(1);
+    expect(laggard.machine.texts).toEqual(cluster.leader().machine.texts);
   });
 
   it("compact entries that a live follower lacks once they exceed the byte limit", async () => {
     for (const laggardBytesMax of [0, 1_000_000]) {
-      const cluster = await started(3, { tuning: { trailingEntriesMax: 0, laggardBytesMax } });
-      const [late] = cluster.followers();
-      if (late === undefined) throw new Error("no follower");
-      late.storage.hung = true;
+      const cluster = await startCluster(3, { tuning: { trailingEntriesMax: 0, laggardBytesMax } });
+      const [laggard] = cluster.followers();
+      if (laggard === undefined) throw new Error("no follower");
+      laggard.storage.hung = true;
       cluster.propose("a", "b");
       await cluster.clock.advance(100);
       const { node, machine } = cluster.leader();
@@ -348,8 +348,8 @@ describe("snapshots", () => {
   });
 
   it("restore the state machine at startup, before the later entries", async () => {
-    const cluster = await started(3, { tuning });
-    await compacted(cluster);
+    const cluster = await startCluster(3, { tuning });
+    await fillAndCompact(cluster);
     cluster.propose("after");
     await cluster.clock.until(allHave(cluster, "after"));
     for (const host of cluster.hosts) cluster.kill(host);
@@ -363,8 +363,8 @@ describe("snapshots", () => {
   });
 
   it("can be read back with the entries after them", async () => {
-    const cluster = await started(3, { tuning });
-    await compacted(cluster);
+    const cluster = await startCluster(3, { tuning });
+    await fillAndCompact(cluster);
     cluster.propose("after");
     await cluster.clock.until(allHave(cluster, "after"));
     const { node } = cluster.leader();
@@ -382,30 +382,30 @@ describe("snapshots", () => {
 
 describe("a crash between a received snapshot and the reset of the log", () => {
   it("leaves a stale log, which is reset at startup", async () => {
-    const cluster = await started(3, { tuning: { trailingEntriesMax: 0, laggardBytesMax: 0 } });
-    const [late] = cluster.followers();
-    if (late === undefined) throw new Error("no follower");
+    const cluster = await startCluster(3, { tuning: { trailingEntriesMax: 0, laggardBytesMax: 0 } });
+    const [laggard] = cluster.followers();
+    if (laggard === undefined) throw new Error("no follower");
     cluster.propose(...Array.from({ length: 20 }, (_, i) => `s${i}`));
     await cluster.clock.until(allHave(cluster, "s19"));
-    const old = late.storage.entries.slice(0, 3);
-    void late.node.saveSnapshot(late.node.status().applied, late.machine.image());
+    const old = laggard.storage.entries.slice(0, 3);
+    void laggard.node.saveSnapshot(laggard.node.status().applied, laggard.machine.image());
     await cluster.clock.advance(20);
-    cluster.kill(late);
-    late.storage.entries = old;
-    cluster.restart(late);
+    cluster.kill(laggard);
+    laggard.storage.entries = old;
+    cluster.restart(laggard);
     cluster.propose("after");
     await cluster.clock.until(allHave(cluster, "after"));
-    expect(late.fatal).toBeNull();
-    expect(late.machine.texts).toEqual(cluster.leader().machine.texts);
+    expect(laggard.fatal).toBeNull();
+    expect(laggard.machine.texts).toEqual(cluster.leader().machine.texts);
     await cluster.clock.advance(20);
-    expect(late.storage.entries.map(({ payload }) => text(payload))).toContain("after");
-    expect(late.storage.entries[0]?.index).toBe((late.storage.snapshot()?.index ?? 0) + 1);
+    expect(laggard.storage.entries.map(({ payload }) => text(payload))).toContain("after");
+    expect(laggard.storage.entries[0]?.index).toBe((laggard.storage.snapshot()?.index ?? 0) + 1);
   });
 });
 
 describe("failing storage", () => {
   it("stops the node permanently", async () => {
-    const cluster = await started();
+    const cluster = await startCluster();
     const leader = cluster.leader();
     leader.storage.broken = true;
     cluster.propose("x");
@@ -420,7 +420,7 @@ describe("failing storage", () => {
   });
 
   it("makes the leader step down and stay down if it stalls", async () => {
-    const cluster = await started(3, { tuning: { storageStallMs: 800 } });
+    const cluster = await startCluster(3, { tuning: { storageStallMs: 800 } });
     const old = cluster.leader();
     old.storage.hung = true;
     cluster.propose("x");
@@ -434,7 +434,7 @@ describe("failing storage", () => {
 
 describe("a cluster of one", () => {
   it("commits after its own write", async () => {
-    const cluster = await started(1);
+    const cluster = await startCluster(1);
     cluster.propose("alone");
     await cluster.clock.until(allHave(cluster, "alone"));
     const read = cluster.host(1).node.readIndex();
@@ -445,12 +445,12 @@ describe("a cluster of one", () => {
 
 describe("connections", () => {
   it("are redialed as soon as the peer connects, without waiting for the backoff", async () => {
-    const cluster = await started();
-    const [late] = cluster.followers();
-    if (late === undefined) throw new Error("no follower");
-    cluster.kill(late);
+    const cluster = await startCluster();
+    const [laggard] = cluster.followers();
+    if (laggard === undefined) throw new Error("no follower");
+    cluster.kill(laggard);
     await cluster.clock.advance(10_000);
-    cluster.restart(late);
+    cluster.restart(laggard);
     cluster.propose("again");
     expect(await cluster.clock.until(allHave(cluster, "again"))).toBeLessThan(100);
   });
@@ -458,7 +458,7 @@ describe("connections", () => {
 
 describe("unknown peers", () => {
   it("are disconnected and logged", async () => {
-    const cluster = await started();
+    const cluster = await startCluster();
     for (const frame of [bytes("GET / HTTP/1.1\r\n"), new Uint8Array(0), new Uint8Array(9)]) {
       let closed = false;
       const connection = cluster.network.host("unknown").dial("m1", {

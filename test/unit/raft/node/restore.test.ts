@@ -44,7 +44,7 @@ async function follower() {
     },
   });
   await node.start();
-  const speak = async (from: MemberId) => {
+  const connectAs = async (from: MemberId) => {
     const connection = network.host(from).dial("m1", { onFrame: () => undefined, onClose: () => undefined });
     await clock.advance(5);
     connection.send(
@@ -58,8 +58,8 @@ async function follower() {
     machine,
     node,
     fatal: () => fatal,
-    two: await speak(memberId(2)),
-    three: await speak(memberId(3)),
+    two: await connectAs(memberId(2)),
+    three: await connectAs(memberId(3)),
   };
 }
 

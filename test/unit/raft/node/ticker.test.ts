@@ -11,7 +11,7 @@ const TICK_MS = 10;
 /** A core for which all but every `period`-th tick are idle. */
 function rig(period: number) {
   const clock = new VirtualClock();
-  const seen = { ticks: 0, looks: 0, skipped: 0, wakes: 0, elapsed: 0 };
+  const seen = { ticks: 0, activeTicks: 0, skipped: 0, wakes: 0, elapsed: 0 };
   const counted = {
     wallMs: () => clock.wallMs(),
     monotonicMs: () => clock.monotonicMs(),
@@ -31,7 +31,7 @@ function rig(period: number) {
     },
     onTick: () => {
       seen.ticks++;
-      seen.looks++;
+      seen.activeTicks++;
       seen.elapsed = 0;
     },
     onSkipped: () => {
@@ -71,14 +71,14 @@ describe("a ticker", () => {
     const { clock, ticker, seen } = rig(20);
     ticker.start();
     await clock.advance(1_000 * TICK_MS);
-    expect(seen).toMatchObject({ ticks: 1_000, looks: 50, wakes: 50, skipped: 0 });
+    expect(seen).toMatchObject({ ticks: 1_000, activeTicks: 50, wakes: 50, skipped: 0 });
   });
 
   it("wakes on every tick if none is idle", async () => {
     const { clock, ticker, seen } = rig(1);
     ticker.start();
     await clock.advance(100 * TICK_MS);
-    expect(seen).toMatchObject({ ticks: 100, looks: 100, wakes: 100 });
+    expect(seen).toMatchObject({ ticks: 100, activeTicks: 100, wakes: 100 });
   });
 
   it("delivers idle ticks before an input, and keeps sleeping if the deadline moves", async () => {
@@ -91,7 +91,7 @@ describe("a ticker", () => {
       seen.elapsed = 0;
       ticker.schedule();
     }
-    expect(seen.looks).toBe(0);
+    expect(seen.activeTicks).toBe(0);
     expect(seen.wakes).toBeLessThanOrEqual(100);
   });
 
@@ -100,9 +100,9 @@ describe("a ticker", () => {
     ticker.start();
     clock.pause(22 * TICK_MS);
     ticker.advanceIdle();
-    expect(seen).toMatchObject({ ticks: 19, looks: 0 });
+    expect(seen).toMatchObject({ ticks: 19, activeTicks: 0 });
     await clock.advance(0);
-    expect(seen).toMatchObject({ ticks: 22, looks: 1, skipped: 0 });
+    expect(seen).toMatchObject({ ticks: 22, activeTicks: 1, skipped: 0 });
   });
 
   it("wakes earlier when the deadline becomes earlier", async () => {
@@ -113,7 +113,7 @@ describe("a ticker", () => {
     seen.elapsed = 19;
     ticker.schedule();
     await clock.advance(TICK_MS);
-    expect(seen).toMatchObject({ ticks: 4, looks: 1 });
+    expect(seen).toMatchObject({ ticks: 4, activeTicks: 1 });
   });
 
   it("replays only a few ticks after a process pause, and reports the pause", async () => {
@@ -123,10 +123,10 @@ describe("a ticker", () => {
     ticker.advanceIdle();
     expect(seen.ticks).toBe(0);
     await clock.advance(0);
-    expect(seen).toMatchObject({ ticks: CATCH_UP_TICKS_MAX, looks: 0, skipped: 1 });
+    expect(seen).toMatchObject({ ticks: CATCH_UP_TICKS_MAX, activeTicks: 0, skipped: 1 });
     await clock.advance(20 * TICK_MS);
     ticker.advanceIdle();
-    expect(seen).toMatchObject({ ticks: CATCH_UP_TICKS_MAX + 20, looks: 1, skipped: 1 });
+    expect(seen).toMatchObject({ ticks: CATCH_UP_TICKS_MAX + 20, activeTicks: 1, skipped: 1 });
   });
 
   it("delivers the tick it woke for despite floating-point rounding", () => {
@@ -134,14 +134,14 @@ describe("a ticker", () => {
       const clock = new SteppedClock(start);
       const seen = { ticks: 0, wakes: 0 };
       const onTick = (): void => void seen.ticks++;
-      const nothing = (): void => undefined;
+      const noop = (): void => undefined;
       new Ticker({
         clock,
         tickMs: TICK_MS,
         idleTicks: () => 0,
-        onIdle: nothing,
+        onIdle: noop,
         onTick,
-        onSkipped: nothing,
+        onSkipped: noop,
       }).start();
       for (; seen.wakes < 50; seen.wakes++) clock.wake();
       expect(seen).toEqual({ ticks: 50, wakes: 50 });

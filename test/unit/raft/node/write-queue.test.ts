@@ -24,7 +24,7 @@ function harness() {
     append: (batch: { entries?: readonly { index: number }[] }) =>
       call(`append ${batch.entries?.[0]?.index}`),
     resetTo: () => call("reset"),
-    compact: (firstKept: number) => call(`compact ${firstKept}`),
+    compact: (firstRetained: number) => call(`compact ${firstRetained}`),
   });
   const persisted: number[] = [];
   const failures: unknown[] = [];
@@ -55,19 +55,19 @@ const meta = {
 describe("the write queue", () => {
   it("signals when a log reset has finished", async () => {
     const { calls, names, queue } = harness();
-    let isReplaced = false;
+    let isReset = false;
     queue.issue(write(1, 1));
     queue.issue(write(2, 10, meta));
     void queue.waitForReset().then(() => {
-      isReplaced = true;
+      isReset = true;
     });
     calls[0]?.resolve();
     await settled();
     expect(names()).toEqual(["append 1", "reset"]);
-    expect(isReplaced).toBe(false);
+    expect(isReset).toBe(false);
     calls[1]?.resolve();
     await settled();
-    expect(isReplaced).toBe(true);
+    expect(isReset).toBe(true);
   });
 
   it("issues writes without waiting, and reports completions in order", async () => {

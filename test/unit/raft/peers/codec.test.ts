@@ -244,8 +244,8 @@ describe("the handshake", () => {
   const groupId = asId<GroupId>("0123456789abcdef0123456789abcdef");
 
   it("carries the sender's name, address and group id, even for an unknown member", () => {
-    for (const greeting of [good, { ...good, from: memberId(9) }, { ...good, groupId }])
-      expect(parseHandshake(encodeHandshake(greeting), expected)).toEqual({ ok: true, value: greeting });
+    for (const handshake of [good, { ...good, from: memberId(9) }, { ...good, groupId }])
+      expect(parseHandshake(encodeHandshake(handshake), expected)).toEqual({ ok: true, value: handshake });
   });
 
   it.each([
@@ -253,16 +253,16 @@ describe("the handshake", () => {
     ["a peer with our own name", { ...good, from: memberId(1) }, /this member's name/],
     ["a handshake meant for another member", { ...good, to: memberId(2) }, /meant for/],
     ["an invalid group id", { ...good, groupId: asId<GroupId>("0123") }, /malformed/],
-  ])("rejects %s", (_, greeting, reason) => {
-    const refused = parseHandshake(encodeHandshake(greeting), expected);
-    expect(refused.ok ? "" : refused.error).toMatch(reason);
+  ])("rejects %s", (_, handshake, reason) => {
+    const result = parseHandshake(encodeHandshake(handshake), expected);
+    expect(result.ok ? "" : result.error).toMatch(reason);
   });
 
   it("rejects another protocol version", () => {
     const frame = encodeHandshake(good);
     new DataView(frame.buffer).setUint32(5, 99);
-    const refused = parseHandshake(frame, expected);
-    expect(refused.ok ? "" : refused.error).toMatch(/version 99/);
+    const result = parseHandshake(frame, expected);
+    expect(result.ok ? "" : result.error).toMatch(/version 99/);
   });
 
   it("never throws on garbage", () => {

@@ -24,9 +24,9 @@ const GREEN = asId<GroupId>("2".repeat(32));
 
 interface TestPeer {
   readonly peers: Peers;
-  readonly got: Message[];
+  readonly received: Message[];
   readonly gone: MemberId[];
-  readonly founded: (MemberId | null)[];
+  readonly existingGroupPeers: (MemberId | null)[];
   readonly unreachable: MemberId[];
   die(): void;
 }
@@ -41,15 +41,15 @@ function harness() {
   async function startPeer(
     number: number,
     others: readonly number[],
-    answers = false,
+    responds = false,
     format = 3,
   ): Promise<TestPeer> {
     const self = memberId(number);
     const process = clock.ofProcess();
-    const made: Omit<TestPeer, "peers"> = {
-      got: [],
+    const recorded: Omit<TestPeer, "peers"> = {
+      received: [],
       gone: [],
-      founded: [],
+      existingGroupPeers: [],
       unreachable: [],
       die: process.die,
     };
@@ -65,39 +65,39 @@ function harness() {
       network: network.host(self),
       logger: {
         ...silentLogger,
-        warn: (_, facts) => warnings.push(String(facts?.reason)),
-        error: (_, facts) => errors.push(String(facts?.reason)),
+        warn: (_, fields) => warnings.push(String(fields?.reason)),
+        error: (_, fields) => errors.push(String(fields?.reason)),
       },
       validateMessage: () => null,
       onMessage: (message) => {
-        made.got.push(message);
-        if (answers && message.kind === "heartbeat")
+        recorded.received.push(message);
+        if (responds && message.kind === "heartbeat")
           peers.send(heartbeat(message.to, message.from, "-reply"));
       },
-      onUnreachable: (member) => made.unreachable.push(member),
-      onGone: (member) => made.gone.push(member),
+      onUnreachable: (member) => recorded.unreachable.push(member),
+      onGone: (member) => recorded.gone.push(member),
       onConnected: () => undefined,
-      onExistingGroup: (by) => made.founded.push(by),
+      onExistingGroup: (by) => recorded.existingGroupPeers.push(by),
     });
     peers.update(addresses(others));
     await peers.start();
     await clock.advance(20);
-    return { ...made, peers };
+    return { ...recorded, peers };
   }
 
-  function killed(number: number, startPeer: TestPeer): void {
-    startPeer.die();
+  function kill(number: number, peer: TestPeer): void {
+    peer.die();
     network.killProcess(memberId(number));
   }
 
-  async function chatter(from: TestPeer, self: number, to: number, ms: number): Promise<void> {
+  async function sendHeartbeats(from: TestPeer, self: number, to: number, ms: number): Promise<void> {
     for (let at = 0; at < ms; at += 50) {
       from.peers.send(heartbeat(memberId(self), memberId(to)));
       await clock.advance(50);
     }
   }
 
-  return { clock, network, warnings, errors, party: startPeer, killed, chatter };
+  return { clock, network, warnings, errors, startPeer: startPeer, kill, sendHeartbeats };
 }
 
 function addresses(numbers: readonly number[]) {
@@ -112,25 +112,25 @@ function heartbeat(from: MemberId, to: MemberId, reply: "" | "-reply" = ""): Mes
 }
 
 it("a non-member gets responses on its own connection and is never dialed", async () => {
-  const { clock, network, party: startPeer, chatter } = harness();
+  const { clock, network, startPeer, sendHeartbeats } = harness();
   const joining = await startPeer(4, [], true);
   const leader = await startPeer(1, [4], true);
-  await chatter(leader, 1, 4, 200);
+  await sendHeartbeats(leader, 1, 4, 200);
   await clock.advance(20);
-  expect(joining.got.length).toBeGreaterThan(0);
-  expect(leader.got.map(({ kind, from }) => `${kind} ${from}`)).toContain("heartbeat-reply m4");
+  expect(joining.received.length).toBeGreaterThan(0);
+  expect(leader.received.map(({ kind, from }) => `${kind} ${from}`)).toContain("heartbeat-reply m4");
   expect(network.count("m4", "m1")).toBe(0);
 });
 
 describe("an older-version peer that reads no responses on its own connection", () => {
-  async function call(to: number, harnessed: ReturnType<typeof harness>) {
-    const { clock, network } = harnessed;
-    const dialled: string[] = [];
+  async function connectAsOldVersion(to: number, env: ReturnType<typeof harness>) {
+    const { clock, network } = env;
+    const dialed: string[] = [];
     await network.host("old").listen("old", () => {
-      dialled.push("old");
+      dialed.push("old");
       return { onFrame: () => undefined, onClose: () => undefined };
     });
-    const names = {
+    const handshakeFields = {
       from: memberId(1),
       to: memberId(to),
       clusterName: CLUSTER,
@@ -139,48 +139,48 @@ describe("an older-version peer that reads no responses on its own connection", 
     };
     const connection = network.host("m1").dial(memberId(to), {
       onOpen: () => {
-        connection.send(encodeHandshake(names));
+        connection.send(encodeHandshake(handshakeFields));
         connection.send(encodeMessage(heartbeat(memberId(1), memberId(to))));
       },
       onFrame: () => undefined,
       onClose: () => undefined,
     });
     await clock.advance(50);
-    return dialled;
+    return dialed;
   }
 
   it("is dialed by a joining member without peers, until the link is idle", async () => {
-    const harnessed = harness();
-    const joining = await harnessed.party(4, [], true);
-    expect(await call(4, harnessed)).toEqual(["old"]);
-    expect(harnessed.network.count("m4", "old")).toBe(1);
-    await harnessed.clock.advance(2 * NON_MEMBER_IDLE_MS + 100);
-    expect(harnessed.network.count("m4", "old")).toBe(0);
+    const env = harness();
+    const joining = await env.startPeer(4, [], true);
+    expect(await connectAsOldVersion(4, env)).toEqual(["old"]);
+    expect(env.network.count("m4", "old")).toBe(1);
+    await env.clock.advance(2 * NON_MEMBER_IDLE_MS + 100);
+    expect(env.network.count("m4", "old")).toBe(0);
     await joining.peers.stop();
   });
 
   it("is not dialed at its claimed address by any other member", async () => {
-    const harnessed = harness();
-    const member = await harnessed.party(2, [3], true);
-    expect(await call(2, harnessed)).toEqual([]);
+    const env = harness();
+    const member = await env.startPeer(2, [3], true);
+    expect(await connectAsOldVersion(2, env)).toEqual([]);
     await member.peers.stop();
   });
 });
 
 it("a removed member still receives messages until its link is idle", async () => {
-  const { clock, network, party: startPeer } = harness();
+  const { clock, network, startPeer } = harness();
   const one = await startPeer(1, [2]);
   const two = await startPeer(2, [1]);
   one.peers.update(addresses([1]));
   one.peers.send(heartbeat(memberId(1), memberId(2)));
   await clock.advance(10);
-  expect(two.got).toHaveLength(1);
+  expect(two.received).toHaveLength(1);
   await clock.advance(2 * NON_MEMBER_IDLE_MS + 100);
   expect(network.count("m1", "m2")).toBe(0);
 });
 
 it("new members and changed addresses are dialed", async () => {
-  const { network, clock, party: startPeer } = harness();
+  const { network, clock, startPeer } = harness();
   const one = await startPeer(1, [2]);
   const two = await startPeer(2, [1]);
   one.peers.update([
@@ -206,15 +206,15 @@ it("new members and changed addresses are dialed", async () => {
 
 describe("groups", () => {
   it("members with different group ids reject each other, and each logs it once", async () => {
-    const { clock, errors, party: startPeer, chatter } = harness();
+    const { clock, errors, startPeer, sendHeartbeats } = harness();
     const one = await startPeer(1, [2]);
     const two = await startPeer(2, [1]);
     one.peers.setGroupId(BLUE);
     two.peers.setGroupId(GREEN);
     await clock.advance(20);
-    await chatter(one, 1, 2, 5000);
-    await chatter(two, 2, 1, 5000);
-    expect([one.got, two.got]).toEqual([[], []]);
+    await sendHeartbeats(one, 1, 2, 5000);
+    await sendHeartbeats(two, 2, 1, 5000);
+    expect([one.received, two.received]).toEqual([[], []]);
     expect(errors.sort()).toEqual([
       expect.stringContaining("m1 (m1) belongs to another cluster, 1111"),
       expect.stringContaining("m2 (m2) belongs to another cluster, 2222"),
@@ -222,27 +222,27 @@ describe("groups", () => {
   });
 
   it("a member without a group id is accepted until it gets a different one", async () => {
-    const { clock, network, party: startPeer, chatter } = harness();
+    const { clock, network, startPeer, sendHeartbeats } = harness();
     const one = await startPeer(1, [2]);
     const two = await startPeer(2, [1]);
     one.peers.setGroupId(BLUE);
-    await chatter(two, 2, 1, 100);
-    const heard = one.got.length;
-    expect([heard > 0, one.founded, two.founded]).toEqual([true, [], ["m1"]]);
+    await sendHeartbeats(two, 2, 1, 100);
+    const received = one.received.length;
+    expect([received > 0, one.existingGroupPeers, two.existingGroupPeers]).toEqual([true, [], ["m1"]]);
     two.peers.setGroupId(BLUE);
-    await chatter(two, 2, 1, 100);
-    expect([one.got.length > heard, one.founded]).toEqual([true, ["m2"]]);
+    await sendHeartbeats(two, 2, 1, 100);
+    expect([one.received.length > received, one.existingGroupPeers]).toEqual([true, ["m2"]]);
     expect([network.count("m1", "m2"), network.count("m2", "m1")]).toEqual([1, 1]);
     two.peers.setGroupId(GREEN);
     await clock.advance(20);
-    expect([one.founded, two.founded]).toEqual([
+    expect([one.existingGroupPeers, two.existingGroupPeers]).toEqual([
       ["m2", null],
       ["m1", null],
     ]);
   });
 
   it("a rejected non-member is notified of the mismatch too", async () => {
-    const { clock, network, errors, party: startPeer } = harness();
+    const { clock, network, errors, startPeer } = harness();
     const recovered = await startPeer(1, []);
     recovered.peers.setGroupId(BLUE);
     const old = await startPeer(2, [1]);
@@ -258,14 +258,14 @@ describe("groups", () => {
   });
 
   it("a peer cannot change its name on a connection", async () => {
-    const { clock, network, warnings, party: startPeer } = harness();
+    const { clock, network, warnings, startPeer } = harness();
     const one = await startPeer(1, [2, 3]);
-    const names = { clusterName: CLUSTER, to: memberId(1), address: "m2", groupId: null };
+    const handshakeFields = { clusterName: CLUSTER, to: memberId(1), address: "m2", groupId: null };
     const closed: string[] = [];
     const connection = network.host("m2").dial("m1", {
       onOpen: () => {
-        connection.send(encodeHandshake({ ...names, from: memberId(2) }));
-        connection.send(encodeHandshake({ ...names, from: memberId(3) }));
+        connection.send(encodeHandshake({ ...handshakeFields, from: memberId(2) }));
+        connection.send(encodeHandshake({ ...handshakeFields, from: memberId(3) }));
       },
       onFrame: () => undefined,
       onClose: () => closed.push("m2"),
@@ -280,7 +280,7 @@ describe("formats", () => {
   const all = [memberId(1), memberId(2)];
 
   it("members announce the format that they can read", async () => {
-    const { clock, party: startPeer } = harness();
+    const { clock, startPeer } = harness();
     const one = await startPeer(1, [2], false, 5);
     const before = one.peers.commonFormat(all);
     const two = await startPeer(2, [1], false, 4);
@@ -293,32 +293,32 @@ describe("formats", () => {
   });
 
   it("a member's format is remembered while it is down, until an older version connects in its place", async () => {
-    const { clock, network, warnings, party: startPeer } = harness();
+    const { clock, network, warnings, startPeer } = harness();
     const one = await startPeer(1, [2], false, 4);
     const two = await startPeer(2, [1], false, 4);
     await clock.advance(1000);
     await two.peers.stop();
     await clock.advance(1000);
     expect(one.peers.commonFormat(all)).toBe(4);
-    const names = { clusterName: CLUSTER, from: memberId(2), to: memberId(1), address: "m2" };
-    const heard: Uint8Array[] = [];
+    const handshakeFields = { clusterName: CLUSTER, from: memberId(2), to: memberId(1), address: "m2" };
+    const received: Uint8Array[] = [];
     const closed: string[] = [];
     const old = network.host("m2").dial("m1", {
       onOpen: () => {
-        old.send(encodeHandshake({ ...names, groupId: null }));
-        old.send(encodeHandshake({ ...names, groupId: BLUE }));
+        old.send(encodeHandshake({ ...handshakeFields, groupId: null }));
+        old.send(encodeHandshake({ ...handshakeFields, groupId: BLUE }));
         old.send(encodeMessage(heartbeat(memberId(2), memberId(1))));
       },
-      onFrame: (frame) => heard.push(frame),
+      onFrame: (frame) => received.push(frame),
       onClose: (reason) => closed.push(reason),
     });
     await clock.advance(1000);
     expect(one.peers.commonFormat(all)).toBe(3);
-    expect([one.got.length, heard, closed, warnings]).toEqual([1, [], [], []]);
+    expect([one.received.length, received, closed, warnings]).toEqual([1, [], [], []]);
   });
 
   it("an older-version member receives only handshakes and messages", async () => {
-    const { clock, network, party: startPeer } = harness();
+    const { clock, network, startPeer } = harness();
     const frames: Uint8Array[] = [];
     await network.host("m2").listen("m2", () => ({
       onFrame: (frame) => frames.push(frame),
@@ -335,9 +335,9 @@ describe("formats", () => {
 });
 
 it("a member's new connection closes its previous one", async () => {
-  const { clock, network, party: startPeer } = harness();
+  const { clock, network, startPeer } = harness();
   const one = await startPeer(1, [2]);
-  const greeting = encodeHandshake({
+  const handshake = encodeHandshake({
     clusterName: CLUSTER,
     from: memberId(2),
     to: memberId(1),
@@ -347,7 +347,7 @@ it("a member's new connection closes its previous one", async () => {
   const closed: number[] = [];
   for (const number of [1, 2, 3]) {
     const connection = network.host("m2").dial("m1", {
-      onOpen: () => connection.send(greeting),
+      onOpen: () => connection.send(handshake),
       onFrame: () => undefined,
       onClose: () => closed.push(number),
     });
@@ -358,17 +358,17 @@ it("a member's new connection closes its previous one", async () => {
 });
 
 it("a dead process is reported within milliseconds once both connections have closed", async () => {
-  const { clock, party: startPeer, killed } = harness();
+  const { clock, startPeer, kill } = harness();
   const one = await startPeer(1, [2]);
   const two = await startPeer(2, [1]);
   await clock.advance(1000);
-  killed(2, two);
+  kill(2, two);
   await clock.advance(5);
   expect(one.gone).toEqual(["m2"]);
 });
 
 it("an unreachable or partitioned member is not reported as dead", async () => {
-  const { clock, network, party: startPeer } = harness();
+  const { clock, network, startPeer } = harness();
   const one = await startPeer(1, [2, 3]);
   const two = await startPeer(2, [1]);
   const three = await startPeer(3, [1]);
@@ -382,9 +382,9 @@ it("an unreachable or partitioned member is not reported as dead", async () => {
 });
 
 it("a connected member is not reported as dead, even if its address refuses connections", async () => {
-  const { clock, network, party: startPeer } = harness();
+  const { clock, network, startPeer } = harness();
   const one = await startPeer(1, [2]);
-  const greeting = encodeHandshake({
+  const handshake = encodeHandshake({
     clusterName: CLUSTER,
     from: memberId(2),
     to: memberId(1),
@@ -392,7 +392,7 @@ it("a connected member is not reported as dead, even if its address refuses conn
     groupId: null,
   });
   const connection = network.host("m2").dial("m1", {
-    onOpen: () => connection.send(greeting),
+    onOpen: () => connection.send(handshake),
     onFrame: () => undefined,
     onClose: () => undefined,
   });
@@ -404,62 +404,62 @@ it("a connected member is not reported as dead, even if its address refuses conn
 });
 
 it("a member that lost power is redialed as soon as it is back", async () => {
-  const { network, party: startPeer, chatter } = harness();
+  const { network, startPeer, sendHeartbeats } = harness();
   const one = await startPeer(1, [2], true);
   const two = await startPeer(2, [1], true);
-  await chatter(one, 1, 2, 500);
+  await sendHeartbeats(one, 1, 2, 500);
   two.die();
   network.powerOff("m2");
-  await chatter(one, 1, 2, 1000);
+  await sendHeartbeats(one, 1, 2, 1000);
   const again = await startPeer(2, [1], true);
-  await chatter(one, 1, 2, 300);
-  expect(again.got.length).toBeGreaterThan(0);
+  await sendHeartbeats(one, 1, 2, 300);
+  expect(again.received.length).toBeGreaterThan(0);
 });
 
 it("a half-open connection is replaced when the peer reconnects", async () => {
-  const { network, party: startPeer, chatter } = harness();
+  const { network, startPeer, sendHeartbeats } = harness();
   const one = await startPeer(1, [2], true);
   const two = await startPeer(2, [1], true);
-  await chatter(two, 2, 1, 500);
+  await sendHeartbeats(two, 2, 1, 500);
   network.stall("m1", "m2");
-  two.got.length = 0;
-  await chatter(two, 2, 1, SILENCE_MS + 500);
-  expect(two.got.map(({ kind }) => kind)).toContain("heartbeat-reply");
+  two.received.length = 0;
+  await sendHeartbeats(two, 2, 1, SILENCE_MS + 500);
+  expect(two.received.map(({ kind }) => kind)).toContain("heartbeat-reply");
   await one.peers.stop();
 });
 
 it("two members with high latency do not keep triggering each other's reconnects", async () => {
-  const { network, party: startPeer, chatter } = harness();
+  const { network, startPeer, sendHeartbeats } = harness();
   network.delayMs = 150;
   const one = await startPeer(1, [2], true);
   const two = await startPeer(2, [1], true);
-  await chatter(two, 2, 1, 2000);
+  await sendHeartbeats(two, 2, 1, 2000);
   network.stall("m1", "m2");
-  await chatter(two, 2, 1, 2 * SILENCE_MS);
+  await sendHeartbeats(two, 2, 1, 2 * SILENCE_MS);
   const broken = one.unreachable.length + two.unreachable.length;
-  two.got.length = 0;
-  await chatter(two, 2, 1, 2 * SILENCE_MS);
+  two.received.length = 0;
+  await sendHeartbeats(two, 2, 1, 2 * SILENCE_MS);
   expect(one.unreachable.length + two.unreachable.length).toBe(broken);
-  expect(two.got.length).toBeGreaterThan(0);
+  expect(two.received.length).toBeGreaterThan(0);
 });
 
 it("a silent connection is redialed, unless this process was only paused", async () => {
-  const { clock, network, party: startPeer, chatter } = harness();
+  const { clock, network, startPeer, sendHeartbeats } = harness();
   const one = await startPeer(1, [2], true);
   const two = await startPeer(2, [1], true);
-  await chatter(one, 1, 2, 500);
+  await sendHeartbeats(one, 1, 2, 500);
   one.peers.send(heartbeat(memberId(1), memberId(2)));
   clock.pause(10 * SILENCE_MS);
-  await chatter(one, 1, 2, 500);
+  await sendHeartbeats(one, 1, 2, 500);
   expect(one.unreachable).toEqual([]);
   network.powerOff("m2");
-  await chatter(one, 1, 2, SILENCE_MS + 500);
+  await sendHeartbeats(one, 1, 2, SILENCE_MS + 500);
   expect(one.unreachable).toEqual(["m2"]);
   await two.peers.stop();
 });
 
 it("invalid, partial and missing handshakes are limited and disconnected", async () => {
-  const { clock, network, warnings, party: startPeer } = harness();
+  const { clock, network, warnings, startPeer } = harness();
   const one = await startPeer(1, [2]);
   let closed = 0;
   const dial = (frame: Uint8Array | null) => {
@@ -471,14 +471,20 @@ it("invalid, partial and missing handshakes are limited and disconnected", async
       onClose: () => closed++,
     });
   };
-  const names = { from: memberId(7), to: memberId(1), clusterName: CLUSTER, address: "m7", groupId: null };
-  const whole = encodeHandshake(names);
+  const handshakeFields = {
+    from: memberId(7),
+    to: memberId(1),
+    clusterName: CLUSTER,
+    address: "m7",
+    groupId: null,
+  };
+  const whole = encodeHandshake(handshakeFields);
   const bad = [
     whole.subarray(0, whole.length - 1),
     Uint8Array.from([...whole, 0]),
-    encodeHandshake({ ...names, clusterName: "another" }),
-    encodeHandshake({ ...names, to: memberId(9) }),
-    encodeHandshake({ ...names, from: memberId(1) }),
+    encodeHandshake({ ...handshakeFields, clusterName: "another" }),
+    encodeHandshake({ ...handshakeFields, to: memberId(9) }),
+    encodeHandshake({ ...handshakeFields, from: memberId(1) }),
     new Uint8Array(0),
   ];
   for (const frame of bad) dial(frame);
@@ -501,11 +507,11 @@ it("invalid, partial and missing handshakes are limited and disconnected", async
 });
 
 it("connections from non-members are limited", async () => {
-  const { clock, network, warnings, party: startPeer } = harness();
+  const { clock, network, warnings, startPeer } = harness();
   const one = await startPeer(1, []);
   for (let i = 0; i < NON_MEMBER_CONNECTIONS_MAX + 2; i++) {
     const from = memberId(100 + i);
-    const greeting = encodeHandshake({
+    const handshake = encodeHandshake({
       clusterName: CLUSTER,
       from,
       to: memberId(1),
@@ -513,7 +519,7 @@ it("connections from non-members are limited", async () => {
       groupId: null,
     });
     const connection = network.host(from).dial("m1", {
-      onOpen: () => connection.send(greeting),
+      onOpen: () => connection.send(handshake),
       onFrame: () => undefined,
       onClose: () => undefined,
     });

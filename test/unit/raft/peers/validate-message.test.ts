@@ -28,17 +28,23 @@ it("accepts terms far ahead of ours, up to a limit", () => {
 it("rejects logs and snapshots with a term newer than the sender's", () => {
   const membership = { voters: [memberId(1)], outgoing: [], learners: [], contacts: {} };
   const envelope = { from: memberId(2), to: memberId(1), term: own };
-  const late = asTerm(11);
+  const futureTerm = asTerm(11);
   const faulty: readonly Message[] = [
     vote(2, 10, [3, 11]),
     preVote(2, 10, [3, 11]),
     { ...envelope, kind: "pre-vote", forTerm: asTerm(12), lastIndex: asIndex(1), lastTerm: own },
     append(2, 10, [3, 11]),
-    { ...envelope, kind: "append-rejected", prevIndex: asIndex(1), hintIndex: asIndex(1), hintTerm: late },
+    {
+      ...envelope,
+      kind: "append-rejected",
+      prevIndex: asIndex(1),
+      hintIndex: asIndex(1),
+      hintTerm: futureTerm,
+    },
     {
       ...envelope,
       kind: "snapshot-chunk",
-      meta: { index: asIndex(5), term: late, membership },
+      meta: { index: asIndex(5), term: futureTerm, membership },
       digest: "d",
       offset: 0,
       bytes: bytes("x"),
@@ -52,11 +58,11 @@ it("disconnects a member that sends an implausible term, and the cluster keeps i
   const cluster = new NodeCluster(3);
   await cluster.start();
   const leader = cluster.leader();
-  const [mad] = cluster.followers();
-  if (mad === undefined) throw new Error("no follower");
+  const [faultyMember] = cluster.followers();
+  if (faultyMember === undefined) throw new Error("no follower");
   const before = leader.node.status().term;
-  cluster.kill(mad);
-  const from: MemberId = mad.id;
+  cluster.kill(faultyMember);
+  const from: MemberId = faultyMember.id;
   for (let i = 0; i < 3; i++) {
     let closed = false;
     const connection = cluster.network.host(from).dial(leader.id, {
@@ -76,5 +82,5 @@ it("disconnects a member that sends an implausible term, and the cluster keeps i
   }
   await cluster.clock.advance(1000);
   expect(leader.node.status()).toMatchObject({ role: "leader", term: before });
-  expect(cluster.warnings.some(({ facts }) => String(facts?.reason).includes("faulty"))).toBe(true);
+  expect(cluster.warnings.some(({ fields }) => String(fields?.reason).includes("faulty"))).toBe(true);
 });

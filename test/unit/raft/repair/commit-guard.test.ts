@@ -18,36 +18,37 @@ function run(name: string): "repaired" | "stopped" {
     runTicks(cluster, below(random, 4));
   }
   runTicks(cluster, 60);
-  const keeper = pick(random, [1, 2, 3]);
-  const promised = logOf(cluster.core(keeper));
+  const intactMember = pick(random, [1, 2, 3]);
+  const committed = logOf(cluster.core(intactMember));
   for (const number of [1, 2, 3]) cluster.crash(number);
   cluster.network = [];
-  for (const number of [1, 2, 3]) if (number !== keeper) cluster.loseTail(number, 2 + below(random, 10));
+  for (const number of [1, 2, 3])
+    if (number !== intactMember) cluster.loseTail(number, 2 + below(random, 10));
   let stopped = false;
   cluster.watch = ({ id }, { conflict }) => {
     if (conflict === null) return;
     stopped = true;
     cluster.crash(numberOf(id));
   };
-  const back = below(random, 400);
+  const restartStep = below(random, 400);
   for (let i = 0; i < STEPS; i++) {
-    if (i === back) cluster.restart(keeper);
+    if (i === restartStep) cluster.restart(intactMember);
     const { id, up } = pick(random, [...cluster.members.values()]);
     if (up && chance(random, 0.5)) cluster.tick(numberOf(id));
     else cluster.deliverOne(({ to }) => to === id);
     if (i % 100 === 50) proposeAnywhere(cluster, `other ${i}`);
-    const held = logOf(cluster.core(keeper));
-    if (i >= back) expect(held.slice(0, promised.length), name).toEqual(promised);
+    const held = logOf(cluster.core(intactMember));
+    if (i >= restartStep) expect(held.slice(0, committed.length), name).toEqual(committed);
   }
   if (stopped) return "stopped";
   runTicks(cluster, 100);
   for (const { core } of cluster.members.values())
-    expect(logOf(core).slice(0, promised.length), `${name} ${core.self}`).toEqual(promised);
+    expect(logOf(core).slice(0, committed.length), `${name} ${core.self}`).toEqual(committed);
   return "repaired";
 }
 
 it("entries known to be committed survive, or the members stop", () => {
-  const ends = Array.from({ length: SEEDS }, (_, seed) => run(`lost ends ${seed}`));
-  expect(ends.filter((end) => end === "repaired").length).toBeGreaterThan(SEEDS / 10);
-  expect(ends.filter((end) => end === "stopped").length).toBeGreaterThan(SEEDS / 10);
+  const outcomes = Array.from({ length: SEEDS }, (_, seed) => run(`lost ends ${seed}`));
+  expect(outcomes.filter((outcome) => outcome === "repaired").length).toBeGreaterThan(SEEDS / 10);
+  expect(outcomes.filter((outcome) => outcome === "stopped").length).toBeGreaterThan(SEEDS / 10);
 });

@@ -5,7 +5,7 @@ import { runTicks } from "../support/schedule.ts";
 
 /** m2 is the leader, and its match index for m1 covers entries that differ in m1's restored log. */
 function restoredFollower(prepare: (cluster: CoreCluster) => void = () => undefined): CoreCluster {
-  const cluster = new CoreCluster(3, { founded: true });
+  const cluster = new CoreCluster(3, { bootstrapped: true });
   cluster.elect(1);
   runTicks(cluster, 4);
   cluster.propose(1, "a", "b", "c", "d", "e", "f");
@@ -47,7 +47,7 @@ test("after a reconnect the leader's heartbeats commit nothing, and the follower
   const heartbeats = cluster.network.filter(({ kind, to }) => kind === "heartbeat" && to === memberId(1));
   expect(heartbeats).toMatchObject([{ commit: 0 }]);
   expectRepaired(cluster);
-  const events = cluster.member(1).outputs.flatMap(({ logEvents: trace }) => trace.map(({ event }) => event));
+  const events = cluster.member(1).outputs.flatMap(({ logEvents }) => logEvents.map(({ event }) => event));
   expect(events).toEqual(["raft.log-lost", "raft.log-repaired"]);
 });
 

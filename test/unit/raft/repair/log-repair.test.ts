@@ -43,12 +43,12 @@ describe("a member with a corrupt log", () => {
 
   it("requests repair on the leader's first message and on each heartbeat until it gets a target", () => {
     const core = withCorruptLog();
-    const asked = (out: ReturnType<SingleCore["receive"]>) => ofKind(out, "heal-request").length;
-    expect(asked(core.receive(append(2, 2, [2, 1])))).toBe(1);
-    expect(asked(core.receive(append(2, 2, [2, 1])))).toBe(0);
-    expect(asked(core.receive(heartbeat(2, 2)))).toBe(1);
+    const countRequests = (out: ReturnType<SingleCore["receive"]>) => ofKind(out, "heal-request").length;
+    expect(countRequests(core.receive(append(2, 2, [2, 1])))).toBe(1);
+    expect(countRequests(core.receive(append(2, 2, [2, 1])))).toBe(0);
+    expect(countRequests(core.receive(heartbeat(2, 2)))).toBe(1);
     core.receive(target(2, 4, 5));
-    expect(asked(core.receive(heartbeat(2, 2)))).toBe(0);
+    expect(countRequests(core.receive(heartbeat(2, 2)))).toBe(0);
   });
 
   it("finishes the repair when its log is durable up to the target, and persists that", () => {
@@ -109,14 +109,14 @@ describe("a member with a corrupt log", () => {
     expect(cluster.core(3).role.kind).not.toBe("leader");
     cluster.restart(1);
     runTicks(cluster, 60);
-    expect(logOf(cluster.core(3)).filter((one) => one.includes("only"))).toHaveLength(1);
+    expect(logOf(cluster.core(3)).filter((item) => item.includes("only"))).toHaveLength(1);
   });
 });
 
 /** Ticks the running members and delivers their messages. */
 function settle(cluster: CoreCluster, ticks: number): void {
   for (let i = 0; i < ticks; i++) {
-    for (const [number, up] of [2, 3].map((one) => [one, cluster.member(one).up] as const)) {
+    for (const [number, up] of [2, 3].map((item) => [item, cluster.member(item).up] as const)) {
       if (up) cluster.tick(number);
     }
     cluster.settle();
@@ -213,11 +213,11 @@ describe("a member with an empty disk", () => {
     const core = new SingleCore({ amnesiac: true });
     const meta = { index: asIndex(5), term: asTerm(1), membership: core.state.membership };
     const bytes = new Uint8Array(4);
-    const piece = { kind: "snapshot-chunk", meta, digest: "d", offset: 0, bytes, done: true } as const;
+    const chunk = { kind: "snapshot-chunk", meta, digest: "d", offset: 0, bytes, done: true } as const;
     core.receive(heartbeat(2, 1));
     core.receive(target(1, 9, core.state.healing?.nonce ?? -1));
-    core.receive({ ...piece, ...from(2, 1) });
-    expect(core.receive({ ...piece, ...from(2, 1) }).receive.at(-1)).toMatchObject({ done: true });
+    core.receive({ ...chunk, ...from(2, 1) });
+    expect(core.receive({ ...chunk, ...from(2, 1) }).receive.at(-1)).toMatchObject({ done: true });
     const write = core.stepWithoutPersisting({ kind: "message", message: heartbeat(3, 2) }).write;
     expect(write?.hardState).toMatchObject({ term: 2, healing: true });
   });

@@ -47,17 +47,17 @@ describe("the log", () => {
         const log = logWith([]);
         const all: number[] = [0];
         let base = 0;
-        for (const one of actions) {
+        for (const item of actions) {
           const last = all.length - 1;
-          if (one.kind === "append") {
-            const term = (all[last] ?? 0) + one.term;
+          if (item.kind === "append") {
+            const term = (all[last] ?? 0) + item.term;
             all.push(term);
             appendEntries(log, [entry(last + 1, term)]);
-          } else if (one.kind === "truncate" && one.at > base && one.at <= last) {
-            all.length = one.at;
-            truncateFrom(log, asIndex(one.at));
-          } else if (one.kind === "compact" && one.at >= base && one.at <= last) {
-            base = one.at;
+          } else if (item.kind === "truncate" && item.at > base && item.at <= last) {
+            all.length = item.at;
+            truncateFrom(log, asIndex(item.at));
+          } else if (item.kind === "compact" && item.at >= base && item.at <= last) {
+            base = item.at;
             compactTo(log, asIndex(base));
           }
           expect(lastIndex(log)).toBe(all.length - 1);
@@ -85,14 +85,14 @@ describe("the log", () => {
     fc.assert(
       fc.property(terms, fc.nat(400), fc.integer({ min: 1, max: 5 }), (list, bytesMax, countMax) => {
         const entries = entriesOfTerms(...list);
-        const given = entriesWithin(logWith(entries), 1, bytesMax, countMax);
-        expect(given).toEqual(entries.slice(0, given.length));
-        expect(given.length).toBeGreaterThanOrEqual(1);
-        expect(given.length).toBeLessThanOrEqual(countMax);
-        const size = given.reduce((sum, one) => sum + entryBytes(one), 0);
-        if (given.length > 1) expect(size).toBeLessThanOrEqual(bytesMax);
-        const next = entries[given.length];
-        if (next !== undefined && given.length < countMax) {
+        const batch = entriesWithin(logWith(entries), 1, bytesMax, countMax);
+        expect(batch).toEqual(entries.slice(0, batch.length));
+        expect(batch.length).toBeGreaterThanOrEqual(1);
+        expect(batch.length).toBeLessThanOrEqual(countMax);
+        const size = batch.reduce((sum, item) => sum + entryBytes(item), 0);
+        if (batch.length > 1) expect(size).toBeLessThanOrEqual(bytesMax);
+        const next = entries[batch.length];
+        if (next !== undefined && batch.length < countMax) {
           expect(size + entryBytes(next)).toBeGreaterThan(bytesMax);
         }
       }),

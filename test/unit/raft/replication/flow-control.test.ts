@@ -67,8 +67,8 @@ describe("replication", () => {
     expect(ofKind(core.receive(heartbeatReply(2, 1, 0)), "append")).toHaveLength(1);
     core.receive(accepted(2, 1, 1));
     core.step(propose("lost"));
-    const nudge = ofKind(core.receive(heartbeatReply(2, 1, 0)), "append");
-    expect(nudge.map(({ prevIndex, entries }) => [prevIndex, entries.length])).toEqual([[2, 0]]);
+    const probe = ofKind(core.receive(heartbeatReply(2, 1, 0)), "append");
+    expect(probe.map(({ prevIndex, entries }) => [prevIndex, entries.length])).toEqual([[2, 0]]);
     const repair = core.receive({
       kind: "append-rejected",
       ...from(2, 1),
@@ -114,8 +114,8 @@ describe("replication", () => {
     });
     core.becomeLeader();
     core.receive(accepted(2, 1, 1));
-    const told = ofKind(core.tick(), "heartbeat");
-    expect(told.map(({ to, commit }) => [to, commit])).toEqual([[memberId(2), 1]]);
+    const heartbeats = ofKind(core.tick(), "heartbeat");
+    expect(heartbeats.map(({ to, commit }) => [to, commit])).toEqual([[memberId(2), 1]]);
     expect(core.tick().messages).toEqual([]);
   });
 });
@@ -154,8 +154,8 @@ function sendingSnapshot(): SingleCore {
   const tuning = { snapshotChunkBytes: 4, snapshotWindowChunks: 2, laggardTicks: 30 };
   const core = new SingleCore({ term: 1, snapshot: snapshotAt5, tuning });
   core.becomeLeader();
-  const needs = { kind: "append-rejected", ...from(2, 2), prevIndex: asIndex(5) } as const;
-  const first = core.receive({ ...needs, hintIndex: asIndex(1), hintTerm: asTerm(1) });
+  const rejection = { kind: "append-rejected", ...from(2, 2), prevIndex: asIndex(5) } as const;
+  const first = core.receive({ ...rejection, hintIndex: asIndex(1), hintTerm: asTerm(1) });
   expect(first.chunkRequests.map(({ offset }) => offset)).toEqual([0, 4]);
   return core;
 }
@@ -173,9 +173,9 @@ describe("catching up by snapshot", () => {
     cluster.settle();
     cluster.tick(1, 2);
     cluster.settle();
-    const pieces = cluster.member(1).disk.snapshotBytes.length / cluster.chunkBytes;
+    const chunkCount = cluster.member(1).disk.snapshotBytes.length / cluster.chunkBytes;
     const received = cluster.member(3).outputs.flatMap(({ receive }) => receive);
-    expect(received.filter(({ kind }) => kind === "chunk")).toHaveLength(Math.ceil(pieces));
+    expect(received.filter(({ kind }) => kind === "chunk")).toHaveLength(Math.ceil(chunkCount));
     expect(logOf(cluster.core(3))).toEqual(["1:d"]);
     expect(cluster.member(3).applied).toEqual(cluster.member(1).applied);
   });
@@ -219,21 +219,25 @@ describe("catching up by snapshot", () => {
     [[5, 6, 7, 8], 8],
   ])(
     "starts with the newest snapshot unless another transfer would have to restart: with %j in progress, sends %i",
-    (indexes, begun) => {
+    (indexes, chosenIndex) => {
       const core = sending(indexes);
-      const needs = { kind: "append-rejected", ...from(9, core.state.term), prevIndex: asIndex(5) } as const;
-      core.receive({ ...needs, hintIndex: asIndex(1), hintTerm: asTerm(1) });
-      expect(progressOf(core, 9).mode).toMatchObject({ kind: "snapshot", meta: { index: begun } });
-      const kept = snapshotsBeingSent(core.state);
-      for (const index of indexes) expect(kept).toContain(index);
+      const rejection = {
+        kind: "append-rejected",
+        ...from(9, core.state.term),
+        prevIndex: asIndex(5),
+      } as const;
+      core.receive({ ...rejection, hintIndex: asIndex(1), hintTerm: asTerm(1) });
+      expect(progressOf(core, 9).mode).toMatchObject({ kind: "snapshot", meta: { index: chosenIndex } });
+      const pinned = snapshotsBeingSent(core.state);
+      for (const index of indexes) expect(pinned).toContain(index);
       // The transfer is not restarted, although the follower has stored nothing yet.
       core.receive({
         kind: "snapshot-progress",
         ...from(9, core.state.term),
-        index: asIndex(begun),
+        index: asIndex(chosenIndex),
         offset: 0,
       });
-      expect(snapshotsBeingSent(core.state)).toEqual(kept);
+      expect(snapshotsBeingSent(core.state)).toEqual(pinned);
     },
   );
 
@@ -261,12 +265,12 @@ describe("catching up by snapshot", () => {
   });
 
   it("restarts with the newest snapshot if the old one is gone or none of it has arrived", () => {
-    for (const anew of ["gone", "nothing"] as const) {
+    for (const cause of ["gone", "nothing"] as const) {
       const core = sendingSnapshot();
       core.receive(accepted(3, 2, 6));
       core.step({ kind: "snapshot-saved", meta: { ...snapshotAt5, index: asIndex(6), term: asTerm(2) } });
       const { chunkRequests } =
-        anew === "gone"
+        cause === "gone"
           ? core.step({ kind: "snapshot-gone", to: memberId(2), meta: snapshotAt5 })
           : core.receive({ kind: "snapshot-progress", ...from(2, 2), index: asIndex(5), offset: 0 });
       expect(chunkRequests.map(({ meta, offset }) => [meta.index, offset])).toEqual([
@@ -287,9 +291,9 @@ describe("catching up by snapshot", () => {
 
   it("does not resend a chunk on a duplicate response", () => {
     const core = sendingSnapshot();
-    const answer = { kind: "snapshot-progress", ...from(2, 2), index: asIndex(5), offset: 4 } as const;
-    expect(core.receive(answer).chunkRequests.map(({ offset }) => offset)).toEqual([8]);
-    expect(core.receive(answer).chunkRequests).toEqual([]);
+    const response = { kind: "snapshot-progress", ...from(2, 2), index: asIndex(5), offset: 4 } as const;
+    expect(core.receive(response).chunkRequests.map(({ offset }) => offset)).toEqual([8]);
+    expect(core.receive(response).chunkRequests).toEqual([]);
   });
 
   it("is aborted when the receiver becomes the leader", () => {
@@ -330,7 +334,9 @@ describe("catching up by snapshot", () => {
       append(3, 4, [5, 1], [entry(6, 1), entry(7, 4)], 5),
     ]) {
       const match = message.term === 3 ? 6 : 7;
-      expect(ofKind(core.receive(message), "append-accepted").map((answer) => answer.match)).toEqual([match]);
+      expect(ofKind(core.receive(message), "append-accepted").map((response) => response.match)).toEqual([
+        match,
+      ]);
     }
     expect([core.state.commit, logOf(core.state)]).toEqual([6, ["4:."]]);
   });

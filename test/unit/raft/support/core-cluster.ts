@@ -83,10 +83,10 @@ export class CoreCluster {
   /** @param options.bootstrapped start with GROUP as the group id, as if it came from a compacted log */
   constructor(
     size: number,
-    options: { seed?: number | string; tuning?: Partial<CoreTuning>; founded?: boolean } = {},
+    options: { seed?: number | string; tuning?: Partial<CoreTuning>; bootstrapped?: boolean } = {},
   ) {
     const ids = Array.from({ length: size }, (_, i) => memberId(i + 1));
-    this.membership = { ...votersOnly(ids), ...(options.founded === true ? { groupId: GROUP } : {}) };
+    this.membership = { ...votersOnly(ids), ...(options.bootstrapped === true ? { groupId: GROUP } : {}) };
     this.tuning = { ...TEST_TUNING, snapshotChunkBytes: 4, ...options.tuning };
     this.random = seededRandom(options.seed ?? 1);
     for (const id of ids) this.members.set(id, this.boot(id, emptyDisk()));
@@ -109,7 +109,7 @@ export class CoreCluster {
   corrupt(number: number, from: number, knowsEnd = false): void {
     const { id, disk } = this.member(number);
     const isKnown = knowsEnd && (!disk.hardState.healing || disk.lostEnd !== undefined);
-    disk.lostEnd = isKnown ? furtherEnd(disk) : undefined;
+    disk.lostEnd = isKnown ? latestEnd(disk) : undefined;
     disk.entries = disk.entries.filter(({ index }) => index < from);
     disk.hardState = { ...disk.hardState, healing: true };
     this.members.set(id, this.boot(id, disk));
@@ -144,12 +144,12 @@ export class CoreCluster {
 
   input(number: number, input: Input): Output {
     const member = this.member(number);
-    return this.take(member, step(member.core, input));
+    return this.handleOutput(member, step(member.core, input));
   }
 
   campaign(number: number): void {
     const member = this.member(number);
-    this.take(member, campaign(member.core));
+    this.handleOutput(member, campaign(member.core));
   }
 
   /** Makes the oldest writes durable and reports it. */
@@ -181,7 +181,7 @@ export class CoreCluster {
   deliver(message: Message): void {
     if ((message.from === this.isolated) !== (message.to === this.isolated)) return;
     const member = this.members.get(message.to);
-    if (member?.up) this.take(member, step(member.core, { kind: "message", message }));
+    if (member?.up) this.handleOutput(member, step(member.core, { kind: "message", message }));
   }
 
   /** Delivers messages until none is in flight. */
@@ -231,7 +231,7 @@ export class CoreCluster {
   }
 
   /** Snapshots the applied entries and compacts the log. */
-  snapshot(number: number, upTo?: number, keepFrom?: number): void {
+  snapshot(number: number, upTo?: number, compactTo?: number): void {
     const member = this.member(number);
     const index = asIndex(upTo ?? member.appliedTo);
     const term = termOf(member, index);
@@ -239,15 +239,15 @@ export class CoreCluster {
     member.disk.snapshot = meta;
     member.disk.snapshotBytes = encodeApplied(member.applied.filter((entry) => entry.index <= index));
     this.input(number, { kind: "snapshot-saved", meta });
-    const base = asIndex(keepFrom ?? index);
+    const base = asIndex(compactTo ?? index);
     this.input(number, { kind: "compact", upTo: base });
     member.disk.entries = member.disk.entries.filter((entry) => entry.index > base);
   }
 
   private boot(id: MemberId, disk: DiskImage): Member {
     const { tuning, random } = this;
-    const founder = this.membership.voters.includes(id);
-    const membership = founder ? this.membership : votersOnly([]);
+    const isInitialMember = this.membership.voters.includes(id);
+    const membership = isInitialMember ? this.membership : votersOnly([]);
     const core = createState({
       self: id,
       membership,
@@ -262,7 +262,7 @@ export class CoreCluster {
     return { id, core, disk, writes: [], applied, appliedTo, outputs: [], incoming: [], up: true };
   }
 
-  private take(member: Member, output: Output): Output {
+  private handleOutput(member: Member, output: Output): Output {
     member.outputs.push(output);
     this.watch(member, output);
     if (output.write !== null) member.writes.push(output.write);
@@ -392,7 +392,7 @@ export function applyWrite(disk: DiskImage, write: Write): void {
 }
 
 /** Returns the later of the log's last position and the previously recorded `lostEnd`. */
-function furtherEnd({ entries, snapshot, lostEnd }: DiskImage): LostEnd | undefined {
+function latestEnd({ entries, snapshot, lostEnd }: DiskImage): LostEnd | undefined {
   const end = entries.at(-1) ?? snapshot ?? { index: asIndex(0), term: asTerm(0) };
   const isOlder =
     lostEnd !== undefined &&
@@ -408,7 +408,9 @@ function termOf(member: Member, index: LogIndex): Entry["term"] {
 
 function encodeApplied(applied: readonly Entry[]): Uint8Array {
   return bytes(
-    JSON.stringify(applied.map((one) => [one.index, one.term, Buffer.from(one.payload).toString("latin1")])),
+    JSON.stringify(
+      applied.map((item) => [item.index, item.term, Buffer.from(item.payload).toString("latin1")]),
+    ),
   );
 }
 

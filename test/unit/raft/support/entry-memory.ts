@@ -14,7 +14,7 @@ const term = asTerm(1);
 const payload = new Uint8Array(PAYLOAD_BYTES).fill(7);
 const log: EntryLog = { baseIndex: asIndex(0), baseTerm: asTerm(0), entries: [] };
 
-function keep(count: number): void {
+function appendDecoded(count: number): void {
   for (let i = 0; i < count; i++) {
     const prevIndex = asIndex(log.entries.length);
     const entry = { index: asIndex(prevIndex + 1), term, payload };
@@ -34,7 +34,7 @@ function keep(count: number): void {
   }
 }
 
-async function used(): Promise<{ resident: number; counted: number }> {
+async function measureMemory(): Promise<{ resident: number; counted: number }> {
   for (let i = 0; i < 3; i++) {
     globalThis.gc?.();
     await new Promise((resolve) => setTimeout(resolve, 20));
@@ -43,10 +43,10 @@ async function used(): Promise<{ resident: number; counted: number }> {
   return { resident: rss, counted: heapUsed + external };
 }
 
-keep(WARM_UP);
-const before = await used();
-keep(MEASURED);
-const after = await used();
+appendDecoded(WARM_UP);
+const before = await measureMemory();
+appendDecoded(MEASURED);
+const after = await measureMemory();
 const resident = (after.resident - before.resident) / MEASURED;
 const counted = (after.counted - before.counted) / MEASURED;
 process.stdout.write(JSON.stringify({ resident, counted }));

@@ -13,22 +13,22 @@ export class Invariants {
   readonly leaders: Map<number, string> = new Map();
   /** Committed memberships by index. */
   readonly memberships: Map<number, Membership> = new Map();
-  highest = 0;
+  highestCommitted = 0;
   /** Snapshots installed from a leader. */
   restores = 0;
   /** Completed log repairs. */
   repairs = 0;
   reads = 0;
   /** True once any member has a group id. */
-  grouped = false;
-  private readonly founders: Membership;
+  hasGroupId = false;
+  private readonly initialMembership: Membership;
   private readonly name: string;
   /** The highest committed index at the start of each read, by read id. */
   private readonly readStarts: Map<number, number> = new Map();
 
-  constructor(name: string, founders: Membership) {
+  constructor(name: string, initialMembership: Membership) {
     this.name = name;
-    this.founders = founders;
+    this.initialMembership = initialMembership;
   }
 
   watch(member: Member, output: Output): void {
@@ -41,8 +41,8 @@ export class Invariants {
     }
   }
 
-  beginRead(id: number): void {
-    this.readStarts.set(id, this.highest);
+  startRead(id: number): void {
+    this.readStarts.set(id, this.highestCommitted);
   }
 
   /**
@@ -51,18 +51,18 @@ export class Invariants {
   checkLogs(cluster: CoreCluster): void {
     const all = [...cluster.members.values()];
     this.checkGroups(all);
-    for (const one of all) {
-      this.checkCommittedPrefix(one);
-      for (const other of all) if (one.id < other.id) this.checkMatching(one, other);
+    for (const member of all) {
+      this.checkCommittedPrefix(member);
+      for (const other of all) if (member.id < other.id) this.checkMatching(member, other);
     }
   }
 
   /** Consecutive committed configurations must have overlapping quorums. */
   checkMemberships(): void {
-    let before = this.founders;
+    let before = this.initialMembership;
     for (const index of [...this.memberships.keys()].sort((a, b) => a - b)) {
       const next = this.memberships.get(index) ?? before;
-      if (!follows(before, next))
+      if (!isValidSuccessor(before, next))
         this.fail(`the membership at ${index} is not a valid successor of the previous one`);
       before = next;
     }
@@ -72,7 +72,7 @@ export class Invariants {
   private checkGroups(members: readonly Member[]): void {
     const ids = new Set(members.map(({ core }) => groupIdOf(core)).filter((id) => id !== null));
     if (ids.size > 1) this.fail(`members belong to different groups: ${[...ids].join(" and ")}`);
-    if (ids.size === 1) this.grouped = true;
+    if (ids.size === 1) this.hasGroupId = true;
   }
 
   /** State machine safety: no two members apply different entries at one index. */
@@ -83,7 +83,7 @@ export class Invariants {
     }
     this.committed.set(entry.index, formatEntry(entry));
     for (const { index, membership } of configurationsIn([entry])) this.memberships.set(index, membership);
-    this.highest = Math.max(this.highest, entry.index);
+    this.highestCommitted = Math.max(this.highestCommitted, entry.index);
   }
 
   /** Election safety: at most one leader in a term. */
@@ -97,7 +97,7 @@ export class Invariants {
   /** Leader completeness: a new leader holds every entry that was committed before. */
   private checkComplete(member: Member): void {
     const { log } = member.core;
-    for (let index = log.baseIndex + 1; index <= this.highest; index++) {
+    for (let index = log.baseIndex + 1; index <= this.highestCommitted; index++) {
       const held = log.entries[index - log.baseIndex - 1];
       if (held === undefined || formatEntry(held) !== this.committed.get(index)) {
         this.fail(`the leader of term ${member.core.term} lacks committed entry ${index}`);
@@ -107,10 +107,10 @@ export class Invariants {
 
   /** Linearizability: a read sees everything committed before it started. */
   private checkRead(id: number, index: number): void {
-    const begun = this.readStarts.get(id) ?? 0;
+    const committedAtStart = this.readStarts.get(id) ?? 0;
     this.reads++;
-    if (index < begun)
-      this.fail(`read ${id} is served at ${index} although ${begun} was committed before it`);
+    if (index < committedAtStart)
+      this.fail(`read ${id} is served at ${index} although ${committedAtStart} was committed before it`);
   }
 
   private checkCommittedPrefix(member: Member): void {
@@ -122,25 +122,25 @@ export class Invariants {
     }
   }
 
-  private checkMatching(one: Member, other: Member): void {
-    const theirs = new Map(other.core.log.entries.map((entry) => [entry.index, entry]));
+  private checkMatching(member: Member, other: Member): void {
+    const otherEntries = new Map(other.core.log.entries.map((entry) => [entry.index, entry]));
     let agreed = false;
-    for (const entry of [...one.core.log.entries].reverse()) {
-      const held = theirs.get(entry.index);
+    for (const entry of [...member.core.log.entries].reverse()) {
+      const held = otherEntries.get(entry.index);
       if (held === undefined) continue;
       if (held.term === entry.term) agreed = true;
       if (agreed && formatEntry(held) !== formatEntry(entry)) {
-        this.fail(`logs of ${one.id} and ${other.id} differ below a match at ${entry.index}`);
+        this.fail(`logs of ${member.id} and ${other.id} differ below a match at ${entry.index}`);
       }
     }
   }
 
-  private fail(what: string): never {
-    throw new Error(`${this.name}: ${what}`);
+  private fail(message: string): never {
+    throw new Error(`${this.name}: ${message}`);
   }
 }
 
-function follows(before: Membership, next: Membership): boolean {
+function isValidSuccessor(before: Membership, next: Membership): boolean {
   const same = (a: readonly string[], b: readonly string[]): boolean =>
     [...a].sort().join() === [...b].sort().join();
   if (before.outgoing.length > 0) return next.outgoing.length === 0 && same(before.voters, next.voters);

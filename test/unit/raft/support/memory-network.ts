@@ -13,12 +13,12 @@ interface End {
   closed: boolean;
 }
 
-interface Pair {
+interface Link {
   readonly from: string;
   readonly to: string;
   /** One side lost power: frames are dropped and neither side is notified. */
   frozen: boolean;
-  breakUp(reason: string, isRefused?: boolean): void;
+  disconnect(reason: string, isRefused?: boolean): void;
 }
 
 /** The connect timeout. */
@@ -27,9 +27,9 @@ const DIAL_TIMEOUT_MS = 2000;
 export class MemoryNetwork {
   private readonly clock: Clock;
   private readonly listeners: Map<string, (connection: Connection) => ConnectionHandler> = new Map();
-  private readonly pairs: Set<Pair> = new Set();
+  private readonly links: Set<Link> = new Set();
   private readonly cuts: Set<string> = new Set();
-  private readonly darkHosts: Set<string> = new Set();
+  private readonly poweredOff: Set<string> = new Set();
   delayMs = 1;
   /** Frames carried so far. */
   frames = 0;
@@ -56,8 +56,8 @@ export class MemoryNetwork {
   /** Partitions the two hosts in both directions. */
   cut(one: string, other: string): void {
     this.cuts.add(key(one, other));
-    for (const pair of [...this.pairs]) {
-      if (key(pair.from, pair.to) === key(one, other)) pair.breakUp("cut");
+    for (const link of [...this.links]) {
+      if (key(link.from, link.to) === key(one, other)) link.disconnect("cut");
     }
   }
 
@@ -68,31 +68,31 @@ export class MemoryNetwork {
   /** Kills the process at the address. Its peers see their connections close. */
   killProcess(address: string): void {
     this.listeners.delete(address);
-    for (const pair of [...this.pairs]) {
-      if (pair.from === address || pair.to === address) pair.breakUp("reset");
+    for (const link of [...this.links]) {
+      if (link.from === address || link.to === address) link.disconnect("reset");
     }
   }
 
   /** Cuts the host's power without notifying its peers. It is back when it listens again. */
   powerOff(address: string): void {
     this.listeners.delete(address);
-    this.darkHosts.add(address);
-    for (const pair of this.pairs) if (pair.from === address || pair.to === address) pair.frozen = true;
+    this.poweredOff.add(address);
+    for (const link of this.links) if (link.from === address || link.to === address) link.frozen = true;
   }
 
   /** Silently drops all frames on the existing connections from one host to the other. */
   stall(from: string, to: string): void {
-    for (const pair of this.pairs) if (pair.from === from && pair.to === to) pair.frozen = true;
+    for (const link of this.links) if (link.from === from && link.to === to) link.frozen = true;
   }
 
   /** Open connections from one host to the other. */
   count(from: string, to: string): number {
-    return [...this.pairs].filter((pair) => pair.from === from && pair.to === to && !pair.frozen).length;
+    return [...this.links].filter((link) => link.from === from && link.to === to && !link.frozen).length;
   }
 
   private listen(address: string, accept: (connection: Connection) => ConnectionHandler): Promise<Listener> {
     this.listeners.set(address, accept);
-    this.darkHosts.delete(address);
+    this.poweredOff.delete(address);
     return Promise.resolve({
       address,
       close: () => {
@@ -105,54 +105,54 @@ export class MemoryNetwork {
   private dial(from: string, to: string, handler: ConnectionHandler): Connection {
     const near: End = { handler, open: false, closed: false };
     const far: End = { handler: null, open: true, closed: false };
-    const pair: Pair = {
+    const link: Link = {
       from,
       to,
-      frozen: this.darkHosts.has(to),
-      breakUp: (reason, isRefused) => this.breakUp(pair, near, far, reason, isRefused),
+      frozen: this.poweredOff.has(to),
+      disconnect: (reason, isRefused) => this.disconnect(link, near, far, reason, isRefused),
     };
-    this.pairs.add(pair);
-    const connection = this.connection(near, far, pair);
-    if (pair.frozen) {
-      this.clock.after(DIAL_TIMEOUT_MS, () => pair.breakUp("connect timeout"));
+    this.links.add(link);
+    const connection = this.connection(near, far, link);
+    if (link.frozen) {
+      this.clock.after(DIAL_TIMEOUT_MS, () => link.disconnect("connect timeout"));
       return connection;
     }
     this.clock.after(this.delayMs, () => {
       if (near.closed) return;
       const accept = this.listeners.get(to);
       if (accept === undefined || this.cuts.has(key(from, to))) {
-        pair.breakUp("connection failed", !this.cuts.has(key(from, to)));
+        link.disconnect("connection failed", !this.cuts.has(key(from, to)));
         return;
       }
-      far.handler = accept(this.connection(far, near, pair));
+      far.handler = accept(this.connection(far, near, link));
       near.open = true;
       handler.onOpen?.();
     });
     return connection;
   }
 
-  private connection(own: End, other: End, pair: Pair): Connection {
+  private connection(own: End, other: End, link: Link): Connection {
     return {
       send: (frame) => {
         if (own.closed || !own.open) return;
         this.frames++;
         this.clock.after(this.delayMs, () => {
-          if (!other.closed && !own.closed && !pair.frozen) other.handler?.onFrame(frame);
+          if (!other.closed && !own.closed && !link.frozen) other.handler?.onFrame(frame);
         });
       },
       bufferedBytes: () => 0,
       close: () => {
         if (own.closed) return;
         own.closed = true;
-        pair.breakUp("closed by peer");
+        link.disconnect("closed by peer");
       },
     };
   }
 
-  private breakUp(pair: Pair, near: End, far: End, reason: string, isRefused = false): void {
-    if (!this.pairs.delete(pair)) return;
+  private disconnect(link: Link, near: End, far: End, reason: string, isRefused = false): void {
+    if (!this.links.delete(link)) return;
     for (const end of [near, far]) {
-      if (end.closed || (pair.frozen && end === far)) continue;
+      if (end.closed || (link.frozen && end === far)) continue;
       end.closed = true;
       this.clock.after(0, () => end.handler?.onClose(reason, isRefused));
     }

@@ -16,7 +16,7 @@ export class MemoryStorage implements RaftStorage {
   hardState: HardState = { term: asTerm(0), votedFor: null, healing: false };
   entries: Entry[] = [];
   private saved: { readonly meta: SnapshotMeta; readonly bytes: Uint8Array } | undefined;
-  private kept: { readonly meta: SnapshotMeta; readonly bytes: Uint8Array }[] = [];
+  private pinned: { readonly meta: SnapshotMeta; readonly bytes: Uint8Array }[] = [];
   private readonly clock: Clock;
   /** Counts process starts. Pending writes of an earlier process are lost. */
   private incarnation = 0;
@@ -27,7 +27,7 @@ export class MemoryStorage implements RaftStorage {
   /** Never responds from now on. */
   hung = false;
   appends = 0;
-  firstKept = 1;
+  firstRetained = 1;
 
   constructor(clock: Clock) {
     this.clock = clock;
@@ -35,7 +35,7 @@ export class MemoryStorage implements RaftStorage {
 
   crash(): Recovered {
     this.incarnation++;
-    this.kept = [];
+    this.pinned = [];
     this.broken = false;
     this.hung = false;
     const { hardState, groupId } = this;
@@ -92,29 +92,29 @@ export class MemoryStorage implements RaftStorage {
     length: number,
   ): Promise<Uint8Array | undefined> {
     await this.durable(() => undefined);
-    const known = [...this.kept, ...(this.saved === undefined ? [] : [this.saved])];
+    const known = [...this.pinned, ...(this.saved === undefined ? [] : [this.saved])];
     return known.find(({ meta }) => meta.index === index)?.bytes.slice(offset, offset + length);
   }
 
   async snapshotDigest({ index }: SnapshotMeta): Promise<string | undefined> {
-    const known = [...this.kept, ...(this.saved === undefined ? [] : [this.saved])];
+    const known = [...this.pinned, ...(this.saved === undefined ? [] : [this.saved])];
     const found = known.find(({ meta }) => meta.index === index);
     return found && `${found.bytes.length}-${crc32c(found.bytes, 0, found.bytes.length)}`;
   }
 
   async pinSnapshots(indexes: readonly LogIndex[]): Promise<void> {
-    const known = [...this.kept, ...(this.saved === undefined ? [] : [this.saved])];
-    this.kept = known.filter(({ meta }) => indexes.includes(meta.index));
+    const known = [...this.pinned, ...(this.saved === undefined ? [] : [this.saved])];
+    this.pinned = known.filter(({ meta }) => indexes.includes(meta.index));
   }
 
   snapshot(): SnapshotMeta | undefined {
     return this.saved?.meta;
   }
 
-  compact(firstKept: LogIndex): Promise<void> {
+  compact(firstRetained: LogIndex): Promise<void> {
     return this.durable(() => {
-      this.firstKept = firstKept;
-      this.entries = this.entries.filter((entry) => entry.index >= firstKept);
+      this.firstRetained = firstRetained;
+      this.entries = this.entries.filter((entry) => entry.index >= firstRetained);
     });
   }
 

@@ -33,9 +33,9 @@ export class TextMachine implements StateMachine {
   }
 
   async restore(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    const gathered: number[] = [];
-    for await (const chunk of chunks) gathered.push(...chunk);
-    this.texts = JSON.parse(text(Uint8Array.from(gathered))) as string[];
+    const content: number[] = [];
+    for await (const chunk of chunks) content.push(...chunk);
+    this.texts = JSON.parse(text(Uint8Array.from(content))) as string[];
     this.restores.push(meta.index);
     this.indexes = [];
   }
@@ -64,10 +64,10 @@ export class NodeCluster {
   readonly clock: VirtualClock = new VirtualClock();
   readonly network: MemoryNetwork = new MemoryNetwork(this.clock);
   readonly hosts: Host[] = [];
-  readonly warnings: { event: string; facts: Readonly<Record<string, unknown>> | undefined }[] = [];
+  readonly warnings: { event: string; fields: Readonly<Record<string, unknown>> | undefined }[] = [];
   /** The format of members started from now on. */
   format: number | undefined = undefined;
-  readonly errors: { event: string; facts: Readonly<Record<string, unknown>> | undefined }[] = [];
+  readonly errors: { event: string; fields: Readonly<Record<string, unknown>> | undefined }[] = [];
   private readonly ids: readonly MemberId[];
   private readonly tuning: Partial<RaftTuning>;
   private boots = 0;
@@ -79,7 +79,7 @@ export class NodeCluster {
     this.seed = options.seed ?? 1;
     for (const id of this.ids) {
       const storage = new MemoryStorage(this.clock);
-      this.hosts.push(this.boot(id, storage, blank()));
+      this.hosts.push(this.boot(id, storage, emptyRecovered()));
     }
   }
 
@@ -111,8 +111,8 @@ export class NodeCluster {
 
   propose(...texts: string[]): LogIndex {
     let index = asIndex(0);
-    for (const one of texts) {
-      const result = this.leader().node.propose(bytes(one));
+    for (const payload of texts) {
+      const result = this.leader().node.propose(bytes(payload));
       if (!result.ok) throw new Error(result.reason);
       index = result.index;
     }
@@ -122,7 +122,7 @@ export class NodeCluster {
   /** A member with an empty disk that waits to be added. */
   join(number: number): Host {
     const id = memberId(number);
-    const host = this.boot(id, new MemoryStorage(this.clock), blank());
+    const host = this.boot(id, new MemoryStorage(this.clock), emptyRecovered());
     this.hosts.push(host);
     this.launch(host);
     return host;
@@ -153,7 +153,7 @@ export class NodeCluster {
   /** Restarts the member with an empty disk, under the same name and options. */
   wipe(host: Host): void {
     if (host.up) this.kill(host);
-    Object.assign(host, this.boot(host.id, new MemoryStorage(this.clock), blank()));
+    Object.assign(host, this.boot(host.id, new MemoryStorage(this.clock), emptyRecovered()));
     this.launch(host);
   }
 
@@ -202,13 +202,13 @@ export class NodeCluster {
   private logger(): Logger {
     return {
       ...silentLogger,
-      warn: (event, facts) => this.warnings.push({ event, facts }),
-      error: (event, facts) => this.errors.push({ event, facts }),
+      warn: (event, fields) => this.warnings.push({ event, fields }),
+      error: (event, fields) => this.errors.push({ event, fields }),
     };
   }
 }
 
-function blank(): Recovered {
+function emptyRecovered(): Recovered {
   return {
     hardState: { term: asTerm(0), votedFor: null, healing: false },
     snapshot: undefined,

@@ -5,7 +5,7 @@ import type { MembershipChange } from "../../../../src/raft/types.ts";
 import { applyWrite, bytes, type CoreCluster, type Member, memberId, numberOf } from "./core-cluster.ts";
 import type { Invariants } from "./invariants.ts";
 
-type Draw = ReturnType<typeof seededRandom>;
+type Random = ReturnType<typeof seededRandom>;
 
 export interface FaultOptions {
   /** Enables membership changes, using at most this many member names. */
@@ -24,12 +24,13 @@ export function randomStep(
   cluster: CoreCluster,
   invariants: Invariants,
   faults: FaultOptions,
-  random: Draw,
+  random: Random,
   i: number,
 ): void {
   const number = numberOf(pick(random, [...cluster.members.keys()]));
   const roll = below(random, 1000);
-  if (faults.names !== undefined && chance(random, 0.02)) change(cluster, faults.names, faults, random);
+  if (faults.names !== undefined && chance(random, 0.02))
+    changeMembership(cluster, faults.names, faults, random);
   if (faults.losses === true && chance(random, 0.003)) loseData(cluster, cluster.member(number), random);
   if (faults.partitions === true) partition(cluster, invariants, random, i);
   if (faults.rot === true && chance(random, 0.002)) corruptLog(cluster, cluster.member(number), random);
@@ -47,7 +48,7 @@ export function randomStep(
   else if (roll < 968) crash(cluster, member, random);
   else if (roll < 970) cluster.input(number, { kind: "transfer", to: null });
   else if (roll < 971) cluster.drop((message) => message.to === member.id);
-  else if (roll < 974) report(cluster, member, random);
+  else if (roll < 974) reportConnectionEvent(cluster, member, random);
 }
 
 /** Restarts all members and runs without faults until the cluster is stable. */
@@ -66,7 +67,7 @@ export function runTicks(cluster: CoreCluster, ticks: number): void {
   }
 }
 
-function advanceTime(cluster: CoreCluster, number: number, faults: FaultOptions, random: Draw): void {
+function advanceTime(cluster: CoreCluster, number: number, faults: FaultOptions, random: Random): void {
   if (faults.oneClock !== true) {
     cluster.tick(number, chance(random, 0.03) ? 25 : 1);
     return;
@@ -75,7 +76,7 @@ function advanceTime(cluster: CoreCluster, number: number, faults: FaultOptions,
 }
 
 /** Prefers leaders, because a stale leader is the one that could serve stale reads. */
-function partition(cluster: CoreCluster, invariants: Invariants, random: Draw, i: number): void {
+function partition(cluster: CoreCluster, invariants: Invariants, random: Random, i: number): void {
   const { isolated } = cluster;
   if (isolated !== null) {
     if (chance(random, 0.03) && cluster.member(numberOf(isolated)).up) {
@@ -89,18 +90,18 @@ function partition(cluster: CoreCluster, invariants: Invariants, random: Draw, i
 }
 
 function read(cluster: CoreCluster, invariants: Invariants, number: number, id: number): void {
-  invariants.beginRead(id);
+  invariants.startRead(id);
   cluster.input(number, { kind: "read-index", ids: [id] });
 }
 
-function deliverSome(cluster: CoreCluster, random: Draw): void {
+function deliverSome(cluster: CoreCluster, random: Random): void {
   for (let count = 1 + below(random, 4); count > 0; count--) deliver(cluster, random);
 }
 
-function deliver(cluster: CoreCluster, random: Draw): void {
+function deliver(cluster: CoreCluster, random: Random): void {
   if (cluster.network.length === 0) return;
-  const orderly = chance(random, 0.8);
-  const at = orderly ? 0 : below(random, cluster.network.length);
+  const inOrder = chance(random, 0.8);
+  const at = inOrder ? 0 : below(random, cluster.network.length);
   const message = cluster.network[at];
   if (message === undefined) return;
   const twice = chance(random, 0.03);
@@ -108,7 +109,7 @@ function deliver(cluster: CoreCluster, random: Draw): void {
   if (!chance(random, 0.04)) cluster.deliver(message);
 }
 
-function crash(cluster: CoreCluster, member: Member, random: Draw): void {
+function crash(cluster: CoreCluster, member: Member, random: Random): void {
   // A prefix of the pending writes may have reached the disk unreported.
   for (const write of member.writes.splice(0, below(random, member.writes.length + 1))) {
     applyWrite(member.disk, write);
@@ -116,16 +117,16 @@ function crash(cluster: CoreCluster, member: Member, random: Draw): void {
   cluster.crash(numberOf(member.id));
 }
 
-function snapshotSomewhere(cluster: CoreCluster, member: Member, random: Draw): void {
+function snapshotSomewhere(cluster: CoreCluster, member: Member, random: Random): void {
   const covered = Math.max(member.disk.snapshot?.index ?? 0, member.core.log.baseIndex);
   if (member.appliedTo <= covered) return;
   const index = covered + 1 + below(random, member.appliedTo - covered);
-  const keepFrom = Math.max(member.core.log.baseIndex, index - below(random, 4));
-  cluster.snapshot(numberOf(member.id), index, keepFrom);
+  const compactTo = Math.max(member.core.log.baseIndex, index - below(random, 4));
+  cluster.snapshot(numberOf(member.id), index, compactTo);
 }
 
 /** Reports connection events like the driver. Only a dead process is reported as gone. */
-function report(cluster: CoreCluster, member: Member, random: Draw): void {
+function reportConnectionEvent(cluster: CoreCluster, member: Member, random: Random): void {
   const number = numberOf(member.id);
   const other = pick(random, [...cluster.members.values()]);
   if (other === member) return;
@@ -133,7 +134,7 @@ function report(cluster: CoreCluster, member: Member, random: Draw): void {
   else cluster.input(number, { kind: "leader-gone", member: other.id });
 }
 
-function change(cluster: CoreCluster, names: number, faults: FaultOptions, random: Draw): void {
+function changeMembership(cluster: CoreCluster, names: number, faults: FaultOptions, random: Random): void {
   const leaders = [...cluster.members.values()].filter(({ core, up }) => up && core.role.kind === "leader");
   const member = leaders[below(random, leaders.length + 1)];
   if (member === undefined) return;
@@ -145,19 +146,19 @@ function change(cluster: CoreCluster, names: number, faults: FaultOptions, rando
   const kind = learners.includes(id) ? pick(random, ["promote", "promote", "remove"] as const) : "remove";
   // A name that was removed is not used again.
   const fresh = cluster.member(number).outputs.length === 0;
-  const wanted: MembershipChange = fresh ? { kind: "add-learner", id, contact } : { kind, id };
-  if (wanted.kind === "remove" && voters.length <= (faults.losses === true ? 3 : 2)) return;
-  cluster.input(numberOf(member.id), { kind: "change-membership", change: wanted });
+  const request: MembershipChange = fresh ? { kind: "add-learner", id, contact } : { kind, id };
+  if (request.kind === "remove" && voters.length <= (faults.losses === true ? 3 : 2)) return;
+  cluster.input(numberOf(member.id), { kind: "change-membership", change: request });
 }
 
 /** Causes data loss on a member, unless that would affect a majority of any active configuration. */
-function loseData(cluster: CoreCluster, victim: Member, random: Draw): void {
+function loseData(cluster: CoreCluster, victim: Member, random: Random): void {
   const all = [...cluster.members.values()];
-  const hurt = new Set([...all.filter(hasLostData), victim].map(({ id }) => id));
+  const affected = new Set([...all.filter(hasLostData), victim].map(({ id }) => id));
   for (const { core } of all) {
     for (const { membership } of core.configurations) {
       for (const voters of [membership.voters, membership.outgoing]) {
-        if (voters.length > 0 && voters.filter((id) => hurt.has(id)).length * 2 >= voters.length) return;
+        if (voters.length > 0 && voters.filter((id) => affected.has(id)).length * 2 >= voters.length) return;
       }
     }
   }
@@ -167,7 +168,7 @@ function loseData(cluster: CoreCluster, victim: Member, random: Draw): void {
   else if (entries.length > 0) cluster.corrupt(number, pick(random, entries).index);
 }
 
-function corruptLog(cluster: CoreCluster, { id, disk }: Member, random: Draw): void {
+function corruptLog(cluster: CoreCluster, { id, disk }: Member, random: Random): void {
   if (disk.entries.length > 0) cluster.corrupt(numberOf(id), pick(random, disk.entries).index, true);
 }
 

@@ -11,7 +11,7 @@ interface ScheduledTimer {
 export class VirtualClock implements Clock {
   private now = 0;
   private order = 0;
-  private alarms: ScheduledTimer[] = [];
+  private timers: ScheduledTimer[] = [];
 
   wallMs(): Millis {
     return asMillis(1_700_000_000_000 + this.now);
@@ -22,11 +22,11 @@ export class VirtualClock implements Clock {
   }
 
   after(delayMs: number, action: () => void): Timer {
-    const alarm: ScheduledTimer = { at: this.now + Math.max(0, delayMs), order: this.order++, action };
-    this.alarms.push(alarm);
+    const timer: ScheduledTimer = { at: this.now + Math.max(0, delayMs), order: this.order++, action };
+    this.timers.push(timer);
     return {
       cancel: () => {
-        this.alarms = this.alarms.filter((other) => other !== alarm);
+        this.timers = this.timers.filter((other) => other !== timer);
       },
     };
   }
@@ -53,7 +53,7 @@ export class VirtualClock implements Clock {
     await settled();
     for (let next = this.next(end); next !== undefined; next = this.next(end)) {
       this.now = Math.max(this.now, next.at);
-      this.alarms = this.alarms.filter((alarm) => alarm !== next);
+      this.timers = this.timers.filter((timer) => timer !== next);
       next.action();
       await settled();
     }
@@ -77,14 +77,14 @@ export class VirtualClock implements Clock {
 
   private next(end: number): ScheduledTimer | undefined {
     let first: ScheduledTimer | undefined;
-    for (const alarm of this.alarms) {
-      if (alarm.at > end) continue;
+    for (const timer of this.timers) {
+      if (timer.at > end) continue;
       if (
         first === undefined ||
-        alarm.at < first.at ||
-        (alarm.at === first.at && alarm.order < first.order)
+        timer.at < first.at ||
+        (timer.at === first.at && timer.order < first.order)
       ) {
-        first = alarm;
+        first = timer;
       }
     }
     return first;

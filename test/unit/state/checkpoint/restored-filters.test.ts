@@ -10,7 +10,7 @@ it("restored filters share their agent's resource list, like newly created ones"
   const cluster = new Cluster();
   for (let number = 0; number < 5; number++) cluster.subscribe({ roles: [asId<RoleName>("dev")] });
   for (let number = 0; number < 3; number++) cluster.agent(scalars({ cpus: 4, mem: 64 }));
-  for (let turn = 0; turn < 5; turn++) {
+  for (let round = 0; round < 5; round++) {
     for (const { id, frameworkId } of cluster.allocate()) cluster.decline(frameworkId, [id], HOUR_MS);
   }
 

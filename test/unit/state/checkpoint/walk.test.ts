@@ -36,14 +36,14 @@ function timedEvents(cluster: ReturnType<typeof clusterAfter>): TimedEvent[] {
   return cluster.log.flatMap(({ time, events }) => events.map((event) => ({ event, time })));
 }
 
-function rest(walk: SnapshotWalk): Uint8Array[] {
+function remainingChunks(walk: SnapshotWalk): Uint8Array[] {
   const chunks: Uint8Array[] = [];
   for (let chunk = walk.next(); chunk !== null; chunk = walk.next()) chunks.push(chunk);
   return chunks;
 }
 
 function walkUninterrupted(state: ClusterState, unitsMax: number): Buffer {
-  return Buffer.concat(rest(startSnapshotWalk(state, unitsMax)));
+  return Buffer.concat(remainingChunks(startSnapshotWalk(state, unitsMax)));
 }
 
 /** A cluster with a task on a lost agent, and the events that make both unreachable. */
@@ -52,7 +52,7 @@ function beforeUnreachable() {
   cluster.subscribe();
   cluster.agent();
   cluster.launch("t");
-  cluster.loseAgent([...cluster.state.agents.keys()][0] ?? asId("none"));
+  cluster.disconnectAgent([...cluster.state.agents.keys()][0] ?? asId("none"));
   cluster.wait(settings.agentReconnectMs);
   const state = createClusterState();
   for (const { event, time } of timedEvents(cluster)) evolve(state, event, time);
@@ -74,12 +74,12 @@ describe("a walk", () => {
     fc.assert(
       fc.property(steps, (all) => {
         const state = createClusterState();
-        for (const moment of timedEvents(clusterAfter(all, clusterFor(all)))) {
+        for (const timedEvent of timedEvents(clusterAfter(all, clusterFor(all)))) {
           const expected = walkUninterrupted(state, 1);
           const walk = startSnapshotWalk(state, 1);
-          applyDuringWalk(walk, state, moment);
-          expect(Buffer.concat(rest(walk)).equals(expected), moment.event.kind).toBe(true);
-          seen.add(moment.event.kind);
+          applyDuringWalk(walk, state, timedEvent);
+          expect(Buffer.concat(remainingChunks(walk)).equals(expected), timedEvent.event.kind).toBe(true);
+          seen.add(timedEvent.event.kind);
         }
       }),
       { numRuns: 25, seed: 7 },
@@ -96,18 +96,18 @@ describe("a walk", () => {
         fc.array(fc.nat({ max: 3 })),
         (all, from, units, pace) => {
           const state = createClusterState();
-          const moments = timedEvents(clusterAfter(all, clusterFor(all)));
-          const start = from % moments.length;
-          for (const { event, time } of moments.slice(0, start)) evolve(state, event, time);
+          const history = timedEvents(clusterAfter(all, clusterFor(all)));
+          const start = from % history.length;
+          for (const { event, time } of history.slice(0, start)) evolve(state, event, time);
           const expected = walkUninterrupted(state, units + 1);
           const walk = startSnapshotWalk(state, units + 1);
           const chunks: Uint8Array[] = [];
-          for (const [index, moment] of moments.slice(start).entries()) {
-            if (!walk.isDone()) applyDuringWalk(walk, state, moment);
+          for (const [index, timedEvent] of history.slice(start).entries()) {
+            if (!walk.isDone()) applyDuringWalk(walk, state, timedEvent);
             for (let i = pace[index % pace.length] ?? 1; i > 0; i--)
               chunks.push(walk.next() ?? new Uint8Array());
           }
-          const bytes = Buffer.concat([...chunks, ...rest(walk)]);
+          const bytes = Buffer.concat([...chunks, ...remainingChunks(walk)]);
           expect(bytes.equals(expected)).toBe(true);
           expect(walk.digest()).toBe(digestOf(bytes));
         },
@@ -117,19 +117,19 @@ describe("a walk", () => {
   });
 
   it("is unaffected when a new unreachable task evicts the oldest", () => {
-    const { state, moments } = beforeUnreachable();
+    const { state, moments: history } = beforeUnreachable();
     const framework = [...state.frameworks.values()][0];
     const [task] = framework?.tasks.values() ?? [];
     if (framework === undefined || task === undefined) throw new Error("expected a task");
     for (let i = 0; i < UNREACHABLE_TASKS_MAX; i++) {
-      const away = { ...task, id: asId<TaskId>(`away-${i}`), holdsResources: false, statuses: [] };
-      framework.unreachableTasks.set(away.id, away);
+      const unreachable = { ...task, id: asId<TaskId>(`away-${i}`), holdsResources: false, statuses: [] };
+      framework.unreachableTasks.set(unreachable.id, unreachable);
     }
     const expected = digestOf(walkUninterrupted(state, 256));
     const walk = startSnapshotWalk(state);
-    for (const moment of moments) applyDuringWalk(walk, state, moment);
+    for (const timedEvent of history) applyDuringWalk(walk, state, timedEvent);
     expect(framework.completedTasks.map(({ id }) => id)).toEqual(["away-0"]);
-    expect(digestOf(Buffer.concat(rest(walk)))).toBe(expected);
+    expect(digestOf(Buffer.concat(remainingChunks(walk)))).toBe(expected);
   });
 
   it("is unaffected when an agent loses executors or is removed in steps", () => {
@@ -154,7 +154,7 @@ describe("a walk", () => {
       const expected = walkUninterrupted(state, 1);
       const walk = startSnapshotWalk(state, 1);
       applyDuringWalk(walk, state, { event, time: state.time });
-      expect(Buffer.concat(rest(walk)).equals(expected), event.kind).toBe(true);
+      expect(Buffer.concat(remainingChunks(walk)).equals(expected), event.kind).toBe(true);
       checkInvariants(state);
     }
     const [agent] = state.agents.values();
@@ -189,7 +189,9 @@ describe("a walk", () => {
       const [bytes, state] = [new Uint8Array(60_000).fill(i), "TASK_RUNNING" as const];
       cluster.task(id, `t${i}`).statuses = [encodedStatusOf(state, null, 1, bytes)];
     }
-    const longest = Math.max(...rest(startSnapshotWalk(cluster.state)).map(({ length }) => length));
+    const longest = Math.max(
+      ...remainingChunks(startSnapshotWalk(cluster.state)).map(({ length }) => length),
+    );
     expect(longest).toBeGreaterThan(60_000);
     expect(longest).toBeLessThan(400_000);
   });

@@ -20,11 +20,11 @@ const launches: fc.Arbitrary<TaskLaunched> = fc
     wire: fc.option(wires, { nil: undefined }),
     executor: fc.integer({ min: 0, max: 9 }),
   })
-  .map(({ id, place, cpus, wire, executor }) => ({
+  .map(({ id, place: agent, cpus, wire, executor }) => ({
     kind: "TaskLaunched",
-    frameworkId: asId(`f${place === 2 ? 1 : 0}`),
+    frameworkId: asId(`f${agent === 2 ? 1 : 0}`),
     taskId: asId(id),
-    agentId: asId(`a${place}`),
+    agentId: asId(`a${agent}`),
     role: asId("dev"),
     resources: scalars({ cpus: cpus / 10 + 0.1, mem: 1 }),
     wire: wire === undefined ? { name: id } : (wire as EncodedMessage),
@@ -73,7 +73,7 @@ describe("an entry with launches", () => {
     ["an invalid resources index", ["t", "w", 1], [[]]],
     ["a TaskInfo that is not a string", ["t", 5, 0], [[]]],
     ["no list of resources", [], null],
-  ])("is malformed with %s", (_what, tasks, resources) => {
+  ])("is malformed with %s", (_name, tasks, resources) => {
     const item = { kind: "Launches", frameworkId: "f", agentId: "a", role: "r", resources, tasks };
     const decoded = decodeEntry(packValue([FORMAT_VERSION, 7, [item]]));
     expect(decoded).toMatchObject({ ok: false, error: { kind: "malformed" } });

@@ -17,8 +17,8 @@ const uuid = fc.option(fc.constantFrom("00ff", "ab".repeat(16)));
 const status = fc.oneof(
   fc
     .tuple(name, uuid, fc.maxSafeNat(), bytes, fc.option(bytes, { nil: undefined }))
-    .map(([state, its, at, wire, data]) => encodedStatusOf(state, its, at, wire, data)),
-  fc.tuple(name, uuid, fc.nat()).map(([state, its, at]) => statusOf(state, its, at)),
+    .map(([state, statusUuid, at, wire, data]) => encodedStatusOf(state, statusUuid, at, wire, data)),
+  fc.tuple(name, uuid, fc.nat()).map(([state, statusUuid, at]) => statusOf(state, statusUuid, at)),
 );
 const update = fc.record({ frameworkId: id, taskId: id, agentId: id, status, latestState: name }).map(
   ({ frameworkId, taskId, agentId, ...rest }): Event => ({
@@ -87,9 +87,9 @@ describe("statuses in an entry", () => {
     fc.assert(
       fc.property(events, (all) => {
         const payload = encodeEntry({ time, wall, events: all }, FORMAT_VERSION);
-        const back = decoded(payload);
-        expect(back).toEqual(all);
-        expect(encodeEntry({ time, wall, events: back }, FORMAT_VERSION)).toEqual(payload);
+        const decodedEvents = decoded(payload);
+        expect(decodedEvents).toEqual(all);
+        expect(encodeEntry({ time, wall, events: decodedEvents }, FORMAT_VERSION)).toEqual(payload);
       }),
     );
   });
@@ -98,8 +98,8 @@ describe("statuses in an entry", () => {
     const empty = encodeEntry({ time, wall, events: [] }, FORMAT_VERSION).length;
     fc.assert(
       fc.property(events, (all) => {
-        const most = empty + maxEventBytes(all) + 32;
-        expect(encodeEntry({ time, wall, events: all }, FORMAT_VERSION).length).toBeLessThanOrEqual(most);
+        const bytesMax = empty + maxEventBytes(all) + 32;
+        expect(encodeEntry({ time, wall, events: all }, FORMAT_VERSION).length).toBeLessThanOrEqual(bytesMax);
       }),
     );
   });

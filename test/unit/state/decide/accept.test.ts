@@ -13,9 +13,9 @@ import {
   taskSpec,
 } from "../support/cluster.ts";
 
-function ready(parts = {}) {
+function clusterWithOffer(overrides = {}) {
   const cluster = new Cluster();
-  const frameworkId = cluster.subscribe(parts);
+  const frameworkId = cluster.subscribe(overrides);
   const agentId = cluster.agent();
   return { cluster, frameworkId, agentId, offer: cluster.offer() };
 }
@@ -42,14 +42,14 @@ describe("an offer", () => {
   });
 
   it("lists the framework's executors on the agent", () => {
-    const { cluster, offer } = ready();
+    const { cluster, offer } = clusterWithOffer();
     cluster.accept([offer], [taskSpec("t1", offer.agentId, { executor: customExecutor("e1") })]);
     const [event] = frameworkEvents(cluster.do({ kind: "allocate" }));
     expect(event).toMatchObject({ offers: [{ executorIds: ["e1"] }] });
   });
 
   it("is rescinded after the offer timeout", () => {
-    const { cluster, offer } = ready();
+    const { cluster, offer } = clusterWithOffer();
     cluster.wait(5_000);
     cluster.setPolicy({ offerTimeoutMs: 5_000 });
     const effects = cluster.do({ kind: "expire" });
@@ -60,7 +60,7 @@ describe("an offer", () => {
 
 describe("LAUNCH", () => {
   it("sends the task to its agent and records it as STAGING without an update", () => {
-    const { cluster, frameworkId, offer } = ready();
+    const { cluster, frameworkId, offer } = clusterWithOffer();
     const effects = cluster.accept([offer], [taskSpec("t1", offer.agentId)]);
     expect(frameworkEvents(effects)).toEqual([]);
     expect(agentMessages(effects)).toMatchObject([
@@ -70,7 +70,7 @@ describe("LAUNCH", () => {
   });
 
   it("fills in allocation_info where it is absent", () => {
-    const { cluster, frameworkId, offer } = ready();
+    const { cluster, frameworkId, offer } = clusterWithOffer();
     const executor = customExecutor("e1");
     const wire = { ...executor.wire, resources: [{ name: "cpus" }] };
     cluster.accept([offer], [taskSpec("t1", offer.agentId, { executor: { ...executor, wire } })]);
@@ -84,13 +84,13 @@ describe("LAUNCH", () => {
   });
 
   it("consumes the task's resources and offers the rest again", () => {
-    const { cluster, offer } = ready();
+    const { cluster, offer } = clusterWithOffer();
     cluster.accept([offer], [taskSpec("t1", offer.agentId, { cpus: 0.5 })]);
     expect(cluster.offer().resources).toEqual(scalars({ cpus: 1.5, mem: 4064 }));
   });
 
   it("may use several offers of one agent together", () => {
-    const { cluster, agentId, offer } = ready();
+    const { cluster, agentId, offer } = clusterWithOffer();
     cluster.accept([offer], [taskSpec("t1", agentId, { cpus: 0.5 })]);
     const rest = cluster.offer();
     cluster.status(offer.frameworkId, "t1", "TASK_FINISHED");
@@ -126,9 +126,9 @@ describe("LAUNCH", () => {
       { agentId: asId<never>("other-agent") },
       "Task uses invalid agent other-agent while agent c-S0 is expected",
     ],
-  ])("rejects a task %s with TASK_ERROR and continues with the next", (_name, parts, message) => {
-    const { cluster, frameworkId, offer } = ready();
-    const tasks = [taskSpec("bad", offer.agentId, parts), taskSpec("good", offer.agentId)];
+  ])("rejects a task %s with TASK_ERROR and continues with the next", (_name, overrides, message) => {
+    const { cluster, frameworkId, offer } = clusterWithOffer();
+    const tasks = [taskSpec("bad", offer.agentId, overrides), taskSpec("good", offer.agentId)];
     const effects = cluster.accept([offer], tasks);
     expect(statusFields(effects)).toEqual([
       {
@@ -145,7 +145,7 @@ describe("LAUNCH", () => {
   });
 
   it("rejects all tasks of the operation if one has a malformed resource", () => {
-    const { cluster, offer } = ready();
+    const { cluster, offer } = clusterWithOffer();
     const bad = taskSpec("bad", offer.agentId, { invalid: "negative", poisonsOperation: true });
     const effects = cluster.acceptWith(
       [offer],
@@ -162,7 +162,7 @@ describe("LAUNCH", () => {
   });
 
   it("rejects the id of a live or unreachable task but allows that of a completed one", () => {
-    const { cluster, frameworkId, agentId, offer } = ready();
+    const { cluster, frameworkId, agentId, offer } = clusterWithOffer();
     const twice = cluster.accept([offer], [taskSpec("t1", agentId), taskSpec("t1", agentId)]);
     expect(statusFields(twice)).toMatchObject([
       { state: "TASK_ERROR", message: "Task has duplicate ID: t1" },
@@ -170,7 +170,7 @@ describe("LAUNCH", () => {
     expect(statusFields(cluster.accept([cluster.offer()], [taskSpec("t1", agentId)]))).toHaveLength(1);
     cluster.acknowledge(frameworkId, "t1", cluster.status(frameworkId, "t1", "TASK_FINISHED").uuid);
     expect(statusFields(cluster.accept([cluster.offer()], [taskSpec("t1", agentId)]))).toEqual([]);
-    cluster.loseAgent(agentId);
+    cluster.disconnectAgent(agentId);
     cluster.wait(75_000);
     cluster.do({ kind: "expire" });
     const other = cluster.agent();
@@ -179,14 +179,14 @@ describe("LAUNCH", () => {
   });
 
   it("rejects the tasks of a LAUNCH that has an operation id", () => {
-    const { cluster, offer } = ready();
+    const { cluster, offer } = clusterWithOffer();
     const tasks = [taskSpec("t1", offer.agentId)];
     const effects = cluster.acceptWith([offer], [{ kind: "launch", operationId: "op", tasks }]);
     expect(statusFields(effects)).toMatchObject([{ state: "TASK_ERROR", reason: "REASON_TASK_INVALID" }]);
   });
 
   it("rejects unsupported operations, silently if they have no id", () => {
-    const { cluster, offer } = ready();
+    const { cluster, offer } = clusterWithOffer();
     const effects = cluster.acceptWith(
       [offer],
       [
@@ -202,7 +202,7 @@ describe("LAUNCH", () => {
 
 describe("a custom executor", () => {
   it("is charged with its first task and holds its resources until it exits", () => {
-    const { cluster, frameworkId, agentId, offer } = ready();
+    const { cluster, frameworkId, agentId, offer } = clusterWithOffer();
     const executor = customExecutor("e1", 0.5);
     cluster.accept([offer], [taskSpec("t1", agentId, { executor }), taskSpec("t2", agentId, { executor })]);
     cluster.status(frameworkId, "t1", "TASK_FINISHED");
@@ -222,7 +222,7 @@ describe("a custom executor", () => {
   });
 
   it("must fit together with its task", () => {
-    const { cluster, agentId, offer } = ready();
+    const { cluster, agentId, offer } = clusterWithOffer();
     const executor = customExecutor("e1", 1.5);
     const effects = cluster.accept([offer], [taskSpec("t1", agentId, { cpus: 1, executor })]);
     expect(statusFields(effects)).toMatchObject([
@@ -249,7 +249,7 @@ describe("a custom executor", () => {
   });
 
   it("must match the running executor with the same id (launch-executor-info-mismatch)", () => {
-    const { cluster, agentId, offer } = ready();
+    const { cluster, agentId, offer } = clusterWithOffer();
     const tasks = [
       taskSpec("t1", agentId, { executor: customExecutor("e1") }),
       taskSpec("t2", agentId, { executor: customExecutor("e1", 0.1, "changed") }),
@@ -270,7 +270,7 @@ describe("ACCEPT with an invalid offer", () => {
       [["MULTI_ROLE", "PARTITION_AWARE"], "TASK_DROPPED"],
       [["MULTI_ROLE"], "TASK_LOST"],
     ] as const) {
-      const { cluster, frameworkId, agentId } = ready({ capabilities });
+      const { cluster, frameworkId, agentId } = clusterWithOffer({ capabilities });
       const offers = [{ id: asId<OfferId>("no-such-offer-O0"), frameworkId }];
       expect(statusFields(cluster.accept(offers, [taskSpec("t1", agentId)]))).toMatchObject([
         {
@@ -284,7 +284,7 @@ describe("ACCEPT with an invalid offer", () => {
   });
 
   it("also discards the valid offers, without a RESCIND or a filter", () => {
-    const { cluster, frameworkId, agentId, offer } = ready();
+    const { cluster, frameworkId, agentId, offer } = clusterWithOffer();
     const effects = cluster.accept(
       [offer, { id: asId("none"), frameworkId }],
       [taskSpec("t1", agentId)],
@@ -299,7 +299,7 @@ describe("ACCEPT with an invalid offer", () => {
     ["a duplicate", (id: OfferId) => [id, id], /Duplicate offer c-O0/],
     ["an empty list", () => [], /No offers specified/],
   ])("%s is invalid", (_name, pick, message) => {
-    const { cluster, frameworkId, agentId, offer } = ready();
+    const { cluster, frameworkId, agentId, offer } = clusterWithOffer();
     const effects = cluster.do({
       kind: "accept",
       frameworkId,
@@ -313,7 +313,7 @@ describe("ACCEPT with an invalid offer", () => {
   });
 
   it("offers of two agents are invalid", () => {
-    const { cluster, frameworkId, agentId, offer } = ready();
+    const { cluster, frameworkId, agentId, offer } = clusterWithOffer();
     cluster.agent();
     const effects = cluster.accept([offer, cluster.offer()], [taskSpec("t1", agentId)]);
     expect(statusFields(effects)).toMatchObject([{ reason: "REASON_INVALID_OFFERS" }]);
@@ -321,17 +321,17 @@ describe("ACCEPT with an invalid offer", () => {
   });
 
   it("another framework's offer is invalid and stays outstanding", () => {
-    const { cluster, agentId, offer } = ready();
-    const thief = cluster.subscribe();
-    const effects = cluster.accept([{ id: offer.id, frameworkId: thief }], [taskSpec("t1", agentId)]);
-    expect(frameworkEvents(effects, thief)).toMatchObject([
+    const { cluster, agentId, offer } = clusterWithOffer();
+    const other = cluster.subscribe();
+    const effects = cluster.accept([{ id: offer.id, frameworkId: other }], [taskSpec("t1", agentId)]);
+    expect(frameworkEvents(effects, other)).toMatchObject([
       { kind: "update", status: { state: "TASK_DROPPED" } },
     ]);
     expect(cluster.state.offers.has(offer.id)).toBe(true);
   });
 
   it("other operations give OPERATION_ERROR if they have an id", () => {
-    const { cluster, frameworkId } = ready();
+    const { cluster, frameworkId } = clusterWithOffer();
     const effects = cluster.acceptWith(
       [{ id: asId("none"), frameworkId }],
       [
@@ -358,7 +358,7 @@ describe("filters", () => {
       (c: Cluster, o: { id: OfferId; frameworkId: never }) => c.accept([o], [], 5_000),
     ],
   ])("%s filters the offer for the requested duration", (_name, refuse) => {
-    const { cluster, offer } = ready();
+    const { cluster, offer } = clusterWithOffer();
     refuse(cluster, offer as never);
     cluster.wait(4_999);
     expect(cluster.allocate()).toEqual([]);
@@ -367,7 +367,7 @@ describe("filters", () => {
   });
 
   it("cover the unused part of an ACCEPT and any subset of it", () => {
-    const { cluster, frameworkId, agentId, offer } = ready();
+    const { cluster, frameworkId, agentId, offer } = clusterWithOffer();
     cluster.accept([offer], [taskSpec("t1", agentId)], 5_000);
     expect(cluster.allocate()).toEqual([]);
     cluster.status(frameworkId, "t1", "TASK_FINISHED");
@@ -375,8 +375,8 @@ describe("filters", () => {
   });
 
   it("are skipped for 0 and otherwise clamped to between an allocation interval and a year", () => {
-    const { cluster, offer } = ready();
-    const rejection = (refuseMs: number) =>
+    const { cluster, offer } = clusterWithOffer();
+    const decline = (refuseMs: number) =>
       cluster.try({
         kind: "decline",
         frameworkId: offer.frameworkId,
@@ -384,14 +384,14 @@ describe("filters", () => {
         refuseMs,
       }).events;
     cluster.decline(offer.frameworkId, [offer.id], 0);
-    expect(rejection(0)).toMatchObject([{ refuseUntil: null }]);
-    expect(rejection(10)).toMatchObject([{ refuseUntil: cluster.now + 1_000 }]);
+    expect(decline(0)).toMatchObject([{ refuseUntil: null }]);
+    expect(decline(10)).toMatchObject([{ refuseUntil: cluster.now + 1_000 }]);
     cluster.wait(1_000);
-    expect(rejection(1e15)).toMatchObject([{ refuseUntil: cluster.now + REFUSE_MS_MAX }]);
+    expect(decline(1e15)).toMatchObject([{ refuseUntil: cluster.now + REFUSE_MS_MAX }]);
   });
 
   it("are not added for unknown offers in a DECLINE", () => {
-    const { cluster, frameworkId, offer } = ready();
+    const { cluster, frameworkId, offer } = clusterWithOffer();
     expect(
       cluster.try({ kind: "decline", frameworkId, offerIds: [asId("none")], refuseMs: 1 }).events,
     ).toEqual([]);
@@ -400,7 +400,7 @@ describe("filters", () => {
   });
 
   it("are removed from the state when they expire", () => {
-    const { cluster, offer } = ready();
+    const { cluster, offer } = clusterWithOffer();
     cluster.decline(offer.frameworkId, [offer.id], 5_000);
     cluster.wait(5_000);
     expect(cluster.try({ kind: "expire" }).events).toEqual([{ kind: "FiltersExpired", until: cluster.now }]);

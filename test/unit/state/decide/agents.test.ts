@@ -27,7 +27,7 @@ function running(capabilities: readonly FrameworkCapability[] = ["MULTI_ROLE", "
 
 function unreachable(capabilities?: readonly FrameworkCapability[]) {
   const { cluster, id, agentId } = running(capabilities);
-  cluster.loseAgent(agentId);
+  cluster.disconnectAgent(agentId);
   cluster.wait(75_000);
   return { cluster, id, agentId, effects: cluster.do({ kind: "expire" }) };
 }
@@ -133,7 +133,7 @@ describe("an agent that reregisters in time", () => {
     const id = cluster.subscribe();
     const agentId = cluster.agent();
     cluster.launch("t1", "t2");
-    cluster.loseAgent(agentId);
+    cluster.disconnectAgent(agentId);
     const { effects } = cluster.register(undefined, [[id, "t2", "TASK_STAGING"]], agentId);
     expect(agentMessages(effects)).toMatchObject([{ kind: "run", frameworkId: id, task: { name: "t1" } }]);
     expect(frameworkEvents(effects)).toEqual([]);
@@ -144,7 +144,7 @@ describe("an agent that reregisters in time", () => {
     [["MULTI_ROLE"], "TASK_LOST"],
   ] as const)("without a running task: frameworks with %j receive %s", (capabilities, state) => {
     const { cluster, id, agentId } = running(capabilities);
-    cluster.loseAgent(agentId);
+    cluster.disconnectAgent(agentId);
     const { effects } = cluster.register(undefined, [], agentId);
     expect(statusFields(effects)).toMatchObject([
       { state, source: "SOURCE_MASTER", task_id: { value: "t1" } },
@@ -155,7 +155,7 @@ describe("an agent that reregisters in time", () => {
   it("without a task whose terminal status was already sent: the task is unchanged", () => {
     const { cluster, id, agentId } = running();
     const { uuid } = cluster.status(id, "t1", "TASK_FINISHED");
-    cluster.loseAgent(agentId);
+    cluster.disconnectAgent(agentId);
     expect(frameworkEvents(cluster.register(undefined, [], agentId).effects)).toEqual([]);
     cluster.acknowledge(id, "t1", uuid);
     expect(cluster.framework(id).completedTasks).toMatchObject([{ state: "TASK_FINISHED" }]);
@@ -166,7 +166,7 @@ describe("an agent that reregisters in time", () => {
     const executor = customExecutor("e1", 0.5);
     cluster.accept([cluster.offer()], [taskSpec("t2", agentId, { executor })]);
     cluster.acknowledge(id, "t2", cluster.status(id, "t2", "TASK_FINISHED").uuid);
-    cluster.loseAgent(agentId);
+    cluster.disconnectAgent(agentId);
     const { effects } = cluster.register(undefined, [[id, "t1", "TASK_RUNNING"]], agentId, []);
     expect(frameworkEvents(effects)).toEqual([]);
     expect(cluster.offer().resources).toEqual(scalars({ cpus: 1.9, mem: 4064 }));
@@ -176,7 +176,7 @@ describe("an agent that reregisters in time", () => {
     const { cluster, id, agentId } = running();
     const executor = customExecutor("e1", 0.5);
     cluster.accept([cluster.offer()], [taskSpec("t2", agentId, { executor })]);
-    cluster.loseAgent(agentId);
+    cluster.disconnectAgent(agentId);
     const { effects } = cluster.register(undefined, [[id, "t1", "TASK_RUNNING"]], agentId);
     expect(agentMessages(effects)).toMatchObject([{ kind: "run" }]);
     expect(cluster.framework(id).executors.get(agentId)?.size).toBe(1);
@@ -187,7 +187,7 @@ describe("an agent that disconnects", () => {
   it("has its offers rescinded and gets no new ones; its tasks keep running, even without checkpointing", () => {
     const { cluster, id, agentId } = running();
     const offer = cluster.offer();
-    const effects = cluster.loseAgent(agentId);
+    const effects = cluster.disconnectAgent(agentId);
     expect(frameworkEvents(effects)).toEqual([{ kind: "rescind", offerId: offer.id }]);
     expect(cluster.allocate()).toEqual([]);
     expect(cluster.task(id, "t1")).toMatchObject({ state: "TASK_RUNNING", holdsResources: true });
@@ -221,7 +221,7 @@ describe("an agent that stays disconnected", () => {
   it("is reported to every connected framework", () => {
     const { cluster, agentId } = running();
     const other = cluster.subscribe();
-    cluster.loseAgent(agentId);
+    cluster.disconnectAgent(agentId);
     cluster.wait(75_000);
     expect(frameworkEvents(cluster.do({ kind: "expire" }), other)).toEqual([
       { kind: "failure", agentId, executorId: null, waitStatus: null },
@@ -230,7 +230,7 @@ describe("an agent that stays disconnected", () => {
 
   it("does not count as unreachable before its deadline", () => {
     const { cluster, agentId } = running();
-    cluster.loseAgent(agentId);
+    cluster.disconnectAgent(agentId);
     cluster.wait(74_999);
     cluster.do({ kind: "expire" });
     expect(cluster.state.agents.get(agentId)?.connection.kind).toBe("disconnected");
@@ -281,7 +281,7 @@ describe("an unreachable agent that reregisters", () => {
     cluster.status(id, "t2", "TASK_FAILED");
     cluster.status(id, "t2", "TASK_RUNNING");
     cluster.accept([cluster.offer()], [taskSpec("t3", agentId, { cpus: 1 })]);
-    cluster.loseAgent(agentId);
+    cluster.disconnectAgent(agentId);
     cluster.wait(75_000);
     cluster.do({ kind: "expire" });
     const tasks = ["t1", "t3", "t2"].map((each): Reported => [id, each, "TASK_RUNNING"]);
@@ -301,7 +301,7 @@ describe("an unreachable agent that reregisters", () => {
     cluster.accept([cluster.offer()], [taskSpec("t2", agentId, { cpus: 1.5 })]);
     cluster.status(id, "t2", "TASK_RUNNING", "TASK_FINISHED");
     cluster.accept([cluster.offer()], [taskSpec("t3", agentId, { cpus: 1.5 })]);
-    cluster.loseAgent(agentId);
+    cluster.disconnectAgent(agentId);
     cluster.wait(75_000);
     cluster.do({ kind: "expire" });
     const tasks: Reported[] = [
@@ -324,7 +324,7 @@ describe("an unreachable agent that reregisters", () => {
     const executor = customExecutor("e1", 0.5);
     cluster.accept([cluster.offer()], [taskSpec("t2", agentId, { executor })]);
     cluster.status(id, "t2", "TASK_RUNNING");
-    cluster.loseAgent(agentId);
+    cluster.disconnectAgent(agentId);
     cluster.wait(75_000);
     cluster.do({ kind: "expire" });
     cluster.register(

@@ -64,7 +64,7 @@ describe("DEACTIVATE_AGENT", () => {
     cluster.subscribe({}, id);
     cluster.register(undefined, [[id, "t1", "TASK_RUNNING"]], agentId);
     expect(cluster.allocate()).toEqual([]);
-    cluster.loseAgent(agentId);
+    cluster.disconnectAgent(agentId);
     cluster.wait(75_000);
     cluster.do({ kind: "expire" });
     cluster.register(undefined, [[id, "t1", "TASK_RUNNING"]], agentId);
@@ -85,8 +85,8 @@ describe("DEACTIVATE_AGENT", () => {
 describe("REACTIVATE_AGENT", () => {
   it("is rejected for an active, unknown or draining agent", () => {
     const { cluster, agentId } = running();
-    for (const which of [agentId, asId<typeof agentId>("nope")]) {
-      const { decision } = cluster.try({ kind: "reactivate-agent", agentId: which });
+    for (const target of [agentId, asId<typeof agentId>("nope")]) {
+      const { decision } = cluster.try({ kind: "reactivate-agent", agentId: target });
       expect(decision).toMatchObject({ rejection: { message: "Agent is not deactivated" } });
     }
     cluster.do({ kind: "drain-agent", agentId, config: GRACE });
@@ -97,7 +97,7 @@ describe("REACTIVATE_AGENT", () => {
   it("does not offer a disconnected agent until it reconnects", () => {
     const { cluster, id, agentId } = running();
     cluster.do({ kind: "deactivate-agent", agentId });
-    cluster.loseAgent(agentId);
+    cluster.disconnectAgent(agentId);
     cluster.do({ kind: "reactivate-agent", agentId });
     expect(cluster.allocate()).toEqual([]);
     cluster.register(undefined, [[id, "t1", "TASK_RUNNING"]], agentId);
@@ -148,12 +148,12 @@ describe("DRAIN_AGENT", () => {
 
   it("is resent to an agent that reregisters, whether it was disconnected or unreachable", () => {
     const { cluster, id, agentId } = draining();
-    cluster.loseAgent(agentId);
+    cluster.disconnectAgent(agentId);
     const back = cluster.register(undefined, [[id, "t1", "TASK_RUNNING"]], agentId);
     expect(back.effects).toContainEqual(
       expect.objectContaining({ message: { kind: "registered", agentId, drain: GRACE } }),
     );
-    cluster.loseAgent(agentId);
+    cluster.disconnectAgent(agentId);
     cluster.wait(75_000);
     cluster.do({ kind: "expire" });
     expect(deactivationOf(cluster, agentId)?.drain?.state).toBe("draining");
@@ -166,7 +166,7 @@ describe("DRAIN_AGENT", () => {
   it("drops tasks that the agent had not received", () => {
     const { cluster, id, agentId } = running();
     cluster.launch("t2");
-    cluster.loseAgent(agentId);
+    cluster.disconnectAgent(agentId);
     cluster.do({ kind: "drain-agent", agentId, config: GRACE });
     const { effects } = cluster.register(undefined, [[id, "t1", "TASK_RUNNING"]], agentId);
     expect(sentStates(effects, id)).toEqual(["TASK_DROPPED"]);
@@ -223,7 +223,7 @@ describe("DRAIN_AGENT", () => {
 
   it("waits for an unreachable agent, which may have unknown tasks", () => {
     const { cluster, id, agentId } = draining();
-    cluster.loseAgent(agentId);
+    cluster.disconnectAgent(agentId);
     cluster.wait(75_000);
     cluster.do({ kind: "expire" });
     cluster.do({ kind: "expire" });
@@ -279,7 +279,7 @@ describe("MARK_AGENT_GONE", () => {
 
   it("also terminates the tasks of an unreachable agent", () => {
     const { cluster, id, agentId } = running();
-    cluster.loseAgent(agentId);
+    cluster.disconnectAgent(agentId);
     cluster.wait(75_000);
     cluster.do({ kind: "expire" });
     const effects = cluster.do({ kind: "mark-agent-gone", agentId });
@@ -300,13 +300,13 @@ describe("MARK_AGENT_GONE", () => {
 
 it("why reports excluded agents and since when, scheduled maintenance, and down machines", () => {
   const { cluster, id, agentId } = running();
-  const about = () => why(cluster.state, asMillis(cluster.now), { frameworkId: id })?.agents[0];
-  expect(about()).toMatchObject({ keptOut: null, unavailableFrom: null });
+  const agentReport = () => why(cluster.state, asMillis(cluster.now), { frameworkId: id })?.agents[0];
+  expect(agentReport()).toMatchObject({ keptOut: null, unavailableFrom: null });
   const unavailability = { start: 5_000_000n, duration: null };
   const windows = [{ machines: [{ hostname: "host" }], unavailability }];
   cluster.do({ kind: "deactivate-agent", agentId });
   cluster.do({ kind: "update-maintenance-schedule", windows });
-  expect(about()).toMatchObject({
+  expect(agentReport()).toMatchObject({
     verdict: { kind: "closed", reason: { kind: "inactive" } },
     keptOut: { kind: "deactivated", since: cluster.now },
     unavailableFrom: 5,
@@ -314,7 +314,7 @@ it("why reports excluded agents and since when, scheduled maintenance, and down 
   cluster.do({ kind: "update-maintenance-schedule", windows: [] });
   cluster.wait(10);
   cluster.do({ kind: "drain-agent", agentId, config: GRACE });
-  expect(about()?.keptOut).toEqual({ kind: "draining", since: cluster.now });
+  expect(agentReport()?.keptOut).toEqual({ kind: "draining", since: cluster.now });
   const text = () => {
     const report = why(cluster.state, asMillis(cluster.now), { frameworkId: id });
     return report === null ? "" : formatWhyReport(JSON.parse(whyJson(report))).join("\n");

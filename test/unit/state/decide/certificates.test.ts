@@ -6,7 +6,7 @@ import { CERTIFICATE_RETENTION_MS, CERTIFICATES_REVOKED_MAX } from "../../../../
 import { decodeSnapshot, digest, encodeSnapshot } from "../../../../src/state/snapshot.ts";
 import { Cluster } from "../support/cluster.ts";
 
-function clusterOfThisFormat(): Cluster {
+function clusterAtLatestFormat(): Cluster {
   const cluster = new Cluster();
   cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
   return cluster;
@@ -22,12 +22,12 @@ function rejectionOf({ decision }: ReturnType<typeof register>): string | null {
 }
 
 test("an agent id is bound to its first certificate until an operator releases it", () => {
-  const cluster = clusterOfThisFormat();
+  const cluster = clusterAtLatestFormat();
   const { agentId } = cluster.register(undefined, [], null, [], null, null, "agent:a1");
   for (const other of ["agent:a2", null]) {
-    const refused = register(cluster, agentId, other);
-    expect(refused.decision).toMatchObject({ rejection: { code: "agent-not-admitted" } });
-    expect(rejectionOf(refused)).toContain(`tepui agents release ${agentId}`);
+    const rejected = register(cluster, agentId, other);
+    expect(rejected.decision).toMatchObject({ rejection: { code: "agent-not-admitted" } });
+    expect(rejectionOf(rejected)).toContain(`tepui agents release ${agentId}`);
   }
   expect(rejectionOf(register(cluster, agentId, "agent:a1"))).toBeNull();
   cluster.do({ kind: "release-agent", agentId, askedBy: "kim" });
@@ -47,7 +47,7 @@ test("an unbound agent id is claimed by the first certificate that registers wit
 });
 
 test("a certificate stays revoked after the wall clock jumps far ahead", () => {
-  const cluster = clusterOfThisFormat();
+  const cluster = clusterAtLatestFormat();
   const certificate = (id: string, lifeMs: number) => ({
     ...{ id, name: "kim", role: "admin" },
     expiresAt: asWallMillis(cluster.now + lifeMs),
@@ -64,13 +64,13 @@ test("a certificate stays revoked after the wall clock jumps far ahead", () => {
   expect(restored.ok && digest(restored.value)).toBe(digest(cluster.state));
   expect(restored.ok && restored.value.revokedCertificates).toEqual(cluster.state.revokedCertificates);
 
-  cluster.wallAhead = 400 * CERTIFICATE_RETENTION_MS;
+  cluster.wallOffsetMs = 400 * CERTIFICATE_RETENTION_MS;
   cluster.do({ kind: "revoke-certificate", certificate: certificate("another", 1_000) });
   expect([...cluster.state.revokedCertificates.keys()]).toEqual(["lost", "another"]);
 });
 
 test("at the limit, a revocation evicts the earliest-expiring certificate once its grace day has passed", () => {
-  const cluster = clusterOfThisFormat();
+  const cluster = clusterAtLatestFormat();
   const revoked = cluster.state.revokedCertificates;
   const certificate = (id: string, lifeMs: number) => ({
     ...{ id, name: "kim", role: "admin" },
@@ -94,7 +94,7 @@ test("at the limit, a revocation evicts the earliest-expiring certificate once i
 });
 
 test("expired certificates are pruned as new ones are recorded", () => {
-  const cluster = clusterOfThisFormat();
+  const cluster = clusterAtLatestFormat();
   const note = (count: number, name: string, lifeMs: number) => {
     const expiresAt = asWallMillis(cluster.now + lifeMs);
     for (let i = 0; i < count; i++) {

@@ -48,7 +48,7 @@ test("agents with many tasks become unreachable in several commands", () => {
       ids.map((id) => taskSpec(id, offer.agentId)),
     );
   }
-  for (const agentId of agents) cluster.loseAgent(agentId);
+  for (const agentId of agents) cluster.disconnectAgent(agentId);
   cluster.wait(settings.agentReconnectMs);
   const counts: number[] = [];
   for (;;) {
@@ -73,7 +73,7 @@ function timedOutAgent(tasks: number) {
     [offer],
     ids.map((id) => taskSpec(id, agentId)),
   );
-  cluster.loseAgent(agentId);
+  cluster.disconnectAgent(agentId);
   cluster.wait(settings.agentReconnectMs);
   cluster.do({ kind: "expire" });
   return { cluster, frameworkId, agentId, ids };
@@ -84,8 +84,8 @@ test("an agent with too many tasks for one command becomes unreachable after its
   const { connection } = cluster.state.agents.get(agentId) ?? {};
   expect(connection?.kind).toBe("disconnected");
   expect(cluster.framework(frameworkId).tasks.size).toBe(10);
-  const told = cluster.do({ kind: "reconcile", frameworkId, tasks: [{ taskId: asId("t0"), agentId: null }] });
-  expect(told).toMatchObject([{ event: { status: { state: "TASK_UNREACHABLE" } } }]);
+  const sent = cluster.do({ kind: "reconcile", frameworkId, tasks: [{ taskId: asId("t0"), agentId: null }] });
+  expect(sent).toMatchObject([{ event: { status: { state: "TASK_UNREACHABLE" } } }]);
   expect(cluster.try({ kind: "expire" }).events.at(-1)).toMatchObject({ kind: "AgentUnreachable", agentId });
   expect(cluster.framework(frameworkId).unreachableTasks.size).toBe(EXPIRY_EVENTS_MAX + 10);
 });
@@ -98,10 +98,10 @@ test("a large reconciliation is split into parts that skip tasks removed in the 
   cluster.accept(cluster.allocate(), tasks);
   const everything = { kind: "reconcile", frameworkId, tasks: [] } as const;
   expect(cluster.do(everything)).toHaveLength(tasks.length);
-  const first = cluster.part(everything);
+  const first = cluster.runEntry(everything);
   expect(first.effects).toHaveLength(RECONCILED_AT_ONCE_MAX);
   if (first.next === undefined) throw new Error("expected a follow-up command");
-  cluster.loseAgent(agentId);
+  cluster.disconnectAgent(agentId);
   cluster.wait(settings.agentReconnectMs);
   cluster.do({ kind: "expire" });
   expect(cluster.try(first.next).effects).toEqual([]);
@@ -170,9 +170,9 @@ test("offers with large resource descriptions are spread over several cycles", (
 });
 
 /** A framework with many tasks on one agent and some unreachable tasks on another. */
-function crowded(tasks: number, parts: Parameters<Cluster["subscribe"]>[0] = {}) {
+function clusterWithManyTasks(tasks: number, overrides: Parameters<Cluster["subscribe"]>[0] = {}) {
   const cluster = new Cluster();
-  const frameworkId = cluster.subscribe(parts);
+  const frameworkId = cluster.subscribe(overrides);
   const agents = [1, 2].map(() => cluster.agent(scalars({ cpus: 10_000, mem: 1e7 })));
   for (const [i, offer] of cluster.allocate().entries()) {
     const ids = Array.from({ length: i === 0 ? tasks : 10 }, (_, n) => `t${i}-${n}`);
@@ -186,7 +186,7 @@ function crowded(tasks: number, parts: Parameters<Cluster["subscribe"]>[0] = {})
   return { cluster, frameworkId, agentId, lost };
 }
 
-function bounded(cluster: Cluster, from: number): number {
+function countBoundedEntries(cluster: Cluster, from: number): number {
   const entries = cluster.log.slice(from);
   for (const { events } of entries) expect(events.length).toBeLessThanOrEqual(TASKS_AT_ONCE_MAX + 3);
   return entries.length;
@@ -194,34 +194,36 @@ function bounded(cluster: Cluster, from: number): number {
 
 test("a framework with very many tasks is torn down in several entries, the last of which removes it", () => {
   for (const cause of ["teardown", "failover-timeout"] as const) {
-    const { cluster, frameworkId, lost } = crowded(2 * TASKS_AT_ONCE_MAX + 5, { failoverTimeoutMs: 1e6 });
-    cluster.loseAgent(lost);
+    const { cluster, frameworkId, lost } = clusterWithManyTasks(2 * TASKS_AT_ONCE_MAX + 5, {
+      failoverTimeoutMs: 1e6,
+    });
+    cluster.disconnectAgent(lost);
     cluster.wait(settings.agentReconnectMs);
     cluster.do({ kind: "expire" });
     const { completedTasks } = cluster.framework(frameworkId);
     expect(cluster.framework(frameworkId).unreachableTasks.size).toBe(10);
     const from = cluster.log.length;
     if (cause === "failover-timeout") {
-      cluster.loseFramework(frameworkId);
+      cluster.disconnectFramework(frameworkId);
       cluster.wait(1e6);
     }
     const { effects, events } =
       cause === "teardown" ? cluster.try({ kind: "teardown", frameworkId }) : cluster.try({ kind: "expire" });
-    expect(bounded(cluster, from)).toBeGreaterThanOrEqual(3);
+    expect(countBoundedEntries(cluster, from)).toBeGreaterThanOrEqual(3);
     expect(events.filter(({ kind }) => kind === "FrameworkRemoved")).toMatchObject([{ frameworkId, cause }]);
     expect(cluster.state.frameworks.has(frameworkId)).toBe(false);
     expect(new Set(completedTasks.map(({ state }) => state))).toEqual(new Set(["TASK_KILLED"]));
     // Its stream closes, and it receives nothing more.
     expect(effects.filter(({ to }) => to === "stream")).toHaveLength(cause === "teardown" ? 1 : 0);
     expect(effects.filter(({ to }) => to === "framework")).toEqual([]);
-    const told = effects.filter((effect) => effect.to === "agent");
-    expect(told.length).toBeGreaterThanOrEqual(1);
-    expect(new Set(told.map(({ message }) => message.kind))).toEqual(new Set(["shutdown-framework"]));
+    const sent = effects.filter((effect) => effect.to === "agent");
+    expect(sent.length).toBeGreaterThanOrEqual(1);
+    expect(new Set(sent.map(({ message }) => message.kind))).toEqual(new Set(["shutdown-framework"]));
   }
 });
 
 test("a terminal task keeps its state when its framework is removed over several entries", () => {
-  const { cluster, frameworkId } = crowded(TASKS_AT_ONCE_MAX + 5);
+  const { cluster, frameworkId } = clusterWithManyTasks(TASKS_AT_ONCE_MAX + 5);
   cluster.update(frameworkId, "t0-0", statusOf("TASK_FINISHED", "u1", 1));
   const { completedTasks } = cluster.framework(frameworkId);
   const first = cluster.framework(frameworkId).tasks.get(asId("t0-0"));
@@ -231,8 +233,8 @@ test("a terminal task keeps its state when its framework is removed over several
 });
 
 test("removing a framework with large terminal statuses respects the entry size limit", () => {
-  const { cluster, frameworkId } = crowded(TASKS_AT_ONCE_MAX + 5, { failoverTimeoutMs: 1e6 });
-  cluster.loseFramework(frameworkId);
+  const { cluster, frameworkId } = clusterWithManyTasks(TASKS_AT_ONCE_MAX + 5, { failoverTimeoutMs: 1e6 });
+  cluster.disconnectFramework(frameworkId);
   for (let i = 0; i < 500; i++) {
     const status = {
       state: "TASK_FINISHED",
@@ -252,10 +254,10 @@ test("removing a framework with large terminal statuses respects the entry size 
 });
 
 test("an agent with very many tasks unregisters in several entries", () => {
-  const { cluster, frameworkId, agentId } = crowded(2 * TASKS_AT_ONCE_MAX + 5);
+  const { cluster, frameworkId, agentId } = clusterWithManyTasks(2 * TASKS_AT_ONCE_MAX + 5);
   const from = cluster.log.length;
   const { effects } = cluster.try({ kind: "unregister-agent", agentId });
-  expect(bounded(cluster, from)).toBe(3);
+  expect(countBoundedEntries(cluster, from)).toBe(3);
   expect(cluster.state.agents.has(agentId)).toBe(false);
   expect(cluster.framework(frameworkId).tasks.size).toBe(10);
   const updates = effects.filter((effect) => effect.to === "framework" && effect.event.kind === "update");
@@ -264,8 +266,8 @@ test("an agent with very many tasks unregisters in several entries", () => {
 
 test("an unreachable agent with very many tasks reregisters over several entries", () => {
   const tasks = 2 * TASKS_AT_ONCE_MAX + 5;
-  const { cluster, frameworkId, agentId } = crowded(tasks, { failoverTimeoutMs: 1e9 });
-  cluster.loseAgent(agentId);
+  const { cluster, frameworkId, agentId } = clusterWithManyTasks(tasks, { failoverTimeoutMs: 1e9 });
+  cluster.disconnectAgent(agentId);
   cluster.wait(settings.agentReconnectMs);
   for (let i = 0; i < 3; i++) cluster.do({ kind: "expire" });
   expect(cluster.framework(frameworkId).unreachableTasks.size).toBe(tasks);
@@ -276,7 +278,7 @@ test("an unreachable agent with very many tasks reregisters over several entries
     "TASK_RUNNING",
   ]);
   const { effects, events } = cluster.register(scalars({ cpus: 10_000, mem: 1e7 }), names, agentId);
-  expect(bounded(cluster, from)).toBe(3);
+  expect(countBoundedEntries(cluster, from)).toBe(3);
   expect(events.filter(({ kind }) => kind === "AgentReregistered")).toMatchObject([{ wasUnreachable: true }]);
   const { connection } = cluster.state.agents.get(agentId) ?? {};
   expect(connection?.kind).toBe("connected");
@@ -287,11 +289,11 @@ test("an unreachable agent with very many tasks reregisters over several entries
 
 test("a reregistration interrupted by a leader change is repeated or undone", () => {
   const tasks = TASKS_AT_ONCE_MAX + 5;
-  const { cluster, frameworkId, agentId } = crowded(tasks, { failoverTimeoutMs: 1e9 });
-  cluster.loseAgent(agentId);
+  const { cluster, frameworkId, agentId } = clusterWithManyTasks(tasks, { failoverTimeoutMs: 1e9 });
+  cluster.disconnectAgent(agentId);
   cluster.wait(settings.agentReconnectMs);
   cluster.do({ kind: "expire" });
-  const half = cluster.part({
+  const firstEntry = cluster.runEntry({
     kind: "register-agent",
     agentId,
     spec: agentSpec(scalars({ cpus: 10_000, mem: 1e7 })),
@@ -303,7 +305,7 @@ test("a reregistration interrupted by a leader change is repeated or undone", ()
     })),
     executors: [],
   });
-  expect(half.next).toBeDefined();
+  expect(firstEntry.next).toBeDefined();
   cluster.do({ kind: "lead", memberId: asId("m2"), term: asTerm(2) });
   cluster.wait(settings.agentReconnectMs);
   cluster.do({ kind: "expire" });
@@ -346,7 +348,7 @@ test("an agent that reregisters with a new leader during its removal keeps the r
 });
 
 /** Reports every task as terminal without acknowledging the updates. */
-function endAll(cluster: Cluster, frameworkId: FrameworkId, agentId: AgentId, tasks: number): void {
+function finishAll(cluster: Cluster, frameworkId: FrameworkId, agentId: AgentId, tasks: number): void {
   const updates = Array.from({ length: tasks }, (_, n) => ({
     frameworkId,
     taskId: asId<TaskId>(`t0-${n}`),
@@ -358,11 +360,11 @@ function endAll(cluster: Cluster, frameworkId: FrameworkId, agentId: AgentId, ta
 
 test("an agent that unregisters with very many unacknowledged terminal updates is removed over several entries", () => {
   const tasks = 2 * TASKS_AT_ONCE_MAX + 5;
-  const { cluster, frameworkId, agentId } = crowded(tasks);
-  endAll(cluster, frameworkId, agentId, tasks);
+  const { cluster, frameworkId, agentId } = clusterWithManyTasks(tasks);
+  finishAll(cluster, frameworkId, agentId, tasks);
   const from = cluster.log.length;
   const { events } = cluster.try({ kind: "unregister-agent", agentId });
-  expect(bounded(cluster, from)).toBeGreaterThanOrEqual(3);
+  expect(countBoundedEntries(cluster, from)).toBeGreaterThanOrEqual(3);
   for (const event of events.filter(({ kind }) => kind === "AgentHistoryForgotten"))
     expect(event).toMatchObject({ tasks: TASKS_AT_ONCE_MAX, executors: 0 });
   expect(cluster.state.agents.has(agentId)).toBe(false);
@@ -387,18 +389,18 @@ test("a new agent receives its kills over several entries, all after its registr
   const cluster = new Cluster();
   const frameworkId = cluster.subscribe();
   const count = 2 * TASKS_AT_ONCE_MAX + 5;
-  const strange = Array.from({ length: count }, (_, n) => `strange-${n}`);
+  const unknownIds = Array.from({ length: count }, (_, n) => `strange-${n}`);
   const from = cluster.log.length;
   const { effects, events, agentId } = cluster.register(
     scalars({ cpus: 1 }),
-    strange.map((id) => [frameworkId, id, "TASK_RUNNING"]),
+    unknownIds.map((id) => [frameworkId, id, "TASK_RUNNING"]),
     asId("known-before"),
   );
   expect(events.map(({ kind }) => kind)).toEqual(["AgentRegistered", "AgentCorrected", "AgentCorrected"]);
   expect(cluster.log.length - from).toBe(3);
-  for (const { events: some } of cluster.log.slice(from))
-    expect(packedBytes(some)).toBeLessThan(ENTRY_BYTES_MAX / 2);
-  expect(sentTo(agentId, effects)).toEqual(strange.map((id) => `kill ${id}`));
+  for (const { events: entryEvents } of cluster.log.slice(from))
+    expect(packedBytes(entryEvents)).toBeLessThan(ENTRY_BYTES_MAX / 2);
+  expect(sentTo(agentId, effects)).toEqual(unknownIds.map((id) => `kill ${id}`));
   expect(effects.findIndex(({ to }) => to === "connection")).toBe(0);
 });
 
@@ -442,8 +444,8 @@ test("an agent that reregisters without its very many executors loses them over 
   cluster.do({ kind: "update-statuses", agentId, updates });
   const from = cluster.log.length;
   const { events } = cluster.register(resources, [], agentId);
-  for (const { events: some } of cluster.log.slice(from))
-    expect(packedBytes(some)).toBeLessThan(ENTRY_BYTES_MAX);
+  for (const { events: entryEvents } of cluster.log.slice(from))
+    expect(packedBytes(entryEvents)).toBeLessThan(ENTRY_BYTES_MAX);
   expect(events.filter(({ kind }) => kind === "AgentCorrected").length).toBeGreaterThan(0);
   expect(cluster.framework(frameworkId).executors.size).toBe(0);
   expect(cluster.state.agents.get(agentId)?.executors.size).toBe(0);
@@ -461,13 +463,13 @@ test("corrections interrupted by a leader change are sent when the agent registe
     tasks: [],
     executors: [],
   } as const;
-  const half = cluster.part(command);
-  expect(half.next).toMatchObject({ kind: "correct-agent", agentId });
-  expect(sentTo(agentId, half.effects)).toHaveLength(TASKS_AT_ONCE_MAX);
+  const firstEntry = cluster.runEntry(command);
+  expect(firstEntry.next).toMatchObject({ kind: "correct-agent", agentId });
+  expect(sentTo(agentId, firstEntry.effects)).toHaveLength(TASKS_AT_ONCE_MAX);
   cluster.do({ kind: "lead", memberId: asId("m2"), term: asTerm(2) });
   // A late follow-up changes nothing.
-  if (half.next === undefined) throw new Error("expected a follow-up command");
-  expect(cluster.try(half.next).events).toEqual([]);
+  if (firstEntry.next === undefined) throw new Error("expected a follow-up command");
+  expect(cluster.try(firstEntry.next).events).toEqual([]);
   const again = cluster.try({ ...command, connectionId: "whole" });
   expect(sentTo(agentId, again.effects)).toEqual(ids.map((id) => `run ${id}`));
   expect(cluster.framework(frameworkId).tasks.size).toBe(count);

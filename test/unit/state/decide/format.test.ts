@@ -33,7 +33,7 @@ describe("the active format", () => {
   it("is restored from a snapshot, with the wall-clock time", () => {
     const cluster = new Cluster();
     expect(restored(cluster).format).toBe(OLDEST_FORMAT_WRITTEN);
-    cluster.wallAhead = -5_000;
+    cluster.wallOffsetMs = -5_000;
     cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
     const again = restored(cluster);
     expect(again).toMatchObject({ format: FORMAT_VERSION, time: cluster.now, wall: cluster.now - 5_000 });

@@ -70,7 +70,7 @@ describe("a framework that subscribes", () => {
     cluster.agent();
     cluster.launch("t1");
     const { uuid } = cluster.status(id, "t1", "TASK_RUNNING");
-    cluster.loseFramework(id);
+    cluster.disconnectFramework(id);
     const { effects } = cluster.try({
       kind: "subscribe",
       frameworkId: id,
@@ -117,7 +117,7 @@ describe("a framework that disconnects", () => {
   it("is removed immediately if it has no failover timeout", () => {
     const cluster = new Cluster();
     const id = cluster.subscribe({ failoverTimeoutMs: 0 });
-    cluster.loseFramework(id);
+    cluster.disconnectFramework(id);
     expect([...cluster.state.completedFrameworks.keys()]).toEqual([id]);
   });
 
@@ -126,7 +126,7 @@ describe("a framework that disconnects", () => {
     const id = cluster.subscribe({ failoverTimeoutMs: 5_000 });
     cluster.agent();
     cluster.offer();
-    cluster.loseFramework(id);
+    cluster.disconnectFramework(id);
     expect(cluster.allocate()).toEqual([]);
     cluster.wait(4_999);
     cluster.do({ kind: "expire" });
@@ -141,7 +141,7 @@ describe("a framework that disconnects", () => {
     const id = cluster.subscribe();
     const agentId = cluster.agent();
     cluster.launch("t1");
-    cluster.loseFramework(id);
+    cluster.disconnectFramework(id);
     expect(frameworkEvents(cluster.update(id, "t1", statusOf("TASK_RUNNING", "01", cluster.now)))).toEqual(
       [],
     );
@@ -151,7 +151,7 @@ describe("a framework that disconnects", () => {
   it("is never removed if its failover timeout is infinite", () => {
     const cluster = new Cluster();
     const id = cluster.subscribe({ failoverTimeoutMs: Number.MAX_SAFE_INTEGER });
-    cluster.loseFramework(id);
+    cluster.disconnectFramework(id);
     cluster.wait(1_000 * 365 * 24 * 3_600_000);
     cluster.do({ kind: "expire" });
     expect(cluster.state.frameworks.has(id)).toBe(true);
@@ -160,7 +160,7 @@ describe("a framework that disconnects", () => {
   it("has its calls rejected with 403 while disconnected and 400 once removed", () => {
     const cluster = new Cluster();
     const id = cluster.subscribe();
-    cluster.loseFramework(id);
+    cluster.disconnectFramework(id);
     const revive = () => cluster.try({ kind: "revive", frameworkId: id, roles: [] }).decision;
     expect(revive()).toMatchObject({ rejection: { code: "framework-not-connected" } });
     cluster.do({ kind: "teardown", frameworkId: id });
@@ -216,7 +216,7 @@ describe("a framework that is removed", () => {
     const id = cluster.subscribe();
     const agentId = cluster.agent();
     cluster.launch("t1");
-    cluster.loseAgent(agentId);
+    cluster.disconnectAgent(agentId);
     expect(agentMessages(cluster.do({ kind: "teardown", frameworkId: id }))).toEqual([]);
     const { effects } = cluster.register(undefined, [[id, "t1", "TASK_RUNNING"]], agentId);
     expect(agentMessages(effects)).toEqual([{ kind: "shutdown-framework", frameworkId: id }]);

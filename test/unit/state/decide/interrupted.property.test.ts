@@ -24,28 +24,28 @@ const EXPIRES_MAX = 400;
 const OPERATOR_STEP = 79;
 const AGENT_CHURN_STEPS = [81, 85, 93, 95];
 
-type Tried = ReturnType<Cluster["try"]>;
+type TryResult = ReturnType<Cluster["try"]>;
 
 /** Changes the leader in the middle of some multi-entry commands. */
 class LeaderChangingCluster extends Cluster {
   /** A bit mask, consumed in order, of the entries after which the leader changes. */
   changes = 0;
-  private parts = 0;
+  private entryCount = 0;
 
-  override try(command: Command, over = {}): Tried {
-    const { decision, effects, events, next } = this.part(command, over);
+  override try(command: Command, overrides = {}): TryResult {
+    const { decision, effects, events, next } = this.runEntry(command, overrides);
     if (next === undefined) return { decision, effects, events };
-    const isLost = ((this.changes >> (this.parts % 16)) & 1) === 1;
-    this.parts += 1;
-    if (!isLost) return this.try(next, over);
-    this.part({ kind: "lead", memberId: asId("m2"), term: asTerm(2) }, over);
+    const isLost = ((this.changes >> (this.entryCount % 16)) & 1) === 1;
+    this.entryCount += 1;
+    if (!isLost) return this.try(next, overrides);
+    this.runEntry({ kind: "lead", memberId: asId("m2"), term: asTerm(2) }, overrides);
     const rejection = { code: "agent-unknown", message: "leadership was lost" } as const;
     return { decision: { kind: "rejected", rejection }, effects: [], events: [] };
   }
 }
 
 /** Skips steps that a leader change has made impossible. */
-function takeIfPossible(cluster: Cluster, step: Step): void {
+function runStepIfPossible(cluster: Cluster, step: Step): void {
   try {
     runStep(cluster, step);
   } catch (error) {
@@ -57,8 +57,8 @@ function takeIfPossible(cluster: Cluster, step: Step): void {
 
 /** Makes operator actions much more frequent than in other histories. */
 function withOperatorActions(step: Step): Step {
-  if (step.b % 5 === 0) return { ...step, what: OPERATOR_STEP };
-  return step.b % 11 === 0 ? { ...step, what: AGENT_CHURN_STEPS[step.a % 4] ?? OPERATOR_STEP } : step;
+  if (step.b % 5 === 0) return { ...step, action: OPERATOR_STEP };
+  return step.b % 11 === 0 ? { ...step, action: AGENT_CHURN_STEPS[step.a % 4] ?? OPERATOR_STEP } : step;
 }
 
 it("can be interrupted safely, and the remaining work finishes", () => {
@@ -67,7 +67,7 @@ it("can be interrupted safely, and the remaining work finishes", () => {
       const cluster = new LeaderChangingCluster();
       populate(cluster);
       cluster.changes = changes;
-      for (const step of all) takeIfPossible(cluster, withOperatorActions(step));
+      for (const step of all) runStepIfPossible(cluster, withOperatorActions(step));
       cluster.changes = 0;
       const { now } = cluster.context();
       for (let count = 0; hasExpired(cluster.state, now); count++) {

@@ -20,13 +20,13 @@ function subscribe(cluster: Cluster, roles: readonly string[]): Command {
   return { kind: "subscribe", frameworkId: null, spec, suppressedRoles: [], streamId: cluster.newStream() };
 }
 
-function listing(...roles: readonly string[]): Cluster {
+function clusterWithRoles(...roles: readonly string[]): Cluster {
   const cluster = new Cluster();
   cluster.setPolicy({ listedRoles: new Set(roles) });
   return cluster;
 }
 
-function allOf<Made>(steps: Generator<void, Made>): Made {
+function runToCompletion<Value>(steps: Generator<void, Value>): Value {
   for (let step = steps.next(); ; step = steps.next()) if (step.done === true) return step.value;
 }
 
@@ -34,7 +34,7 @@ const NO_QUOTA = { guarantees: [], limits: [] };
 
 describe("a list of roles", () => {
   it("admits frameworks in its roles and *, but not in other roles, including ancestors and descendants", () => {
-    const cluster = listing("dev", "eng/ads");
+    const cluster = clusterWithRoles("dev", "eng/ads");
     for (const roles of [["dev"], ["*"], ["eng/ads", "dev"]]) {
       expect(rejection(cluster, subscribe(cluster, roles))).toBeNull();
     }
@@ -46,7 +46,7 @@ describe("a list of roles", () => {
   });
 
   it("prevents updating to an unlisted role and resubscribing in a removed one", () => {
-    const cluster = listing("dev", "web");
+    const cluster = clusterWithRoles("dev", "web");
     const frameworkId = cluster.subscribe({ roles: [asId("dev")] });
     const spec = frameworkSpec({ roles: [asId("ops")] });
     expect(
@@ -59,7 +59,7 @@ describe("a list of roles", () => {
   });
 
   it("rejects weights and quotas for unlisted roles", () => {
-    const cluster = listing("dev");
+    const cluster = clusterWithRoles("dev");
     const weights = (role: string): Command => ({
       kind: "update-weights",
       weights: [{ role: asId(role), weightMillis: 2_000 }],
@@ -84,7 +84,9 @@ describe("a list of roles", () => {
 
   it("is included in the known roles; without a list, every role is allowed", () => {
     expect(
-      allOf(collectRoles(new ReadView(listing("dev", "eng/ads").state))).map(({ name }) => name),
+      runToCompletion(collectRoles(new ReadView(clusterWithRoles("dev", "eng/ads").state))).map(
+        ({ name }) => name,
+      ),
     ).toEqual(["dev", "eng", "eng/ads"]);
     const cluster = new Cluster();
     expect(rejection(cluster, subscribe(cluster, ["anything"]))).toBeNull();

@@ -24,7 +24,7 @@ function running() {
 }
 
 /** Two agents with more tasks than one entry can terminate. */
-function crowded() {
+function clusterWithManyTasks() {
   const cluster = new Cluster();
   const id = cluster.subscribe({ capabilities: ["MULTI_ROLE", "PARTITION_AWARE"], failoverTimeoutMs: 1e9 });
   const agents = [0, 1].map(() => cluster.agent(scalars({ cpus: 400, mem: 1_000_000 })));
@@ -122,13 +122,13 @@ describe("UPDATE_MAINTENANCE_SCHEDULE", () => {
 describe("START_MAINTENANCE", () => {
   it("requires scheduled machines that are not down", () => {
     const { cluster } = running();
-    const about = `Machine '{"hostname":"other","ip":"10.0.0.9"}'`;
+    const prefix = `Machine '{"hostname":"other","ip":"10.0.0.9"}'`;
     expect(rejection(cluster, "start-maintenance", OTHER)).toBe(
-      `${about} is not part of a maintenance schedule`,
+      `${prefix} is not part of a maintenance schedule`,
     );
     schedule(cluster, window(7n, OTHER));
     cluster.do({ kind: "start-maintenance", machines: [OTHER] });
-    const again = `${about} is not in DRAINING mode and cannot be brought down`;
+    const again = `${prefix} is not in DRAINING mode and cannot be brought down`;
     expect(rejection(cluster, "start-maintenance", OTHER)).toBe(again);
   });
 
@@ -162,7 +162,7 @@ describe("START_MAINTENANCE", () => {
 
   it("rejects an agent that was unreachable when its machine went down", () => {
     const { cluster, id, agentId } = running();
-    cluster.loseAgent(agentId);
+    cluster.disconnectAgent(agentId);
     cluster.wait(75_000);
     cluster.do({ kind: "expire" });
     schedule(cluster, window(7n, HOST));
@@ -173,7 +173,7 @@ describe("START_MAINTENANCE", () => {
   });
 
   it("terminates very many tasks over several entries, the last of which removes the last agent", () => {
-    const { cluster, id } = crowded();
+    const { cluster, id } = clusterWithManyTasks();
     schedule(cluster, window(7n, HOST));
     const before = cluster.log.length;
     const effects = cluster.do({ kind: "start-maintenance", machines: [HOST] });
@@ -184,11 +184,11 @@ describe("START_MAINTENANCE", () => {
   });
 
   it("can be repeated after a leader change interrupts it, and a down machine is never offered", () => {
-    const { cluster, id } = crowded();
+    const { cluster, id } = clusterWithManyTasks();
     cluster.agent();
     schedule(cluster, window(7n, HOST));
     cluster.allocate();
-    expect(cluster.part({ kind: "start-maintenance", machines: [HOST] }).next).toBeDefined();
+    expect(cluster.runEntry({ kind: "start-maintenance", machines: [HOST] }).next).toBeDefined();
     expect(cluster.state.agents.size).toBe(2);
     cluster.do({ kind: "lead", memberId: asId("m2"), term: asTerm(2) });
     expect(rejection(cluster, "start-maintenance", HOST)).toBeNull();
@@ -202,9 +202,9 @@ describe("STOP_MAINTENANCE", () => {
   it("requires machines that are down, and leaves the window's other machines scheduled", () => {
     const { cluster } = running();
     schedule(cluster, window(7n, OTHER, HOST));
-    const about = `Machine '{"hostname":"other","ip":"10.0.0.9"}'`;
+    const prefix = `Machine '{"hostname":"other","ip":"10.0.0.9"}'`;
     expect(rejection(cluster, "stop-maintenance", OTHER)).toBe(
-      `${about} is not in DOWN mode and cannot be brought up`,
+      `${prefix} is not in DOWN mode and cannot be brought up`,
     );
     cluster.do({ kind: "start-maintenance", machines: [OTHER] });
     cluster.do({ kind: "stop-maintenance", machines: [OTHER] });
@@ -235,7 +235,7 @@ describe("inverse offers", () => {
     return { cluster, id, agentId, offer };
   }
 
-  function answer(
+  function respond(
     { cluster, id, offer }: Pick<ReturnType<typeof withInverseOffer>, "cluster" | "id" | "offer">,
     refuseMs: number,
     status: "ACCEPT" | "DECLINE" = "DECLINE",
@@ -244,7 +244,7 @@ describe("inverse offers", () => {
     cluster.do({ kind: "answer-inverse-offers", frameworkId: id, offerIds, status, refuseMs });
   }
 
-  function questions(cluster: Cluster) {
+  function dueInverseOffers(cluster: Cluster) {
     return frameworkEvents(cluster.do({ kind: "expire" })).filter(({ kind }) => kind === "inverse-offers");
   }
 
@@ -252,24 +252,24 @@ describe("inverse offers", () => {
     const { cluster, id, agentId, offer } = withInverseOffer();
     expect(offer).toMatchObject({ frameworkId: id, agentId, unavailability: { start: 7n, duration: 5n } });
     cluster.subscribe({ name: "other" });
-    expect(questions(cluster)).toEqual([]);
+    expect(dueInverseOffers(cluster)).toEqual([]);
   });
 
   it("are resent when the filter expires, or immediately without one; the latest response is retained", () => {
-    const parts = withInverseOffer();
-    const { cluster, id, agentId } = parts;
-    answer(parts, 5_000, "ACCEPT");
-    const kept = () => cluster.state.maintenance.inverse.get(agentId)?.get(id)?.answer;
-    expect(kept()).toEqual({ status: "ACCEPT", at: cluster.now });
+    const setup = withInverseOffer();
+    const { cluster, id, agentId } = setup;
+    respond(setup, 5_000, "ACCEPT");
+    const lastResponse = () => cluster.state.maintenance.inverse.get(agentId)?.get(id)?.answer;
+    expect(lastResponse()).toEqual({ status: "ACCEPT", at: cluster.now });
     cluster.wait(4_999);
-    expect(questions(cluster)).toEqual([]);
+    expect(dueInverseOffers(cluster)).toEqual([]);
     cluster.wait(1);
-    const [again] = questions(cluster);
+    const [again] = dueInverseOffers(cluster);
     if (again?.kind !== "inverse-offers" || again.offers[0] === undefined)
       throw new Error("expected another inverse offer");
-    answer({ ...parts, offer: again.offers[0] }, 0);
-    expect(kept()?.status).toBe("DECLINE");
-    expect(questions(cluster)).toHaveLength(1);
+    respond({ ...setup, offer: again.offers[0] }, 0);
+    expect(lastResponse()?.status).toBe("DECLINE");
+    expect(dueInverseOffers(cluster)).toHaveLength(1);
   });
 
   it("are limited to INVERSE_OFFERS_TRACKED_MAX", () => {
@@ -279,26 +279,26 @@ describe("inverse offers", () => {
     for (let n = 0; n < INVERSE_OFFERS_TRACKED_MAX; n++) {
       tracked?.set(asId(`other-${n}`), { offerId: null, answer: null, askAgainAt: null });
     }
-    expect(questions(cluster)).toEqual([]);
+    expect(dueInverseOffers(cluster)).toEqual([]);
     tracked?.delete(asId("other-0"));
-    expect(questions(cluster)).toHaveLength(1);
+    expect(dueInverseOffers(cluster)).toHaveLength(1);
   });
 
   it("are resent after REVIVE regardless of filters", () => {
-    const parts = withInverseOffer();
-    answer(parts, 3_600_000);
-    parts.cluster.do({ kind: "revive", frameworkId: parts.id, roles: [] });
-    expect(questions(parts.cluster)).toHaveLength(1);
+    const setup = withInverseOffer();
+    respond(setup, 3_600_000);
+    setup.cluster.do({ kind: "revive", frameworkId: setup.id, roles: [] });
+    expect(dueInverseOffers(setup.cluster)).toHaveLength(1);
   });
 
   it("are rescinded when the window changes, and earlier responses are discarded", () => {
-    const parts = withInverseOffer();
-    const { cluster, id, agentId } = parts;
+    const setup = withInverseOffer();
+    const { cluster, id, agentId } = setup;
     const effects = schedule(cluster, window(8n, HOST));
-    expect(frameworkEvents(effects, id)).toEqual([{ kind: "rescind-inverse", offerId: parts.offer.offerId }]);
-    answer(parts, 0);
+    expect(frameworkEvents(effects, id)).toEqual([{ kind: "rescind-inverse", offerId: setup.offer.offerId }]);
+    respond(setup, 0);
     expect(cluster.state.maintenance.inverse.get(agentId)?.get(id)).toBeUndefined();
-    expect(questions(cluster)).toHaveLength(1);
+    expect(dueInverseOffers(cluster)).toHaveLength(1);
     schedule(cluster);
     expect([...cluster.state.maintenance.inverse]).toEqual([]);
   });
@@ -306,24 +306,24 @@ describe("inverse offers", () => {
   it("are rescinded when the agent is removed, deactivated or disconnected, and resent when it returns", () => {
     const { cluster, id, agentId, offer } = withInverseOffer();
     const rescinded = { kind: "rescind-inverse", offerId: offer.offerId };
-    expect(frameworkEvents(cluster.loseAgent(agentId), id)).toEqual([rescinded]);
-    expect(questions(cluster)).toEqual([]);
+    expect(frameworkEvents(cluster.disconnectAgent(agentId), id)).toEqual([rescinded]);
+    expect(dueInverseOffers(cluster)).toEqual([]);
     cluster.register(undefined, [[id, "t1", "TASK_RUNNING"]], agentId);
-    expect(questions(cluster)).toHaveLength(1);
+    expect(dueInverseOffers(cluster)).toHaveLength(1);
     const deactivated = frameworkEvents(cluster.do({ kind: "deactivate-agent", agentId }), id);
     expect(deactivated.map(({ kind }) => kind)).toEqual(["rescind-inverse"]);
-    expect(questions(cluster)).toEqual([]);
+    expect(dueInverseOffers(cluster)).toEqual([]);
   });
 
   it("from a previous stream or leader are dropped and made again", () => {
     const { cluster, id } = withInverseOffer();
     cluster.subscribe({ failoverTimeoutMs: 1e9 }, id);
-    expect(questions(cluster)).toHaveLength(1);
+    expect(dueInverseOffers(cluster)).toHaveLength(1);
     cluster.do({ kind: "lead", memberId: asId("m2"), term: asId<never>("2") });
-    expect(questions(cluster)).toEqual([]);
+    expect(dueInverseOffers(cluster)).toEqual([]);
     cluster.subscribe({ failoverTimeoutMs: 1e9 }, id);
     const [agent] = cluster.state.agents.keys();
     cluster.register(undefined, [[id, "t1", "TASK_RUNNING"]], agent);
-    expect(questions(cluster)).toHaveLength(1);
+    expect(dueInverseOffers(cluster)).toHaveLength(1);
   });
 });

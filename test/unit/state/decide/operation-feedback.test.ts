@@ -17,17 +17,21 @@ import { Cluster, frameworkEvents, scalars } from "../support/cluster.ts";
 const RESERVED = meta({});
 const VOLUME = meta({ disk: { persistence: { id: "v" }, volume: { mode: "RW", container_path: "data" } } });
 
-function meta(more: object): string {
+function meta(overrides: object): string {
   const reservations = [{ type: "DYNAMIC", role: "dev" }];
-  return JSON.stringify({ name: "", type: "SCALAR", reservations, ...more });
+  return JSON.stringify({ name: "", type: "SCALAR", reservations, ...overrides });
 }
 
 function disk(amount: number, ofMeta: string): Resources {
   return scalars({ disk: amount }).map((resource) => ({ ...resource, meta: ofMeta }));
 }
 
-function convert(type: Conversion["type"], resources: Resources, more: Partial<Conversion> = {}): Conversion {
-  return { kind: "convert", type, operationId: null, resources, source: null, invalid: null, ...more };
+function convert(
+  type: Conversion["type"],
+  resources: Resources,
+  overrides: Partial<Conversion> = {},
+): Conversion {
+  return { kind: "convert", type, operationId: null, resources, source: null, invalid: null, ...overrides };
 }
 
 function withAgent(): { cluster: Cluster; agentId: AgentId; frameworkId: FrameworkId } {
@@ -59,13 +63,13 @@ describe("the status of an operation with an id", () => {
   it("is retried with backoff until it is acknowledged", () => {
     const { cluster, frameworkId } = withAgent();
     const uuid = uuidIn(reserve(cluster, "op"));
-    const tells: number[] = [];
-    const begin = cluster.now;
-    while (tells.length < 12) {
+    const retryTimes: number[] = [];
+    const start = cluster.now;
+    while (retryTimes.length < 12) {
       cluster.wait(1_000);
-      if (frameworkEvents(cluster.do({ kind: "expire" })).length > 0) tells.push(cluster.now - begin);
+      if (frameworkEvents(cluster.do({ kind: "expire" })).length > 0) retryTimes.push(cluster.now - start);
     }
-    const waits = tells.map((at, n) => at - (tells[n - 1] ?? 0));
+    const waits = retryTimes.map((at, n) => at - (retryTimes[n - 1] ?? 0));
     expect(waits.slice(0, 3)).toEqual([1, 2, 4].map((times) => times * OPERATION_RETRY_MS_MIN));
     expect(Math.max(...waits)).toBe(OPERATION_RETRY_MS_MAX);
     cluster.do({ kind: "acknowledge-operation", frameworkId, operationId: "op", uuid });
@@ -158,16 +162,16 @@ describe("reconciliation of operations", () => {
 
   it("reports unknown operations according to their agent's status", () => {
     const { cluster, agentId, frameworkId } = withAgent();
-    const away = cluster.agent(scalars({ cpus: 1 }));
-    cluster.loseAgent(away);
+    const unreachableId = cluster.agent(scalars({ cpus: 1 }));
+    cluster.disconnectAgent(unreachableId);
     cluster.wait(80_000);
     cluster.do({ kind: "expire" });
-    const asked = [null, agentId, away, asId<AgentId>("nobody")].map((on) => ({
+    const operations = [null, agentId, unreachableId, asId<AgentId>("nobody")].map((on) => ({
       operationId: "x",
       agentId: on,
     }));
     const events = frameworkEvents(
-      cluster.do({ kind: "reconcile-operations", frameworkId, operations: asked }),
+      cluster.do({ kind: "reconcile-operations", frameworkId, operations: operations }),
     );
     expect(events.map((event) => ("state" in event ? event.state : event.kind))).toEqual([
       "OPERATION_UNKNOWN",
@@ -181,8 +185,8 @@ describe("reconciliation of operations", () => {
 describe("a volume", () => {
   function withVolume() {
     const all = withAgent();
-    const made = [convert("RESERVE", disk(30, RESERVED)), convert("CREATE", disk(10, VOLUME))];
-    all.cluster.acceptWith([all.cluster.offer()], made);
+    const operations = [convert("RESERVE", disk(30, RESERVED)), convert("CREATE", disk(10, VOLUME))];
+    all.cluster.acceptWith([all.cluster.offer()], operations);
     return all;
   }
   const grow = convert("GROW_VOLUME", disk(25, VOLUME), {

@@ -14,9 +14,9 @@ import type { FrameworkSpec } from "../../../../src/state/model.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../../../src/state/snapshot.ts";
 import { agentSpec, Cluster, frameworkEvents, scalars, sentStates, taskSpec } from "../support/cluster.ts";
 
-const OWN = scalars({ cpus: 2, disk: 100, mem: 4096 });
+const DECLARED = scalars({ cpus: 2, disk: 100, mem: 4096 });
 
-interface Parts {
+interface MetaOptions {
   readonly stack?: readonly object[];
   readonly disk?: object;
   readonly more?: object;
@@ -28,8 +28,8 @@ const VOLUME = {
   volume: { mode: "RW", container_path: "data" },
 };
 
-function special(amounts: Readonly<Record<string, number>>, parts: Parts = {}): Resources {
-  const { stack = [DYNAMIC], disk, more } = parts;
+function resourcesWith(amounts: Readonly<Record<string, number>>, options: MetaOptions = {}): Resources {
+  const { stack = [DYNAMIC], disk, more } = options;
   const meta = JSON.stringify({
     name: "",
     type: "SCALAR",
@@ -44,17 +44,17 @@ function operation(type: ConversionType, resources: Resources, more: Partial<Con
   return { kind: "convert", type, operationId: null, resources, source: null, invalid: null, ...more };
 }
 
-function withAgent(parts: Partial<FrameworkSpec> = {}): { cluster: Cluster; agentId: AgentId } {
+function withAgent(options: Partial<FrameworkSpec> = {}): { cluster: Cluster; agentId: AgentId } {
   const cluster = new Cluster();
-  cluster.subscribe(parts);
-  return { cluster, agentId: cluster.agent(OWN) };
+  cluster.subscribe(options);
+  return { cluster, agentId: cluster.agent(DECLARED) };
 }
 
 function operate(cluster: Cluster, agentId: AgentId, ...args: Parameters<typeof operation>) {
   return cluster.try({ kind: "operate", agentId, operation: operation(...args) });
 }
 
-function textOfTotal(cluster: Cluster, agentId: AgentId): string {
+function formatTotal(cluster: Cluster, agentId: AgentId): string {
   const agent = cluster.state.agents.get(agentId);
   return agent === undefined ? "none" : formatResources(agentTotal(agent));
 }
@@ -63,21 +63,21 @@ describe("operations of ACCEPT", () => {
   it("run in order, each on the results of the previous ones", () => {
     const { cluster, agentId } = withAgent();
     const offer = cluster.offer();
-    const volume = special({ disk: 64 }, { disk: VOLUME });
+    const volume = resourcesWith({ disk: 64 }, { disk: VOLUME });
     const task = taskSpec("t", agentId, {
-      resources: sum([special({ cpus: 0.5 }), volume, scalars({ mem: 32 })]),
+      resources: sum([resourcesWith({ cpus: 0.5 }), volume, scalars({ mem: 32 })]),
     });
     const effects = cluster.acceptWith(
       [offer],
       [
-        operation("RESERVE", special({ cpus: 1, disk: 64 })),
+        operation("RESERVE", resourcesWith({ cpus: 1, disk: 64 })),
         operation("CREATE", volume),
         { kind: "launch", operationId: null, tasks: [task] },
       ],
     );
     expect(sentStates(effects)).toEqual([]);
     expect(cluster.framework(offer.frameworkId).tasks.size).toBe(1);
-    expect(textOfTotal(cluster, agentId)).toBe(
+    expect(formatTotal(cluster, agentId)).toBe(
       "cpus:1; cpus(reservations: [(DYNAMIC,dev,op)]):1; disk:36; " +
         "disk(reservations: [(DYNAMIC,dev,op)])[v1:data]:64; mem:4096",
     );
@@ -85,21 +85,21 @@ describe("operations of ACCEPT", () => {
 
   it("cancel each other out completely", () => {
     const { cluster, agentId } = withAgent();
-    const volume = special({ disk: 64 }, { disk: VOLUME });
-    const reserved = special({ cpus: 1, disk: 64 });
+    const volume = resourcesWith({ disk: 64 }, { disk: VOLUME });
+    const reserved = resourcesWith({ cpus: 1, disk: 64 });
     cluster.acceptWith([cluster.offer()], [operation("RESERVE", reserved), operation("CREATE", volume)]);
     expect(cluster.state.agents.get(agentId)?.conversions).toBeDefined();
     cluster.acceptWith([cluster.offer()], [operation("DESTROY", volume), operation("UNRESERVE", reserved)]);
     expect(cluster.state.agents.get(agentId)?.conversions).toBeUndefined();
-    expect(textOfTotal(cluster, agentId)).toBe(formatResources(OWN));
+    expect(formatTotal(cluster, agentId)).toBe(formatResources(DECLARED));
   });
 
   it("are limited per call, with error messages of bounded length", () => {
     const { cluster, agentId } = withAgent();
     const labels = { labels: [{ key: "k", value: "x".repeat(10_000) }] };
-    const large = special({ cpus: 1 }, { stack: [{ ...DYNAMIC, labels }] });
+    const large = resourcesWith({ cpus: 1 }, { stack: [{ ...DYNAMIC, labels }] });
     const reserve = operation("RESERVE", large);
-    const bad = (id: string) => operation("UNRESERVE", special({ cpus: 1 }), { operationId: id });
+    const bad = (id: string) => operation("UNRESERVE", resourcesWith({ cpus: 1 }), { operationId: id });
     const many = Array.from({ length: CONVERSIONS_PER_ACCEPT_MAX }, (_, at) => bad(`op-${at}`));
     const launch = { kind: "launch", operationId: null, tasks: [taskSpec("t", agentId)] } as const;
     const effects = cluster.acceptWith([cluster.offer()], [reserve, ...many, launch]);
@@ -116,7 +116,7 @@ describe("operations of ACCEPT", () => {
 
   it("filter the unused resources but not the converted ones", () => {
     const { cluster } = withAgent();
-    cluster.acceptWith([cluster.offer()], [operation("RESERVE", special({ cpus: 1 }))], 60_000);
+    cluster.acceptWith([cluster.offer()], [operation("RESERVE", resourcesWith({ cpus: 1 }))], 60_000);
     expect(formatResources(cluster.offer().resources)).toBe(
       "cpus:1; cpus(reservations: [(DYNAMIC,dev,op)]):1; disk:100; mem:4096",
     );
@@ -127,9 +127,9 @@ describe("operations of ACCEPT", () => {
     const effects = cluster.acceptWith(
       [cluster.offer()],
       [
-        operation("RESERVE", special({ cpus: 1 }), { operationId: "good" }),
-        operation("RESERVE", special({ cpus: 2 }), { operationId: "bad" }),
-        operation("RESERVE", special({ cpus: 2 })),
+        operation("RESERVE", resourcesWith({ cpus: 1 }), { operationId: "good" }),
+        operation("RESERVE", resourcesWith({ cpus: 2 }), { operationId: "bad" }),
+        operation("RESERVE", resourcesWith({ cpus: 2 })),
       ],
     );
     expect(frameworkEvents(effects)).toEqual([
@@ -164,11 +164,11 @@ describe("operations of ACCEPT", () => {
       /reserved for dev within/,
     ],
     ["revocable resources", { more: { revocable: {} } }, /is revocable/],
-  ] as const)("RESERVE rejects %s", (_what, parts, message) => {
+  ] as const)("RESERVE rejects %s", (_name, options, message) => {
     const { cluster } = withAgent({ principal: "op" });
     const effects = cluster.acceptWith(
       [cluster.offer()],
-      [operation("RESERVE", special({ cpus: 1 }, parts), { operationId: "x" })],
+      [operation("RESERVE", resourcesWith({ cpus: 1 }, options), { operationId: "x" })],
     );
     expect(frameworkEvents(effects)).toMatchObject([
       { kind: "operation-error", message: expect.stringMatching(message) },
@@ -196,15 +196,18 @@ describe("operations of ACCEPT", () => {
       { disk: { ...VOLUME, persistence: { id: "v0", principal: "op" } } },
       /^Persistence ID 'v0' is not unique$/,
     ],
-  ] as const)("CREATE rejects %s", (_what, parts, message) => {
+  ] as const)("CREATE rejects %s", (_name, options, message) => {
     const { cluster } = withAgent({ principal: "op" });
-    const taken = special({ disk: 10 }, { disk: { ...VOLUME, persistence: { id: "v0", principal: "op" } } });
+    const taken = resourcesWith(
+      { disk: 10 },
+      { disk: { ...VOLUME, persistence: { id: "v0", principal: "op" } } },
+    );
     const effects = cluster.acceptWith(
       [cluster.offer()],
       [
-        operation("RESERVE", special({ disk: 50 })),
+        operation("RESERVE", resourcesWith({ disk: 50 })),
         operation("CREATE", taken),
-        operation("CREATE", special({ disk: 10 }, parts), { operationId: "x" }),
+        operation("CREATE", resourcesWith({ disk: 10 }, options), { operationId: "x" }),
       ],
     );
     expect(frameworkEvents(effects)).toMatchObject([
@@ -217,14 +220,14 @@ describe("operations of ACCEPT", () => {
     const effects = cluster.acceptWith(
       [cluster.offer()],
       [
-        operation("RESERVE", special({ disk: 50 })),
-        operation("CREATE", special({ disk: 50 }, { disk: VOLUME })),
+        operation("RESERVE", resourcesWith({ disk: 50 })),
+        operation("CREATE", resourcesWith({ disk: 50 }, { disk: VOLUME })),
         {
           kind: "launch",
           operationId: null,
-          tasks: [taskSpec("t", agentId, { resources: special({ disk: 10 }, { disk: VOLUME }) })],
+          tasks: [taskSpec("t", agentId, { resources: resourcesWith({ disk: 10 }, { disk: VOLUME }) })],
         },
-        operation("DESTROY", special({ disk: 10 }, { disk: VOLUME }), { operationId: "x" }),
+        operation("DESTROY", resourcesWith({ disk: 10 }, { disk: VOLUME }), { operationId: "x" }),
       ],
     );
     expect(sentStates(effects)).toEqual(["TASK_ERROR"]);
@@ -238,21 +241,23 @@ describe("operations of ACCEPT", () => {
       capabilities: ["MULTI_ROLE", "RESERVATION_REFINEMENT"],
     });
     const outer = { type: "STATIC", role: "dev" };
-    const agentId = cluster.agent(sum([special({ cpus: 2 }, { stack: [outer] }), scalars({ mem: 64 })]));
-    const refined = special({ cpus: 1 }, { stack: [outer, { type: "DYNAMIC", role: "dev/eu" }] });
+    const agentId = cluster.agent(
+      sum([resourcesWith({ cpus: 2 }, { stack: [outer] }), scalars({ mem: 64 })]),
+    );
+    const refined = resourcesWith({ cpus: 1 }, { stack: [outer, { type: "DYNAMIC", role: "dev/eu" }] });
     cluster.acceptWith([cluster.offer()], [operation("RESERVE", refined)]);
-    expect(textOfTotal(cluster, agentId)).toContain("(reservations: [(STATIC,dev),(DYNAMIC,dev/eu)]):1");
+    expect(formatTotal(cluster, agentId)).toContain("(reservations: [(STATIC,dev),(DYNAMIC,dev/eu)]):1");
     cluster.acceptWith([cluster.offer()], [operation("UNRESERVE", refined)]);
-    expect(textOfTotal(cluster, agentId)).toBe("cpus(reservations: [(STATIC,dev)]):2; mem:64");
+    expect(formatTotal(cluster, agentId)).toBe("cpus(reservations: [(STATIC,dev)]):2; mem:64");
   });
 });
 
 describe("operations of an operator", () => {
   it("rescind only the offers that they need, with a 5-second filter", () => {
     const { cluster, agentId } = withAgent();
-    const other = cluster.agent(OWN);
+    const other = cluster.agent(DECLARED);
     cluster.allocate();
-    const { effects } = operate(cluster, agentId, "RESERVE", special({ cpus: 1 }));
+    const { effects } = operate(cluster, agentId, "RESERVE", resourcesWith({ cpus: 1 }));
     expect(frameworkEvents(effects).map(({ kind }) => kind)).toEqual(["rescind"]);
     expect([...cluster.state.offers.values()].map((offer) => offer.agentId)).toEqual([other]);
     cluster.decline(cluster.offer().frameworkId, [...cluster.state.offers.keys()], 0);
@@ -262,13 +267,13 @@ describe("operations of an operator", () => {
 
   it("rescind nothing if the resources are free", () => {
     const { cluster, agentId } = withAgent();
-    expect(operate(cluster, agentId, "RESERVE", special({ cpus: 1 })).events).toHaveLength(1);
+    expect(operate(cluster, agentId, "RESERVE", resourcesWith({ cpus: 1 })).events).toHaveLength(1);
   });
 
   it("rescind nothing when they fail, and report the available resources", () => {
     const { cluster, agentId } = withAgent();
     cluster.allocate();
-    const { decision } = operate(cluster, agentId, "RESERVE", special({ cpus: 200 }));
+    const { decision } = operate(cluster, agentId, "RESERVE", resourcesWith({ cpus: 200 }));
     expect(decision).toMatchObject({
       rejection: {
         code: "operation-conflict",
@@ -281,18 +286,18 @@ describe("operations of an operator", () => {
   it("cannot use resources that tasks hold", () => {
     const { cluster, agentId } = withAgent();
     cluster.accept([cluster.offer()], [taskSpec("t", agentId, { cpus: 1.5 })]);
-    const { decision } = operate(cluster, agentId, "RESERVE", special({ cpus: 1 }));
+    const { decision } = operate(cluster, agentId, "RESERVE", resourcesWith({ cpus: 1 }));
     expect(decision).toMatchObject({ rejection: { code: "operation-conflict" } });
-    expect(operate(cluster, agentId, "RESERVE", special({ cpus: 0.5 })).decision.kind).toBe("accepted");
+    expect(operate(cluster, agentId, "RESERVE", resourcesWith({ cpus: 0.5 })).decision.kind).toBe("accepted");
   });
 
   it("change the reservation of the given source", () => {
     const { cluster, agentId } = withAgent();
-    operate(cluster, agentId, "RESERVE", special({ cpus: 1 }));
-    const ops = special({ cpus: 1 }, { stack: [{ type: "DYNAMIC", role: "ops" }] });
-    const moved = operate(cluster, agentId, "RESERVE", ops, { source: special({ cpus: 1 }) });
+    operate(cluster, agentId, "RESERVE", resourcesWith({ cpus: 1 }));
+    const ops = resourcesWith({ cpus: 1 }, { stack: [{ type: "DYNAMIC", role: "ops" }] });
+    const moved = operate(cluster, agentId, "RESERVE", ops, { source: resourcesWith({ cpus: 1 }) });
     expect(moved.decision.kind).toBe("accepted");
-    expect(textOfTotal(cluster, agentId)).toContain("cpus(reservations: [(DYNAMIC,ops)]):1");
+    expect(formatTotal(cluster, agentId)).toContain("cpus(reservations: [(DYNAMIC,ops)]):1");
     const more = operate(cluster, agentId, "RESERVE", ops, { source: scalars({ cpus: 0.5 }) });
     expect(more.decision).toMatchObject({ rejection: { code: "operation-invalid" } });
   });
@@ -308,18 +313,18 @@ describe("operations of an operator", () => {
 describe("an agent that reregisters", () => {
   it("declares its base resources and gets its conversions back", () => {
     const { cluster, agentId } = withAgent();
-    operate(cluster, agentId, "RESERVE", special({ cpus: 1 }));
-    cluster.loseAgent(agentId);
-    cluster.register(OWN, [], agentId);
-    expect(textOfTotal(cluster, agentId)).toContain("(DYNAMIC,dev,op)]):1");
+    operate(cluster, agentId, "RESERVE", resourcesWith({ cpus: 1 }));
+    cluster.disconnectAgent(agentId);
+    cluster.register(DECLARED, [], agentId);
+    expect(formatTotal(cluster, agentId)).toContain("(DYNAMIC,dev,op)]):1");
     cluster.register(scalars({ cpus: 3, disk: 100, mem: 4096 }), [], agentId);
-    expect(textOfTotal(cluster, agentId)).toMatch(/^cpus:2; cpus\(reservations/);
+    expect(formatTotal(cluster, agentId)).toMatch(/^cpus:2; cpus\(reservations/);
   });
 
   it("is rejected if its resources no longer cover its conversions", () => {
     const { cluster, agentId } = withAgent();
-    operate(cluster, agentId, "RESERVE", special({ cpus: 1.5 }));
-    cluster.loseAgent(agentId);
+    operate(cluster, agentId, "RESERVE", resourcesWith({ cpus: 1.5 }));
+    cluster.disconnectAgent(agentId);
     const { decision } = cluster.try({
       kind: "register-agent",
       agentId,
@@ -338,7 +343,7 @@ describe("an agent that reregisters", () => {
 
   it("is restored from a snapshot with its conversions", () => {
     const { cluster, agentId } = withAgent();
-    operate(cluster, agentId, "RESERVE", special({ cpus: 1 }));
+    operate(cluster, agentId, "RESERVE", resourcesWith({ cpus: 1 }));
     const restored = decodeSnapshot(encodeSnapshot(cluster.state));
     expect(restored).toMatchObject({ ok: true });
     if (restored.ok) expect(restored.value).toEqual(cluster.state);

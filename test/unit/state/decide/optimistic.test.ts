@@ -19,7 +19,7 @@ function clusterWith(optimisticAfterMs: number | null): Cluster {
 }
 
 /** The first framework holds an offer for the whole of the only agent. The second has waited equally long. */
-function hoarded(optimisticAfterMs: number | null) {
+function clusterWithHoarder(optimisticAfterMs: number | null) {
   const cluster = clusterWith(optimisticAfterMs);
   const agentId = cluster.agent(AGENT);
   const hoarder = cluster.subscribe();
@@ -62,7 +62,7 @@ function reserve(cpus: number, role: string): Conversion {
 
 describe("with optimistic offers disabled, as in Mesos", () => {
   it("an outstanding offer blocks its resources for all other frameworks", () => {
-    const { cluster, other } = hoarded(null);
+    const { cluster, other } = clusterWithHoarder(null);
     cluster.wait(3_600_000);
     expect(cluster.allocate()).toEqual([]);
     expect(offersTo(cluster, other)).toEqual([]);
@@ -70,39 +70,44 @@ describe("with optimistic offers disabled, as in Mesos", () => {
 });
 
 it("resources that an ACCEPT reserves are not held by others, even if it unreserves them again", () => {
-  const { cluster, hoarder, held, other } = hoarded(0);
+  const { cluster, hoarder, held, other } = clusterWithHoarder(0);
   cluster.allocate();
-  const made = reserve(2, "other");
-  const undone = { ...made, type: "UNRESERVE" } as const;
-  const effects = cluster.acceptWith([onlyOfferTo(cluster, other)], [made, undone]);
+  const reserveOperation = reserve(2, "other");
+  const unreserveOperation = { ...reserveOperation, type: "UNRESERVE" } as const;
+  const effects = cluster.acceptWith([onlyOfferTo(cluster, other)], [reserveOperation, unreserveOperation]);
   expect(rescinded(effects, hoarder)).toEqual([held.id]);
 });
 
 describe("a framework without an offer for the configured time", () => {
   it("is offered resources that another holds, but not earlier", () => {
-    const { cluster, other } = hoarded(5_000);
+    const { cluster, other } = clusterWithHoarder(5_000);
     cluster.wait(4_999);
     expect(cluster.allocate()).toEqual([]);
     cluster.wait(1);
-    const [shown, ...more] = cluster.allocate();
+    const [optimisticOffer, ...more] = cluster.allocate();
     expect(more).toEqual([]);
-    expect(shown).toMatchObject({ frameworkId: other, role: "other", optimistic: true, resources: AGENT });
+    expect(optimisticOffer).toMatchObject({
+      frameworkId: other,
+      role: "other",
+      optimistic: true,
+      resources: AGENT,
+    });
   });
 
   it("gets the offer immediately if the time is zero", () => {
-    const { cluster, other } = hoarded(0);
+    const { cluster, other } = clusterWithHoarder(0);
     expect(cluster.allocate()).toMatchObject([{ frameworkId: other, optimistic: true }]);
   });
 
   it("gets only one such offer until it responds", () => {
-    const { cluster } = hoarded(0);
+    const { cluster } = clusterWithHoarder(0);
     expect(cluster.allocate()).toHaveLength(1);
     cluster.wait(60_000);
     expect(cluster.allocate()).toEqual([]);
   });
 
   it("gets another the same time after declining, but not while its filter is active", () => {
-    const { cluster, other } = hoarded(5_000);
+    const { cluster, other } = clusterWithHoarder(5_000);
     cluster.wait(5_000);
     cluster.allocate();
     cluster.decline(other, [onlyOfferTo(cluster, other).id], 0);
@@ -116,7 +121,7 @@ describe("a framework without an offer for the configured time", () => {
   });
 
   it("is not offered resources that tasks use", () => {
-    const { cluster, held, other } = hoarded(0);
+    const { cluster, held, other } = clusterWithHoarder(0);
     cluster.accept([held], [taskSpec("t", held.agentId, { cpus: 3 })]);
     cluster.wait(1_000);
     cluster.allocate();
@@ -148,7 +153,7 @@ describe("a framework without an offer for the configured time", () => {
   });
 
   it("does not change shares or free resources", () => {
-    const { cluster, agentId, hoarder } = hoarded(0);
+    const { cluster, agentId, hoarder } = clusterWithHoarder(0);
     const before = structuredClone(cluster.state.allocator.roles.get(asId("other"))?.allocated);
     cluster.allocate();
     expect(cluster.state.allocator.roles.get(asId("other"))?.allocated).toEqual(before);
@@ -177,7 +182,7 @@ describe("an offer that is outstanding for the configured time", () => {
 
 describe("the first ACCEPT in the log wins", () => {
   it("the hoarder loses its offer, with a RESCIND, and its late ACCEPT gets TASK_LOST", () => {
-    const { cluster, agentId, hoarder, held, other } = hoarded(1_000);
+    const { cluster, agentId, hoarder, held, other } = clusterWithHoarder(1_000);
     cluster.wait(1_000);
     cluster.allocate();
     const effects = cluster.accept([onlyOfferTo(cluster, other)], [taskSpec("quick", agentId, { cpus: 1 })]);
@@ -189,17 +194,17 @@ describe("the first ACCEPT in the log wins", () => {
   });
 
   it("if the hoarder accepts first, the optimistic offers are rescinded", () => {
-    const { cluster, agentId, hoarder, held, other } = hoarded(1_000);
+    const { cluster, agentId, hoarder, held, other } = clusterWithHoarder(1_000);
     cluster.wait(1_000);
     cluster.allocate();
-    const shown = onlyOfferTo(cluster, other);
+    const optimisticOffer = onlyOfferTo(cluster, other);
     const effects = cluster.accept([held], [taskSpec("first", agentId, { cpus: 0.1 })]);
-    expect(rescinded(effects, other)).toEqual([shown.id]);
+    expect(rescinded(effects, other)).toEqual([optimisticOffer.id]);
     expect(cluster.task(hoarder, "first").state).toBe("TASK_STAGING");
   });
 
   it("an ACCEPT that uses nothing rescinds no offers", () => {
-    const { cluster, other, held } = hoarded(0);
+    const { cluster, other, held } = clusterWithHoarder(0);
     cluster.allocate();
     const effects = cluster.accept([onlyOfferTo(cluster, other)], []);
     expect(effects).toEqual([]);
@@ -220,26 +225,26 @@ describe("the first ACCEPT in the log wins", () => {
     const third = cluster.subscribe({ roles: [asId("third")] });
     cluster.wait(1_000);
     cluster.allocate();
-    const shown = onlyOfferTo(cluster, third);
-    expect(shown.resources).toEqual(AGENT);
-    const effects = cluster.accept([shown], [taskSpec("u", held.agentId, { cpus: 1 })]);
+    const optimisticOffer = onlyOfferTo(cluster, third);
+    expect(optimisticOffer.resources).toEqual(AGENT);
+    const effects = cluster.accept([optimisticOffer], [taskSpec("u", held.agentId, { cpus: 1 })]);
     expect(rescinded(effects, first)).toEqual([older.id]);
     expect(rescinded(effects, second)).not.toContain(younger.id);
   });
 
   it("an operator's reservation rescinds the optimistic offers that contain the resources", () => {
-    const { cluster, agentId, held, other, hoarder } = hoarded(0);
+    const { cluster, agentId, held, other, hoarder } = clusterWithHoarder(0);
     cluster.allocate();
-    const shown = onlyOfferTo(cluster, other);
+    const optimisticOffer = onlyOfferTo(cluster, other);
     const effects = cluster.do({ kind: "operate", agentId, operation: reserve(1, "dev") });
     expect(rescinded(effects, hoarder)).toEqual([held.id]);
-    expect(rescinded(effects, other)).toEqual([shown.id]);
+    expect(rescinded(effects, other)).toEqual([optimisticOffer.id]);
   });
 });
 
 describe("quotas", () => {
   it("count optimistic offers against a role's limit", () => {
-    const { cluster, other } = hoarded(0);
+    const { cluster, other } = clusterWithHoarder(0);
     const quota = { guarantees: [], limits: [["cpus", 1_000] as const] };
     cluster.do({ kind: "update-quotas", quotas: [{ role: asId("other"), quota }], force: true });
     cluster.wait(1_000);
@@ -257,15 +262,15 @@ describe("quotas", () => {
   });
 
   it("are not exceeded when optimistic offers are disabled, because all of them are rescinded", () => {
-    const { cluster, other } = hoarded(0);
+    const { cluster, other } = clusterWithHoarder(0);
     const quota = { guarantees: [], limits: [["cpus", 4_000] as const] };
     cluster.do({ kind: "update-quotas", quotas: [{ role: asId("other"), quota }], force: true });
     cluster.wait(1_000);
     cluster.allocate();
     const policy = policyOf({ optimisticAfterMs: null });
-    const shown = onlyOfferTo(cluster, other);
+    const optimisticOffer = onlyOfferTo(cluster, other);
     const effects = cluster.do({ kind: "set-policy", policy });
-    expect(rescinded(effects, other)).toEqual([shown.id]);
+    expect(rescinded(effects, other)).toEqual([optimisticOffer.id]);
     cluster.agent(AGENT);
     cluster.wait(1_000);
     cluster.allocate();
@@ -273,22 +278,22 @@ describe("quotas", () => {
   });
 
   it("rescind all optimistic offers when they change", () => {
-    const { cluster, other } = hoarded(0);
+    const { cluster, other } = clusterWithHoarder(0);
     cluster.allocate();
-    const shown = onlyOfferTo(cluster, other);
+    const optimisticOffer = onlyOfferTo(cluster, other);
     const quota = { guarantees: [], limits: [["cpus", 9_000] as const] };
     const effects = cluster.do({
       kind: "update-quotas",
       quotas: [{ role: asId("dev"), quota }],
       force: false,
     });
-    expect(rescinded(effects, other)).toEqual([shown.id]);
+    expect(rescinded(effects, other)).toEqual([optimisticOffer.id]);
   });
 });
 
 describe("a restored state", () => {
   it("retains optimistic offers and wait times", () => {
-    const { cluster, agentId, held, hoarder, other } = hoarded(5_000);
+    const { cluster, agentId, held, hoarder, other } = clusterWithHoarder(5_000);
     cluster.wait(5_000);
     cluster.allocate();
     const before = digest(cluster.state);
@@ -303,7 +308,7 @@ describe("a restored state", () => {
 
 describe("why", () => {
   it("reports which framework holds an agent, since when, and when the resources will be offered to others", () => {
-    const { cluster, hoarder, other } = hoarded(5_000);
+    const { cluster, hoarder, other } = clusterWithHoarder(5_000);
     cluster.wait(2_000);
     const report = why(cluster.state, cluster.context().now, { frameworkId: other });
     expect(report?.roles?.[0]?.waiting).toEqual({
@@ -317,7 +322,7 @@ describe("why", () => {
   });
 
   it("reports that the next cycle makes an optimistic offer", () => {
-    const { cluster, other } = hoarded(5_000);
+    const { cluster, other } = clusterWithHoarder(5_000);
     cluster.wait(5_000);
     const report = why(cluster.state, cluster.context().now, { frameworkId: other }, scalars({ cpus: 4 }));
     expect(report?.agents[0]).toMatchObject({
@@ -327,7 +332,7 @@ describe("why", () => {
   });
 
   it("omits optimistic offers while they are disabled", () => {
-    const { cluster, other } = hoarded(null);
+    const { cluster, other } = clusterWithHoarder(null);
     const report = why(cluster.state, cluster.context().now, { frameworkId: other });
     expect(report?.roles?.[0]).not.toHaveProperty("waiting");
     expect(report?.agents[0]?.holders[0]).not.toHaveProperty("sharedFrom");

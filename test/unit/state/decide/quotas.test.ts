@@ -31,7 +31,7 @@ function force(cluster: Cluster, ...quotas: readonly Change[]) {
 }
 
 /** The rejection as `code: message`. */
-function refused(cluster: Cluster, ...quotas: readonly Change[]): string {
+function updateRejection(cluster: Cluster, ...quotas: readonly Change[]): string {
   return rejection(cluster, { kind: "update-quotas", quotas, force: false });
 }
 
@@ -119,7 +119,7 @@ describe("UPDATE_QUOTA", () => {
     if (offer === undefined) throw new Error("no offer");
     cluster.accept([offer], [taskSpec("t", offer.agentId, { cpus: 2 })]);
     cluster.allocate();
-    expect(refused(cluster, quota("dev", { cpus: 1 }))).toBe(
+    expect(updateRejection(cluster, quota("dev", { cpus: 1 }))).toBe(
       "quota-refused: Role 'dev' is already consuming 'cpus:2; mem:32'; this exceeds the requested limits 'cpus:1' (use 'force' flag to bypass this check)",
     );
     expect(frameworkEvents(set(cluster, quota("dev", { cpus: 2 })))).toHaveLength(1);
@@ -130,7 +130,7 @@ describe("UPDATE_QUOTA", () => {
   it("rejects guarantees above the cluster's capacity unless forced", () => {
     const cluster = withAgents([2, 2], ["dev"]);
     set(cluster, quota("web", {}, { cpus: 3 }));
-    expect(refused(cluster, quota("dev", {}, { cpus: 2 }))).toBe(
+    expect(updateRejection(cluster, quota("dev", {}, { cpus: 2 }))).toBe(
       "quota-beyond-capacity: total quota guarantees 'cpus:5' exceed cluster capacity 'cpus:4; mem:128' (use 'force' flag to bypass this check)",
     );
     force(cluster, quota("dev", {}, { cpus: 2 }));
@@ -140,7 +140,9 @@ describe("UPDATE_QUOTA", () => {
     const cluster = withAgents([2], ["dev"]);
     force(cluster, quota("web", {}, { cpus: 9 }));
     set(cluster, quota("dev", { mem: 10 }), quota("web", {}, { cpus: 8 }));
-    expect(refused(cluster, quota("dev", {}, { cpus: 1 }))).toContain("total quota guarantees 'cpus:9'");
+    expect(updateRejection(cluster, quota("dev", {}, { cpus: 1 }))).toContain(
+      "total quota guarantees 'cpus:9'",
+    );
   });
 
   it("uses the last entry if a role appears twice", () => {
@@ -171,13 +173,13 @@ describe("UPDATE_QUOTA", () => {
     const cluster = new Cluster();
     expect(cluster.try({ kind: "update-quotas", quotas: [], force: false }).events).toEqual([]);
     set(cluster, ...Array.from({ length: QUOTAS_MAX }, (_, n) => quota(`r${n}`, { cpus: 1 })));
-    expect(refused(cluster, quota("one-more", { cpus: 1 }))).toContain(`At most ${QUOTAS_MAX} roles`);
+    expect(updateRejection(cluster, quota("one-more", { cpus: 1 }))).toContain(`At most ${QUOTAS_MAX} roles`);
     set(cluster, quota("r0", { cpus: 2 }));
   });
 });
 
 describe("SET_QUOTA", () => {
-  const ask = (role: string, cpus: number, forced = false) =>
+  const setQuota = (role: string, cpus: number, forced = false) =>
     ({
       kind: "set-quota",
       role: asId<RoleName>(role),
@@ -187,18 +189,18 @@ describe("SET_QUOTA", () => {
 
   it("sets a role's limits to its guarantees", () => {
     const cluster = withAgents([4], ["dev", "web"]);
-    cluster.do(ask("dev", 1));
+    cluster.do(setQuota("dev", 1));
     cluster.allocate();
     expect(offered(cluster)).toEqual({ dev: 1, web: 3 });
   });
 
   it("requires a role without a quota and checks capacity unless forced", () => {
     const cluster = withAgents([4], ["dev"]);
-    expect(rejection(cluster, ask("dev", 5))).toMatch(/^quota-beyond-capacity: Not enough available/);
-    cluster.do(ask("dev", 5, true));
-    expect(rejection(cluster, ask("dev", 1))).toMatch(/^quota-refused: .*already has quota$/);
+    expect(rejection(cluster, setQuota("dev", 5))).toMatch(/^quota-beyond-capacity: Not enough available/);
+    cluster.do(setQuota("dev", 5, true));
+    expect(rejection(cluster, setQuota("dev", 1))).toMatch(/^quota-refused: .*already has quota$/);
     set(cluster, quota("dev", {}));
-    cluster.do(ask("dev", 1));
+    cluster.do(setQuota("dev", 1));
   });
 });
 
@@ -206,28 +208,30 @@ describe("quotas of nested roles", () => {
   it("are limited by their ancestors", () => {
     const cluster = withAgents([8], []);
     set(cluster, quota("a", { cpus: 4 }), quota("a/b/c", { cpus: 4, mem: 5 }));
-    expect(refused(cluster, quota("a/b", { cpus: 5 }))).toBe(
+    expect(updateRejection(cluster, quota("a/b", { cpus: 5 }))).toBe(
       "quota-refused: The limit of role 'a/b', cpus:5, exceeds that of role 'a', cpus:4",
     );
-    expect(refused(cluster, quota("a", { cpus: 3 }))).toContain("The limit of role 'a/b/c', cpus:4,");
+    expect(updateRejection(cluster, quota("a", { cpus: 3 }))).toContain("The limit of role 'a/b/c', cpus:4,");
     set(cluster, quota("a", { cpus: 3 }), quota("a/b/c", { cpus: 3 }));
   });
 
   it("cannot together guarantee more than the parent's guarantee or limit", () => {
     const cluster = withAgents([8], []);
     set(cluster, quota("a/x", {}, { cpus: 2 }), quota("a/y/z", {}, { cpus: 2 }), quota("a", {}, { mem: 8 }));
-    expect(refused(cluster, quota("a", {}, { cpus: 3 }))).toBe(
+    expect(updateRejection(cluster, quota("a", {}, { cpus: 3 }))).toBe(
       "quota-refused: The child roles of 'a' are guaranteed cpus:4 in total, more than its own guarantee of cpus:3",
     );
-    expect(refused(cluster, quota("a", { cpus: 3 }))).toContain("more than its limit of cpus:3");
+    expect(updateRejection(cluster, quota("a", { cpus: 3 }))).toContain("more than its limit of cpus:3");
     set(cluster, quota("a", { cpus: 4 }, { cpus: 4 }));
-    expect(refused(cluster, quota("a/x", {}, { cpus: 2.5 }))).toContain("guaranteed cpus:4.5 in total");
+    expect(updateRejection(cluster, quota("a/x", {}, { cpus: 2.5 }))).toContain(
+      "guaranteed cpus:4.5 in total",
+    );
   });
 
   it("count once against the cluster's capacity", () => {
     const cluster = withAgents([4], []);
     set(cluster, quota("a", {}, { cpus: 4 }), quota("a/x", {}, { cpus: 4 }));
-    expect(refused(cluster, quota("b", {}, { cpus: 1 }))).toContain("guarantees 'cpus:5'");
+    expect(updateRejection(cluster, quota("b", {}, { cpus: 1 }))).toContain("guarantees 'cpus:5'");
   });
 });
 

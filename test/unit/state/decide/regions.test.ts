@@ -5,63 +5,63 @@ import type { Settings } from "../../../../src/state/commands.ts";
 import type { FrameworkCapability } from "../../../../src/state/model.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../../../src/state/snapshot.ts";
 import { why } from "../../../../src/state/why.ts";
-import { agentSpec, Cluster, factsIn } from "../support/cluster.ts";
+import { agentSpec, Cluster, propertiesIn } from "../support/cluster.ts";
 
 const EU = { region: "eu", zone: "eu-1" };
 const US = { region: "us", zone: "us-1" };
 
-function led(over: Partial<Settings>): Cluster {
+function clusterLedWith(overrides: Partial<Settings>): Cluster {
   const cluster = new Cluster();
-  lead(cluster, over);
+  lead(cluster, overrides);
   return cluster;
 }
 
-function lead(cluster: Cluster, over: Partial<Settings>): void {
-  cluster.do({ kind: "lead", memberId: asId("m2"), term: asTerm(2) }, over);
+function lead(cluster: Cluster, overrides: Partial<Settings>): void {
+  cluster.do({ kind: "lead", memberId: asId("m2"), term: asTerm(2) }, overrides);
 }
 
 function subscribe(cluster: Cluster, ...more: FrameworkCapability[]) {
   return cluster.subscribe({ capabilities: ["MULTI_ROLE", ...more], failoverTimeoutMs: 1e9 });
 }
 
-function attempt(cluster: Cluster, region: string | null, over: Partial<Settings> = {}) {
-  const facts = region === null ? {} : { facts: factsIn(region) };
+function registrationRejection(cluster: Cluster, region: string | null, overrides: Partial<Settings> = {}) {
+  const properties = region === null ? {} : { facts: propertiesIn(region) };
   const command = {
     kind: "register-agent",
     agentId: null,
-    spec: { ...agentSpec(), ...facts },
+    spec: { ...agentSpec(), ...properties },
     connectionId: "x",
     tasks: [],
     executors: [],
   } as const;
-  const { decision } = cluster.try(command, over);
+  const { decision } = cluster.try(command, overrides);
   return decision.kind === "rejected" ? decision.rejection : null;
 }
 
 describe("an agent with a domain", () => {
   it("is not admitted by a leader without a domain, but may retry", () => {
-    const rejection = attempt(new Cluster(), "eu");
+    const rejection = registrationRejection(new Cluster(), "eu");
     expect(rejection?.code).toBe("agent-not-admitted");
     expect(rejection?.message).toContain("the leading master has none");
-    expect(attempt(led({ domain: US }), "eu")).toBeNull();
+    expect(registrationRejection(clusterLedWith({ domain: US }), "eu")).toBeNull();
   });
 
   it("in a different region from the leader is offered only to region-aware frameworks", () => {
-    const cluster = led({ domain: EU });
-    const far = cluster.register(undefined, [], null, [], "us").agentId;
-    const near = cluster.register(undefined, [], null, [], "eu").agentId;
+    const cluster = clusterLedWith({ domain: EU });
+    const remote = cluster.register(undefined, [], null, [], "us").agentId;
+    const local = cluster.register(undefined, [], null, [], "eu").agentId;
     const unaware = subscribe(cluster);
     expect(cluster.allocate().map(({ agentId, frameworkId }) => [agentId, frameworkId])).toEqual([
-      [near, unaware],
+      [local, unaware],
     ]);
     const aware = subscribe(cluster, "REGION_AWARE");
     expect(cluster.allocate().map(({ agentId, frameworkId }) => [agentId, frameworkId])).toEqual([
-      [far, aware],
+      [remote, aware],
     ]);
   });
 
   it("is explained by why when it is not offered", () => {
-    const cluster = led({ domain: EU });
+    const cluster = clusterLedWith({ domain: EU });
     cluster.register(undefined, [], null, [], "us");
     const id = subscribe(cluster);
     const report = why(cluster.state, asMillis(cluster.now), { frameworkId: id });
@@ -72,7 +72,7 @@ describe("an agent with a domain", () => {
   });
 
   it("that reregisters in another region has its offers rescinded and is reclassified", () => {
-    const cluster = led({ domain: EU });
+    const cluster = clusterLedWith({ domain: EU });
     const { agentId } = cluster.register(undefined, [], null, [], "eu");
     const id = subscribe(cluster);
     expect(cluster.allocate()).toHaveLength(1);
@@ -86,7 +86,7 @@ describe("an agent with a domain", () => {
 
 describe("an agent without a domain", () => {
   it("is local whether or not the leader has a domain", () => {
-    for (const cluster of [new Cluster(), led({ domain: EU })]) {
+    for (const cluster of [new Cluster(), clusterLedWith({ domain: EU })]) {
       cluster.agent();
       subscribe(cluster);
       expect(cluster.allocate()).toHaveLength(1);
@@ -94,15 +94,17 @@ describe("an agent without a domain", () => {
   });
 
   it("is not admitted if the masters require a domain", () => {
-    const over = { requireAgentDomain: true };
-    expect(attempt(led({ domain: EU }), null, over)?.code).toBe("agent-not-admitted");
-    expect(attempt(led({ domain: EU }), "eu", over)).toBeNull();
+    const overrides = { requireAgentDomain: true };
+    expect(registrationRejection(clusterLedWith({ domain: EU }), null, overrides)?.code).toBe(
+      "agent-not-admitted",
+    );
+    expect(registrationRejection(clusterLedWith({ domain: EU }), "eu", overrides)).toBeNull();
   });
 });
 
 describe("a new leader", () => {
   it("in another region changes which agents are remote, also in a restored state", () => {
-    const cluster = led({ domain: EU });
+    const cluster = clusterLedWith({ domain: EU });
     const agentId = cluster.register(undefined, [], null, [], "eu").agentId;
     lead(cluster, { domain: US });
     expect(cluster.state.allocator.agents.get(agentId)?.remote).toBe(true);
@@ -112,7 +114,7 @@ describe("a new leader", () => {
   });
 
   it("without a domain treats every agent as local, then rejects those that reregister with a domain", () => {
-    const cluster = led({ domain: EU });
+    const cluster = clusterLedWith({ domain: EU });
     const agentId = cluster.register(undefined, [], null, [], "us").agentId;
     lead(cluster, {});
     expect(cluster.state.allocator.agents.get(agentId)?.remote).toBe(false);

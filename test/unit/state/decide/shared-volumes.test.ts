@@ -8,7 +8,11 @@ import type { FrameworkCapability, Offer } from "../../../../src/state/model.ts"
 import { decodeSnapshot, encodeSnapshot } from "../../../../src/state/snapshot.ts";
 import { Cluster, frameworkEvents, scalars, sentStates, taskSpec } from "../support/cluster.ts";
 
-const TAKING: readonly FrameworkCapability[] = ["MULTI_ROLE", "PARTITION_AWARE", "SHARED_RESOURCES"];
+const SHARING_CAPABILITIES: readonly FrameworkCapability[] = [
+  "MULTI_ROLE",
+  "PARTITION_AWARE",
+  "SHARED_RESOURCES",
+];
 const RESERVED = meta({});
 const VOLUME = meta({
   disk: { persistence: { id: "v" }, volume: { mode: "RW", container_path: "data" } },
@@ -40,7 +44,7 @@ function onVolume(id: string, agentId: AgentId, cpus = 0.5) {
 /** A framework with SHARED_RESOURCES and an agent with an unused 10 MB shared volume. */
 function withVolume(): { cluster: Cluster; agentId: AgentId; frameworkId: FrameworkId } {
   const cluster = new Cluster();
-  const frameworkId = cluster.subscribe({ capabilities: TAKING });
+  const frameworkId = cluster.subscribe({ capabilities: SHARING_CAPABILITIES });
   const agentId = cluster.agent(scalars({ cpus: 4, disk: 100, mem: 1000 }));
   cluster.acceptWith(
     [cluster.offer()],
@@ -65,15 +69,17 @@ describe("a shared volume", () => {
   it("is offered in one offer of a cycle, and to another framework of the role in the next", () => {
     const { cluster, agentId } = withVolume();
     cluster.accept([cluster.offer()], [onVolume("a", agentId)]);
-    const other = cluster.subscribe({ capabilities: TAKING });
+    const other = cluster.subscribe({ capabilities: SHARING_CAPABILITIES });
     const offers = cluster.allocate();
     expect(offers.filter(hasVolume)).toHaveLength(1);
     for (const { frameworkId, id } of offers) {
       if (frameworkId !== other) cluster.decline(frameworkId, [id], 60_000);
     }
-    const [theirs] = [...offers, ...cluster.allocate()].filter(({ frameworkId }) => frameworkId === other);
-    if (theirs === undefined) throw new Error("no offer");
-    expect(sentStates(cluster.accept([theirs], [onVolume("b", agentId)]))).toEqual([]);
+    const [otherOffer] = [...offers, ...cluster.allocate()].filter(
+      ({ frameworkId }) => frameworkId === other,
+    );
+    if (otherOffer === undefined) throw new Error("no offer");
+    expect(sentStates(cluster.accept([otherOffer], [onVolume("b", agentId)]))).toEqual([]);
     expect(cluster.framework(other).tasks.size).toBe(1);
   });
 
@@ -126,7 +132,7 @@ describe("a shared volume", () => {
   it("has other frameworks' offers rescinded when it is destroyed", () => {
     const { cluster, agentId } = withVolume();
     const first = cluster.offer();
-    const other = cluster.subscribe({ capabilities: TAKING });
+    const other = cluster.subscribe({ capabilities: SHARING_CAPABILITIES });
     cluster.accept([first], [onVolume("a", agentId, 1)]);
     cluster.status(first.frameworkId, "a", "TASK_FINISHED");
     const held = cluster.offer();

@@ -9,14 +9,14 @@ import { Cluster } from "../support/cluster.ts";
 
 const WEB = { owner: "web", name: "apps" };
 
-function clusterOfThisFormat(): Cluster {
+function clusterAtLatestFormat(): Cluster {
   const cluster = new Cluster();
   cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
   return cluster;
 }
 
-function change(parts: Partial<ChangeStore>): ChangeStore {
-  return { kind: "change-store", store: WEB, expect: [], put: [], deleted: [], ...parts };
+function change(overrides: Partial<ChangeStore>): ChangeStore {
+  return { kind: "change-store", store: WEB, expect: [], put: [], deleted: [], ...overrides };
 }
 
 function put(...keys: string[]): Pick<ChangeStore, "put"> {
@@ -35,12 +35,12 @@ function keysOf({ state }: Cluster, store = WEB): readonly string[] {
 }
 
 test("stores are rejected while an older master cannot read them", () => {
-  const refused = new Cluster().try(change(put("a")));
-  expect(refused.decision).toMatchObject({ rejection: { code: "masters-too-old" } });
+  const rejected = new Cluster().try(change(put("a")));
+  expect(rejected.decision).toMatchObject({ rejection: { code: "masters-too-old" } });
 });
 
 test("a change is atomic, and a conflict lists the keys with different versions", () => {
-  const cluster = clusterOfThisFormat();
+  const cluster = clusterAtLatestFormat();
   const first = revisionOf(cluster, change({ ...put("a", "b"), expect: [["a", 0]] })) ?? 0;
   const late = cluster.try(
     change({
@@ -62,7 +62,7 @@ test("a change is atomic, and a conflict lists the keys with different versions"
 });
 
 test("a retried change is not applied again, regardless of its preconditions", () => {
-  const cluster = clusterOfThisFormat();
+  const cluster = clusterAtLatestFormat();
   const command = change({ ...put("a"), expect: [["a", 0]], changeId: "x" });
   const revision = revisionOf(cluster, command);
   const { events } = cluster.try(change({ deleted: ["a"] }));
@@ -72,7 +72,7 @@ test("a retried change is not applied again, regardless of its preconditions", (
 });
 
 test("a store is removed with its framework only if it is tied to it", () => {
-  const cluster = clusterOfThisFormat();
+  const cluster = clusterAtLatestFormat();
   const frameworkId = cluster.subscribe();
   cluster.do(change({ ...put("a"), frameworkId }));
   cluster.do(change({ ...put("a"), store: { ...WEB, name: "jobs" } }));
@@ -83,7 +83,7 @@ test("a store is removed with its framework only if it is tied to it", () => {
 });
 
 test("an unowned store is shared until authentication is required, then adopted by its first writer", () => {
-  const cluster = clusterOfThisFormat();
+  const cluster = clusterAtLatestFormat();
   const other = { ...WEB, owner: "other" };
   cluster.do(change({ ...put("a"), store: { ...WEB, owner: "" }, changeId: "x" }));
   cluster.do(change(put("b")));
@@ -95,7 +95,7 @@ test("an unowned store is shared until authentication is required, then adopted 
 });
 
 test("an owner's stores have a combined size limit, but can always shrink", () => {
-  const cluster = clusterOfThisFormat();
+  const cluster = clusterAtLatestFormat();
   const value = "v".repeat(1024 * 1024);
   const full = STORE_OWNER_CHARACTERS_MAX / value.length - 1;
   for (let i = 0; i < full; i++)
@@ -110,7 +110,7 @@ test("an owner's stores have a combined size limit, but can always shrink", () =
 });
 
 test("recent changes are retained, with the revision up to which they were evicted", () => {
-  const cluster = clusterOfThisFormat();
+  const cluster = clusterAtLatestFormat();
   const value = "v".repeat(1024 * 1024);
   const revisions = Array.from({ length: 20 }, () =>
     revisionOf(cluster, change({ put: [{ key: "a", value }] })),
@@ -130,7 +130,7 @@ const step = fc.record({
 test("a store behaves like a Map, also after a restore, and its changes reproduce it", () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
-      const cluster = clusterOfThisFormat();
+      const cluster = clusterAtLatestFormat();
       const model = new Map<string, { value: string; version: number }>();
       for (const [at, { keys, deleted, stale }] of steps.entries()) {
         const gone = `k${deleted}`;
@@ -149,15 +149,15 @@ test("a store behaves like a Map, also after a restore, and its changes reproduc
         model.delete(gone);
         for (const key of names) model.set(key, { value: `${at}`, version: revision });
       }
-      const wanted = [...model].map(([key, entry]) => ({ key, ...entry }));
+      const expectedEntries = [...model].map(([key, entry]) => ({ key, ...entry }));
       const { stores } = cluster.state;
-      expect([...(findStore(stores, WEB)?.entries.values() ?? [])]).toEqual(wanted);
-      const followed = new Map<string, unknown>();
+      expect([...(findStore(stores, WEB)?.entries.values() ?? [])]).toEqual(expectedEntries);
+      const replayed = new Map<string, unknown>();
       for (const { put: entries, deleted } of stores.recent.values()) {
-        for (const key of deleted) followed.delete(key);
-        for (const entry of entries) followed.set(entry.key, entry);
+        for (const key of deleted) replayed.delete(key);
+        for (const entry of entries) replayed.set(entry.key, entry);
       }
-      expect([...followed.values()]).toEqual(wanted);
+      expect([...replayed.values()]).toEqual(expectedEntries);
       const restored = decodeSnapshot(encodeSnapshot(cluster.state));
       expect(restored).toEqual({ ok: true, value: cluster.state });
     }),

@@ -17,7 +17,7 @@ import {
   taskSpec,
 } from "../support/cluster.ts";
 
-function ready(format = FORMAT_VERSION) {
+function clusterWithOffer(format = FORMAT_VERSION) {
   const cluster = new Cluster();
   cluster.do({ kind: "raise-format", format });
   const frameworkId = cluster.subscribe();
@@ -29,9 +29,9 @@ function ready(format = FORMAT_VERSION) {
 
 /** Launches a group after the agent's connection has closed but before the cluster has noticed. */
 function undelivered(...ids: string[]) {
-  const context = ready();
+  const context = clusterWithOffer();
   context.cluster.acceptWith([context.offer], [launchGroup(context.tasks(...ids))]);
-  context.cluster.loseAgent(context.agentId);
+  context.cluster.disconnectAgent(context.agentId);
   return context;
 }
 
@@ -47,7 +47,7 @@ function restored({ state }: Cluster) {
 
 describe("LAUNCH_GROUP", () => {
   it("sends all tasks to the agent at once, and charges their executor once", () => {
-    const { cluster, frameworkId, agentId, offer, tasks } = ready();
+    const { cluster, frameworkId, agentId, offer, tasks } = clusterWithOffer();
     const effects = cluster.acceptWith([offer], [launchGroup(tasks("a", "b"))]);
     expect(agentMessages(effects)).toMatchObject([
       {
@@ -68,7 +68,7 @@ describe("LAUNCH_GROUP", () => {
   });
 
   it("adds groups to a running executor if its info and share_cgroups setting match", () => {
-    const { cluster, offer, tasks } = ready();
+    const { cluster, offer, tasks } = clusterWithOffer();
     cluster.acceptWith([offer], [launchGroup(tasks("a"))]);
     const same = cluster.acceptWith([cluster.offer()], [launchGroup(tasks("b"))]);
     expect(agentMessages(same)).toMatchObject([{ kind: "run-group", joinsExecutor: true }]);
@@ -107,21 +107,21 @@ describe("LAUNCH_GROUP", () => {
     ],
   ] as const)(
     "launches no task if one %s, and continues with the next operation",
-    (_what, group, message) => {
-      const { cluster, frameworkId, agentId, offer, tasks } = ready();
+    (_name, group, message) => {
+      const { cluster, frameworkId, agentId, offer, tasks } = clusterWithOffer();
       cluster.accept([offer], tasks("old"));
       const bad = group.map(([id, cpus]) => taskSpec(id, agentId, { cpus }));
       const next = { kind: "launch", operationId: null, tasks: tasks("a") } as const;
       const effects = cluster.acceptWith([cluster.offer()], [launchGroup(bad), next]);
-      const refused = ["TASK_ERROR", "REASON_TASK_GROUP_INVALID", expect.stringMatching(message)];
-      expect(rejection(effects)).toEqual([refused, refused]);
+      const expected = ["TASK_ERROR", "REASON_TASK_GROUP_INVALID", expect.stringMatching(message)];
+      expect(rejection(effects)).toEqual([expected, expected]);
       expect([...cluster.framework(frameworkId).tasks.keys()]).toEqual(["old", "a"]);
       expect(cluster.offer().resources).toEqual(scalars({ cpus: 1.8, mem: 4032 }));
     },
   );
 
   it("is rejected with an operation id, or if the agent or a master does not support groups", () => {
-    const { cluster, offer, tasks } = ready();
+    const { cluster, offer, tasks } = clusterWithOffer();
     const { takesGroups: _none, ...older } = agentSpec();
     const pod = customExecutor("pod");
     const withId = cluster.acceptWith([offer], [launchGroup(tasks("a"), pod, { operationId: "op" })]);
@@ -132,7 +132,7 @@ describe("LAUNCH_GROUP", () => {
     expect(statusFields(olderAgent)[0]?.message).toBe(
       "Agent c-S0 (host, version 1) does not support task groups",
     );
-    const old = ready(4);
+    const old = clusterWithOffer(4);
     const olderMaster = old.cluster.acceptWith([old.offer], [launchGroup(old.tasks("a"))]);
     expect(statusFields(olderMaster)[0]?.message).toMatch(/^The cluster has a master of an older version/);
   });

@@ -170,7 +170,7 @@ describe("a status update", () => {
   it("that is acknowledged while the agent is disconnected is acknowledged when the agent retries it", () => {
     const { cluster, id, agentId } = running();
     const { uuid } = cluster.status(id, "t1", "TASK_FINISHED");
-    cluster.loseAgent(agentId);
+    cluster.disconnectAgent(agentId);
     expect(cluster.acknowledge(id, "t1", uuid)).toEqual([]);
     cluster.register(undefined, [[id, "t1", "TASK_FINISHED"]], agentId);
     const effects = cluster.update(id, "t1", statusOf("TASK_FINISHED", uuid, 1), "TASK_FINISHED", agentId);
@@ -230,7 +230,7 @@ describe("KILL", () => {
   it("is retained while the agent is disconnected and resent when it reregisters", () => {
     const { cluster, id, agentId } = running();
     cluster.status(id, "t1", "TASK_RUNNING");
-    cluster.loseAgent(agentId);
+    cluster.disconnectAgent(agentId);
     expect(agentMessages(cluster.kill(id, "t1"))).toEqual([]);
     const { effects } = cluster.register(undefined, [[id, "t1", "TASK_RUNNING"]], agentId);
     expect(agentMessages(effects)).toMatchObject([{ kind: "kill", taskId: "t1" }]);
@@ -238,7 +238,7 @@ describe("KILL", () => {
 
   it("before delivery gives TASK_KILLED, and the task is not sent again", () => {
     const { cluster, id, agentId } = running();
-    cluster.loseAgent(agentId);
+    cluster.disconnectAgent(agentId);
     cluster.kill(id, "t1");
     const { effects } = cluster.register(undefined, [], agentId);
     expect(agentMessages(effects)).toEqual([]);
@@ -251,7 +251,7 @@ describe("KILL", () => {
   it("of an unreachable task reports TASK_UNREACHABLE and is delivered if the task returns", () => {
     const { cluster, id, agentId } = running();
     cluster.status(id, "t1", "TASK_RUNNING");
-    cluster.loseAgent(agentId);
+    cluster.disconnectAgent(agentId);
     cluster.wait(75_000);
     cluster.do({ kind: "expire" });
     expect(sentStates(cluster.kill(id, "t1"))).toEqual(["TASK_UNREACHABLE"]);
@@ -276,13 +276,13 @@ describe("reconciliation", () => {
       { taskId: asId<never>("t-unknown-3"), agentId: asId<never>("no-such-agent") },
     ];
     const effects = cluster.do({ kind: "reconcile", frameworkId: id, tasks });
-    const answers = statusFields(effects);
+    const statuses = statusFields(effects);
     const common = {
       source: "SOURCE_MASTER",
       reason: "REASON_RECONCILIATION",
       timestamp: cluster.now / 1_000,
     };
-    expect(answers).toEqual([
+    expect(statuses).toEqual([
       {
         ...common,
         task_id: { value: "t1" },
@@ -326,18 +326,18 @@ describe("reconciliation", () => {
     cluster.accept([cluster.offer()], [taskSpec("bad", agentId, { cpus: 99 }), taskSpec("t2", agentId)]);
     cluster.status(id, "t1", "TASK_FINISHED");
     cluster.acknowledge(id, "t2", cluster.status(id, "t2", "TASK_FAILED").uuid);
-    const asked = () => statusFields(cluster.do({ kind: "reconcile", frameworkId: id, tasks: [] }));
-    expect(asked()).toMatchObject([{ task_id: { value: "t1" }, state: "TASK_FINISHED" }]);
+    const reconcileAll = () => statusFields(cluster.do({ kind: "reconcile", frameworkId: id, tasks: [] }));
+    expect(reconcileAll()).toMatchObject([{ task_id: { value: "t1" }, state: "TASK_FINISHED" }]);
     cluster.accept([cluster.offer()], [taskSpec("t3", agentId)]);
-    cluster.loseAgent(agentId);
+    cluster.disconnectAgent(agentId);
     cluster.wait(75_000);
     cluster.do({ kind: "expire" });
-    expect(asked()).toMatchObject([{ task_id: { value: "t1" } }]);
+    expect(reconcileAll()).toMatchObject([{ task_id: { value: "t1" } }]);
   });
 
   it("of a task on an unreachable agent includes the unreachable time", () => {
     const { cluster, id, agentId } = running();
-    cluster.loseAgent(agentId);
+    cluster.disconnectAgent(agentId);
     cluster.wait(75_000);
     cluster.do({ kind: "expire" });
     const since = cluster.now;
@@ -386,9 +386,9 @@ describe("messages", () => {
       { kind: "shutdown-executor", frameworkId: id, executorId },
     ]);
     expect(frameworkEvents(cluster.do(up))).toEqual([{ kind: "message", agentId, executorId, data }]);
-    cluster.loseAgent(agentId);
+    cluster.disconnectAgent(agentId);
     expect([...cluster.do(down), ...cluster.do(stop)]).toEqual([]);
-    cluster.loseFramework(id);
+    cluster.disconnectFramework(id);
     expect(cluster.do(up)).toEqual([]);
   });
 });

@@ -7,7 +7,7 @@ import { Cluster } from "../support/cluster.ts";
 
 const TOKEN = { id: "t1", principal: "web", role: null, hash: "00ff" };
 
-function clusterOfThisFormat(): Cluster {
+function clusterAtLatestFormat(): Cluster {
   const cluster = new Cluster();
   cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
   return cluster;
@@ -15,15 +15,15 @@ function clusterOfThisFormat(): Cluster {
 
 test("with an older master, tokens are rejected and events omit the principal", () => {
   const cluster = new Cluster();
-  const refused = cluster.try({ kind: "create-token", token: TOKEN, lifeMs: null });
-  expect(refused.decision).toMatchObject({ rejection: { code: "masters-too-old" } });
+  const rejected = cluster.try({ kind: "create-token", token: TOKEN, lifeMs: null });
+  expect(rejected.decision).toMatchObject({ rejection: { code: "masters-too-old" } });
   const { events } = cluster.try({ kind: "update-weights", weights: [], askedBy: "alice" });
   expect(events.some((event) => "askedBy" in event)).toBe(false);
   expect(cluster.state.orders).toEqual([]);
 });
 
 test("an expired token frees its slot", () => {
-  const cluster = clusterOfThisFormat();
+  const cluster = clusterAtLatestFormat();
   cluster.do({ kind: "create-token", token: TOKEN, lifeMs: 1_000 });
   cluster.wait(2_000);
   cluster.do({ kind: "create-token", token: { ...TOKEN, id: "t2" }, lifeMs: null });
@@ -31,7 +31,7 @@ test("an expired token frees its slot", () => {
 });
 
 test("the state records operator actions with their principal, but not their side effects", () => {
-  const cluster = clusterOfThisFormat();
+  const cluster = clusterAtLatestFormat();
   const frameworkId = cluster.subscribe();
   cluster.register();
   cluster.allocate();
@@ -43,11 +43,11 @@ test("the state records operator actions with their principal, but not their sid
 });
 
 test("one principal cannot use up all token slots, but may have many while slots are free", () => {
-  const cluster = clusterOfThisFormat();
+  const cluster = clusterAtLatestFormat();
   const create = (token: Partial<AccessToken>) =>
     cluster.try({ kind: "create-token", token: { ...TOKEN, ...token }, lifeMs: null }).decision;
-  const had = TOKENS_MAX - TOKENS_PER_PRINCIPAL_MAX - 1;
-  for (let i = 0; i < had; i++) {
+  const existingCount = TOKENS_MAX - TOKENS_PER_PRINCIPAL_MAX - 1;
+  for (let i = 0; i < existingCount; i++) {
     const token = { ...TOKEN, id: `t${i}`, createdAt: asWallMillis(0), expiry: null };
     cluster.state.tokens.set(token.id, token);
   }
@@ -58,7 +58,7 @@ test("one principal cannot use up all token slots, but may have many while slots
 });
 
 test("agent tickets are limited per principal regardless of free slots", () => {
-  const cluster = clusterOfThisFormat();
+  const cluster = clusterAtLatestFormat();
   const ticket = (id: string) =>
     cluster.try({ kind: "create-token", token: { ...TOKEN, id, onlyAt: "*" }, lifeMs: 1_000 }).decision;
   for (let i = 0; i < TOKENS_PER_PRINCIPAL_MAX; i++) ticket(`t${i}`);

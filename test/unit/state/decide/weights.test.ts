@@ -146,16 +146,16 @@ describe("for any weights", () => {
             .filter(([each]) => each === role || each.startsWith(`${role}/`))
             .reduce((all, [, count]) => all + count, 0);
         expect(countOf("a") + countOf("b")).toBe(agents);
-        fair([countOf("a"), weightOf("a")], [countOf("b"), weightOf("b")]);
-        fair([countOf("a/x"), weightOf("a/x")], [countOf("a/y"), weightOf("a/y")]);
-        fair([counts["a/y"] ?? 0, 1_000], [countOf("a/y/z"), weightOf("a/y/z")]);
+        expectFair([countOf("a"), weightOf("a")], [countOf("b"), weightOf("b")]);
+        expectFair([countOf("a/x"), weightOf("a/x")], [countOf("a/y"), weightOf("a/y")]);
+        expectFair([counts["a/y"] ?? 0, 1_000], [countOf("a/y/z"), weightOf("a/y/z")]);
       }),
       { numRuns: 60 },
     );
   });
 
-  function fair([one, oneWeighs]: [number, number], [other, otherWeighs]: [number, number]): void {
-    expect((one - 1) * otherWeighs).toBeLessThanOrEqual(other * oneWeighs);
-    expect((other - 1) * oneWeighs).toBeLessThanOrEqual(one * otherWeighs);
+  function expectFair([one, oneWeight]: [number, number], [other, otherWeight]: [number, number]): void {
+    expect((one - 1) * otherWeight).toBeLessThanOrEqual(other * oneWeight);
+    expect((other - 1) * oneWeight).toBeLessThanOrEqual(one * otherWeight);
   }
 });

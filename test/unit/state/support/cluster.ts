@@ -58,7 +58,7 @@ export function scalars(amounts: Readonly<Record<string, number>>): Resources {
     }));
 }
 
-export function frameworkSpec(parts: Partial<FrameworkSpec> = {}): FrameworkSpec {
+export function frameworkSpec(overrides: Partial<FrameworkSpec> = {}): FrameworkSpec {
   return {
     name: "test",
     user: "root",
@@ -68,7 +68,7 @@ export function frameworkSpec(parts: Partial<FrameworkSpec> = {}): FrameworkSpec
     roles: [asId("dev")],
     capabilities: ["MULTI_ROLE", "PARTITION_AWARE"],
     wire: { name: "test", user: "root", roles: ["dev"] },
-    ...parts,
+    ...overrides,
   };
 }
 
@@ -76,28 +76,28 @@ export function agentSpec(
   resources: Resources = scalars({ cpus: 2, mem: 4096 }),
   hostname = "host",
 ): AgentSpec {
-  const can = { drains: true, takesGroups: true } as const;
-  return { hostname, port: 5051, resources, attributes: {}, version: "1", ...can, wire: { hostname } };
+  const features = { drains: true, takesGroups: true } as const;
+  return { hostname, port: 5051, resources, attributes: {}, version: "1", ...features, wire: { hostname } };
 }
 
 /** Returns the attributes of an agent in the region. */
-export function factsIn(region: string): NonNullable<AgentSpec["facts"]> {
+export function propertiesIn(region: string): NonNullable<AgentSpec["facts"]> {
   return { hostname: "host", region, zone: `${region}-1`, attributes: [] };
 }
 
-export interface TaskParts extends Partial<TaskSpec> {
+export interface TaskOverrides extends Partial<TaskSpec> {
   readonly cpus?: number;
 }
 
-export function taskSpec(id: string, agentId: AgentId, parts: TaskParts = {}): TaskSpec {
-  const { cpus = 0.1, ...rest } = parts;
+export function taskSpec(id: string, agentId: AgentId, overrides: TaskOverrides = {}): TaskSpec {
+  const { cpus = 0.1, ...rest } = overrides;
   return {
     taskId: asId(id),
     name: id,
     agentId,
     resources: scalars({ cpus, mem: 32 }),
     executor: null,
-    hasCommand: parts.executor === undefined || parts.executor === null,
+    hasCommand: overrides.executor === undefined || overrides.executor === null,
     invalid: null,
     poisonsOperation: false,
     wire: {
@@ -137,7 +137,7 @@ export class Cluster {
   state: ClusterState = createClusterState();
   now = 1_000_000;
   /** The wall clock's offset from cluster time. Logged since format 4. */
-  wallAhead = 0;
+  wallOffsetMs = 0;
   readonly log: Entry[] = [];
   /** Called between `decide` and `evolve`. */
   onDecide: (decideAgain: () => Decision, first: Decision) => void = () => undefined;
@@ -150,7 +150,7 @@ export class Cluster {
   }
 
   context(overrides: Partial<Settings> = {}): Context {
-    const wall = asWallMillis(this.now + this.wallAhead);
+    const wall = asWallMillis(this.now + this.wallOffsetMs);
     return {
       now: asMillis(this.now),
       wall,
@@ -170,7 +170,7 @@ export class Cluster {
     command: Command,
     overrides: Partial<Settings> = {},
   ): { decision: Decision; effects: readonly Effect[]; events: readonly Event[] } {
-    const { decision, effects, events } = this.part(command, overrides);
+    const { decision, effects, events } = this.runEntry(command, overrides);
     if (decision.kind === "rejected" || decision.next === undefined) return { decision, effects, events };
     const rest = this.try(decision.next, overrides);
     return {
@@ -181,7 +181,7 @@ export class Cluster {
   }
 
   /** Runs one entry of a command that may take several. */
-  part(
+  runEntry(
     command: Command,
     overrides: Partial<Settings> = {},
   ): {
@@ -219,11 +219,11 @@ export class Cluster {
     });
   }
 
-  subscribe(parts: Partial<FrameworkSpec> = {}, frameworkId: string | null = null): FrameworkId {
+  subscribe(overrides: Partial<FrameworkSpec> = {}, frameworkId: string | null = null): FrameworkId {
     const { decision } = this.try({
       kind: "subscribe",
       frameworkId: frameworkId === null ? null : asId(frameworkId),
-      spec: frameworkSpec(parts),
+      spec: frameworkSpec(overrides),
       suppressedRoles: [],
       streamId: this.newStream(),
     });
@@ -237,8 +237,8 @@ export class Cluster {
     return asId(`stream-${this.streams}`);
   }
 
-  register(...what: Parameters<Cluster["tryRegister"]>) {
-    const result = this.tryRegister(...what);
+  register(...args: Parameters<Cluster["tryRegister"]>) {
+    const result = this.tryRegister(...args);
     if (result.decision.kind === "rejected") throw new Error(result.decision.rejection.message);
     if (result.decision.reply?.kind !== "registered") throw new Error("not registered");
     return { ...result, agentId: result.decision.reply.agentId };
@@ -261,7 +261,7 @@ export class Cluster {
       spec: {
         ...agentSpec(resources),
         ...(rack === null ? {} : { attributes: { rack } }),
-        ...(region === null ? {} : { facts: factsIn(region) }),
+        ...(region === null ? {} : { facts: propertiesIn(region) }),
       },
       connectionId: `connection-${this.connections}`,
       tasks: tasks.map(([frameworkId, taskId, state]) => ({ frameworkId, taskId: asId(taskId), state })),
@@ -281,13 +281,13 @@ export class Cluster {
     this.do({ kind: "set-policy", policy: policyOf(policy) });
   }
 
-  loseAgent(agentId: AgentId): readonly Effect[] {
+  disconnectAgent(agentId: AgentId): readonly Effect[] {
     const connection = this.state.agents.get(agentId)?.connection;
     if (connection?.kind !== "connected") throw new Error("the agent is not connected");
     return this.do({ kind: "disconnect-agent", agentId, connectionId: connection.connectionId });
   }
 
-  loseFramework(frameworkId: FrameworkId): readonly Effect[] {
+  disconnectFramework(frameworkId: FrameworkId): readonly Effect[] {
     const connection = this.state.frameworks.get(frameworkId)?.connection;
     if (connection?.kind !== "connected") throw new Error("the framework is not connected");
     return this.do({ kind: "disconnect-framework", frameworkId, streamId: connection.streamId });

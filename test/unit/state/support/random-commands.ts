@@ -38,14 +38,14 @@ import {
 
 /** `action` selects the action. The other numbers select among the objects that exist at that point. */
 export interface Step {
-  readonly what: number;
+  readonly action: number;
   readonly a: number;
   readonly b: number;
   readonly c: number;
 }
 
-const word = fc.nat({ max: 1_000_000 });
-export const steps = fc.array(fc.record({ what: fc.nat({ max: 99 }), a: word, b: word, c: word }), {
+const seed = fc.nat({ max: 1_000_000 });
+export const steps = fc.array(fc.record({ action: fc.nat({ max: 99 }), a: seed, b: seed, c: seed }), {
   minLength: 40,
   maxLength: 140,
   size: "max",
@@ -86,7 +86,7 @@ export function populate(cluster: Cluster): void {
 }
 
 /** Runs a step. A step with nothing to act on advances time instead. */
-export function runStep(cluster: Cluster, { what, a, b, c }: Step): void {
+export function runStep(cluster: Cluster, { action: what, a, b, c }: Step): void {
   cluster.wait(c % 4 === 0 ? 0 : c % 3_000);
   for (const [below, action] of ACTIONS) {
     if (what >= below) continue;
@@ -108,10 +108,10 @@ const ACTIONS: readonly (readonly [number, Action])[] = [
   [77, acknowledge],
   [79, kill],
   [80, (cluster, a, b, c) => (c % 4 === 0 ? maintain(cluster, a, b) : changeAvailability(cluster, a, b, c))],
-  [83, loseAgent],
-  [89, returnAgent],
-  [90, loseFramework],
-  [93, (cluster, a, b, c) => (c % 3 === 0 ? updateFramework(cluster, a, b) : returnFramework(cluster, a, b))],
+  [83, disconnectAgent],
+  [89, reregisterAgent],
+  [90, disconnectFramework],
+  [93, (cluster, a, b, c) => (c % 3 === 0 ? updateFramework(cluster, a, b) : resubscribe(cluster, a, b))],
   [94, lead],
   [95, changeQuotas],
   [96, expire],
@@ -169,7 +169,7 @@ function regionFor({ state }: Cluster, a: number): string | null {
 function accept(cluster: Cluster, a: number, b: number, c: number): void {
   const offer = nth(cluster.state.offers.values(), a);
   if (offer === undefined) return;
-  const spoiled = c % 23 === 0 ? [{ ...offer, id: asId<typeof offer.id>("none") }] : [];
+  const invalidOffers = c % 23 === 0 ? [{ ...offer, id: asId<typeof offer.id>("none") }] : [];
   const tasks: TaskSpec[] = [];
   for (let i = 0; i <= b % 3; i++) {
     const executor =
@@ -186,7 +186,7 @@ function accept(cluster: Cluster, a: number, b: number, c: number): void {
   }
   const launch: Operation = c % 5 === 0 ? groupOf(tasks, b) : { kind: "launch", operationId: null, tasks };
   const operations = c % 4 === 0 ? [convertSome(offer.role, offer.resources, b, c), launch] : [launch];
-  cluster.acceptWith([offer, ...spoiled], operations, (c % 3) * 700);
+  cluster.acceptWith([offer, ...invalidOffers], operations, (c % 3) * 700);
 }
 
 function groupOf(tasks: readonly TaskSpec[], b: number): Operation {
@@ -310,15 +310,17 @@ function kill(cluster: Cluster, a: number, b: number, c: number): void {
   cluster.kill(task.frameworkId, c % 5 === 0 ? "nobody" : task.id, c % 2 === 0 ? task.agentId : null);
 }
 
-function loseAgent(cluster: Cluster, a: number): void {
+function disconnectAgent(cluster: Cluster, a: number): void {
   const agent = nth(cluster.state.agents.values(), a);
-  if (agent?.connection.kind === "connected") cluster.loseAgent(agent.id);
+  if (agent?.connection.kind === "connected") cluster.disconnectAgent(agent.id);
 }
 
 /** The agent reregisters with some tasks missing, possibly with unknown tasks, and possibly with more resources. */
-function returnAgent(cluster: Cluster, a: number, b: number, c: number): void {
-  const away = [...cluster.state.agents.values()].filter(({ connection }) => connection.kind !== "connected");
-  const agent = nth(away.length === 0 ? cluster.state.agents.values() : away, a);
+function reregisterAgent(cluster: Cluster, a: number, b: number, c: number): void {
+  const disconnected = [...cluster.state.agents.values()].filter(
+    ({ connection }) => connection.kind !== "connected",
+  );
+  const agent = nth(disconnected.length === 0 ? cluster.state.agents.values() : disconnected, a);
   if (agent === undefined || isDown(cluster.state, agent.spec)) return;
   const tasks: [FrameworkId, string, TaskStateName][] = [];
   for (const [frameworkId, ids] of agent.tasks) {
@@ -340,14 +342,16 @@ function returnAgent(cluster: Cluster, a: number, b: number, c: number): void {
   cluster.tryRegister(resources, tasks, agent.id, executors, regionFor(cluster, b), rack, holder);
 }
 
-function loseFramework(cluster: Cluster, a: number): void {
+function disconnectFramework(cluster: Cluster, a: number): void {
   const framework = nth(cluster.state.frameworks.values(), a);
-  if (framework?.connection.kind === "connected") cluster.loseFramework(framework.id);
+  if (framework?.connection.kind === "connected") cluster.disconnectFramework(framework.id);
 }
 
-function returnFramework(cluster: Cluster, a: number, b: number): void {
-  const away = [...cluster.state.frameworks.values()].filter((one) => one.connection.kind !== "connected");
-  const framework = nth(away.length === 0 ? cluster.state.frameworks.values() : away, a);
+function resubscribe(cluster: Cluster, a: number, b: number): void {
+  const disconnected = [...cluster.state.frameworks.values()].filter(
+    (one) => one.connection.kind !== "connected",
+  );
+  const framework = nth(disconnected.length === 0 ? cluster.state.frameworks.values() : disconnected, a);
   if (framework === undefined) return;
   const roles = b % 3 === 0 ? [roleName(b % 4)] : framework.spec.roles;
   cluster.subscribe({ ...frameworkSpec(framework.spec), roles }, framework.id);
@@ -358,7 +362,7 @@ function lead(cluster: Cluster, a: number, b: number, c: number): void {
   const domain = c % 3 === 0 ? {} : { domain: domainOf(b) };
   cluster.do({ kind: "lead", memberId: asId("m2"), term: asTerm(2 + a) }, domain);
   if (b % 2 === 0) cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
-  for (const _framework of cluster.state.frameworks) returnFramework(cluster, a++, b);
+  for (const _framework of cluster.state.frameworks) resubscribe(cluster, a++, b);
 }
 
 /** An operator action on one agent. Some are rejected. */
@@ -374,7 +378,7 @@ function changeAvailability(cluster: Cluster, a: number, b: number, c: number): 
 
 /** All agents are on one machine. The schedule has a second machine too. */
 function maintain(cluster: Cluster, a: number, b: number): void {
-  if (b % 5 === 0) answerInverse(cluster, a, b);
+  if (b % 5 === 0) respondToInverseOffer(cluster, a, b);
   const machines = [{ hostname: a % 3 === 0 ? agentSpec().hostname : "other" }];
   if (b % 3 === 0) cluster.try({ kind: "start-maintenance", machines });
   else if (b % 3 === 1) cluster.try({ kind: "stop-maintenance", machines });
@@ -385,9 +389,9 @@ function maintain(cluster: Cluster, a: number, b: number): void {
   }
 }
 
-function answerInverse(cluster: Cluster, a: number, b: number): void {
-  const asked = [...pairsOf(cluster.state.maintenance.inverse)];
-  const [, frameworkId, { offerId = null } = {}] = nth(asked, a) ?? [];
+function respondToInverseOffer(cluster: Cluster, a: number, b: number): void {
+  const inverseOffers = [...pairsOf(cluster.state.maintenance.inverse)];
+  const [, frameworkId, { offerId = null } = {}] = nth(inverseOffers, a) ?? [];
   if (frameworkId === undefined || offerId === null) return;
   const status = b % 2 === 0 ? "ACCEPT" : "DECLINE";
   const refuseMs = (b % 3) * 1_000;
@@ -484,8 +488,8 @@ function updateFramework(cluster: Cluster, a: number, b: number): void {
   const roles = b % 3 === 0 ? [roleName(b % 4)] : [roleName(b % 3), roleName((b % 3) + 1)];
   const { minimums: _before, ...spec } = frameworkSpec({ ...framework.spec, roles });
   const minimum = [{ cpus: 2_000 }];
-  const wanted: Predicate = b % 8 === 0 ? { kind: "not-exists" } : { kind: "text-matches", regex: "ho.t" };
-  const constraints: RoleConstraints = [[{ selector: { kind: "hostname" }, predicate: wanted }]];
+  const predicate: Predicate = b % 8 === 0 ? { kind: "not-exists" } : { kind: "text-matches", regex: "ho.t" };
+  const constraints: RoleConstraints = [[{ selector: { kind: "hostname" }, predicate: predicate }]];
   cluster.do({
     kind: "update-framework",
     frameworkId: framework.id,

@@ -21,12 +21,12 @@ export class StarvationCheckingCluster extends Cluster {
     super.setPolicy({ ...policy, optimisticAfterMs: this.afterMs });
   }
 
-  override part(command: Command, over: Partial<Settings> = {}): ReturnType<Cluster["part"]> {
-    if (!(#list in this)) return super.part(command, over);
-    const patient = this.#list.clients.filter(({ since }) => since + this.afterMs <= this.now);
-    const due = patient.filter((client) => hasIdleResources(this.state, client, this.now));
-    const result = super.part(command, over);
-    this.#list.note(this.state, this.now);
+  override runEntry(command: Command, overrides: Partial<Settings> = {}): ReturnType<Cluster["runEntry"]> {
+    if (!(#list in this)) return super.runEntry(command, overrides);
+    const waitedLongEnough = this.#list.clients.filter(({ since }) => since + this.afterMs <= this.now);
+    const due = waitedLongEnough.filter((client) => hasIdleResources(this.state, client, this.now));
+    const result = super.runEntry(command, overrides);
+    this.#list.update(this.state, this.now);
     if (command.kind !== "allocate") return result;
     for (const client of due) {
       if (hasOffer(this.state, client)) this.served++;

@@ -37,9 +37,9 @@ export interface ImageStore {
   ensure(
     image: string,
     pull: "if-missing" | "always",
-    aside: WithoutSlot,
+    withoutSlot: WithoutSlot,
     report?: ProgressListener,
-    logins?: string,
+    dockerConfig?: string,
   ): Promise<ReadyImage>;
   /**
    * Removes unused images.
@@ -72,8 +72,8 @@ export function createImageStore(
   const findOnce = singleFlight(find);
   const archiveOnce = singleFlight((path) => ensureArchive(connection, platform, path, known, find));
   const pullOnce = singleFlight(async (pullKey) => {
-    const [name = "", logins]: readonly (string | undefined)[] = JSON.parse(pullKey);
-    const settings = { ...registries, dockerConfig: logins ?? registries.dockerConfig };
+    const [name = "", dockerConfig]: readonly (string | undefined)[] = JSON.parse(pullKey);
+    const settings = { ...registries, dockerConfig: dockerConfig ?? registries.dockerConfig };
     const pull = () =>
       pullImage(
         connection,
@@ -90,12 +90,12 @@ export function createImageStore(
     return image;
   });
   return {
-    ensure: async (image, pull, aside, report = () => undefined, logins) => {
+    ensure: async (image, pull, withoutSlot, report = () => undefined, dockerConfig) => {
       if (isArchivePath(image)) return await archiveOnce(image);
       const name = normalizeReference(image);
       const found = pull === "always" ? undefined : await findOnce(name);
-      const pullKey = JSON.stringify(logins === undefined ? [name] : [name, logins]);
-      return found ?? (await aside(() => progress.during(name, report, () => pullOnce(pullKey))));
+      const pullKey = JSON.stringify(dockerConfig === undefined ? [name] : [name, dockerConfig]);
+      return found ?? (await withoutSlot(() => progress.during(name, report, () => pullOnce(pullKey))));
     },
     prune: async (excluded) => {
       const isRecent = (name: string) =>

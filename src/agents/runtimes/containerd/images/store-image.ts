@@ -23,7 +23,7 @@ export async function storeImage(
   lease: string,
   { indexes, manifest, config, layers }: ImageContent,
   open: (blob: Descriptor) => OpenBlob,
-  meanwhile: (stored: (digest: string) => Promise<void>) => Promise<void> = () => Promise.resolve(),
+  whileStoring: (stored: (digest: string) => Promise<void>) => Promise<void> = () => Promise.resolve(),
 ): Promise<void> {
   const store = async (blob: Descriptor, labels: Labels): Promise<void> => {
     const opened = open(blob);
@@ -37,7 +37,7 @@ export async function storeImage(
   // An image may have the same layer twice.
   const distinct = new Map(layers.map((layer) => [layer.digest, layer]));
   const stored = new Map([...distinct].map(([digest, layer]) => [digest, slots.run(() => store(layer, {}))]));
-  await settleAll([...stored.values(), meanwhile((digest) => stored.get(digest) ?? Promise.resolve())]);
+  await settleAll([...stored.values(), whileStoring((digest) => stored.get(digest) ?? Promise.resolve())]);
   await store(config, {});
   const layerLabels = layers.map((layer, i) => [`${REFERENCE}.l.${i}`, layer.digest] as const);
   await store(manifest, { [`${REFERENCE}.config`]: config.digest, ...Object.fromEntries(layerLabels) });

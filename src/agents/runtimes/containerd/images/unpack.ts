@@ -67,8 +67,8 @@ export async function unpackLayers(
     const name = chain[i] ?? "";
     if (await hasSnapshot(connection, snapshotter, name)) continue;
     await stored(layer.digest);
-    const layerOf = { name, parent: chain[i - 1] ?? "", diffId: diffIds[i] ?? "", layer };
-    await unpackLayer(connection, snapshotter, lease, layerOf);
+    const layerSpec = { name, parent: chain[i - 1] ?? "", diffId: diffIds[i] ?? "", layer };
+    await unpackLayer(connection, snapshotter, lease, layerSpec);
   }
 }
 

@@ -34,7 +34,7 @@ export function createMasterAuthorizer(
           ? {}
           : { Authorization: authorization };
     const transport = certificate === undefined ? anonymous : authenticated;
-    const link = new LeaderClient({
+    const client = new LeaderClient({
       masters,
       headers,
       transport,
@@ -44,7 +44,7 @@ export function createMasterAuthorizer(
     });
     try {
       const body = JSON.stringify({ words, as: certificate });
-      const { status, text } = await link.requestText({ method: "POST", path: PATH, body });
+      const { status, text } = await client.requestText({ method: "POST", path: PATH, body });
       return parseVerdict(status, text, certificate?.name);
     } catch (error) {
       const reason = errorMessage(error);

@@ -5,7 +5,7 @@ import { counter, gauge, type MetricFamily } from "../../../../contract/metrics/
 import type { ApiContext } from "../context.ts";
 import { json, type Reply } from "../reply.ts";
 
-const exposer = new PrometheusRenderer();
+const renderer = new PrometheusRenderer();
 
 interface Metrics {
   readonly gauges: Readonly<Record<string, number>>;
@@ -30,7 +30,7 @@ export async function getPrometheusMetrics(context: ApiContext): Promise<Reply> 
     ...Object.entries(gauges).map(([name, value]) => gauge(prometheusName(name), name, value)),
     ...Object.entries(counters).map(([name, value]) => counter(prometheusName(name), name, value)),
   ];
-  const { contentType, text } = await exposer.render(metrics);
+  const { contentType, text } = await renderer.render(metrics);
   return { status: 200, content: { kind: "text", type: contentType, text } };
 }
 

@@ -72,10 +72,10 @@ function audited({ rights }: ApiContext, action: string, name: string): Pick<Sto
 }
 
 async function commit(store: KeyStore, storeChange: StoreChange, name: string): Promise<Reply> {
-  const done = await store.change(storeChange);
-  if (done.ok) return json({ name, version: done.value.revision });
-  return done.error.kind === "too-large"
-    ? message(413, done.error.message)
+  const result = await store.change(storeChange);
+  if (result.ok) return json({ name, version: result.value.revision });
+  return result.error.kind === "too-large"
+    ? message(413, result.error.message)
     : message(409, "The secret has changed");
 }
 

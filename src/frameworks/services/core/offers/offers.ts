@@ -150,13 +150,13 @@ function spread(
   while (at < queued.length && candidates.length > 0) {
     const stillUsable: OfferPlan[] = [];
     const placedBefore = at;
-    for (const offer of candidates) {
+    for (const plan of candidates) {
       const instance = queued[at];
       if (instance === undefined) return;
-      const result = tryPlace(core, instance, peers, offer);
+      const result = tryPlace(core, instance, peers, plan);
       if (result === "placed") at++;
       // Constraints depend on the other placements, so a rejected offer may match in the next round.
-      if (result === "placed" || result === "UnfulfilledConstraint") stillUsable.push(offer);
+      if (result === "placed" || result === "UnfulfilledConstraint") stillUsable.push(plan);
     }
     if (at === placedBefore) return;
     candidates = stillUsable;
@@ -169,9 +169,9 @@ function placeOnVolumes(
   peers: Instance[],
   plans: readonly OfferPlan[],
 ): void {
-  for (const offer of plans) {
-    const isSameAgent = offer.remaining.offer.agent_id.value === instance.place?.agentId;
-    if (isSameAgent && tryPlace(core, instance, peers, offer) === "placed") return;
+  for (const plan of plans) {
+    const isSameAgent = plan.remaining.offer.agent_id.value === instance.place?.agentId;
+    if (isSameAgent && tryPlace(core, instance, peers, plan) === "placed") return;
   }
 }
 
@@ -179,11 +179,11 @@ function placeOnEveryAgent(core: Core, spec: RunSpec, plans: readonly OfferPlan[
   const { id } = spec.definition;
   const isVacant = vacanciesOf(core, spec);
   let peers: Instance[] | undefined;
-  for (const offer of plans) {
-    const agentId = offer.remaining.offer.agent_id.value;
+  for (const plan of plans) {
+    const agentId = plan.remaining.offer.agent_id.value;
     if (!isVacant(agentId)) continue;
     peers ??= peersOf(core, spec);
-    const result = tryPlace(core, newInstance(core, spec), peers, offer);
+    const result = tryPlace(core, newInstance(core, spec), peers, plan);
     // The new version's constraints exclude this agent, so the update must not wait for a replacement there.
     if (result === "UnfulfilledConstraint" && vacatedAgents(core, id).delete(agentId)) core.dirty.add(id);
   }
@@ -208,18 +208,18 @@ function peersOf(core: Core, spec: RunSpec): Instance[] {
   });
 }
 
-function tryPlace(core: Core, instance: Instance, peers: Instance[], offer: OfferPlan): "placed" | string {
+function tryPlace(core: Core, instance: Instance, peers: Instance[], plan: OfferPlan): "placed" | string {
   const spec = specOf(core, instance);
   if (spec === undefined) return "gone";
   const tally = core.offerTallies.of(spec.definition.id);
   const cpus = plainCpusOf(spec);
   const role = roleOf(spec);
-  if (cpus >= (offer.tooManyCpus.get(role) ?? Number.POSITIVE_INFINITY)) {
-    tally.recordRejected({ offer: offer.remaining.offer, reason: "InsufficientCpus", at: core.nowMs });
+  if (cpus >= (plan.tooManyCpus.get(role) ?? Number.POSITIVE_INFINITY)) {
+    tally.recordRejected({ offer: plan.remaining.offer, reason: "InsufficientCpus", at: core.nowMs });
     return "InsufficientCpus";
   }
   const next = { ...withoutPlace(instance), incarnation: instance.incarnation + 1 };
-  const placement = core.placement.place(offer.remaining, {
+  const placement = core.placement.place(plan.remaining, {
     spec,
     instance: next,
     peers,
@@ -230,12 +230,12 @@ function tryPlace(core: Core, instance: Instance, peers: Instance[], offer: Offe
     ...(core.homeRegion === undefined ? {} : { homeRegion: core.homeRegion }),
   });
   if (placement.kind === "rejected") {
-    if (placement.reason === "InsufficientCpus" && cpus >= 0) offer.tooManyCpus.set(role, cpus);
-    tally.recordRejected({ offer: offer.remaining.offer, reason: placement.reason, at: core.nowMs });
+    if (placement.reason === "InsufficientCpus" && cpus >= 0) plan.tooManyCpus.set(role, cpus);
+    tally.recordRejected({ offer: plan.remaining.offer, reason: placement.reason, at: core.nowMs });
     return placement.reason;
   }
   tally.recordUsed(core.nowMs);
-  peers.push(launch(core, next, placement, offer));
+  peers.push(launch(core, next, placement, plan));
   return "placed";
 }
 
@@ -251,15 +251,15 @@ function plainCpusOf(spec: RunSpec): number {
 /** Drops the previous placement unless the instance has volumes there. */
 function withoutPlace(instance: Instance): Instance {
   if (hasVolumes(instance)) return instance;
-  const { place: _, ...remaining } = instance;
-  return remaining;
+  const { place: _, ...rest } = instance;
+  return rest;
 }
 
 function launch(
   core: Core,
   instance: Instance,
   placement: Placement & { kind: "placed" },
-  offer: OfferPlan,
+  plan: OfferPlan,
 ): Instance {
   const { place, remaining, operations } = placement;
   const tasks = Object.fromEntries(
@@ -269,8 +269,8 @@ function launch(
     ]),
   );
   const launched: Instance = { ...instance, condition: "Provisioned", since: core.nowMs, place, tasks };
-  offer.launched.push(captureOutput(core, () => putInstance(core, launched)));
-  offer.remaining = remaining;
-  pushAll(offer.operations, operations);
+  plan.launched.push(captureOutput(core, () => putInstance(core, launched)));
+  plan.remaining = remaining;
+  pushAll(plan.operations, operations);
   return launched;
 }

@@ -71,7 +71,7 @@ interface Update {
   /** True if the request contains a list of apps. */
   readonly isBatch: boolean;
   readonly json: Readonly<Record<string, unknown>>;
-  readonly part: Partial<App>;
+  readonly partial: Partial<App>;
 }
 
 /** PUT and PATCH /v2/apps/{id} */
@@ -84,15 +84,15 @@ export function changeApp(
 ): Result<Edit, Rejection> {
   const ignoredFields: IgnoredField[] = [];
   // Marathon treats an empty array as an empty update.
-  const part = parseWithSchema(
+  const partial = parseWithSchema(
     partialAppSchema,
     Array.isArray(body) && body.length === 0 ? {} : body,
     ignoredFields,
   );
-  if (!part.ok) return part;
+  if (!partial.ok) return partial;
   const id = absolutePath(path);
   const json = isObject(body) ? { ...body, id } : { id };
-  const update: Update = { id, isBatch: false, json, part: part.value };
+  const update: Update = { id, isBatch: false, json, partial: partial.value };
   return ok(editOf([update], ignoredFields, options, history, settings));
 }
 
@@ -104,17 +104,17 @@ export function changeApps(
   settings: DefinitionSettings,
 ): Result<Edit, Rejection> {
   const ignoredFields: IgnoredField[] = [];
-  const parts = parseWithSchema(list(partialAppSchema), body, ignoredFields);
-  if (!parts.ok) return parts;
+  const partials = parseWithSchema(list(partialAppSchema), body, ignoredFields);
+  if (!partials.ok) return partials;
   const bodies: readonly unknown[] = Array.isArray(body) ? body : [];
   const updates: Update[] = [];
-  for (const [index, part] of parts.value.entries()) {
-    if (part.id === undefined) {
+  for (const [index, partial] of partials.value.entries()) {
+    if (partial.id === undefined) {
       return err(createRejection(422, "requirement failed: App Update must have app id set"));
     }
-    const id = absolutePath(part.id);
+    const id = absolutePath(partial.id);
     const json = bodies[index];
-    updates.push({ id, isBatch: true, json: isObject(json) ? { ...json, id } : { id }, part });
+    updates.push({ id, isBatch: true, json: isObject(json) ? { ...json, id } : { id }, partial });
   }
   return ok(editOf(updates, ignoredFields, options, history, settings));
 }
@@ -130,7 +130,7 @@ function editOf(
     ids: updates.map(({ id }) => id),
     ignoredFields: [
       ...ignoredFields,
-      ...(options.partial ? [] : updates.flatMap(({ part }) => ineffectiveFields(part, settings))),
+      ...(options.partial ? [] : updates.flatMap(({ partial }) => ineffectiveFields(partial, settings))),
     ],
     change(desired, version) {
       const apps: AppDefinition[] = [];
@@ -145,7 +145,7 @@ function editOf(
 }
 
 function updatedApp(
-  { id, isBatch, json, part }: Update,
+  { id, isBatch, json, partial }: Update,
   desired: DesiredState,
   version: string,
   options: ChangeAppOptions,
@@ -165,11 +165,12 @@ function updatedApp(
     return app.ok && isMissing ? unknownApp : app;
   }
   // An app copied from a GET response also has a version, but is not a rollback request.
-  if (part.version !== undefined && part.versionInfo === undefined) return rolledBackApp(id, part, history);
-  const conflict = findLegacyConflict(part);
+  if (partial.version !== undefined && partial.versionInfo === undefined)
+    return rolledBackApp(id, partial, history);
+  const conflict = findLegacyConflict(partial);
   if (conflict !== undefined) return err(createRejection(500, conflict));
-  const { healthChecks, ...others } = part;
-  const changes = isDeepEqual(healthChecks, current.healthChecks) ? others : part;
+  const { healthChecks, ...others } = partial;
+  const changes = isDeepEqual(healthChecks, current.healthChecks) ? others : partial;
   const merged: App = { ...current, ...migratePartialApp(changes, settings), id };
   return normalizeApp(merged, { ...context, isUpdate: true });
 }
@@ -177,10 +178,10 @@ function updatedApp(
 /** A `version` in a partial update rolls the app back to that version. */
 function rolledBackApp(
   id: PathId,
-  part: Partial<App>,
+  partial: Partial<App>,
   history: VersionHistory,
 ): Result<AppDefinition, Rejection> {
-  const { id: _, version = "", ...others } = part;
+  const { id: _, version = "", ...others } = partial;
   const isMixed = Object.keys(others).length > 0;
   const rejection = toRejection(
     when(isMixed, "", "The 'version' field may only be combined with the 'id' field."),

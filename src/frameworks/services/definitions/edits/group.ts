@@ -65,19 +65,19 @@ export function changeGroup(
   const ignoredFields: IgnoredField[] = [];
   const parsed = parseWithSchema(groupSchema, body, ignoredFields);
   if (!parsed.ok) return parsed;
-  const part = parsed.value;
-  const id = absolutePath(part.id ?? "", absolutePath(path));
+  const request = parsed.value;
+  const id = absolutePath(request.id ?? "", absolutePath(path));
   return ok({
     ids: [id],
     ignoredFields,
     change(desired, version) {
-      const rejection = toRejection(validateGroup(id, part, desired, changesServices(part)));
+      const rejection = toRejection(validateGroup(id, request, desired, changesServices(request)));
       if (rejection !== undefined) return err(rejection);
       const draft = draftOf(desired, version, settings);
-      if (isReadBack(part)) return withoutDeletions(desired, replaceTree(draft, desired, id, part));
-      if (part.version !== undefined) return rolledBackGroup(draft, id, part.version, history);
-      if (part.scaleBy !== undefined) return scaledGroup(draft, id, part.scaleBy);
-      return replaceTree(draft, desired, id, part);
+      if (isReadBack(request)) return withoutDeletions(desired, replaceTree(draft, desired, id, request));
+      if (request.version !== undefined) return rolledBackGroup(draft, id, request.version, history);
+      if (request.scaleBy !== undefined) return scaledGroup(draft, id, request.scaleBy);
+      return replaceTree(draft, desired, id, request);
     },
   });
 }
@@ -101,20 +101,21 @@ function withoutDeletions(
 /** @param changesApps true if the request contains apps at any level */
 function* validateGroup(
   id: PathId,
-  part: GroupRequest,
+  request: GroupRequest,
   desired: DesiredState,
   changesApps: boolean,
 ): Violations {
-  const isAlone = Object.keys(part).length === 1;
+  const isAlone = Object.keys(request).length === 1;
   const existing = desired.groups.get(id);
-  const changesRole = part.enforceRole !== undefined && part.enforceRole !== (existing?.enforceRole ?? false);
+  const changesRole =
+    request.enforceRole !== undefined && request.enforceRole !== (existing?.enforceRole ?? false);
   yield* within("/id", validateId(id));
   for (const name of ["version", "scaleBy"] as const) {
-    const hasOthers = part[name] !== undefined && !isAlone && !(name === "version" && isReadBack(part));
+    const hasOthers = request[name] !== undefined && !isAlone && !(name === "version" && isReadBack(request));
     yield* when(hasOthers, `/${name}`, "not allowed in conjunction with other properties.");
   }
   yield* when(
-    part.enforceRole === true && !isTopLevel(id),
+    request.enforceRole === true && !isTopLevel(id),
     "/enforceRole",
     `enforceRole can only be set for top-level groups, and ${id} is not top-level`,
   );
@@ -125,19 +126,19 @@ function* validateGroup(
   );
   yield* within(
     "/apps",
-    each(part.apps, (app) =>
+    each(request.apps, (app) =>
       when(parentOf(absolutePath(app.id, id)) !== id, "/id", `Identifier is not child of '${id}'`),
     ),
   );
   yield* within(
     "/pods",
-    each(part.pods, ({ spec }) =>
+    each(request.pods, ({ spec }) =>
       when(parentOf(absolutePath(spec.id, id)) !== id, "/id", `Identifier is not child of '${id}'`),
     ),
   );
   yield* within(
     "/groups",
-    each(part.groups, function* (group) {
+    each(request.groups, function* (group) {
       yield* when(group.id === undefined, "/id", "not defined");
       if (group.id !== undefined)
         yield* validateGroup(absolutePath(group.id, id), group, desired, changesApps);
@@ -167,12 +168,12 @@ function replaceTree(
   draft: Draft,
   desired: DesiredState,
   id: PathId,
-  part: GroupRequest,
+  request: GroupRequest,
 ): Result<DesiredState, Rejection> {
   const tree: TreeReplacement = { draft, desired, existingApps: appsByGroup(desired), changed: [] };
   const top = topLevelNameOf(id) ?? "";
-  const enforced = part.enforceRole ?? draft.groups.get(`/${top}`)?.enforceRole;
-  const rejection = replaceGroup(tree, id, part, enforced);
+  const enforced = request.enforceRole ?? draft.groups.get(`/${top}`)?.enforceRole;
+  const rejection = replaceGroup(tree, id, request, enforced);
   if (rejection !== undefined) return err(rejection);
   touchGroups(draft, parentsOf(id));
   return finishDraft(draft, tree.changed);
@@ -194,19 +195,19 @@ function appsByGroup({ specs }: DesiredState): ReadonlyMap<PathId, readonly Path
 function replaceGroup(
   tree: TreeReplacement,
   id: PathId,
-  part: GroupRequest,
+  request: GroupRequest,
   enforced: boolean | undefined,
 ): Rejection | undefined {
   const { draft } = tree;
   const existing = draft.groups.get(id) ?? newGroup(id, draft);
-  const dependencies = part.dependencies?.map((each) => absolutePath(each, id)) ?? existing.dependencies;
-  const isEnforced = part.enforceRole ?? existing.enforceRole;
+  const dependencies = request.dependencies?.map((each) => absolutePath(each, id)) ?? existing.dependencies;
+  const isEnforced = request.enforceRole ?? existing.enforceRole;
   const role = isTopLevel(id) && isEnforced !== undefined ? { enforceRole: isEnforced } : {};
   putGroup(draft, { ...existing, dependencies, ...role });
   tree.changed.push(id);
-  const rejection = replaceApps(tree, id, part.apps, enforced) ?? putPods(tree, id, part, enforced);
-  if (rejection !== undefined || part.groups === undefined) return rejection;
-  const children = part.groups.map((group) => ({ group, child: absolutePath(group.id ?? "", id) }));
+  const rejection = replaceApps(tree, id, request.apps, enforced) ?? putPods(tree, id, request, enforced);
+  if (rejection !== undefined || request.groups === undefined) return rejection;
+  const children = request.groups.map((group) => ({ group, child: absolutePath(group.id ?? "", id) }));
   const listed = new Set(children.map(({ child }) => child));
   for (const child of childGroups(draft, id)) if (!listed.has(child)) dropGroup(draft, child);
   for (const { child, group } of children) {

@@ -42,22 +42,24 @@ export function isNonEmpty(list: readonly unknown[] | undefined): boolean {
 }
 
 /** Migrates a partial update without adding fields that it omits. */
-export function migratePartialApp(part: Partial<App>, settings: DefinitionSettings): Partial<App> {
-  const { ipAddress: _, ports, uris, ...rest } = part;
-  const fetch = fetchOf(part);
-  const networks = networksOf(part, settings);
-  const container = containerOf(part);
-  const portDefinitions = part.portDefinitions ?? ports?.map(definitionOf);
+export function migratePartialApp(partial: Partial<App>, settings: DefinitionSettings): Partial<App> {
+  const { ipAddress: _, ports, uris, ...rest } = partial;
+  const fetch = fetchOf(partial);
+  const networks = networksOf(partial, settings);
+  const container = containerOf(partial);
+  const portDefinitions = partial.portDefinitions ?? ports?.map(definitionOf);
   return {
     ...rest,
     ...(fetch === undefined ? {} : { fetch }),
     ...(networks === undefined ? {} : { networks }),
     ...(container === undefined ? {} : { container }),
     ...(portDefinitions === undefined ? {} : { portDefinitions }),
-    ...(part.healthChecks === undefined ? {} : { healthChecks: part.healthChecks.map(withDefaultPortIndex) }),
-    ...(part.readinessChecks === undefined
+    ...(partial.healthChecks === undefined
       ? {}
-      : { readinessChecks: part.readinessChecks.map(withDefaultStatusCodes) }),
+      : { healthChecks: partial.healthChecks.map(withDefaultPortIndex) }),
+    ...(partial.readinessChecks === undefined
+      ? {}
+      : { readinessChecks: partial.readinessChecks.map(withDefaultStatusCodes) }),
   };
 }
 
@@ -66,13 +68,13 @@ export function migratePartialApp(part: Partial<App>, settings: DefinitionSettin
  * @param isUpdate leave the health checks unchanged; otherwise scaling the app would restart it
  */
 export function migrateApp(app: App, settings: DefinitionSettings, isUpdate = false): App {
-  const part = migratePartialApp(app, settings);
-  const { container: submitted, portDefinitions: definitions, ...rest } = part;
-  const isOnHost = usesHostNetwork(part.networks);
-  const isOnContainerNetwork = part.networks?.some(({ mode }) => mode !== "host") === true;
+  const partial = migratePartialApp(app, settings);
+  const { container: submitted, portDefinitions: definitions, ...rest } = partial;
+  const isOnHost = usesHostNetwork(partial.networks);
+  const isOnContainerNetwork = partial.networks?.some(({ mode }) => mode !== "host") === true;
   const source = submitted ?? (isUpdate && isOnContainerNetwork ? emptyContainer : undefined);
   const container = source && withMappings(source, isOnHost, definitions?.length ?? 0);
-  const residency = hasPersistentVolumes(part) ? (app.residency ?? defaultResidency) : app.residency;
+  const residency = hasPersistentVolumes(partial) ? (app.residency ?? defaultResidency) : app.residency;
   const hasPorts = !isUpdate && (isNonEmpty(app.portDefinitions) || container?.portMappings !== undefined);
   return {
     ...rest,
@@ -114,8 +116,8 @@ function isArchive(uri: string): boolean {
   return archives.some((extension) => path.endsWith(extension));
 }
 
-function networksOf(part: Partial<App>, settings: DefinitionSettings): readonly Network[] | undefined {
-  const { container, ipAddress, networks } = part;
+function networksOf(partial: Partial<App>, settings: DefinitionSettings): readonly Network[] | undefined {
+  const { container, ipAddress, networks } = partial;
   const legacy = container?.docker?.network;
   if (legacy === undefined && ipAddress === undefined) return networks;
   if (legacy === "HOST") return [{ mode: "host" }];
@@ -126,14 +128,14 @@ function networksOf(part: Partial<App>, settings: DefinitionSettings): readonly 
   return [{ ...(name === undefined ? {} : { name }), mode: "container", ...labels }];
 }
 
-function containerOf(part: Partial<App>): Container | undefined {
-  const source = part.container ?? (part.ipAddress && emptyContainer);
+function containerOf(partial: Partial<App>): Container | undefined {
+  const source = partial.container ?? (partial.ipAddress && emptyContainer);
   if (source === undefined) return undefined;
   const { docker, portMappings, ...rest } = source;
   const { network: _, portMappings: legacyMappings, ...image } = docker ?? { image: "" };
   const mappings = isNonEmpty(portMappings)
     ? portMappings
-    : (discoveryMappings(part) ?? legacyMappings ?? portMappings);
+    : (discoveryMappings(partial) ?? legacyMappings ?? portMappings);
   return {
     ...rest,
     ...(docker === undefined ? {} : { docker: image }),

@@ -282,7 +282,7 @@ function* validateStrategies({
   upgradeStrategy,
 }: App): Violations {
   const isSingle = labels?.MARATHON_SINGLE_INSTANCE_APP === "true";
-  const { maximumOverCapacity: over = 0, minimumHealthCapacity: healthy = 0 } = upgradeStrategy ?? {};
+  const { maximumOverCapacity: overCapacity = 0, minimumHealthCapacity: healthy = 0 } = upgradeStrategy ?? {};
   yield* when(isSingle && instances > 1, "", "Single instance app may only have one instance");
   yield* when(
     isSingle && healthy !== 0,
@@ -290,9 +290,9 @@ function* validateStrategies({
     `got ${formatDouble(healthy)}, expected 0.0`,
   );
   yield* when(
-    (isSingle || residency !== undefined) && over !== 0,
+    (isSingle || residency !== undefined) && overCapacity !== 0,
     "/upgradeStrategy/maximumOverCapacity",
-    `got ${formatDouble(over)}, expected 0.0`,
+    `got ${formatDouble(overCapacity)}, expected 0.0`,
   );
   yield* when(
     residency !== undefined && unreachableStrategy !== undefined && unreachableStrategy !== "disabled",

@@ -198,8 +198,12 @@ function* validateHealthCheck(check: HealthCheck, endpoints: readonly Endpoint[]
 function* validateResidency(pod: Pod): Violations {
   if (!hasPersistentVolume(pod)) return;
   const { unreachableStrategy, upgrade } = pod.scheduling ?? {};
-  const over = upgrade?.maximumOverCapacity ?? 0;
-  yield* when(over !== 0, "/upgrade/maximumOverCapacity", `got ${formatDouble(over)}, expected 0.0`);
+  const overCapacity = upgrade?.maximumOverCapacity ?? 0;
+  yield* when(
+    overCapacity !== 0,
+    "/upgrade/maximumOverCapacity",
+    `got ${formatDouble(overCapacity)}, expected 0.0`,
+  );
   yield* when(
     unreachableStrategy !== undefined && unreachableStrategy !== "disabled",
     "",

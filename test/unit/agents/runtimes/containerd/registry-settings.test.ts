@@ -140,14 +140,14 @@ describe("Docker's config.json", () => {
 
   test("is named but not quoted in the error if it is invalid", async () => {
     await writeFile(join(dir, "broken.json"), '{"auths": secret');
-    const asked = credentialsFor("reg.example", join(dir, "broken.json"));
-    await expect(asked).rejects.toThrow(/broken\.json is not valid JSON$/);
+    const lookup = credentialsFor("reg.example", join(dir, "broken.json"));
+    await expect(lookup).rejects.toThrow(/broken\.json is not valid JSON$/);
   });
 
   test("can name a credential helper", async () => {
     const program = join(dir, "docker-credential-tepuitest");
-    const answer = '{"ServerURL": "x", "Username": "me", "Secret": "pass:word"}';
-    await writeFile(program, `#!/bin/sh\n[ "$1 $(cat)" = "get reg.example" ] && echo '${answer}'\n`);
+    const output = '{"ServerURL": "x", "Username": "me", "Secret": "pass:word"}';
+    await writeFile(program, `#!/bin/sh\n[ "$1 $(cat)" = "get reg.example" ] && echo '${output}'\n`);
     await chmod(program, 0o755);
     vi.stubEnv("PATH", `${dir}${delimiter}${process.env.PATH}`);
     const config = (helper: string) => JSON.stringify({ credHelpers: { "reg.example": helper } });

@@ -109,12 +109,12 @@ test.each([
 });
 
 test("retries a request that stalls", async () => {
-  let asked = 0;
+  let requests = 0;
   const events = new EventEmitter();
   const silent = once(events, "silent");
   const registry = await serve((_request, response) => {
     response.writeHead(200, { "content-length": manifest.length });
-    if (asked++ === 0) response.write(manifest.subarray(0, 5), () => events.emit("silent"));
+    if (requests++ === 0) response.write(manifest.subarray(0, 5), () => events.emit("silent"));
     else response.end(manifest);
   });
   const repository = await open(registry);
@@ -122,7 +122,7 @@ test("retries a request that stalls", async () => {
   try {
     const resolved = repository.resolve();
     await silent;
-    while (asked < 2) {
+    while (requests < 2) {
       await vi.advanceTimersByTimeAsync(REGISTRY_STALL_MS);
       await new Promise((resolve) => setImmediate(resolve));
     }
@@ -133,13 +133,13 @@ test("retries a request that stalls", async () => {
 });
 
 test("tries mirrors first and falls back if their content is missing or wrong", async () => {
-  const asked: string[] = [];
+  const requests: string[] = [];
   const empty = await serve((request, response) => {
-    asked.push(`empty ${request.url}`);
+    requests.push(`empty ${request.url}`);
     response.writeHead(404).end();
   });
   const lying = await serve((request, response) => {
-    asked.push(`lying ${request.url?.replace(/sha256.*/, "")}`);
+    requests.push(`lying ${request.url?.replace(/sha256.*/, "")}`);
     response.end("no such thing");
   });
   const origin = await serve((_request, response) => void response.end(manifest));
@@ -149,19 +149,15 @@ test("tries mirrors first and falls back if their content is missing or wrong", 
   const repository = await open("reg.example");
   expect((await repository.resolve()).target.digest).toBe(blobOf(manifest).digest);
   expect(Buffer.from(await repository.read(blobOf(manifest)))).toEqual(manifest);
-  expect(asked).toHaveLength(4);
-  expect(asked[0]).toBe("empty /v2/a/b/manifests/1?ns=reg.example");
+  expect(requests).toHaveLength(4);
+  expect(requests[0]).toBe("empty /v2/a/b/manifests/1?ns=reg.example");
 });
 
 test("HTTPS: trusts the CA from hosts.toml and rejects other certificates unless skip_verify is set", async () => {
-  const authority = await createCa("authority", Date.now());
-  const { cert, key } = await issueCertificate(
-    authority,
-    { name: "localhost", hosts: ["localhost"] },
-    Date.now(),
-  );
+  const ca = await createCa("authority", Date.now());
+  const { cert, key } = await issueCertificate(ca, { name: "localhost", hosts: ["localhost"] }, Date.now());
   const caFile = join(dir, "ca.crt");
-  await writeFile(caFile, authority.cert);
+  await writeFile(caFile, ca.cert);
   const host = (await serve((_request, response) => void response.end(manifest), { cert, key })).replace(
     "127.0.0.1",
     "localhost",

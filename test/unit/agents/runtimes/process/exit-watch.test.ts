@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import {
   type ExitWatch,
-  type Watched,
+  type WatchedTask,
   watchExit,
 } from "../../../../../src/agents/runtimes/process/exit-watch.ts";
 import { VirtualClock } from "../../rig/virtual-clock.ts";
@@ -15,7 +15,7 @@ let dir: string;
 let clock: VirtualClock;
 let watch: ExitWatch;
 let inspections: number;
-let state: Awaited<ReturnType<Watched["inspect"]>>;
+let state: Awaited<ReturnType<WatchedTask["inspect"]>>;
 
 beforeEach(async () => {
   dir = await mkdtemp(join(tmpdir(), "exit-watch-"));
@@ -27,13 +27,13 @@ afterEach(async () => {
   await rm(dir, { recursive: true });
 });
 
-function startWatch(hasShim: Watched["hasShim"]): void {
-  const look = async () => {
+function startWatch(hasShim: WatchedTask["hasShim"]): void {
+  const inspect = async () => {
     inspections += 1;
     return state;
   };
   const onError = (error: unknown) => expect.unreachable(String(error));
-  watch = watchExit({ dir, inspect: look, hasShim, onError }, clock);
+  watch = watchExit({ dir, inspect: inspect, hasShim, onError }, clock);
 }
 
 test("does not poll a task whose exit will be reported", async () => {
@@ -48,13 +48,13 @@ test("does not poll a task whose exit will be reported", async () => {
 });
 
 test("inspects a recovered task when its shim exits, and once a minute in case the PID was reused", async () => {
-  let there = true;
-  startWatch(() => there);
+  let shimExists = true;
+  startWatch(() => shimExists);
   await clock.advance(HOUR_MS);
   expect(inspections).toBeLessThanOrEqual(61);
   expect(inspections).toBeGreaterThan(50);
   const before = inspections;
-  there = false;
+  shimExists = false;
   state = "ended";
   await clock.advance(1_000);
   expect(inspections).toBe(before + 1);

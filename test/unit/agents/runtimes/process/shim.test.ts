@@ -54,10 +54,10 @@ describe("shimScript", () => {
 test("writes a task's output to its own files and does not follow symlinks", async () => {
   const sandbox = await mkdtemp(join(tmpdir(), "output-"));
   await symlink(join(sandbox, "other"), join(sandbox, "stdout"));
-  const starter = new ShimLauncher({ setsid: "setsid", clock: nodeClock, onEnded: () => undefined });
+  const shimLauncher = new ShimLauncher({ setsid: "setsid", clock: nodeClock, onExit: () => undefined });
   const start = { id: asId<ContainerId>("c1"), script: "true", sandbox, owner: undefined };
-  const launcher = { clock: nodeClock, spawnThrottle: new SpawnThrottle(), shimLauncher: starter };
-  await expect(startShim(start, launcher)).rejects.toThrow(`cannot write ${sandbox}/stdout`);
+  const context = { clock: nodeClock, spawnThrottle: new SpawnThrottle(), shimLauncher: shimLauncher };
+  await expect(startShim(start, context)).rejects.toThrow(`cannot write ${sandbox}/stdout`);
   expect(await readdir(sandbox)).toEqual(["stdout"]);
   await rm(sandbox, { recursive: true });
 });
@@ -68,15 +68,15 @@ test("a launch succeeds even if the helper shell is killed while starting the sh
   // Except during the feature probe, its parent is the shell.
   const kill = `[ "$2" = true ] || { echo "$PPID" >shell; kill -s KILL "$PPID"; }`;
   await writeFile(setsid, `#!/bin/sh\n${kill}\nexec setsid "$@"\n`, { mode: 0o700 });
-  const starter = new ShimLauncher({ setsid, clock: nodeClock, onEnded: () => undefined });
+  const shimLauncher = new ShimLauncher({ setsid, clock: nodeClock, onExit: () => undefined });
   for (const id of ["c1", "c2"]) {
     await writeFile(
       script,
       `read -r shell <shell; while kill -0 "$shell"; do :; done; echo ready ${id} >&3\n`,
     );
-    await starter.launch({ id: asId(id), script, sandbox });
+    await shimLauncher.launch({ id: asId(id), script, sandbox });
   }
-  starter.stop();
+  shimLauncher.stop();
   await rm(sandbox, { recursive: true });
 });
 

@@ -13,12 +13,12 @@ import { assertDefined } from "../../../../../src/kernel/assert.ts";
 let cgroup: string;
 let child: ChildProcess;
 let command: ProcessStat;
-let ending: Promise<unknown[]>;
+let exited: Promise<unknown[]>;
 
 beforeEach(async () => {
   cgroup = await mkdtemp(join(tmpdir(), "cgroup-"));
   child = spawn("sleep", ["600"], { detached: true, stdio: "ignore" });
-  ending = once(child, "exit");
+  exited = once(child, "exit");
   command = assertDefined(await readStat(child.pid ?? 0), "the child process must be running");
 });
 afterEach(async () => {
@@ -28,22 +28,22 @@ afterEach(async () => {
 
 test("does not signal PIDs that are reused during the /proc scan", async () => {
   await writeFile(join(cgroup, "cgroup.procs"), `${command.pid}\n`);
-  const [own, others] = [{ ...command }, `${Number(command.startTicks) + 1}`];
+  const [own, reusedStartTicks] = [{ ...command }, `${Number(command.startTicks) + 1}`];
   class Slow extends ProcessTable {
     override async sessionMembers(): Promise<readonly ProcessStat[]> {
-      own.startTicks = others;
+      own.startTicks = reusedStartTicks;
       await writeFile(join(cgroup, "cgroup.procs"), "");
       return [];
     }
   }
   expect(await killTask({ command: own, cgroups: [cgroup], table: new Slow() }, nodeClock)).toBe(true);
   child.kill("SIGTERM");
-  expect(await ending, "the first signal received").toEqual([null, "SIGTERM"]);
+  expect(await exited, "the first signal received").toEqual([null, "SIGTERM"]);
 });
 
 test("sends SIGTERM to a command that has moved to another cgroup", async () => {
   await writeFile(join(cgroup, "cgroup.procs"), "");
   await terminateTask({ command, cgroups: [cgroup], table: new ProcessTable() });
   child.kill("SIGKILL");
-  expect(await ending, "the first signal received").toEqual([null, "SIGTERM"]);
+  expect(await exited, "the first signal received").toEqual([null, "SIGTERM"]);
 });

@@ -45,7 +45,7 @@ describe("resolving an agent", () => {
   const state = { slaves, frameworks: [] };
 
   it("accepts an ID or a unique hostname, and treats an unknown name as an ID", () => {
-    expect(["c-S1", "h", "c-S7"].map((which) => resolveAgentId(which, state))).toEqual([
+    expect(["c-S1", "h", "c-S7"].map((name) => resolveAgentId(name, state))).toEqual([
       "c-S1",
       "c-S0",
       "c-S7",
@@ -53,7 +53,7 @@ describe("resolving an agent", () => {
   });
 
   it("accepts an address or the last part of an ID", () => {
-    expect(["h:5051", "S2"].map((which) => resolveAgentId(which, state))).toEqual(["c-S0", "c-S2"]);
+    expect(["h:5051", "S2"].map((name) => resolveAgentId(name, state))).toEqual(["c-S0", "c-S2"]);
   });
 
   it("rejects a hostname that has several agents", () => {

@@ -14,8 +14,8 @@ test("groups instances by name, with their ports", () => {
       record("_web._tcp.marathon.slave", `web-${hash}.marathon.slave.mesos.:9`),
     ],
   });
-  const sick = { records: [record("api-abc.marathon", "10.0.0.3")] };
-  const tasks = [instance("a", "10.0.0.2", 31_001), instance("b", "10.0.0.1", 31_000), sick];
+  const unhealthy = { records: [record("api-abc.marathon", "10.0.0.3")] };
+  const tasks = [instance("a", "10.0.0.2", 31_001), instance("b", "10.0.0.1", 31_000), unhealthy];
   const rows = toDnsRows({ frameworks: [{ tasks }] });
   expect(rows).toEqual([
     { name: "api-abc.marathon.mesos", places: ["10.0.0.3"] },

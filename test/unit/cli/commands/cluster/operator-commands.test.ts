@@ -21,8 +21,8 @@ describe("amounts", () => {
     ["cpus", "'cpus' is not of the form name:value"],
     ["ports:[1-2]", "ports must be a number"],
     ["cpus(web):1", "cpus must not be reserved"],
-  ])('rejects "%s" with a helpful message', (text, words) => {
-    expect(() => parseAmounts(text)).toThrow(words);
+  ])('rejects "%s" with a helpful message', (text, message) => {
+    expect(() => parseAmounts(text)).toThrow(message);
   });
 });
 
@@ -85,7 +85,7 @@ describe("an operator call", () => {
   });
 
   /** A fake leader that sends these responses in order. Null drops the connection. */
-  async function master(...responses: (readonly [number, string] | null)[]) {
+  async function startFakeLeader(...responses: (readonly [number, string] | null)[]) {
     const calls: string[] = [];
     const server = createServer((request, response) => {
       if (request.method === "GET") {
@@ -102,30 +102,30 @@ describe("an operator call", () => {
     servers.push(server);
     await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
     const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
-    return { patience: { masters: [address], deadlineMs: performance.now() + 30_000 }, calls };
+    return { target: { masters: [address], deadlineMs: performance.now() + 30_000 }, calls };
   }
 
-  const twice = { idempotent: true, checkWith: "look" };
-  const once = { idempotent: false, checkWith: "tepui quota list" };
+  const idempotent = { idempotent: true, checkWith: "look" };
+  const nonIdempotent = { idempotent: false, checkWith: "tepui quota list" };
 
   it("is retried on the new leader if it is idempotent", async () => {
-    const { patience: target, calls } = await master([307, ""], [503, "lost"], null, [200, ""]);
-    await operatorUpdate({ type: "X" }, target, twice);
+    const { target, calls } = await startFakeLeader([307, ""], [503, "lost"], null, [200, ""]);
+    await operatorUpdate({ type: "X" }, target, idempotent);
     expect(calls).toEqual(Array.from({ length: 4 }, () => '{"type":"X"}'));
   });
 
   it("is not retried if it is not idempotent, and the error says how to check the outcome", async () => {
-    const { patience: target } = await master([307, ""], null);
-    await expect(operatorUpdate({}, target, once)).rejects.toThrow("check with `tepui quota list`");
+    const { target } = await startFakeLeader([307, ""], null);
+    await expect(operatorUpdate({}, target, nonIdempotent)).rejects.toThrow("check with `tepui quota list`");
   });
 
   it("fails with the master's message if it is rejected", async () => {
-    const { patience: target } = await master([400, "no such role"]);
-    await expect(operatorUpdate({}, target, twice)).rejects.toThrow(new RejectedError("no such role"));
+    const { target } = await startFakeLeader([400, "no such role"]);
+    await expect(operatorUpdate({}, target, idempotent)).rejects.toThrow(new RejectedError("no such role"));
   });
 
   it("is retried if it is read-only", async () => {
-    const { patience: target } = await master(null, [503, ""], [200, '{"a":1}']);
+    const { target } = await startFakeLeader(null, [503, ""], [200, '{"a":1}']);
     expect(await operatorQuery({}, target)).toEqual({ a: 1 });
   });
 });

@@ -8,17 +8,17 @@ import {
 } from "../../../../../src/cli/commands/daemons/dns-settings.ts";
 import { withSettings } from "../../../../../src/cli/flags/settings.ts";
 
-async function parsed(...words: readonly string[]): Promise<DnsFlags> {
+async function parseFlags(...args: readonly string[]): Promise<DnsFlags> {
   const command = withSettings(new Command("master"), dnsSettings).exitOverride();
   command.configureOutput({ writeErr: () => undefined }).action(() => undefined);
-  await command.parseAsync(words, { from: "user" });
+  await command.parseAsync(args, { from: "user" });
   return command.opts<DnsFlags>();
 }
 
 test("parses the DNS flags leniently", async () => {
-  expect(toDnsConfig(await parsed())).toBeNull();
-  const words = ["--dns-port", "53", "--dns-domain", ".Prod.Mesos.", "--dns-ip-sources", "Host, netinfo"];
-  expect(toDnsConfig(await parsed(...words, "--dns-forwarders", "10.0.0.2, [fd00::1]:5353"))).toEqual({
+  expect(toDnsConfig(await parseFlags())).toBeNull();
+  const args = ["--dns-port", "53", "--dns-domain", ".Prod.Mesos.", "--dns-ip-sources", "Host, netinfo"];
+  expect(toDnsConfig(await parseFlags(...args, "--dns-forwarders", "10.0.0.2, [fd00::1]:5353"))).toEqual({
     port: 53,
     httpPort: null,
     domain: "prod.mesos",
@@ -30,8 +30,8 @@ test("parses the DNS flags leniently", async () => {
     ],
   });
   const [some, none] = [
-    await parsed("--dns-port", "53"),
-    await parsed("--dns-port", "53", "--dns-forwarders", "None"),
+    await parseFlags("--dns-port", "53"),
+    await parseFlags("--dns-port", "53", "--dns-forwarders", "None"),
   ];
   expect([toDnsConfig(some)?.forwarders, toDnsConfig(none)?.forwarders]).toEqual([null, []]);
 });
@@ -42,10 +42,10 @@ test.each([
   ["--dns-forwarders", "dns.example", "not an IP address"],
   ["--dns-ip-sources", "netinfo,moon", '"moon" is not one of netinfo, host, mesos, docker'],
 ])("rejects %s %s with the reason", async (flag, value, reason) => {
-  await expect(parsed(flag, value)).rejects.toThrow(reason);
+  await expect(parseFlags(flag, value)).rejects.toThrow(reason);
 });
 
 test("rejects --dns-http-port without --dns-port", async () => {
-  const flags = await parsed("--dns-http-port", "8123");
+  const flags = await parseFlags("--dns-http-port", "8123");
   expect(() => toDnsConfig(flags)).toThrow("--dns-http-port requires --dns-port");
 });

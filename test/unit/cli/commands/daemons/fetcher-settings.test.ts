@@ -9,11 +9,11 @@ import {
 } from "../../../../../src/cli/commands/daemons/fetcher-settings.ts";
 import { withSettings } from "../../../../../src/cli/flags/settings.ts";
 
-async function cacheOf(workDir: string, ...words: string[]): Promise<FetcherCache> {
+async function cacheOf(workDir: string, ...args: string[]): Promise<FetcherCache> {
   const command = withSettings(new Command(), fetcherSettings)
     .exitOverride()
     .configureOutput({ writeErr: () => undefined });
-  await command.action(() => undefined).parseAsync(words, { from: "user" });
+  await command.action(() => undefined).parseAsync(args, { from: "user" });
   return toFetcherCache({ workDir, ...command.opts<Omit<FetcherFlags, "workDir">>() });
 }
 
@@ -24,8 +24,8 @@ test("defaults to 2 GB in the work directory and accepts Mesos' size formats", a
 });
 
 test("gives each agent its own subdirectory of a shared cache directory", async () => {
-  const words = ["--fetcher-cache-dir", "/cache"];
-  const [one, two] = [await cacheOf("/one", ...words), await cacheOf("/two", ...words)];
+  const args = ["--fetcher-cache-dir", "/cache"];
+  const [one, two] = [await cacheOf("/one", ...args), await cacheOf("/two", ...args)];
   expect(one.dir).toMatch(/^\/cache\/tepui-\w+$/);
   expect(two.dir).not.toBe(one.dir);
 });

@@ -68,8 +68,8 @@ test("disables optimistic offers by default, and accepts fractional and zero sec
   expect(policyFromFlags(flags).optimisticAfterMs).toBeNull();
   expect(policyFromFlags({ ...flags, optimisticOffersAfter: 0 }).optimisticAfterMs).toBe(0);
   expect(policyFromFlags({ ...flags, optimisticOffersAfter: 2.5 }).optimisticAfterMs).toBe(2_500);
-  const parse = offerSettings.find(({ flags: words }) =>
-    words.startsWith("--optimistic-offers-after"),
+  const parse = offerSettings.find(({ flags: syntax }) =>
+    syntax.startsWith("--optimistic-offers-after"),
   )?.parse;
   expect(["0", "2.5", "60"].map((text) => parse?.(text, undefined))).toEqual([0, 2.5, 60]);
   for (const text of ["-1", "soon", "", "1e9"])

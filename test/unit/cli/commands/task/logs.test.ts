@@ -15,8 +15,8 @@ test("keeps colors but escapes sequences that move the cursor or set the title",
 test("gives the same result for chunked and whole input", () => {
   const written = Buffer.from(`ü${ESCAPE}[1;32m€ok${ESCAPE}[0m\r\nnext`);
   const text = new OutputSanitizer();
-  const shown = [...written].map((byte) => text.write(Uint8Array.of(byte))).join("") + text.end();
-  expect(shown.replaceAll(`${ESCAPE}[0m`, "")).toBe(`ü${ESCAPE}[1;32m€ok\nnext`);
+  const output = [...written].map((byte) => text.write(Uint8Array.of(byte))).join("") + text.end();
+  expect(output.replaceAll(`${ESCAPE}[0m`, "")).toBe(`ü${ESCAPE}[1;32m€ok\nnext`);
 });
 
 test.each([

@@ -7,8 +7,8 @@ test("declares the smallest offer that fits its task, so that tepui why can expl
   const master = await new ScriptedMaster().start();
   onTestFinished(() => master.close());
   master.rejectWith = { status: 403, text: "not today" };
-  const words = ["--master", master.address, "--role", "web", "--cpus", "5", "--mem", "64", "--", "true"];
-  await expect(runCommand().parseAsync(words, { from: "user" })).rejects.toThrow("not today");
+  const args = ["--master", master.address, "--role", "web", "--cpus", "5", "--mem", "64", "--", "true"];
+  await expect(runCommand().parseAsync(args, { from: "user" })).rejects.toThrow("not today");
   const [call] = master.ofType("SUBSCRIBE");
   expect(call).toMatchObject({
     subscribe: {

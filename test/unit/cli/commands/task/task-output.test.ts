@@ -11,23 +11,23 @@ test("reports an unreachable agent but not a missing file", async () => {
   const server = createServer((_, response) => response.writeHead(404).end("no such file"));
   await new Promise<void>((resolve) => server.listen(0, "::1", resolve));
   const { port } = server.address() as AddressInfo;
-  const said: string[] = [];
+  const stderr: string[] = [];
   vi.spyOn(process.stderr, "write").mockImplementation((text) => {
-    said.push(String(text));
+    stderr.push(String(text));
     return true;
   });
-  expect(await finished(port, said)).not.toContain("not reachable");
+  expect(await stderrAfterFinish(port, stderr)).not.toContain("not reachable");
   await new Promise((resolve) => server.close(resolve));
-  expect(await finished(port, said)).toContain(
+  expect(await stderrAfterFinish(port, stderr)).toContain(
     `not reachable from this machine (connect ECONNREFUSED ::1:${port})`,
   );
 });
 
-async function finished(port: number, said: string[]): Promise<string> {
+async function stderrAfterFinish(port: number, stderr: string[]): Promise<string> {
   const output = new TaskOutput("t");
   const [id, agent_id, framework_id] = [{ value: "o" }, { value: "a" }, { value: "f" }];
   const url = { scheme: "http", address: { ip: "::1", port } };
   output.start("f", { id, agent_id, framework_id, hostname: "a", url } as Offer);
   await output.finish();
-  return said.join("");
+  return stderr.join("");
 }

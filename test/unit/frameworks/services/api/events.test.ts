@@ -68,9 +68,9 @@ it("sends only the requested event types", async () => {
 });
 
 it("rejects a client that accepts only JSON", async () => {
-  const answer = await sendRequest(await listen(), {
+  const response = await sendRequest(await listen(), {
     path: "/v2/events",
     headers: { Accept: "application/json" },
   });
-  expect([answer.status, answer.text]).toEqual([405, ""]);
+  expect([response.status, response.text]).toEqual([405, ""]);
 });

@@ -62,11 +62,11 @@ it.each<[string, TestRequest, number, string?]>([
   ["an unknown app", { path: "/v2/apps/none" }, 404, "App '/none' does not exist"],
   ["extra slashes", { path: "/v2/apps//web/" }, 200],
   ["a HEAD request", { method: "HEAD", path: "/v2/apps/web" }, 200],
-])("responds to %s as Marathon does", async (_, asked, status, message) => {
+])("responds to %s as Marathon does", async (_, request, status, message) => {
   const { port } = await startLeader();
-  const answer = await sendRequest(port, asked);
-  expect(answer.status).toBe(status);
-  if (message !== undefined) expect(JSON.parse(answer.text).message).toBe(message);
+  const response = await sendRequest(port, request);
+  expect(response.status).toBe(status);
+  if (message !== undefined) expect(JSON.parse(response.text).message).toBe(message);
 });
 
 it("reports a task's host ports, not its container ports", async () => {
@@ -87,22 +87,22 @@ it("lists the allowed methods of a path", async () => {
 it("rejects an oversized body and names the limit", async () => {
   const { port } = await startLeader();
   const body = Buffer.alloc(16 * 1024 * 1024 + 1, " ");
-  const answer = await sendRequest(port, { method: "POST", path: "/v2/apps", body });
-  expect([answer.status, answer.text]).toEqual([413, expect.stringContaining("SERVICES_BODY_BYTES_MAX")]);
+  const response = await sendRequest(port, { method: "POST", path: "/v2/apps", body });
+  expect([response.status, response.text]).toEqual([413, expect.stringContaining("SERVICES_BODY_BYTES_MAX")]);
 });
 
 it("rejects JSON that is nested too deeply and names the limit", async () => {
   const { port } = await startLeader();
   const body = `${"[".repeat(101)}${"]".repeat(101)}`;
-  const answer = await sendRequest(port, { method: "POST", path: "/v2/apps", body });
-  expect([answer.status, answer.text]).toEqual([400, expect.stringContaining("BODY_DEPTH_MAX")]);
+  const response = await sendRequest(port, { method: "POST", path: "/v2/apps", body });
+  expect([response.status, response.text]).toEqual([400, expect.stringContaining("BODY_DEPTH_MAX")]);
 });
 
 it("a standby proxies requests to the leader but handles /ping itself", async () => {
   const { port, leadership } = await startLeader();
   const other = await listen(new FakeLeadership({ address: `127.0.0.1:${port}` }));
-  const here = await sendRequest(port, { path: "/v2/apps/web" });
-  expect((await sendRequest(other, { path: "/v2/apps/web" })).text).toBe(here.text);
+  const direct = await sendRequest(port, { path: "/v2/apps/web" });
+  expect((await sendRequest(other, { path: "/v2/apps/web" })).text).toBe(direct.text);
   expect((await sendRequest(other, { method: "DELETE", path: "/v2/leader" })).status).toBe(200);
   expect(leadership.abdications).toBe(1);
   expect((await sendRequest(await listen(new FakeLeadership({})), { path: "/ping" })).text).toBe("pong");
@@ -112,11 +112,11 @@ it("holds a request until a leader is elected", async () => {
   const services = new FakeServices(stateOf([app("/web")]));
   const leadership = new FakeLeadership({});
   const port = await listen(leadership);
-  const answer = sendRequest(port, { path: "/v2/apps/web" });
+  const response = sendRequest(port, { path: "/v2/apps/web" });
   // Once a later request has a response, the first one has arrived.
   await sendRequest(port, { path: "/ping" });
   leadership.leader = { services, address: `127.0.0.1:${port}` };
-  expect((await answer).status).toBe(200);
+  expect((await response).status).toBe(200);
 });
 
 it("rejects a definition that is too large to store, and changes nothing", async () => {
@@ -124,8 +124,8 @@ it("rejects a definition that is too large to store, and changes nothing", async
   const port = await listen(new FakeLeadership({ services }));
   const body = JSON.stringify({ id: "/big", cmd: "true", env: { A: "x".repeat(DEFINITION_CHARACTERS_MAX) } });
   const headers = { "Content-Type": "application/json" };
-  const answer = await sendRequest(port, { method: "POST", path: "/v2/apps", headers, body });
-  expect([answer.status, answer.text]).toEqual([422, expect.stringContaining("/big has 750")]);
+  const response = await sendRequest(port, { method: "POST", path: "/v2/apps", headers, body });
+  expect([response.status, response.text]).toEqual([422, expect.stringContaining("/big has 750")]);
   expect(services.state().desired.specs.size).toBe(1);
 });
 

@@ -21,12 +21,12 @@ it("reconstructs each version, including run specs that were deleted since", asy
     await world.settle();
   }
   const state = world.services.state();
-  const then = versions.map((version) =>
+  const states = versions.map((version) =>
     [...(versionHistoryOf(state).desiredState(version)?.specs ?? [])].map(([id, spec]) =>
       spec.kind === "app" ? `${id} ${spec.definition.instances}` : id,
     ),
   );
-  expect(then.map((ids) => ids.sort())).toEqual([
+  expect(states.map((ids) => ids.sort())).toEqual([
     ["/shop/a 1"],
     ["/other 1", "/shop/a 2"],
     ["/other 1", "/shop/b 1"],

@@ -25,7 +25,7 @@ describe("the instance count", () => {
   test.each([
     ["YOUNGEST_FIRST", 0],
     ["OLDEST_FIRST", 1],
-  ] as const)("scales down by %s", async (killSelection, left) => {
+  ] as const)("scales down by %s", async (killSelection, survivor) => {
     const world = await running({ killSelection });
     const [first] = world.tasksOf("/web");
     await world.change(web({ killSelection, instances: 2 }));
@@ -34,7 +34,7 @@ describe("the instance count", () => {
     expect(both[0]).toBe(first);
     await world.change(web({ killSelection }));
     await world.settle();
-    expect(world.tasksOf("/web")).toEqual([both[left]]);
+    expect(world.tasksOf("/web")).toEqual([both[survivor]]);
   });
 
   test("is maintained for a pod too", async () => {
@@ -50,7 +50,7 @@ describe("an instance", () => {
     const world = await running({ backoffSeconds: 10, backoffFactor: 2 });
     const [task] = world.tasksOf("/web");
     const id = task?.info.task_id.value ?? "";
-    world.cluster.change(id, "TASK_FAILED", { message: "no such file" });
+    world.cluster.setTaskState(id, "TASK_FAILED", { message: "no such file" });
     await world.clock.advance(9 * SECOND);
     expect(world.tasksOf("/web")).toEqual([]);
     expect(world.services.state().lastFailures.get("/web")).toMatchObject({
@@ -58,9 +58,9 @@ describe("an instance", () => {
       message: "no such file",
     });
     await world.clock.advance(3 * SECOND);
-    const again = world.tasksOf("/web")[0]?.info.task_id.value ?? "";
-    expect(again).toBe(id.replace(/1$/, "2"));
-    world.cluster.change(again, "TASK_FINISHED");
+    const relaunched = world.tasksOf("/web")[0]?.info.task_id.value ?? "";
+    expect(relaunched).toBe(id.replace(/1$/, "2"));
+    world.cluster.setTaskState(relaunched, "TASK_FINISHED");
     await world.clock.advance(19 * SECOND);
     expect(world.tasksOf("/web")).toEqual([]);
     await world.clock.advance(3 * SECOND);
@@ -72,7 +72,8 @@ describe("an instance", () => {
   test("skips the backoff when the command changes or the delay is reset", async () => {
     const world = await running({ backoffSeconds: 100 });
     const fail = (): void => {
-      for (const { info } of world.tasksOf("/web")) world.cluster.change(info.task_id.value, "TASK_FAILED");
+      for (const { info } of world.tasksOf("/web"))
+        world.cluster.setTaskState(info.task_id.value, "TASK_FAILED");
     };
     fail();
     await world.clock.advance(2 * SECOND);
@@ -88,20 +89,20 @@ describe("an instance", () => {
 
   test.each(["waits for its step", "was cancelled"])(
     "of the old version backs off too while its update %s",
-    async (how) => {
-      const more = { backoffSeconds: 10, backoffFactor: 2, dependencies: ["/db"] };
+    async (scenario) => {
+      const overrides = { backoffSeconds: 10, backoffFactor: 2, dependencies: ["/db"] };
       const world = new World();
-      await world.change({ "/db": app({ id: "/db" }), ...web(more) });
+      await world.change({ "/db": app({ id: "/db" }), ...web(overrides) });
       await world.settle();
       const stuck = await world.change({
         "/db": app({ id: "/db", cpus: 900 }),
-        ...web({ ...more, cmd: "new" }),
+        ...web({ ...overrides, cmd: "new" }),
       });
-      if (how === "was cancelled")
+      if (scenario === "was cancelled")
         await world.runUntilSettled(world.services.cancelDeployment(idOf(stuck), { force: true }));
       const launched = world.cluster.tasks.size;
       world.cluster.behave = () => ["TASK_RUNNING", "TASK_FAILED"];
-      world.cluster.change(world.tasksOf("/web")[0]?.info.task_id.value ?? "", "TASK_FAILED");
+      world.cluster.setTaskState(world.tasksOf("/web")[0]?.info.task_id.value ?? "", "TASK_FAILED");
       await world.clock.advance(60 * SECOND);
       expect(world.cluster.tasks.size - launched).toBe(2);
     },
@@ -125,13 +126,15 @@ describe("an instance", () => {
 
   test("is not replaced when it is killed with `scale`", async () => {
     const world = await running({ instances: 3 });
-    const [one] = instancesOf(world);
-    const killed = await world.runUntilSettled(world.services.kill([one?.id ?? "", "none"], { scale: true }));
-    expect(killed.ok && killed.value.instances).toEqual([one]);
+    const [first] = instancesOf(world);
+    const killed = await world.runUntilSettled(
+      world.services.kill([first?.id ?? "", "none"], { scale: true }),
+    );
+    expect(killed.ok && killed.value.instances).toEqual([first]);
     await world.settle();
     expect(definitionOf(world).instances).toBe(2);
     expect(world.tasksOf("/web")).toHaveLength(2);
-    expect(instancesOf(world).map(({ id }) => id)).not.toContain(one?.id);
+    expect(instancesOf(world).map(({ id }) => id)).not.toContain(first?.id);
   });
 
   test("is replaced after it fails the scheduler's health checks", async () => {
@@ -165,7 +168,7 @@ test("an instance has one result per health check, and is healthy only if all pa
     [true, undefined],
     1,
   ]);
-  world.cluster.change(taskId, "TASK_RUNNING", { healthy: true });
+  world.cluster.setTaskState(taskId, "TASK_RUNNING", { healthy: true });
   await world.settle();
   await world.runUntilSettled(world.services.handle({ kind: "health", taskId, check: 0, isHealthy: false }));
   expect([task()?.health?.isHealthy, task()?.checks?.map((each) => each?.isHealthy)]).toEqual([
@@ -182,7 +185,7 @@ test("records the agent's first health result while the scheduler's check has no
   await world.clock.until(() => world.tasksOf("/web")[0]?.state === "TASK_RUNNING");
   const taskId = world.tasksOf("/web")[0]?.info.task_id.value ?? "";
   await world.clock.advance(SECOND);
-  world.cluster.change(taskId, "TASK_RUNNING", { healthy: true });
+  world.cluster.setTaskState(taskId, "TASK_RUNNING", { healthy: true });
   await world.clock.advance(SECOND);
   await world.runUntilSettled(world.services.handle({ kind: "health", taskId, check: 0, isHealthy: true }));
   expect(instancesOf(world)[0]?.tasks._app?.health?.isHealthy).toBe(true);
@@ -190,7 +193,9 @@ test("records the agent's first health result while the scheduler's check has no
 });
 
 describe("an instance on an unreachable agent", () => {
-  async function losing(unreachableStrategy: AppDefinition["unreachableStrategy"]): Promise<World> {
+  async function withUnreachableAgent(
+    unreachableStrategy: AppDefinition["unreachableStrategy"],
+  ): Promise<World> {
     const world = await running({ unreachableStrategy });
     world.cluster.disconnectAgent(world.tasksOf("/web")[0]?.agentId ?? "");
     await world.clock.advance(SECOND);
@@ -198,7 +203,7 @@ describe("an instance on an unreachable agent", () => {
   }
 
   test("is replaced immediately if the unreachable strategy allows it, and killed if it returns", async () => {
-    const world = await losing({ inactiveAfterSeconds: 0, expungeAfterSeconds: 0 });
+    const world = await withUnreachableAgent({ inactiveAfterSeconds: 0, expungeAfterSeconds: 0 });
     const [old, next] = world.tasksOf("/web");
     expect(next?.state).toBe("TASK_RUNNING");
     world.cluster.reconnectAgent(old?.agentId ?? "");
@@ -207,7 +212,7 @@ describe("an instance on an unreachable agent", () => {
   });
 
   test("is replaced only after the unreachable strategy's timeout", async () => {
-    const world = await losing({ inactiveAfterSeconds: 30, expungeAfterSeconds: 60 });
+    const world = await withUnreachableAgent({ inactiveAfterSeconds: 30, expungeAfterSeconds: 60 });
     await world.clock.advance(27 * SECOND);
     expect(world.tasksOf("/web")).toHaveLength(1);
     await world.clock.advance(5 * SECOND);
@@ -219,7 +224,7 @@ describe("an instance on an unreachable agent", () => {
   });
 
   test("is never replaced if the unreachable strategy is disabled", async () => {
-    const world = await losing("disabled");
+    const world = await withUnreachableAgent("disabled");
     const [old] = world.tasksOf("/web");
     await world.clock.advance(10_000 * SECOND);
     expect(world.tasksOf("/web")).toEqual([old]);
@@ -229,7 +234,7 @@ describe("an instance on an unreachable agent", () => {
   });
 
   test("is replaced when a user kills it, regardless of the unreachable strategy", async () => {
-    const world = await losing("disabled");
+    const world = await withUnreachableAgent("disabled");
     const [old] = world.tasksOf("/web");
     await world.runUntilSettled(world.services.kill(instancesOf(world).map(({ id }) => id)));
     await world.clock.advance(5 * SECOND);
@@ -241,7 +246,7 @@ describe("an instance on an unreachable agent", () => {
 });
 
 describe("an instance on a leaving agent", () => {
-  function announce(world: World, agentIds: readonly string[]): void {
+  function announceMaintenance(world: World, agentIds: readonly string[]): void {
     const offers = agentIds.map((value) => ({
       id: { value },
       framework_id: { value: "f" },
@@ -255,7 +260,7 @@ describe("an instance on a leaving agent", () => {
   test("stays while it cannot be placed elsewhere", async () => {
     const world = await running({ instances: 3 });
     const tasks = world.tasksOf("/web");
-    announce(world, [...world.cluster.agents.keys()]);
+    announceMaintenance(world, [...world.cluster.agents.keys()]);
     await world.clock.advance(200 * SECOND);
     expect(world.tasksOf("/web")).toEqual(tasks);
     // The maintenance is cancelled.
@@ -267,7 +272,7 @@ describe("an instance on a leaving agent", () => {
 
   test("reports AgentMaintenance, and launches soon after the maintenance is cancelled", async () => {
     const world = new World({ agents: 1 });
-    announce(world, ["a0"]);
+    announceMaintenance(world, ["a0"]);
     await world.change(web());
     await world.clock.advance(5 * SECOND);
     const { lastOffers } = world.services.state().offers.get("/web") ?? {};
@@ -280,7 +285,7 @@ describe("an instance on a leaving agent", () => {
   test("is killed once its replacement is ready, and then the inverse offer is accepted", async () => {
     const world = await running({ instances: 2 });
     const leaving = world.tasksOf("/web")[0]?.agentId ?? "";
-    announce(world, [leaving]);
+    announceMaintenance(world, [leaving]);
     await world.clock.advance(1);
     while (world.cluster.alive(leaving).length > 0) {
       const working = world.tasksOf("/web").filter(({ state }) => state === "TASK_RUNNING");
@@ -338,10 +343,10 @@ describe("an instance on a leaving agent", () => {
     const world = await running();
     const [old] = world.tasksOf("/web");
     const id = old?.info.task_id.value ?? "";
-    world.cluster.change(id, "TASK_KILLING", { reason: "REASON_AGENT_DRAINING" });
+    world.cluster.setTaskState(id, "TASK_KILLING", { reason: "REASON_AGENT_DRAINING" });
     await world.clock.advance(2 * SECOND);
     expect(world.tasksOf("/web").map(({ state }) => state)).toEqual(["TASK_KILLING", "TASK_RUNNING"]);
-    world.cluster.change(id, "TASK_KILLED");
+    world.cluster.setTaskState(id, "TASK_KILLED");
     await world.clock.advance(2 * SECOND);
     expect(world.tasksOf("/web")).toHaveLength(1);
   });
@@ -351,8 +356,8 @@ describe("a deployment", () => {
   test("locks its apps unless a forced change supersedes it", async () => {
     const world = await running();
     const stuck = idOf(await world.change(web({ cpus: 900 })));
-    const refused = await world.change(web({ cpus: 0.2 }));
-    expect(refused).toEqual({ ok: false, error: { kind: "locked", deploymentIds: [stuck] } });
+    const rejected = await world.change(web({ cpus: 0.2 }));
+    expect(rejected).toEqual({ ok: false, error: { kind: "locked", deploymentIds: [stuck] } });
     expect(await world.change({ "/other": app({ id: "/other" }) })).toMatchObject({ ok: true });
     expect(await world.change(web({ cpus: 0.2 }), { force: true })).toMatchObject({ ok: true });
     await world.settle();
@@ -415,7 +420,7 @@ describe("a deployment", () => {
     await world.runUntilSettled(world.services.cancelDeployment(stuck, { force: true }));
     await world.clock.advance(5 * SECOND);
     const [old] = world.tasksOf("/web");
-    world.cluster.change(old?.info.task_id.value ?? "", "TASK_FAILED");
+    world.cluster.setTaskState(old?.info.task_id.value ?? "", "TASK_FAILED");
     world.cluster.agents.delete(old?.agentId ?? "");
     await world.clock.advance(5 * SECOND);
     expect(world.tasksOf("/web")).toHaveLength(1);
@@ -551,8 +556,8 @@ describe("offers", () => {
       expect(statistics).toMatchObject({ processed: 4, unused: 4 });
       expect(statistics?.lastOffers.get("InsufficientCpus")).toEqual({ processed: 4, declined: 4 });
       expect(statistics?.lastOffers.get("InsufficientMemory")).toEqual({ processed: 0, declined: 0 });
-      const refused = statistics?.unusedOffers.map(({ offer, reason }) => [offer.agent_id.value, reason]);
-      expect(refused?.sort()).toEqual(["a0", "a1", "a2", "a3"].map((agent) => [agent, "InsufficientCpus"]));
+      const rejected = statistics?.unusedOffers.map(({ offer, reason }) => [offer.agent_id.value, reason]);
+      expect(rejected?.sort()).toEqual(["a0", "a1", "a2", "a3"].map((agent) => [agent, "InsufficientCpus"]));
     }
   });
 });
@@ -570,7 +575,7 @@ describe("one instance on every agent", () => {
         .sort();
     expect(agents()).toEqual(["a0", "a1", "a2"]);
     world.cluster.addAgent("a3");
-    world.cluster.change(world.tasksOf("/web")[0]?.info.task_id.value ?? "", "TASK_FAILED");
+    world.cluster.setTaskState(world.tasksOf("/web")[0]?.info.task_id.value ?? "", "TASK_FAILED");
     await world.clock.advance(10 * SECOND);
     expect(agents()).toEqual(["a0", "a1", "a2", "a3"]);
     await world.change(web({ ...everywhere, cmd: "new" }));
@@ -600,7 +605,8 @@ test.each(["YOUNGEST_FIRST", "OLDEST_FIRST"] as const)(
     const grouped = { constraints: [["hostname", "GROUP_BY", "2"]], killSelection };
     const world = await running({ ...grouped, instances: 4 }, new World({ agents: 2 }));
     // The two youngest instances are on one agent, the two oldest on the other.
-    for (const { info } of world.cluster.alive("a1")) world.cluster.change(info.task_id.value, "TASK_FAILED");
+    for (const { info } of world.cluster.alive("a1"))
+      world.cluster.setTaskState(info.task_id.value, "TASK_FAILED");
     await world.clock.advance(20 * SECOND);
     await world.change(web({ ...grouped, instances: 2 }));
     await world.settle();
@@ -650,10 +656,10 @@ describe("an app with persistent volumes", () => {
     container,
     upgradeStrategy: { minimumHealthCapacity: 0.5, maximumOverCapacity: 0 },
   };
-  const start = (more: Partial<AppDefinition>): Promise<World> => {
+  const start = (overrides: Partial<AppDefinition>): Promise<World> => {
     const world = new World();
     world.cluster.role = "db";
-    return running({ ...resident, ...more }, world);
+    return running({ ...resident, ...overrides }, world);
   };
   const placesOf = (world: World) =>
     instancesOf(world).map(({ id, place }) => [id, place?.agentId, place?.volumes[0]?.persistenceId]);
@@ -662,7 +668,7 @@ describe("an app with persistent volumes", () => {
     const world = await start({ instances: 2 });
     const places = placesOf(world);
     expect(places.map((each) => each[2])).toEqual([expect.any(String), expect.any(String)]);
-    world.cluster.change(world.tasksOf("/web")[0]?.info.task_id.value ?? "", "TASK_FAILED");
+    world.cluster.setTaskState(world.tasksOf("/web")[0]?.info.task_id.value ?? "", "TASK_FAILED");
     await world.clock.advance(5 * SECOND);
     expect(world.tasksOf("/web")).toHaveLength(2);
     await world.change(web({ ...resident, instances: 2, cmd: "new" }));
@@ -683,7 +689,7 @@ describe("an app with persistent volumes", () => {
     const residency = { relaunchEscalationTimeoutSeconds: 60, taskLostBehavior };
     const world = await start({ residency });
     const [task] = world.tasksOf("/web");
-    world.cluster.change(task?.info.task_id.value ?? "", "TASK_FAILED");
+    world.cluster.setTaskState(task?.info.task_id.value ?? "", "TASK_FAILED");
     world.cluster.agents.delete(task?.agentId ?? "");
     await world.clock.advance(50 * SECOND);
     expect(world.tasksOf("/web")).toEqual([]);

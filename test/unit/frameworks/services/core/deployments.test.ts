@@ -128,14 +128,14 @@ describe("a deployment that supersedes another", () => {
   test.each([
     ["a rolling update", { cmd: "new" }, ["RestartApplication /web"]],
     ["a scale-up", { instances: 2 }, ["ScaleApplication /web"]],
-  ])("takes over %s, but not what was finished", async (_, more, expected) => {
+  ])("takes over %s, but not what was finished", async (_, overrides, expected) => {
     const world = await deployed(
       { ...db(0.1), ...web({ cpus: 3 }), "/done": app({ id: "/done" }) },
       new World({ agents: 1 }),
     );
     await world.change({
       ...db(900),
-      ...web({ cpus: 3, ...more }),
+      ...web({ cpus: 3, ...overrides }),
       "/done": app({ id: "/done", instances: 2 }),
     });
     await world.clock.advance(5 * SECOND);
@@ -189,8 +189,8 @@ describe("a rollback", () => {
     ["an older version if the last one had no instances", { cmd: "second", instances: 0 }, "first"],
   ])("skips a broken version and returns to %s", async (_, second, expected) => {
     const world = new World();
-    for (const more of [{ cmd: "first" }, second]) {
-      await running(more, world);
+    for (const overrides of [{ cmd: "first" }, second]) {
+      await running(overrides, world);
       await world.clock.advance(3 * SECOND);
     }
     await world.change(web({ cmd: "broken", cpus: 900 }));

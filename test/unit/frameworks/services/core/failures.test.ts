@@ -11,7 +11,7 @@ test("a service that crashes every 12 s is in a crash loop until it has run for 
   const failure = (): RecordedFailure | undefined => world.services.state().lastFailures.get("/web");
   for (const count of [1, 2, 3]) {
     const [task] = world.tasksOf("/web");
-    world.cluster.change(task?.info.task_id.value ?? "", "TASK_FAILED", { message: "crashed" });
+    world.cluster.setTaskState(task?.info.task_id.value ?? "", "TASK_FAILED", { message: "crashed" });
     await world.clock.advance(14_000);
     expect(failure()?.streak?.count).toBe(count);
   }

@@ -54,7 +54,8 @@ function injectFault(world: World, random: Random): void {
   if (kind === 0) world.kill();
   else if (kind === 1) world.cluster.disconnectAgent(agentId);
   else if (kind === 2) world.cluster.reconnectAgent(agentId);
-  else if (kind === 3 && task !== undefined) world.cluster.change(task.info.task_id.value, "TASK_FAILED");
+  else if (kind === 3 && task !== undefined)
+    world.cluster.setTaskState(task.info.task_id.value, "TASK_FAILED");
   else if (kind === 4 && task !== undefined) {
     void world.services
       .kill([task.info.task_id.value.split(".").slice(0, 2).join(".")], {

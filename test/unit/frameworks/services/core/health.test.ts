@@ -8,8 +8,13 @@ async function launched(specs: ReturnType<typeof web>) {
   await world.change(specs);
   await world.clock.advance(SECOND);
   const [taskId = ""] = taskIdsOf(world);
-  const report = (isHealthy: boolean, more: { check?: number; cause?: string; shouldKill?: boolean } = {}) =>
-    world.runUntilSettled(world.services.handle({ kind: "health", taskId, check: 0, isHealthy, ...more }));
+  const report = (
+    isHealthy: boolean,
+    overrides: { check?: number; cause?: string; shouldKill?: boolean } = {},
+  ) =>
+    world.runUntilSettled(
+      world.services.handle({ kind: "health", taskId, check: 0, isHealthy, ...overrides }),
+    );
   return { world, taskId, report, health: () => instancesOf(world)[0]?.tasks._app?.health };
 }
 

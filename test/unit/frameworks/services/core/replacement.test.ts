@@ -43,10 +43,10 @@ test.each([
   ["with volumes", volume(10), 1, 1, 2, 1],
 ])(
   "an update of an app %s stays within its bounds: case %#",
-  async (_, more, minimumHealthCapacity, maximumOverCapacity, ...expected) => {
+  async (_, overrides, minimumHealthCapacity, maximumOverCapacity, ...expected) => {
     const base = {
       role: "db",
-      ...more,
+      ...overrides,
       instances: 3,
       upgradeStrategy: { minimumHealthCapacity, maximumOverCapacity },
     };
@@ -154,13 +154,16 @@ test.each<[string, Partial<AppDefinition>, number, number]>([
   ["crashes", { cmd: "crash" }, 3, 0],
   ["fits no agent", { cpus: 900 }, 3, 0],
   ["is constrained to one agent", { constraints: [["hostname", "IS", "host-a0"]] }, 0, 1],
-])("an app on every agent is updated without a surge to a version that %s", async (_, more, ...expected) => {
-  const base = { labels, upgradeStrategy: { minimumHealthCapacity: 0.5, maximumOverCapacity: 0 } };
-  const world = await running({ ...base, cmd: "old" }, new World({ agents: 6 }));
-  world.cluster.behave = ({ command }) => [command?.value === "crash" ? "TASK_FAILED" : "TASK_RUNNING"];
-  await world.change(web({ ...base, cmd: "new", ...more }));
-  await world.clock.advance(20 * SECOND);
-  expect(["old", "new"].map((cmd) => commandsOf(world).filter((each) => each === cmd).length)).toEqual(
-    expected,
-  );
-});
+])(
+  "an app on every agent is updated without a surge to a version that %s",
+  async (_, overrides, ...expected) => {
+    const base = { labels, upgradeStrategy: { minimumHealthCapacity: 0.5, maximumOverCapacity: 0 } };
+    const world = await running({ ...base, cmd: "old" }, new World({ agents: 6 }));
+    world.cluster.behave = ({ command }) => [command?.value === "crash" ? "TASK_FAILED" : "TASK_RUNNING"];
+    await world.change(web({ ...base, cmd: "new", ...overrides }));
+    await world.clock.advance(20 * SECOND);
+    expect(["old", "new"].map((cmd) => commandsOf(world).filter((each) => each === cmd).length)).toEqual(
+      expected,
+    );
+  },
+);

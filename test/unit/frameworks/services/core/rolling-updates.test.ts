@@ -77,18 +77,21 @@ async function upgrade({ min, max, instances, ...upgradeStrategy }: Case, seed: 
   expect(world.tasksOf("/web").map(({ info }) => info.command?.value)).toEqual(Array(instances).fill("new"));
 }
 
-const PLACES = [{ instances: 2 }, { labels: { TEPUI_EVERY_AGENT: "true" } }];
+const PLACEMENTS = [{ instances: 2 }, { labels: { TEPUI_EVERY_AGENT: "true" } }];
 
-test.each(PLACES)("a version that crashes immediately replaces no running instance: %o", async (where) => {
-  const world = new World({ agents: 2 });
-  await world.change({ "/web": app({ id: "/web", ...where, cmd: "old" }) });
-  await world.settle();
-  await world.clock.advance(10_000);
-  world.cluster.behave = () => ["TASK_STARTING", "TASK_RUNNING", "TASK_FAILED"];
-  await world.change({ "/web": app({ id: "/web", ...where, cmd: "new" }) });
-  const launched = world.cluster.tasks.size;
-  await world.clock.advance(60_000);
-  expect(world.cluster.tasks.size).toBeGreaterThan(launched + 2);
-  const running = world.tasksOf("/web").filter(({ state }) => state === "TASK_RUNNING");
-  expect(running.map(({ info }) => info.command?.value)).toEqual(["old", "old"]);
-});
+test.each(PLACEMENTS)(
+  "a version that crashes immediately replaces no running instance: %o",
+  async (placement) => {
+    const world = new World({ agents: 2 });
+    await world.change({ "/web": app({ id: "/web", ...placement, cmd: "old" }) });
+    await world.settle();
+    await world.clock.advance(10_000);
+    world.cluster.behave = () => ["TASK_STARTING", "TASK_RUNNING", "TASK_FAILED"];
+    await world.change({ "/web": app({ id: "/web", ...placement, cmd: "new" }) });
+    const launched = world.cluster.tasks.size;
+    await world.clock.advance(60_000);
+    expect(world.cluster.tasks.size).toBeGreaterThan(launched + 2);
+    const running = world.tasksOf("/web").filter(({ state }) => state === "TASK_RUNNING");
+    expect(running.map(({ info }) => info.command?.value)).toEqual(["old", "old"]);
+  },
+);

@@ -51,9 +51,9 @@ function lookups(agents: number, apps: Apps): number {
   };
   for (const cmd of ["old", "new"]) {
     const specs = apps(agents).map(
-      (more, at) => [`/a${at}`, app({ id: `/a${at}`, cmd, cpus: 0.1, ...more })] as const,
+      (overrides, at) => [`/a${at}`, app({ id: `/a${at}`, cmd, cpus: 0.1, ...overrides })] as const,
     );
-    changeDesiredState(core, (wanted) => ({ ...wanted, specs: new Map(specs) }));
+    changeDesiredState(core, (desired) => ({ ...desired, specs: new Map(specs) }));
     finishStep(core);
     handleInputs(core, [{ kind: "offers", offers: offersOf(agents) }]);
     reportStatuses(core);

@@ -18,12 +18,12 @@ export const SECOND = 1_000;
 
 type Specs = Readonly<Record<string, RunSpec>>;
 
-export function web(more: Partial<AppDefinition> = {}): Specs {
-  return { "/web": app({ id: "/web", ...more }) };
+export function web(overrides: Partial<AppDefinition> = {}): Specs {
+  return { "/web": app({ id: "/web", ...overrides }) };
 }
 
-export function webPod(more: Partial<PodDefinition> = {}): Specs {
-  return { "/web": pod({ id: "/web", ...more }) };
+export function webPod(overrides: Partial<PodDefinition> = {}): Specs {
+  return { "/web": pod({ id: "/web", ...overrides }) };
 }
 
 export async function deployed(specs: Specs, world = new World()): Promise<World> {
@@ -32,8 +32,8 @@ export async function deployed(specs: Specs, world = new World()): Promise<World
   return world;
 }
 
-export function running(more: Partial<AppDefinition> = {}, world = new World()): Promise<World> {
-  return deployed(web(more), world);
+export function running(overrides: Partial<AppDefinition> = {}, world = new World()): Promise<World> {
+  return deployed(web(overrides), world);
 }
 
 export function instancesOf(world: World): readonly Instance[] {
@@ -69,10 +69,10 @@ export function sendStatus(
   world: World,
   taskId: string,
   state: TaskState,
-  more: Partial<TaskStatus> = {},
+  overrides: Partial<TaskStatus> = {},
 ): Promise<void> {
   return world.runUntilSettled(
-    world.services.handle({ kind: "status", status: { task_id: { value: taskId }, state, ...more } }),
+    world.services.handle({ kind: "status", status: { task_id: { value: taskId }, state, ...overrides } }),
   );
 }
 

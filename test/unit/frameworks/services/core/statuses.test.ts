@@ -28,9 +28,9 @@ test.each<[TaskState, Partial<TaskStatus>, string, boolean, boolean]>([
   ["TASK_KILLED", { healthy: false }, "Killed", true, false],
   ["TASK_GONE", {}, "Gone", true, false],
   ["TASK_DROPPED", { reason: "REASON_INVALID_OFFERS" }, "Dropped", true, false],
-])("%s %j ends an instance as %s", async (state, more, condition, isFailure, isDelayed) => {
+])("%s %j ends an instance as %s", async (state, overrides, condition, isFailure, isDelayed) => {
   const world = await running();
-  await sendStatus(world, firstTask(world), state, more);
+  await sendStatus(world, firstTask(world), state, overrides);
   const { lastFailures, delays } = world.services.state();
   expect([lastFailures.has("/web"), delays.has("/web")]).toEqual([isFailure, isDelayed]);
   const conditions = eventsOf(world, "instance_changed_event").map((event) => event.condition);
@@ -114,7 +114,7 @@ describe("the launch backoff", () => {
     const world = await deployed(specs);
     const delays = [];
     for (const seconds of [2, 3, 4, 7, 0]) {
-      world.cluster.change(firstTask(world), "TASK_FAILED");
+      world.cluster.setTaskState(firstTask(world), "TASK_FAILED");
       await world.clock.advance(100);
       failOver(world);
       delays.push(world.services.state().delays.get("/web")?.ms);

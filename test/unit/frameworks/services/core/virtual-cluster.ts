@@ -29,12 +29,12 @@ interface VirtualAgent {
   isReachable: boolean;
   isDraining: boolean;
   offer: string | undefined;
-  refusedUntil: number;
+  filteredUntil: number;
 }
 
 export type HandleInput = (input: Input) => Promise<void>;
 
-const MS = 1_000;
+const SECOND_MS = 1_000;
 export const CPUS_PER_AGENT = 4;
 
 export class VirtualCluster {
@@ -70,16 +70,16 @@ export class VirtualCluster {
       isReachable: true,
       isDraining: false,
       offer: undefined,
-      refusedUntil: 0,
+      filteredUntil: 0,
     });
   }
 
   /** Replaces the previous scheduler. */
-  subscribe(take: HandleInput): void {
-    this.scheduler = take;
+  subscribe(handle: HandleInput): void {
+    this.scheduler = handle;
     for (const agent of this.agents.values()) agent.offer = undefined;
-    void take({ kind: "subscribed", frameworkId: "f" });
-    for (const task of this.tasks.values()) void this.deliver(task, take);
+    void handle({ kind: "subscribed", frameworkId: "f" });
+    for (const task of this.tasks.values()) void this.deliver(task, handle);
   }
 
   disconnect(): void {
@@ -117,7 +117,7 @@ export class VirtualCluster {
     agent.isDraining = true;
     agent.offer = undefined;
     for (const { info, state } of this.alive(agentId)) {
-      this.change(info.task_id.value, state, { reason: "REASON_AGENT_DRAINING" });
+      this.setTaskState(info.task_id.value, state, { reason: "REASON_AGENT_DRAINING" });
     }
   }
 
@@ -144,7 +144,7 @@ export class VirtualCluster {
     );
   }
 
-  change(taskId: string, state: TaskState, overrides: Partial<TaskStatus> = {}): void {
+  setTaskState(taskId: string, state: TaskState, overrides: Partial<TaskStatus> = {}): void {
     const task = this.tasks.get(taskId);
     if (task === undefined || isTerminal(task.state)) return;
     task.state = state;
@@ -165,7 +165,7 @@ export class VirtualCluster {
     else if (action.kind === "suppress") this.isSuppressed = true;
     else if (action.kind === "revive") {
       this.isSuppressed = false;
-      for (const agent of this.agents.values()) agent.refusedUntil = 0;
+      for (const agent of this.agents.values()) agent.filteredUntil = 0;
       this.allocate();
     }
   }
@@ -181,7 +181,7 @@ export class VirtualCluster {
         this.sendMasterUpdate(info, info.agent_id.value, "TASK_DROPPED", { reason: "REASON_INVALID_OFFERS" });
       else this.launch(info, agentId);
     }
-    if (agent !== undefined) this.refuse(agent, refuseSeconds);
+    if (agent !== undefined) this.setFilter(agent, refuseSeconds);
   }
 
   private launch(info: TaskInfo, agentId: string): void {
@@ -193,7 +193,7 @@ export class VirtualCluster {
     const next = (index: number): void => {
       const state = states[index];
       if (state === undefined) return;
-      this.change(info.task_id.value, state);
+      this.setTaskState(info.task_id.value, state);
       this.later(() => next(index + 1));
     };
     this.later(() => next(0));
@@ -203,7 +203,7 @@ export class VirtualCluster {
     const task = this.tasks.get(taskId);
     if (task === undefined || isTerminal(task.state)) this.reconcile([{ taskId }]);
     else if (this.agents.get(task.agentId)?.isReachable === true) {
-      this.later(() => this.change(taskId, "TASK_KILLED"));
+      this.later(() => this.setTaskState(taskId, "TASK_KILLED"));
     }
   }
 
@@ -226,18 +226,18 @@ export class VirtualCluster {
 
   private decline(ids: readonly string[], refuseSeconds: number): void {
     for (const agent of this.agents.values()) {
-      if (agent.offer !== undefined && ids.includes(agent.offer)) this.refuse(agent, refuseSeconds);
+      if (agent.offer !== undefined && ids.includes(agent.offer)) this.setFilter(agent, refuseSeconds);
     }
   }
 
-  private refuse(agent: VirtualAgent, seconds: number): void {
+  private setFilter(agent: VirtualAgent, seconds: number): void {
     agent.offer = undefined;
-    agent.refusedUntil = this.clock.monotonicMs() + seconds * MS;
+    agent.filteredUntil = this.clock.monotonicMs() + seconds * SECOND_MS;
   }
 
   private allocatePeriodically(): void {
     this.allocate();
-    this.clock.after(MS, () => this.allocatePeriodically());
+    this.clock.after(SECOND_MS, () => this.allocatePeriodically());
   }
 
   private allocate(): void {
@@ -245,7 +245,7 @@ export class VirtualCluster {
     const offers: Offer[] = [];
     for (const [id, agent] of this.agents) {
       const isOffered = agent.isReachable && !agent.isDraining && agent.offer === undefined;
-      if (isOffered && agent.refusedUntil <= this.clock.monotonicMs()) offers.push(this.offer(id, agent));
+      if (isOffered && agent.filteredUntil <= this.clock.monotonicMs()) offers.push(this.offer(id, agent));
     }
     if (offers.length > 0) void this.scheduler({ kind: "offers", offers });
   }
@@ -303,7 +303,7 @@ export class VirtualCluster {
 
   private status({ task_id }: TaskInfo, agentId: string, state: TaskState): TaskStatus {
     this.updates++;
-    return { task_id, state, agent_id: { value: agentId }, timestamp: this.clock.wallMs() / MS };
+    return { task_id, state, agent_id: { value: agentId }, timestamp: this.clock.wallMs() / SECOND_MS };
   }
 
   private later(action: () => void): void {

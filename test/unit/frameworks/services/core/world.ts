@@ -58,7 +58,7 @@ export class World {
   start(): void {
     const { clock, die } = this.clock.ofProcess();
     let isDead = false;
-    const take: HandleInput = (input) => services.handle(input);
+    const handle: HandleInput = (input) => services.handle(input);
     const services = startServices(
       {
         clock,
@@ -74,7 +74,7 @@ export class World {
               this.clock.after(this.writeMs(), () => void (isDead || resolve()));
             });
           }),
-        send: (action) => this.cluster.send(take, action),
+        send: (action) => this.cluster.send(handle, action),
       },
       [...this.store.values()],
     );
@@ -94,7 +94,7 @@ export class World {
       die();
       services.stop();
     };
-    this.cluster.subscribe(take);
+    this.cluster.subscribe(handle);
   }
 
   /** Like SIGKILL: writes and calls that have not arrived are lost. */

@@ -91,16 +91,16 @@ describe("an update", () => {
     requests.post({ id: "a", ...sleep });
     const first = requests.desired.specs.get("/a");
     const version = first?.definition.version ?? "";
-    const past = {
+    const history = {
       ...noHistory,
-      spec: (id: string, then: string) => (id === "/a" && then === version ? first : undefined),
+      spec: (id: string, requested: string) => (id === "/a" && requested === version ? first : undefined),
     };
     requests.put("/a", { cmd: "sleep 5" });
-    expect(requests.put("/a", { version, cpus: 1 }, {}, past)?.message).toBe("Object is not valid");
-    expect(requests.put("/a", { version: "2000-01-01T00:00:00Z" }, {}, past)).toEqual({
+    expect(requests.put("/a", { version, cpus: 1 }, {}, history)?.message).toBe("Object is not valid");
+    expect(requests.put("/a", { version: "2000-01-01T00:00:00Z" }, {}, history)).toEqual({
       message: "App '/a' does not exist",
     });
-    requests.put("/a", { version }, {}, past);
+    requests.put("/a", { version }, {}, history);
     expect(requests.app("/a")).toMatchObject(sleep);
   });
 

@@ -47,7 +47,7 @@ test("scales, deletes and rolls back an entire group", () => {
     apps: [{ id: "a", ...sleep, instances: 3 }],
     groups: [{ id: "h", apps: [{ id: "b", ...sleep }] }],
   });
-  const then = requests.desired;
+  const earlier = requests.desired;
   requests.putGroup("/g", { scaleBy: 1.5 });
   expect([requests.app("/g/a")?.instances, requests.app("/g/h/b")?.instances]).toEqual([5, 2]);
   requests.apply({ ok: true, value: remove("group", "/g") });
@@ -56,7 +56,7 @@ test("scales, deletes and rolls back an entire group", () => {
   requests.putGroup(
     "/g",
     { version },
-    { ...noHistory, desiredState: (at) => (at === version ? then : undefined) },
+    { ...noHistory, desiredState: (at) => (at === version ? earlier : undefined) },
   );
   expect(requests.app("/g/a")?.instances).toBe(3);
   expect(requests.putGroup("/g", { version, scaleBy: 2 })?.details).toHaveLength(2);
@@ -67,8 +67,8 @@ describe("id conflicts are rejected", () => {
     const requests = new Requests();
     requests.putGroup("/g", {});
     expect(requests.post({ id: "/g", ...sleep })).toBeUndefined();
-    const isTaken = "Groups and Applications may not have the same identifier.";
-    expect(JSON.stringify(requests.post({ id: "/g/a", ...sleep }))).toContain(isTaken);
+    const conflict = "Groups and Applications may not have the same identifier.";
+    expect(JSON.stringify(requests.post({ id: "/g/a", ...sleep }))).toContain(conflict);
   });
 
   test("inside a group, which the error identifies by index", () => {
@@ -105,9 +105,9 @@ test.each([
 ])("rejects a dependency cycle: %s", (_, edges) => {
   const requests = new Requests();
   for (const [id] of edges) requests.post({ id, ...sleep });
-  const answers = edges.map(([id = "", on]) => requests.put(id, { dependencies: [on] }));
-  expect(answers.filter((each) => each === undefined)).toHaveLength(edges.length - 1);
-  expect(JSON.stringify(answers.at(-1))).toContain("Dependency graph has cyclic dependencies.");
+  const errors = edges.map(([id = "", on]) => requests.put(id, { dependencies: [on] }));
+  expect(errors.filter((each) => each === undefined)).toHaveLength(edges.length - 1);
+  expect(JSON.stringify(errors.at(-1))).toContain("Dependency graph has cyclic dependencies.");
 });
 
 test("rejects mutually dependent groups once they contain apps", () => {

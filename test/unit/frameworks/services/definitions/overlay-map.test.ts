@@ -12,26 +12,26 @@ const operation = fc.record({ key, value: fc.option(fc.integer(), { nil: undefin
 
 test("matches a Map under any sequence of writes, including nested overlays", () => {
   fc.assert(
-    fc.property(fc.array(operation), (orders) => {
+    fc.property(fc.array(operation), (operations) => {
       const plain = new Map([
         [1, 1],
         [2, 2],
         [30, 3],
       ]);
-      let changed = new OverlayMap(new Map(plain));
-      for (const { isNew, key, value } of orders) {
-        if (isNew) changed = new OverlayMap(changed);
+      let overlay = new OverlayMap(new Map(plain));
+      for (const { isNew, key, value } of operations) {
+        if (isNew) overlay = new OverlayMap(overlay);
         if (value === undefined) plain.delete(key);
         else plain.set(key, value);
-        if (value === undefined) changed.delete(key);
-        else changed.set(key, value);
-        expect([changed.get(key), changed.has(key), changed.size]).toEqual([
+        if (value === undefined) overlay.delete(key);
+        else overlay.set(key, value);
+        expect([overlay.get(key), overlay.has(key), overlay.size]).toEqual([
           value,
           value !== undefined,
           plain.size,
         ]);
       }
-      expect(new Map(changed)).toEqual(plain);
+      expect(new Map(overlay)).toEqual(plain);
     }),
   );
 });

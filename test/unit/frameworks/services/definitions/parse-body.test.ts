@@ -21,6 +21,6 @@ it.each([
 
 it("handles a very long string, terminated or not", () => {
   expect(parseBody(`{"a": "${"x".repeat(16_000_000)}"}`).ok).toBe(true);
-  const cut = parseBody(`{"a": "${'\\"'.repeat(60_000)}`);
-  expect(cut.ok || cut.error.body.details).toContain("expected close marker for Object");
+  const truncated = parseBody(`{"a": "${'\\"'.repeat(60_000)}`);
+  expect(truncated.ok || truncated.error.body.details).toContain("expected close marker for Object");
 });

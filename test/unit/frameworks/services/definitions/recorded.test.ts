@@ -23,8 +23,8 @@ const KNOWN_DIFFERENCES = ["create, constraints", "invalid: external volume, two
 
 function editOf({ request: { body, method, path } }: Exchange, { settings }: Requests) {
   const [, kind = "", id = ""] = /^\/v2\/(apps|pods|groups)(\/[^?:]+)?(?:\?.*)?$/.exec(path) ?? [];
-  const isPart = /\/(restart|tasks|versions)(\/|$)/.test(id);
-  if (kind === "" || isPart) return undefined;
+  const isSubresource = /\/(restart|tasks|versions)(\/|$)/.test(id);
+  if (kind === "" || isSubresource) return undefined;
   if (method === "DELETE") return id === "" ? undefined : ok(remove(kindOf(kind), id));
   if (method !== "POST" && method !== "PUT") return undefined;
   const json = parseBody(typeof body === "string" ? body : JSON.stringify(body));
@@ -68,13 +68,14 @@ test.each(["02-minimal-app", "03-app-definitions", "04-invalid-apps", "08-health
     for (const exchange of exchangesOf(area)) {
       const edit = editOf(exchange, requests);
       if (edit === undefined) continue;
-      const refused = requests.apply(edit);
+      const rejection = requests.apply(edit);
       const { body, status } = exchange.response;
-      expect([exchange.name, refused === undefined]).toEqual([exchange.name, status < 400]);
-      const isShown = exchange.request.method === "POST" || exchange.request.path.startsWith("/v2/pods");
-      const isTold = status >= 400 || (isShown && exchange.request.method !== "DELETE");
-      if (!isTold || KNOWN_DIFFERENCES.includes(exchange.name)) continue;
-      expect(comparable(refused ?? renderResult(requests, edit)), exchange.name).toEqual(comparable(body));
+      expect([exchange.name, rejection === undefined]).toEqual([exchange.name, status < 400]);
+      const returnsDefinition =
+        exchange.request.method === "POST" || exchange.request.path.startsWith("/v2/pods");
+      const hasComparableBody = status >= 400 || (returnsDefinition && exchange.request.method !== "DELETE");
+      if (!hasComparableBody || KNOWN_DIFFERENCES.includes(exchange.name)) continue;
+      expect(comparable(rejection ?? renderResult(requests, edit)), exchange.name).toEqual(comparable(body));
       compared++;
     }
     expect(compared).toBeGreaterThan(0);

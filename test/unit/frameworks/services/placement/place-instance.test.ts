@@ -89,8 +89,8 @@ test("does not use resources reserved for other instances", () => {
     { key: "marathon_framework_id", value: "f" },
     { key: "marathon_task_id", value: "other" },
   ];
-  const theirs = { reservations: [{ type: "DYNAMIC", role: "prod", labels: { labels } }] } as const;
-  const parts = [scalar("cpus", 1, theirs), scalar("mem", 64)];
+  const reservedForOther = { reservations: [{ type: "DYNAMIC", role: "prod", labels: { labels } }] } as const;
+  const parts = [scalar("cpus", 1, reservedForOther), scalar("mem", 64)];
   expect(place(app({ role: "prod" }), offered(parts, toProd))).toMatchObject({ reason: "InsufficientCpus" });
 });
 

@@ -70,11 +70,11 @@ test.each(cases)("%s", (_, spec, hostPorts, variables) => {
   const placement = placed(spec, offer, { random: () => 0.5 });
   expect(placement.tasks._app?.hostPorts).toEqual(hostPorts);
   const [task] = tasksOf(placement);
-  const told = Object.entries(task === undefined ? {} : variablesOf(task)).filter(([name]) =>
+  const portVariables = Object.entries(task === undefined ? {} : variablesOf(task)).filter(([name]) =>
     name.startsWith("PORT"),
   );
-  expect(Object.fromEntries(told)).toMatchObject(variables);
-  if (hostPorts.length === 0) expect(told).toEqual([]);
+  expect(Object.fromEntries(portVariables)).toMatchObject(variables);
+  if (hostPorts.length === 0) expect(portVariables).toEqual([]);
   const taken = (task?.resources ?? []).flatMap(({ ranges }) => ranges?.range ?? []);
   const counted = taken.flatMap(({ begin, end }) =>
     Array.from({ length: end - begin + 1 }, (_each, at) => begin + at),

@@ -117,8 +117,12 @@ export function request(spec: RunSpec, overrides: Partial<PlacementRequest> = {}
   };
 }
 
-export function place(spec: RunSpec, rest = offered(), overrides: Partial<PlacementRequest> = {}): Placement {
-  return newPlacement()(rest, request(spec, overrides));
+export function place(
+  spec: RunSpec,
+  offer = offered(),
+  overrides: Partial<PlacementRequest> = {},
+): Placement {
+  return newPlacement()(offer, request(spec, overrides));
 }
 
 /** @throws if the offer is rejected */

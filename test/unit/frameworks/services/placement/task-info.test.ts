@@ -122,8 +122,8 @@ const cases: readonly Case[] = [
   ],
 ];
 
-test.each(cases)("%s", (_, more, task) => {
-  expect(taskOf(app(more))).toMatchObject(task);
+test.each(cases)("%s", (_, overrides, task) => {
+  expect(taskOf(app(overrides))).toMatchObject(task);
 });
 
 test("a plain command has no container", () => {
@@ -180,7 +180,7 @@ const times = {
 };
 const checkTimes = { delay_seconds: 1, interval_seconds: 2, timeout_seconds: 3 };
 const healthTimes = { ...checkTimes, grace_period_seconds: 4, consecutive_failures: 5 };
-const two = { portDefinitions: [{}, {}] };
+const twoPorts = { portDefinitions: [{}, {}] };
 
 const checks: readonly (readonly [string, Partial<AppDefinition>, Partial<TaskInfo>])[] = [
   [
@@ -196,12 +196,15 @@ const checks: readonly (readonly [string, Partial<AppDefinition>, Partial<TaskIn
   ],
   [
     "HTTPS on the second port",
-    { ...two, healthChecks: [{ protocol: "MESOS_HTTPS", portIndex: 1, path: "/x", ipProtocol: "IPv6" }] },
+    {
+      ...twoPorts,
+      healthChecks: [{ protocol: "MESOS_HTTPS", portIndex: 1, path: "/x", ipProtocol: "IPv6" }],
+    },
     { health_check: { type: "HTTP", http: { port: 31_001, scheme: "https", path: "/x", protocol: "IPv6" } } },
   ],
   [
     "TCP on a fixed port, with unlimited failures",
-    { ...two, healthChecks: [{ protocol: "MESOS_TCP", port: 99, maxConsecutiveFailures: 0 }] },
+    { ...twoPorts, healthChecks: [{ protocol: "MESOS_TCP", port: 99, maxConsecutiveFailures: 0 }] },
     { health_check: { type: "TCP", tcp: { port: 99 }, consecutive_failures: 4_294_967_295 } },
   ],
   [
@@ -215,7 +218,7 @@ const checks: readonly (readonly [string, Partial<AppDefinition>, Partial<TaskIn
   ],
   [
     "a generic check",
-    { ...two, check: { http: { portIndex: 1, path: "/" }, ...times } },
+    { ...twoPorts, check: { http: { portIndex: 1, path: "/" }, ...times } },
     { check: { type: "HTTP", http: { port: 31_001, path: "/" }, ...checkTimes } },
   ],
   [
@@ -225,8 +228,8 @@ const checks: readonly (readonly [string, Partial<AppDefinition>, Partial<TaskIn
   ],
 ];
 
-test.each(checks)("check: %s", (_, more, { health_check, check }) => {
-  const task = taskOf(app(more));
+test.each(checks)("check: %s", (_, overrides, { health_check, check }) => {
+  const task = taskOf(app(overrides));
   expect(task.health_check).toEqual(health_check);
   expect(task.check).toEqual(check);
 });

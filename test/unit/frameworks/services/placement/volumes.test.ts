@@ -15,9 +15,9 @@ const labels = {
     { key: "marathon_task_id", value: ID },
   ],
 };
-const mine = { reservations: [{ type: "DYNAMIC", role: "db", principal: "p", labels }] } as const;
+const reserved = { reservations: [{ type: "DYNAMIC", role: "db", principal: "p", labels }] } as const;
 const volume = scalar("disk", 100, {
-  ...mine,
+  ...reserved,
   disk: {
     persistence: { id: VOLUME_ID, principal: "p" },
     volume: { container_path: "data", mode: "RW" },
@@ -35,9 +35,9 @@ function withVolume(persistent: object = { size: 100 }) {
 
 test("the first launch reserves all of the instance's resources and creates its volumes", () => {
   const placement = placed(withVolume(), offered(PLAIN, toDb), { principal: "p" });
-  const parts = [scalar("cpus", 0.1, mine), scalar("mem", 32, mine), ports(31_000, 31_000, mine)];
+  const parts = [scalar("cpus", 0.1, reserved), scalar("mem", 32, reserved), ports(31_000, 31_000, reserved)];
   expect(placement.operations).toMatchObject([
-    { type: "RESERVE", reserve: { resources: [...parts, scalar("disk", 100, mine)] } },
+    { type: "RESERVE", reserve: { resources: [...parts, scalar("disk", 100, reserved)] } },
     { type: "CREATE", create: { volumes: [volume] } },
     { type: "LAUNCH", launch: { task_infos: [{ resources: [...parts, volume] }] } },
   ]);
@@ -53,27 +53,32 @@ test("uses the old reservation format if the offer does", () => {
 });
 
 test("relaunches on its volumes, with the same port and more memory", () => {
-  const kept = [scalar("cpus", 0.1, mine), scalar("mem", 16, mine), ports(8_000, 8_000, mine), volume];
+  const existing = [
+    scalar("cpus", 0.1, reserved),
+    scalar("mem", 16, reserved),
+    ports(8_000, 8_000, reserved),
+    volume,
+  ];
   const before = placed(withVolume(), offered(PLAIN, toDb));
-  const again = placed(withVolume(), offered([...PLAIN, ...kept], toDb), {
+  const relaunched = placed(withVolume(), offered([...PLAIN, ...existing], toDb), {
     instance: instance({ condition: "Scheduled", incarnation: 2, place: before.place }),
     principal: "p",
     random: () => 0.5,
   });
-  expect(again.operations).toMatchObject([
-    { type: "RESERVE", reserve: { resources: [scalar("mem", 16, mine)] } },
+  expect(relaunched.operations).toMatchObject([
+    { type: "RESERVE", reserve: { resources: [scalar("mem", 16, reserved)] } },
     { type: "LAUNCH" },
   ]);
-  const [task] = tasksOf(again);
+  const [task] = tasksOf(relaunched);
   expect(task?.task_id.value).toBe(`${ID}._app.2`);
   expect(task?.resources).toEqual([
-    scalar("cpus", 0.1, mine),
-    scalar("mem", 16, mine),
-    scalar("mem", 16, mine),
-    ports(8_000, 8_000, mine),
+    scalar("cpus", 0.1, reserved),
+    scalar("mem", 16, reserved),
+    scalar("mem", 16, reserved),
+    ports(8_000, 8_000, reserved),
     volume,
   ]);
-  expect(again.place.volumes).toEqual(before.place.volumes);
+  expect(relaunched.place.volumes).toEqual(before.place.volumes);
 });
 
 const onPath = { disk: { source: { type: "PATH", path: { root: "/mnt/a" } } } } as const;
@@ -124,15 +129,15 @@ test("a pod's volumes belong to its executor, and its containers mount them from
 
 test("releases only the reservations of removed instances", () => {
   const others = { reservations: [{ type: "DYNAMIC", role: "db" }] } as const;
-  const rest = offered([...PLAIN, scalar("cpus", 1, mine), volume, scalar("cpus", 2, others)]);
-  expect(release(rest, (id) => id === ID)).toEqual({ operations: [], remaining: rest });
-  const given = release(rest, () => false);
-  expect(given.operations).toEqual([
+  const offer = offered([...PLAIN, scalar("cpus", 1, reserved), volume, scalar("cpus", 2, others)]);
+  expect(release(offer, (id) => id === ID)).toEqual({ operations: [], remaining: offer });
+  const released = release(offer, () => false);
+  expect(released.operations).toEqual([
     { type: "DESTROY", destroy: { volumes: [volume] } },
     {
       type: "UNRESERVE",
-      unreserve: { resources: [scalar("cpus", 1, mine), scalar("disk", 100, mine)] },
+      unreserve: { resources: [scalar("cpus", 1, reserved), scalar("disk", 100, reserved)] },
     },
   ]);
-  expect(given.remaining.resources).toEqual([...PLAIN, scalar("cpus", 2, others)]);
+  expect(released.remaining.resources).toEqual([...PLAIN, scalar("cpus", 2, others)]);
 });
