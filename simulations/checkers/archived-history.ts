@@ -2,7 +2,7 @@
 // and nothing is corrupt unless disk faults were injected.
 import type { Disk } from "../../src/kernel/ports.ts";
 import { LogCorruptionError, type LogRecord, readLog } from "../../src/log/index.ts";
-import { IDENTITY_COMPRESSOR } from "../../src/testkit/virtual/echo-compressor.ts";
+import { IDENTITY_COMPRESSOR } from "../../src/testkit/virtual/identity-compressor.ts";
 import type { SimOptions } from "../worlds/cluster/options.ts";
 import { type Check, createCheck } from "./check.ts";
 import type { CommittedLog } from "./raft/committed-log.ts";

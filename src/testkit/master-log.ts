@@ -3,7 +3,7 @@ import { type LogEntry, readLog } from "../log/index.ts";
 import { isInternalEntry } from "../raft/index.ts";
 import { decodeEntry, type Entry } from "../state/codec.ts";
 import { LOG_DIRECTORY, type MasterMachine } from "./machines/master-machine.ts";
-import { IDENTITY_COMPRESSOR } from "./virtual/echo-compressor.ts";
+import { IDENTITY_COMPRESSOR } from "./virtual/identity-compressor.ts";
 
 /** Omits entries that a later leader overwrote. */
 export async function committedEvents({ disk }: MasterMachine): Promise<readonly Entry[]> {

@@ -43,7 +43,7 @@ import { nodeClock } from "../node/clock.ts";
 import { type LagMonitor, startLagMonitor } from "../node/event-loop-lag.ts";
 import { nodeHash } from "../node/hash.ts";
 import { nodeRandom } from "../node/random.ts";
-import { createReadReplica, type ReadReplica } from "../read-replica/read-replica.ts";
+import { createReadReplica, type HostReadReplica } from "../read-replica/read-replica.ts";
 import { type ApiTls, type OpenTls, openApiTls } from "../tls/api-tls.ts";
 import type { TlsPaths } from "../tls/files.ts";
 import { rejectRevokedServers } from "../tls/revoked-servers.ts";
@@ -249,7 +249,7 @@ interface ApiParts {
   readonly tls: OpenTls | null;
   readonly signer: CertificateSigner | null;
   readonly secrets: SecretBox | null;
-  readonly history: ReadReplica;
+  readonly history: HostReadReplica;
   readonly expiries: ExpiryWatch;
 }
 

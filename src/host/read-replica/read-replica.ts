@@ -2,13 +2,7 @@
 // queries. It holds a second copy of the state and applies every entry again, so it runs only while clients use it.
 import { Worker } from "node:worker_threads";
 import { PageReceiver, type TransferredResponse } from "../../api/lists/page-transfer.ts";
-import type {
-  Feed,
-  HistoryResponse,
-  HistoryService,
-  ReadReplica,
-  ListRequest,
-} from "../../api/types.ts";
+import type { Feed, HistoryResponse, HistoryService, ListRequest, ReadReplica } from "../../api/types.ts";
 import type { Chunks } from "../../contract/codec/composer.ts";
 import type { ChangeNotification, HistoryRequest, LoggedEntry } from "../../history/index.ts";
 import type { DeflatedChunk } from "../../http/gzip-chunks.ts";
@@ -71,7 +65,7 @@ const RESTART_BACKOFF_MS = 60_000;
  */
 const POLL_INTERVAL_MS_MAX = 90_000;
 
-export interface ReplicaThread extends ReadReplica, HistoryService {
+export interface HostReadReplica extends ReadReplica, HistoryService {
   /**
    * Calls `listener` at most ten times a second, until the returned function is called.
    * @param onEnd called if the thread exits unexpectedly
@@ -83,7 +77,7 @@ export interface ReplicaThread extends ReadReplica, HistoryService {
 /** Maps each change listener to its exit callback. */
 type Listeners = Map<(notification: ChangeNotification) => void, () => void>;
 
-export function createReadReplica(data: ReplicaThreadData, master: Master, logger: Logger): ReplicaThread {
+export function createReadReplica(data: ReplicaThreadData, master: Master, logger: Logger): HostReadReplica {
   let thread: ReplicaThread | null = null;
   let exitedAt = Number.NEGATIVE_INFINITY;
   let listedAt = Number.NEGATIVE_INFINITY;

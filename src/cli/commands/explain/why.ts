@@ -9,7 +9,7 @@ import {
   findPendingWorkloadByName,
   formatResourceRequest,
   type PendingWorkload,
-} from "../../../host/format/waiters.ts";
+} from "../../../host/format/pending-workloads.ts";
 import { formatWhyReport } from "../../../host/format/why-report.ts";
 import { stateBefore } from "../../../host/log-tools/log-dir.ts";
 import { historyQueryHelpers } from "../../../host/read-replica/query-helpers.ts";

@@ -6,9 +6,9 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import { HEARTBEAT_INTERVAL_MS } from "../../../../src/api/limits.ts";
 import { call, sendRequest, subscribe, subscribeOperator } from "../support/client.ts";
 import { type Fixture, startApi } from "../support/fixture.ts";
-import { createReadReplica, type TestReadReplica } from "../support/list-reader.ts";
 import { OTHER } from "../support/local-master.ts";
 import { ManualClock } from "../support/manual-clock.ts";
+import { createReadReplica, type TestReadReplica } from "../support/read-replica.ts";
 
 const CALLS = ["GET_STATE", "GET_AGENTS", "GET_FRAMEWORKS", "GET_EXECUTORS", "GET_TASKS", "GET_ROLES"];
 const PATHS = ["/state", "/state-summary", "/slaves", "/frameworks", "/tasks", "/roles"];

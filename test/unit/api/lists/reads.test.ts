@@ -10,9 +10,9 @@ import { err, ok } from "../../../../src/kernel/result.ts";
 import { call, sendRequest, subscribe, subscribeOperator } from "../support/client.ts";
 import { FakeAgent } from "../support/fake-agent.ts";
 import { type Fixture, startApi } from "../support/fixture.ts";
-import { createReadReplica, type TestReadReplica } from "../support/list-reader.ts";
 import { OTHER } from "../support/local-master.ts";
 import { ManualClock } from "../support/manual-clock.ts";
+import { createReadReplica, type TestReadReplica } from "../support/read-replica.ts";
 
 const PATHS = [
   "/state",

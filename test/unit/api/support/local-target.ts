@@ -16,9 +16,9 @@ import { silentLogger } from "../../../../src/kernel/ports.ts";
 import { randomUuid, seededRandom } from "../../../../src/kernel/random.ts";
 import { registeredAgent, type Target } from "../../../conformance/recorded/target.ts";
 import { FakeAgent } from "./fake-agent.ts";
-import { createReadReplica } from "./list-reader.ts";
 import { LocalMaster } from "./local-master.ts";
 import { ManualClock } from "./manual-clock.ts";
+import { createReadReplica } from "./read-replica.ts";
 
 /** The interval at which the manual clock advances, and its speed relative to real time. */
 const TICK_MS = 10;
