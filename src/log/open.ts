@@ -143,8 +143,7 @@ async function chooseRepair(
   const readSnapshot = async (): Promise<SnapshotReader | undefined> =>
     path === undefined ? undefined : SnapshotReader.open(disk, path);
   const { entries } = scanned.recovered;
-  const choice =
-    typeof repair === "string" ? repair : await repair({ corruption: corruption, entries, readSnapshot });
+  const choice = typeof repair === "string" ? repair : await repair({ corruption, entries, readSnapshot });
   if (choice === "refuse") throw corruption;
   return choice;
 }

@@ -44,7 +44,7 @@ export async function runProgram(
     const [code, signal] = (await once(child, "close")) as [number | null, NodeJS.Signals | null];
     const exitDescription =
       signal === null ? `exit code ${code}` : `killed by ${signal} (the timeout is ${PLUGIN_MS_MAX} ms)`;
-    return { ...output, succeeded: code === 0, exitDescription: exitDescription };
+    return { ...output, succeeded: code === 0, exitDescription };
   } catch (error) {
     if (hasCode(error, "ENOENT")) throw new Error(`the program "${program}" was not found on the agent`);
     throw error;

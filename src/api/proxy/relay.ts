@@ -50,7 +50,7 @@ export function sendUpstream(
 ): Promise<IncomingMessage | Reply> {
   return new Promise((resolve) => {
     const length = body === "" ? {} : { "content-length": Buffer.byteLength(body) };
-    const options = { method, headers: { ...headers, ...length }, agent: false, signal: signal } as const;
+    const options = { method, headers: { ...headers, ...length }, agent: false, signal } as const;
     const outgoing = requestCluster(`http://${address}${path}`, options, undefined, trust);
     const timer = setTimeout(() => outgoing.destroy(new Error("timed out")), UPSTREAM_TIMEOUT_MS);
     outgoing.once("response", (upstreamResponse) => {

@@ -275,7 +275,7 @@ function buildApi(config: MasterConfig, parts: ApiParts): Api {
   const gate = createAccessGate({
     authenticator: createMasterAuthenticator(access, master, signIn, config.logger),
     acls: access.acls,
-    requiresAuthentication: requiresAuthentication,
+    requiresAuthentication,
   });
   const isRateLimited = config.access?.paths.rateLimits !== undefined;
   return createApi({

@@ -91,7 +91,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
   const services = servicesFramework({
     store,
     scheduler: { ...scheduler, regionAware: true },
-    logger: logger,
+    logger,
     secrets,
     place: newPlacement(),
     probeTask: createProber(),
@@ -100,7 +100,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
   const runtime = new FrameworkRuntime(services, {
     clock: nodeClock,
     random: nodeRandom(),
-    logger: logger,
+    logger,
     address,
     newId: randomUUID,
     probe: (other) => probe(other, tls === null ? null : caOnly(trust)),

@@ -151,7 +151,7 @@ function toDebugLog(historyReader: HistoryReader, pause: () => Promise<void>): D
     first,
     last,
     matchTaskName: historyQueryHelpers.matchTaskName,
-    segmentAt: segmentAt,
+    segmentAt,
     pause,
     async readState(index, read) {
       if (index <= first && first < last) return read((await segmentAt(first + 1)).start());

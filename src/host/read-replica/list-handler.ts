@@ -87,7 +87,7 @@ export class ListHandler {
       return;
     }
     const batch: RequestBatch = {
-      request: request,
+      request,
       wantsCompressed: request.wantsCompressed,
       callbacks: new Map([[id, onStart]]),
     };
@@ -138,7 +138,7 @@ export class ListHandler {
     if (cached?.index === index) return cached.chunks;
     const chunks = (await this.#lists.query(query))?.value;
     if (chunks === undefined) throw new Error("the list build was abandoned");
-    if (series !== null) this.#fullResponses.set(series, { index, chunks: chunks });
+    if (series !== null) this.#fullResponses.set(series, { index, chunks });
     return chunks;
   }
 

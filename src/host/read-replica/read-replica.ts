@@ -182,7 +182,7 @@ class ReplicaThread {
     signal?.addEventListener("abort", () => this.#post({ kind: "cancel", id }));
     return new Promise((resolve) => {
       this.#waiting.set(id, resolve);
-      this.#post({ kind: "query", id, query: query });
+      this.#post({ kind: "query", id, query });
     });
   }
 
@@ -201,7 +201,7 @@ class ReplicaThread {
     feed?.signal.addEventListener("abort", () => this.#unsubscribe(id));
     return await new Promise((resolve) => {
       this.#listsWaiting.set(id, resolve);
-      this.#post({ kind: "list", id, request: request, subscribe: feed !== undefined });
+      this.#post({ kind: "list", id, request, subscribe: feed !== undefined });
     });
   }
 

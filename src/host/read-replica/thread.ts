@@ -201,8 +201,7 @@ setInterval(() => void (isFollowed && postChanges()), NOTIFY_MS);
 async function postChanges(): Promise<void> {
   await catchUp();
   const changes = changeTracker.take(performance.now());
-  if (changes.touched.length > 0)
-    port.postMessage({ kind: "changes", changes: changes } satisfies FromThread);
+  if (changes.touched.length > 0) port.postMessage({ kind: "changes", changes } satisfies FromThread);
 }
 
 /** Reads the state after entry `index`. The entry is committed, but may not be on this master's disk yet. */

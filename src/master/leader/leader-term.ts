@@ -129,7 +129,7 @@ export class LeaderTerm {
       bytesInFlightMax: (master.tuning?.raft?.uncommittedBytesMax ?? UNCOMMITTED_BYTES_MAX) / 2,
       context: (now, wall) => this.context(now, wall),
       decide: (state, command, context) => this.decide(state, command, context),
-      acceptsProposals: acceptsProposals,
+      acceptsProposals,
       propose,
       onProposed: (_index, events) => this.onProposed(events),
       deliver,

@@ -40,7 +40,7 @@ function bestTransferTarget(state: RaftState, leader: Leader): MemberId | null {
     if (!isVoter(state.membership, member) || repairTarget !== null) continue;
     const better =
       best === null || match > best.match || (match === best.match && lastContact > best.lastContact);
-    if (better) best = { member, match, lastContact: lastContact };
+    if (better) best = { member, match, lastContact };
   }
   return best?.member ?? null;
 }

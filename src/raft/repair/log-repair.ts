@@ -70,7 +70,7 @@ export function isAmnesiac(state: RaftState): boolean {
 export function restartRepair(state: RaftState): void {
   if (state.healing === null) return;
   const { kind, nonce, flagRequired } = state.healing;
-  state.healing = { ...newRepairState(kind, nonce), flagRequired: flagRequired };
+  state.healing = { ...newRepairState(kind, nonce), flagRequired };
 }
 
 /** Sends a repair request on the first message from the leader. Each heartbeat repeats it until the leader responds. */

@@ -95,7 +95,7 @@ test.each([
   [null, {}, "An anonymous client is not authorized for run_tasks: "],
 ])("a 403 response names the principal %j and the object %j", (principal, object, message) => {
   const denial = findDenial({ permissive: false, rules: new Map() }, principal, [
-    { permission: "run_tasks", object: object },
+    { permission: "run_tasks", object },
   ]);
   expect(denial).toEqual({ status: 403, text: expect.stringContaining(message) });
 });

@@ -36,7 +36,7 @@ function filtered(response: unknown): unknown {
     if (permission === "view_roles" || permission === "get_quotas") return role === "eng";
     return path === undefined ? user === "kim" || principal === "web" : path !== "/bank";
   };
-  return filterResponse({ canView: canView, framework: (id) => owners[id] }, response);
+  return filterResponse({ canView, framework: (id) => owners[id] }, response);
 }
 
 const instanceId = (name: string): string => `${name}.instance-0a1b2c3d-0000-4000-8000-0123456789ab`;

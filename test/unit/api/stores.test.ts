@@ -42,9 +42,9 @@ function startSecured(): Promise<Fixture> {
   };
   const requiresAuthentication = { readonly: false, readwrite: true, frameworks: true, agents: true };
   const gate = createAccessGate({
-    authenticator: authenticator,
+    authenticator,
     acls: () => acls.value,
-    requiresAuthentication: requiresAuthentication,
+    requiresAuthentication,
   });
   return start({ gate, secrets: SECRETS });
 }

@@ -22,11 +22,11 @@ function harness(waitForLogReset = (): Promise<void> => Promise.resolve(), sendi
     storage,
     chunkBytes: 4,
     sending: () => sending.map(asIndex),
-    waitForLogReset: waitForLogReset,
+    waitForLogReset,
     feed: (input) => fed.push(input),
     onFailure: (error) => failures.push(error),
   });
-  return { clock, storage, fed, failures, queue: queue };
+  return { clock, storage, fed, failures, queue };
 }
 
 function metaAt(index: number): SnapshotMeta {

@@ -148,7 +148,7 @@ export async function parseEventFilter(session: DebugSession, text: string): Pro
     const line = describeEvent(event);
     return `${line}\n${session.names.substitute(line)}`;
   };
-  return terms.length === 0 ? null : { about: idSets, substrings: rest, formatEvent: formatEvent };
+  return terms.length === 0 ? null : { about: idSets, substrings: rest, formatEvent };
 }
 
 /** Splits at whitespace, except inside quotes. */

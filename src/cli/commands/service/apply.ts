@@ -56,7 +56,7 @@ export async function applyItems(items: readonly DefinitionItem[], flags: ApplyF
   if (items.some(({ place }) => place === "--name")) reportDropped(preview);
   for (const deployed of deployments) await followDeployment(client, deployed, flags);
   await reportRetainedVolumes(client, deleted);
-  if (flags.json === true) printJson({ ...preview, deployments: deployments });
+  if (flags.json === true) printJson({ ...preview, deployments });
   else if (flags.detach === true) print(deployments.map(({ deploymentId }) => deploymentId));
   else print(resultLines(preview));
 }

@@ -164,7 +164,7 @@ export function consumeResources(
       usedCopies = add(usedCopies, [each]);
     }
   }
-  Object.assign(launch, { remaining: remaining, heldCopies, usedCopies });
+  Object.assign(launch, { remaining, heldCopies, usedCopies });
   return null;
 }
 

@@ -52,7 +52,7 @@ export function fill(agents: readonly Quantities[], users: readonly User[]): Fil
   const offers: OfferRecord[] = [];
   for (;;) {
     const [offer] = allocate(state, at(0), { offersMax: 1, minimum: [] });
-    if (offer === undefined) return { tasks, offers: offers, state };
+    if (offer === undefined) return { tasks, offers, state };
     const user = Number(offer.role.slice(1));
     const before = [...tasks];
     const accepted = respondToOffer(state, offer, needs[user] ?? []);

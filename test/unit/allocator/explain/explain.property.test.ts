@@ -68,7 +68,7 @@ function optionsOf({ requirements, minimum, whitelist }: World): AllocateOptions
     zone: null,
     attributes: [{ name: "rack", text: rackOf(agentId) }],
   });
-  return { minimum, whitelist, requirements: { requirementsOf, propertiesOf: propertiesOf } };
+  return { minimum, whitelist, requirements: { requirementsOf, propertiesOf } };
 }
 
 function verdictOn(world: World, id: FrameworkId, agentId: AgentId): AgentVerdict["verdict"] {
@@ -274,7 +274,7 @@ it("reports exactly the obstacles that prevent an offer", () => {
         state,
         model,
         now: time.now,
-        requirements: requirements,
+        requirements,
         minimum: COMMON_MINIMUM,
         whitelist,
       };

@@ -100,7 +100,7 @@ describe("an agent", () => {
     const state = cluster([small], ["*"]);
     setAgentRemote(state, agent(0), true);
     const propertiesOf = () => ({ hostname: "h", region: "us", zone: "us-1", attributes: [] });
-    const options = { requirements: { requirementsOf: () => null, propertiesOf: propertiesOf } };
+    const options = { requirements: { requirementsOf: () => null, propertiesOf } };
     const verdict = () => explain(state, at(0), framework(1), [], options).agents[0]?.verdict;
     const own = [{ role: "*", reason: { kind: "remote-region", region: "us" } }];
     expect(verdict()).toEqual({ kind: "closed", reason: { kind: "nobody-competes" }, own });

@@ -36,9 +36,9 @@ async function startSecured(acls: object = {}, readwrite = true, readonly = true
   const requiresAuthentication = { readonly, readwrite, frameworks: false, agents: false };
   const fixture = await startApi({}, undefined, {
     gate: createAccessGate({
-      authenticator: authenticator,
+      authenticator,
       acls: () => rules.value,
-      requiresAuthentication: requiresAuthentication,
+      requiresAuthentication,
     }),
   });
   lateBound.master = fixture.master;

@@ -45,7 +45,7 @@ test("does not cache errors", async () => {
 test("aborts a query when its last waiting client disconnects", () => {
   const signals: (AbortSignal | undefined)[] = [];
   const query = (_query: unknown, signal?: AbortSignal) => new Promise<never>(() => signals.push(signal));
-  const cache = new ResponseCache({ asOf: () => 7, follow: () => () => undefined, query: query });
+  const cache = new ResponseCache({ asOf: () => 7, follow: () => () => undefined, query });
   const clients = [new AbortController(), new AbortController()];
   for (const { signal } of clients) void cache.get(ROLES, "7", signal);
   const isAborted = () => signals.map((signal) => signal?.aborted);

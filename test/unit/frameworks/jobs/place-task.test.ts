@@ -44,10 +44,7 @@ function taskOf(run: Partial<RunSpec>, scheduledAt?: number): TaskInfo | undefin
 it("uses the role's reserved resources first", () => {
   const reserved = { ...scalar("cpus", 0.4), reservations: [{ type: "STATIC", role: "eng" }] } as const;
   const resources = [...(offer.resources ?? []), reserved];
-  const placement = place(
-    { offer, resources: resources },
-    { ...request, work: job("a", { run: { role: "eng" } }).run },
-  );
+  const placement = place({ offer, resources }, { ...request, work: job("a", { run: { role: "eng" } }).run });
   const task = placement.kind === "placed" ? placement.operations[0]?.launch?.task_infos?.[0] : undefined;
   expect(task?.resources).toEqual([reserved, scalar("cpus", 0.6), scalar("mem", 32)]);
 });

@@ -28,7 +28,7 @@ function listRequest(kind: "state" | "summary", filter: ListRequest["filter"] = 
     query: { kind },
     asOf: asIndex(0),
     self: OWN,
-    filter: filter,
+    filter,
     leader: null,
     wantsCompressed: false,
   };

@@ -97,7 +97,7 @@ function harness() {
     }
   }
 
-  return { clock, network, warnings, errors, startPeer: startPeer, kill, sendHeartbeats };
+  return { clock, network, warnings, errors, startPeer, kill, sendHeartbeats };
 }
 
 function addresses(numbers: readonly number[]) {

@@ -170,9 +170,7 @@ describe("reconciliation of operations", () => {
       operationId: "x",
       agentId: on,
     }));
-    const events = frameworkEvents(
-      cluster.do({ kind: "reconcile-operations", frameworkId, operations: operations }),
-    );
+    const events = frameworkEvents(cluster.do({ kind: "reconcile-operations", frameworkId, operations }));
     expect(events.map((event) => ("state" in event ? event.state : event.kind))).toEqual([
       "OPERATION_UNKNOWN",
       "OPERATION_UNKNOWN",

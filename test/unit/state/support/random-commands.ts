@@ -489,7 +489,7 @@ function updateFramework(cluster: Cluster, a: number, b: number): void {
   const { minimums: _before, ...spec } = frameworkSpec({ ...framework.spec, roles });
   const minimum = [{ cpus: 2_000 }];
   const predicate: Predicate = b % 8 === 0 ? { kind: "not-exists" } : { kind: "text-matches", regex: "ho.t" };
-  const constraints: RoleConstraints = [[{ selector: { kind: "hostname" }, predicate: predicate }]];
+  const constraints: RoleConstraints = [[{ selector: { kind: "hostname" }, predicate }]];
   cluster.do({
     kind: "update-framework",
     frameworkId: framework.id,

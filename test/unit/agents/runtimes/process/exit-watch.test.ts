@@ -33,7 +33,7 @@ function startWatch(hasShim: WatchedTask["hasShim"]): void {
     return state;
   };
   const onError = (error: unknown) => expect.unreachable(String(error));
-  watch = watchExit({ dir, inspect: inspect, hasShim, onError }, clock);
+  watch = watchExit({ dir, inspect, hasShim, onError }, clock);
 }
 
 test("does not poll a task whose exit will be reported", async () => {

@@ -56,7 +56,7 @@ test("writes a task's output to its own files and does not follow symlinks", asy
   await symlink(join(sandbox, "other"), join(sandbox, "stdout"));
   const shimLauncher = new ShimLauncher({ setsid: "setsid", clock: nodeClock, onExit: () => undefined });
   const start = { id: asId<ContainerId>("c1"), script: "true", sandbox, owner: undefined };
-  const context = { clock: nodeClock, spawnThrottle: new SpawnThrottle(), shimLauncher: shimLauncher };
+  const context = { clock: nodeClock, spawnThrottle: new SpawnThrottle(), shimLauncher };
   await expect(startShim(start, context)).rejects.toThrow(`cannot write ${sandbox}/stdout`);
   expect(await readdir(sandbox)).toEqual(["stdout"]);
   await rm(sandbox, { recursive: true });
