@@ -2,7 +2,7 @@
 import { InvalidArgumentError } from "commander";
 import { parseDomain } from "../../host/config/domain.ts";
 import { LOG_LEVELS } from "../../host/logging/levels.ts";
-import { DEFAULT_PORTS, formatAddress, parseAddress, parseHost as readHost } from "../../kernel/address.ts";
+import { DEFAULT_PORTS, formatAddress, parseAddress, parseHost } from "../../kernel/address.ts";
 import type { Setting } from "./settings.ts";
 import { validated, wholeNumber } from "./settings.ts";
 
@@ -17,8 +17,8 @@ export function parseApiAddress(text: string): string {
 }
 
 /** A hostname or IP address without a port. @throws InvalidArgumentError */
-export function parseHost(text: string): string {
-  const host = readHost(text);
+export function parseHostFlag(text: string): string {
+  const host = parseHost(text);
   if (host.ok) return host.value;
   throw new InvalidArgumentError(`${host.error}.`);
 }

@@ -1,9 +1,9 @@
 // Loads the credentials, JWT key, ACL and rate limit files, and reloads them when they change.
 import { createHash } from "node:crypto";
 import { stat } from "node:fs/promises";
-import { type Acls, parseAcls as readAcls } from "../../access/acls.ts";
+import { type Acls, parseAcls } from "../../access/acls.ts";
 import { type Credentials, parseCredentialLines, parseCredentialsJson } from "../../access/credentials.ts";
-import { type RateLimits, parseRateLimits as readRateLimits } from "../../access/rate-limits.ts";
+import { parseRateLimits, type RateLimits } from "../../access/rate-limits.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import type { Result } from "../../kernel/result.ts";
 import { parseLenientJson } from "../config/lenient-json.ts";
@@ -67,8 +67,8 @@ export async function watchAccessFiles(paths: AccessPaths, logger: Logger): Prom
       if (path !== undefined) await warnIfWorldReadable(path, logger);
     const credentials = await watch(paths.credentials, parseCredentials);
     const jwtKey = await watch(paths.jwtKey, readKey);
-    const acls = await watchOrRead(paths.acls, parseAcls, "--acls");
-    const rateLimits = await watchOrRead(paths.rateLimits, parseRateLimits, "--rate-limits");
+    const acls = await watchOrRead(paths.acls, parseAclFile, "--acls");
+    const rateLimits = await watchOrRead(paths.rateLimits, parseRateLimitFile, "--rate-limits");
     return { credentials: () => credentials() ?? NO_CREDENTIALS, jwtKey, acls, rateLimits, stop };
   } catch (error) {
     stop();
@@ -89,12 +89,12 @@ async function parseCredentials(text: string, file: string): Promise<Credentials
   );
 }
 
-async function parseAcls(text: string, file: string): Promise<Acls> {
-  return unwrap(readAcls(await parseLenientJson(text, file)), file);
+async function parseAclFile(text: string, file: string): Promise<Acls> {
+  return unwrap(parseAcls(await parseLenientJson(text, file)), file);
 }
 
-async function parseRateLimits(text: string, file: string): Promise<RateLimits> {
-  return unwrap(readRateLimits(await parseLenientJson(text, file)), file);
+async function parseRateLimitFile(text: string, file: string): Promise<RateLimits> {
+  return unwrap(parseRateLimits(await parseLenientJson(text, file)), file);
 }
 
 function readKey(text: string, file: string): JwtKey {

@@ -38,7 +38,7 @@ import { EXIT } from "../exit-codes.ts";
 import { lockDir, warnIfNoFlock } from "../lock/dir-lock.ts";
 import type { LoggingOptions } from "../logging/pino-logger.ts";
 import { resolveHostIp } from "../net/host-ip.ts";
-import { parseAddress } from "../net/tcp-network.ts";
+import { parseAddressOrThrow } from "../net/tcp-network.ts";
 import { nodeClock } from "../node/clock.ts";
 import { type LagMonitor, startLagMonitor } from "../node/event-loop-lag.ts";
 import { nodeHash } from "../node/hash.ts";
@@ -113,7 +113,7 @@ export async function runMaster(config: MasterConfig): Promise<RunningMaster> {
     throw new Error(`--id ${config.self} is not among the members: give it with --member`);
   const access = await openMasterAccess(config.access ?? NO_AUTHENTICATION, config.logger);
   const whitelist = await watchWhitelist(config.whitelistPath ?? null, config.logger);
-  const ip = resolveHostIp(parseAddress(own.apiAddress).host);
+  const ip = resolveHostIp(parseAddressOrThrow(own.apiAddress).host);
   const tls = await openApiTls(config.apiTls, config.logger);
   const signer = await openCertificateSigner(config, tls, () => master);
   const secrets = config.storeKey == null ? null : await openStoreKey(config.storeKey);
@@ -126,7 +126,7 @@ export async function runMaster(config: MasterConfig): Promise<RunningMaster> {
     throw error;
   });
   const master = buildMaster(config, own, policySource(config.policy, whitelist), member);
-  const { host, port } = parseAddress(own.apiAddress);
+  const { host, port } = parseAddressOrThrow(own.apiAddress);
   const lagMonitor = startLagMonitor();
   const address = { host, port, ...(await ip) };
   const { dataDirectory, logging, logger } = config;
@@ -237,7 +237,7 @@ async function openCertificateSigner(
   const hosts = () =>
     master()
       .members()
-      .flatMap(({ apiAddress }) => (apiAddress ? [parseAddress(apiAddress).host] : []));
+      .flatMap(({ apiAddress }) => (apiAddress ? [parseAddressOrThrow(apiAddress).host] : []));
   return await openSigner(signingKey, tls.files, hosts);
 }
 

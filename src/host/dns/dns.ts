@@ -10,7 +10,7 @@ import { errorStack } from "../../kernel/errors.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import type { Master } from "../../master/types.ts";
 import type { LoggingOptions } from "../logging/pino-logger.ts";
-import { parseAddress } from "../net/tcp-network.ts";
+import { parseAddressOrThrow } from "../net/tcp-network.ts";
 import { startDnsFeed } from "./feed.ts";
 
 /** Plain data, because it is cloned into the thread. */
@@ -118,7 +118,7 @@ export async function addressesToListenOn(host: string): Promise<readonly string
 export function dnsContact({ domain, port }: DnsConfig, master: Master, ownHost: string): DnsContact {
   const hosts = master
     .members()
-    .flatMap(({ apiAddress }) => (apiAddress === "" ? [] : [parseAddress(apiAddress).host]));
+    .flatMap(({ apiAddress }) => (apiAddress === "" ? [] : [parseAddressOrThrow(apiAddress).host]));
   const servers = [...new Set([ownHost, ...hosts])].map((host) => formatAddress({ host, port }));
   return { domain, servers };
 }

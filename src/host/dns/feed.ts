@@ -7,7 +7,7 @@ import type { AgentId, FrameworkId, TaskId } from "../../kernel/ids.ts";
 import type { Master } from "../../master/types.ts";
 import type { Event } from "../../state/events.ts";
 import type { ClusterState, Framework, Task, TaskStatus } from "../../state/model.ts";
-import { parseAddress } from "../net/tcp-network.ts";
+import { parseAddressOrThrow } from "../net/tcp-network.ts";
 import { HealthFeed } from "./health-feed.ts";
 
 /** How long changes are batched. Milliseconds. */
@@ -123,7 +123,7 @@ class Feed {
     return this.#master
       .members()
       .filter(({ apiAddress }) => apiAddress !== "")
-      .map(({ id, apiAddress }) => ({ ...parseAddress(apiAddress), isLeader: id === leader }));
+      .map(({ id, apiAddress }) => ({ ...parseAddressOrThrow(apiAddress), isLeader: id === leader }));
   }
 }
 

@@ -6,7 +6,7 @@ import { readTlsFiles, requireAllTlsPaths, type TlsPaths } from "../tls/files.ts
 import { watchTlsFiles } from "../tls/live-files.ts";
 import { createTlsNetwork } from "../tls/network.ts";
 import { isLoopback } from "./host-ip.ts";
-import { parseAddress, tcpNetwork } from "./tcp-network.ts";
+import { parseAddressOrThrow, tcpNetwork } from "./tcp-network.ts";
 
 export interface RaftNetworkConfig {
   readonly self: string;
@@ -26,7 +26,7 @@ export interface RaftNetwork {
 
 /** @throws Error if the settings conflict or would expose the port without authentication */
 export async function raftNetwork(config: RaftNetworkConfig): Promise<RaftNetwork> {
-  const { host, port } = parseAddress(config.raftAddress);
+  const { host, port } = parseAddressOrThrow(config.raftAddress);
   const listenAddress = formatAddress({ host: config.listenHost, port });
   const paths = requireAllTlsPaths(config.tls, "raft");
   if (paths !== null) {

@@ -2,7 +2,7 @@
 // frame, or a peer that stops reading, closes the connection.
 import { createConnection, createServer, type Server, type Socket } from "node:net";
 import { createFrameReader, encodeFrame, frameLength } from "../../api/agents/frames.ts";
-import { type Address, formatAddress, parseAddress as readAddress } from "../../kernel/address.ts";
+import { type Address, formatAddress, parseAddress } from "../../kernel/address.ts";
 import type { Connection, ConnectionHandler, Listener, Network } from "../../kernel/ports.ts";
 
 /** Frames up to this size are copied into one buffer with their length, because one write is faster than two. Bytes. */
@@ -19,7 +19,7 @@ export const SOCKETS_MAX = 512;
 
 export const tcpNetwork: Network = {
   dial(address, handler) {
-    const target = readAddress(address, null);
+    const target = parseAddress(address, null);
     if (!target.ok) return failedDial(handler, target.error);
     return dialedConnection(createConnection(target.value), "connect", handler);
   },
@@ -86,7 +86,7 @@ export function acceptSocket(
  * Rejects if it cannot listen. Later errors, such as running out of file descriptors, affect only single connections.
  */
 export function listenOn(server: Server, address: string): Promise<Listener> {
-  const { host, port } = parseAddress(address);
+  const { host, port } = parseAddressOrThrow(address);
   const sockets = new Set<Socket>();
   server.maxConnections = SOCKETS_MAX;
   server.on("connection", (socket: Socket) => {
@@ -161,8 +161,8 @@ function writeFrame(socket: Socket, frame: Uint8Array): void {
 }
 
 /** @throws Error unless the text is `host:port` */
-export function parseAddress(text: string): Address {
-  const address = readAddress(text, null);
+export function parseAddressOrThrow(text: string): Address {
+  const address = parseAddress(text, null);
   if (!address.ok) throw new Error(address.error);
   return address.value;
 }

@@ -1,12 +1,12 @@
 // Applies framework events: subscribed, suppressed, disconnected, removed.
 import {
   addFramework,
-  startWaitTimers as beginWaitingIn,
   clearFilters,
   type FrameworkSettings,
   removeFramework,
   revive,
   setFrameworkActive,
+  startWaitTimers,
   suppress,
   updateFramework,
 } from "../../allocator/index.ts";
@@ -33,7 +33,7 @@ export function frameworkSubscribed(state: ClusterState, event: FrameworkSubscri
   const known = state.frameworks.get(event.frameworkId);
   if (known === undefined) addNewFramework(state, event, wall);
   else resubscribe(state, known, event, wall);
-  startWaitTimers(state, event.frameworkId);
+  startOptimisticTimers(state, event.frameworkId);
 }
 
 /** Retains filters, except in the roles that the framework left. */
@@ -43,7 +43,7 @@ export function frameworkUpdated(state: ClusterState, event: FrameworkUpdated): 
   framework.suppressedRoles = [...event.suppressedRoles];
   setOfferConstraints(framework, event.offerConstraints);
   updateFramework(state.allocator, framework.id, allocatorSettingsOf(state, event));
-  startWaitTimers(state, framework.id);
+  startOptimisticTimers(state, framework.id);
 }
 
 export function frameworkDisconnected(
@@ -117,12 +117,12 @@ export function frameworkRevived(state: ClusterState, event: EventOf<"FrameworkR
   for (const role of event.roles) clearFilters(state.allocator, framework.id, role);
   revive(state.allocator, framework.id, event.roles);
   clearInverseOfferFilters(state, framework.id);
-  startWaitTimers(state, framework.id);
+  startOptimisticTimers(state, framework.id);
 }
 
 /** Starts the wait timers of the framework's clients that now want offers. */
-function startWaitTimers(state: ClusterState, frameworkId: FrameworkId): void {
-  if (state.policy.optimisticAfterMs !== null) beginWaitingIn(state.allocator, frameworkId, state.time);
+function startOptimisticTimers(state: ClusterState, frameworkId: FrameworkId): void {
+  if (state.policy.optimisticAfterMs !== null) startWaitTimers(state.allocator, frameworkId, state.time);
 }
 
 function addNewFramework(state: ClusterState, event: FrameworkSubscribed, wall: WallMillis): void {

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect } from "node:tls";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { parseAddress } from "../../../src/host/net/tcp-network.ts";
+import { parseAddressOrThrow } from "../../../src/host/net/tcp-network.ts";
 import { readTlsFiles, type TlsPaths } from "../../../src/host/tls/files.ts";
 import { createTlsNetwork } from "../../../src/host/tls/network.ts";
 import { asId, type MemberId } from "../../../src/kernel/ids.ts";
@@ -112,13 +112,13 @@ interface RawConnection {
 }
 
 function plain(address: string): RawConnection {
-  const socket = createConnection(parseAddress(address));
+  const socket = createConnection(parseAddressOrThrow(address));
   return { socket, over: closed(socket) };
 }
 
 async function secure(paths: TlsPaths, address: string): Promise<RawConnection> {
   const files = await readTlsFiles(paths, "m2", Date.now());
-  const socket = connect({ ...parseAddress(address), ...files, checkServerIdentity: () => undefined });
+  const socket = connect({ ...parseAddressOrThrow(address), ...files, checkServerIdentity: () => undefined });
   return { socket, over: closed(socket) };
 }
 

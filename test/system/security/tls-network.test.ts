@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect } from "node:tls";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { parseAddress, tcpNetwork } from "../../../src/host/net/tcp-network.ts";
+import { parseAddressOrThrow, tcpNetwork } from "../../../src/host/net/tcp-network.ts";
 import { certificateNames, readTlsFiles, type TlsPaths } from "../../../src/host/tls/files.ts";
 import { createTlsNetwork } from "../../../src/host/tls/network.ts";
 import { type Listener, type Network, silentLogger } from "../../../src/kernel/ports.ts";
@@ -97,7 +97,7 @@ test("both sides reject a certificate from another CA", async () => {
 
 test("closes connections without a certificate, without TLS 1.3 or without TLS", async () => {
   const { listener, seen } = await server();
-  const { host, port } = parseAddress(listener.address);
+  const { host, port } = parseAddressOrThrow(listener.address);
   const closed = (socket: Socket): Promise<void> => {
     socket.on("error", () => undefined);
     socket.on("data", () => undefined);

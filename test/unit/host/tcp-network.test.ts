@@ -2,7 +2,7 @@
 import { createConnection, createServer, type Socket } from "node:net";
 import { expect, test } from "vitest";
 import { createFrameReader } from "../../../src/api/agents/frames.ts";
-import { parseAddress, tcpNetwork } from "../../../src/host/net/tcp-network.ts";
+import { parseAddressOrThrow, tcpNetwork } from "../../../src/host/net/tcp-network.ts";
 import type { Connection } from "../../../src/kernel/ports.ts";
 import { fc } from "../../support/seeded.ts";
 
@@ -190,7 +190,7 @@ test("disconnects a peer that announces an oversized frame", async () => {
     onFrame: () => undefined,
     onClose: () => undefined,
   }));
-  const { host, port } = parseAddress(listener.address);
+  const { host, port } = parseAddressOrThrow(listener.address);
   const socket: Socket = createConnection({ host, port });
   const closed = new Promise((resolve) => void socket.once("close", resolve));
   socket.on("error", () => undefined);
@@ -209,8 +209,8 @@ test("fails to listen on an address that is in use", async () => {
 });
 
 test("requires a port in the address", () => {
-  expect(parseAddress("[::1]:65535")).toEqual({ host: "::1", port: 65_535 });
-  expect(() => parseAddress("host")).toThrow("host:port");
+  expect(parseAddressOrThrow("[::1]:65535")).toEqual({ host: "::1", port: 65_535 });
+  expect(() => parseAddressOrThrow("host")).toThrow("host:port");
 });
 
 async function until(condition: () => boolean): Promise<void> {

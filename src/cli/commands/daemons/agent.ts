@@ -21,7 +21,7 @@ import {
   logFileSetting,
   logSettings,
   masterAddressesSetting,
-  parseHost,
+  parseHostFlag,
   parsePort,
 } from "../../flags/common-settings.ts";
 import { wholeNumber } from "../../flags/setting-values.ts";
@@ -46,14 +46,14 @@ const settings: readonly Setting[] = [
     flags: "--listen <host>",
     description: "address to listen on; also advertised to tasks and frameworks unless --ip is set",
     default: "127.0.0.1",
-    parse: parseHost,
+    parse: parseHostFlag,
   },
   ...tlsSettings,
   {
     flags: "--ip <address>",
     description: "address to advertise to tasks and frameworks",
     defaultText: "the --listen address",
-    parse: parseHost,
+    parse: parseHostFlag,
   },
   {
     flags: "--hostname <name>",

@@ -11,7 +11,7 @@ import { errorMessage } from "../../../kernel/errors.ts";
 import { AccessDeniedError } from "../../client/http.ts";
 import { createServicesClient } from "../../client/services.ts";
 import { type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
-import { logSettings, parseHost } from "../../flags/common-settings.ts";
+import { logSettings, parseHostFlag } from "../../flags/common-settings.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";
 import { untilStopped } from "../../stop-signal.ts";
 import { deployIngress } from "./ingress-deploy.ts";
@@ -26,7 +26,7 @@ const settings: readonly Setting[] = [
     flags: "--listen <host>",
     description: "address to listen on",
     default: "0.0.0.0",
-    parse: parseHost,
+    parse: parseHostFlag,
   },
   ...serviceSettings,
   ...logSettings,

@@ -15,7 +15,7 @@ import {
   domainSetting,
   logFileSetting,
   logSettings,
-  parseHost,
+  parseHostFlag,
 } from "../../flags/common-settings.ts";
 import { parseMembers } from "../../flags/member-addresses.ts";
 import { type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
@@ -53,7 +53,7 @@ const settings: readonly Setting[] = [
     flags: "--listen <host>",
     description: "bind address of the API and Raft listeners; 127.0.0.1 accepts only local connections",
     default: "127.0.0.1",
-    parse: parseHost,
+    parse: parseHostFlag,
   },
   {
     flags: "--raft-cert <file>",

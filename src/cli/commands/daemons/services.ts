@@ -12,7 +12,7 @@ import {
   allowedHostsSetting,
   logSettings,
   mastersSetting,
-  parseHost,
+  parseHostFlag,
   parsePort,
 } from "../../flags/common-settings.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";
@@ -26,7 +26,7 @@ const settings: readonly Setting[] = [
     flags: "--listen <host>",
     description: "bind address of the REST API; 127.0.0.1 accepts only local connections",
     default: "127.0.0.1",
-    parse: parseHost,
+    parse: parseHostFlag,
   },
   {
     flags: "-p, --port <port>",
@@ -38,7 +38,7 @@ const settings: readonly Setting[] = [
     flags: "--hostname <host>",
     description: "hostname or IP address advertised to the other services processes",
     defaultText: "the bind address, or this machine's hostname",
-    parse: parseHost,
+    parse: parseHostFlag,
   },
   {
     flags: "--enable-features <list>",
