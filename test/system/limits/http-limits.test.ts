@@ -105,7 +105,7 @@ async function checkPort({ offset, path, body, tls }: (typeof CASES)[number]): P
   expect(tooLarge).toMatch(new RegExp(`^HTTP/1.1 413 .*\\(${body[1]}\\)`, "s"));
   for (const response of await late)
     expect(response).toMatch(
-      /^HTTP\/1.1 408 .* 30 s \(REQUEST_HEAD_TIMEOUT_MS\).* 60 s \(REQUEST_TIMEOUT_MS\)/s,
+      /^HTTP\/1.1 408 .* 30 s for the headers \(REQUEST_HEAD_TIMEOUT_MS\).* 60 s for the whole request \(REQUEST_TIMEOUT_MS\)/s,
     );
 }
 
