@@ -58,7 +58,7 @@ async function prepareContainerd(dataDirectory: string): Promise<PreparedRuntime
   return {
     agentFlags: ["--runtime", "containerd", "--containerd-address", address],
     image,
-    description: `containerd at ${address}`,
+    description: `containers (containerd at ${address})`,
     close: async () => daemon?.stop(),
   };
 }
