@@ -14,6 +14,8 @@ const DESCRIPTION =
   "Settings can also come from environment variables (TEPUI_DATA_DIR for --data-dir) or from a JSON file " +
   "(--config FILE or TEPUI_CONFIG).";
 
+const LIST_NAMES = ["ls", "list"];
+
 /** @param toLoad the other commands are placeholders, which suffice for the help and for "Did you mean" */
 export async function createProgram(toLoad: readonly CommandEntry[]): Promise<Command> {
   const program = new Command("tepui")
@@ -41,7 +43,8 @@ export async function runProgram(args: readonly string[]): Promise<void> {
   const entry = COMMANDS.find(({ name, formerName = name }) => args[at] === name || args[at] === formerName);
   const program = await createProgram(entry === undefined ? [] : [entry]);
   try {
-    await program.parseAsync(entry === undefined ? args : args.with(at, entry.name), { from: "user" });
+    const resolved = entry === undefined ? args : resolveListAlias(program, args.with(at, entry.name));
+    await program.parseAsync(resolved, { from: "user" });
   } catch (error) {
     if (error instanceof CommanderError) process.exitCode = error.exitCode === 0 ? EXIT.done : EXIT.usage;
     else {
@@ -50,6 +53,15 @@ export async function runProgram(args: readonly string[]): Promise<void> {
       process.exit(exitCodeOf(error));
     }
   }
+}
+
+/** Accepts `ls` for a `list` subcommand and vice versa. Commander's own aliases would appear in the help. */
+export function resolveListAlias(program: Command, args: readonly string[]): readonly string[] {
+  const at = commandIndex(args);
+  if (!LIST_NAMES.includes(args[at + 1] ?? "")) return args;
+  const parent = program.commands.find((command) => command.name() === args[at]);
+  const listing = parent?.commands.find((command) => LIST_NAMES.includes(command.name()));
+  return listing === undefined ? args : args.with(at + 1, listing.name());
 }
 
 /** The position of the command name: the first argument that is not a flag, or the one after `help`. */

@@ -44,12 +44,7 @@ export async function createServicesClient(flags: ServiceFlags): Promise<Service
       // If the discovered host is down, a standby takes over within seconds and the masters report its address.
       const mayFailOver = flags.services === undefined && !isConnectionRefused(response);
       const hasTriedAll = response instanceof Error && active === addresses.length && !mayFailOver;
-      if (performance.now() > deadlineMs || hasTriedAll) {
-        throw new Error(
-          `cannot reach the services API (${response instanceof Error ? response.message : response.text}); start it with ` +
-            "tepui services, or set its address with --services host:port",
-        );
-      }
+      if (performance.now() > deadlineMs || hasTriedAll) throw unreachableError(response);
       await sleep(POLL_MS);
       if (flags.services === undefined)
         addresses = await discoverAddress(flags.master).then(
@@ -65,6 +60,17 @@ export async function createServicesClient(flags: ServiceFlags): Promise<Service
       return parseResponse<T>(await request(urlFor(path), { method, body, timeoutMs: WRITE_TIMEOUT_MS }));
     },
   };
+}
+
+/** Only a refused connection shows that the process is not running. After a timeout or a 503, it may be stuck. */
+function unreachableError(response: HttpResponse | Error): Error {
+  const cause = response instanceof Error ? response.message : response.text;
+  const hint = isConnectionRefused(response)
+    ? "start it with tepui services"
+    : "check the log of tepui services";
+  return new Error(
+    `cannot reach the services API (${cause}); ${hint}, or set its address with --services host:port`,
+  );
 }
 
 interface FrameworksResponse {

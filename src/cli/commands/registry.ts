@@ -201,7 +201,7 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
     commands: [
       {
         name: "log",
-        summary: "inspect, verify, export and import the event log",
+        summary: "inspect and verify the event log, and export backups",
         load: async () => (await import("./log/log.ts")).logCommand(),
       },
       {

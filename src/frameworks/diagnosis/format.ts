@@ -37,7 +37,7 @@ export function describeDiagnosis(diagnosis: Diagnosis): DiagnosisReport {
     label: LABELS[cause.kind],
     text: formatCause(cause),
   }));
-  const counts = `${running}${wanted === null ? "" : ` of ${wanted}`} running`;
+  const counts = formatCounts(running, wanted);
   const verdict = causes.length === 0 ? ", no problem found" : "";
   return {
     ...diagnosis,
@@ -46,8 +46,19 @@ export function describeDiagnosis(diagnosis: Diagnosis): DiagnosisReport {
   };
 }
 
-export function causeLine({ label, text }: DescribedCause): string {
-  return `${label}: ${text}`;
+/** A rolling update can run more instances than desired. */
+function formatCounts(running: number, desired: number | null): string {
+  if (desired === null) return `${running} running`;
+  return running > desired ? `${running} running, ${desired} desired` : `${running} of ${desired} running`;
+}
+
+/** The label for text output. JSON keeps the label "health check" for compatibility. */
+export function displayLabel({ kind, label }: DescribedCause): string {
+  return kind === "health-check" ? "unhealthy" : label;
+}
+
+export function causeLine(cause: DescribedCause): string {
+  return `${displayLabel(cause)}: ${cause.text}`;
 }
 
 export function reportLines({ summary, causes }: DiagnosisReport): readonly string[] {

@@ -67,7 +67,7 @@ export const FRAMEWORK_EVENTS = {
     evolve: frameworkSuppressed,
     preserve: (cow, { frameworkId }) => preserveSuppression(cow, frameworkId),
     effects: noEffects,
-    text: (e) => `${e.frameworkId} in ${e.roles.join(", ")}`,
+    text: (e) => `${e.frameworkId} suppressed offers for ${rolesText(e.roles)}`,
   },
   FrameworkRevived: {
     since: 1,
@@ -77,9 +77,14 @@ export const FRAMEWORK_EVENTS = {
       cow.allocator.filtersOfFramework(frameworkId);
     },
     effects: noEffects,
-    text: (e) => `${e.frameworkId} in ${e.roles.join(", ")}`,
+    text: (e) => `${e.frameworkId} revived offers for ${rolesText(e.roles)}`,
   },
 } satisfies Partial<EventKinds>;
+
+function rolesText(roles: readonly string[]): string {
+  if (roles.length === 0) return "no roles";
+  return `${roles.length === 1 ? "role" : "roles"} ${roles.join(", ")}`;
+}
 
 /** Closes the old stream, sends SUBSCRIBED, then resends all unacknowledged updates. */
 function subscribedEffects(event: FrameworkSubscribed, state: ClusterState): readonly Effect[] {

@@ -40,7 +40,7 @@ export const RULES: readonly Rule[] = [
   { command: /^tepui members (add|remove) /, on: "up", skip: "needs a fourth machine" },
 
   { command: /tepui run -- echo hello/, prints: "^hello" },
-  { command: /tepui why pi\b/, setup: "framework pi" },
+  { command: /tepui why site\b/, prints: "Service /site" },
   { command: /tepui why shop\b/, setup: "framework shop" },
   {
     command: /^tepui whatif /,

@@ -28,13 +28,13 @@ const CASES: readonly (readonly [string, object, string, RegExp])[] = [
   [
     "sick",
     { cmd: SERVER, ...PORT, healthChecks: [{ ...HEALTH, maxConsecutiveFailures: 0 }] },
-    "health check",
+    "unhealthy",
     /HTTP \/missing fails: HTTP status 404/,
   ],
   [
     "killed",
     { ...PORT, healthChecks: [{ ...HEALTH, intervalSeconds: 3, maxConsecutiveFailures: 1 }] },
-    "health check",
+    "unhealthy",
     /ECONNREFUSED.*\d+ restart/,
   ],
   [
@@ -44,7 +44,7 @@ const CASES: readonly (readonly [string, object, string, RegExp])[] = [
       ...PORT,
       healthChecks: [{ ...HEALTH, protocol: "MESOS_HTTP", delaySeconds: 3, maxConsecutiveFailures: 2 }],
     },
-    "health check",
+    "unhealthy",
     /MESOS_HTTP \/missing fails: .*404.*\d+ restart/,
   ],
   [

@@ -11,7 +11,7 @@ import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { cliReference } from "../../../scripts/docs/cli-reference.ts";
 import { commandPath, EXAMPLES } from "../../../src/cli/commands/examples.ts";
 import { COMMAND_GROUPS, COMMANDS } from "../../../src/cli/commands/registry.ts";
-import { createProgram } from "../../../src/cli/program.ts";
+import { createProgram, resolveListAlias } from "../../../src/cli/program.ts";
 
 const BIN = fileURLToPath(new URL("../../../bin/tepui.mjs", import.meta.url));
 const program = await createProgram(COMMANDS);
@@ -83,6 +83,17 @@ describe("examples", () => {
     );
     expect(await parse(args)).toBeDefined();
   });
+});
+
+test("every listing subcommand accepts both ls and list", async () => {
+  const listings = leaves.filter((path) => / (ls|list)$/.test(path)).map((path) => path.split(" "));
+  expect(listings).toContainEqual(["service", "ls"]);
+  for (const path of listings)
+    for (const name of ["ls", "list"])
+      expect(resolveListAlias(program, [...path.with(-1, name), "ls"])).toEqual([...path, "ls"]);
+  expect(resolveListAlias(program, ["run", "list"])).toEqual(["run", "list"]);
+  const { stdout } = await promisify(execFile)(process.execPath, [BIN, "members", "ls", "--help"]);
+  expect(stdout).toContain("Usage: tepui members list [options]");
 });
 
 describe("former names", () => {

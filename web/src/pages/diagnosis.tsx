@@ -23,6 +23,11 @@ export interface Diagnosis {
 const STDERR_BYTES_MAX = 2_048;
 const STDERR_LINES_MAX = 5;
 
+/** Matches the CLI's text output. The API keeps the label "health check" for compatibility. */
+export function displayLabel(kind: string, label: string): string {
+  return kind === "health-check" ? "unhealthy" : label;
+}
+
 /** @param name a job ID, or a service ID, which starts with a slash */
 export function DiagnosisNotices({
   name,
@@ -36,7 +41,7 @@ export function DiagnosisNotices({
   const causes = data?.diagnoses.find((diagnosis) => diagnosis.kind === kind)?.causes ?? [];
   return causes.map(({ kind: cause, label, text, task }) => (
     <div className="notice diagnosis" key={cause}>
-      <strong>{label}:</strong> {text}
+      <strong>{displayLabel(cause, label)}:</strong> {text}
       {cause === "crash-loop" && task !== undefined && frameworkId !== null && (
         <StderrTail frameworkId={frameworkId} id={task.id} agentId={task.agentId} />
       )}

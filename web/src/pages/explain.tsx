@@ -15,7 +15,7 @@ import {
   formatState,
 } from "../format.ts";
 import { navigateTo, useUiLocation } from "../navigation.ts";
-import type { Diagnosis } from "./diagnosis.tsx";
+import { type Diagnosis, displayLabel } from "./diagnosis.tsx";
 import { PendingList, type PendingView } from "./pending.tsx";
 import { describeFit, type ResourceFit } from "./resource-fit.ts";
 import { WhatIf } from "./what-if.tsx";
@@ -146,7 +146,7 @@ function Reports({ subject, needs, of }: ReportsProps) {
         <h1>{summary}</h1>
         {causes.map(({ kind, label, text }) => (
           <p className="headline" key={kind}>
-            {label}: {text}
+            {displayLabel(kind, label)}: {text}
           </p>
         ))}
       </div>

@@ -45,7 +45,7 @@ const SERVICE_COLUMNS: readonly Column<ServiceRow>[] = [
     field: "state",
     title: "State",
     width: 1.7,
-    render: ({ state, cause }) => <StateLabel name={cause ?? state} />,
+    render: ({ state, cause }) => <StateLabel name={statusName(state, cause)} />,
   },
   { field: "running", title: "Instances", width: 1.8, render: (row) => <InstanceGauge row={row} /> },
   {
@@ -81,8 +81,16 @@ const SERVICE_COLUMNS: readonly Column<ServiceRow>[] = [
   },
 ];
 
+/** The API keeps the label "health check" for compatibility. */
+function statusName(state: string, cause: string | null): string {
+  return cause === "health check" ? "unhealthy" : (cause ?? state);
+}
+
 function InstanceGauge({ row: { wanted, running, unhealthy } }: { readonly row: ServiceRow }) {
-  const text = `${formatNumber(running)}/${formatNumber(wanted)} running`;
+  const text =
+    running > wanted
+      ? `${formatNumber(running)} running, ${formatNumber(wanted)} desired`
+      : `${formatNumber(running)}/${formatNumber(wanted)} running`;
   return (
     <span className="gauge instances">
       <Meter label={text} parts={[running]} total={Math.max(wanted, running)} />
@@ -162,7 +170,7 @@ export function ServicePage({ id }: { readonly id: string }) {
     <section>
       <header className="page-header">
         <h1>{id.slice(1)}</h1>
-        <StateLabel name={cause ?? state} />
+        <StateLabel name={statusName(state, cause)} />
         {at === "" && <ServiceActions service={data} />}
       </header>
       <ErrorMessage error={error} />

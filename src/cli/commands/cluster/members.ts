@@ -22,6 +22,11 @@ const TIMEOUT_SECONDS = 600;
 /** Listing the members uses a shorter timeout than changing them. */
 const LIST_TIMEOUT_SECONDS = 10;
 const POLL_MS = 250;
+const STATE_LABELS: Readonly<Record<string, string>> = {
+  probe: "probing",
+  replicate: "replicating",
+  snapshot: "receiving snapshot",
+};
 
 const settings: readonly Setting[] = [
   mastersSetting,
@@ -223,7 +228,8 @@ async function isResponding({ id, apiAddress }: Member): Promise<boolean> {
 /** The leader's last known progress does not show whether the member is still running. */
 function formatState({ progress }: Member, responds: boolean): string {
   if (!responds) return "not responding";
-  return progress?.healing === true ? "healing" : (progress?.state ?? "");
+  if (!progress) return "";
+  return progress.healing === true ? "healing" : (STATE_LABELS[progress.state] ?? progress.state);
 }
 
 function printUnlessJson(flags: Flags, ...lines: readonly string[]): void {

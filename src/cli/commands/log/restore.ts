@@ -44,8 +44,10 @@ async function restore(file: string, flags: RestoreFlags, command: Command): Pro
     );
     print([
       `The new cluster starts at entry ${index} of term ${term}. Its masters are ${names} and its id is ${groupId}.`,
-      `Start this master with: tepui master --id … ${memberFlags.join(" ")} --data-dir ${flags.dataDir}`,
+      `Start this master with: tepui master --id … ${memberFlags.join(" ")} --data-dir ${flags.dataDir} --store-key …`,
+      "Use the original cluster's store key, or secrets cannot be decrypted. Omit --store-key only if the cluster had none.",
       "Start the agents with the addresses of the new masters. They reregister with their existing ids and tasks.",
+      "Then start the scheduler for services and jobs with: tepui services --master …",
     ]);
   });
 }

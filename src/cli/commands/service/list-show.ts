@@ -1,6 +1,6 @@
 // `tepui service ls` and `tepui service show`.
 import type { Command } from "commander";
-import type { DiagnosisReport } from "../../../frameworks/diagnosis/format.ts";
+import { type DiagnosisReport, displayLabel } from "../../../frameworks/diagnosis/format.ts";
 import { hasEveryAgentLabel } from "../../../frameworks/services/core/run-spec.ts";
 import { absolutePath } from "../../../frameworks/services/definitions/index.ts";
 import { formatAddress } from "../../../kernel/address.ts";
@@ -84,7 +84,7 @@ function appRow(app: AppView, diagnosis: DiagnosisReport | undefined): readonly 
 }
 
 function formatStatus(diagnosis: DiagnosisReport | undefined): string {
-  return diagnosis?.causes.map(({ label }) => label).join(", ") ?? "";
+  return diagnosis?.causes.map(displayLabel).join(", ") ?? "";
 }
 
 /** Tasks on absent agents, which the scheduler may still report as running and healthy. */
