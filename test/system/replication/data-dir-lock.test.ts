@@ -25,8 +25,8 @@ afterEach(async () => {
 /** Another process that holds the lock until it is killed. */
 async function holder(program: string): Promise<ChildProcess> {
   const script =
-    `const { lockFolder } = await import(${JSON.stringify(module)});` +
-    `await lockFolder(${JSON.stringify(dir)}, { program: ${JSON.stringify(program)} });` +
+    `const { lockDir } = await import(${JSON.stringify(module)});` +
+    `await lockDir(${JSON.stringify(dir)}, { program: ${JSON.stringify(program)} });` +
     'console.log("held"); setInterval(() => undefined, 1000);';
   const child = spawn(process.execPath, ["--input-type=module", "-e", script], {
     stdio: ["ignore", "pipe", "inherit"],
