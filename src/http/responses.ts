@@ -12,7 +12,7 @@ export const mediaTypes: Readonly<Record<Encoding, string>> = {
   protobuf: "application/x-protobuf",
 };
 
-/** A status code with a plain-text body. Also used for success. */
+/** A status code with a plain-text body. */
 export interface Rejection {
   readonly status: number;
   readonly text: string;

@@ -15,7 +15,7 @@ export interface Stores {
   recent: Map<string, RecentChange>;
   /** The total size of `recent`, as counted by `changeSize`. */
   recentCharacters: number;
-  /** Changes up to this revision may have been evicted. */
+  /** The compacted revision: changes up to it may have been evicted. The name is part of the snapshot format. */
   forgotten: number;
 }
 

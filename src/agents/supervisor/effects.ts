@@ -1,5 +1,5 @@
-// The supervisor's inputs and effects. The driver performs effects in order, after the records that changed with them
-// are durable.
+// The supervisor's inputs and effects. The driver first checkpoints the state changes of an input, then performs its
+// effects in order.
 import type { FromAgent } from "../../contract/agent-protocol.ts";
 import type { ExecutorCall, ExecutorEvent, NetworkInfo } from "../../contract/types.ts";
 import type { ContainerId } from "../../kernel/ids.ts";

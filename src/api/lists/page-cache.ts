@@ -1,5 +1,5 @@
 // Caches long lists as pages of encoded items. Each item's dependencies are stored with its bytes, so the next response
-// reuses unchanged pages, and unchanged items of other pages. Pages are immutable and shared between responses, so a
+// reuses unchanged pages and encodes only the items that changed. Pages are immutable and shared between responses, so a
 // slow client retains only old pages.
 import type { Chunks } from "../../contract/codec/composer.ts";
 import { PAGE_BYTES, PAGE_BYTES_MIN } from "../limits.ts";

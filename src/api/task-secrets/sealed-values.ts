@@ -4,7 +4,7 @@ import type { SecretBox } from "../store/secrets.ts";
 
 const MARKER = Buffer.from("\0tepui-sealed\0");
 
-/** Equal values of one framework give equal bytes, because masters compare the ExecutorInfos of its tasks. */
+/** Encryption is deterministic per framework, because masters compare the ExecutorInfos of its tasks byte for byte. */
 export function sealValue(data: Uint8Array, frameworkId: FrameworkId, box: SecretBox): Uint8Array {
   const sealed = box.sealDeterministically(Buffer.from(data).toString("base64"), locationOf(frameworkId));
   return Buffer.concat([MARKER, Buffer.from(sealed, "base64")]);

@@ -27,7 +27,7 @@ export function normalizeQuery(query: Buffer): NormalizedQuery {
   return { message, key, name };
 }
 
-/** Adapts the response to an equal query: gives it this query's id and letter case. */
+/** Copies a response that was shared between equivalent queries, and sets this query's id and letter case. */
 export function responseFor(query: Buffer, response: Buffer): Buffer {
   const copy = Buffer.from(response);
   query.copy(copy, 0, 0, ID_BYTES);

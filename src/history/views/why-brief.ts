@@ -88,7 +88,7 @@ function agentRow(
   };
 }
 
-/** Sorts the agents that would be offered first, then by capacity of the request's dominant resource. */
+/** Lists offerable agents first. Within each group, agents with more of the request's dominant resource come first. */
 function closestAgents(
   { allocator }: ClusterState,
   agents: readonly AgentView[],

@@ -1,4 +1,4 @@
-// Contains a rendering error to the page, so that the navigation and the time slider keep working.
+// Catches a page's rendering errors, so that the navigation and the time slider keep working.
 import { Component, type ReactNode } from "react";
 import { errorMessage } from "../api/proxy.ts";
 

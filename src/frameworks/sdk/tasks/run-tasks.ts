@@ -208,7 +208,7 @@ class TaskRun {
     }
     const operation: OfferOperation = { type: "LAUNCH", launch: { task_infos: infos } };
     try {
-      // If the call was full, the rest of the offer is needed again immediately.
+      // If the ACCEPT reached its size limit, the rest of the offer is needed again immediately.
       const refuseSeconds = placement.isTruncated ? 0 : this.refuseSeconds();
       await this.framework.accept([placement.offer], [operation], refuseSeconds);
       this.rejections = 0;

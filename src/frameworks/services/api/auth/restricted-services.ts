@@ -56,8 +56,8 @@ export class RestrictedServices implements HandlerServices {
   }
 
   /**
-   * The core decides synchronously, so a change with a Unix user that is not yet authorized is retried after the
-   * masters respond.
+   * The core cannot wait during a change. If the change needs a Unix user whose authorization is not cached, this
+   * method asks the masters and then retries the change.
    */
   async change<ChangeError>(
     change: (desired: DesiredState, version: string) => Result<DesiredState, ChangeError>,

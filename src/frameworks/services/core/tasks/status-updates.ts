@@ -146,7 +146,7 @@ function updateCondition(core: Core, instance: Instance, status: TaskStatus): vo
   const next = { ...instance, condition, since };
   // The task is already being killed, so no kill is due yet.
   if (active === "Killing" && !core.lastCallAt.has(instance.id)) core.lastCallAt.set(instance.id, core.nowMs);
-  // The instance should be killed, but the kill was or is undeliverable.
+  // The instance should be killed, but its agent is unreachable, or was when the KILL was sent.
   const needsKill =
     condition !== "Killing" && (instance.goal !== "Running" || instance.condition === "Killing");
   if (needsKill) killInstance(core, next, instance.goal);
