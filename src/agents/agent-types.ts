@@ -48,7 +48,7 @@ export interface AgentOptions {
   /** Returns the reason why the agent's current configuration is incompatible with the running workloads, or null. */
   readonly findIncompatibility?: (workloads: readonly RunningWorkload[]) => Promise<string | null>;
   /** Called at each registration with the cluster's DNS domain and servers; null if the master sends none. */
-  readonly onDnsContact?: (contact: DnsContact | null) => void;
+  readonly onDnsConfig?: (contact: DnsContact | null) => void;
   /** Called with the ids of revoked certificates. */
   readonly onRevoked?: (certificates: readonly string[]) => void;
   readonly onExit: (exit: AgentExit) => void;

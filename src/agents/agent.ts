@@ -232,7 +232,7 @@ class AgentDriver implements Agent {
   #onFrame(frame: MasterFrame): void {
     // A shutdown in response to a registration means that the master rejected the agent.
     if (frame.kind === "shutdown" && !this.#link.status().registered) this.#isRejected = true;
-    if (frame.kind === "registered") this.#options.onDnsContact?.(frame.names ?? null);
+    if (frame.kind === "registered") this.#options.onDnsConfig?.(frame.names ?? null);
     this.#enqueueInput({ kind: "frame", frame });
   }
 

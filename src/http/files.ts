@@ -6,13 +6,7 @@ import { READ_BYTES_DEFAULT, READ_BYTES_MAX } from "../contract/limits.ts";
 import type { FileInfo } from "../contract/types.ts";
 import { err, ok, type Result } from "../kernel/result.ts";
 import type { FileError, FileSource, ListedFile, OpenedFile } from "./file-source.ts";
-import {
-  FILE_NOT_FOUND,
-  type Rejection,
-  respondJson,
-  sendRejection,
-  writeResponseHead,
-} from "./responses.ts";
+import { FILE_NOT_FOUND, respondJson, sendText, type TextResponse, writeResponseHead } from "./responses.ts";
 
 const NANOSECONDS_PER_MS = 1_000_000n;
 const MS_PER_SECOND = 1_000;
@@ -20,7 +14,7 @@ const MS_PER_SECOND = 1_000;
 export async function listFiles(
   source: FileSource,
   { path }: { readonly path: string },
-): Promise<{ readonly file_infos: readonly FileInfo[] } | Rejection> {
+): Promise<{ readonly file_infos: readonly FileInfo[] } | TextResponse> {
   const files = await source.list(path);
   return files.ok ? { file_infos: files.value.map(fileInfo) } : toRejection(files.error, "read");
 }
@@ -34,7 +28,7 @@ function fileInfo({ path, stats, user, group }: ListedFile): FileInfo {
 export async function readFileChunk(
   source: FileSource,
   call: { readonly path: string; readonly offset: number; readonly length?: number },
-): Promise<{ readonly size: number; readonly data: Uint8Array } | Rejection> {
+): Promise<{ readonly size: number; readonly data: Uint8Array } | TextResponse> {
   const { path, offset, length = READ_BYTES_DEFAULT } = call;
   const file = await source.open(path);
   if (!file.ok) return toRejection(file.error, "read");
@@ -55,18 +49,17 @@ export async function handleFilesRequest(
 ): Promise<void> {
   const query = new URL(request.url ?? "/", "http://server").searchParams;
   const filePath = query.get("path") ?? "";
-  if (filePath === "") sendRejection(response, { status: 400, text: "Expecting 'path=value' in query.\n" });
+  if (filePath === "") sendText(response, { status: 400, text: "Expecting 'path=value' in query.\n" });
   else if (path === "/files/browse") await browse(source, filePath, response);
   else {
     const file = await source.open(filePath);
-    if (!file.ok)
-      sendRejection(response, toRejection(file.error, path === "/files/read" ? "read" : "download"));
+    if (!file.ok) sendText(response, toRejection(file.error, path === "/files/read" ? "read" : "download"));
     else if (path === "/files/download") download(file.value, basename(filePath), request, response);
     else await read(file.value, query, response).finally(() => file.value.handle.close());
   }
 }
 
-function toRejection(error: FileError, action: "read" | "download"): Rejection {
+function toRejection(error: FileError, action: "read" | "download"): TextResponse {
   if (error === "missing") return FILE_NOT_FOUND;
   if (error === "forbidden") return { status: 403, text: FORBIDDEN };
   const text = error === "is-directory" ? `Cannot ${action} a directory.\n` : "Cannot browse a file.\n";
@@ -78,7 +71,7 @@ const FORBIDDEN = "No ACL or role grants you access to this file (access_sandbox
 async function browse(source: FileSource, filePath: string, response: ServerResponse): Promise<void> {
   const files = await source.list(filePath);
   if (files.ok) respondJson(response, files.value.map(fileJson));
-  else sendRejection(response, toRejection(files.error, "read"));
+  else sendText(response, toRejection(files.error, "read"));
 }
 
 function fileJson({ path, stats, user, group }: ListedFile): object {
@@ -145,7 +138,7 @@ function contentDisposition(name: string): string {
 async function read(file: OpenedFile, query: URLSearchParams, response: ServerResponse): Promise<void> {
   const range = parseRange(query);
   if (!range.ok) {
-    sendRejection(response, range.error);
+    sendText(response, range.error);
     return;
   }
   const { offset, length } = range.value;
@@ -160,7 +153,7 @@ async function read(file: OpenedFile, query: URLSearchParams, response: ServerRe
 /** Offset -1 requests the file size, as Mesos' web UI does. The length is capped at READ_BYTES_MAX. */
 function parseRange(
   query: URLSearchParams,
-): Result<{ readonly offset: number; readonly length: number }, Rejection> {
+): Result<{ readonly offset: number; readonly length: number }, TextResponse> {
   const offset = Number(query.get("offset") ?? -1);
   const length = Number(query.get("length") ?? READ_BYTES_DEFAULT);
   if (!Number.isSafeInteger(offset) || offset < -1)

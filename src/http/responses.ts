@@ -13,7 +13,7 @@ export const mediaTypes: Readonly<Record<Encoding, string>> = {
 };
 
 /** A status code with a plain-text body. */
-export interface Rejection {
+export interface TextResponse {
   readonly status: number;
   readonly text: string;
   readonly allow?: string;
@@ -22,19 +22,19 @@ export interface Rejection {
 }
 
 /** A 200 without a body. */
-export const EMPTY_OK: Rejection = { status: 200, text: "" };
+export const EMPTY_OK: TextResponse = { status: 200, text: "" };
 /** During recovery the agent's tasks would appear to be missing. */
-export const RECOVERING: Rejection = { status: 503, text: "Agent has not finished recovery" };
+export const RECOVERING: TextResponse = { status: 503, text: "Agent has not finished recovery" };
 /** The 404 responses for a missing file and for an unknown endpoint. */
-export const FILE_NOT_FOUND: Rejection = { status: 404, text: "" };
-export const PATH_NOT_FOUND: Rejection = { status: 404, text: "404 Not Found." };
+export const FILE_NOT_FOUND: TextResponse = { status: 404, text: "" };
+export const PATH_NOT_FOUND: TextResponse = { status: 404, text: "404 Not Found." };
 
-export function sendRejection(response: ServerResponse, rejection: Rejection): void {
-  whenSafeToRespond(response.req, () => sendRejectionNow(response, rejection));
+export function sendText(response: ServerResponse, rejection: TextResponse): void {
+  whenSafeToRespond(response.req, () => sendTextNow(response, rejection));
 }
 
 /** Responds without waiting for the end of the request body, which may be unbounded. */
-export function sendRejectionNow(response: ServerResponse, rejection: Rejection): void {
+export function sendTextNow(response: ServerResponse, rejection: TextResponse): void {
   const body = Buffer.from(rejection.text);
   writeResponseHead(response, rejection.status, {
     ...(rejection.allow === undefined ? {} : { Allow: rejection.allow }),
@@ -94,7 +94,7 @@ export function encodeMessage<Message>(
   return encoding === "json" ? Buffer.from(encodeJson(type, message)) : encodeProtobuf(type, message);
 }
 
-export function methodNotAllowed(expected: string, received: string): Rejection {
+export function methodNotAllowed(expected: string, received: string): TextResponse {
   const text = `405 Method Not Allowed. Expecting one of { '${expected}' }, but received '${received}'.`;
   return { status: 405, text, allow: expected };
 }

@@ -1,7 +1,7 @@
 // Temporary changes of a master's or agent's log level, through SET_LOGGING_LEVEL and `/logging/toggle`.
 import { durationMs, parseMesosDuration } from "../contract/durations.ts";
 import type { DurationInfo } from "../contract/types.ts";
-import { EMPTY_OK, type Rejection } from "./responses.ts";
+import { EMPTY_OK, type TextResponse } from "./responses.ts";
 
 /** Log verbosity relative to the level configured at startup. */
 export interface Verbosity {
@@ -25,7 +25,7 @@ export function setVerbosity(
 }
 
 /** Handles `/logging/toggle?level=1&duration=10mins`. Without `level`, responds with the current level. */
-export function handleLoggingToggle(verbosity: Verbosity, query: URLSearchParams): Rejection {
+export function handleLoggingToggle(verbosity: Verbosity, query: URLSearchParams): TextResponse {
   const level = query.get("level");
   if (level === null) return { status: 200, text: `${verbosity.level()}\n` };
   const durationMs = parseMesosDuration(query.get("duration") ?? "");

@@ -5,9 +5,9 @@ import type { LogIndex } from "../kernel/ids.ts";
 import { recordDelay } from "./election/adaptive-timeout.ts";
 import {
   becomePreCandidate,
-  bindOwnVoteToWrite,
   canCampaign,
   countOwnVote,
+  deferSelfVoteUntilDurable,
   onLeaderGone,
   onPreVote,
   onPreVoteReply,
@@ -24,7 +24,7 @@ import { currentConfiguration } from "./membership/configurations.ts";
 import { detectExistingGroup, setExistingGroupPeer } from "./membership/group-id.ts";
 import { allMembers, isJoint } from "./membership/membership.ts";
 import type { Message } from "./messages.ts";
-import { onObjection } from "./repair/commit-guard.ts";
+import { onCommitConflict } from "./repair/commit-guard.ts";
 import { LOSS_NOTICE_NONCE, onConnected, onLossNotice } from "./repair/disk-rollback.ts";
 import { bindRepairToWrite, finishRepair, onRepairTarget } from "./repair/log-repair.ts";
 import { issueWrite, lastDurableWrite, markPersisted } from "./replication/durability.ts";
@@ -63,7 +63,7 @@ export function step(state: RaftState, input: Input): Output {
   finishRepair(state, lastDurableWrite(state), out);
   flushRound(state, out);
   issueWrite(state, out, out.restore);
-  bindOwnVoteToWrite(state);
+  deferSelfVoteUntilDurable(state);
   bindRepairToWrite(state);
   if (state.membership !== membership) out.membership = state.membership;
   if (role.kind === "leader") out.changed = committedChange(state, commitBefore);
@@ -78,7 +78,7 @@ export function campaign(state: RaftState): Output {
   const out = emptyOutput();
   if (state.role.kind !== "leader" && canCampaign(state)) becomePreCandidate(state, out);
   issueWrite(state, out, null);
-  bindOwnVoteToWrite(state);
+  deferSelfVoteUntilDurable(state);
   reportRole(state, out);
   return out;
 }
@@ -187,9 +187,9 @@ function onMessage(state: RaftState, message: Message, out: Output): void {
     onPreVote(state, message, out);
     return;
   }
-  // An objection is valid in any term.
-  if (message.kind === "objection") {
-    onObjection(state, message, out);
+  // A commit conflict is valid in any term.
+  if (message.kind === "commit-conflict") {
+    onCommitConflict(state, message, out);
     return;
   }
   if (message.term < state.term && message.kind !== "pre-vote-reply") {
@@ -217,7 +217,7 @@ function isUnexpectedSender(state: RaftState, message: Message): boolean {
     case "heartbeat":
     case "snapshot-chunk":
     case "timeout-now":
-    case "heal-target":
+    case "repair-target":
       return state.role.kind === "leader" && message.term === state.term;
     default:
       return state.role.kind !== "leader" || !state.role.progress.has(message.from);
@@ -239,7 +239,7 @@ function onStale(state: RaftState, message: Message, out: Output): void {
 /** Handles a message of the current term, or a pre-vote response. */
 function handle(
   state: RaftState,
-  message: Exclude<Message, { kind: "pre-vote" | "objection" }>,
+  message: Exclude<Message, { kind: "pre-vote" | "commit-conflict" }>,
   out: Output,
 ): void {
   switch (message.kind) {
@@ -276,10 +276,10 @@ function handle(
     case "timeout-now":
       onTimeoutNow(state, message, out);
       break;
-    case "heal-request":
+    case "repair-request":
       onRepairRequest(state, message, out);
       break;
-    case "heal-target":
+    case "repair-target":
       if (message.nonce === LOSS_NOTICE_NONCE) onLossNotice(state, message, out);
       else onRepairTarget(state, message);
       break;

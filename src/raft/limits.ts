@@ -78,7 +78,7 @@ export const HANDSHAKE_TIMEOUT_MS = 5000;
 export const HANDSHAKE_BYTES_MAX = 4 * KIB;
 /** A connection that lasted this long is redialed without backoff. */
 export const CONNECTION_STABLE_MS = 200;
-/** How long a member keeps sending objections to a leader that lacks a committed entry, before it exits. */
+/** How long a member keeps reporting a commit conflict to a leader that lacks a committed entry, before it exits. */
 export const CONFLICT_EXIT_DELAY_MS = 1000;
 /** After this long without a write, the commit index is persisted on its own. */
 export const COMMIT_FLUSH_MS = 500;

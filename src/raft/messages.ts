@@ -105,7 +105,7 @@ export interface TimeoutNow extends Envelope {
  * index. With `amnesia`, terms and votes may be lost too, so the leader must first confirm its leadership.
  */
 export interface RepairRequest extends Envelope {
-  readonly kind: "heal-request";
+  readonly kind: "repair-request";
   readonly amnesia: boolean;
   /** The round of the heartbeat that this responds to, or 0. */
   readonly round: number;
@@ -118,14 +118,14 @@ export interface RepairRequest extends Envelope {
  * message is unsolicited, and `index` is what the receiver had acknowledged (disk-rollback.ts).
  */
 export interface RepairTarget extends Envelope {
-  readonly kind: "heal-target";
+  readonly kind: "repair-target";
   readonly index: LogIndex;
   readonly nonce: number;
 }
 
 /** Reports a committed entry that the receiver's log lacks. Sent only to versions that support it (formats.ts). */
-export interface Objection extends Envelope {
-  readonly kind: "objection";
+export interface CommitConflict extends Envelope {
+  readonly kind: "commit-conflict";
   readonly index: LogIndex;
   readonly entryTerm: Term;
 }
@@ -145,4 +145,4 @@ export type Message =
   | TimeoutNow
   | RepairRequest
   | RepairTarget
-  | Objection;
+  | CommitConflict;

@@ -128,7 +128,7 @@ export interface RaftState {
   readonly recoveredCommit: LogIndex;
   /** The highest index that this process has acknowledged to the leader of that term (disk-rollback.ts). */
   acknowledged: { readonly index: LogIndex; readonly term: Term };
-  /** A committed entry that this log lacks, according to an objection. */
+  /** A committed entry that this log lacks, according to a `commit-conflict` message. */
   missingEntry: { readonly index: LogIndex; readonly term: Term } | null;
   /** During repair: the log's last entry before it was corrupted, or null if unknown. */
   lostEnd: LostEnd | null;

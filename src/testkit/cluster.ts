@@ -74,7 +74,7 @@ export class SimulatedCluster implements Cluster {
 
   #connectionOf(name: string): SimulatedConnection {
     const { masterAddresses: masters, processes } = this.#world;
-    const { outside } = processes.get(name) ?? this.#world.startProcess(name);
+    const { platform: outside } = processes.get(name) ?? this.#world.startProcess(name);
     return { masters, platform: outside, outside };
   }
 

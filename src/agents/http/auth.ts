@@ -13,7 +13,7 @@ import type { Principal } from "../../access/principal.ts";
 import { filterResponse } from "../../access/response-filter.ts";
 import { executorAclObject, workloadsOf } from "../../access/workloads.ts";
 import { requestCredential } from "../../contract/auth/request-credential.ts";
-import type { Rejection } from "../../http/responses.ts";
+import type { TextResponse } from "../../http/responses.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import type { AgentState } from "../views/agent-state.ts";
 
@@ -44,7 +44,7 @@ export class ApiClient {
   }
 
   /** Returns the rejection, or null if the client has all these permissions. */
-  authorize(needs: readonly AuthorizationRequest[]): Rejection | null {
+  authorize(needs: readonly AuthorizationRequest[]): TextResponse | null {
     return findDenial(this.#access.acls(), this.principal, needs);
   }
 
@@ -69,7 +69,7 @@ export class ApiClient {
   }
 }
 
-const NO_MASTER_REACHABLE: Rejection = {
+const NO_MASTER_REACHABLE: TextResponse = {
   status: 503,
   text: "Cannot authenticate the request: no master is reachable",
 };
@@ -79,7 +79,7 @@ export async function authenticate(
   request: IncomingMessage,
   realm: AgentRealm,
   isPublic: boolean,
-): Promise<Result<ApiClient, Rejection>> {
+): Promise<Result<ApiClient, TextResponse>> {
   const isAuthRequired = access.requiresAuthentication[realm] && !isPublic;
   const admission = await Promise.resolve(access.admit(requestCredential(request), isAuthRequired)).catch(
     () => null,

@@ -9,10 +9,10 @@ import {
   encodeMessage,
   mediaTypes,
   RECOVERING,
-  type Rejection,
   respondMessage,
-  sendRejection,
-  sendRejectionNow,
+  sendText,
+  sendTextNow,
+  type TextResponse,
   writeResponseHead,
 } from "../../http/responses.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
@@ -52,7 +52,7 @@ export interface MessageStream<Message> {
 }
 
 /** A response message, an HTTP status with a text, or null if the response is streamed. */
-export type HandlerResult<Response> = Response | Rejection | null;
+export type HandlerResult<Response> = Response | TextResponse | null;
 
 export type Handler<Call, Response> = (
   api: AgentApi,
@@ -72,7 +72,7 @@ export interface Endpoint<Type extends string, Call, Response> {
   /** Additional validation after the type check. Returns the error, or null. */
   readonly validate?: (call: Call) => string | null;
   /** Returns the rejection if the client may not make the call, or null. */
-  readonly authorize: (api: AgentApi, row: AgentCallSpec<Type>, call: Call) => Rejection | null;
+  readonly authorize: (api: AgentApi, row: AgentCallSpec<Type>, call: Call) => TextResponse | null;
 }
 
 type Typed<Type> = { readonly type?: Type | "UNKNOWN" };
@@ -87,8 +87,8 @@ export async function serveCall<Type extends string, Call extends Typed<Type>, R
   if (read === null) return;
   const rejection = read.ok ? await executeCall(endpoint, api, read.value, response) : read.error;
   if (rejection === null || response.headersSent) return;
-  if (read.ok && read.value.isStream) sendRejectionNow(response, rejection);
-  else sendRejection(response, rejection);
+  if (read.ok && read.value.isStream) sendTextNow(response, rejection);
+  else sendText(response, rejection);
 }
 
 /** Returns the rejection to send, or null if the response has been started. */
@@ -97,7 +97,7 @@ async function executeCall<Type extends string, Call extends Typed<Type>, Respon
   api: AgentApi,
   read: DecodedCall<Call>,
   response: ServerResponse,
-): Promise<Rejection | null> {
+): Promise<TextResponse | null> {
   const row = validateCall(endpoint, read);
   if (!row.ok) return row.error;
   const { type, response: kind } = row.value;
@@ -113,7 +113,7 @@ async function executeCall<Type extends string, Call extends Typed<Type>, Respon
   const result = await catchBadRecord(() =>
     handler(api, createExchange({ ...read, call }, response, format.value)),
   );
-  if (result === null || "status" in result) return result as Rejection | null;
+  if (result === null || "status" in result) return result as TextResponse | null;
   respondMessage(response, endpoint.response, filterResponse(api, row.value, result), format.value.encoding);
   return null;
 }
@@ -134,7 +134,7 @@ const PLAIN: MessageFormat = { encoding: "json", isRecords: false };
 function validateCall<Type extends string, Call extends Typed<Type>, Response>(
   { rows, name, validate }: Endpoint<Type, Call, Response>,
   { call, isStream }: DecodedCall<Call>,
-): Result<AgentCallSpec<Type>, Rejection> {
+): Result<AgentCallSpec<Type>, TextResponse> {
   const { type } = call;
   const invalid = (message: string) => err({ status: 400, text: `Failed to validate ${name}: ${message}` });
   if (type === undefined) return invalid("Expecting 'type' to be present");
@@ -153,7 +153,7 @@ function validateCall<Type extends string, Call extends Typed<Type>, Response>(
 }
 
 /** Converts a malformed record in a request stream to a 400 response. */
-async function catchBadRecord<Value>(work: () => Value | Promise<Value>): Promise<Value | Rejection> {
+async function catchBadRecord<Value>(work: () => Value | Promise<Value>): Promise<Value | TextResponse> {
   try {
     return await work();
   } catch (error) {

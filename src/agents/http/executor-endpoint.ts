@@ -2,7 +2,7 @@
 import { EXECUTOR_CALLS, type ExecutorCallName } from "../../contract/calls/agent-calls.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import type { ExecutorCall, ExecutorEvent } from "../../contract/types.ts";
-import type { Rejection } from "../../http/responses.ts";
+import type { TextResponse } from "../../http/responses.ts";
 import { kindOf } from "../checkpoints/records.ts";
 import { validateExecutorCall } from "../supervisor/executor-call-validation.ts";
 import { type AgentState, executorContainers } from "../views/agent-state.ts";
@@ -41,7 +41,7 @@ function authorizeExecutor(
   { principal, requiresExecutorTokens }: ApiClient,
   agentState: AgentState,
   call: ExecutorCall,
-): Rejection | null {
+): TextResponse | null {
   if (!requiresExecutorTokens) return null;
   const container = executorContainers(agentState, call.framework_id.value).find(
     ({ executorId }) => executorId === call.executor_id.value,

@@ -4,7 +4,7 @@ import { MESOS_VERSION } from "../../contract/api-version.ts";
 import type { AgentPath } from "../../contract/calls/agent-calls.ts";
 import { systemStats } from "../../contract/metrics/system-stats.ts";
 import { handleFilesRequest } from "../../http/files.ts";
-import { EMPTY_OK, respondJson, sendRejection } from "../../http/responses.ts";
+import { EMPTY_OK, respondJson, sendText } from "../../http/responses.ts";
 import { handleLoggingToggle } from "../../http/verbosity.ts";
 import { type ContainerView, containerViews } from "../views/containers.ts";
 import { legacyState } from "../views/legacy-state.ts";
@@ -20,7 +20,7 @@ type PathHandler = (
 ) => void | Promise<void>;
 
 export const PATH_HANDLERS: Readonly<Record<AgentPath, PathHandler>> = {
-  "/health": (_api, _request, response) => sendRejection(response, EMPTY_OK),
+  "/health": (_api, _request, response) => sendText(response, EMPTY_OK),
   "/version": json(() => ({ version: MESOS_VERSION })),
   "/flags": json(({ flags }) => ({ flags })),
   "/state": json((api) => {
@@ -62,7 +62,7 @@ const VIEW_PERMISSIONS = [
 
 function toggleLogging({ verbosity }: AgentApi, request: IncomingMessage, response: ServerResponse): void {
   const { searchParams } = new URL(request.url ?? "/", "http://agent");
-  sendRejection(response, handleLoggingToggle(verbosity, searchParams));
+  sendText(response, handleLoggingToggle(verbosity, searchParams));
 }
 
 function files(path: AgentPath): PathHandler {

@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { diskSpace, machineLoad, machinePrometheusMetrics } from "../../contract/metrics/machine.ts";
 import { validateMetricsTimeout } from "../../contract/metrics/timeout.ts";
-import { respondJson, sendRejection, writeResponseHead } from "../../http/responses.ts";
+import { respondJson, sendText, writeResponseHead } from "../../http/responses.ts";
 import { mesosMetrics } from "../views/mesos-metrics.ts";
 import { agentMetrics } from "../views/prometheus-metrics.ts";
 import type { AgentApi } from "./api.ts";
@@ -21,7 +21,7 @@ export function currentMetrics({ agent, startedMs }: AgentApi): ReturnType<typeo
 export function metricsSnapshot(api: AgentApi, request: IncomingMessage, response: ServerResponse): void {
   const { searchParams } = new URL(request.url ?? "/", "http://agent");
   const error = validateMetricsTimeout(searchParams.get("timeout"));
-  if (error !== null) sendRejection(response, { status: 400, text: error });
+  if (error !== null) sendText(response, { status: 400, text: error });
   else respondJson(response, Object.fromEntries(currentMetrics(api)));
 }
 

@@ -5,7 +5,7 @@ import { decodeJson, decodeProtobuf } from "../../contract/codec/codec.ts";
 import { RecordDecoder } from "../../contract/codec/record-io.ts";
 import type { MessageType } from "../../contract/codec/schema.ts";
 import { readBody } from "../../http/request-body.ts";
-import { type Encoding, mediaTypes, methodNotAllowed, type Rejection } from "../../http/responses.ts";
+import { type Encoding, mediaTypes, methodNotAllowed, type TextResponse } from "../../http/responses.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { REQUEST_BYTES_MAX } from "../limits.ts";
 
@@ -32,7 +32,7 @@ export interface MessageFormat {
 export async function readCall<Call>(
   request: IncomingMessage,
   type: MessageType<Call>,
-): Promise<Result<DecodedCall<Call>, Rejection> | null> {
+): Promise<Result<DecodedCall<Call>, TextResponse> | null> {
   if (request.method !== "POST") return err(methodNotAllowed("POST", request.method ?? ""));
   const format = requestFormat(request);
   if (!format.ok) return format;
@@ -46,13 +46,13 @@ export async function readCall<Call>(
     : err({ status: 400, text: call.error });
 }
 
-const tooLarge: Rejection = {
+const tooLarge: TextResponse = {
   status: 413,
   text: `The body exceeds ${REQUEST_BYTES_MAX} bytes (REQUEST_BYTES_MAX)`,
 };
 
 /** The media type must match exactly: Mesos responds with 415 to parameters. */
-function requestFormat({ headers }: IncomingMessage): Result<MessageFormat, Rejection> {
+function requestFormat({ headers }: IncomingMessage): Result<MessageFormat, TextResponse> {
   const type = headers["content-type"];
   if (type === undefined) return err({ status: 400, text: "Expecting 'Content-Type' to be present" });
   const plain = parseEncoding(type);
@@ -80,7 +80,7 @@ function parseEncoding(type: string): Encoding | null {
 export function responseFormat(
   { headers }: IncomingMessage,
   records: boolean,
-): Result<MessageFormat, Rejection> {
+): Result<MessageFormat, TextResponse> {
   const { accept = "*/*" } = headers;
   const plain = acceptedEncoding(accept);
   if (plain !== null) return ok({ encoding: plain, isRecords: false });
@@ -107,7 +107,7 @@ function parseMediaRanges(accept: string): readonly string[] {
 
 async function readFirstMessage<Call>(
   messages: AsyncGenerator<Call>,
-): Promise<Result<DecodedCall<Call>, Rejection> | null> {
+): Promise<Result<DecodedCall<Call>, TextResponse> | null> {
   try {
     const first = await messages.next();
     return first.done === true ? null : ok({ call: first.value, following: messages, isStream: true });

@@ -2,7 +2,7 @@
 
 import type { AgentCallName } from "../../contract/calls/agent-calls.ts";
 import type { AgentCall, AgentResponse, ResourceProviderInfo } from "../../contract/types.ts";
-import { EMPTY_OK, type Rejection } from "../../http/responses.ts";
+import { EMPTY_OK, type TextResponse } from "../../http/responses.ts";
 import type { Handler } from "./call-endpoint.ts";
 
 export const resourceProviderCalls = {
@@ -15,7 +15,7 @@ export const resourceProviderCalls = {
   MARK_RESOURCE_PROVIDER_GONE: () => EMPTY_OK,
 } as const satisfies { readonly [Type in AgentCallName]?: Handler<AgentCall, AgentResponse> };
 
-function unknownType({ type = "", name = "" }: Partial<ResourceProviderInfo> = {}): Rejection {
+function unknownType({ type = "", name = "" }: Partial<ResourceProviderInfo> = {}): TextResponse {
   const prefix = `Failed to validate resource provider config with type '${type}' and name '${name}'`;
   return { status: 400, text: `${prefix}: Unknown local resource provider type '${type}'` };
 }

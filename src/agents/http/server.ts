@@ -4,7 +4,7 @@ import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
 import { AGENT_PATHS, type AgentPathSpec } from "../../contract/calls/agent-calls.ts";
 import { createOriginGuard, type OriginGuard } from "../../http/origin-guard.ts";
-import { methodNotAllowed, PATH_NOT_FOUND, RECOVERING, sendRejection } from "../../http/responses.ts";
+import { methodNotAllowed, PATH_NOT_FOUND, RECOVERING, sendText } from "../../http/responses.ts";
 import { matchRoute } from "../../http/routes.ts";
 import { createHttpServer } from "../../http/server.ts";
 import { AGENT_CONNECTIONS_MAX } from "../limits.ts";
@@ -81,7 +81,7 @@ async function route(
   const path = findRoute(request);
   const rejection = guard(request.headers);
   if (rejection !== null) {
-    sendRejection(response, { status: 403, text: rejection });
+    sendText(response, { status: 403, text: rejection });
     return;
   }
   const authenticated =
@@ -89,7 +89,7 @@ async function route(
       ? null
       : await authenticate(api.access, request, realmOf(path, request), isPublic(api, path));
   if (authenticated?.ok === false) {
-    sendRejection(response, authenticated.error);
+    sendText(response, authenticated.error);
     return;
   }
   const clientApi = authenticated === null ? api : apiForClient(api, authenticated.value);
@@ -136,12 +136,12 @@ async function servePath(
 ): Promise<void> {
   const row = AGENT_PATHS.find((candidate) => candidate.path === path);
   const { method = "" } = request;
-  if (row === undefined) sendRejection(response, PATH_NOT_FOUND);
-  else if (method !== "GET" && method !== "HEAD") sendRejection(response, methodNotAllowed("GET", method));
-  else if (isBlockedByRecovery(api, row)) sendRejection(response, RECOVERING);
+  if (row === undefined) sendText(response, PATH_NOT_FOUND);
+  else if (method !== "GET" && method !== "HEAD") sendText(response, methodNotAllowed("GET", method));
+  else if (isBlockedByRecovery(api, row)) sendText(response, RECOVERING);
   else {
     const rejection = api.client?.authorize(permissionsForPath(row)) ?? null;
-    if (rejection !== null) sendRejection(response, rejection);
+    if (rejection !== null) sendText(response, rejection);
     else await PATH_HANDLERS[row.path](api, request, response);
   }
 }

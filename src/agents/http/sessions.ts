@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { messageTypes } from "../../contract/message-types.ts";
 import type { AgentCall, AgentProcessIO, AgentResponse } from "../../contract/types.ts";
-import { EMPTY_OK, type Rejection } from "../../http/responses.ts";
+import { EMPTY_OK, type TextResponse } from "../../http/responses.ts";
 import { requestedTerminal, terminalSize } from "../container-options/terminal.ts";
 import { PROCESS_IO_HEARTBEAT_MS, SESSION_OUTPUT_MS_MAX, SESSION_RETENTION_MS } from "../limits.ts";
 import type { ContainerStreams } from "../runtime.ts";
@@ -130,7 +130,7 @@ async function sendOutput(
   return null;
 }
 
-function notRunning(path: ContainerPath): Rejection {
+function notRunning(path: ContainerPath): TextResponse {
   return {
     status: 404,
     text: `Container '${path.join(".")}' is not running, or writes to another container's output`,
@@ -193,7 +193,7 @@ export async function attachInput(
   return EMPTY_OK;
 }
 
-function withoutTerminal(path: ContainerPath): Rejection {
+function withoutTerminal(path: ContainerPath): TextResponse {
   const text = `Container '${path.join(".")}' accepts no input: it was launched without a terminal`;
   return { status: 400, text };
 }

@@ -49,27 +49,31 @@ function withStatuses(
 export async function updateSchedule(
   context: ApiContext,
   schedule: MaintenanceSchedule,
-  target: string,
+  requestUrl: string,
 ): Promise<Reply> {
   const error = validateSchedule(schedule);
   if (error !== null) return badRequest(error);
-  return submit(context, { kind: "update-maintenance-schedule", windows: windowsFromWire(schedule) }, target);
+  return submit(
+    context,
+    { kind: "update-maintenance-schedule", windows: windowsFromWire(schedule) },
+    requestUrl,
+  );
 }
 
 export async function setMaintenanceMode(
   context: ApiContext,
   kind: "start-maintenance" | "stop-maintenance",
   ids: readonly MachineID[],
-  target: string,
+  requestUrl: string,
 ): Promise<Reply> {
   const machines = ids.map(machineFromWire);
   const error = machines.length === 0 ? "List of machines is empty" : validateMachines(machines);
   if (error !== null) return badRequest(error);
-  return submit(context, { kind, machines }, target);
+  return submit(context, { kind, machines }, requestUrl);
 }
 
-async function submit(context: ApiContext, command: Command, target: string): Promise<Reply> {
-  return replyToOutcome(context, await context.master.submit(command), empty(200), target);
+async function submit(context: ApiContext, command: Command, requestUrl: string): Promise<Reply> {
+  return replyToOutcome(context, await context.master.submit(command), empty(200), requestUrl);
 }
 
 function validateSchedule({ windows = [] }: MaintenanceSchedule): string | null {

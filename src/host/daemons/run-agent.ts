@@ -151,7 +151,7 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
     },
     nameServers: dnsRelay,
     hostResolver,
-    onDnsContact: (contact) => dnsRelay.configure(contact),
+    onDnsConfig: (contact) => dnsRelay.configure(contact),
     onRevoked: access.onRevoked,
   });
   const http = await startAgentHttp({
@@ -219,7 +219,7 @@ async function openAccess(
 }
 
 interface AgentParts
-  extends Pick<AgentOptions, "runtime" | "network" | "issueToken" | "onDnsContact" | "onRevoked"> {
+  extends Pick<AgentOptions, "runtime" | "network" | "issueToken" | "onDnsConfig" | "onRevoked"> {
   readonly nameServers: DnsServers;
   readonly hostResolver: HostResolver;
   readonly machine: DetectedMachine;

@@ -108,7 +108,7 @@ export function becomeCandidate(state: RaftState, transfer: boolean, out: Output
 }
 
 /** Records which write must be durable before the candidate's own vote counts. */
-export function bindOwnVoteToWrite(state: RaftState): void {
+export function deferSelfVoteUntilDurable(state: RaftState): void {
   if (state.role.kind === "candidate") state.role.ownVoteAfter ??= state.durability.lastWrite;
 }
 

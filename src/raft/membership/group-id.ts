@@ -104,7 +104,7 @@ function hasEntries(message: Message): boolean {
     case "append":
     case "heartbeat":
     case "snapshot-chunk":
-    case "heal-target":
+    case "repair-target":
       return true;
     default:
       return false;

@@ -23,9 +23,9 @@ const CODES: { readonly [Kind in Message["kind"]]: number } = {
   "snapshot-chunk": 25,
   "snapshot-progress": 26,
   "timeout-now": 27,
-  "heal-request": 28,
-  "heal-target": 29,
-  objection: 30,
+  "repair-request": 28,
+  "repair-target": 29,
+  "commit-conflict": 30,
 };
 const KINDS: ReadonlyMap<number, Message["kind"]> = new Map(
   Object.entries(CODES).map(([kind, code]) => [code, kind as Message["kind"]]),
@@ -94,11 +94,11 @@ function bodySize(message: Message): number {
       return 16;
     case "timeout-now":
       return 0;
-    case "heal-request":
+    case "repair-request":
       return 17;
-    case "heal-target":
+    case "repair-target":
       return 16;
-    case "objection":
+    case "commit-conflict":
       return 16;
     default:
       return assertNever(message);
@@ -145,14 +145,14 @@ function writeBody(writer: FrameWriter, message: Message): void {
       break;
     case "timeout-now":
       break;
-    case "heal-request":
+    case "repair-request":
       writeFlags(writer, message.amnesia);
       writeIntegers(writer, message.round, message.nonce);
       break;
-    case "heal-target":
+    case "repair-target":
       writeIntegers(writer, message.index, message.nonce);
       break;
-    case "objection":
+    case "commit-conflict":
       writeIntegers(writer, message.index, message.entryTerm);
       break;
     default:
@@ -193,11 +193,17 @@ function readBody(reader: FrameReader, kind: Message["kind"], envelope: Envelope
       return { kind, ...envelope, index: index(), offset: reader.integer() };
     case "timeout-now":
       return { kind, ...envelope };
-    case "heal-request":
-      return { kind, ...envelope, amnesia: reader.flag(), round: reader.integer(), nonce: reader.integer() };
-    case "heal-target":
+    case "repair-request":
+      return {
+        kind,
+        ...envelope,
+        amnesia: reader.flag(),
+        round: reader.integer(),
+        nonce: reader.integer(),
+      };
+    case "repair-target":
       return { kind, ...envelope, index: index(), nonce: reader.integer() };
-    case "objection":
+    case "commit-conflict":
       return { kind, ...envelope, index: index(), entryTerm: term() };
     default:
       return assertNever(kind);

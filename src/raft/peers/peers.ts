@@ -151,7 +151,7 @@ export class Peers {
       if (nonMember !== undefined) this.touch(message.to, nonMember);
       const link = this.links.get(message.to);
       if (link === undefined && !this.incoming.has(message.to)) continue;
-      if (message.kind === "objection" && !this.incoming.isDuplex(message.to)) continue;
+      if (message.kind === "commit-conflict" && !this.incoming.isDuplex(message.to)) continue;
       if (last === null || !haveSameFrame(last.message, message)) {
         last = { message, frame: encodeMessage(message) };
       }

@@ -31,7 +31,7 @@ function referencedTerm(message: Message): number {
       return message.hintTerm;
     case "snapshot-chunk":
       return message.meta.term;
-    case "objection":
+    case "commit-conflict":
       return message.entryTerm;
     default:
       return 0;

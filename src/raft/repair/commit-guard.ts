@@ -4,7 +4,7 @@
 // Each member persists the commit index with its other writes, or after `commitFlushTicks` (0.5 s) without one. After a
 // restart it protects those entries, but applies them only when a leader confirms the commit.
 //
-// A candidate that lacks a committed entry receives an `objection`, and stops campaigning until it has the entry. A
+// A candidate that lacks a committed entry receives a `commit-conflict`, and stops campaigning until it has the entry. A
 // member that has it is elected instead, and nothing is lost.
 //
 // If a leader tries to replace a committed entry, the follower objects and both exit. Only an operator can choose
@@ -13,7 +13,7 @@ import { assert } from "../../kernel/assert.ts";
 import type { LogIndex, MemberId, Term } from "../../kernel/ids.ts";
 import { becomeFollower, hasLiveLeader } from "../election/roles.ts";
 import type { Output } from "../io.ts";
-import type { Append, Objection, PreVote, Vote } from "../messages.ts";
+import type { Append, CommitConflict, PreVote, Vote } from "../messages.ts";
 import { knownCommitIndex } from "../replication/commit.ts";
 import { termAt } from "../replication/entry-log.ts";
 import type { RaftState } from "../state.ts";
@@ -56,13 +56,13 @@ export function conflictsAt({ log }: RaftState, index: LogIndex, term: Term): bo
 export function reportConflict(state: RaftState, leader: MemberId, index: LogIndex, out: Output): void {
   const last = knownCommitIndex(state);
   const lost = index === last ? `entry ${last}` : `entries ${index} to ${last}`;
-  out.messages.push(objection(state, leader, last));
+  out.messages.push(commitConflict(state, leader, last));
   out.conflict =
     `leader ${leader} lacks ${lost}, which the cluster had committed and this member (${state.self}) ` +
     `still holds: a majority has lost the tails of its logs. This member has not discarded anything. ${CONFLICT_ADVICE}`;
 }
 
-/** Sends an objection if the candidate lacks a committed entry and there is no live leader. */
+/** Reports a commit conflict if the candidate lacks a committed entry and there is no live leader. */
 export function objectIfBehind(
   state: RaftState,
   { from, lastIndex, lastTerm }: PreVote | Vote,
@@ -72,10 +72,14 @@ export function objectIfBehind(
   const term = termAt(state.log, index);
   assert(term !== undefined, "the entry at the commit index must be retained", { index });
   if (lastTerm > term || (lastTerm === term && lastIndex >= index) || hasLiveLeader(state)) return;
-  out.messages.push(objection(state, from, index));
+  out.messages.push(commitConflict(state, from, index));
 }
 
-export function onObjection(state: RaftState, { from, index, entryTerm }: Objection, out: Output): void {
+export function onCommitConflict(
+  state: RaftState,
+  { from, index, entryTerm }: CommitConflict,
+  out: Output,
+): void {
   if (!lacks(state, index, entryTerm)) return;
   if (state.role.kind === "leader") {
     out.conflict =
@@ -102,7 +106,7 @@ function lacks({ log }: RaftState, index: LogIndex, term: Term): boolean {
   return index > log.baseIndex && termAt(log, index) !== term;
 }
 
-function objection(state: RaftState, to: MemberId, index: LogIndex): Objection {
+function commitConflict(state: RaftState, to: MemberId, index: LogIndex): CommitConflict {
   const { self: from, term, log } = state;
-  return { kind: "objection", from, to, term, index, entryTerm: termAt(log, index) ?? log.baseTerm };
+  return { kind: "commit-conflict", from, to, term, index, entryTerm: termAt(log, index) ?? log.baseTerm };
 }

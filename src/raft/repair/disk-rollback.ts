@@ -21,7 +21,7 @@ import { knownLeader, newRepairState, type RaftState } from "../state.ts";
 import { requestRepair } from "./log-repair.ts";
 
 /**
- * Marks an unsolicited `heal-target`, whose index is what the follower had acknowledged. No request uses this nonce, so
+ * Marks an unsolicited `repair-target`, whose index is what the follower had acknowledged. No request uses this nonce, so
  * earlier releases ignore the message. They would close the connection on a new message kind.
  */
 export const LOSS_NOTICE_NONCE = REPAIR_NONCES;
@@ -81,5 +81,12 @@ export function sendLossNotice(state: RaftState, member: MemberId, { match }: Pr
     event: "raft.follower-log-lost",
     fields: { member, acknowledged: match },
   });
-  out.messages.push({ kind: "heal-target", from, to: member, term, index: match, nonce: LOSS_NOTICE_NONCE });
+  out.messages.push({
+    kind: "repair-target",
+    from,
+    to: member,
+    term,
+    index: match,
+    nonce: LOSS_NOTICE_NONCE,
+  });
 }

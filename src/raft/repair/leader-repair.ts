@@ -74,7 +74,7 @@ function sendRepairTarget(
   resetProgress(progress, asIndex(index + 1));
   const { self: from, term } = state;
   out.logEvents.push({ level: "info", event: "raft.repair-started", fields: { member, target: index } });
-  out.messages.push({ kind: "heal-target", from, to: member, term, index, nonce });
+  out.messages.push({ kind: "repair-target", from, to: member, term, index, nonce });
   sendAppendOrProbe(state, member, progress, out);
   // If the target is lost, the member asks again in a later round.
   progress.repairRound = leader.round;

@@ -85,7 +85,15 @@ export function requestRepair(state: RaftState, leader: MemberId, round: number,
   healing.requested = true;
   const amnesia = healing.kind === "amnesia";
   const { nonce } = healing;
-  out.messages.push({ kind: "heal-request", from, to: leader, term, amnesia, round, nonce });
+  out.messages.push({
+    kind: "repair-request",
+    from,
+    to: leader,
+    term,
+    amnesia,
+    round,
+    nonce,
+  });
 }
 
 /** Records the leader's target. From now on this member may acknowledge entries. */

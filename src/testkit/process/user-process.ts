@@ -40,7 +40,7 @@ export class UserProcess {
   readonly random: Random;
   readonly realIo: RealIoTracker;
   /** The SDK's injected dependencies. */
-  readonly outside: Required<Platform>;
+  readonly platform: Required<Platform>;
   readonly #network: SimNetwork;
   /** The simulation has ended, but the user's objects may still be in use. */
   #isDetached = false;
@@ -58,7 +58,7 @@ export class UserProcess {
       monotonicMs: () => clock.monotonicMs(),
       after: (delayMs, action) => clock.after(delayMs, () => this.enter(action)),
     };
-    this.outside = {
+    this.platform = {
       clock: this.clock,
       random,
       connect: () => this.#transport(),

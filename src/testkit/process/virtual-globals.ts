@@ -31,7 +31,7 @@ export function setUpGlobals(): void {
   replace(globalThis, "fetch", (process, ...args: Parameters<typeof fetch>) =>
     virtualFetch(process, fetch, ...args),
   );
-  define(globalThis, SIMULATED_PLATFORM, () => currentProcess()?.outside);
+  define(globalThis, SIMULATED_PLATFORM, () => currentProcess()?.platform);
   syncBuiltinESMExports();
 }
 

@@ -297,11 +297,11 @@ function formatMessageFields(message: Message): readonly string[] {
       return [`at ${message.index} offset ${message.offset}`];
     case "timeout-now":
       return [];
-    case "heal-request":
+    case "repair-request":
       return [message.amnesia ? `amnesia round ${message.round}` : "damage"];
-    case "heal-target":
+    case "repair-target":
       return [`up to ${message.index}`];
-    case "objection":
+    case "commit-conflict":
       return [`${message.index}/${message.entryTerm} is committed`];
   }
 }

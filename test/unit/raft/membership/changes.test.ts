@@ -292,7 +292,7 @@ describe("removal", () => {
     core.becomeLeader();
     core.receive(accepted(2, 2, 2));
     core.receive({
-      kind: "heal-request",
+      kind: "repair-request",
       from: memberId(2),
       to: memberId(1),
       term: asTerm(2),

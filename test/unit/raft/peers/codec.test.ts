@@ -108,13 +108,13 @@ const message: fc.Arbitrary<Message> = fc.oneof(
   fc.record({ kind: kind("snapshot-progress"), ...envelope, index, offset: integer }),
   fc.record({ kind: kind("timeout-now"), ...envelope }),
   fc.record({
-    kind: kind("heal-request"),
+    kind: kind("repair-request"),
     ...envelope,
     amnesia: fc.boolean(),
     round: integer,
     nonce: integer,
   }),
-  fc.record({ kind: kind("heal-target"), ...envelope, index, nonce: integer }),
+  fc.record({ kind: kind("repair-target"), ...envelope, index, nonce: integer }),
 );
 
 describe("membership entries", () => {

@@ -29,7 +29,7 @@ function withCorruptLog(): SingleCore {
 }
 
 function target(term: number, index: number, nonce: number) {
-  return { kind: "heal-target", ...from(2, term), index: asIndex(index), nonce } as const;
+  return { kind: "repair-target", ...from(2, term), index: asIndex(index), nonce } as const;
 }
 
 describe("a member with a corrupt log", () => {
@@ -43,7 +43,7 @@ describe("a member with a corrupt log", () => {
 
   it("requests repair on the leader's first message and on each heartbeat until it gets a target", () => {
     const core = withCorruptLog();
-    const countRequests = (out: ReturnType<SingleCore["receive"]>) => ofKind(out, "heal-request").length;
+    const countRequests = (out: ReturnType<SingleCore["receive"]>) => ofKind(out, "repair-request").length;
     expect(countRequests(core.receive(append(2, 2, [2, 1])))).toBe(1);
     expect(countRequests(core.receive(append(2, 2, [2, 1])))).toBe(0);
     expect(countRequests(core.receive(heartbeat(2, 2)))).toBe(1);
@@ -127,9 +127,9 @@ describe("a member with an empty disk", () => {
   it("acknowledges no entries or rounds until a leader has sent a target", () => {
     const core = new SingleCore({ amnesiac: true });
     const out = core.receive(append(2, 1, [0, 0], [entry(1, 1, "a")]));
-    expect(out.messages.map(({ kind }) => kind)).toEqual(["heal-request"]);
+    expect(out.messages.map(({ kind }) => kind)).toEqual(["repair-request"]);
     expect(core.receive(heartbeat(2, 1, 0, 7)).messages).toMatchObject([
-      { kind: "heal-request", amnesia: true, round: 7 },
+      { kind: "repair-request", amnesia: true, round: 7 },
     ]);
     expect(core.state.log.entries).toEqual([]);
   });

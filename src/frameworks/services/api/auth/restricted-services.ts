@@ -66,18 +66,18 @@ export class RestrictedServices implements HandlerServices {
     const { restart = [] } = options;
     let requirements = combinedRequirements([]);
     let isComplete = true;
-    const about: PathId[] = [];
+    const affectedPaths: PathId[] = [];
     // Filled in when the core applies the change, before it writes the record.
-    const record = { action: "restarted service", about };
+    const record = { action: "restarted service", about: affectedPaths };
     const authorized = (
       desired: DesiredState,
       version: string,
     ): Result<DesiredState, ChangeError | Rejection> => {
       const next = change(desired, version);
       if (!next.ok) return next;
-      for (const id of new Set([...changedPaths(desired, next.value), ...restart])) about.push(id);
+      for (const id of new Set([...changedPaths(desired, next.value), ...restart])) affectedPaths.push(id);
       if (restart.length === 0) record.action = actionOf(desired, next.value);
-      const forbidden = this.#checkChanges(about);
+      const forbidden = this.#checkChanges(affectedPaths);
       if (forbidden !== undefined) return err(forbidden);
       requirements = combinedRequirements(launchedBy(desired, next.value, restart));
       isComplete = this.#rights.hasUserVerdicts(requirements);
@@ -95,10 +95,10 @@ export class RestrictedServices implements HandlerServices {
     options?: KillOptions,
   ): Promise<Result<KillResult, DeploymentConflict | Rejection>> {
     const { instances } = this.#services.state();
-    const about = [...new Set(instanceIds.flatMap((id) => instances.get(id)?.specId ?? []))];
-    const rejection = this.#checkChanges(about);
+    const affectedPaths = [...new Set(instanceIds.flatMap((id) => instances.get(id)?.specId ?? []))];
+    const rejection = this.#checkChanges(affectedPaths);
     if (rejection !== undefined) return err(rejection);
-    return await this.#audited({ action: "killed instances of", about }, () =>
+    return await this.#audited({ action: "killed instances of", about: affectedPaths }, () =>
       this.#services.kill(instanceIds, options),
     );
   }
@@ -112,12 +112,12 @@ export class RestrictedServices implements HandlerServices {
     const previous = options.force ? [] : [...(deployment?.before.values() ?? [])];
     const restored = previous.map((spec) => spec && rollbackTarget(versions, spec));
     const requirements = combinedRequirements(restored);
-    const about = [...(deployment?.after.keys() ?? [])];
+    const affectedPaths = [...(deployment?.after.keys() ?? [])];
     await this.#rights.loadUserVerdicts(requirements);
-    const rejection = this.#checkChanges(about) ?? this.#rights.checkLaunch(requirements);
+    const rejection = this.#checkChanges(affectedPaths) ?? this.#rights.checkLaunch(requirements);
     if (rejection !== undefined) return err(rejection);
     return await this.#audited(
-      { action: options.force ? "cancelled the deployment of" : "rolled back", about },
+      { action: options.force ? "cancelled the deployment of" : "rolled back", about: affectedPaths },
       () => this.#services.cancelDeployment(id, options),
     );
   }

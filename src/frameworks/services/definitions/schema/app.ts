@@ -145,7 +145,10 @@ const portMapping = object<ContainerPortMapping>({
 
 const docker = object<DockerContainer>({
   credential: optional(
-    object<DockerCredentials>({ principal: required(text()), secret: optional(text()) }, { plain: true }),
+    object<DockerCredentials>(
+      { principal: required(text()), secret: optional(text()) },
+      { terseErrors: true },
+    ),
   ),
   pullConfig: optional(pullConfig),
   forcePullImage: withDefault(bool, false),
@@ -168,7 +171,7 @@ const container = object<Container>({
 });
 
 const healthCheck = object<AppHealthCheck>({
-  command: optional(object<AppCommandCheck>({ value: required(text()) }, { plain: true })),
+  command: optional(object<AppCommandCheck>({ value: required(text()) }, { terseErrors: true })),
   gracePeriodSeconds: withDefault(count, 300),
   ignoreHttp1xx: optional(bool),
   intervalSeconds: withDefault(count, 60),
@@ -291,7 +294,7 @@ const fields: Fields<App> = {
   versionInfo: optional(
     object<VersionInfo>(
       { lastScalingAt: required(timestamp), lastConfigChangeAt: required(timestamp) },
-      { plain: true },
+      { terseErrors: true },
     ),
   ),
   killSelection: withDefault(killSelection, "YOUNGEST_FIRST"),

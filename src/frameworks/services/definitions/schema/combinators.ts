@@ -219,7 +219,7 @@ export interface ObjectRules {
   /** For partial updates: no field is required and no defaults are applied. */
   readonly partial?: boolean;
   /** Marathon uses different error messages for types whose fields have no constraints. */
-  readonly plain?: boolean;
+  readonly terseErrors?: boolean;
 }
 
 export function object<Type extends object>(fields: Fields<Type>, rules?: ObjectRules): Schema<Type>;
@@ -233,7 +233,8 @@ export function object(
     rules.partial === true ? [] : known.filter((name) => fields[name]?.kind === "required");
   return {
     read(json, path, issues) {
-      if (!isObject(json)) return notAnObject(json, path, issues, rules.plain === true ? [] : requiredNames);
+      if (!isObject(json))
+        return notAnObject(json, path, issues, rules.terseErrors === true ? [] : requiredNames);
       const before = issues.violations.length;
       for (const name of Object.keys(json)) {
         if (!Object.hasOwn(fields, name)) issues.ignoredFields.push({ path, name, known });
@@ -272,7 +273,7 @@ function readField(
   const isRequired = field.kind === "required" && rules.partial !== true;
   if (value === undefined && isRequired) {
     const undefinedOn = `'${name}' is undefined on object: ${JSON.stringify(json)}`;
-    return fail(issues, `${path}/${name}`, rules.plain === true ? "error.path.missing" : undefinedOn);
+    return fail(issues, `${path}/${name}`, rules.terseErrors === true ? "error.path.missing" : undefinedOn);
   }
   if (value === null && field.kind === "default" && typeof field.value === "number")
     issues.ignoredFields.push({ path, name, known: [], reason: NULL_NUMBER });

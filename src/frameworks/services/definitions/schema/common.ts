@@ -56,7 +56,7 @@ export const httpScheme = oneOf("HTTP", "HTTPS");
 export const networkProtocol = oneOf("tcp", "udp", "udp,tcp");
 export const readMode = oneOf("RO", "RW");
 
-const secretReference = object<EnvVarSecret>({ secret: required(text()) }, { plain: true });
+const secretReference = object<EnvVarSecret>({ secret: required(text()) }, { terseErrors: true });
 export const environmentValue: Schema<EnvVarValueOrSecret> = union(text(), secretReference);
 export const secrets = dictionary(object<SecretDef>({ source: required(nonEmptyText) }));
 
@@ -78,7 +78,7 @@ export const command: Schema<MesosCommand> = union(
   object<ShellCommand>({ shell: required(nonEmptyText) }),
   object<ArgvCommand>({ argv: required(list(text(), { min: 1 })) }),
 );
-export const commandCheck = object<CommandCheck>({ command: required(command) }, { plain: true });
+export const commandCheck = object<CommandCheck>({ command: required(command) }, { terseErrors: true });
 
 export const executorResources = object<ExecutorResources>({
   cpus: withDefault(double({ min: 0.1 }), 0.1),
@@ -92,7 +92,7 @@ const limit: Schema<ResourceLimit> = {
 };
 export const resourceLimits = object<ResourceLimits>(
   { cpus: optional(limit), mem: optional(limit) },
-  { plain: true },
+  { terseErrors: true },
 );
 
 export const linuxInfo = object<LinuxInfo>(
@@ -103,11 +103,11 @@ export const linuxInfo = object<LinuxInfo>(
     ipcInfo: optional(
       object<IPCInfo>(
         { mode: required(oneOf("PRIVATE", "SHARE_PARENT")), shmSize: optional(integer()) },
-        { plain: true },
+        { terseErrors: true },
       ),
     ),
   },
-  { plain: true },
+  { terseErrors: true },
 );
 
 export const pullConfig = object<DockerPullConfig>({ secret: required(nonEmptyText) });

@@ -121,7 +121,10 @@ const image = object<Image>({
 const container = object<PodContainer>({
   name: required(name),
   exec: optional(
-    object<MesosExec>({ command: required(command), overrideEntrypoint: optional(bool) }, { plain: true }),
+    object<MesosExec>(
+      { command: required(command), overrideEntrypoint: optional(bool) },
+      { terseErrors: true },
+    ),
   ),
   resources: required(resources),
   resourceLimits: optional(resourceLimits),
@@ -172,7 +175,7 @@ const constraint = object<Constraint>(
     operator: required(oneOf("UNIQUE", "CLUSTER", "GROUP_BY", "LIKE", "UNLIKE", "MAX_PER", "IS")),
     value: optional(text()),
   },
-  { plain: true },
+  { terseErrors: true },
 );
 
 const fraction = double({ min: 0, max: 1 });
@@ -212,7 +215,7 @@ const fields: Fields<Pod> = {
         killSelection: optional(killSelection),
         unreachableStrategy: optional(unreachableStrategy),
       },
-      { plain: true },
+      { terseErrors: true },
     ),
   ),
   executorResources: optional(executorResources),
