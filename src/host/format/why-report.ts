@@ -172,7 +172,7 @@ export function describeAgent(agent: Agent, { at }: Report): string {
     lacksTotal !== ""
       ? `; too small even when empty, it lacks ${lacksTotal}`
       : lacksFree !== ""
-        ? `; it has ${free || "nothing"} free and lacks ${lacksFree}`
+        ? `; it ${free === "" ? "" : `has ${free} free and `}lacks ${lacksFree}`
         : "";
   const held = lacksFree !== "" || isFull(verdict) ? holders.map((holder) => holderText(holder, at)) : [];
   return `${deactivationText(agent, at) ?? verdictText(verdict, at)}${randomOrderText(drawn)}${lacking}${held.length > 0 ? ` (${held.join(", ")})` : ""}`;

@@ -33,7 +33,11 @@ export function secretCommand(): Command {
   );
   withSettings(command.command("ls").description("list the names of secrets").action(list), settings);
   withSettings(
-    command.command("rm").description("remove a secret").argument("<name>").action(remove),
+    command
+      .command("rm")
+      .description("remove a secret")
+      .argument("<name>", "name of the secret")
+      .action(remove),
     settings,
   );
   return command;

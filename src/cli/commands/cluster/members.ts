@@ -79,7 +79,7 @@ export function membersCommand(): Command {
     command
       .command("promote")
       .description("wait until a learner has caught up, then promote it to a voter")
-      .argument("<id>")
+      .argument("<id>", "id of the master")
       .action(promote),
     settings,
   );
@@ -87,7 +87,7 @@ export function membersCommand(): Command {
     command
       .command("remove")
       .description("remove a master, which may be the leader; stop its process afterward")
-      .argument("<id>")
+      .argument("<id>", "id of the master")
       .action(remove),
     settings,
   );
@@ -95,7 +95,7 @@ export function membersCommand(): Command {
     command
       .command("transfer")
       .description("transfer leadership to the given voter, or to the most up-to-date one")
-      .argument("[id]")
+      .argument("[id]", "id of the new leader")
       .action(transfer),
     settings,
   );

@@ -66,7 +66,7 @@ export function quotaCommand(): Command {
     command
       .command("remove")
       .description("remove a role's guarantees and limits; the limits of its ancestors still apply")
-      .argument("<role>")
+      .argument("<role>", "name of the role")
       .action(remove),
     operatorSettings,
   );

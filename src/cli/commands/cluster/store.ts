@@ -52,7 +52,7 @@ export function storeCommand(): Command {
     command
       .command("ls")
       .description("list the stores, or the keys in one store")
-      .argument("[store]")
+      .argument("[store]", "name of the store")
       .argument("[prefix]", "list only keys with this prefix")
       .action(list),
     settings,
@@ -61,8 +61,8 @@ export function storeCommand(): Command {
     command
       .command("get")
       .description("print the value of a key")
-      .argument("<store>")
-      .argument("<key>")
+      .argument("<store>", "name of the store")
+      .argument("<key>", "key in the store")
       .action(get),
     settings,
   );
@@ -70,8 +70,8 @@ export function storeCommand(): Command {
     command
       .command("put")
       .description("set the value of a key")
-      .argument("<store>")
-      .argument("<key>")
+      .argument("<store>", "name of the store")
+      .argument("<key>", "key in the store")
       .argument("[value]", "read from standard input if omitted")
       .action(put),
     [
@@ -90,14 +90,19 @@ export function storeCommand(): Command {
     ],
   );
   withSettings(
-    command.command("rm").description("remove keys").argument("<store>").argument("<keys...>").action(remove),
+    command
+      .command("rm")
+      .description("remove keys")
+      .argument("<store>", "name of the store")
+      .argument("<keys...>", "keys to remove")
+      .action(remove),
     settings,
   );
   withSettings(
     command
       .command("watch")
       .description("stream changes as JSON, one per line")
-      .argument("<store>")
+      .argument("<store>", "name of the store")
       .argument("[prefix]", "watch only keys with this prefix")
       .action(watch),
     settings,
