@@ -1,11 +1,11 @@
 // Tests of the cluster world: fixed seeds pass, runs are deterministic, and each checker detects a deliberately
 // injected bug.
 import { describe, expect, test, vi } from "vitest";
+import type { CheckFailure } from "../../../simulations/checkers/check.ts";
+import { formatOptions, type SimOptions, swarmOptions } from "../../../simulations/worlds/cluster/options.ts";
+import { type RunResult, World } from "../../../simulations/worlds/cluster/world.ts";
 import { asId, asMillis, type RoleName } from "../../../src/kernel/ids.ts";
 import { ClusterClock } from "../../../src/master/cluster-clock.ts";
-import type { CheckFailure } from "../../checkers/check.ts";
-import { formatOptions, type SimOptions, swarmOptions } from "./options.ts";
-import { type RunResult, World } from "./world.ts";
 
 /** Regression seeds are separate, in simulations/seeds. */
 const FIXED_SEEDS = ["2", "3", "128", "1030"];

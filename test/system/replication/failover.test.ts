@@ -3,15 +3,20 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { Framework, runTasks, type TaskOutcome, type TaskRequest } from "../../src/frameworks/sdk/index.ts";
-import { eventually, startTestCluster, type TestCluster } from "../support/cluster.ts";
+import {
+  Framework,
+  runTasks,
+  type TaskOutcome,
+  type TaskRequest,
+} from "../../../src/frameworks/sdk/index.ts";
+import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import {
   collectStatuses,
   leavesTerminalState,
   readLedger,
   recordRun,
   terminalStates,
-} from "../support/task-ledger.ts";
+} from "../../support/task-ledger.ts";
 
 /** The number of failovers that must meet OFFERS_MS_MAX. Some may miss it on a busy machine. */
 const ROUNDS = 5;

@@ -1,11 +1,11 @@
 // Restarts the whole cluster on the same data directory. All state must be recovered and tasks must keep running.
 import { readFile } from "node:fs/promises";
 import { afterAll, expect, test } from "vitest";
-import { Framework, runTasks, type TaskStatus } from "../../src/frameworks/sdk/index.ts";
-import { assertDefined } from "../../src/kernel/assert.ts";
-import { eventually, getJson, startTestCluster, type TestCluster } from "../support/cluster.ts";
-import { ManualScheduler } from "../support/manual-scheduler.ts";
-import { commonIndex, type MemberLog, readMember, rebuild } from "../support/rebuild.ts";
+import { Framework, runTasks, type TaskStatus } from "../../../src/frameworks/sdk/index.ts";
+import { assertDefined } from "../../../src/kernel/assert.ts";
+import { eventually, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
+import { ManualScheduler } from "../../support/manual-scheduler.ts";
+import { commonIndex, type MemberLog, readMember, rebuild } from "../../support/rebuild.ts";
 
 const MASTERS = ["m1", "m2", "m3"];
 const LONG_TASKS = ["long-1", "long-2", "long-3"];
