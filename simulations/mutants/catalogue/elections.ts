@@ -116,7 +116,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     world: "raft",
     likely: ({ cutMs, disk, faultEveryMs: { isolated, split } }) =>
       cutMs.high <= 500 && disk.syncLatencyMs.high >= 60 && often(isolated, split),
-    seed: 17831,
+    seed: 20908,
     ticks: 500,
   },
   {
@@ -132,7 +132,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     world: "raft",
     likely: ({ leaderBias, cutMs, faultEveryMs: { isolated, split } }) =>
       leaderBias > 0 && cutMs.high >= 3_000 && often(isolated, split),
-    seed: 467,
+    seed: 505,
     ticks: 2_000,
   },
   {
@@ -177,7 +177,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     ],
     world: "raft",
     likely: hasFixedMembers,
-    seed: 71,
+    seed: 77,
     ticks: 300,
   },
 ];

@@ -107,7 +107,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     ],
     world: "raft",
     likely: ({ members, faultEveryMs }) => members === 3 && often(faultEveryMs["member-removed"]),
-    seed: 1714,
+    seed: 2785,
     ticks: 1_000,
   },
 ];
