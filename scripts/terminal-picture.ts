@@ -51,7 +51,7 @@ export function renderSvg(lines: readonly string[], title: string): string {
     `<title>${escaped(title)}</title>`,
     `<rect width="${width}" height="${height}" rx="8" fill="${THEME.back}"/>`,
     `<path d="M0 8a8 8 0 0 1 8-8h${width - 16}a8 8 0 0 1 8 8v${TITLE_PX - 8}H0z" fill="${THEME.bar}"/>`,
-    `<g font-family="ui-monospace, 'DejaVu Sans Mono', Menlo, Consolas, monospace" font-size="${FONT_PX}" xml:space="preserve">`,
+    `<g font-family="ui-monospace, 'DejaVu Sans Mono', Menlo, Consolas, monospace" font-size="${FONT_PX}">`,
     `<text x="${MARGIN_PX}" y="22" fill="${THEME.faint}">$ ${escaped(title)}</text>`,
     ...rows.filter((row) => row !== ""),
     "</g>",
@@ -65,7 +65,7 @@ function rowOf(line: string, y: number): string {
   const strong = /^(π ≈|New leader|\[█)/.test(line);
   const length = ([...line].length * CHARACTER_PX).toFixed(1);
   const fill = strong ? THEME.strong : THEME.text;
-  return `<text x="${MARGIN_PX}" y="${y}" fill="${fill}" textLength="${length}" lengthAdjust="spacingAndGlyphs">${escaped(line)}</text>`;
+  return `<text x="${MARGIN_PX}" y="${y}" fill="${fill}" textLength="${length}" lengthAdjust="spacingAndGlyphs" xml:space="preserve">${escaped(line)}</text>`;
 }
 
 function escaped(text: string): string {
