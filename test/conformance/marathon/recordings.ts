@@ -4,6 +4,10 @@ import { join } from "node:path";
 
 const dir = join(import.meta.dirname, "..", "..", "recorded", "marathon");
 
+/** The recorded apps serve their health checks with Python. The replay uses Node, so that it needs no other program. */
+const PYTHON_SERVER = "python3 -m http.server $PORT0 --bind 127.0.0.1";
+const NODE_SERVER = `exec '${process.execPath}' -e 'require("http").createServer((_, response) => response.end()).listen(process.env.PORT0, "127.0.0.1")'`;
+
 export interface Exchange {
   readonly name: string;
   readonly request: {
@@ -28,6 +32,7 @@ export const AREAS: readonly string[] = readdirSync(dir)
 
 export function exchangesOf(area: string): readonly Exchange[] {
   const lines = readFileSync(join(dir, `${area}.jsonl`), "utf8")
+    .replaceAll(PYTHON_SERVER, () => JSON.stringify(NODE_SERVER).slice(1, -1))
     .trim()
     .split("\n");
   return lines.map((line) => JSON.parse(line) as Exchange);
