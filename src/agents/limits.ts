@@ -66,8 +66,10 @@ export const CHECKPOINT_FRAME_BYTES_MAX = 256 * 1024 * 1024;
 export const CONNECT_BACKOFF_MS_MIN = 100;
 /** Maximum x of the backoff. Mesos uses one minute; a lower value makes failover faster. */
 export const CONNECT_BACKOFF_MS_MAX = 2_000;
-/** Timeout for a `registered` or `redirect` frame on a new connection. */
-export const REGISTRATION_MS_MAX = 5_000;
+/** Initial timeout for a frame on a new connection. It doubles for each master that exceeds it. */
+export const REGISTRATION_MS_MIN = 5_000;
+/** The limit of that backoff. */
+export const REGISTRATION_MS_MAX = 60_000;
 /**
  * A timer that fires this much late means that the event loop was blocked. The master's frames may then be waiting
  * unread, so the silence check is repeated after the same delay.

@@ -13,6 +13,7 @@ import {
   EVENT_LOOP_LAG_MS,
   IMMEDIATE_REDIRECTS_MAX,
   REGISTRATION_MS_MAX,
+  REGISTRATION_MS_MIN,
   UNREGISTER_MS_MAX,
 } from "./limits.ts";
 import type { MasterFrame } from "./supervisor/effects.ts";
@@ -72,7 +73,9 @@ export class MasterLink {
   #statusesMax = 1;
   /** Status updates from this event-loop tick, which are sent in one frame. */
   #statuses: StatusReport[] = [];
-  #silenceMsMax = REGISTRATION_MS_MAX;
+  /** The registration timeouts of the masters that have timed out since the last registration, by address. */
+  readonly #registrationMs = new Map<string, number>();
+  #silenceMsMax = REGISTRATION_MS_MIN;
   #lastFrameMs = 0;
   #silenceTimer: Timer | null = null;
   #retryTimer: Timer | null = null;
@@ -137,7 +140,7 @@ export class MasterLink {
   #dial(address: string): void {
     this.#options.logger.debug("dialing master", { address });
     this.#address = address;
-    this.#silenceMsMax = REGISTRATION_MS_MAX;
+    this.#silenceMsMax = this.#registrationMs.get(address) ?? REGISTRATION_MS_MIN;
     this.#lastFrameMs = this.#options.clock.monotonicMs();
     const attempt = ++this.#attempt;
     const connection = this.#options.network.dial(address, {
@@ -226,6 +229,7 @@ export class MasterLink {
     this.#statusesMax = statusesMax;
     this.#redirects = 0;
     this.#failures = 0;
+    this.#registrationMs.clear();
     this.#silenceMsMax = silenceMsMax;
     this.#options.logger.info("registered", { master: this.#address });
     this.#watchSilence();
@@ -262,8 +266,15 @@ export class MasterLink {
     const now = clock.monotonicMs();
     const remainingMs = this.#lastFrameMs + this.#silenceMsMax - now;
     const waitMs = remainingMs > 0 ? remainingMs : now - dueMs > EVENT_LOOP_LAG_MS ? EVENT_LOOP_LAG_MS : 0;
-    if (waitMs === 0) this.#onConnectionLost("the master timed out");
+    if (waitMs === 0) this.#onTimeout();
     else this.#silenceTimer = clock.after(waitMs, () => this.#watchSilence(now + waitMs));
+  }
+
+  /** The backoff is per master, so that a master that is down does not delay the attempts on the others. */
+  #onTimeout(): void {
+    if (!this.#registered && this.#address !== null)
+      this.#registrationMs.set(this.#address, Math.min(2 * this.#silenceMsMax, REGISTRATION_MS_MAX));
+    this.#onConnectionLost("the master timed out");
   }
 
   #onConnectionLost(reason: string): void {

@@ -54,3 +54,7 @@ export const MEMBER_STATUS_MS = 250;
 export const METRICS_TIMEOUT_MS = 500;
 /** A leader transfers leadership if its main thread is unresponsive for this long. */
 export const MAIN_THREAD_TIMEOUT_MS = 10_000;
+/** That timeout doubles, up to this limit, whenever the main thread responds after exceeding it. */
+export const MAIN_THREAD_TIMEOUT_MS_MAX = 80_000;
+/** How long a doubled timeout applies. */
+export const MAIN_THREAD_BACKOFF_RESET_MS = 600_000;

@@ -38,9 +38,9 @@ export const OUTPUT_RETRY_S = 1;
 /** Default limit on a container's processes and threads: enough for large services, but too few to exhaust the host. */
 export const CONTAINER_PIDS_MAX = 8_192;
 /** Timeout for connecting to containerd. */
-export const CONNECT_TIMEOUT_MS = 5_000;
-/** Timeout for containerd calls, except for unpacking a layer. */
-export const CALL_TIMEOUT_MS = 60_000;
+export const CONNECT_TIMEOUT_MS = 30_000;
+/** Timeout for containerd calls, except for unpacking a layer. The kubelet has the same default. */
+export const CALL_TIMEOUT_MS = 120_000;
 /** Timeout for unpacking one layer. */
 export const APPLY_TIMEOUT_MS = 600_000;
 /** Maximum gRPC message size. Matches containerd's own limit. */
@@ -95,7 +95,7 @@ export const REGISTRY_TEXT_BYTES_MAX = 256 * 1024;
 /** Timeout for a credential helper. */
 export const CREDENTIAL_HELPER_MS = 30_000;
 /** Startup timeout of a private containerd. */
-export const DAEMON_START_TIMEOUT_MS = 20_000;
+export const DAEMON_START_TIMEOUT_MS = 120_000;
 /** Shutdown timeout of a private containerd, after which it is killed. */
 export const DAEMON_STOP_TIMEOUT_MS = 10_000;
 /** Poll interval for its startup and shutdown. */

@@ -4,8 +4,9 @@ import type { ClientRequest, IncomingMessage } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { authorizationHeaders } from "../../contract/auth/authorization-header.ts";
 import { requestCluster, trustFromEnvironment } from "../../http/client.ts";
+import { setConnectTimeout } from "../../http/connect-timeout.ts";
 
-const DEFAULT_TIMEOUT_MS = 5_000;
+export const DEFAULT_TIMEOUT_MS = 5_000;
 const RETRY_INTERVAL_MS = 200;
 const RESPONSE_BYTES_MAX = 512 * 1024 * 1024;
 const JSON_HEADERS = { "Content-Type": "application/json", Accept: "application/json" };
@@ -24,6 +25,8 @@ export interface RequestOptions {
   readonly isPlain?: boolean;
   /** How long the connection may be idle. 0 means no limit. */
   readonly timeoutMs?: number;
+  /** A shorter timeout for the TCP handshake. Default: `timeoutMs`. */
+  readonly connectTimeoutMs?: number;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -35,6 +38,8 @@ export interface HttpResponse {
 
 /** Authentication or authorization failed (401 or 403). */
 export class AccessDeniedError extends Error {}
+
+class TimeoutError extends Error {}
 
 /** The Mesos operator API has no error codes. Its fixed messages are translated here. */
 const REJECTION_CODES: ReadonlyMap<string, RejectedError["code"]> = new Map([
@@ -49,14 +54,17 @@ export class RejectedError extends Error {
 
 /** Starts a request. The caller writes the body and ends it. */
 export function openRequest(url: string, options: RequestOptions): ClientRequest {
-  const { body, isPlain = false, timeoutMs = DEFAULT_TIMEOUT_MS, signal } = options;
+  const { body, isPlain = false, timeoutMs = DEFAULT_TIMEOUT_MS, connectTimeoutMs, signal } = options;
   const method = options.method ?? (body === undefined ? "GET" : "POST");
   const credentials = isPlain ? {} : (options.credentials ?? authorizationHeaders());
   const headers = { ...credentials, ...(isJson(body) ? JSON_HEADERS : {}), ...options.headers };
   // No keep-alive: an idle connection would keep the process from exiting. The `timeout` option, unlike
   // `setTimeout()`, also covers connecting, which takes two minutes to fail if the host is down.
   const settings = { method, headers, agent: false, timeout: timeoutMs, signal };
-  return requestCluster(url, settings, undefined, isPlain ? null : trustFromEnvironment());
+  const outgoing = requestCluster(url, settings, undefined, isPlain ? null : trustFromEnvironment());
+  if (connectTimeoutMs !== undefined)
+    outgoing.once("socket", (socket) => setConnectTimeout(socket, connectTimeoutMs));
+  return outgoing;
 }
 
 function isJson(body: unknown): boolean {
@@ -72,7 +80,7 @@ export function requestStream(url: string, options: RequestOptions = {}): Promis
       incoming = response;
       resolve(response);
     });
-    outgoing.once("timeout", () => (incoming ?? outgoing).destroy(new Error("request timed out")));
+    outgoing.once("timeout", () => (incoming ?? outgoing).destroy(new TimeoutError("request timed out")));
     outgoing.on("error", reject);
     outgoing.end(isJson(options.body) ? JSON.stringify(options.body) : options.body);
   });
@@ -93,6 +101,11 @@ export function isConnectionRefused(error: unknown): boolean {
   return (
     error instanceof Error && (error.cause as NodeJS.ErrnoException | undefined)?.code === "ECONNREFUSED"
   );
+}
+
+/** Whether the request exceeded `timeoutMs`. @param error thrown by `request` */
+export function isTimeout(error: unknown): boolean {
+  return error instanceof Error && error.cause instanceof TimeoutError;
 }
 
 export async function readBody(response: IncomingMessage): Promise<Buffer> {

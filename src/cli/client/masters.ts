@@ -19,6 +19,10 @@ const OPERATOR_PATH = "/api/v1";
 const HEDGE_MS = 500;
 /** Shorter than the default, because members that are down are expected here. */
 const MEMBER_TIMEOUT_MS = 3_000;
+/** On slow machines, a member gets this multiple of the time that the first status request took. */
+const MEMBER_TIMEOUT_FACTOR = 3;
+/** Requests are hedged, so the long response timeout does not delay the next master. */
+const ANY_STATUS_TIMEOUTS = { connectTimeoutMs: 5_000, timeoutMs: 20_000 };
 /** A read may have to wait for the master's read replica, which takes seconds to start in a large cluster. */
 export const READ_TIMEOUT_MS = 30_000;
 
@@ -42,17 +46,19 @@ export async function fetchAnyStatus(masters: readonly string[]): Promise<Master
   const done = new AbortController();
   const pending = new Set<Promise<MasterStatus | undefined>>();
   const attempt = (master: string): void => {
-    const status = fetchStatus(master, { signal: done.signal }).catch((error: Error) => {
-      if (error instanceof AccessDeniedError) throw error;
-      // Without the address, masters that fail in the same way share one entry.
-      const reason = error.message
-        .replace(`http://${master}${STATUS_PATH}: `, "")
-        .replace(` ${master}`, "")
-        .trim();
-      mastersByFailure.set(reason, [...(mastersByFailure.get(reason) ?? []), master]);
-      pending.delete(status);
-      return undefined;
-    });
+    const status = fetchStatus(master, { ...ANY_STATUS_TIMEOUTS, signal: done.signal }).catch(
+      (error: Error) => {
+        if (error instanceof AccessDeniedError) throw error;
+        // Without the address, masters that fail in the same way share one entry.
+        const reason = error.message
+          .replace(`http://${master}${STATUS_PATH}: `, "")
+          .replace(` ${master}`, "")
+          .trim();
+        mastersByFailure.set(reason, [...(mastersByFailure.get(reason) ?? []), master]);
+        pending.delete(status);
+        return undefined;
+      },
+    );
     pending.add(status);
   };
   try {
@@ -71,8 +77,11 @@ export async function fetchAnyStatus(masters: readonly string[]): Promise<Master
 }
 
 /** Null if the master does not respond. */
-export function fetchMemberStatus(master: string): Promise<MasterStatus | null> {
-  return fetchStatus(master, { timeoutMs: MEMBER_TIMEOUT_MS }).catch(() => null);
+export function fetchMemberStatus(
+  master: string,
+  timeoutMs = MEMBER_TIMEOUT_MS,
+): Promise<MasterStatus | null> {
+  return fetchStatus(master, { timeoutMs }).catch(() => null);
 }
 
 async function fetchStatus(master: string, options: RequestOptions): Promise<MasterStatus> {
@@ -89,14 +98,16 @@ export function leaderApi(status: MasterStatus): string | null {
 /** `host:port` of the leader's API. @throws Error if no master responds, or no leader is elected in time */
 export function findLeader({ masters, deadlineMs }: ClusterTarget): Promise<string> {
   return retryUntil(deadlineMs, async () => {
+    const startMs = performance.now();
     const status = await fetchAnyStatus(masters);
+    const timeoutMs = Math.max(MEMBER_TIMEOUT_MS, MEMBER_TIMEOUT_FACTOR * (performance.now() - startMs));
     const candidates = new Set([
       leaderApi(status) ?? "",
       ...masters,
       ...status.members.map(({ apiAddress }) => apiAddress),
     ]);
     candidates.delete("");
-    for (const api of candidates) if ((await fetchMemberStatus(api))?.ready === true) return api;
+    for (const api of candidates) if ((await fetchMemberStatus(api, timeoutMs))?.ready === true) return api;
     return new Retry(
       "the cluster has no leader: a majority of the voters must be up and able to reach each other (see tepui state)",
     );

@@ -5,15 +5,20 @@ import type { ServiceFlags } from "../flags/client-settings.ts";
 import { withFeatureHint } from "./feature-hint.ts";
 import {
   AccessDeniedError,
+  DEFAULT_TIMEOUT_MS,
   type HttpResponse,
   isAccessDenied,
   isConnectionRefused,
+  isTimeout,
   RejectedError,
   request,
 } from "./http.ts";
 import { type ClusterTarget, queryLeader } from "./masters.ts";
 
-const WRITE_TIMEOUT_MS = 15_000;
+/** A write is never retried, so a shorter timeout would not speed up a failover. */
+const WRITE_TIMEOUT_MS = 60_000;
+/** Slightly shorter than the first response timeout, so that a host that is down does not count as slow. */
+const CONNECT_TIMEOUT_MS = DEFAULT_TIMEOUT_MS - 500;
 /** How long to wait for a standby to take over. That is slowest when the leading master fails at the same time. */
 const TAKEOVER_MS = 30_000;
 const POLL_MS = 300;
@@ -34,16 +39,26 @@ export async function createServicesClient(flags: ServiceFlags): Promise<Service
   let addresses = flags.services ?? [await discoverAddress(flags.master)];
   let active = 0;
   const urlFor = (path: string) => `http://${addresses[active % addresses.length]}${path}`;
+  // The timeout doubles for each URL that exceeds it. A standby has another URL, so it starts with the default.
+  const timeouts = new Map<string, number>();
+  const attempt = (url: string): Promise<HttpResponse | Error> => {
+    const timeoutMs = timeouts.get(url) ?? DEFAULT_TIMEOUT_MS;
+    return request(url, { timeoutMs, connectTimeoutMs: CONNECT_TIMEOUT_MS }).catch((error: Error) => {
+      if (isTimeout(error)) timeouts.set(url, Math.min(2 * timeoutMs, TAKEOVER_MS));
+      return error;
+    });
+  };
   const get = async (path: string): Promise<HttpResponse> => {
     let deadlineMs: number | undefined;
     for (;;) {
-      const response = await request(urlFor(path)).catch((error: Error) => error);
+      const response = await attempt(urlFor(path));
       if (!(response instanceof Error) && response.status !== 503) return response;
       deadlineMs ??= performance.now() + TAKEOVER_MS;
       active++;
       // If the discovered host is down, a standby takes over within seconds and the masters report its address.
       const mayFailOver = flags.services === undefined && !isConnectionRefused(response);
-      const hasTriedAll = response instanceof Error && active === addresses.length && !mayFailOver;
+      const mayRecover = mayFailOver || isTimeout(response);
+      const hasTriedAll = response instanceof Error && active === addresses.length && !mayRecover;
       if (performance.now() > deadlineMs || hasTriedAll) throw unreachableError(response);
       await sleep(POLL_MS);
       if (flags.services === undefined)

@@ -4,14 +4,17 @@
 import { request as requestSecurely } from "node:https";
 import { SocketConnection } from "../../api/agents/socket-connection.ts";
 import { AGENT_CONNECTION_PATH, AGENT_CONNECTION_UPGRADE } from "../../contract/agent-protocol.ts";
+import { setConnectTimeout } from "../../http/connect-timeout.ts";
 import { request } from "../../http/node-http.ts";
 import { DEFAULT_PORTS, parseAddress } from "../../kernel/address.ts";
 import type { Connection, ConnectionHandler, Network } from "../../kernel/ports.ts";
 import type { LiveTlsFiles } from "../tls/live-files.ts";
 import { rejectRevokedServers } from "../tls/revoked-servers.ts";
 
-/** The timeout of the upgrade request. Milliseconds. */
-const UPGRADE_TIMEOUT_MS = 10_000;
+/** The timeout of the TCP handshake, which detects a host that is down. */
+const CONNECT_TIMEOUT_MS = 5_000;
+/** The timeout of the upgrade request. The agent's registration timeout is usually shorter. */
+const UPGRADE_TIMEOUT_MS = 60_000;
 /** The limit on bytes queued before the connection is open. Exceeding it closes the connection. */
 const UNOPENED_BYTES_MAX = 64 * 1024 * 1024;
 
@@ -71,6 +74,7 @@ class DialedConnection implements Connection {
       timeout: UPGRADE_TIMEOUT_MS,
     });
     this.abort = () => upgrade.destroy();
+    upgrade.on("socket", (socket) => setConnectTimeout(socket, CONNECT_TIMEOUT_MS));
     upgrade.on("upgrade", (_response, socket, head) => {
       socket.setTimeout(0);
       socket.setNoDelay(true);

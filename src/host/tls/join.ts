@@ -7,12 +7,14 @@ import { detectMachine } from "../../agents/detect-machine.ts";
 import { authorizationHeaders, formatAuthorization } from "../../contract/auth/authorization-header.ts";
 import { certificateInfo } from "../../contract/auth/certificate-info.ts";
 import { requestCluster, type Trust } from "../../http/client.ts";
+import { setConnectTimeout } from "../../http/connect-timeout.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import { readTlsFiles, type TlsPaths } from "./files.ts";
 import { type Invitation, parseInvitation } from "./invitation.ts";
 
-const RESPONSE_TIMEOUT_MS = 10_000;
+const CONNECT_TIMEOUT_MS = 10_000;
+const RESPONSE_TIMEOUT_MS = 60_000;
 const RENEWAL_INTERVAL_MS = 3_600_000;
 /** A certificate is renewed when this fraction of its lifetime remains. */
 const RENEW_AT_FRACTION = 1 / 3;
@@ -226,6 +228,7 @@ function fetchText(url: string, spec: RequestSpec, redirects = 0): Promise<strin
       },
       trust,
     );
+    clientRequest.once("socket", (socket) => setConnectTimeout(socket, CONNECT_TIMEOUT_MS));
     clientRequest.once("timeout", () => clientRequest.destroy(new Error("request timed out")));
     clientRequest.once("error", (error) => reject(new Error(`${url}: ${error.message}`)));
     clientRequest.end(body);

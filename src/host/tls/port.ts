@@ -9,7 +9,7 @@ import type { TlsFiles } from "./files.ts";
 import type { LiveTlsFiles } from "./live-files.ts";
 
 /** A connection is closed if its TLS handshake takes longer. */
-const TLS_HANDSHAKE_TIMEOUT_MS = 10_000;
+const TLS_HANDSHAKE_TIMEOUT_MS = 30_000;
 /** The first byte of every TLS connection: the record type of a handshake. */
 const HANDSHAKE_RECORD = 0x16;
 

@@ -12,7 +12,7 @@ import {
   type RoleStatus,
   type SnapshotMeta,
 } from "../../raft/index.ts";
-import { MAIN_THREAD_TIMEOUT_MS, MEMBER_STATUS_MS, OPEN_LOG_POLL_MS } from "../limits.ts";
+import { MEMBER_STATUS_MS, OPEN_LOG_POLL_MS } from "../limits.ts";
 import type { FatalCause, MemberOptions } from "../options.ts";
 import { LogStorage } from "../storage/log-storage.ts";
 import { repairWithPeers } from "../storage/repair-choice.ts";
@@ -32,6 +32,7 @@ import { Outbox } from "./outbox.ts";
 import { ProposalQueue } from "./proposals.ts";
 import { raftOptions } from "./raft-options.ts";
 import { ThreadRpc } from "./thread-rpc.ts";
+import { MainThreadWatchdog } from "./watchdog.ts";
 
 /** The information that the main thread needs in order to start, available once the log is open. */
 export interface OpenedMember {
@@ -81,8 +82,7 @@ class Member {
   #isClosed = true;
   #changes = 0;
   #sentStatus: RaftStatus | null = null;
-  /** When the main thread last responded, on the monotonic clock. */
-  #lastPongMs: number;
+  readonly #watchdog: MainThreadWatchdog;
 
   constructor(
     options: MemberOptions,
@@ -96,7 +96,7 @@ class Member {
     this.#channel = channel;
     this.#outbox = new Outbox(channel);
     this.#timers = new TimerGroup(options.clock);
-    this.#lastPongMs = options.clock.monotonicMs();
+    this.#watchdog = new MainThreadWatchdog(options.clock);
     this.#rpc = new ThreadRpc(
       (message, transfer) => this.#outbox.post(message, transfer),
       this.#rpcHandlers(),
@@ -171,7 +171,7 @@ class Member {
         this.#outbox.acknowledge(message.bytes);
         break;
       case "pong":
-        this.#lastPongMs = this.#options.clock.monotonicMs();
+        this.#watchdog.onPong();
         break;
       default:
         this.#rpc.onMessage(message);
@@ -193,7 +193,7 @@ class Member {
     this.#role = role;
     this.#isClosed = true;
     if (role.role !== "leader") this.#proposals.endTerm();
-    else this.#lastPongMs = this.#options.clock.monotonicMs();
+    else this.#watchdog.restart();
     const open = this.#tryOpen();
     this.#outbox.post({ kind: "role", role, open, status: this.#status() });
     if (role.ready && open === null) this.#openSoon();
@@ -261,9 +261,8 @@ class Member {
     this.#sendStatus();
     if (this.#role?.role !== "leader") return;
     this.#channel.post({ kind: "ping" });
-    const silentMs = this.#options.clock.monotonicMs() - this.#lastPongMs;
-    if (silentMs < MAIN_THREAD_TIMEOUT_MS) return;
-    this.#lastPongMs += MAIN_THREAD_TIMEOUT_MS;
+    const silentMs = this.#watchdog.check();
+    if (silentMs === null) return;
     this.#options.logger.error("the main thread is unresponsive: transferring leadership", {
       silentMs: Math.round(silentMs),
     });

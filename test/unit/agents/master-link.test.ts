@@ -104,6 +104,27 @@ test("abandons a master that does not respond to the registration", async () => 
   expect(rig.master.dials.map(({ address }) => address)).toEqual(["m1:5050", "m2:5050"]);
 });
 
+test("doubles the registration timeout until a slow master responds, and resets it afterward", async () => {
+  const rig = new Rig({ masters: ["m1:5050"] });
+  const { onRegister } = rig.master;
+  rig.master.onRegister = (frame, reply) => void rig.clock.after(15_000, () => onRegister(frame, reply));
+  const agent = await rig.startAgent();
+  await rig.clock.advance(32_000);
+  expect(agent.status().link.registered).toBe(true);
+  expect(rig.master.dials).toHaveLength(3);
+  rig.master.breakConnection();
+  await rig.clock.advance(6_000);
+  expect(rig.master.dials).toHaveLength(5);
+});
+
+test("a master's timeout does not extend the timeout for the next master", async () => {
+  const rig = new Rig({ masters });
+  rig.master.onRegister = () => undefined;
+  await rig.startAgent();
+  await rig.clock.advance(16_000);
+  expect(rig.master.dials.map(({ address }) => address)).toEqual([...masters, "m1:5050"]);
+});
+
 test("registers with every task whose terminal update is not yet acknowledged", async () => {
   const rig = new Rig();
   await rig.startAgent();

@@ -1,6 +1,8 @@
 // The Raft thread keeps running while the main thread is busy, up to a timeout.
 import { expect, test } from "vitest";
-import { MAIN_THREAD_TIMEOUT_MS } from "../../../src/master/limits.ts";
+import { asMillis } from "../../../src/kernel/ids.ts";
+import { MainThreadWatchdog } from "../../../src/master/consensus/watchdog.ts";
+import { MAIN_THREAD_BACKOFF_RESET_MS, MAIN_THREAD_TIMEOUT_MS } from "../../../src/master/limits.ts";
 import { MasterCluster } from "./cluster.ts";
 import { subscribe } from "./leader/pipeline-rig.ts";
 
@@ -33,4 +35,19 @@ test("a leader with an unresponsive main thread transfers leadership, and follow
   await cluster.waitUntilApplied();
   expect(new Set(cluster.digests()).size).toBe(1);
   expect(cluster.members.flatMap(({ fatal }) => fatal)).toEqual([]);
+});
+
+test("the timeout doubles after a slow main thread recovers, and is reset later", () => {
+  let nowMs = 0;
+  const watchdog = new MainThreadWatchdog({ monotonicMs: () => asMillis(nowMs) });
+  const timesOutAfter = (silentMs: number): boolean => {
+    nowMs += silentMs;
+    const hasTimedOut = watchdog.check() !== null;
+    watchdog.onPong();
+    return hasTimedOut;
+  };
+  expect([30_000, 30_000, 30_000].map(timesOutAfter)).toEqual([true, true, false]);
+  nowMs += MAIN_THREAD_BACKOFF_RESET_MS;
+  watchdog.onPong();
+  expect(timesOutAfter(MAIN_THREAD_TIMEOUT_MS)).toBe(true);
 });

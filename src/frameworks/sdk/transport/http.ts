@@ -1,7 +1,7 @@
 // The HTTP transport to the masters: keep-alive connections for calls, and a dedicated connection for each stream.
 import type { IncomingMessage } from "node:http";
-import type { Socket } from "node:net";
 import { https, requestCluster, type Trust } from "../../../http/client.ts";
+import { setConnectTimeout } from "../../../http/connect-timeout.ts";
 import { Agent } from "../../../http/node-http.ts";
 import { DEFAULT_PORTS, formatAddress, parseAddress } from "../../../kernel/address.ts";
 import { FrameworkError } from "../errors.ts";
@@ -63,7 +63,7 @@ function send(
     // The timeout starts once a socket is assigned, so that waiting for the connection pool does not count against the
     // master.
     outgoing.once("socket", (socket) => {
-      if (socket.connecting) setConnectTimeout(socket);
+      if (socket.connecting) setConnectTimeout(socket, CONNECT_TIMEOUT_MS);
       if (request.isStream === true) socket.setKeepAlive(true, STREAM_KEEPALIVE_MS);
       timer = setTimeout(
         () => outgoing.destroy(new Error("the request timed out")),
@@ -80,14 +80,6 @@ function send(
     });
     outgoing.end(body);
   });
-}
-
-function setConnectTimeout(socket: Socket): void {
-  // After a pause of this process, timers fire before pending I/O is read. Check again after the I/O phase.
-  const abortIfConnecting = () =>
-    socket.connecting && socket.destroy(new Error("the connection attempt timed out"));
-  const timer = setTimeout(() => setImmediate(abortIfConnecting), CONNECT_TIMEOUT_MS);
-  for (const event of ["connect", "close"]) socket.once(event, () => clearTimeout(timer));
 }
 
 function toTransportResponse(response: IncomingMessage): TransportResponse {
