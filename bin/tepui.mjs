@@ -3,13 +3,20 @@
 # The `tepui` command. This file is both a shell script and an ES module. The shell part finds a Node binary and execs it with
 # the flags that must precede the script, so `tepui` is a single process that receives every signal and sets its own exit
 # code. `node tepui.mjs …` runs the JavaScript part below.
-# TEPUI_NODE selects a Node binary other than the one on the PATH. TEPUI_NODE_FLAGS adds flags, which override those set here.
+# TEPUI_NODE selects a Node binary other than the package's own or the one on the PATH. TEPUI_NODE_FLAGS adds flags, which
+# override those set here.
 launcher=$(readlink -f -- "$0") || exit
 root=${launcher%/bin/*}
+bundled=$root/node/bin/node
 node=${TEPUI_NODE:-node}
-version=$("$node" --version) || exit
-major=${version#v}
-major=${major%%.*}
+if [ -z "$TEPUI_NODE" ] && [ -x "$bundled" ]; then
+  node=$bundled
+  major=24
+else
+  version=$("$node" --version) || exit
+  major=${version#v}
+  major=${major%%.*}
+fi
 main=$root/dist/cli/main.js
 compiled=$root/dist/.cache
 flags=
@@ -33,8 +40,7 @@ if [ "$1" = agent ]; then
 elif [ "$major" -ge 24 ]; then
   flags="$flags --disable-sigusr1"
 fi
-case $1 in
-master)
+if [ "$1" = master ]; then
   # A master trades memory and some CPU time for steady latency. By default V8 shrinks the heap after a burst with long
   # collections, pretenures the short-lived objects of an update, and grows the young generation until a scavenge takes tens
   # of milliseconds.
@@ -44,14 +50,17 @@ master)
   *semi[-_]space*) ;;
   *) flags="$flags --max-semi-space-size=8" ;;
   esac
-  ;;
-agent | run | up) ;;
-# Before version 22, Node reads all these certificates at every start, which takes 0.15 s. The other commands use plain HTTP.
-*) [ "$major" -ge 22 ] || unset NODE_EXTRA_CA_CERTS ;;
-esac
+fi
 # Enable the compile cache (Node 22 and later; Node detects changed modules). Only in a directory that the current user owns:
 # write access to the cache allows code execution, and root-owned files in another user's checkout break `npm ci`.
-[ -n "$NODE_COMPILE_CACHE" ] || [ ! -O "$root" ] || export NODE_COMPILE_CACHE="$compiled"
+# Node keys the cache by user id, so the users of a system package cannot share one: each has a cache in the home directory.
+if [ -z "$NODE_COMPILE_CACHE" ]; then
+  if [ -x "$bundled" ]; then
+    [ ! -O "$HOME" ] || export NODE_COMPILE_CACHE="$HOME/.cache/tepui/node"
+  elif [ -O "$root" ]; then
+    export NODE_COMPILE_CACHE="$compiled"
+  fi
+fi
 extra_flags=$TEPUI_NODE_FLAGS
 unset TEPUI_NODE TEPUI_NODE_FLAGS
 # shellcheck disable=SC2086 # the flags must be split

@@ -1,5 +1,5 @@
 // `npm run build [DIR]`: builds dist/ as it is published: the CLI and the libraries, bundled into a few files for a
-// fast start, with types and data files. With DIR, it builds there, without types and licenses. Plain JavaScript,
+// fast start, with types and data files. With DIR, it builds there, without types. Plain JavaScript,
 // because an install from a git URL builds with any Node version.
 import { cpSync, existsSync, readdirSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -28,9 +28,7 @@ function copyJavaDrivers() {
 rmSync(dist, { recursive: true, force: true });
 if (dist === published) writeTypes(LIBRARIES, dist);
 const modules = await bundle(ENTRIES, dist);
-if (dist === published) {
-  writeLicenses(modules, dist);
-  copyJavaDrivers();
-}
+writeLicenses(modules, dist);
+copyJavaDrivers();
 cpSync(join(source, "contract", "proto"), join(dist, "contract", "proto"), { recursive: true });
 await buildUi(join(dist, "ui"));

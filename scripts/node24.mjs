@@ -1,13 +1,13 @@
 // Runs a script with a Node version that strips types (24 or newer): the current one if possible, otherwise a pinned
 // version that npm installs into node_modules/.node24. Plain JavaScript, because the current Node may be old.
 import { spawn, spawnSync } from "node:child_process";
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { constants } from "node:os";
 import { join, resolve } from "node:path";
 
 const MAJOR_MIN = 24;
-const PINNED_VERSION = "24.21.0";
 const root = join(import.meta.dirname, "..");
+const PINNED_VERSION = JSON.parse(readFileSync(join(root, "package.json"), "utf8")).config.node;
 
 function pinnedNode() {
   const packageName = `node-${process.platform}-${process.arch}`;

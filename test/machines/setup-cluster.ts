@@ -10,7 +10,8 @@ import { createSite, type Site } from "./site.ts";
 
 const START_TIMEOUT_MS = 100_000;
 /** A line that `tepui setup` prints for each directory. */
-const INSTALL_STEP = /^ *scp -r (\S+) root@(\S+?):(\S+) && ssh \S+ systemctl enable --now (.+)$/gm;
+const INSTALL_STEP =
+  /^ *scp -r (\S+) root@(\S+?):(\S+) && ssh \S+ (?:'(.+) && )?systemctl enable --now (.+?)'?$/gm;
 
 export interface SetupCluster extends Site {
   /** The directory that `tepui setup` created. It is visible on all machines. */
@@ -79,12 +80,13 @@ function workDirectory(site: Site, server: Machine): string {
 /** Emulates the `scp` and `systemctl` commands in the output of `tepui setup`. */
 export async function followSteps(site: Site, steps: string): Promise<ReadonlyMap<string, Daemon>> {
   const units = new Map<string, Daemon>();
-  for (const [, from = "", host, to = "", files = ""] of steps.matchAll(INSTALL_STEP)) {
+  for (const [, from = "", host, to = "", createUsers, files = ""] of steps.matchAll(INSTALL_STEP)) {
     const machine = assertDefined(
       [...site.servers, site.workstation].find(({ address }) => address === host),
       `the machine ${host}`,
     );
     await cp(join(site.workstation.home, from), machine.path(to), { recursive: true });
+    if (createUsers !== undefined) await machine.run(createUsers);
     for (const file of files.split(" "))
       units.set(`${machine.hostname}/${basename(file, ".service")}`, await startUnit(machine, file));
   }
@@ -94,7 +96,8 @@ export async function followSteps(site: Site, steps: string): Promise<ReadonlyMa
 /** Runs a unit's `ExecStart` with its `WorkingDirectory` and `Environment`. Unlike systemd it restarts nothing. */
 export async function startUnit(machine: Machine, file: string): Promise<Daemon> {
   const unit = await machine.read(file);
-  const values = (key: string) => new RegExp(`^${key}=(.*)$`, "m").exec(unit)?.[1]?.split(" ") ?? [];
+  const values = (key: string) =>
+    [...unit.matchAll(new RegExp(`^${key}=(.*)$`, "gm"))].flatMap(([, line = ""]) => line.split(" "));
   const env = Object.fromEntries(values("Environment").map((pair) => pair.split("=")));
   const [cwd = "/"] = values("WorkingDirectory");
   return machine.start(basename(file, ".service"), values("ExecStart"), { cwd, env });

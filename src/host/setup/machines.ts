@@ -1,6 +1,7 @@
 // Generates the settings, certificates and systemd units for each machine of a new secured cluster.
 import { type Address, DEFAULT_PORTS, formatAddress } from "../../kernel/address.ts";
 import { issueCertificate, type KeyPair } from "../tls/ca.ts";
+import { CONFIG_DIR, SYSTEM_USERS, systemdUnit } from "./units.ts";
 
 export interface Machine {
   readonly name: string;
@@ -34,9 +35,10 @@ const LOOPBACK_HOSTS = ["localhost", "127.0.0.1"];
 /** The DNS port offsets from the API port, for masters that share a machine. */
 const DNS_PORT_OFFSETS = { dns: 3, http: 4 };
 
-type Daemon = "master" | "agent" | "services";
-
-/** A trial cluster runs on one machine. Each member then has its own ports and stores its data next to its settings. */
+/**
+ * A trial cluster runs on one machine. Each member then has its own ports and, unless a systemd unit starts it, stores
+ * its data next to its settings.
+ */
 export function isLocalMachine({ address: { host } }: Machine): boolean {
   return host === "localhost" || host === "::1" || host.startsWith("127.");
 }
@@ -51,7 +53,7 @@ export function configDir(
   daemon: "master" | "agent",
 ): string {
   const others = daemon === "master" ? agents : masters;
-  return others.some((other) => other.address.host === address.host) ? `/etc/tepui-${daemon}` : "/etc/tepui";
+  return others.some((other) => other.address.host === address.host) ? `${CONFIG_DIR}-${daemon}` : CONFIG_DIR;
 }
 
 export async function masterFiles(
@@ -107,11 +109,12 @@ export async function masterFiles(
     "raft.key": raft.key,
     "raft-ca.pem": masters.cert,
     "master.json": formatJson(settings),
-    "tepui-master.service": systemdUnit("master", configDir(plan, machine, "master"), MASTER_UNIT),
+    "tepui-master.service": systemdUnit("master", configDir(plan, machine, "master")),
     "services.pem": services.cert,
     "services.key": services.key,
     "services.json": formatJson(servicesSettings(plan, machine)),
-    "tepui-services.service": systemdUnit("services", configDir(plan, machine, "master"), SERVICES_UNIT),
+    "tepui-services.service": systemdUnit("services", configDir(plan, machine, "master")),
+    "sysusers.conf": SYSTEM_USERS,
   };
 }
 
@@ -156,7 +159,7 @@ export async function agentFiles(
       await issueCertificate(cluster, { name: `agent:${name}`, role: "agent", hosts }, nowMs),
     ),
     "agent.json": formatJson(settings),
-    "tepui-agent.service": systemdUnit("agent", configDir(plan, machine, "agent"), AGENT_UNIT),
+    "tepui-agent.service": systemdUnit("agent", configDir(plan, machine, "agent")),
   };
 }
 
@@ -202,38 +205,4 @@ function memberText(machine: Machine): string {
 
 function formatJson(settings: object): string {
   return `${JSON.stringify(settings, null, 2)}\n`;
-}
-
-const MASTER_UNIT = [
-  "# 70: the log is corrupt; 72: this member's state or log diverged from the leader's. Investigate before restarting.",
-  "RestartPreventExitStatus=70 72",
-];
-export const SERVICES_VARIABLES = "TEPUI_CA=ca.pem TEPUI_CERT=services.pem TEPUI_KEY=services.key";
-const SERVICES_UNIT = [
-  "# The credentials with which it authenticates to the masters.",
-  `Environment=${SERVICES_VARIABLES}`,
-];
-const AGENT_UNIT = [
-  "# Tasks outlive the agent: systemd must stop the agent's own process only, and leave its cgroups alone.",
-  "KillMode=process",
-  "Delegate=yes",
-];
-
-function systemdUnit(daemon: Daemon, dir: string, lines: readonly string[]): string {
-  return `[Unit]
-Description=Tepui ${daemon}
-After=network-online.target
-Wants=network-online.target
-
-[Service]
-WorkingDirectory=${dir}
-ExecStart=/usr/bin/env tepui ${daemon} --config ${daemon}.json
-Restart=always
-RestartSec=1
-LimitNOFILE=131072
-${lines.join("\n")}
-
-[Install]
-WantedBy=multi-user.target
-`;
 }

@@ -32,6 +32,7 @@ import { type IsolationFlags, isolationSettings, toIsolation } from "./isolation
 import { type NetworkFlags, networkSettings, toNetworkSettings } from "./network-settings.ts";
 import { reportedAgentFlags } from "./reported-flags.ts";
 import { watchShutdown } from "./shutdown.ts";
+import { preferStateDirectory } from "./state-directory.ts";
 import { type TlsSettings, tlsSettings, toApiTls } from "./tls-settings.ts";
 
 const settings: readonly Setting[] = [
@@ -64,6 +65,12 @@ const settings: readonly Setting[] = [
     flags: "--work-dir <path>",
     description: "directory for checkpoints and sandboxes; must persist across restarts",
     default: "tepui-agent",
+  },
+  {
+    flags: "--leave-exit-code <code>",
+    description: "exit code after SIGUSR1, so that a supervisor knows not to restart the agent",
+    default: 0,
+    parse: wholeNumber(0, 255),
   },
   {
     flags: "--runtime <runtime>",
@@ -158,6 +165,7 @@ interface AgentFlags extends NetworkFlags, IsolationFlags, FetcherFlags, AgentAc
   readonly ip?: string;
   readonly hostname?: string;
   readonly workDir: string;
+  readonly leaveExitCode: number;
   readonly runtime: "process" | "containerd";
   readonly switchUser: boolean;
   readonly containerdAddress: string;
@@ -182,12 +190,12 @@ export function agentCommand(): Command {
   const command = new Command("agent").description(
     "Run an agent in the foreground. SIGTERM stops the agent and leaves its tasks running. SIGUSR1 kills the tasks and removes the agent from the cluster.",
   );
-  return withSettings(command, settings).action(run);
+  return withSettings(command, settings).hook("preAction", preferStateDirectory("workDir")).action(run);
 }
 
 async function run(flags: AgentFlags): Promise<void> {
   // Install the handlers first, so that a signal during startup is not lost.
-  const leaveRequested = waitForLeaveSignal();
+  const leaveRequested = waitForLeaveSignal(flags.leaveExitCode);
   const shutdown = watchShutdown();
   const logger = await createLogger({
     level: flags.logLevel,
@@ -233,7 +241,12 @@ async function run(flags: AgentFlags): Promise<void> {
 }
 
 /** Uses `on` rather than `once`, because the signal may be repeated. */
-function waitForLeaveSignal(): Promise<"leave"> {
+function waitForLeaveSignal(exitCode: number): Promise<"leave"> {
+  process.once("SIGUSR1", () =>
+    process.once("exit", (code) => {
+      process.exitCode = code || exitCode;
+    }),
+  );
   return new Promise((resolve) => process.on("SIGUSR1", () => resolve("leave")));
 }
 

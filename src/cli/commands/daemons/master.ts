@@ -24,6 +24,7 @@ import { type DnsFlags, dnsSettings, toDnsConfig } from "./dns-settings.ts";
 import { type OfferFlags, offerSettings, policyFromFlags } from "./offer-settings.ts";
 import { reportedMasterFlags } from "./reported-flags.ts";
 import { watchShutdown } from "./shutdown.ts";
+import { preferStateDirectory } from "./state-directory.ts";
 import { caKeySetting, type TlsSettings, tlsSettings, toApiTls } from "./tls-settings.ts";
 
 const SECONDS_MAX = 10_000_000;
@@ -181,7 +182,7 @@ interface MasterFlags extends OfferFlags, MasterAccessFlags, TlsSettings, DnsFla
 
 export function masterCommand(): Command {
   const command = new Command("master").description("run a master in the foreground");
-  return withSettings(command, settings).action(run);
+  return withSettings(command, settings).hook("preAction", preferStateDirectory("dataDir")).action(run);
 }
 
 async function run(flags: MasterFlags): Promise<void> {

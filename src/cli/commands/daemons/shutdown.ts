@@ -45,7 +45,7 @@ function isResolving(): boolean {
  */
 function exitWithoutJoining(): never {
   process.once("exit", () => {
-    process.execve?.("/bin/sh", ["sh", "-c", "exit 0"], {});
+    process.execve?.("/bin/sh", ["sh", "-c", `exit ${process.exitCode ?? 0}`], {});
     process.removeAllListeners("SIGTERM").kill(process.pid, "SIGTERM");
   });
   return process.exit();

@@ -1,0 +1,86 @@
+// The instructions that `tepui setup` prints.
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import {
+  type ClusterPlan,
+  configDir,
+  isLocalMachine,
+  type Machine,
+  raftAddressOf,
+} from "../../../host/setup/machines.ts";
+import { SERVICES_VARIABLES } from "../../../host/setup/units.ts";
+import { type Address, formatAddress } from "../../../kernel/address.ts";
+
+export async function renewalSteps(name: string, dir: string, plan: ClusterPlan): Promise<readonly string[]> {
+  const copy = (daemon: "master" | "agent", files: string) => async (machine: Machine) => {
+    // Uses the original install directory. The default may have changed if another process was added to the machine.
+    const unit = await readFile(join(dir, machine.name, `tepui-${daemon}.service`), "utf8").catch(() => "");
+    const remoteDir = /^WorkingDirectory=(.+)$/m.exec(unit)?.[1] ?? configDir(plan, machine, daemon);
+    return `  scp ${name}/${machine.name}/${files} root@${scpHost(machine.address)}:${remoteDir}/`;
+  };
+  if (isLocalCluster(plan))
+    return [`Renewed the certificates in ${name}. They are reloaded without a restart.`];
+  return [
+    `Renewed the certificates in ${name}. Copy them to the machines, where they are reloaded without a restart:`,
+    "",
+    ...(await Promise.all(plan.masters.map(copy("master", "{tls,raft,services}.{pem,key}")))),
+    ...(await Promise.all(plan.agents.map(copy("agent", "tls.*")))),
+  ];
+}
+
+export function nextSteps(
+  dir: string,
+  plan: ClusterPlan,
+  { masters, agents }: Pick<ClusterPlan, "masters" | "agents">,
+): readonly string[] {
+  const start = (daemon: "master" | "agent") => (machine: Machine) => {
+    const { name, address } = machine;
+    const remoteDir = configDir(plan, machine, daemon);
+    const units = daemon === "master" ? ["master", "services"] : [daemon];
+    const enable = `systemctl enable --now ${units.map((unit) => `${remoteDir}/tepui-${unit}.service`).join(" ")}`;
+    // npm, unlike the packages, does not create the users.
+    const remote =
+      daemon === "master" ? `'systemd-sysusers ${remoteDir}/sysusers.conf && ${enable}'` : enable;
+    return `  scp -r ${dir}/${name} root@${scpHost(address)}:${remoteDir} && ssh root@${address.host} ${remote}`;
+  };
+  if (isLocalCluster(plan)) return localSteps(dir, masters, agents);
+  const join = masters.map(
+    (machine) =>
+      `  tepui members add ${machine.name} ${raftAddressOf(machine)} ${formatAddress(machine.address)}`,
+  );
+  return [
+    `Created ${dir}. Install Tepui on each machine, then start it:`,
+    "",
+    ...masters.map(start("master")),
+    ...agents.map(start("agent")),
+    ...(plan.initialMembers === null ? join : []),
+    "",
+    `To use the cluster from this shell:  . ${dir}/admin/env`,
+    `Keep ${dir}/authority safe: its CA keys can be used to impersonate any machine.`,
+  ];
+}
+
+function isLocalCluster({ masters, agents }: ClusterPlan): boolean {
+  return [...masters, ...agents].every(isLocalMachine);
+}
+
+/** Instructions for a cluster that runs entirely on this machine. */
+function localSteps(dir: string, masters: readonly Machine[], agents: readonly Machine[]): readonly string[] {
+  const start = (daemon: "master" | "agent") => (machine: Machine) =>
+    `  (cd ${dir}/${machine.name}; tepui ${daemon} --config ${daemon}.json 2> log & echo $! > pid)`;
+  const services = `${SERVICES_VARIABLES} tepui services --config services.json 2> services.log`;
+  return [
+    `Created ${dir} for a cluster on this machine. To start it and use it from this shell:`,
+    "",
+    ...masters.map(start("master")),
+    ...agents.map(start("agent")),
+    ...masters.slice(0, 1).map(({ name }) => `  (cd ${dir}/${name}; ${services} & echo $! >> pid)`),
+    `  . ${dir}/admin/env`,
+    "",
+    `To stop it:  kill $(cat ${dir}/*/pid)`,
+  ];
+}
+
+function scpHost({ host }: Address): string {
+  return host.includes(":") ? `[${host}]` : host;
+}

@@ -1,0 +1,111 @@
+// The systemd units and system users, for the packages and for `tepui setup`.
+
+export const DAEMONS = ["master", "services", "agent"] as const;
+
+export type Daemon = (typeof DAEMONS)[number];
+
+export const CONFIG_DIR = "/etc/tepui";
+export const SERVICES_VARIABLES = "TEPUI_CA=ca.pem TEPUI_CERT=services.pem TEPUI_KEY=services.key";
+
+/** In the format of sysusers.d(5). systemd resolves `User=` before any command of a unit, so a unit cannot create it. */
+export const SYSTEM_USERS = `u tepui-master - "Tepui master"
+u tepui-services - "Tepui services"
+`;
+
+const FILES = "find . -maxdepth 1 -type f";
+
+/** `LoadCredential=` would copy the files once, and the process would not see renewed certificates. */
+const GRANT_ACCESS = `# Root copies the files here. At each start, the services get access to services* and the master to the rest.
+ExecStartPre=+${FILES} -name "services*" -exec chgrp tepui-services {} + -exec chmod g=r,o= {} +
+ExecStartPre=+${FILES} -not -name "services*" -not -name "agent.*" -not -name ca.pem -exec chgrp tepui-master {} + -exec chmod g=r,o= {} +
+ExecStartPre=+${FILES} -name ca.pem -exec chmod a+r {} +
+ExecStartPre=+chmod a+x .`;
+
+/**
+ * V8 needs writable executable memory, and Node lists network interfaces through netlink. The master reads the boot id
+ * and the memory size from /proc.
+ */
+const SANDBOX = `UMask=0077
+NoNewPrivileges=yes
+ProtectSystem=full
+ProtectHome=yes
+PrivateTmp=yes
+PrivateDevices=yes
+ProtectClock=yes
+ProtectControlGroups=yes
+ProtectHostname=yes
+ProtectKernelLogs=yes
+ProtectKernelModules=yes
+ProtectKernelTunables=yes
+ProtectProc=invisible
+RemoveIPC=yes
+LockPersonality=yes
+RestrictAddressFamilies=AF_UNIX AF_INET AF_INET6 AF_NETLINK
+RestrictNamespaces=yes
+RestrictRealtime=yes
+RestrictSUIDSGID=yes
+SystemCallArchitectures=native
+SystemCallFilter=@system-service
+SystemCallErrorNumber=EPERM`;
+
+const SETTINGS: Readonly<Record<Daemon, string>> = {
+  master: `# 70: the log is corrupt; 72: this member's state or log diverged from the leader's. Investigate before restarting.
+RestartPreventExitStatus=70 72
+User=tepui-master
+StateDirectory=tepui/master
+StateDirectoryMode=0700
+Environment=TEPUI_STATE_DIRECTORY=/var/lib/tepui/master
+${GRANT_ACCESS}
+# Root may have written to the data directory, for example to restore a backup.
+ExecStartPre=+chown -R tepui-master: /var/lib/tepui/master
+# For DNS on port 53.
+AmbientCapabilities=CAP_NET_BIND_SERVICE
+CapabilityBoundingSet=CAP_NET_BIND_SERVICE
+${SANDBOX}`,
+  services: `User=tepui-services
+# The credentials with which the services authenticate to the masters.
+Environment=${SERVICES_VARIABLES}
+${GRANT_ACCESS}
+CapabilityBoundingSet=
+${SANDBOX}`,
+  agent: `Environment=TEPUI_STATE_DIRECTORY=/var/lib/tepui/agent
+# An agent that left the cluster on SIGUSR1 stays stopped. During startup, the signal itself terminates it.
+Environment=TEPUI_LEAVE_EXIT_CODE=75
+SuccessExitStatus=75 SIGUSR1
+RestartPreventExitStatus=75 SIGUSR1
+# Tasks outlive the agent: systemd must stop only the agent's own process, and leave its cgroups alone.
+KillMode=process
+Delegate=yes
+# Needs systemd 254. With an older version, the agent creates a delegated scope for its tasks.
+DelegateSubgroup=agent
+TasksMax=infinity
+# When memory runs out, the kernel kills tasks first, and the agent keeps running.
+OOMScoreAdjust=-900
+OOMPolicy=continue`,
+};
+
+/**
+ * @param dir the directory that contains the daemon's settings file
+ * @param command by default the `tepui` on systemd's PATH, wherever npm or a package installed it
+ */
+export function systemdUnit(daemon: Daemon, dir = CONFIG_DIR, command = "/usr/bin/env tepui"): string {
+  return `[Unit]
+Description=Tepui ${daemon}
+After=network-online.target${daemon === "agent" ? " containerd.service" : ""}
+Wants=network-online.target
+ConditionPathExists=${dir}/${daemon}.json
+StartLimitIntervalSec=0
+
+[Service]
+WorkingDirectory=${dir}
+EnvironmentFile=-/etc/default/tepui
+ExecStart=${command} ${daemon} --config ${daemon}.json
+Restart=always
+RestartSec=1
+LimitNOFILE=131072
+${SETTINGS[daemon]}
+
+[Install]
+WantedBy=multi-user.target
+`;
+}
