@@ -5,6 +5,9 @@ import type { ServiceRules } from "./service-rules.ts";
 export const PRINCIPAL_ROLES = ["admin", "operator", "viewer", "framework", "agent"] as const;
 export type PrincipalRole = (typeof PRINCIPAL_ROLES)[number];
 
+/** The principal of every invitation. */
+export const INVITED_AGENTS = "invited-agents";
+
 export interface Principal {
   /** The principal's name, as used in ACLs. */
   readonly name: string;

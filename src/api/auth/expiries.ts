@@ -1,4 +1,5 @@
 // Finds tokens and certificates that expire soon, so that operators are warned before a client is locked out.
+import { INVITED_AGENTS } from "../../access/principal.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { EXPIRY_WARNING_MS, LOGIN_TTL_MS } from "../limits.ts";
 
@@ -53,5 +54,7 @@ function certificateExpiries({ certificates }: ClusterState): readonly Lifetime[
   const newest = new Map<string, Lifetime>();
   for (const { name, expiresAt: at, seenAt: since } of certificates.values())
     if (at >= (newest.get(name)?.at ?? 0)) newest.set(name, { what: "certificate", name, at, since });
+  // Invitations are meant to expire.
+  newest.delete(INVITED_AGENTS);
   return [...newest.values()];
 }

@@ -17,6 +17,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
       "tepui setup production --masters 10.0.0.1,10.0.0.2,10.0.0.3 --agents 10.0.0.11",
     ],
   ],
+  join: [["Join with the invitation in a file", "tepui join - < invitation"]],
   simulate: [["Simulate 20 agents at ten times real speed", "tepui simulate --agents 20 --speed 10"]],
   master: [
     ["Run a single master", "tepui master --data-dir /var/lib/tepui/master"],
@@ -134,7 +135,10 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   "members remove": [["Remove a master", "tepui members remove m1"]],
   "members transfer": [["Make m2 the leader", "tepui members transfer m2"]],
   "agents list": [["List the agents", "tepui agents list"]],
-  "agents invite": [["Create an invitation that is valid for two hours", "tepui agents invite --hours 2"]],
+  "agents invite": [
+    ["Create an invitation that is valid for two hours", "tepui agents invite --hours 2"],
+    ["Print user data for one more machine", "tepui agents invite --cloud-init"],
+  ],
   "agents deactivate": [["Stop offering an agent's resources", "tepui agents deactivate host-7"]],
   "agents reactivate": [["Resume offering an agent's resources", "tepui agents reactivate host-7"]],
   "agents drain": [

@@ -225,6 +225,11 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
         load: async () => (await import("./install/setup.ts")).setupCommand(),
       },
       {
+        name: "join",
+        summary: "join this machine to a cluster as an agent",
+        load: async () => (await import("./install/join.ts")).joinCommand(),
+      },
+      {
         name: "master",
         summary: "run a master",
         load: async () => (await import("./daemons/master.ts")).masterCommand(),

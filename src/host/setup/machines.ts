@@ -13,6 +13,8 @@ export interface ClusterPlan {
   readonly cluster: string;
   readonly masters: readonly Machine[];
   readonly agents: readonly Machine[];
+  /** The region of the masters' fault domain. Masters without one reject an agent that has a zone. */
+  readonly region?: string | undefined;
   /** The initial members; null if the masters join an existing cluster. */
   readonly initialMembers: readonly Machine[] | null;
 }
@@ -88,6 +90,7 @@ export async function masterFiles(
           "dns-http-port": 8123,
           "data-dir": "/var/lib/tepui/master",
         }),
+    ...(plan.region !== undefined && { domain: { fault_domain: { region: plan.region, zone: "default" } } }),
     ...TLS_SETTINGS,
     "tls-ca-key": "ca.key",
     "store-key": "store.key",
@@ -148,6 +151,7 @@ export async function agentFiles(
     ip: address.host,
     "work-dir": isLocalMachine(machine) ? "data" : "/var/lib/tepui/agent",
     runtime: "process",
+    region: plan.region,
     ...TLS_SETTINGS,
     "authenticate-http-readonly": true,
     "authenticate-http-readwrite": true,

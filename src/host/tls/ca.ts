@@ -38,6 +38,8 @@ export interface Subject {
   readonly role?: string;
   /** The subject alternative names: DNS names and IP addresses. */
   readonly hosts: readonly string[];
+  /** The certificate's lifetime; one year by default. */
+  readonly days?: number;
 }
 
 /** @param nowMs wall time */
@@ -101,7 +103,7 @@ async function sign(
   if (der === undefined) throw new Error("the CA key is not in PEM format");
   const signingKey = await crypto.subtle.importKey("pkcs8", der, ALGORITHM, false, ["sign"]);
   const certificate = await X509CertificateGenerator.create({
-    ...lifetime(nowMs, CERTIFICATE_DAYS),
+    ...lifetime(nowMs, subject.days ?? CERTIFICATE_DAYS),
     subject: distinguishedName(subject),
     issuer: issuer.subjectName,
     publicKey,

@@ -1,14 +1,23 @@
-// The invitation that an operator passes to a new agent: the masters' addresses, the CA's digest and a join token.
+// The invitation that an operator passes to a new agent: the masters' addresses, the CA's digest and a credential.
+import type { KeyPair } from "./ca.ts";
 
-export interface Invitation {
+interface InvitedCluster {
   /** `host:port` of each. */
   readonly masters: readonly string[];
   /** The SHA-256 of the CA certificate, in hexadecimal. */
   readonly authority: string;
-  readonly token: string;
+  /** The region of the masters' fault domain, if they have one. */
+  readonly region?: string | undefined;
 }
 
+/**
+ * A running cluster issues a token. `tepui setup` has no cluster yet, so it signs a short-lived client certificate,
+ * which masters verify and revoke like any other.
+ */
+export type Invitation = InvitedCluster & ({ readonly token: string } | KeyPair);
+
 const PREFIX = "tepui-join-";
+export const INVITATION_PATTERN = new RegExp(`${PREFIX}[\\w-]+`);
 
 export function formatInvitation(invitation: Invitation): string {
   return PREFIX + Buffer.from(JSON.stringify(invitation)).toString("base64url");
@@ -20,11 +29,18 @@ export function parseInvitation(text: string): Invitation {
   if (!trimmed.startsWith(PREFIX))
     throw new Error(`an invitation begins with ${PREFIX}: create one with tepui agents invite`);
   try {
-    const { masters, authority, token } = JSON.parse(
+    const { masters, authority, region, token, cert, key } = JSON.parse(
       Buffer.from(trimmed.slice(PREFIX.length), "base64url").toString("utf8"),
     );
-    if (Array.isArray(masters) && typeof authority === "string" && typeof token === "string")
-      return { masters: masters.map(String), authority, token };
+    if (Array.isArray(masters) && typeof authority === "string") {
+      const cluster = {
+        masters: masters.map(String),
+        authority,
+        ...(typeof region === "string" && { region }),
+      };
+      if (typeof token === "string") return { ...cluster, token };
+      if (typeof cert === "string" && typeof key === "string") return { ...cluster, cert, key };
+    }
   } catch {
     // Truncated or mistyped; reported below.
   }

@@ -19,6 +19,9 @@ const RENEWAL_INTERVAL_MS = 3_600_000;
 /** A certificate is renewed when this fraction of its lifetime remains. */
 const RENEW_AT_FRACTION = 1 / 3;
 
+/** No master is available yet, so another attempt may succeed. */
+export class MastersUnavailable extends Error {}
+
 export interface Joined {
   readonly masters: readonly string[];
   readonly tls: TlsPaths;
@@ -32,6 +35,7 @@ export interface MachineOverrides {
   readonly ip: string | undefined;
 }
 
+/** @throws MastersUnavailable, or Error if the masters reject the invitation */
 export async function joinWithInvitation(
   workDirectory: string,
   invitation: string,
@@ -45,6 +49,21 @@ export async function joinWithInvitation(
     hosts: [...new Set(hosts.filter((host) => host !== undefined))],
   };
   return await joinCluster(invitation, join(workDirectory, "tls"), self);
+}
+
+/** Asks the agent on this machine for its id, and the masters whether it is connected. */
+export async function isAgentRegistered({ tls, masters }: Joined, port: number): Promise<boolean> {
+  const [cert, key, ca] = await Promise.all([readFile(tls.cert), readFile(tls.key), readFile(tls.ca)]);
+  const get = (address: string, path: string) =>
+    fetchText(`http://${address}${path}`, { trust: { ca, cert, key } });
+  try {
+    const { id } = JSON.parse(await get(`127.0.0.1:${port}`, "/state"));
+    if (id === "") return false;
+    const path = `/slaves?slave_id=${encodeURIComponent(id)}`;
+    return JSON.parse(await tryEachMaster(masters, (master) => get(master, path))).slaves[0]?.active === true;
+  } catch {
+    return false;
+  }
 }
 
 interface Member {
@@ -63,7 +82,8 @@ async function joinCluster(text: string, dir: string, self: Member): Promise<Joi
   const { masters } = invitation;
   const isMember = await hasJoined(tls, invitation);
   const usedTokenPath = join(dir, "invitation");
-  const token = createHash("sha256").update(invitation.token).digest("hex");
+  const secret = "token" in invitation ? invitation.token : invitation.key;
+  const token = createHash("sha256").update(secret).digest("hex");
   const previousToken = await readFile(usedTokenPath, "utf8").catch(() => token);
   await mkdir(dir, { recursive: true, mode: 0o700 });
   try {
@@ -88,15 +108,20 @@ async function joinCluster(text: string, dir: string, self: Member): Promise<Joi
 }
 
 async function redeemInvitation(invitation: Invitation, tls: TlsPaths, self: Member): Promise<void> {
-  const { masters, token } = invitation;
+  const { masters } = invitation;
   const ca = await tryEachMaster(masters, (master) => fetchCa(master, invitation));
-  await renew(
-    tls,
-    masters,
-    self,
-    { ca },
-    authorizationHeaders(formatAuthorization({ kind: "bearer", token })),
-  );
+  if ("token" in invitation) {
+    const headers = authorizationHeaders(formatAuthorization({ kind: "bearer", token: invitation.token }));
+    return await renew(tls, masters, self, { ca }, headers);
+  }
+  const { cert, key } = invitation;
+  // A master treats an expired certificate as a missing one, so its response would not name the cause.
+  const expiry = new Date(new X509Certificate(cert).validTo);
+  if (expiry.getTime() < Date.now())
+    throw new Error(
+      `the invitation expired at ${expiry.toISOString()}: create another with tepui agents invite`,
+    );
+  await renew(tls, masters, self, { ca, cert, key }, {});
 }
 
 /**
@@ -180,15 +205,17 @@ async function tryEachMaster(
   masters: readonly string[],
   attempt: (master: string) => Promise<string>,
 ): Promise<string> {
-  const failures: string[] = [];
+  const failures: unknown[] = [];
   for (const master of masters) {
     try {
       return await attempt(master);
     } catch (error) {
-      failures.push(errorMessage(error));
+      failures.push(error);
     }
   }
-  throw new Error(`failed to join the cluster: ${failures.join("; ")}`);
+  const message = `failed to join the cluster: ${failures.map(errorMessage).join("; ")}`;
+  const isTemporary = failures.every((failure) => failure instanceof MastersUnavailable);
+  throw isTemporary ? new MastersUnavailable(message) : new Error(message);
 }
 
 interface RequestSpec {
@@ -205,6 +232,8 @@ const REDIRECTS_MAX = 3;
 function fetchText(url: string, spec: RequestSpec, redirects = 0): Promise<string> {
   const { trust, headers = {}, body, skipsVerification } = spec;
   return new Promise((resolve, reject) => {
+    const unavailable = ({ message }: Pick<Error, "message">) =>
+      reject(new MastersUnavailable(`${url}: ${message}`));
     const method = body === undefined ? "GET" : "POST";
     const options = {
       method,
@@ -223,14 +252,16 @@ function fetchText(url: string, spec: RequestSpec, redirects = 0): Promise<strin
           if (response.statusCode === 200) resolve(text);
           else if (response.statusCode === 307 && location !== undefined && redirects < REDIRECTS_MAX)
             resolve(fetchText(new URL(location, url).href, spec, redirects + 1));
+          else if (response.statusCode === 307 || response.statusCode === 503)
+            unavailable({ message: `${response.statusCode} ${text}` });
           else reject(new Error(`${url}: ${response.statusCode} ${text}`));
-        }, reject);
+        }, unavailable);
       },
       trust,
     );
     clientRequest.once("socket", (socket) => setConnectTimeout(socket, CONNECT_TIMEOUT_MS));
     clientRequest.once("timeout", () => clientRequest.destroy(new Error("request timed out")));
-    clientRequest.once("error", (error) => reject(new Error(`${url}: ${error.message}`)));
+    clientRequest.once("error", unavailable);
     clientRequest.end(body);
   });
 }

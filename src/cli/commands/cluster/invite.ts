@@ -1,40 +1,63 @@
 // `tepui agents invite`: creates the invitation with which a new agent joins the cluster.
 
+import { INVITED_AGENTS } from "../../../access/principal.ts";
+import type { DomainInfo } from "../../../contract/types.ts";
 import { formatInvitation } from "../../../host/tls/invitation.ts";
 import { certificateDigest } from "../../../host/tls/join.ts";
 import { expectOk, request, requestJson } from "../../client/http.ts";
-import { clusterTarget, fetchAnyStatus, findLeader } from "../../client/masters.ts";
+import { clusterTarget, fetchAnyStatus, findLeader, operatorQuery } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
-import { type Setting, wholeNumber } from "../../flags/settings.ts";
+import type { Setting } from "../../flags/settings.ts";
 import { print, printJson } from "../../output/terminal.ts";
+import {
+  hoursSetting,
+  type InstallFlags,
+  installSettings,
+  toInstallOptions,
+} from "../install/cloud-settings.ts";
 
-const HOURS_MAX = 24 * 30;
 const HOUR_SECONDS = 3_600;
 
-export interface InviteFlags extends OperatorFlags {
+export interface InviteFlags extends OperatorFlags, InstallFlags {
+  readonly cloudInit?: boolean;
   readonly hours: number;
 }
 
 export const inviteSettings: readonly Setting[] = [
-  {
-    flags: "--hours <number>",
-    description: "how long the invitation is valid; agents that have already joined are not affected",
-    default: 24,
-    parse: wholeNumber(1, HOURS_MAX),
-  },
+  hoursSetting,
+  { flags: "--cloud-init", description: "print cloud-init user data that joins a machine at its first boot" },
+  ...installSettings,
   ...operatorSettings,
 ];
 
 export async function invite(flags: InviteFlags): Promise<void> {
+  const install = toInstallOptions(flags);
+  if (flags.cloudInit !== true && Object.keys(install).length > 0)
+    throw new Error("--package and --proxy require --cloud-init");
   const leader = await findLeader(clusterTarget(flags));
   const authority = certificateDigest(expectOk(await request(`http://${leader}/tepui/v1/authority`)));
-  const tokenRequest = { principal: "invited-agents", role: "agent", seconds: flags.hours * HOUR_SECONDS };
+  const tokenRequest = { principal: INVITED_AGENTS, role: "agent", seconds: flags.hours * HOUR_SECONDS };
   const { token } = (await requestJson(`http://${leader}/tepui/v1/tokens`, { body: tokenRequest })) as {
     readonly token: string;
   };
   const { members } = await fetchAnyStatus([leader]);
   const masters = members.flatMap(({ apiAddress }) => apiAddress || []);
-  const invitation = formatInvitation({ masters, authority, token });
-  if (flags.json === true) printJson({ invitation, hours: flags.hours });
-  else print(`tepui agent --listen 0.0.0.0 --join ${invitation}`);
+  const invitation = formatInvitation({ masters, authority, token, region: await mastersRegion(flags) });
+  const userData =
+    flags.cloudInit === true
+      ? (await import("../../../host/setup/user-data.ts")).userData({
+          masters,
+          install,
+          agent: { invitation },
+        })
+      : undefined;
+  if (flags.json === true) printJson({ invitation, hours: flags.hours, userData });
+  else print(userData?.trimEnd().split("\n") ?? `tepui agent --listen 0.0.0.0 --join ${invitation}`);
+}
+
+async function mastersRegion(flags: OperatorFlags): Promise<string | undefined> {
+  const response = (await operatorQuery({ type: "GET_MASTER" }, clusterTarget(flags))) as {
+    readonly get_master: { readonly master_info?: { readonly domain?: DomainInfo } };
+  };
+  return response.get_master.master_info?.domain?.fault_domain?.region.name;
 }

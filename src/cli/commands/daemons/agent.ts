@@ -1,6 +1,8 @@
 // `tepui agent`: runs an agent.
+import { setTimeout as sleep } from "node:timers/promises";
 import { Command, InvalidArgumentError } from "commander";
 import { configuredResources, parseAttributes } from "../../../host/config/agent-resources.ts";
+import { readConfigDrive, withInstance } from "../../../host/config/config-drive.ts";
 import { parseDomain } from "../../../host/config/domain.ts";
 import {
   DEFAULT_CONTAINERD_ADDRESS,
@@ -13,8 +15,10 @@ import { createLogger } from "../../../host/logging/pino-logger.ts";
 import { createVerbosity } from "../../../host/logging/verbosity.ts";
 import { advertisedIp } from "../../../host/net/host-ip.ts";
 import { nodeClock } from "../../../host/node/clock.ts";
-import { joinWithInvitation } from "../../../host/tls/join.ts";
+import { parseInvitation } from "../../../host/tls/invitation.ts";
+import { type Joined, joinWithInvitation, MastersUnavailable } from "../../../host/tls/join.ts";
 import { parseAllowedHosts } from "../../../http/origin-guard.ts";
+import type { Logger } from "../../../kernel/ports.ts";
 import {
   allowedHostsSetting,
   domainSetting,
@@ -31,7 +35,7 @@ import { type FetcherFlags, fetcherSettings, toFetcherCache } from "./fetcher-se
 import { type IsolationFlags, isolationSettings, toIsolation } from "./isolation-settings.ts";
 import { type NetworkFlags, networkSettings, toNetworkSettings } from "./network-settings.ts";
 import { reportedAgentFlags } from "./reported-flags.ts";
-import { watchShutdown } from "./shutdown.ts";
+import { type Shutdown, watchShutdown } from "./shutdown.ts";
 import { preferStateDirectory } from "./state-directory.ts";
 import { type TlsSettings, tlsSettings, toApiTls } from "./tls-settings.ts";
 
@@ -148,6 +152,18 @@ const settings: readonly Setting[] = [
     file: "lines",
     parse: (text) => validated(text, parseAttributes),
   },
+  {
+    flags: "--config-drive <path>",
+    description:
+      'OpenStack config drive that supplies the attributes zone and instance_id: a device, a directory, or "none"',
+    defaultText: "the device with the label config-2, if there is one",
+  },
+  {
+    flags: "--region <name>",
+    description:
+      "the masters' region; with the config drive's availability zone it forms the default --domain",
+    defaultText: "the region in the invitation",
+  },
   ...isolationSettings,
   ...agentAccessSettings,
   allowedHostsSetting,
@@ -157,6 +173,9 @@ const settings: readonly Setting[] = [
 
 /** Interval between checks of the free space on the image disk. */
 const IMAGE_GC_INTERVAL_MS = 60_000;
+
+const JOIN_RETRY_MS_MIN = 500;
+const JOIN_RETRY_MS_MAX = 15_000;
 
 interface AgentFlags extends NetworkFlags, IsolationFlags, FetcherFlags, AgentAccessFlags, TlsSettings {
   readonly master: readonly string[];
@@ -180,6 +199,8 @@ interface AgentFlags extends NetworkFlags, IsolationFlags, FetcherFlags, AgentAc
   readonly resources?: string;
   readonly attributes: string;
   readonly domain?: string;
+  readonly configDrive?: string;
+  readonly region?: string;
   readonly allowedHosts?: readonly string[];
   readonly logLevel: LogLevel;
   readonly logFormat: string;
@@ -203,9 +224,7 @@ async function run(flags: AgentFlags): Promise<void> {
     pretty: flags.logFormat === "text",
   });
   const fetcherCache = toFetcherCache(flags);
-  const { join: invitation, workDir, hostname, ip } = flags;
-  const joined =
-    invitation === undefined ? null : await joinWithInvitation(workDir, invitation, { hostname, ip });
+  const joined = flags.join === undefined ? null : await joinWithRetries(flags.join, flags, logger, shutdown);
   joined?.startRenewal(logger);
   const agent = await runAgent({
     masters: joined?.masters ?? flags.master,
@@ -220,8 +239,7 @@ async function run(flags: AgentFlags): Promise<void> {
     fetcherCache,
     diskWatchMs: flags.enforceContainerDiskQuota === true ? flags.containerDiskWatchInterval * 1_000 : null,
     resources: flags.resources ?? null,
-    attributes: parseAttributes(flags.attributes),
-    domain: flags.domain === undefined ? null : parseDomain(flags.domain),
+    ...(await toPlacement(flags, logger)),
     allowedHosts: parseAllowedHosts(flags.allowedHosts ?? []),
     access: toAgentAccessConfig(flags),
     tls: joined === null ? toApiTls(flags) : { paths: joined.tls, isOptional: flags.tlsOptional === true },
@@ -238,6 +256,34 @@ async function run(flags: AgentFlags): Promise<void> {
   });
   await stopAgent(agent, await Promise.race([leaveRequested, shutdown.requested()]));
   shutdown.exit();
+}
+
+/** The machines of a new cluster boot in any order, so the agent waits for the masters. */
+async function joinWithRetries(
+  invitation: string,
+  { workDir, hostname, ip }: AgentFlags,
+  logger: Logger,
+  shutdown: Shutdown,
+): Promise<Joined> {
+  for (let delayMs = JOIN_RETRY_MS_MIN; ; delayMs = Math.min(2 * delayMs, JOIN_RETRY_MS_MAX)) {
+    try {
+      return await joinWithInvitation(workDir, invitation, { hostname, ip });
+    } catch (error) {
+      if (!(error instanceof MastersUnavailable)) throw error;
+      logger.warn("waiting for the masters", { reason: error.message, delayMs });
+    }
+    if ((await Promise.race([sleep(delayMs), shutdown.requested()])) !== undefined) shutdown.exit();
+  }
+}
+
+async function toPlacement(flags: AgentFlags, logger: Logger): Promise<ReturnType<typeof withInstance>> {
+  const configured = {
+    attributes: parseAttributes(flags.attributes),
+    domain: flags.domain === undefined ? null : parseDomain(flags.domain),
+  };
+  const region =
+    flags.region?.trim() || (flags.join === undefined ? undefined : parseInvitation(flags.join).region);
+  return withInstance(configured, await readConfigDrive(flags.configDrive, logger), region);
 }
 
 /** Uses `on` rather than `once`, because the signal may be repeated. */

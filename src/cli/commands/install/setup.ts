@@ -1,40 +1,55 @@
 // `tepui setup`: generates a ready-to-copy directory for each machine of a secured cluster.
-import { access, mkdir, readFile, writeFile } from "node:fs/promises";
+import { access, mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { Command } from "commander";
 import { newStoreKey } from "../../../host/auth/store-key.ts";
 import { newAdminPassword } from "../../../host/setup/admin-password.ts";
+import type { InstallOptions } from "../../../host/setup/boot-script.ts";
+import { cloudFiles } from "../../../host/setup/cloud-files.ts";
 import {
   adminFiles,
   agentFiles,
   type ClusterPlan,
   type ClusterSecrets,
   type Files,
+  isLocalMachine,
   type Machine,
   masterFiles,
 } from "../../../host/setup/machines.ts";
 import { createCa, type KeyPair } from "../../../host/tls/ca.ts";
 import { DEFAULT_PORTS, formatAddress, parseAddress } from "../../../kernel/address.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
 import { withSettings } from "../../flags/settings.ts";
-import { print } from "../../output/terminal.ts";
+import { print, printNotice } from "../../output/terminal.ts";
+import { hoursSetting, type InstallFlags, installSettings, toInstallOptions } from "./cloud-settings.ts";
 import { nextSteps, renewalSteps } from "./setup-steps.ts";
 
-interface SetupFlags {
+interface SetupFlags extends InstallFlags {
+  readonly hours: number;
+  readonly region?: string;
   readonly masters?: readonly string[];
   readonly agents?: readonly string[];
   readonly renew?: boolean;
 }
 
+/** The contents of machines.json. */
+interface SavedPlan extends Pick<ClusterPlan, "masters" | "agents" | "region"> {
+  readonly install?: InstallOptions;
+}
+
+const CLOUD_DIR = "cloud-init";
 const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]*$/;
 /** These are siblings of the machines' directories. A machine with such a name would receive their contents. */
-const RESERVED_NAMES = ["authority", "admin", "machines.json"];
+const RESERVED_NAMES = ["authority", "admin", "machines.json", CLOUD_DIR];
 /** Only the owner may read the keys. */
 const FILE_MODE = 0o600;
 const DIR_MODE = 0o700;
 
 export function setupCommand(): Command {
   const command = new Command("setup")
-    .description("generate certificates, settings and systemd units for the machines of a cluster")
+    .description(
+      "generate certificates, settings, systemd units and cloud-init user data for the machines of a cluster",
+    )
     .argument(
       "<dir>",
       "output directory, whose name becomes the cluster name; use an existing one to add machines",
@@ -57,6 +72,14 @@ export function setupCommand(): Command {
       description: "renew the certificates of all existing machines for one year",
       variable: "TEPUI_SETUP_RENEW",
     },
+    {
+      flags: "--region <name>",
+      description: "region of a new cluster's fault domains",
+      defaultText: "the cluster name",
+      variable: "TEPUI_SETUP_REGION",
+    },
+    hoursSetting,
+    ...installSettings,
   ]).action(setup);
 }
 
@@ -67,6 +90,9 @@ async function setup(name: string, flags: SetupFlags): Promise<void> {
     throw new Error(`invalid cluster name "${cluster}": use letters, digits, dots and dashes`);
   const existing = await readPlan(dir);
   const isNew = existing.masters.length === 0;
+  const install = { ...existing.install, ...toInstallOptions(flags) };
+  if (!isNew && flags.region !== undefined && flags.region.trim() !== existing.region)
+    throw new Error("--region applies only to a new cluster, because all masters must have the same region");
   if (flags.renew === true) {
     if (isNew) throw new Error(`there is nothing to renew in ${dir}`);
     if (flags.masters !== undefined || flags.agents !== undefined)
@@ -75,7 +101,9 @@ async function setup(name: string, flags: SetupFlags): Promise<void> {
       );
     const plan: ClusterPlan = { cluster, ...existing, initialMembers: null };
     await renew(dir, plan);
+    await savePlan(dir, plan, install);
     print(await renewalSteps(name, dir, plan));
+    print(await writeCloudFiles(name, plan, install, flags.hours));
     return;
   }
   const added = {
@@ -91,7 +119,8 @@ async function setup(name: string, flags: SetupFlags): Promise<void> {
   const masters = [...existing.masters, ...added.masters];
   const agents = [...existing.agents, ...added.agents];
   rejectDuplicates([...masters, ...agents]);
-  const plan: ClusterPlan = { cluster, masters, agents, initialMembers: isNew ? masters : null };
+  const region = isNew ? newRegion(flags, cluster, masters) : existing.region;
+  const plan: ClusterPlan = { cluster, masters, agents, region, initialMembers: isNew ? masters : null };
   if (isNew) await writeAdminPassword(dir);
   const secrets = await loadOrCreateSecrets(join(dir, "authority"), cluster);
   const now = Date.now();
@@ -100,12 +129,54 @@ async function setup(name: string, flags: SetupFlags): Promise<void> {
   for (const machine of added.agents)
     await write(join(dir, machine.name), await agentFiles(plan, machine, secrets, now));
   await write(join(dir, "admin"), await adminFiles(plan, secrets, join(dir, "admin"), now));
-  await write(dir, { "machines.json": `${JSON.stringify({ masters, agents }, null, 2)}\n` });
+  await savePlan(dir, plan, install);
   print(nextSteps(name, plan, added));
+  print(await writeCloudFiles(name, plan, install, flags.hours));
   for (const { address } of isNew ? masters.slice(0, 1) : [])
     print(
       `Web UI: https://${formatAddress(address)}/ui/ as admin, with the password in ${name}/admin/password`,
     );
+}
+
+function newRegion({ region }: SetupFlags, cluster: string, masters: readonly Machine[]): string | undefined {
+  return region?.trim() || (masters.every(isLocalMachine) ? undefined : cluster);
+}
+
+function savePlan(
+  dir: string,
+  { masters, agents, region }: ClusterPlan,
+  install: InstallOptions,
+): Promise<void> {
+  const saved: SavedPlan = { masters, agents, region, ...(Object.keys(install).length > 0 && { install }) };
+  return write(dir, { "machines.json": `${JSON.stringify(saved, null, 2)}\n` });
+}
+
+/** Every run rewrites these files from the machines' directories, with a new invitation. @returns lines to print */
+async function writeCloudFiles(
+  dir: string,
+  plan: ClusterPlan,
+  install: InstallOptions,
+  hours: number,
+): Promise<readonly string[]> {
+  if (plan.masters.every(isLocalMachine)) return [];
+  const ca = await loadOrCreateCa(join(dir, "authority"), "ca", plan.cluster);
+  const readFiles = ({ name }: Machine) => readDirectory(join(dir, name));
+  try {
+    await write(join(dir, CLOUD_DIR), await cloudFiles(plan, ca, { install, hours, readFiles }, Date.now()));
+  } catch (error) {
+    // An operator who does not use cloud-init may have removed a master's directory, or added large files to it.
+    printNotice(`${dir}/${CLOUD_DIR} was not updated: ${errorMessage(error)}`);
+    return [];
+  }
+  return [
+    `User data and a Heat template are in ${dir}/${CLOUD_DIR}. Their invitation expires in ${hours} h.`,
+  ];
+}
+
+async function readDirectory(dir: string): Promise<Files> {
+  const files = (await readdir(dir, { withFileTypes: true })).filter((entry) => !entry.isDirectory());
+  const read = async ({ name }: { readonly name: string }) => [name, await readFile(join(dir, name), "utf8")];
+  return Object.fromEntries(await Promise.all(files.map(read)));
 }
 
 /** Only for a new cluster: a master that is added later must know the same passwords as the others. */
@@ -132,7 +203,7 @@ async function renew(dir: string, plan: ClusterPlan): Promise<void> {
 }
 
 /** Reads the machines that the directory already contains. */
-async function readPlan(dir: string): Promise<Pick<ClusterPlan, "masters" | "agents">> {
+async function readPlan(dir: string): Promise<SavedPlan> {
   try {
     return JSON.parse(await readFile(join(dir, "machines.json"), "utf8"));
   } catch (error) {

@@ -1,0 +1,77 @@
+// Settings of the commands that generate cloud-init user data: `tepui setup` and `tepui agents invite`.
+import { InvalidArgumentError } from "commander";
+import type { InstallOptions } from "../../../host/setup/boot-script.ts";
+import { type Setting, wholeNumber } from "../../flags/settings.ts";
+
+const HOURS_MAX = 24 * 30;
+
+export const hoursSetting: Setting = {
+  flags: "--hours <number>",
+  description: "how long the invitation is valid; agents that have already joined are not affected",
+  default: 24,
+  parse: wholeNumber(1, HOURS_MAX),
+};
+
+export const installSettings: readonly Setting[] = [
+  {
+    flags: "--package <url|path>",
+    description:
+      "the .deb or tarball that the user data installs: an https URL, or an absolute path on the image",
+    defaultText: "none; the image must have Tepui",
+    parse: parsePackage,
+  },
+  {
+    flags: "--package-sha256 <checksum>",
+    description: "SHA-256 checksum of the package; required with a URL",
+    parse: parseChecksum,
+  },
+  {
+    flags: "--proxy <url>",
+    description: "HTTP proxy through which the machines download packages and images",
+    variable: "TEPUI_MACHINE_PROXY",
+    parse: parseProxy,
+  },
+];
+
+export interface InstallFlags {
+  readonly package?: string;
+  readonly packageSha256?: string;
+  readonly proxy?: string;
+}
+
+/** Omits what the flags leave unset. @throws Error if the package and its checksum do not go together */
+export function toInstallOptions({
+  package: source,
+  packageSha256: sha256,
+  proxy,
+}: InstallFlags): InstallOptions {
+  if (source === undefined && sha256 !== undefined) throw new Error("--package-sha256 requires --package");
+  if (source?.startsWith("/") === false && sha256 === undefined)
+    throw new Error("a --package URL requires --package-sha256: compute it with sha256sum");
+  return {
+    ...(source !== undefined && { package: { source, sha256: sha256 ?? null } }),
+    ...(proxy !== undefined && { proxy }),
+  };
+}
+
+function parsePackage(text: string): string {
+  const source = text.trim();
+  if (source.startsWith("/")) return source;
+  if (URL.canParse(source) && new URL(source).protocol === "https:") return new URL(source).href;
+  throw new InvalidArgumentError("It must be an https URL, or an absolute path on the machines' image.");
+}
+
+/** Also accepts a line of sha256sum's output. */
+function parseChecksum(text: string): string {
+  const checksum = /^(?:sha256:)?([0-9a-f]{64})(?:\s|$)/.exec(text.trim().toLowerCase())?.[1];
+  if (checksum === undefined) throw new InvalidArgumentError("It must be 64 hexadecimal digits.");
+  return checksum;
+}
+
+function parseProxy(text: string): string {
+  const url = text.trim();
+  if (/^https?:\/\/[^\s']+$/i.test(url) && URL.canParse(url)) return url;
+  throw new InvalidArgumentError(
+    "It must be a URL such as http://proxy.example.com:3128, with quotes and spaces percent-encoded.",
+  );
+}

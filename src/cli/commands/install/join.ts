@@ -1,0 +1,170 @@
+// `tepui join`: configures and starts the packaged agent on this machine.
+import { execFile } from "node:child_process";
+import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { dirname } from "node:path";
+import { text as readStream } from "node:stream/consumers";
+import { setTimeout as sleep } from "node:timers/promises";
+import { promisify } from "node:util";
+import { Command } from "commander";
+import { DEFAULT_PATH, findProgram } from "../../../agents/runtimes/programs.ts";
+import { configuredResources, parseAttributes } from "../../../host/config/agent-resources.ts";
+import { parseLenientJson } from "../../../host/config/lenient-json.ts";
+import { formatInvitation, INVITATION_PATTERN, parseInvitation } from "../../../host/tls/invitation.ts";
+import {
+  isAgentRegistered,
+  type Joined,
+  joinWithInvitation,
+  MastersUnavailable,
+} from "../../../host/tls/join.ts";
+import { DEFAULT_PORTS } from "../../../kernel/address.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
+import { parseHostFlag, parsePort } from "../../flags/common-settings.ts";
+import { type Setting, validated, wholeNumber, withSettings } from "../../flags/settings.ts";
+import { print } from "../../output/terminal.ts";
+
+const SETTINGS_FILE = "/etc/tepui/agent.json";
+const WORK_DIR = "/var/lib/tepui/agent";
+const UNIT = "tepui-agent";
+const POLL_MS = 500;
+
+/** The settings that go into the agent's settings file. */
+interface AgentSettings {
+  readonly ip?: string;
+  readonly port?: number;
+  readonly hostname?: string;
+  readonly resources?: string;
+  readonly attributes?: string;
+  readonly "work-dir"?: string;
+}
+
+const settings: readonly Setting[] = [
+  {
+    flags: "--wait <seconds>",
+    description: "how long to wait for the agent to register; with 0, only start the agent",
+    default: 120,
+    parse: wholeNumber(0, 86_400),
+  },
+  {
+    flags: "--ip <address>",
+    description: "address to advertise",
+    defaultText: "detected",
+    parse: parseHostFlag,
+  },
+  {
+    flags: "--port <port>",
+    description: "port of the agent's HTTP API",
+    defaultText: "5051",
+    parse: parsePort,
+  },
+  {
+    flags: "--hostname <name>",
+    description: "hostname to report in offers",
+    defaultText: "the system's hostname",
+  },
+  {
+    flags: "--resources <text>",
+    description: 'resources to offer, such as "cpus:4;mem:8192"',
+    defaultText: "detected from the host",
+    parse: (text) => validated(text, configuredResources),
+  },
+  {
+    flags: "--attributes <text>",
+    description: 'agent attributes, such as "rack:r1"',
+    parse: (text) => validated(text, parseAttributes),
+  },
+];
+
+export function joinCommand(): Command {
+  const command = new Command("join")
+    .description(`join this machine to a cluster: write ${SETTINGS_FILE} and enable the ${UNIT} unit`)
+    .argument("<invitation>", "invitation from tepui agents invite or tepui setup, or - for standard input");
+  return withSettings(command, settings).action(join);
+}
+
+async function join(argument: string, flags: AgentSettings & { readonly wait: number }): Promise<void> {
+  const given = argument === "-" ? await readStream(process.stdin) : argument;
+  // Accepts the whole output of `tepui agents invite`, and lines that a mail program wrapped.
+  const invitation = formatInvitation(parseInvitation(given.replace(/^.*--join\s/s, "")));
+  if (process.getuid?.() !== 0) throw new Error("tepui join must run as root: use sudo");
+  await systemctl("cat").catch((error: unknown) => {
+    throw new Error(
+      `the ${UNIT} unit is not available (${errorMessage(error)}): install Tepui's package, or run tepui agent --join`,
+    );
+  });
+  const text = await settingsText(invitation, flags);
+  const agent = await parseSettings(text);
+  // Join before anything is installed, so that a rejected invitation leaves no failing unit.
+  const redeem = () =>
+    joinWithInvitation(agent["work-dir"] ?? WORK_DIR, invitation, { hostname: agent.hostname, ip: agent.ip });
+  const deadline = Date.now() + flags.wait * 1_000;
+  const joined = flags.wait === 0 ? null : await redeemUntil(redeem, deadline);
+  await mkdir(dirname(SETTINGS_FILE), { recursive: true });
+  await writeFile(SETTINGS_FILE, text, { mode: 0o600 });
+  await systemctl("enable");
+  await systemctl("restart");
+  if (joined === null) return print(`Started ${UNIT}. It joins the cluster as soon as a master responds.`);
+  if (joined instanceof Error) throw new Error(`${joined.message}. ${UNIT} is enabled and keeps trying`);
+  while (!(await isAgentRegistered(joined, agent.port ?? DEFAULT_PORTS.agent))) {
+    if (Date.now() > deadline)
+      throw new Error(`the agent has not registered, and keeps trying. Its log:\n${await recentLog()}`);
+    await sleep(POLL_MS);
+  }
+  print(`This machine has joined the cluster. The agent's settings are in ${SETTINGS_FILE}.`);
+}
+
+async function redeemUntil(redeem: () => Promise<Joined>, deadline: number): Promise<Joined | Error> {
+  for (;;) {
+    try {
+      return await redeem();
+    } catch (error) {
+      if (!(error instanceof MastersUnavailable)) throw error;
+      if (Date.now() > deadline) return error;
+    }
+    await sleep(POLL_MS);
+  }
+}
+
+/** In an existing file only the invitation changes, because the operator may have edited the rest. */
+async function settingsText(invitation: string, flags: AgentSettings): Promise<string> {
+  const { ip, port, hostname, resources, attributes } = flags;
+  const overrides = { ip, port, hostname, resources, attributes };
+  const existing = await readFile(SETTINGS_FILE, "utf8").catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== "ENOENT") throw error;
+  });
+  if (existing !== undefined) {
+    if (!INVITATION_PATTERN.test(existing))
+      throw new Error(`${SETTINGS_FILE} already configures an agent without an invitation: remove it first`);
+    const current = await parseSettings(existing);
+    const changed = Object.entries(overrides).find(
+      ([name, value]) => value !== undefined && value !== Reflect.get(current, name),
+    );
+    if (changed !== undefined)
+      throw new Error(`${SETTINGS_FILE} already exists: set "${changed[0]}" there instead`);
+    return existing.replace(INVITATION_PATTERN, invitation);
+  }
+  const hasContainerd = (await findProgram("containerd", DEFAULT_PATH, "/", undefined)) !== undefined;
+  const agent = {
+    listen: ip?.includes(":") === true ? "::" : "0.0.0.0",
+    ...overrides,
+    "work-dir": WORK_DIR,
+    runtime: hasContainerd ? "containerd" : "process",
+    "authenticate-http-readonly": true,
+    "authenticate-http-readwrite": true,
+    "authenticate-http-executors": true,
+    join: invitation,
+  };
+  return `${JSON.stringify(agent, null, 2)}\n`;
+}
+
+async function parseSettings(text: string): Promise<AgentSettings> {
+  return (await parseLenientJson(text, SETTINGS_FILE)) as AgentSettings;
+}
+
+function systemctl(verb: string): Promise<unknown> {
+  return promisify(execFile)("systemctl", [verb, UNIT]);
+}
+
+function recentLog(): Promise<string> {
+  const args = ["--unit", UNIT, "--lines", "5", "--output", "cat"];
+  return promisify(execFile)("journalctl", args).then(({ stdout }) => stdout.trim(), errorMessage);
+}
