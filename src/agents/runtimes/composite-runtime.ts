@@ -11,7 +11,6 @@ import {
   type VolumeMount,
   type WithoutSlot,
 } from "../runtime.ts";
-import { resizeContainer } from "./cgroups/resize.ts";
 import { containerStatistics } from "./cgroups/statistics.ts";
 
 /**
@@ -52,7 +51,8 @@ export function createCompositeRuntime(images: Runtime, plain: Runtime): Runtime
     terminalInput: (id, pid) => images.terminalInput?.(id, pid) ?? plain.terminalInput?.(id, pid),
     inspect: (id, pid) => inspect(both, id, pid),
     statistics: containerStatistics(),
-    resize: resizeContainer,
+    // The runtimes share their cgroups, so either can resize any container.
+    resize: async (id, pid, limits) => await plain.resize?.(id, pid, limits),
     signal: (id, signal) => onAll(candidatesFor(id), (runtime) => runtime.signal(id, signal)),
     diskUsage: async (spec) => (await runtimeFor(spec).diskUsage?.(spec)) ?? 0,
     remove: async (id) => {

@@ -31,6 +31,12 @@ export const MIN_CFS_QUOTA_US = 1_000;
 export const MIN_CPU_SHARES = 2;
 /** Largest number of CPU shares that the kernel accepts. */
 export const MAX_CPU_SHARES = 262_144;
+/** Largest cgroup v2 CPU weight that the kernel accepts. */
+export const CPU_WEIGHT_MAX = 10_000;
+/** Maximum number of passes that move processes out of a cgroup while they fork. */
+export const MOVE_PROCESSES_ROUNDS = 10;
+/** Timeout of a request to systemd. */
+export const SYSTEMD_TIMEOUT_MS = 60_000;
 /** Block size for copying container output. */
 export const OUTPUT_BLOCK_BYTES = 65_536;
 /** After a failed write, output is discarded for this long before the write is retried. */

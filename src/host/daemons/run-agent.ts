@@ -14,6 +14,7 @@ import { HostResolver } from "../../agents/networks/host-resolver.ts";
 import { createNetworks, type NetworkSettings } from "../../agents/networks/networks.ts";
 import type { DnsServers } from "../../agents/ports.ts";
 import type { Runtime } from "../../agents/runtime.ts";
+import { AgentCgroups } from "../../agents/runtimes/cgroups/agent-cgroups.ts";
 import { createCompositeRuntime } from "../../agents/runtimes/composite-runtime.ts";
 import { DEFAULT_CDI_DIRS } from "../../agents/runtimes/containerd/default-paths.ts";
 import type { Isolation } from "../../agents/runtimes/containerd/spec/isolation.ts";
@@ -306,8 +307,12 @@ async function findGpus({ runtime, logger }: AgentConfig): Promise<readonly stri
 
 async function buildRuntime(config: AgentConfig, directory: string): Promise<Runtime> {
   const { runtime, logger, switchUser } = config;
+  const processDirectory = join(directory, "process");
+  // Earlier releases named the process tasks' parent after this directory, so on cgroup v1 it keeps its path.
+  const cgroups = new AgentCgroups(processDirectory, logger);
   const processRuntime = createProcessRuntime({
-    directory: join(directory, "process"),
+    directory: processDirectory,
+    cgroups,
     logger,
     clock: nodeClock,
     switchUser,
@@ -321,6 +326,7 @@ async function buildRuntime(config: AgentConfig, directory: string): Promise<Run
     ...(runtime.isolation === undefined ? {} : { isolation: runtime.isolation }),
     registries: { hostsDir: runtime.registryHosts, dockerConfig: runtime.dockerConfig },
     directory: join(directory, "containerd"),
+    cgroups,
     logger,
     clock: nodeClock,
   });

@@ -7,15 +7,17 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import {
   cgroupPids,
-  createCgroups,
-  prepareParent,
+  enableControllers,
+  moveProcesses,
   removeCgroups,
+  writeSettings,
 } from "../../../src/agents/runtimes/cgroups/cgroups.ts";
 import {
   CONTROLLERS,
   type Hierarchy,
   parseCgroupMounts,
 } from "../../../src/agents/runtimes/cgroups/mounts.ts";
+import { settingsFor } from "../../../src/agents/runtimes/cgroups/settings.ts";
 import { eventually, newContainerId } from "./support.ts";
 
 const LIMITS = { cpuMillis: 500, cpuHard: true, memoryBytes: 64 * 1024 * 1024, pids: 50 } as const;
@@ -45,10 +47,11 @@ test.runIf(hierarchy !== null)(
   "cgroup v2 applies a container's limits, tracks its processes and can be removed",
   async () => {
     if (hierarchy === null) return;
-    const parent = `tepui/${newContainerId()}`;
+    const parent = `tepui-test-${newContainerId()}`;
     const [above, dir] = [join(hierarchy.mount, parent), join(hierarchy.mount, parent, "c")];
-    await prepareParent(hierarchy, parent);
-    await createCgroups([hierarchy], `${parent}/c`, LIMITS);
+    await mkdir(dir, { recursive: true });
+    for (const inner of [hierarchy.mount, above]) enableControllers(hierarchy, inner);
+    writeSettings(dir, settingsFor(hierarchy, LIMITS));
     const processes = [dir, join(dir, "inside")].map((place) => ({
       place,
       process: spawn("sleep", ["1000"]),
@@ -64,6 +67,9 @@ test.runIf(hierarchy !== null)(
       }
       const pids = processes.map(({ process }) => process.pid);
       expect((await cgroupPids([dir])).toSorted()).toEqual(pids.toSorted());
+      moveProcesses(dir, join(dir, "leaf"));
+      expect(await readFile(join(dir, "cgroup.procs"), "latin1")).toBe("");
+      expect(await cgroupPids([join(dir, "leaf")])).toEqual([pids[0]]);
       await expect(removeCgroups([dir])).rejects.toThrow("EBUSY");
     } finally {
       await Promise.all(

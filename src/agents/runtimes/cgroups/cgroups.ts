@@ -9,11 +9,11 @@ import {
   statSync,
   writeFileSync,
 } from "node:fs";
-import { mkdir, rmdir, writeFile } from "node:fs/promises";
+import { rmdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import type { ContainerLimits } from "../../runtime.ts";
-import { findHierarchies, type Hierarchy, parseCgroupMounts } from "./mounts.ts";
-import { type Setting, settingsFor } from "./settings.ts";
+import { MOVE_PROCESSES_ROUNDS } from "../limits.ts";
+import { type Controller, findHierarchies, type Hierarchy, parseCgroupMounts } from "./mounts.ts";
+import type { Setting } from "./settings.ts";
 
 const LINKS_OF_EMPTY_DIR = 2;
 
@@ -27,49 +27,40 @@ export async function detectHierarchies(): Promise<readonly Hierarchy[]> {
   return findHierarchies(mountinfo, (mount) => unified.get(mount) ?? "");
 }
 
-/**
- * Creates the parent of the containers' cgroups in a hierarchy. Rejects if permission is denied.
- * @param parent relative path, such as `tepui/1f00`
- */
-export async function prepareParent(hierarchy: Hierarchy, parent: string): Promise<void> {
-  let dir = hierarchy.mount;
-  for (const part of parent.split("/")) {
-    if (hierarchy.version === 2) await delegate(dir, hierarchy);
-    dir = join(dir, part);
-    if (!existsSync(dir)) await mkdir(dir, { recursive: true });
-  }
-  if (hierarchy.version === 2) await delegate(dir, hierarchy);
+/** The hierarchy's controllers that the cgroup can use. In cgroup v2, its parent decides. */
+export function controllersIn({ version, controllers }: Hierarchy, dir: string): readonly Controller[] {
+  if (version === 1) return controllers;
+  const available = readText(join(dir, "cgroup.controllers")).trim().split(" ");
+  return controllers.filter((name) => available.includes(name));
 }
 
 /** In cgroup v2, a child gets only the controllers enabled in its parent's cgroup.subtree_control. */
-async function delegate(dir: string, hierarchy: Hierarchy): Promise<void> {
-  const enabled = readText(join(dir, "cgroup.subtree_control")).trim().split(" ");
-  const missing = hierarchy.controllers.filter((name) => !enabled.includes(name));
-  if (missing.length === 0) return;
-  await writeFile(join(dir, "cgroup.subtree_control"), missing.map((name) => `+${name}`).join(" "));
+export function enableControllers({ version, controllers }: Hierarchy, dir: string): void {
+  if (version === 1) return;
+  const file = join(dir, "cgroup.subtree_control");
+  const enabled = readText(file).trim().split(" ");
+  const missing = controllers.filter((name) => !enabled.includes(name));
+  if (missing.length > 0) writeFileSync(file, missing.map((name) => `+${name}`).join(" "));
 }
 
-/** The cgroup's directory in each hierarchy. */
-export function cgroupDirs(hierarchies: readonly Hierarchy[], path: string): readonly string[] {
-  return hierarchies.map((hierarchy) => join(hierarchy.mount, path));
-}
-
-/** Creates a cgroup with limits in each hierarchy. The caller must clean up after a failure. */
-export async function createCgroups(
-  hierarchies: readonly Hierarchy[],
-  path: string,
-  limits: ContainerLimits,
-): Promise<void> {
-  for (const hierarchy of hierarchies) await createCgroup(hierarchy, join(hierarchy.mount, path), limits);
-}
-
-async function createCgroup(hierarchy: Hierarchy, dir: string, limits: ContainerLimits): Promise<void> {
-  mkdirSync(dir, { recursive: true });
-  await writeSettings(dir, settingsFor(hierarchy, limits));
+/** Moves a cgroup's own processes to another cgroup, which it creates. Repeats, because they may fork meanwhile. */
+export function moveProcesses(from: string, to: string): void {
+  for (let round = 0; round < MOVE_PROCESSES_ROUNDS; round++) {
+    const pids = ownPids(from);
+    if (pids.length === 0) return;
+    mkdirSync(to, { recursive: true });
+    for (const pid of pids) {
+      try {
+        writeFileSync(join(to, "cgroup.procs"), `${pid}`);
+      } catch (error) {
+        if ((error as NodeJS.ErrnoException).code !== "ESRCH") throw error;
+      }
+    }
+  }
 }
 
 /** Writes synchronously, since writes to a new cgroup do not block. See `readText`. */
-export async function writeSettings(dir: string, settings: readonly Setting[]): Promise<void> {
+export function writeSettings(dir: string, settings: readonly Setting[]): void {
   for (const { file, value, optional } of settings) {
     try {
       writeFileSync(join(dir, file), value, { flag: "r+" });
@@ -79,16 +70,15 @@ export async function writeSettings(dir: string, settings: readonly Setting[]): 
   }
 }
 
-/** PIDs in the cgroups and their descendants. Skips processes outside this PID namespace, which are listed as 0. */
+/** PIDs in the cgroups and their descendants. */
 export async function cgroupPids(dirs: readonly string[]): Promise<readonly number[]> {
-  const members = new Set<number>();
-  for (const dir of dirs) {
-    for (const path of withChildren(dir)) {
-      const text = readText(join(path, "cgroup.procs"));
-      for (const line of text.split("\n")) if (line !== "" && line !== "0") members.add(Number(line));
-    }
-  }
-  return [...members];
+  return [...new Set(dirs.flatMap(withChildren).flatMap(ownPids))];
+}
+
+/** Skips processes outside this PID namespace, which are listed as 0. */
+function ownPids(dir: string): readonly number[] {
+  const lines = readText(join(dir, "cgroup.procs")).split("\n");
+  return lines.map(Number).filter((pid) => pid > 0);
 }
 
 /** The number of OOM kills in the cgroups; 0 if the kernel does not report it. */
@@ -165,7 +155,7 @@ export async function removeEmptyParents(parent: string): Promise<void> {
 }
 
 /** Synchronous: these files are in kernel memory, and an asynchronous read costs 20 times as much. */
-function readText(path: string): string {
+export function readText(path: string): string {
   try {
     return readFileSync(path, "utf8");
   } catch {

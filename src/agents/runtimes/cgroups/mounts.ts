@@ -1,5 +1,6 @@
 // Finds the mount points of the cgroup controllers. A host may use cgroup v1 (one hierarchy per controller), v2 (the
 // unified hierarchy) or both, so each controller is looked up separately.
+import { join, relative } from "node:path";
 
 export type Controller = "cpu" | "memory" | "pids";
 export const CONTROLLERS: readonly Controller[] = ["cpu", "memory", "pids"];
@@ -34,6 +35,8 @@ export function findHierarchies(
 export interface CgroupMount {
   readonly type: "cgroup" | "cgroup2";
   readonly path: string;
+  /** The cgroup at the mount point. In a container, it may not be the root of the hierarchy. */
+  readonly root: string;
   readonly options: readonly string[];
 }
 
@@ -44,10 +47,33 @@ export function parseCgroupMounts(mountinfo: string): CgroupMount[] {
   return lines.flatMap((line) => {
     const [left = "", right = ""] = line.split(" - ", 2);
     const [type, , options = ""] = right.split(" ");
-    const path = left.split(" ")[4];
+    const [, , , root = "/", path] = left.split(" ");
     if (path === undefined || (type !== "cgroup" && type !== "cgroup2")) return [];
-    return [{ type, path: unescapeOctal(path), options: options.split(",") }];
+    return [{ type, path: unescapeOctal(path), root: unescapeOctal(root), options: options.split(",") }];
   });
+}
+
+/**
+ * Returns a process's cgroup directory by controller. The key "" is the v2 cgroup. Omits cgroups that no mount shows.
+ * @param text contents of /proc/<pid>/cgroup
+ */
+export function parseMembership(text: string, mounts: readonly CgroupMount[]): ReadonlyMap<string, string> {
+  const found = new Map<string, string>();
+  for (const line of text.split("\n")) {
+    const [, controllers = "", ...rest] = line.split(":");
+    const path = rest.join(":");
+    // A path that starts with "/.." is outside this process's cgroup namespace.
+    if (path === "" || path.startsWith("/..")) continue;
+    for (const controller of controllers.split(",")) {
+      const mount = mounts.find(({ type, options }) =>
+        controller === "" ? type === "cgroup2" : type === "cgroup" && options.includes(controller),
+      );
+      if (mount === undefined) continue;
+      const below = relative(mount.root, path);
+      if (!below.startsWith("..")) found.set(controller, join(mount.path, below));
+    }
+  }
+  return found;
 }
 
 function unescapeOctal(path: string): string {

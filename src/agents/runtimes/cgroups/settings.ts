@@ -3,6 +3,7 @@ import type { ContainerLimits } from "../../runtime.ts";
 import {
   CFS_PERIOD_US,
   CONTAINER_PIDS_MAX,
+  CPU_WEIGHT_MAX,
   MAX_CPU_SHARES,
   MIN_CFS_QUOTA_US,
   MIN_CPU_SHARES,
@@ -33,9 +34,18 @@ export function cpuQuotaUs(cpuMillis: number): number {
   return Math.max(MIN_CFS_QUOTA_US, Math.floor((cpuMillis * CFS_PERIOD_US) / 1000));
 }
 
-/** Converts v1 shares (2 to 262144) to a v2 weight (1 to 10000) with the same linear mapping as runc. */
-export function cpuWeight(shares: number): number {
-  return 1 + Math.floor(((shares - MIN_CPU_SHARES) * 9_999) / (MAX_CPU_SHARES - MIN_CPU_SHARES));
+/**
+ * cgroup v2 CPU weight: 100 per CPU, which is proportional from 0.01 to 100 CPUs. runc's conversions from shares are
+ * not: before 1.3.2, 0.1 CPUs get a weight of 4, and later versions use a curve.
+ * @param cpuMillis millicores, above 0
+ */
+export function cpuWeight(cpuMillis: number): number {
+  return Math.min(CPU_WEIGHT_MAX, Math.max(1, Math.round(cpuMillis / 10)));
+}
+
+/** Excludes memory.oom.group, so that an OOM kill in one container does not kill the whole pod. */
+export function appliesToPods({ file }: Setting): boolean {
+  return file !== "memory.oom.group";
 }
 
 /** The settings for the hierarchy's controllers, in write order. */
@@ -75,15 +85,14 @@ export function updateSettingsFor(
 function cpuSettings(version: 1 | 2, limits: ContainerLimits): Setting[] {
   const { cpuMillis, cpuHard, cpuQuotaMillis = cpuMillis } = limits;
   if (cpuMillis <= 0) return [];
-  const shares = cpuShares(cpuMillis);
   const quota = cpuQuotaUs(cpuQuotaMillis);
   if (version === 2) {
     const hard = cpuHard ? [required("cpu.max", `${quota} ${CFS_PERIOD_US}`)] : [];
-    return [required("cpu.weight", `${cpuWeight(shares)}`), ...hard];
+    return [required("cpu.weight", `${cpuWeight(cpuMillis)}`), ...hard];
   }
   const period = required("cpu.cfs_period_us", `${CFS_PERIOD_US}`);
   const hard = cpuHard ? [period, required("cpu.cfs_quota_us", `${quota}`)] : [];
-  return [required("cpu.shares", `${shares}`), ...hard];
+  return [required("cpu.shares", `${cpuShares(cpuMillis)}`), ...hard];
 }
 
 function memorySettings(version: 1 | 2, { memoryBytes, softMemoryBytes = 0 }: ContainerLimits): Setting[] {

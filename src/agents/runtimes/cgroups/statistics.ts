@@ -5,7 +5,8 @@ import type { ResourceStatistics } from "../../../contract/types.ts";
 import type { ContainerId } from "../../../kernel/ids.ts";
 import { ProcessTable } from "../proc.ts";
 import { cgroupPids } from "./cgroups.ts";
-import { type CgroupMount, parseCgroupMounts } from "./mounts.ts";
+import { type CgroupMount, parseCgroupMounts, parseMembership } from "./mounts.ts";
+import { TEPUI_CGROUP } from "./placement.ts";
 
 /** USER_HZ: the time unit of /proc and cgroup v1 on every architecture that Node supports. */
 const TICKS_PER_SECOND = 100;
@@ -14,8 +15,6 @@ const NS_PER_SECOND = 1_000_000_000;
 const MS_PER_SECOND = 1_000;
 /** Values at or above this mean no limit: cgroup v1 reports the maximum page count in bytes. */
 const UNLIMITED_BYTES = 2 ** 60;
-/** Both runtimes create a container's cgroup under this directory, named by the container ID. */
-const CGROUP_ROOT = "/tepui/";
 
 type Statistics = (id: ContainerId, pid: number) => Promise<ResourceStatistics | null>;
 
@@ -77,26 +76,14 @@ export async function cgroupsOf(id: ContainerId, pid: number): Promise<Cgroups> 
  */
 export function cgroupsIn(text: string, mounts: readonly CgroupMount[], id: string): Cgroups {
   const found = new Map<string, string>();
-  for (const line of text.split("\n")) {
-    const [, controllers = "", ...rest] = line.split(":");
-    const path = containerPath(rest.join(":"), id);
-    if (path === null) continue;
-    for (const controller of controllers.split(",")) {
-      const mount = mounts.find(({ type, options }) =>
-        controller === "" ? type === "cgroup2" : type === "cgroup" && options.includes(controller),
-      );
-      if (mount !== undefined) found.set(controller, join(mount.path, path));
-    }
+  for (const [controller, dir] of parseMembership(text, mounts)) {
+    // Cut the path after the container's own cgroup, which may have children that the container created.
+    const parts = dir.split("/");
+    const end = parts.lastIndexOf(id);
+    if (parts.slice(0, Math.max(end, 0)).includes(TEPUI_CGROUP))
+      found.set(controller, parts.slice(0, end + 1).join("/"));
   }
   return found;
-}
-
-/** Cuts the path after the container's own cgroup, which may have children that the container created. */
-function containerPath(path: string, id: string): string | null {
-  const start = path.indexOf(CGROUP_ROOT);
-  const parts = path.slice(start).split("/");
-  const end = parts.lastIndexOf(id);
-  return start < 0 || end < 0 ? null : parts.slice(0, end + 1).join("/");
 }
 
 interface ProcessTimes {

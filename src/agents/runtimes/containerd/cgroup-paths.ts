@@ -1,34 +1,29 @@
 // The cgroup paths of an agent's containerd containers.
-import { createHash } from "node:crypto";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { ContainerId } from "../../../kernel/ids.ts";
-import { detectHierarchies } from "../cgroups/cgroups.ts";
-import type { Hierarchy } from "../cgroups/mounts.ts";
-import { podCgroup } from "../cgroups/pods.ts";
+import { agentKeyOf, podDir, type Subtree } from "../cgroups/agent-cgroups.ts";
+import { TEPUI_CGROUP } from "../cgroups/placement.ts";
 
 /**
- * Distinguishes this agent from others on the host.
+ * The parent that earlier releases gave to containers, relative to the hierarchy root.
  * @param directory absolute path of the runtime's state directory
  */
-export function agentKeyOf(directory: string): string {
-  return createHash("sha256").update(directory).digest("hex").slice(0, 12);
+export function legacyParent(directory: string): string {
+  return join(TEPUI_CGROUP, agentKeyOf(directory));
 }
 
-/** Relative to the hierarchy root, without a leading slash. */
-export function cgroupParent(directory: string): string {
-  return `tepui/${agentKeyOf(directory)}`;
-}
-
-export async function memoryHierarchy(): Promise<Hierarchy | undefined> {
-  return (await detectHierarchies()).find(({ controllers }) => controllers.includes("memory"));
-}
-
-/** @param pod the container's pod, if any */
+/**
+ * The directory of a container's cgroup. A container that survived an upgrade remains below its old parent.
+ * @param pod the container's pod, if any
+ */
 export function containerCgroup(
-  { mount }: Hierarchy,
+  subtree: Pick<Subtree, "mount" | "parent">,
   directory: string,
   id: string,
   pod: ContainerId | undefined,
 ): string {
-  return join(mount, pod === undefined ? cgroupParent(directory) : podCgroup(pod), id);
+  if (pod !== undefined) return join(podDir(subtree, pod), id);
+  const legacy = join(subtree.mount, legacyParent(directory), id);
+  return existsSync(legacy) ? legacy : join(subtree.parent, id);
 }

@@ -6,6 +6,7 @@ import { asId, type ContainerId } from "../../../kernel/ids.ts";
 import type { Clock, Logger, Timer } from "../../../kernel/ports.ts";
 import {
   type ContainerExit,
+  type ContainerLimits,
   type ContainerPresence,
   type ContainerSpec,
   type ContainerStarted,
@@ -15,8 +16,8 @@ import {
   type TerminalInput,
   type WithoutSlot,
 } from "../../runtime.ts";
+import type { AgentCgroups } from "../cgroups/agent-cgroups.ts";
 import { removeEmptyParents } from "../cgroups/cgroups.ts";
-import { resizeContainer } from "../cgroups/resize.ts";
 import { containerStatistics } from "../cgroups/statistics.ts";
 import { diskUsage } from "../disk-usage.ts";
 import {
@@ -31,6 +32,7 @@ import { belongsToContainer, pidExists } from "../proc.ts";
 import { openTerminalInput, waitUntilFlushed } from "../terminals.ts";
 import { assertValidSpec } from "../validate-spec.ts";
 import { WAIT_STATUS_KILLED, waitStatusOfCode } from "../wait-status.ts";
+import { legacyParent } from "./cgroup-paths.ts";
 import { asRuntimeFailure, isStatus } from "./client/connection.ts";
 import { snapshotUsage, type TaskProcess } from "./client/methods.ts";
 import {
@@ -69,6 +71,8 @@ export interface ContainerdRuntimeOptions {
   readonly isolation?: Isolation;
   /** Absolute path of the state directory. Must survive restarts and must not be shared with another agent. */
   readonly directory: string;
+  /** The agent's cgroups, if it has several runtimes. */
+  readonly cgroups?: AgentCgroups;
   readonly logger: Logger;
   readonly clock: Clock;
 }
@@ -115,7 +119,6 @@ interface RuntimeState {
 class ContainerdRuntime implements Runtime {
   readonly name = "containerd";
   readonly statistics = containerStatistics();
-  readonly resize = resizeContainer;
   readonly #options: ContainerdRuntimeOptions;
   #state: RuntimeState | undefined;
   #lastGpuUpdate: Promise<void> = Promise.resolve();
@@ -125,7 +128,7 @@ class ContainerdRuntime implements Runtime {
   }
 
   async start(handler: (exit: ContainerExit) => void): Promise<void> {
-    const { address, directory, logger, clock, namespace = "tepui", snapshotter } = this.#options;
+    const { address, directory, logger, clock, namespace = "tepui", snapshotter, cgroups } = this.#options;
     if (process.platform !== "linux") {
       throw new RuntimeFailure(
         "unavailable",
@@ -134,7 +137,16 @@ class ContainerdRuntime implements Runtime {
     }
     const registries = this.#options.registries ?? { hostsDir: DEFAULT_HOSTS_DIR, dockerConfig: null };
     const isolation = this.#options.isolation ?? {};
-    const opened = openSession({ address, namespace, snapshotter, registries, directory, isolation, logger });
+    const opened = openSession({
+      address,
+      namespace,
+      snapshotter,
+      registries,
+      directory,
+      isolation,
+      cgroups,
+      logger,
+    });
     const session = await opened.catch((error: unknown) => {
       throw asRuntimeFailure(error, address);
     });
@@ -173,7 +185,7 @@ class ContainerdRuntime implements Runtime {
     };
     const events = listenToTasks(session.connection, listener, clock, logger);
     state.stopEvents = () => events.stop();
-    state.exitRecorder = await startExitRecorder(directory);
+    state.exitRecorder = await startExitRecorder(directory, session.cgroups.primary);
   }
 
   launch(spec: ContainerSpec, withoutSlot: WithoutSlot = (work) => work()): Promise<ContainerStarted> {
@@ -296,6 +308,10 @@ class ContainerdRuntime implements Runtime {
     );
   }
 
+  resize(id: ContainerId, pid: number, limits: ContainerLimits): Promise<void> {
+    return this.#guarded(({ session }) => session.cgroups.resize(id, pid, limits));
+  }
+
   diskUsage({ id, sandbox }: ContainerSpec): Promise<number> {
     return this.#guarded(async ({ session }) => {
       const { connection, snapshotter } = session;
@@ -333,7 +349,8 @@ class ContainerdRuntime implements Runtime {
     state.reconciling?.cancel();
     state.session.images.close();
     state.session.connection.close();
-    await removeEmptyParents(state.session.cgroups.parent);
+    await removeEmptyParents(legacyParent(state.session.directory));
+    await state.session.cgroups.stop();
   }
 
   async #guarded<T>(work: (state: RuntimeState) => Promise<T>): Promise<T> {

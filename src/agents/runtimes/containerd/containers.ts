@@ -31,7 +31,7 @@ import {
 } from "./client/methods.ts";
 import { toExecFailure } from "./exec-failure.ts";
 import type { ReadyImage } from "./images/image-store.ts";
-import { cgroupPathOf, type Session } from "./session.ts";
+import { cgroupDirsOf, type Session } from "./session.ts";
 import { containerOptions } from "./spec/container-options.ts";
 import { prepareOutput, resolveUser } from "./spec/image-accounts.ts";
 import { checkSandboxMounts, removeMounts } from "./spec/mounts.ts";
@@ -66,6 +66,7 @@ export async function startContainer(
     (line) => void appendFile(join(spec.sandbox, "stderr"), `${line}\n`).catch(() => undefined),
     spec.imageLogins,
   );
+  await session.cgroups.prepare(group);
   const mounts = await prepareRoot(session, spec.id, image);
   await createContainerObject(session, spec, image, mounts);
   try {
@@ -158,21 +159,15 @@ export async function signalContainer(
   id: string,
   signal: "SIGTERM" | "SIGKILL",
 ): Promise<void> {
-  const { memory } = session.cgroups;
-  if (memory !== undefined) {
-    const members = await cgroupPids([join(memory.mount, cgroupPathOf(session, id))]);
-    if (members.length > 0) return sendSignal(members, signal);
-  }
+  const members = await cgroupPids(cgroupDirsOf(session, id));
+  if (members.length > 0) return sendSignal(members, signal);
   const request = { containerId: id, signal: SIGNAL_NUMBERS[signal], all: true };
   await ignoreNotFound(session.connection.call(killTask, request));
 }
 
 /** Whether the container had an OOM kill. Must be called before its task is deleted. */
 export async function ranOutOfMemory(session: Session, id: string): Promise<boolean> {
-  const { memory } = session.cgroups;
-  return (
-    memory !== undefined && (await outOfMemoryKills([join(memory.mount, cgroupPathOf(session, id))])) > 0
-  );
+  return (await outOfMemoryKills(cgroupDirsOf(session, id))) > 0;
 }
 
 /** Deletes a stopped task. Resolves when all its output has been written. */
@@ -182,16 +177,14 @@ export async function deleteStoppedTask(session: Session, id: string): Promise<v
 
 /** Kills the container if it is running, and removes its task, container object, snapshot and cgroup. */
 export async function removeContainer(session: Session, id: ContainerId, clock: Clock): Promise<void> {
-  const { connection, snapshotter, cgroups } = session;
+  const { connection, snapshotter } = session;
   await killAndDeleteTask(session, id, clock);
   await ignoreNotFound(connection.call(deleteContainer, { id }));
   await ignoreNotFound(connection.call(removeSnapshot, { snapshotter, key: id }));
   await removeMounts(session, id);
   await removePodIpc(session, id);
   await removeTerminalFiles(terminalDir(session, id));
-  const { memory } = cgroups;
-  const path = cgroupPathOf(session, id);
-  if (memory !== undefined) await removeCgroups([join(memory.mount, path)]).catch(() => undefined);
+  await removeCgroups(cgroupDirsOf(session, id)).catch(() => undefined);
   session.podByContainer.delete(id);
 }
 

@@ -6,6 +6,7 @@ import { spawn } from "node:child_process";
 import { rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import type { Subtree } from "../cgroups/agent-cgroups.ts";
 import { type ProcessIdentity, readStat } from "../proc.ts";
 
 /** Absolute, also in a packaged installation. */
@@ -25,14 +26,19 @@ export interface ExitRecorder {
 /**
  * Call once the agent is watching for exits. Any previous recorder then exits.
  * @param directory absolute path of the state directory
+ * @param cgroups where the recorder looks for OOM kills
  */
-export async function startExitRecorder(directory: string): Promise<ExitRecorder> {
+export async function startExitRecorder(
+  directory: string,
+  cgroups: Subtree | undefined,
+): Promise<ExitRecorder> {
   const path = join(directory, AGENT_FILE);
   const stat = await readStat(process.pid);
   const agent: ProcessIdentity = { pid: process.pid, startTicks: stat?.startTicks ?? "" };
   await writeFile(`${path}.tmp`, JSON.stringify(agent), { mode: 0o600 });
   await rename(`${path}.tmp`, path);
-  const argv = [process.execPath, fileURLToPath(PROGRAM), directory];
+  const cgroupArgs = cgroups === undefined ? [] : [cgroups.mount, cgroups.parent];
+  const argv = [process.execPath, fileURLToPath(PROGRAM), directory, ...cgroupArgs];
   const recorder = spawn("/bin/sh", ["-c", SCRIPT, "tepui-exits", ...argv], {
     cwd: "/",
     detached: true,

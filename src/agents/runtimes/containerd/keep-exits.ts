@@ -1,15 +1,16 @@
 // A standalone program that runs while the agent is down. It polls the shims and persists container exits, until an
-// agent is back or no container is running. Its argument is the runtime's state directory.
+// agent is back or no container is running. Its arguments are the runtime's state directory, a cgroup mount point
+// and the containers' parent cgroup.
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import type { ContainerId } from "../../../kernel/ids.ts";
-import { outOfMemoryKills } from "../cgroups/cgroups.ts";
+import { detectHierarchies, outOfMemoryKills } from "../cgroups/cgroups.ts";
 import { SHIM_POLL_MS } from "../limits.ts";
 import { isAlive, type ProcessIdentity, pidExists } from "../proc.ts";
 import { waitStatusOfCode } from "../wait-status.ts";
-import { containerCgroup, memoryHierarchy } from "./cgroup-paths.ts";
+import { containerCgroup, legacyParent } from "./cgroup-paths.ts";
 import { createCodec } from "./client/codec.ts";
 import { AGENT_FILE } from "./exit-recorder.ts";
 import { type LifecycleRecord, openRecordStore } from "./records.ts";
@@ -17,12 +18,16 @@ import { queryShim, runningShims } from "./shim.ts";
 
 type RunningRecord = Extract<LifecycleRecord, { readonly stage: "running" }>;
 
-const [directory = ""] = process.argv.slice(2);
+const [directory = "", mountArg, parentArg] = process.argv.slice(2);
 // The agent has left the cluster and removed its directory.
 if (!existsSync(directory)) process.exit();
 const codec = createCodec();
 const records = await openRecordStore(directory);
-const memory = await memoryHierarchy();
+// After a package upgrade, an agent of an earlier release starts this program with only the first argument.
+const mount =
+  mountArg ?? (await detectHierarchies()).find(({ controllers }) => controllers.includes("memory"))?.mount;
+const memory =
+  mount === undefined ? undefined : { mount, parent: parentArg ?? join(mount, legacyParent(directory)) };
 const shims = await runningShims();
 /** The containers that were running when the agent exited. */
 const running = new Map<ContainerId, RunningRecord>();

@@ -1,13 +1,13 @@
 // The resources of a started containerd runtime: the connection, snapshotter, image store and cgroup layout.
-import { access, readFile } from "node:fs/promises";
-import { join } from "node:path";
+import { existsSync } from "node:fs";
+import { access } from "node:fs/promises";
+import { join, relative } from "node:path";
 import { status } from "@grpc/grpc-js";
 import type { ContainerId } from "../../../kernel/ids.ts";
 import type { Logger } from "../../../kernel/ports.ts";
-import { prepareParent } from "../cgroups/cgroups.ts";
-import type { Hierarchy } from "../cgroups/mounts.ts";
-import { podCgroup } from "../cgroups/pods.ts";
-import { agentKeyOf, cgroupParent, memoryHierarchy } from "./cgroup-paths.ts";
+import { AgentCgroups, agentKeyOf } from "../cgroups/agent-cgroups.ts";
+import { taskOomScoreAdj } from "../oom-score.ts";
+import { containerCgroup, legacyParent } from "./cgroup-paths.ts";
 import {
   type Connection,
   connect,
@@ -32,6 +32,8 @@ export interface SessionOptions {
   readonly registries: RegistrySettings;
   readonly directory: string;
   readonly isolation: Isolation;
+  /** The agent's cgroups, if it has several runtimes. */
+  readonly cgroups?: AgentCgroups | undefined;
   readonly logger: Logger;
 }
 
@@ -47,12 +49,14 @@ export interface Session {
   readonly isolation: Isolation;
   /** Distinguishes this agent's containers from others in the namespace. */
   readonly agentKey: string;
-  readonly cgroups: CgroupLayout;
+  readonly cgroups: AgentCgroups;
+  /** Whether the kernel supports swap limits for cgroups. */
+  readonly limitSwap: boolean;
   /** Maps a container to the pod whose cgroup contains it. */
   readonly podByContainer: Map<string, ContainerId>;
   /** Shared IPC resources by pod ID. */
   readonly ipcs: Map<string, Promise<PodIpc>>;
-  /** The agent's oom_score_adj. */
+  /** The containers' oom_score_adj. */
   readonly oomScoreAdj: number;
 }
 
@@ -62,13 +66,6 @@ export interface PodIpc {
   readonly namespace: string;
   /** The directory mounted at /dev/shm. */
   readonly memory: string;
-}
-
-export interface CgroupLayout {
-  readonly memory: Hierarchy | undefined;
-  /** Relative to the hierarchy root, without a leading slash. */
-  readonly parent: string;
-  readonly limitSwap: boolean;
 }
 
 /** Rejects with a RuntimeFailure "unavailable" or a ServiceError, after closing the connection. */
@@ -89,11 +86,13 @@ export async function openSession(options: SessionOptions): Promise<Session> {
     const records = await openRecordStore(options.directory);
     const outputScript = await writeOutputScript(options.directory);
     const images = createImageStore(connection, snapshotter, options.registries);
-    const cgroups = await findCgroupLayout(cgroupParent(options.directory), options.logger);
+    const cgroups = options.cgroups ?? new AgentCgroups(options.directory, options.logger);
+    await cgroups.start();
+    const limitSwap = canLimitSwap(cgroups);
     options.logger.info("runtime.containerd-connected", { address, version, snapshotter });
-    const oomScoreAdj = Number.parseInt(await readFile("/proc/self/oom_score_adj", "latin1"), 10);
+    const oomScoreAdj = taskOomScoreAdj();
     const { directory, isolation } = options;
-    const found = { agentKey, cgroups, oomScoreAdj, podByContainer: new Map(), ipcs: new Map() };
+    const found = { agentKey, cgroups, limitSwap, oomScoreAdj, podByContainer: new Map(), ipcs: new Map() };
     return { connection, records, outputScript, images, snapshotter, directory, isolation, ...found };
   } catch (error) {
     connection.close();
@@ -101,10 +100,19 @@ export async function openSession(options: SessionOptions): Promise<Session> {
   }
 }
 
+/** The directory of a container's cgroup in the primary hierarchy. Empty on a host without cgroups. */
+export function cgroupDirsOf({ cgroups, directory, podByContainer }: Session, id: string): readonly string[] {
+  const { primary } = cgroups;
+  return primary === undefined ? [] : [containerCgroup(primary, directory, id, podByContainer.get(id))];
+}
+
 /** A container's cgroup path, relative to the hierarchy root. */
-export function cgroupPathOf({ cgroups, podByContainer: groups }: Session, id: string): string {
-  const pod = groups.get(id);
-  return `${pod === undefined ? cgroups.parent : podCgroup(pod)}/${id}`;
+export function cgroupPathOf(session: Session, id: string): string {
+  const [dir] = cgroupDirsOf(session, id);
+  const mount = session.cgroups.primary?.mount;
+  return dir === undefined || mount === undefined
+    ? join(legacyParent(session.directory), id)
+    : relative(mount, dir);
 }
 
 /** containerd loads the overlayfs snapshotter only if the kernel and the backing file system support it. */
@@ -119,18 +127,9 @@ async function chooseSnapshotter(connection: Connection): Promise<string> {
   }
 }
 
-async function findCgroupLayout(parent: string, logger: Logger): Promise<CgroupLayout> {
-  const memory = await memoryHierarchy();
-  if (memory === undefined) return { memory, parent, limitSwap: false };
-  try {
-    await prepareParent(memory, parent);
-  } catch (error) {
-    logger.warn("runtime.cgroups-not-permitted", { mount: memory.mount, reason: (error as Error).message });
-  }
-  const swapFile = memory.version === 1 ? "memory.memsw.limit_in_bytes" : "memory.swap.max";
-  const limitSwap = await access(join(memory.mount, parent, swapFile)).then(
-    () => true,
-    () => false,
+function canLimitSwap({ primary }: AgentCgroups): boolean {
+  if (primary === undefined) return false;
+  return existsSync(
+    join(primary.parent, primary.version === 1 ? "memory.memsw.limit_in_bytes" : "memory.swap.max"),
   );
-  return { memory, parent, limitSwap };
 }

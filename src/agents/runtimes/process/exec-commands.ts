@@ -9,7 +9,13 @@ import { COMMANDS_PER_SHELL } from "../limits.ts";
 import { isAlive, ProcessTable, parseStat, sendSignal } from "../proc.ts";
 import { WAIT_STATUS_KILLED, waitStatusOfCode } from "../wait-status.ts";
 import { type HelperShell, openShell } from "./helper-shell.ts";
-import { type CommandOptions, commandLines, joinCgroups, quote, SHIM_FAILED_CODE } from "./shim-script.ts";
+import {
+  type CommandOptions,
+  commandLines,
+  confinementLines,
+  quote,
+  SHIM_FAILED_CODE,
+} from "./shim-script.ts";
 
 export interface ExecCommandsOptions {
   /** Absolute path of the directory that records the started processes. */
@@ -186,7 +192,7 @@ function script(id: ContainerId, command: ExecCommand, recordFile: string): stri
     "{ (",
     `read -r self </proc/self/stat ${orFail}`,
     `printf '%s\\n' "$self" >>${quote(recordFile)} ${orFail}`,
-    ...joinCgroups(command.cgroups),
+    ...confinementLines(command),
     `cd ${quote(command.sandbox)} ${orFail}`,
     `echo "begun ${id} \${self%% *}" >&3`,
     "exec 3>&-",

@@ -1,13 +1,13 @@
 // The runtime that runs containers as plain processes, with a session per task, cgroups where permitted, and a shim
 // that outlives the agent. It does not isolate file systems or PIDs; the containerd runtime does.
 import { ChildProcess } from "node:child_process";
-import { createHash } from "node:crypto";
 import { mkdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { asId, type ContainerId } from "../../../kernel/ids.ts";
 import type { Clock, Logger } from "../../../kernel/ports.ts";
 import {
   type ContainerExit,
+  type ContainerLimits,
   type ContainerPresence,
   type ContainerSpec,
   type ContainerStarted,
@@ -18,20 +18,12 @@ import {
   type TerminalSize,
   type VolumeMount,
 } from "../../runtime.ts";
-import {
-  cgroupDirs,
-  createCgroups,
-  outOfMemoryKills,
-  prepareParent,
-  removeEmptyCgroups,
-  removeEmptyParents,
-} from "../cgroups/cgroups.ts";
-import type { Hierarchy } from "../cgroups/mounts.ts";
-import { createPodCgroup, podCgroup, podDirs } from "../cgroups/pods.ts";
-import { resizeContainer } from "../cgroups/resize.ts";
+import { AgentCgroups } from "../cgroups/agent-cgroups.ts";
+import { outOfMemoryKills, removeEmptyCgroups } from "../cgroups/cgroups.ts";
 import { containerStatistics } from "../cgroups/statistics.ts";
 import { diskUsage } from "../disk-usage.ts";
 import { SETTLE_POLL_MS, SETTLE_ROUNDS, SHIM_RECOVERY_GRACE_MS } from "../limits.ts";
+import { taskOomScoreAdj } from "../oom-score.ts";
 import { pause } from "../pause.ts";
 import {
   belongsToContainer,
@@ -63,12 +55,14 @@ import { ShimLauncher } from "./shim-launcher.ts";
 import { startShim } from "./shim-process.ts";
 import { type CommandOptions, shimScript } from "./shim-script.ts";
 import { killTask, type TaskProcesses, terminateTask } from "./signal-processes.ts";
-import { removeTaskCgroups, usableHierarchies } from "./task-cgroups.ts";
+import { removeTaskCgroups } from "./task-cgroups.ts";
 import { findIdentity, findTools, type Identity, rlimitPrefixOf, type Tools } from "./tools.ts";
 
 export interface ProcessRuntimeOptions {
   /** Absolute path of the state directory. Must survive restarts and must not be shared with another agent. */
   readonly directory: string;
+  /** The agent's cgroups, if it has several runtimes. */
+  readonly cgroups?: AgentCgroups;
   readonly logger: Logger;
   readonly clock: Clock;
   /** If false, every task runs as the agent's user, like Mesos' `--no-switch_user`. Defaults to true. */
@@ -91,7 +85,7 @@ interface RuntimeState {
   readonly tools: Tools;
   readonly records: RecordStore;
   readonly bootId: string;
-  readonly hierarchies: readonly Hierarchy[];
+  readonly oomScoreAdj: number;
   /** The command line arguments of running processes, read once to find shims by their script path. */
   shims: Promise<ReadonlySet<string>> | undefined;
   readonly handler: (exit: ContainerExit) => void;
@@ -102,13 +96,11 @@ interface RuntimeState {
 class ProcessRuntime implements Runtime {
   readonly name = "process";
   readonly statistics = containerStatistics();
-  readonly resize = resizeContainer;
   readonly #directory: string;
   readonly #logger: Logger;
   readonly #clock: Clock;
   readonly #switchUser: boolean;
-  /** Relative to the hierarchy root; one per agent on the host. */
-  readonly #cgroupParent: string;
+  readonly #cgroups: AgentCgroups;
   readonly #watches = new Map<ContainerId, ExitWatch>();
   /** The on-disk records of the watched tasks. */
   readonly #tasks = new Map<ContainerId, Task>();
@@ -127,8 +119,7 @@ class ProcessRuntime implements Runtime {
     this.#clock = options.clock;
     this.#switchUser = options.switchUser ?? true;
     this.#streams = new RetainedStreams(options.clock);
-    const key = createHash("sha256").update(this.#directory).digest("hex").slice(0, 12);
-    this.#cgroupParent = `tepui/${key}`;
+    this.#cgroups = options.cgroups ?? new AgentCgroups(this.#directory, options.logger);
   }
 
   async start(handler: (exit: ContainerExit) => void): Promise<void> {
@@ -140,6 +131,7 @@ class ProcessRuntime implements Runtime {
     }
     const tools = await findTools();
     const records = await openRecordStore(this.#directory);
+    await this.#cgroups.start();
     const execs = new ExecCommands({
       dir: join(this.#directory, EXEC_DIR),
       env: tools.env,
@@ -159,7 +151,7 @@ class ProcessRuntime implements Runtime {
       execs,
       shimLauncher,
       shims: undefined,
-      hierarchies: await usableHierarchies(this.#cgroupParent, this.#logger),
+      oomScoreAdj: taskOomScoreAdj(),
     };
   }
 
@@ -188,7 +180,7 @@ class ProcessRuntime implements Runtime {
       throw new RuntimeFailure("launch-failed", `container ${spec.id} already exists`);
     }
     try {
-      await this.#createCgroups(spec, cgroups, state);
+      await this.#createCgroups(spec, cgroups);
       await this.#linkVolumes(spec, identity);
       await linkMounts(spec, identity?.account);
       return await this.#run(spec, state, launch, identity);
@@ -201,10 +193,10 @@ class ProcessRuntime implements Runtime {
   /** Links the pod's volumes into its sandbox, as for tasks. */
   async preparePod(spec: ContainerSpec): Promise<void> {
     assertEnoughGpus(spec);
-    const { records, bootId, hierarchies } = this.#started();
+    const { records, bootId } = this.#started();
     // Create the record first, so that orphan cleanup can find the pod's resources.
-    await records.create(spec.id, { version: 1, bootId, cgroups: await podDirs(spec.id) }, "");
-    await withLimits(() => createPodCgroup(hierarchies, spec.id, spec.limits));
+    await records.create(spec.id, { version: 1, bootId, cgroups: this.#cgroups.podDirs(spec.id) }, "");
+    await withLimits(() => this.#cgroups.createPod(spec.id, spec.limits));
     const identity = await this.#identityFor(spec.user);
     await this.#linkVolumes(spec, identity);
     await linkMounts(spec, identity?.account);
@@ -266,6 +258,10 @@ class ProcessRuntime implements Runtime {
     else await this.#kill(id, this.#processesOf(task));
   }
 
+  resize(id: ContainerId, pid: number, limits: ContainerLimits): Promise<void> {
+    return this.#cgroups.resize(id, pid, limits);
+  }
+
   diskUsage({ sandbox }: ContainerSpec): Promise<number> {
     return diskUsage(sandbox);
   }
@@ -309,7 +305,7 @@ class ProcessRuntime implements Runtime {
     this.#watches.clear();
     this.#tasks.clear();
     this.#skippablePids.clear();
-    if (state !== undefined) await removeEmptyParents(this.#cgroupParent);
+    await this.#cgroups.stop();
   }
 
   #started(): RuntimeState {
@@ -318,14 +314,10 @@ class ProcessRuntime implements Runtime {
     return this.#state;
   }
 
-  #cgroupPath({ id, group }: ContainerSpec): string {
-    return `${group === undefined ? this.#cgroupParent : podCgroup(group)}/${id}`;
-  }
-
   /** The cgroups of a nested container are children of its parent's. */
   async #cgroupsOf(spec: ContainerSpec, state: RuntimeState): Promise<readonly string[]> {
     const { id, inside } = spec;
-    if (inside === undefined) return cgroupDirs(state.hierarchies, this.#cgroupPath(spec));
+    if (inside === undefined) return this.#cgroups.taskDirs(id, spec.group);
     return (await this.#parentCgroups(inside, state)).map((dir) => join(dir, id));
   }
 
@@ -337,15 +329,14 @@ class ProcessRuntime implements Runtime {
     return cgroups;
   }
 
-  async #createCgroups(spec: ContainerSpec, cgroups: readonly string[], state: RuntimeState): Promise<void> {
+  async #createCgroups(spec: ContainerSpec, cgroups: readonly string[]): Promise<void> {
     await withLimits(async () => {
       if (spec.inside !== undefined) {
         // No separate limits: usage is charged to the parent's cgroups.
         for (const dir of cgroups) await mkdir(dir);
         return;
       }
-      for (const hierarchy of state.hierarchies) await prepareParent(hierarchy, this.#cgroupParent);
-      await createCgroups(state.hierarchies, this.#cgroupPath(spec), spec.limits);
+      await this.#cgroups.createTask(spec.id, spec.group, spec.limits);
     });
   }
 
@@ -375,6 +366,7 @@ class ProcessRuntime implements Runtime {
   ): CommandOptions {
     return {
       setsid: state.tools.setsid,
+      oomScoreAdj: state.oomScoreAdj,
       rlimitPrefix: rlimitPrefixOf(spec.linux ?? {}, state.tools),
       env: state.tools.env,
       ...(network === undefined ? {} : { network }),

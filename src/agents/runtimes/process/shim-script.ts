@@ -17,6 +17,8 @@ export interface ShimOptions extends CommandOptions {
 export interface CommandOptions {
   /** Absolute path of setsid(1). */
   readonly setsid: string;
+  /** Applies only to the command. Its shim keeps the agent's value, in order to outlive it and record the exit. */
+  readonly oomScoreAdj: number;
   /** Command prefix that enters the container's network; absent for the host network. */
   readonly network?: readonly string[];
   /** Absolute path of setpriv(1) and the user to switch to; absent to keep the agent's user. */
@@ -61,7 +63,7 @@ export function shimScript(options: ShimOptions): string {
     "(",
     `read -r self </proc/self/stat || exit ${SHIM_FAILED_CODE}`,
     `note $self >${started} || exit ${SHIM_FAILED_CODE}`,
-    ...joinCgroups(options.cgroups),
+    ...confinementLines(options),
     // The agent may have exited in the meantime.
     `trap '' PIPE`,
     `{ echo "ready ${options.id}" >&${SHIM_STATUS_FD}; } 2>/dev/null`,
@@ -80,9 +82,16 @@ export function shimScript(options: ShimOptions): string {
   ].join("\n");
 }
 
-/** Returns the lines that move the shell into the cgroups. */
-export function joinCgroups(cgroups: readonly string[]): readonly string[] {
-  return cgroups.map((path) => `echo 0 >${quote(`${path}/cgroup.procs`)} || exit ${SHIM_FAILED_CODE}`);
+/** Returns the lines that set the shell's OOM score and move it into the cgroups. */
+export function confinementLines({
+  oomScoreAdj,
+  cgroups,
+}: Pick<ShimOptions, "oomScoreAdj" | "cgroups">): readonly string[] {
+  return [
+    // Some sandboxes reject the write, which must not fail the launch.
+    `{ echo ${oomScoreAdj} >/proc/self/oom_score_adj; } 2>/dev/null`,
+    ...cgroups.map((path) => `echo 0 >${quote(`${path}/cgroup.procs`)} || exit ${SHIM_FAILED_CODE}`),
+  ];
 }
 
 /**

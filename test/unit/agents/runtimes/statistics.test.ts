@@ -18,8 +18,17 @@ test("finds a directory for each v1 controller and ignores the agent's own cgrou
   ]);
 });
 
+test("finds a container below a systemd unit, and below the mount's root in a container", () => {
+  const path = "/system.slice/tepui-agent.service/tepui/k/c1";
+  expect([...cgroupsIn(`0::${path}\n`, UNIFIED, "c1")]).toEqual([["", `/sys/fs/cgroup${path}`]]);
+  const mounts = parseCgroupMounts("26 24 0:23 /docker/d /sys/fs/cgroup/memory rw - cgroup cgroup rw,memory");
+  expect([...cgroupsIn("4:memory:/docker/d/tepui/k/c1\n", mounts, "c1")]).toEqual([
+    ["memory", "/sys/fs/cgroup/memory/tepui/k/c1"],
+  ]);
+});
+
 test("finds a container under its pod and ignores cgroups that it created itself", () => {
-  const text = "0::/docker/x/tepui/k/pod/c1/inner/leaf\n";
+  const text = "0::/tepui/k/pod/c1/inner/leaf\n";
   expect([...cgroupsIn(text, UNIFIED, "c1")]).toEqual([["", "/sys/fs/cgroup/tepui/k/pod/c1"]]);
   expect([...cgroupsIn(text, UNIFIED, "pod")]).toEqual([["", "/sys/fs/cgroup/tepui/k/pod"]]);
   expect([...cgroupsIn("0::/tepui/k/c10\n", UNIFIED, "c1")]).toEqual([]);

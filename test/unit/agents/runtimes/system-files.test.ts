@@ -72,7 +72,7 @@ describe("cgroup settings", () => {
   });
   test("version 2", () => {
     expect(lines(2, limits)).toEqual([
-      "cpu.weight=59",
+      "cpu.weight=150",
       "cpu.max=150000 100000",
       "memory.max=1024",
       "memory.swap.max=0",
@@ -86,18 +86,21 @@ describe("cgroup settings", () => {
       ({ file, value }) => `${file}=${value}`,
     );
     expect(written).toEqual(
-      expect.arrayContaining(["cpu.weight=59", "cpu.max=300000 100000", "memory.low=512", "pids.max=9"]),
+      expect.arrayContaining(["cpu.weight=150", "cpu.max=300000 100000", "memory.low=512", "pids.max=9"]),
     );
     const defaults = settingsFor({ ...all, version: 1 }, limits);
     expect(defaults).toContainEqual({ file: "pids.max", value: `${CONTAINER_PIDS_MAX}`, optional: false });
   });
   test("writes nothing without limits, and no quota for a soft limit", () => {
     expect(lines(1, { cpuMillis: 0, cpuHard: true, memoryBytes: 0 })).toEqual([]);
-    expect(lines(2, { cpuMillis: 1000, cpuHard: false, memoryBytes: 0 })).toEqual(["cpu.weight=39"]);
+    expect(lines(2, { cpuMillis: 1000, cpuHard: false, memoryBytes: 0 })).toEqual(["cpu.weight=100"]);
+  });
+  test("weights are proportional to CPUs, also for small values", () => {
+    expect([10, 50, 100, 2000, 64_000].map(cpuWeight)).toEqual([1, 5, 10, 200, 6400]);
   });
   test("clamps values to the kernel's ranges", () => {
     expect([cpuShares(1), cpuShares(1e9)]).toEqual([2, 262_144]);
-    expect([cpuWeight(2), cpuWeight(262_144)]).toEqual([1, 10_000]);
+    expect([cpuWeight(1), cpuWeight(1e9)]).toEqual([1, 10_000]);
     expect(cpuQuotaUs(1)).toBe(1000);
   });
 });

@@ -76,9 +76,9 @@ export async function containerOptions(
     cgroupPath: `/${cgroupPathOf(session, spec.id)}`,
     limits: spec.limits,
     terminal: spec.terminal,
-    limitSwap: session.cgroups.limitSwap,
-    cgroupVersion: session.cgroups.memory?.version ?? 1,
-    agentOomScoreAdj: session.oomScoreAdj,
+    limitSwap: session.limitSwap,
+    cgroupVersion: session.cgroups.primary?.version ?? 1,
+    oomScoreAdj: session.oomScoreAdj,
   };
 }
 

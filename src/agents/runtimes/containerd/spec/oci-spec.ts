@@ -7,7 +7,7 @@ import type { LinuxOptions } from "../../../container-options/types.ts";
 import type { JoinedNetwork } from "../../../networks/types.ts";
 import type { ContainerLimits, TerminalSize, VolumeMount } from "../../../runtime.ts";
 import type { Account } from "../../accounts.ts";
-import { cpuQuotaUs, cpuShares } from "../../cgroups/settings.ts";
+import { cpuQuotaUs, cpuShares, cpuWeight } from "../../cgroups/settings.ts";
 import { CFS_PERIOD_US, CONTAINER_PIDS_MAX } from "../../limits.ts";
 import type { CdiHook } from "../devices/cdi.ts";
 import type { OciDevice } from "../devices/host-devices.ts";
@@ -52,14 +52,10 @@ export interface OciOptions {
   /** Whether the kernel supports swap limits for cgroups. */
   readonly limitSwap: boolean;
   readonly cgroupVersion: 1 | 2;
-  /** The agent's oom_score_adj. A lower value needs a capability that a containerized agent may lack. */
-  readonly agentOomScoreAdj: number;
+  readonly oomScoreAdj: number;
 }
 
 export const OCI_SPEC_TYPE = "types.containerd.io/opencontainers/runtime-spec/1/Spec";
-
-/** Makes the OOM killer prefer a task to the agent when the host runs out of memory. */
-const TASK_OOM_SCORE_ADJ = 100;
 
 const MASKED_PATHS = [
   "/proc/acpi",
@@ -121,7 +117,7 @@ function hooksOf(hooks: readonly CdiHook[]): object {
 }
 
 function processOf(options: OciOptions): object {
-  const { argv, env, account, workingDir, agentOomScoreAdj, linux } = options;
+  const { argv, env, account, workingDir, oomScoreAdj, linux } = options;
   const bounding = capabilitiesOf(linux);
   const effective = linux.capabilities?.effective;
   // Explicit effective capabilities must also be inheritable and ambient to survive exec as a non-root user.
@@ -140,7 +136,7 @@ function processOf(options: OciOptions): object {
     },
     ...(linux.rlimits === undefined ? {} : { rlimits: linux.rlimits }),
     noNewPrivileges: !(linux.mayGainPrivileges ?? linux.privileged ?? false),
-    oomScoreAdj: Math.max(agentOomScoreAdj, TASK_OOM_SCORE_ADJ),
+    oomScoreAdj,
   };
 }
 
@@ -230,7 +226,13 @@ function resourcesOf(options: OciOptions): object {
   const { cpuMillis, cpuHard, cpuQuotaMillis = cpuMillis, memoryBytes, softMemoryBytes, pids } = limits;
   const hard = cpuHard ? { quota: cpuQuotaUs(cpuQuotaMillis), period: CFS_PERIOD_US } : {};
   const swap = limitSwap ? { swap: memoryBytes } : {};
-  const oomGroup = cgroupVersion === 2 ? { unified: { "memory.oom.group": "1" } } : {};
+  // On cgroup v2, runc would convert shares to a weight by a formula that depends on its version.
+  const shares = cpuMillis > 0 && cgroupVersion === 1 ? { shares: cpuShares(cpuMillis) } : {};
+  const cpu = { ...shares, ...hard };
+  const unified = {
+    ...(cpuMillis > 0 ? { "cpu.weight": `${cpuWeight(cpuMillis)}` } : {}),
+    ...(memoryBytes > 0 ? { "memory.oom.group": "1" } : {}),
+  };
   const memory = {
     ...(memoryBytes > 0 ? { limit: memoryBytes, ...swap } : {}),
     ...((softMemoryBytes ?? 0) > 0 ? { reservation: softMemoryBytes } : {}),
@@ -248,11 +250,9 @@ function resourcesOf(options: OciOptions): object {
       linux.privileged === true
         ? [{ allow: true, access: "rwm" }]
         : [{ allow: false, access: "rwm" }, ...allowed],
-    ...(cpuMillis > 0 || cpuHard
-      ? { cpu: { ...(cpuMillis > 0 ? { shares: cpuShares(cpuMillis) } : {}), ...hard } }
-      : {}),
+    ...(Object.keys(cpu).length > 0 ? { cpu } : {}),
     ...(Object.keys(memory).length > 0 ? { memory } : {}),
-    ...(memoryBytes > 0 ? oomGroup : {}),
+    ...(cgroupVersion === 2 ? { unified } : {}),
     ...(pidsMax > 0 ? { pids: { limit: pidsMax } } : {}),
   };
 }

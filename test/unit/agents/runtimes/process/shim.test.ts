@@ -18,6 +18,7 @@ describe("shimScript", () => {
   const options = {
     id: "c1",
     dir: "/records/it's",
+    oomScoreAdj: 100,
     cgroups: ["/sys/fs/cgroup/cpu/tepui/a"],
     setsid: "/usr/bin/setsid",
     env: "/usr/bin/env",
