@@ -8,6 +8,7 @@ const PROGRAMS = [
   "runc",
   "busybox",
   "docker-registry",
+  "tinyproxy",
   "redis-server",
   "curl",
   "dig",

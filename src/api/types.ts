@@ -124,6 +124,9 @@ export interface UiFile {
 export interface SignInProvider {
   readonly issuer: string;
   readonly clientId: string;
+  /** Not confidential: it is served without authentication. */
+  readonly clientSecret?: string | undefined;
+  readonly redirectPort?: number | undefined;
 }
 
 export interface SigningRequest {

@@ -27,6 +27,7 @@ const PACKAGES = {
   prometheus: "prometheus",
   "redis-server": "redis-server",
   runc: "runc",
+  tinyproxy: "tinyproxy-bin",
   xz: "xz-utils",
   "/usr/bin/chromium": "chromium",
   "/usr/lib/cni/bridge": "containernetworking-plugins",

@@ -1,11 +1,12 @@
 // Runs Debian's docker-registry on localhost and pushes test images to it.
 import { type ChildProcess, spawn } from "node:child_process";
-import { createHash } from "node:crypto";
+import { createHash, randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { mkdir, writeFile } from "node:fs/promises";
 import { arch } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import type { Readable } from "node:stream";
 import { gzipSync } from "node:zlib";
 import { openArchive } from "../../src/agents/runtimes/containerd/images/oci-archive.ts";
 
@@ -21,10 +22,22 @@ export class TestRegistry {
   /** `127.0.0.1:port` */
   readonly address: string;
   readonly #child: ChildProcess;
+  #accessLog = "";
 
   constructor(address: string, child: ChildProcess) {
     this.address = address;
     this.#child = child;
+    child.stdout?.setEncoding("utf8").on("data", (text: string) => {
+      this.#accessLog += text;
+    });
+  }
+
+  /** The methods of the requests that agents have sent so far. */
+  async requests(): Promise<readonly string[]> {
+    const marker = randomUUID();
+    await (await fetch(`http://${this.address}/?${marker}`)).text();
+    while (!this.#accessLog.includes(marker)) await once(this.#child.stdout as Readable, "data");
+    return [...this.#accessLog.matchAll(/"([A-Z]+) \/v2\/.*"tepui"$/gm)].map(([, method = ""]) => method);
   }
 
   /**
@@ -107,23 +120,34 @@ export class TestRegistry {
 
 const GO_ARCH = arch() === "x64" ? "amd64" : arch();
 
-export async function startRegistry(dir: string): Promise<TestRegistry> {
+interface RegistryOptions {
+  /** The `http` section of the configuration. */
+  readonly http?: object;
+  /** Command prefix, for example to enter a network namespace. */
+  readonly inside?: readonly string[];
+}
+
+/** Registries that are started in the same directory serve the same images. */
+export async function startRegistry(
+  dir: string,
+  { http, inside = [] }: RegistryOptions = {},
+): Promise<TestRegistry> {
   await mkdir(dir, { recursive: true });
   await writeFile(join(dir, "htpasswd"), HTPASSWD);
   const config = {
     version: 0.1,
     storage: { filesystem: { rootdirectory: join(dir, "data") } },
-    http: { addr: "127.0.0.1:0" },
+    http: http ?? { addr: "127.0.0.1:0" },
     auth: { htpasswd: { realm: "test", path: join(dir, "htpasswd") } },
   };
   // JSON is valid YAML.
   await writeFile(join(dir, "config.yml"), JSON.stringify(config));
-  const args = ["serve", join(dir, "config.yml")];
-  const child = spawn("docker-registry", args, { stdio: ["ignore", "ignore", "pipe"] });
+  const [program = "", ...args] = [...inside, "docker-registry", "serve", join(dir, "config.yml")];
+  const child = spawn(program, args, { stdio: ["ignore", "pipe", "pipe"] });
   const lines: string[] = [];
   for await (const line of createInterface({ input: child.stderr })) {
     lines.push(line);
-    const address = /listening on (127\.0\.0\.1:\d+)/.exec(line)?.[1];
+    const address = /listening on ([\d.]+:\d+)/.exec(line)?.[1];
     if (address === undefined) continue;
     child.stderr.resume();
     return new TestRegistry(address, child);

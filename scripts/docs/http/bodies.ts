@@ -76,7 +76,7 @@ export interface Bodies {
   PermissionResult: { name: string | null; permission: string; subject: object } & Returned<
     ApiContext["gate"]["decide"]
   >;
-  SingleSignOn: { issuer: string; client_id: string };
+  SingleSignOn: { issuer: string; client_id: string; client_secret?: string; redirect_port?: number };
   TokenRequest: { principal: string; role?: AccessToken["role"]; seconds?: number };
   TicketRequest: { agent?: string };
   NewToken: Pick<AccessToken, "id" | "principal" | "role"> & { token: string };

@@ -106,7 +106,7 @@ export const ACCESS_DOCS: RouteDocs = {
   }),
   "POST /tepui/v1/login": ok("Exchange a principal's secret for a token", typed("NewToken")),
   "DELETE /tepui/v1/login": ok("Revoke the token that authenticates this request"),
-  "GET /tepui/v1/sign-in": ok("Get the OpenID Connect issuer and client ID", typed("SingleSignOn"), {
+  "GET /tepui/v1/sign-in": ok("Get the OpenID Connect issuer and client settings", typed("SingleSignOn"), {
     responses: { 404: ["Single sign-on is not configured.", TEXT] },
   }),
   "POST /tepui/v1/tickets": ok("Create a short-lived token that only agents accept", typed("NewToken"), {

@@ -94,6 +94,8 @@ export const REGISTRY_STALL_MS = 30_000;
 export const REGISTRY_ATTEMPTS_MAX = 5;
 /** Initial retry backoff. It doubles with each attempt. */
 export const REGISTRY_RETRY_MS_MIN = 250;
+/** Longest Retry-After that a pull waits for. A longer one fails the pull. */
+export const REGISTRY_RETRY_AFTER_MS_MAX = 60_000;
 /** Maximum number of redirects per registry request. */
 export const REGISTRY_REDIRECTS_MAX = 5;
 /** Maximum size of a token response or an error body. */

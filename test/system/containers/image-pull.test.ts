@@ -83,6 +83,25 @@ test("a task can supply its own registry credentials", async () => {
   await scheduler.stop();
 });
 
+test("a forced pull of an unchanged image sends no GET", async () => {
+  const scheduler = new ManualScheduler(cluster, { name: "head" });
+  await scheduler.start();
+  await registry.push(archive, "tepui/unchanged", tag, [`UNIQUE=${tag}`]);
+  const docker = { image: `${host}/tepui/unchanged:${tag}`, force_pull_image: true };
+  const methods = async (id: string) => {
+    const before = (await registry.requests()).length;
+    await scheduler.launch(
+      { id, cpus: 0.1, mem: 32, command: "true" },
+      { info: { container: { type: "DOCKER", docker } } },
+    );
+    await scheduler.until(id, "TASK_FINISHED");
+    return new Set((await registry.requests()).slice(before));
+  };
+  expect(await methods("head-1")).toEqual(new Set(["HEAD", "GET"]));
+  expect(await methods("head-2")).toEqual(new Set(["HEAD"]));
+  await scheduler.stop();
+});
+
 test("a cached image is not pulled again unless the task forces it", async () => {
   const scheduler = new ManualScheduler(cluster, { name: "pulls" });
   await scheduler.start();

@@ -1,18 +1,25 @@
 // Tests single sign-on against a real OpenID Connect provider.
-import { mkdtemp, rm } from "node:fs/promises";
+import { once } from "node:events";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { createServer, type Server } from "node:http";
+import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Provider } from "oidc-provider";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { type ClientMetadata, Provider } from "oidc-provider";
+import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
+import { createCa, issueCertificate } from "../../../src/host/tls/ca.ts";
+import { createFetch } from "../../../src/http/outgoing/fetch.ts";
 import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import { startTepui, tepui } from "../../support/tepui.ts";
+import { envPrefix, NODES, startProxy } from "../../support/proxy.ts";
+import { type CommandResult, startTepui, tepui } from "../../support/tepui.ts";
 
 const ACCOUNTS: Record<string, object> = {
   kim: { email: "kim@example.org", email_verified: true, groups: ["admins"] },
   lou: { email: "lou@example.org", email_verified: true, groups: [] },
 };
+
+const SECRET = "GOCSPX-a_b+c/d";
 
 let server: Server;
 let cluster: TestCluster;
@@ -22,23 +29,6 @@ let person = "kim";
 
 beforeEach(async () => {
   dir = await mkdtemp(join(tmpdir(), "tepui-sign-in-"));
-  server = createServer();
-  await new Promise<void>((resolve) => void server.listen(0, "127.0.0.1", resolve));
-  const issuer = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  server.on("request", providerAt(issuer));
-  cluster = await startTestCluster({
-    masters: 1,
-    agents: 0,
-    masterFlags: [
-      "--oidc-issuer",
-      issuer,
-      "--oidc-client-id",
-      "tepui",
-      "--oidc-roles",
-      "groups:admins=admin",
-    ],
-  });
-  await eventually("a master", async () => (await fetch(`http://${cluster.apis[0]}/health`)).ok || undefined);
 });
 
 afterEach(async () => {
@@ -48,7 +38,41 @@ afterEach(async () => {
   await rm(dir, { recursive: true });
 });
 
-function providerAt(issuer: string) {
+async function listen(listener: Server): Promise<number> {
+  await once(listener.listen(0, "127.0.0.1"), "listening");
+  return (listener.address() as AddressInfo).port;
+}
+
+/** Starts a provider on loopback and a master that uses it. */
+async function start(client: Partial<ClientMetadata> = {}, flags: readonly string[] = []): Promise<void> {
+  server = createServer();
+  const issuer = `http://127.0.0.1:${await listen(server)}`;
+  server.on("request", providerAt(issuer, client));
+  await startMaster(issuer, flags);
+}
+
+async function startMaster(
+  issuer: string,
+  flags: readonly string[],
+  inside: readonly string[] = [],
+): Promise<void> {
+  const oidc = ["--oidc-issuer", issuer, "--oidc-client-id", "tepui", "--oidc-roles", "groups:admins=admin"];
+  cluster = await startTestCluster({ masters: 1, agents: 0, masterFlags: [...oidc, ...flags], inside });
+  await eventually("a master", async () => (await fetch(`http://${cluster.apis[0]}/health`)).ok || undefined);
+}
+
+/** A web client needs a secret, and its redirect URI must match exactly. */
+function webClient(port: number): Partial<ClientMetadata> {
+  return {
+    application_type: "web",
+    client_secret: SECRET,
+    token_endpoint_auth_method: "client_secret_post",
+    redirect_uris: [`http://127.0.0.1:${port}/`],
+  };
+}
+
+/** Like Google and Okta, the provider advertises the device code flow, which the client may not use. */
+function providerAt(issuer: string, client: Partial<ClientMetadata> = {}) {
   const provider = new Provider(issuer, {
     clients: [
       {
@@ -58,12 +82,13 @@ function providerAt(issuer: string) {
         redirect_uris: ["http://127.0.0.1/"],
         grant_types: ["authorization_code"],
         response_types: ["code"],
+        ...client,
       },
     ],
     claims: { openid: ["sub"], email: ["email", "email_verified"], profile: ["groups"] },
     conformIdTokenClaims: false,
     cookies: { keys: ["of-this-test"] },
-    features: { devInteractions: { enabled: false } },
+    features: { devInteractions: { enabled: false }, deviceFlow: { enabled: true } },
     interactions: { url: (_ctx, { uid }) => `/person/${uid}` },
     findAccount: (_ctx, id) => ({ accountId: id, claims: () => ({ sub: id, ...ACCOUNTS[id] }) }),
     async loadExistingGrant(ctx) {
@@ -82,12 +107,13 @@ function providerAt(issuer: string) {
 }
 
 /** Follows redirects and keeps cookies, like a browser. */
-async function browse(address: string): Promise<string> {
+async function browse(address: string, env: NodeJS.ProcessEnv): Promise<string> {
+  const fetch = createFetch(env);
   const cookies = new Map<string, string>();
   let url = address;
   for (let steps = 0; steps < 10; steps++) {
     const cookie = [...cookies].map((pair) => pair.join("=")).join("; ");
-    const response = await fetch(url, { redirect: "manual", headers: { cookie } });
+    const response = await fetch(url, { method: "GET", headers: { cookie } });
     for (const line of response.headers.getSetCookie()) {
       const [, name = "", value = ""] = /^([^=]+)=([^;]*)/.exec(line) ?? [];
       cookies.set(name, value);
@@ -99,21 +125,70 @@ async function browse(address: string): Promise<string> {
   throw new Error(`too many redirects: ${url}`);
 }
 
-async function signIn(name: string): Promise<void> {
+async function signIn(
+  name: string,
+  flags: readonly string[] = [],
+  variables: Readonly<Record<string, string>> = {},
+): Promise<CommandResult> {
   person = name;
-  const env = { XDG_CONFIG_HOME: join(dir, name), DISPLAY: "" };
-  const login = startTepui(["login", "--sso", "--master", cluster.apis[0] ?? ""], { env });
-  const address = await eventually(
-    "the sign-in URL",
-    async () => /sign in at (\S+)\n/.exec(login.stderr())?.[1],
+  const env = { XDG_CONFIG_HOME: join(dir, name), DISPLAY: "", ...variables };
+  const login = startTepui(["login", "--sso", "--master", cluster.apis[0] ?? "", ...flags], { env });
+  const address = await eventually("the sign-in URL", async () =>
+    login.child.exitCode === null ? /sign in at (\S+)\n/.exec(login.stderr())?.[1] : null,
   );
-  expect(await browse(address)).toContain("close this page");
-  expect(await login.ended).toMatchObject({ code: 0 });
+  if (address !== null) expect(await browse(address, env)).toContain("close this page");
+  return await login.ended;
 }
 
+const LOGGED_IN = { code: 0, stdout: expect.stringContaining("Logged in as kim@example.org") };
+
+test("login sends the client secret and uses the redirect port from its own settings", async () => {
+  const occupant = createServer();
+  const port = await listen(occupant);
+  await start(webClient(port));
+  const flags = ["--oidc-redirect-port", String(port)];
+  expect((await signIn("kim", flags)).stderr).toMatch(/cannot listen on the redirect port: .*EADDRINUSE/);
+  await once(occupant.close(), "close");
+  expect((await signIn("kim", flags)).stderr).toMatch(
+    /login failed: .*invalid_client.*check --oidc-client-secret/,
+  );
+  expect(await signIn("kim", flags, { TEPUI_OIDC_CLIENT_SECRET: `${SECRET}\n` })).toMatchObject(LOGGED_IN);
+});
+
+test("login needs no flags if the master has the client secret and the redirect port", async () => {
+  const probe = createServer();
+  const port = await listen(probe);
+  await start(webClient(port), ["--oidc-public-client-secret", SECRET, "--oidc-redirect-port", String(port)]);
+  await once(probe.close(), "close");
+  expect(await signIn("kim")).toMatchObject(LOGGED_IN);
+});
+
+test.each(NODES)(
+  "the master and login reach a provider with a private CA through a proxy, on %s",
+  async (node) => {
+    const ca = await createCa("corporate", Date.now());
+    await writeFile(join(dir, "ca.pem"), ca.cert);
+    server = createTlsServer(
+      await issueCertificate(ca, { name: "login", hosts: ["login.test"] }, Date.now()),
+    );
+    const issuer = `https://login.test:${await listen(server)}`;
+    server.on("request", providerAt(issuer));
+    const proxy = await startProxy(dir, { hosts: "127.0.0.1 login.test" });
+    onTestFinished(proxy.stop);
+    const env = { TEPUI_NODE: node, HTTPS_PROXY: proxy.url, SSL_CERT_FILE: join(dir, "ca.pem") };
+    await startMaster(issuer, [], envPrefix(env));
+    expect(await signIn("kim", [], env)).toMatchObject(LOGGED_IN);
+    const untrusted = await signIn("kim", [], { ...env, SSL_CERT_FILE: "" });
+    expect(untrusted.stderr).toMatch(
+      /cannot connect to login\.test:\d+ through the proxy .*add the certificate's CA/,
+    );
+  },
+);
+
 test("maps an OIDC account to a principal with its group's role, or the viewer role", async () => {
-  await signIn("kim");
-  await signIn("lou");
+  await start();
+  expect(await signIn("kim")).toMatchObject(LOGGED_IN);
+  expect(await signIn("lou")).toMatchObject({ code: 0 });
   const canI = async (name: string) =>
     (
       await tepui(["can-i", "set", "weight", "dev", "--master", cluster.apis[0] ?? ""], {

@@ -4,8 +4,8 @@
 /** The socket path of the Debian package. */
 export const DEFAULT_CONTAINERD_ADDRESS = "/run/containerd/containerd.sock";
 
-/** containerd's default `config_path` for the hosts.toml files of registries. */
-export const DEFAULT_HOSTS_DIR = "/etc/containerd/certs.d";
+/** containerd's default `config_path` for the hosts.toml files and certificates of registries. */
+export const DEFAULT_HOSTS_DIR = "/etc/containerd/certs.d:/etc/docker/certs.d";
 
 /** CDI spec directories. Later ones take precedence. */
 export const DEFAULT_CDI_DIRS: readonly string[] = ["/etc/cdi", "/var/run/cdi"];

@@ -38,7 +38,8 @@ export function whoAmI({ gate }: ApiContext, { principal }: PathRequest): Reply 
 
 export function getSignInProvider({ signIn }: ApiContext): Reply {
   if (signIn === null) return text(404, "Single sign-on is not configured: this master has no --oidc-issuer");
-  return json({ issuer: signIn.issuer, client_id: signIn.clientId });
+  const { issuer, clientId, clientSecret, redirectPort } = signIn;
+  return json({ issuer, client_id: clientId, client_secret: clientSecret, redirect_port: redirectPort });
 }
 
 export async function canI(

@@ -3,8 +3,9 @@
 import { spawn } from "node:child_process";
 import { createServer, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import type { Configuration } from "openid-client";
-import { discoverProvider } from "../../../host/auth/oidc.ts";
+import type { Configuration, DeviceAuthorizationResponse } from "openid-client";
+import { discoverProvider, loadFetch, type OidcClient } from "../../../host/auth/oidc.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
 import { printNotice } from "../../output/terminal.ts";
 
 const SCOPE = "openid email profile";
@@ -12,12 +13,31 @@ const SCOPE = "openid email profile";
 const TIMEOUT_MS = 10 * 60_000;
 
 /** @returns the ID token @throws Error on timeout, or if the provider rejects the login */
-export async function signIn(oidc: { readonly issuer: string; readonly clientId: string }): Promise<string> {
-  const provider = await discoverProvider(oidc.issuer, oidc.clientId);
-  const hasDeviceFlow = provider.serverMetadata().device_authorization_endpoint !== undefined;
-  return hasDeviceFlow && !hasBrowser()
-    ? await signInWithDeviceCode(provider)
-    : await signInWithBrowser(provider);
+export async function signIn(oidc: OidcClient): Promise<string> {
+  const provider = await discoverProvider(oidc, await loadFetch());
+  const device = hasBrowser() ? null : await startDeviceFlow(provider);
+  try {
+    return device === null
+      ? await signInWithBrowser(provider, oidc.redirectPort ?? 0)
+      : await signInWithDeviceCode(provider, device);
+  } catch (error) {
+    const reason = await describeError(error);
+    const isAboutSecret = /invalid_client|client_secret/.test(reason);
+    throw new Error(`login failed: ${reason}${isAboutSecret ? "; check --oidc-client-secret" : ""}`, {
+      cause: error,
+    });
+  }
+}
+
+/** openid-client's messages omit the provider's error code and description. */
+async function describeError(error: unknown): Promise<string> {
+  const client = await import("openid-client");
+  if (error instanceof client.WWWAuthenticateChallengeError)
+    return "the provider responded with invalid_client";
+  if (!(error instanceof client.ResponseBodyError || error instanceof client.AuthorizationResponseError))
+    return errorMessage(error);
+  const description = error.error_description === undefined ? "" : ` (${error.error_description})`;
+  return `the provider responded with ${error.error}${description}`;
 }
 
 function hasBrowser(): boolean {
@@ -25,9 +45,23 @@ function hasBrowser(): boolean {
   return process.platform !== "linux" || (Boolean(DISPLAY || WAYLAND_DISPLAY) && !SSH_CONNECTION);
 }
 
-async function signInWithDeviceCode(provider: Configuration): Promise<string> {
+/** Returns null if the flow is unavailable. Google and Okta advertise it even to clients that may not use it. */
+async function startDeviceFlow(provider: Configuration): Promise<DeviceAuthorizationResponse | null> {
+  if (provider.serverMetadata().device_authorization_endpoint === undefined) return null;
   const client = await import("openid-client");
-  const authorization = await client.initiateDeviceAuthorization(provider, { scope: SCOPE });
+  try {
+    return await client.initiateDeviceAuthorization(provider, { scope: SCOPE });
+  } catch (error) {
+    printNotice(`cannot use the device code flow: ${await describeError(error)}`);
+    return null;
+  }
+}
+
+async function signInWithDeviceCode(
+  provider: Configuration,
+  authorization: DeviceAuthorizationResponse,
+): Promise<string> {
+  const client = await import("openid-client");
   printNotice(
     `open ${authorization.verification_uri} in a browser and enter the code ${authorization.user_code}`,
   );
@@ -36,13 +70,16 @@ async function signInWithDeviceCode(provider: Configuration): Promise<string> {
   return requireIdToken(tokens);
 }
 
-async function signInWithBrowser(provider: Configuration): Promise<string> {
+async function signInWithBrowser(provider: Configuration, redirectPort: number): Promise<string> {
   const client = await import("openid-client");
   const verifier = client.randomPKCECodeVerifier();
   const [state, nonce] = [client.randomState(), client.randomNonce()];
   const server = createServer();
   await new Promise<void>((resolve, reject) => {
-    server.once("error", reject).listen(0, "127.0.0.1", resolve);
+    server.once("error", (error) =>
+      reject(new Error(`cannot listen on the redirect port: ${error.message}`)),
+    );
+    server.listen(redirectPort, "127.0.0.1", resolve);
   });
   const { port } = server.address() as AddressInfo;
   try {

@@ -6,7 +6,7 @@ import { request, requestJson } from "../../client/http.ts";
 import { fetchAnyStatus, findLeader, leaderApi } from "../../client/masters.ts";
 import { findLogin, loginsFile, saveLogin } from "../../client/saved-logins.ts";
 import { mastersSetting } from "../../flags/common-settings.ts";
-import { withSettings } from "../../flags/settings.ts";
+import { type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
 import { print } from "../../output/terminal.ts";
 import { readSecret } from "./secret-input.ts";
 
@@ -15,7 +15,22 @@ const LEADER_TIMEOUT_MS = 10_000;
 interface LoginFlags {
   readonly master: readonly string[];
   readonly sso?: boolean;
+  readonly oidcClientSecret?: string;
+  readonly oidcRedirectPort?: number;
 }
+
+const SSO_SETTINGS: readonly Setting[] = [
+  {
+    flags: "--oidc-client-secret <secret>",
+    description: "client secret for --sso; defaults to the masters' --oidc-public-client-secret",
+  },
+  {
+    flags: "--oidc-redirect-port <port>",
+    description:
+      "port of the redirect URI http://127.0.0.1:PORT/ for --sso; defaults to the masters' setting, or any free port",
+    parse: wholeNumber(1, 65_535),
+  },
+];
 
 interface Identity {
   readonly name: string | null;
@@ -28,7 +43,7 @@ export function loginCommand(): Command {
     .argument("[principal]", "principal to log in as with a password; omit it to enter a token")
     .option("--sso", "log in through the cluster's OpenID Connect provider in a browser")
     .addHelpText("after", "\nThe password or token is read from a prompt or from standard input.");
-  return withSettings(command, [mastersSetting]).action(login);
+  return withSettings(command, [mastersSetting, ...SSO_SETTINGS]).action(login);
 }
 
 export function logoutCommand(): Command {
@@ -40,7 +55,7 @@ async function login(principal: string | undefined, flags: LoginFlags): Promise<
   const { master } = flags;
   if (principal !== undefined && flags.sso === true) throw new Error("--sso cannot be used with a principal");
   const credential =
-    flags.sso === true ? { token: await signInWithProvider(master) } : await promptForCredential(principal);
+    flags.sso === true ? { token: await signInWithProvider(flags) } : await promptForCredential(principal);
   useCredential(credential);
   const leader = await findLeader({ masters: master, deadlineMs: performance.now() + LEADER_TIMEOUT_MS });
   const status = await fetchAnyStatus([leader]);
@@ -68,15 +83,24 @@ async function promptForCredential(principal: string | undefined): Promise<Crede
 }
 
 /** Returns an ID token from the OpenID Connect provider. */
-async function signInWithProvider(masters: readonly string[]): Promise<string> {
+async function signInWithProvider(flags: LoginFlags): Promise<string> {
   // Every master serves the provider's settings without authentication.
-  const responses = masters.map((master) => requestJson(`http://${master}/tepui/v1/sign-in`));
-  const { issuer, client_id } = (await Promise.any(responses).catch(throwFirstError)) as {
+  const responses = flags.master.map((master) => requestJson(`http://${master}/tepui/v1/sign-in`));
+  const { issuer, client_id, client_secret, redirect_port } = (await Promise.any(responses).catch(
+    throwFirstError,
+  )) as {
     readonly issuer: string;
     readonly client_id: string;
+    readonly client_secret?: string;
+    readonly redirect_port?: number;
   };
   const { signIn } = await import("./browser-login.ts");
-  return await signIn({ issuer, clientId: client_id });
+  return await signIn({
+    issuer,
+    clientId: client_id,
+    clientSecret: flags.oidcClientSecret?.trim() || client_secret,
+    redirectPort: flags.oidcRedirectPort ?? redirect_port,
+  });
 }
 
 function throwFirstError(error: unknown): never {

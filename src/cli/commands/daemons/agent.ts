@@ -100,7 +100,7 @@ const settings: readonly Setting[] = [
   {
     flags: "--registry-hosts <path>",
     description:
-      "directory of containerd hosts.toml files, which configure registry mirrors, plain HTTP and certificates",
+      "directories, separated by colons, with the certificates and containerd hosts.toml files of registries",
     default: DEFAULT_HOSTS_DIR,
   },
   {

@@ -6,7 +6,7 @@ import type { AccessPaths } from "../../../host/auth/access-files.ts";
 import type { AgentAccessConfig } from "../../../host/auth/agent-access.ts";
 import type { MasterAccessConfig } from "../../../host/auth/master-access.ts";
 import { isLoopbackHttp, type OidcSettings } from "../../../host/auth/oidc.ts";
-import { type Setting, validated } from "../../flags/settings.ts";
+import { type Setting, validated, wholeNumber } from "../../flags/settings.ts";
 
 const BOOLEAN_CHOICES = ["true", "false"];
 
@@ -39,6 +39,17 @@ export const masterAccessSettings: readonly Setting[] = [
     parse: parseIssuer,
   },
   { flags: "--oidc-client-id <id>", description: "client ID of this cluster at the OpenID Connect provider" },
+  {
+    flags: "--oidc-public-client-secret <secret>",
+    description:
+      "client secret for tepui login --sso; masters serve it without authentication, so set it only for a desktop or native client",
+  },
+  {
+    flags: "--oidc-redirect-port <port>",
+    description:
+      "port of the redirect URI http://127.0.0.1:PORT/ for tepui login --sso, if the provider requires a fixed one",
+    parse: wholeNumber(1, 65_535),
+  },
   {
     flags: "--oidc-principal <claim>",
     description: "ID token claim to use as the principal",
@@ -110,6 +121,8 @@ interface SharedFlags {
 export interface MasterAccessFlags extends SharedFlags {
   readonly oidcIssuer?: string;
   readonly oidcClientId?: string;
+  readonly oidcPublicClientSecret?: string;
+  readonly oidcRedirectPort?: number;
   readonly oidcPrincipal?: string;
   readonly oidcRoles?: readonly string[];
   readonly rateLimits?: string;
@@ -148,6 +161,8 @@ export function toMasterAccessConfig(flags: MasterAccessFlags): MasterAccessConf
 function toOidcSettings({
   oidcIssuer,
   oidcClientId,
+  oidcPublicClientSecret,
+  oidcRedirectPort,
   oidcPrincipal = "email",
   oidcRoles = [],
 }: MasterAccessFlags): OidcSettings | null {
@@ -155,7 +170,14 @@ function toOidcSettings({
   if (oidcIssuer === undefined || oidcClientId === undefined)
     throw new Error("--oidc-issuer and --oidc-client-id must be set together");
   const roles = oidcRoles.map(parseRoleRuleFlag);
-  return { issuer: oidcIssuer, clientId: oidcClientId.trim(), principal: oidcPrincipal.trim(), roles };
+  return {
+    issuer: oidcIssuer,
+    clientId: oidcClientId.trim(),
+    clientSecret: oidcPublicClientSecret?.trim() || undefined,
+    redirectPort: oidcRedirectPort,
+    principal: oidcPrincipal.trim(),
+    roles,
+  };
 }
 
 function parseIssuer(text: string): string {

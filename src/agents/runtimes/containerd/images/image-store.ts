@@ -2,6 +2,7 @@
 import { stat } from "node:fs/promises";
 import { arch } from "node:os";
 import { type ServiceError, status } from "@grpc/grpc-js";
+import { OutgoingClient } from "../../../../http/outgoing/client.ts";
 import { IMAGE_NOT_FOUND, IMAGE_UNUSABLE } from "../../../../kernel/task-messages.ts";
 import { RuntimeFailure, type WithoutSlot } from "../../../runtime.ts";
 import { CONCURRENT_PULLS_MAX, IMAGE_IN_USE_MS } from "../../limits.ts";
@@ -61,6 +62,7 @@ export function createImageStore(
   const platform = { os: "linux", architecture: ARCHITECTURES[arch()] ?? arch() };
   const known = new Map<string, string>();
   const closing = new AbortController();
+  const http = new OutgoingClient(process.env);
   const slots = new Semaphore(CONCURRENT_PULLS_MAX);
   const progress = new PullProgress();
   const usedMs = new Map<string, number>();
@@ -81,7 +83,7 @@ export function createImageStore(
         platform,
         name,
         settings,
-        closing.signal,
+        { http, signal: closing.signal },
         progress.reporterFor(name),
       );
     await slots.run(() => withPullErrors(name, pull));

@@ -29,6 +29,7 @@ export class PullProgress {
     };
     report(`Pulling ${name}`);
     return {
+      report,
       downloads: (layers) => countedSource(layers, report),
       done: () => report(`Pulled ${name} in ${((performance.now() - startedMs) / 1_000).toFixed(1)} s`),
     };
@@ -36,6 +37,7 @@ export class PullProgress {
 }
 
 export interface PullReporter {
+  readonly report: ProgressListener;
   /**
    * Returns a wrapper that counts the bytes read from a source.
    * @param layers all layers that may need to be downloaded

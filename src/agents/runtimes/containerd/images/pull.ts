@@ -1,12 +1,13 @@
 // Pulls an image from a registry into containerd, unpacks it and tags it. Blobs that containerd already has are not
 // downloaded.
 import { PULL_LEASE_MS } from "../../limits.ts";
-import { type Connection, isAlreadyExists } from "../client/connection.ts";
+import { type Connection, isAlreadyExists, isNotFound } from "../client/connection.ts";
 import { createImage, type Descriptor, updateImage } from "../client/methods.ts";
+import { readWholeBlob } from "./content-store.ts";
 import { type Platform, readImage } from "./documents.ts";
 import type { PullReporter } from "./pull-progress.ts";
 import { parseReference } from "./reference.ts";
-import { openRepository, type RegistrySettings } from "./registry/repository.ts";
+import { openRepository, type PullContext, type RegistrySettings } from "./registry/repository.ts";
 import { type OpenBlob, storeImage } from "./store-image.ts";
 import { labelSnapshotRef, unpackLayers, withLease } from "./unpack.ts";
 
@@ -20,10 +21,12 @@ export async function pullImage(
   platform: Platform,
   name: string,
   settings: RegistrySettings,
-  signal: AbortSignal,
+  { http, signal }: Pick<PullContext, "http" | "signal">,
   progress: PullReporter,
 ): Promise<void> {
-  const repository = await openRepository(parseReference(name), settings, signal);
+  const stored = (document: Descriptor) => readStored(connection, document);
+  const context = { http, signal, stored, report: progress.report };
+  const repository = await openRepository(parseReference(name), settings, context);
   const { target, bytes } = await repository.resolve();
   const documents = new Map([[target.digest, bytes]]);
   const content = await readImage(target, platform, async (blob) => {
@@ -53,6 +56,15 @@ export async function pullImage(
   };
   await withLease(connection, store, PULL_LEASE_MS);
   progress.done();
+}
+
+async function readStored(connection: Connection, document: Descriptor): Promise<Uint8Array | null> {
+  try {
+    return await readWholeBlob(connection, document);
+  } catch (error) {
+    if (isNotFound(error)) return null;
+    throw error;
+  }
 }
 
 function inMemory(bytes: Uint8Array): OpenBlob {

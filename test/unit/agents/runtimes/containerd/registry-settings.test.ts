@@ -156,6 +156,59 @@ describe("Docker's config.json", () => {
     expect(await credentialsFor("other.example", config("none"))).toBeNull();
     vi.unstubAllEnvs();
   });
+
+  test.each([
+    ["echo credentials not found in native keychain; exit 1", null],
+    ["echo the keyring is locked; exit 1", "failed (exit code 1): the keyring is locked"],
+    ["echo token expired >&2; exit 2", "failed (exit code 2): token expired"],
+    [`echo '{"Secret": "s3"}'; kill -9 $$`, "failed (SIGKILL): no error message"],
+  ])("a credential helper that runs `%s`", async (script, message) => {
+    await writeFile(join(dir, "docker-credential-failing"), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+    vi.stubEnv("PATH", `${dir}${delimiter}${process.env.PATH}`);
+    const result = await credentialsFor("reg.example", '{"credsStore": "failing"}').catch(
+      (error: Error) => error.message,
+    );
+    vi.unstubAllEnvs();
+    expect(result).toBe(message === null ? null : `docker-credential-failing ${message}`);
+  });
+});
+
+describe("certs.d", () => {
+  const pem = (label: string, text: string) => `-----BEGIN ${label}-----\n${text}\n-----END ${label}-----`;
+  const [ca, cert, key] = [pem("CERTIFICATE", "ca"), pem("CERTIFICATE", "client"), pem("PRIVATE KEY", "key")];
+  const endpointsWith = async (registry: string, files: Readonly<Record<string, string>>) => {
+    const root = await mkdtemp(join(dir, "certs-"));
+    for (const [path, text] of Object.entries(files)) {
+      await mkdir(join(root, path, ".."), { recursive: true });
+      await writeFile(join(root, path), text);
+    }
+    return await endpointsOf(registry, `${root}/containerd:${root}/docker`);
+  };
+
+  test("combines containerd's and Docker's directories, and selects HTTPS on loopback", async () => {
+    const files = {
+      "containerd/localhost_5000_/ca.crt": ca,
+      "docker/localhost:5000/a.cert": cert,
+      "docker/localhost:5000/a.key": key,
+    };
+    expect(await endpointsWith("localhost:5000", files)).toMatchObject([
+      { url: "https://localhost:5000/v2", tls: { ca: [ca], cert: [cert], key: [key] } },
+    ]);
+  });
+
+  test("a mirror gets its own certificates, and the registry does not", async () => {
+    const files = { "containerd/_default/hosts.toml": '[host."https://mirror"]', "docker/mirror/ca.crt": ca };
+    expect((await endpointsWith("reg.example", files)).map(({ tls }) => tls)).toEqual([{ ca: [ca] }, {}]);
+  });
+
+  test.each([
+    ["ca.crt", "<html>", "ca.crt contains no PEM certificate"],
+    ["ca.cert", ca, "ca.cert has no key in ca.key"],
+  ])("names an invalid %s", async (name, text, message) => {
+    await expect(endpointsWith("reg.example", { [`docker/reg.example/${name}`]: text })).rejects.toThrow(
+      message,
+    );
+  });
 });
 
 test.each([

@@ -10,15 +10,18 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import {
   openRepository,
+  type PullContext,
   type Repository,
 } from "../../../../../src/agents/runtimes/containerd/images/registry/repository.ts";
 import { MAX_IMAGE_DOCUMENT_BYTES, REGISTRY_STALL_MS } from "../../../../../src/agents/runtimes/limits.ts";
 import { createCa, issueCertificate } from "../../../../../src/host/tls/ca.ts";
+import { OutgoingClient } from "../../../../../src/http/outgoing/client.ts";
 
 type Serve = (request: IncomingMessage, response: ServerResponse) => void;
 
 const MANIFEST = "application/vnd.oci.image.manifest.v1+json";
 const never = new AbortController().signal;
+const http = new OutgoingClient({});
 let dir: string;
 let servers: Server[];
 
@@ -43,9 +46,14 @@ async function serve(handler: Serve, tls?: { readonly cert: string; readonly key
   return `127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-function open(registry: string, dockerConfig = "{}"): Promise<Repository> {
+function open(
+  registry: string,
+  dockerConfig = "{}",
+  context: Partial<PullContext> = {},
+): Promise<Repository> {
   const reference = { registry, repository: "a/b", tag: "1", digest: null };
-  return openRepository(reference, { hostsDir: dir, dockerConfig }, never);
+  const defaults = { http, signal: never, stored: async () => null, report: () => undefined };
+  return openRepository(reference, { hostsDir: dir, dockerConfig }, { ...defaults, ...context });
 }
 
 function blobOf(bytes: Uint8Array) {
@@ -112,9 +120,10 @@ test("retries a request that stalls", async () => {
   let requests = 0;
   const events = new EventEmitter();
   const silent = once(events, "silent");
-  const registry = await serve((_request, response) => {
+  const registry = await serve((request, response) => {
     response.writeHead(200, { "content-length": manifest.length });
-    if (requests++ === 0) response.write(manifest.subarray(0, 5), () => events.emit("silent"));
+    if (request.method === "HEAD") response.end();
+    else if (requests++ === 0) response.write(manifest.subarray(0, 5), () => events.emit("silent"));
     else response.end(manifest);
   });
   const repository = await open(registry);
@@ -130,6 +139,69 @@ test("retries a request that stalls", async () => {
   } finally {
     vi.useRealTimers();
   }
+});
+
+const digestHeader = { "docker-content-digest": blobOf(manifest).digest };
+const byDigest = `GET ${blobOf(manifest).digest}`;
+
+test.each<[title: string, status: number, headers: object, stored: Buffer | null, requests: string[]]>([
+  ["sends only HEAD for a stored manifest", 200, digestHeader, manifest, ["HEAD 1"]],
+  ["fetches a new manifest by digest", 200, digestHeader, null, ["HEAD 1", byDigest]],
+  ["ignores stored content that does not match", 200, digestHeader, layer, ["HEAD 1", byDigest]],
+  ["falls back to GET without a digest header", 200, {}, manifest, ["HEAD 1", "GET 1"]],
+  [
+    "falls back to GET with an invalid digest",
+    200,
+    { "docker-content-digest": "../x" },
+    null,
+    ["HEAD 1", "GET 1"],
+  ],
+  ["falls back to GET if HEAD is not allowed", 405, {}, manifest, ["HEAD 1", "GET 1"]],
+])("resolving a tag %s", async (_title, status, headers, stored, expected) => {
+  const requests: string[] = [];
+  const registry = await serve(({ method, url = "" }, response) => {
+    requests.push(`${method} ${url.split("/").at(-1)}`);
+    const all = { "content-type": MANIFEST, "content-length": manifest.length, ...headers };
+    response.writeHead(method === "HEAD" ? status : 200, all).end(manifest);
+  });
+  const { target, bytes } = await (await open(registry, "{}", { stored: async () => stored })).resolve();
+  expect([target, Buffer.from(bytes)]).toEqual([{ ...blobOf(manifest), mediaType: MANIFEST }, manifest]);
+  expect(requests).toEqual(expected);
+});
+
+test("waits for the time in Retry-After", async () => {
+  const times: number[] = [];
+  const registry = await serve((_request, response) => {
+    if (times.push(performance.now()) === 1) response.writeHead(429, { "retry-after": "1" }).end();
+    else response.end(manifest);
+  });
+  await (await open(registry)).resolve();
+  expect(Number(times[1]) - Number(times[0])).toBeGreaterThan(900);
+});
+
+test.each([
+  ["seconds", { "retry-after": "50" }],
+  ["a date", { "retry-after": "Sun, 06 Nov 1994 08:49:50 GMT", date: "Sun, 06 Nov 1994 08:49:00 GMT" }],
+])("reports a Retry-After in %s, and the wait can be canceled", async (_title, headers) => {
+  const registry = await serve((_request, response) => void response.writeHead(429, headers).end());
+  const cancel = new AbortController();
+  const report = vi.fn(() => void setImmediate(() => cancel.abort()));
+  await expect((await open(registry, "{}", { signal: cancel.signal, report })).resolve()).rejects.toThrow(
+    "aborted",
+  );
+  expect(report.mock.calls).toEqual([
+    [`Waiting to retry: ${registry} responded with status 429 (retry after 50 s)`],
+  ]);
+});
+
+test("fails at once if a token server's Retry-After is too long", async () => {
+  const tokens = vi.fn<Serve>(
+    (_request, response) => void response.writeHead(429, { "retry-after": "3600" }).end(),
+  );
+  const challenge = { "www-authenticate": `Bearer realm="http://${await serve(tokens)}/"` };
+  const registry = await serve((_request, response) => void response.writeHead(401, challenge).end());
+  await expect((await open(registry)).resolve()).rejects.toThrow("(status 429) (retry after 3600 s)");
+  expect(tokens).toHaveBeenCalledOnce();
 });
 
 test("tries mirrors first and falls back if their content is missing or wrong", async () => {
@@ -149,7 +221,7 @@ test("tries mirrors first and falls back if their content is missing or wrong", 
   const repository = await open("reg.example");
   expect((await repository.resolve()).target.digest).toBe(blobOf(manifest).digest);
   expect(Buffer.from(await repository.read(blobOf(manifest)))).toEqual(manifest);
-  expect(requests).toHaveLength(4);
+  expect(requests).toHaveLength(5);
   expect(requests[0]).toBe("empty /v2/a/b/manifests/1?ns=reg.example");
 });
 
@@ -198,12 +270,12 @@ test.each<[title: string, answer: Serve, reason: string]>([
   [
     "a redirect loop",
     (request, response) => void response.writeHead(302, { location: request.url ?? "" }).end(),
-    "too many redirects",
+    "redirected more than 5 times",
   ],
   [
     "a redirect to a file URL",
     (_, response) => void response.writeHead(302, { location: "file:///x" }).end(),
-    "invalid URL",
+    'unsupported scheme "file"',
   ],
 ])("%s: the error states the cause and the host", async (_title, handler, reason) => {
   const registry = await serve(handler);

@@ -1,10 +1,12 @@
 // Registry authentication: builds the Authorization header for a 401 challenge, with basic auth or a bearer token from
 // a token server.
+
+import type { OutgoingClient, TlsSettings } from "../../../../../http/outgoing/client.ts";
 import { REGISTRY_TEXT_BYTES_MAX } from "../../../limits.ts";
 import type { Credentials } from "./docker-config.ts";
-import type { TlsSettings } from "./endpoints.ts";
 import { RegistryFailure } from "./failure.ts";
 import { hostOf, sendRequest } from "./request.ts";
+import { statusFailure } from "./retry.ts";
 
 export interface Challenge {
   readonly scheme: "basic" | "bearer";
@@ -24,6 +26,7 @@ function parametersOf(text: string): Record<string, string> {
 }
 
 export interface AuthContext {
+  readonly http: OutgoingClient;
   /** URL of the registry that sent the challenge. */
   readonly url: string;
   readonly repository: string;
@@ -46,7 +49,7 @@ function basic({ user, password }: Credentials & { readonly kind: "password" }):
 
 async function fetchToken(parameters: Challenge["parameters"], context: AuthContext): Promise<string> {
   const { realm = "", service, scope = `repository:${context.repository}:pull` } = parameters;
-  const { credentials, tls, signal } = context;
+  const { http, credentials, tls, signal } = context;
   if (!URL.canParse(realm))
     throw new RegistryFailure(`${hostOf(context.url)} sent no valid token server URL (realm)`, false);
   const url = new URL(realm);
@@ -54,28 +57,25 @@ async function fetchToken(parameters: Challenge["parameters"], context: AuthCont
     throw new RegistryFailure(`refusing to send credentials to ${url.host} without TLS`, false);
   }
   const query = new URLSearchParams({ ...(service === undefined ? {} : { service }), scope });
-  const common = { url: url.href, tls, signal, headers: {} };
+  const common = { http, url: url.href, tls, signal, headers: {} };
   if (credentials?.kind === "identity") {
     const grant = { grant_type: "refresh_token", refresh_token: credentials.token, client_id: "tepui" };
     const form = new URLSearchParams([...query, ...Object.entries(grant)]);
-    return await readToken({ ...common, form });
+    return await readToken({ ...common, method: "POST", form });
   }
   for (const [name, value] of query) url.searchParams.append(name, value);
   const headers = credentials?.kind === "password" ? { authorization: basic(credentials) } : {};
-  return await readToken({ ...common, url: url.href, headers });
+  return await readToken({ ...common, method: "GET", url: url.href, headers });
 }
 
 async function readToken(request: Parameters<typeof sendRequest>[0]): Promise<string> {
   const host = hostOf(request.url);
-  const { status, body } = await sendRequest(request);
+  const response = await sendRequest(request);
+  const { status, body } = response;
   const text = await body.readAll(REGISTRY_TEXT_BYTES_MAX);
   if (status === 401 || status === 403) throw new RegistryFailure(`${host} rejected the credentials`, false);
-  if (status !== 200 || text === null) {
-    throw new RegistryFailure(
-      `${host} returned no token (status ${status})`,
-      status >= 500 || status === 429,
-    );
-  }
+  if (status !== 200 || text === null)
+    throw statusFailure(`${host} returned no token (status ${status})`, response);
   const { token, access_token: accessToken } = JSON.parse(text.toString("utf8"));
   const found: unknown = token ?? accessToken;
   if (typeof found !== "string") throw new RegistryFailure(`${host} returned no token`, false);

@@ -1,6 +1,6 @@
 // Reads registry credentials from Docker's config.json, as written by `docker login`, or from a credential helper that
 // it names.
-import { spawn } from "node:child_process";
+import { type ExecFileException, execFile } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { join } from "node:path";
@@ -79,31 +79,48 @@ function credentialsIn(entry: Json): Credentials | null {
   return { kind: "password", user: decoded.slice(0, colon), password: decoded.slice(colon + 1) };
 }
 
+/** Every credential helper prints this message if it has no credentials for the address. */
+const NOT_FOUND = "credentials not found in native keychain";
+const HELPER_MESSAGE_CHARS_MAX = 500;
+
 /**
- * The credential helper protocol: the address on stdin, JSON on stdout, and a nonzero exit code if there are no
- * credentials.
+ * The credential helper protocol: the address on stdin, and on stdout either JSON or, with a nonzero exit code, an error
+ * message. Some helpers print the cause on stderr.
  */
 async function runCredentialHelper(name: string, address: string): Promise<Credentials | null> {
   const program = `docker-credential-${name}`;
-  const child = spawn(program, ["get"], {
-    stdio: ["pipe", "pipe", "ignore"],
-    timeout: CREDENTIAL_HELPER_MS,
-  });
-  const output: Buffer[] = [];
-  child.stdout.on("data", (chunk: Buffer) => output.push(chunk));
-  // Ignore EPIPE: if the helper exits without reading its input, the exit code and output decide.
-  child.stdin.on("error", () => undefined);
-  child.stdin.end(address);
-  const code = await new Promise((resolve, reject) => {
-    child.once("error", (error) => reject(new Error(`cannot run ${program}: ${error.message}`)));
-    child.once("close", resolve);
-  });
-  if (code !== 0) return null;
-  const { Username: user, Secret: secret } = parseConfig(Buffer.concat(output).toString("utf8"), program);
+  const { error, stdout, stderr } = await runHelper(program, address);
+  if (error !== null) {
+    if (stdout.trim() === NOT_FOUND) return null;
+    if (typeof error.code === "string") throw new Error(`cannot run ${program}: ${error.message}`);
+    if (error.killed === true)
+      throw new Error(`${program} timed out after ${CREDENTIAL_HELPER_MS / 1_000} s`);
+    // A helper that fails after printing its result must not leak the secret to the task's owner.
+    const output = `${/"secret"/i.test(stdout) ? "" : stdout} ${stderr}`.replace(/\s+/g, " ").trim();
+    const exit = error.signal ?? `exit code ${error.code}`;
+    throw new Error(
+      `${program} failed (${exit}): ${output.slice(0, HELPER_MESSAGE_CHARS_MAX) || "no error message"}`,
+    );
+  }
+  const { Username: user, Secret: secret } = parseConfig(stdout, `the output of ${program}`);
   if (!isNonEmptyString(user) || !isNonEmptyString(secret)) return null;
   return user === "<token>"
     ? { kind: "identity", token: secret }
     : { kind: "password", user, password: secret };
+}
+
+function runHelper(
+  program: string,
+  address: string,
+): Promise<{ error: ExecFileException | null; stdout: string; stderr: string }> {
+  return new Promise((resolve) => {
+    const options = { timeout: CREDENTIAL_HELPER_MS, killSignal: "SIGKILL" } as const;
+    const child = execFile(program, ["get"], options, (error, stdout, stderr) =>
+      resolve({ error, stdout, stderr }),
+    );
+    // Ignore EPIPE: if the helper exits without reading its input, the exit code and output decide.
+    child.stdin?.on("error", () => undefined).end(address);
+  });
 }
 
 function isNonEmptyString(value: unknown): value is string {

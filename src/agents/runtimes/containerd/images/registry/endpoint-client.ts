@@ -1,4 +1,5 @@
 // The client for one registry endpoint. It authenticates requests and converts error responses to RegistryFailures.
+import type { OutgoingClient } from "../../../../../http/outgoing/client.ts";
 import { REGISTRY_TEXT_BYTES_MAX } from "../../../limits.ts";
 import type { Reference } from "../reference.ts";
 import { authorize, parseChallenge } from "./authorization.ts";
@@ -6,8 +7,10 @@ import { type Credentials, credentialsFor } from "./docker-config.ts";
 import type { Endpoint } from "./endpoints.ts";
 import { RegistryFailure } from "./failure.ts";
 import { type RegistryResponse, sendRequest } from "./request.ts";
+import { statusFailure } from "./retry.ts";
 
 export interface EndpointClientOptions {
+  readonly http: OutgoingClient;
   readonly endpoint: Endpoint;
   readonly reference: Reference;
   /** See `credentialsFor`. */
@@ -30,34 +33,41 @@ export class EndpointClient {
    * @param path relative to the repository
    * @param subject describes the resource in error messages
    */
-  async get(
+  async request(
+    method: "GET" | "HEAD",
     path: string,
     subject: string,
     headers: Readonly<Record<string, string>>,
   ): Promise<RegistryResponse> {
-    const first = await this.#send(path, headers);
+    const first = await this.#send(method, path, headers);
     if (first.status !== 401) return await this.#checkStatus(first, subject);
     first.body.drop();
     const credentials = await this.#credentials();
     const challenge = parseChallenge(first.headers["www-authenticate"] ?? "");
-    const { reference, signal } = this.#options;
+    const { http, reference, signal } = this.#options;
     const { url, tls } = this.endpoint;
-    const context = { url, repository: reference.repository, credentials, tls, signal };
+    const context = { http, url, repository: reference.repository, credentials, tls, signal };
     this.#authorization = challenge === null ? null : await authorize(challenge, context);
     if (this.#authorization === null) throw this.#forbidden(credentials);
-    const second = await this.#send(path, headers);
+    const second = await this.#send(method, path, headers);
     if (second.status !== 401 && second.status !== 403) return await this.#checkStatus(second, subject);
     second.body.drop();
     throw this.#forbidden(credentials);
   }
 
-  #send(path: string, headers: Readonly<Record<string, string>>): Promise<RegistryResponse> {
-    const { endpoint, reference, signal } = this.#options;
+  #send(
+    method: "GET" | "HEAD",
+    path: string,
+    headers: Readonly<Record<string, string>>,
+  ): Promise<RegistryResponse> {
+    const { http, endpoint, reference, signal } = this.#options;
     const { registry, repository } = reference;
     // As in containerd, `ns` identifies the upstream registry to a mirror that serves several.
     const namespace = endpoint.host === registry ? "" : `?ns=${encodeURIComponent(registry)}`;
     const authorization = this.#authorization === null ? {} : { authorization: this.#authorization };
     return sendRequest({
+      http,
+      method,
       url: `${endpoint.url}/${repository}/${path}${namespace}`,
       headers: { ...endpoint.headers, ...headers, ...authorization },
       tls: endpoint.tls,
@@ -93,10 +103,9 @@ export class EndpointClient {
     if (status === 200 || status === 206) return response;
     const { host } = this.endpoint;
     const detail = errorDetail(await body.readAll(REGISTRY_TEXT_BYTES_MAX));
-    if (status === 403) throw new RegistryFailure(`${host} denied access${detail}`, false);
+    if (status === 403) throw new RegistryFailure(`${host} denied access${detail}`, false, { status });
     if (status === 404) throw new RegistryFailure(`${host} has no ${subject}`, false);
-    const isTransient = status >= 500 || status === 429 || status === 408;
-    throw new RegistryFailure(`${host} responded with status ${status}${detail}`, isTransient);
+    throw statusFailure(`${host} responded with status ${status}${detail}`, response);
   }
 }
 

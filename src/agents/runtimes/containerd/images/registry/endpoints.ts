@@ -1,8 +1,10 @@
 // Resolves a registry to its ordered list of endpoints using containerd's hosts.toml files, one directory per registry.
-// The files are read on every pull, so changes need no restart.
+// These files and the certificates are read on every pull, so changes need no restart.
 import { access, readFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import { parse } from "smol-toml";
+import type { TlsSettings } from "../../../../../http/outgoing/client.ts";
+import { mergeTls, readCertificateFiles } from "./certificate-files.ts";
 
 export interface Endpoint {
   /** Includes the path up to `/v2`, without a trailing slash. */
@@ -17,31 +19,50 @@ export interface Endpoint {
   readonly headers: Readonly<Record<string, readonly string[]>>;
 }
 
-export interface TlsSettings {
-  readonly rejectUnauthorized?: boolean;
-  /** PEM certificates, added to Node's root certificates. */
-  readonly ca?: readonly string[];
-  readonly cert?: readonly string[];
-  readonly key?: readonly string[];
-}
-
 type Table = Readonly<Record<string, unknown>>;
 
 const DOCKER_HUB = "registry-1.docker.io";
 
 /**
  * Returns the mirrors, followed by the registry's own server. Rejects with an Error that names the invalid file.
- * @param dir containerd's `config_path`, such as /etc/containerd/certs.d; need not exist
+ * @param configPath containerd's `config_path`: directories separated by colons, which need not exist
  */
-export async function endpointsOf(registry: string, dir: string): Promise<readonly Endpoint[]> {
-  const hostDir = await dirOf(registry, dir);
-  const text = hostDir === null ? null : await readOptional(resolve(hostDir, "hosts.toml"));
-  if (hostDir === null || text === null) return [await endpoint(defaultServer(registry), {}, "")];
+export async function endpointsOf(registry: string, configPath: string): Promise<readonly Endpoint[]> {
+  const roots = configPath.split(":").filter((root) => root !== "");
+  const hostDirs = await existingDirs(roots, [...dirNames(registry), "_default"]);
+  const [hostDir] = hostDirs;
+  const text = hostDir === undefined ? null : await readOptional(resolve(hostDir, "hosts.toml"));
+  if (hostDir === undefined || text === null) return [await defaultEndpoint(registry, roots, hostDirs)];
+  const endpoints = await readHostsFile(registry, text, hostDir);
+  const withCertificates = async (each: Endpoint): Promise<Endpoint> => {
+    const tls = await certificatesIn(await existingDirs(roots, dirNames(each.host)));
+    return { ...each, tls: mergeTls([each.tls, tls]) };
+  };
+  return await Promise.all(endpoints.map(withCertificates));
+}
+
+async function readHostsFile(registry: string, text: string, hostDir: string): Promise<readonly Endpoint[]> {
   try {
     return await readHosts(registry, parse(text), hostDir);
   } catch (error) {
     throw new Error(`${resolve(hostDir, "hosts.toml")}: ${(error as Error).message}`, { cause: error });
   }
+}
+
+/** The endpoint of a registry without a hosts.toml. A registry on loopback uses HTTPS if it has its own certificates. */
+async function defaultEndpoint(
+  registry: string,
+  roots: readonly string[],
+  hostDirs: readonly string[],
+): Promise<Endpoint> {
+  const own = await certificatesIn(await existingDirs(roots, dirNames(registry)));
+  const hasOwn = Object.keys(own).length > 0;
+  const server = hasOwn && isLoopback(registry) ? `https://${registry}` : defaultServer(registry);
+  return { ...(await endpoint(server, {}, "")), tls: hasOwn ? own : await certificatesIn(hostDirs) };
+}
+
+async function certificatesIn(dirs: readonly string[]): Promise<TlsSettings> {
+  return mergeTls(await Promise.all(dirs.map(readCertificateFiles)));
 }
 
 /** Plain HTTP is the default only for loopback addresses. */
@@ -54,18 +75,20 @@ export function isLoopback(host: string): boolean {
   return /^(localhost|127(\.\d{1,3}){3}|\[::1\])(:\d+)?$/.test(host);
 }
 
-/** Uses containerd's lookup order: `host_5000_`, `host:5000`, then `_default`. */
-async function dirOf(registry: string, dir: string): Promise<string | null> {
-  const names = [registry.replace(/:(\d+)$/, "_$1_"), registry, "_default"];
-  for (const name of names) {
-    const hostDir = resolve(dir, name);
-    const exists = await access(hostDir).then(
-      () => true,
-      () => false,
-    );
-    if (exists) return hostDir;
-  }
-  return null;
+/** Uses containerd's lookup order: `host_5000_`, then `host:5000`. */
+function dirNames(host: string): readonly string[] {
+  return [...new Set([host.replace(/:(\d+)$/, "_$1_"), host])];
+}
+
+async function existingDirs(roots: readonly string[], names: readonly string[]): Promise<readonly string[]> {
+  const paths = roots.flatMap((root) => names.map((name) => resolve(root, name)));
+  const found = paths.map((path) =>
+    access(path).then(
+      () => [path],
+      () => [],
+    ),
+  );
+  return (await Promise.all(found)).flat();
 }
 
 async function readOptional(path: string): Promise<string | null> {

@@ -1,12 +1,24 @@
 // A failed registry request. The message is shown to the task's owner.
 
+interface FailureDetails {
+  readonly cause?: unknown;
+  /** The HTTP status of the response. */
+  readonly status?: number;
+  /** The delay from the Retry-After header. */
+  readonly retryAfterMs?: number;
+}
+
 export class RegistryFailure extends Error {
   /** Whether a retry may succeed. */
   readonly isTransient: boolean;
+  readonly status: number | null;
+  readonly retryAfterMs: number;
 
-  constructor(message: string, isTransient: boolean, options?: { cause?: unknown }) {
-    super(message, options);
+  constructor(message: string, isTransient: boolean, details: FailureDetails = {}) {
+    super(message, details);
     this.name = "RegistryFailure";
     this.isTransient = isTransient;
+    this.status = details.status ?? null;
+    this.retryAfterMs = details.retryAfterMs ?? 0;
   }
 }

@@ -1,5 +1,6 @@
 // Fetches an image's manifests and blobs. Tries the mirrors and the registry in order, and verifies digests and sizes.
 import { createHash } from "node:crypto";
+import type { OutgoingClient } from "../../../../../http/outgoing/client.ts";
 import { MAX_IMAGE_DOCUMENT_BYTES } from "../../../limits.ts";
 import type { Descriptor } from "../../client/methods.ts";
 import type { BlobSource } from "../content-store.ts";
@@ -9,19 +10,28 @@ import { EndpointClient } from "./endpoint-client.ts";
 import { endpointsOf } from "./endpoints.ts";
 import { RegistryFailure } from "./failure.ts";
 import type { Body, RegistryResponse } from "./request.ts";
-import { withRetries } from "./retry.ts";
+import { createRetry, type Retry } from "./retry.ts";
 
 export interface RegistrySettings {
-  /** Directory of containerd's hosts.toml files. */
+  /** See `endpointsOf`. */
   readonly hostsDir: string;
   /** See `credentialsFor`. */
   readonly dockerConfig: string | null;
 }
 
+export interface PullContext {
+  readonly http: OutgoingClient;
+  readonly signal: AbortSignal;
+  /** Returns a document from the local content store, or null if it is not there. */
+  stored(document: Descriptor): Promise<Uint8Array | null>;
+  /** Receives progress messages. */
+  report(line: string): void;
+}
+
 export interface Repository {
   /** Resolves the reference to an index or manifest. Rejects with a RegistryFailure. */
   resolve(): Promise<Resolved>;
-  /** Fetches an index, manifest or config. Rejects with a RegistryFailure. */
+  /** Fetches an index, manifest or config, unless it is stored locally. Rejects with a RegistryFailure. */
   read(document: Descriptor): Promise<Uint8Array>;
   /** Connects on the first read, and resumes after an interruption. */
   download(blob: Descriptor): Download;
@@ -51,23 +61,32 @@ const MANIFEST_TYPES = [
 export async function openRepository(
   reference: Reference,
   settings: RegistrySettings,
-  signal: AbortSignal,
+  { http, signal, stored, report }: PullContext,
 ): Promise<Repository> {
   const endpoints = await endpointsOf(reference.registry, settings.hostsDir);
   const { dockerConfig } = settings;
   const servers = endpoints.map(
-    (endpoint) => new EndpointClient({ endpoint, reference, dockerConfig, signal }),
+    (endpoint) => new EndpointClient({ http, endpoint, reference, dockerConfig, signal }),
   );
   const pulling = servers.filter(({ endpoint }) => endpoint.pulls);
   const resolving = reference.digest === null ? servers.filter(({ endpoint }) => endpoint.resolves) : pulling;
+  const retry = createRetry(signal, report);
+  const read = async (document: Descriptor): Promise<Uint8Array> => {
+    const local = await stored(document);
+    if (local !== null && isContentOf(document, local)) return local;
+    return await retry(() => firstSuccess(pulling, (server) => readAt(server, document)));
+  };
   return {
-    resolve: () =>
-      withRetries(() => firstSuccess(resolving, (server) => resolveAt(server, reference)), signal),
-    read: (document) =>
-      withRetries(() => firstSuccess(pulling, (server) => readAt(server, document)), signal),
+    resolve: async () => {
+      const { target, bytes } = await retry(() =>
+        firstSuccess(resolving, (server) => resolveAt(server, reference)),
+      );
+      return { target, bytes: bytes ?? (await read(target)) };
+    },
+    read,
     download: (blob) => {
       const open = (offset: number) => firstSuccess(pulling, (server) => openAt(server, blob, offset));
-      return new BlobDownload(open, signal);
+      return new BlobDownload(open, retry);
     },
   };
 }
@@ -89,15 +108,24 @@ async function firstSuccess<T>(
   if (failures.length === 0)
     throw new RegistryFailure("no host in the registry's hosts.toml has the required capability", false);
   const isTransient = failures.some((failure) => failure.isTransient);
-  throw new RegistryFailure(failures.map(({ message }) => message).join("; "), isTransient);
+  const retryAfterMs = failures.reduce((longest, failure) => Math.max(longest, failure.retryAfterMs), 0);
+  throw new RegistryFailure(failures.map(({ message }) => message).join("; "), isTransient, { retryAfterMs });
 }
 
-async function resolveAt(server: EndpointClient, { repository, tag, digest }: Reference): Promise<Resolved> {
+/** Tries HEAD first, because Docker Hub's rate limit counts every GET of a manifest. `bytes` is null if HEAD sufficed. */
+async function resolveAt(
+  server: EndpointClient,
+  { repository, tag, digest }: Reference,
+): Promise<{ readonly target: Descriptor; readonly bytes: Uint8Array | null }> {
   const subject =
     digest === null ? `tag "${tag ?? "latest"}" of ${repository}` : `${digest} of ${repository}`;
-  const response = await server.get(`manifests/${digest ?? tag ?? "latest"}`, subject, {
-    accept: MANIFEST_TYPES.join(", "),
-  });
+  const send = (method: "GET" | "HEAD") =>
+    server.request(method, `manifests/${digest ?? tag ?? "latest"}`, subject, {
+      accept: MANIFEST_TYPES.join(", "),
+    });
+  const target = await send("HEAD").then((head) => descriptorOf(head, digest), ignoreRefusedHead);
+  if (target !== null) return { target, bytes: null };
+  const response = await send("GET");
   const bytes = await readDocument(server, response, subject);
   const found = digestOf(bytes);
   if (digest !== null && found !== digest) throw wrongContent(server, subject);
@@ -105,6 +133,30 @@ async function resolveAt(server: EndpointClient, { repository, tag, digest }: Re
     target: { mediaType: typeOf(server, response, bytes, subject), digest: found, size: bytes.length },
     bytes,
   };
+}
+
+/** Returns null unless the headers of the HEAD response give the digest, size and media type. */
+function descriptorOf(head: RegistryResponse, requested: string | null): Descriptor | null {
+  head.body.drop();
+  const digest = requested ?? String(head.headers["docker-content-digest"]);
+  const size = Number(head.headers["content-length"]);
+  const mediaType = contentTypeOf(head);
+  const isComplete =
+    /^sha256:[0-9a-f]{64}$/.test(digest) &&
+    size > 0 &&
+    size <= MAX_IMAGE_DOCUMENT_BYTES &&
+    MANIFEST_TYPES.includes(mediaType);
+  return isComplete ? { mediaType, digest, size } : null;
+}
+
+/** The server may not support HEAD. If it denies access, only the response to a GET has the reason. */
+function ignoreRefusedHead(error: unknown): null {
+  if (error instanceof RegistryFailure && [400, 403, 405, 501].includes(error.status ?? 0)) return null;
+  throw error;
+}
+
+function contentTypeOf({ headers }: RegistryResponse): string {
+  return headers["content-type"]?.replace(/;.*$/, "").trim() ?? "";
 }
 
 /** Some servers send a generic Content-Type. The media type is then taken from the document. */
@@ -122,7 +174,7 @@ function typeOf(server: EndpointClient, response: RegistryResponse, bytes: Buffe
       false,
     );
   }
-  const named = response.headers["content-type"]?.replace(/;.*$/, "").trim() ?? "";
+  const named = contentTypeOf(response);
   if (MANIFEST_TYPES.includes(named)) return named;
   if (typeof document.mediaType === "string") return document.mediaType;
   return Array.isArray(document.manifests) ? OCI_INDEX : OCI_MANIFEST;
@@ -132,11 +184,14 @@ async function readAt(server: EndpointClient, document: Descriptor): Promise<Uin
   const isManifest = MANIFEST_TYPES.includes(document.mediaType);
   const path = `${isManifest ? "manifests" : "blobs"}/${document.digest}`;
   const accept = isManifest ? { accept: document.mediaType } : {};
-  const bytes = await readDocument(server, await server.get(path, document.digest, accept), document.digest);
-  if (bytes.length !== document.size || digestOf(bytes) !== document.digest) {
-    throw wrongContent(server, document.digest);
-  }
+  const response = await server.request("GET", path, document.digest, accept);
+  const bytes = await readDocument(server, response, document.digest);
+  if (!isContentOf(document, bytes)) throw wrongContent(server, document.digest);
   return bytes;
+}
+
+function isContentOf({ size, digest }: Descriptor, bytes: Uint8Array): boolean {
+  return bytes.length === size && digestOf(bytes) === digest;
 }
 
 async function readDocument(
@@ -164,7 +219,7 @@ function digestOf(bytes: Uint8Array): string {
 /** @param offset the number of bytes already received, which are skipped if the server ignores the Range header */
 async function openAt(server: EndpointClient, blob: Descriptor, offset: number): Promise<Body> {
   const range = offset === 0 ? {} : { range: `bytes=${offset}-` };
-  const { status, body } = await server.get(`blobs/${blob.digest}`, `layer ${blob.digest}`, range);
+  const { status, body } = await server.request("GET", `blobs/${blob.digest}`, `layer ${blob.digest}`, range);
   let toSkip = status === 206 ? 0 : offset;
   while (toSkip > 0) {
     const chunk = await body.next();
@@ -177,18 +232,18 @@ async function openAt(server: EndpointClient, blob: Descriptor, offset: number):
 
 class BlobDownload implements Download {
   readonly #open: (offset: number) => Promise<Body>;
-  readonly #signal: AbortSignal;
+  readonly #retry: Retry;
   #body: Body | null = null;
 
-  constructor(open: (offset: number) => Promise<Body>, signal: AbortSignal) {
+  constructor(open: (offset: number) => Promise<Body>, retry: Retry) {
     this.#open = open;
-    this.#signal = signal;
+    this.#retry = retry;
   }
 
   /** The retry count resets for each chunk, so a long download survives many interruptions. */
   readonly read = async (target: Uint8Array, offset: number): Promise<void> => {
     let filled = 0;
-    await withRetries(async () => {
+    await this.#retry(async () => {
       while (filled < target.length) {
         const chunk = await this.#next(offset + filled);
         const taken = chunk.subarray(0, target.length - filled);
@@ -196,7 +251,7 @@ class BlobDownload implements Download {
         target.set(taken, filled);
         filled += taken.length;
       }
-    }, this.#signal);
+    });
   };
 
   async #next(offset: number): Promise<Uint8Array> {

@@ -1,16 +1,16 @@
-// The HTTP client for registries: follows redirects, enforces an idle timeout and streams response bodies.
+// Sends a request to a registry or token server, and streams the response body with an idle timeout.
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
-import { request as requestHttps } from "node:https";
-import { rootCertificates } from "node:tls";
-import { request as requestHttp } from "../../../../../http/node-http.ts";
+import type { OutgoingClient, TlsSettings } from "../../../../../http/outgoing/client.ts";
+import { OutgoingError } from "../../../../../http/outgoing/errors.ts";
 import { REGISTRY_REDIRECTS_MAX, REGISTRY_STALL_MS } from "../../../limits.ts";
-import type { TlsSettings } from "./endpoints.ts";
 import { RegistryFailure } from "./failure.ts";
 
 export interface RegistryRequest {
+  readonly http: OutgoingClient;
+  readonly method: "GET" | "HEAD" | "POST";
   readonly url: string;
   readonly headers: Readonly<Record<string, string | readonly string[]>>;
-  /** If set, the request is a POST. */
+  /** The body of a POST. */
   readonly form?: URLSearchParams;
   readonly tls: TlsSettings;
   readonly signal: AbortSignal;
@@ -24,60 +24,26 @@ export interface RegistryResponse {
 
 /** Resolves for any HTTP status. Rejects with a RegistryFailure if there is no response. */
 export async function sendRequest(request: RegistryRequest): Promise<RegistryResponse> {
-  let { url, headers } = request;
-  for (let redirects = 0; redirects <= REGISTRY_REDIRECTS_MAX; redirects++) {
-    const response = await send({ ...request, url, headers });
-    const { statusCode: status = 0, headers: responseHeaders } = response;
-    const isRedirect = status >= 300 && status < 400 && responseHeaders.location !== undefined;
-    if (!isRedirect) return { status, headers: responseHeaders, body: new Body(response, hostOf(url)) };
-    response.destroy();
-    const next = nextUrl(responseHeaders.location ?? "", url);
-    // Do not forward credentials to another origin. Blobs are often served by a different host.
-    if (next.origin !== new URL(url).origin) headers = without(headers, "authorization");
-    url = next.href;
-  }
-  throw new RegistryFailure(`too many redirects from ${hostOf(request.url)}`, false);
-}
-
-function nextUrl(location: string, from: string): URL {
-  const next = URL.canParse(location, from) ? new URL(location, from) : null;
-  const isHttp = next?.protocol === "https:" || next?.protocol === "http:";
-  if (next === null || !isHttp)
-    throw new RegistryFailure(`${hostOf(from)} redirected to an invalid URL`, false);
-  return next;
-}
-
-function without(headers: RegistryRequest["headers"], name: string): RegistryRequest["headers"] {
-  return Object.fromEntries(Object.entries(headers).filter(([each]) => each.toLowerCase() !== name));
-}
-
-function send({ url, headers, form, tls, signal }: RegistryRequest): Promise<IncomingMessage> {
+  const { http, method, url, form, tls, signal } = request;
+  const headers = {
+    ...Object.fromEntries(Object.entries(request.headers).map(([name, value]) => [name, mutable(value)])),
+    ...(form === undefined ? {} : { "content-type": "application/x-www-form-urlencoded" }),
+  };
+  const limits = { redirectsMax: REGISTRY_REDIRECTS_MAX, timeoutMs: REGISTRY_STALL_MS };
   const host = hostOf(url);
-  const text = form?.toString();
-  return new Promise((resolve, reject) => {
-    const { ca, cert, key, rejectUnauthorized = true } = tls;
-    const options = {
-      method: text === undefined ? "GET" : "POST",
-      headers: {
-        ...Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, mutable(value)])),
-        "user-agent": "tepui",
-        ...(text === undefined ? {} : { "content-type": "application/x-www-form-urlencoded" }),
-      },
+  try {
+    const response = await http.request(new URL(url), {
+      method,
+      headers,
+      body: form?.toString(),
+      tls,
       signal,
-      rejectUnauthorized,
-      ...(ca === undefined ? {} : { ca: [...rootCertificates, ...ca] }),
-      ...(cert === undefined || key === undefined ? {} : { cert: [...cert], key: [...key] }),
-    };
-    const request = url.startsWith("https:") ? requestHttps(url, options) : requestHttp(url, options);
-    request.setTimeout(REGISTRY_STALL_MS, () => request.destroy(stalled(host)));
-    request.once("error", (error) => reject(asFailure(error, host)));
-    request.once("response", (response) => {
-      // Body enforces the timeout from here on, so that a slow consumer is not mistaken for a stalled server.
-      request.setTimeout(0);
-      resolve(response);
+      ...limits,
     });
-    request.end(text);
-  });
+    return { status: response.statusCode ?? 0, headers: response.headers, body: new Body(response, host) };
+  } catch (error) {
+    throw asFailure(error as Error, host);
+  }
 }
 
 function mutable(value: string | readonly string[]): string | string[] {
@@ -147,10 +113,9 @@ function stalled(host: string): RegistryFailure {
 
 function asFailure(error: Error, host: string): Error {
   if (error instanceof RegistryFailure) return error;
-  // An AggregateError has one error per address tried.
-  const reasons = error instanceof AggregateError ? error.errors.map((each: Error) => each.message) : [];
-  const reason = reasons.length === 0 ? error.message : reasons.join(", ");
-  return new RegistryFailure(`cannot connect to ${host}: ${reason}`, true, { cause: error });
+  if (error instanceof OutgoingError)
+    return new RegistryFailure(error.message, error.isTransient, { cause: error });
+  return new RegistryFailure(`the connection to ${host} failed: ${error.message}`, true, { cause: error });
 }
 
 export function hostOf(url: string): string {

@@ -1,0 +1,113 @@
+// Sends one request, directly or through a proxy. HTTPS uses a CONNECT tunnel; plain HTTP is forwarded by the proxy.
+import type { ClientRequest, IncomingMessage, OutgoingHttpHeaders } from "node:http";
+import { type Agent as HttpsAgent, request as requestHttps } from "node:https";
+import { isIP } from "node:net";
+import { checkServerIdentity, type SecureContext } from "node:tls";
+import { type Agent, request as requestHttp } from "../node-http.ts";
+import { proxyRefusal } from "./errors.ts";
+import { hostnameOf, type ProxyServer } from "./proxy.ts";
+
+export interface TlsPool {
+  readonly agent: HttpsAgent;
+  readonly secureContext: SecureContext;
+  readonly rejectUnauthorized: boolean;
+}
+
+/** How to reach a server. The TLS pools are created on demand, because loading the CAs is slow. */
+export interface Route {
+  readonly proxy: ProxyServer | null;
+  readonly plain: Agent;
+  serverTls(): Promise<TlsPool>;
+  proxyTls(): Promise<TlsPool>;
+}
+
+export interface Message {
+  readonly method: string;
+  readonly headers: OutgoingHttpHeaders;
+  readonly body?: string | undefined;
+  /** Also aborts the response body. */
+  readonly signal?: AbortSignal | undefined;
+  /** Time limit for the response headers. */
+  readonly timeoutMs?: number | undefined;
+}
+
+export async function send(url: URL, message: Message, route: Route): Promise<IncomingMessage> {
+  const { signal, timeoutMs } = message;
+  // Destroying a request does not close a tunnel that is still being established.
+  const tunnel = new AbortController();
+  const request = await createRequest(url, message, route, tunnel.signal);
+  const timeout = timeoutMs === undefined ? undefined : AbortSignal.timeout(timeoutMs);
+  const onAbort = (): void => {
+    request.destroy();
+    tunnel.abort();
+  };
+  for (const each of [signal, timeout]) each?.addEventListener("abort", onAbort);
+  if (signal?.aborted) onAbort();
+  try {
+    return await responseTo(request, message.body, route.proxy);
+  } catch (error) {
+    request.destroy();
+    throw timeout?.aborted ? new Error(`timed out: no response for ${(timeoutMs ?? 0) / 1_000} s`) : error;
+  } finally {
+    for (const each of [signal, timeout]) each?.removeEventListener("abort", onAbort);
+  }
+}
+
+function responseTo(
+  request: ClientRequest,
+  body: string | undefined,
+  proxy: ProxyServer | null,
+): Promise<IncomingMessage> {
+  return new Promise((resolve, reject) => {
+    // Stays registered after the response arrives. Later errors reach the reader through the response stream.
+    request.on("error", reject);
+    // The agent would present the proxy's response to a failed CONNECT as the server's.
+    request.once("proxyConnect", ({ statusCode }: { readonly statusCode: number }) => {
+      if (proxy !== null && statusCode !== 200) reject(proxyRefusal(proxy, statusCode));
+    });
+    request.once("response", (response) => {
+      if (proxy !== null && response.statusCode === 407) reject(proxyRefusal(proxy, 407));
+      else resolve(response);
+    });
+    request.end(body);
+  });
+}
+
+async function createRequest(
+  url: URL,
+  { method, headers, signal }: Message,
+  route: Route,
+  tunnelSignal: AbortSignal,
+): Promise<ClientRequest> {
+  const { proxy } = route;
+  const options = { method, headers, signal };
+  if (url.protocol === "https:") {
+    const tls = await route.serverTls();
+    if (proxy === null) return requestHttps(url, { ...options, ...tls });
+    return requestHttps(url, {
+      ...options,
+      ...tls,
+      agent: await tunnelAgent(proxy, route, tunnelSignal),
+      // In a tunnel to an IP address, Node would verify the certificate against the proxy's name.
+      checkServerIdentity: (_name, certificate) => checkServerIdentity(hostnameOf(url), certificate),
+    });
+  }
+  if (proxy === null) return requestHttp(url, { ...options, agent: route.plain });
+  const hostname = hostnameOf(proxy.url);
+  const forwarded = {
+    ...options,
+    ...{ protocol: proxy.url.protocol, hostname, port: proxy.url.port },
+    path: `${url.origin}${url.pathname}${url.search}`,
+    headers: { ...headers, ...proxy.headers, host: url.host },
+  };
+  if (proxy.url.protocol === "http:") return requestHttp(url, { ...forwarded, agent: route.plain });
+  const servername = isIP(hostname) === 0 ? hostname : "";
+  return requestHttps(url, { ...forwarded, ...(await route.proxyTls()), servername });
+}
+
+async function tunnelAgent(proxy: ProxyServer, route: Route, signal: AbortSignal): Promise<Agent> {
+  const { HttpsProxyAgent } = await import("https-proxy-agent");
+  const tls =
+    proxy.url.protocol === "https:" ? { secureContext: (await route.proxyTls()).secureContext } : {};
+  return new HttpsProxyAgent(proxy.url, { headers: proxy.headers, signal, ...tls });
+}
