@@ -1,5 +1,6 @@
 // A master's HTTP server: routes requests to the endpoints and delivers effects to connected frameworks, agents and
 // subscribers.
+
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { hostname } from "node:os";
@@ -10,6 +11,7 @@ import { MASTER_PATHS } from "../contract/calls/master-calls.ts";
 import { combineFileSources, singleFileSource } from "../http/file-source.ts";
 import { STATUS_CODES } from "../http/node-http.ts";
 import { createOriginGuard, type OriginGuard } from "../http/origin-guard.ts";
+import { TcpProber } from "../http/reachability.ts";
 import type { RouteMatch } from "../http/routes.ts";
 import { createHttpServer, type TlsPort } from "../http/server.ts";
 import { FIXED_VERBOSITY } from "../http/verbosity.ts";
@@ -204,6 +206,7 @@ class HttpApi implements Api {
       ui: options.ui ?? (async () => null),
       sessions: new TerminalSessions(base.date),
       tickets: new Tickets((principal) => issueProxyToken(base, principal)),
+      prober: new TcpProber(),
       trust,
       observeCall: (...call) => {
         metrics.calls.watch(...call);

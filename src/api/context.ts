@@ -1,6 +1,7 @@
 // The context that every API handler receives, and the leadership checks that the handlers share.
 import type { Trust } from "../http/client.ts";
 import type { FileSource } from "../http/file-source.ts";
+import type { TcpProber } from "../http/reachability.ts";
 import type { Verbosity } from "../http/verbosity.ts";
 import type { MemberId, StreamId } from "../kernel/ids.ts";
 import { asId } from "../kernel/ids.ts";
@@ -44,6 +45,7 @@ export interface ApiContext extends BaseContext {
   /** The web UI's terminal sessions in containers. */
   readonly sessions: TerminalSessions;
   readonly tickets: Tickets;
+  readonly prober: TcpProber;
   /** The TLS settings for requests that are proxied for the web UI. Null for plain HTTP. */
   trust(): Trust | null;
   /** Null if this master does not serve history. */

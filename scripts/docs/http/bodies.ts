@@ -35,6 +35,7 @@ import type { roleRows } from "../../../src/history/views/roles.ts";
 import type { searchObjects } from "../../../src/history/views/search.ts";
 import type { serviceDetail, serviceRows } from "../../../src/history/views/services.ts";
 import type { taskDetail, taskList } from "../../../src/history/views/tasks.ts";
+import type { ReachabilityReport } from "../../../src/http/reachability.ts";
 import type {
   AccessToken,
   CertificateInfo,
@@ -57,6 +58,7 @@ type Position = { index: number; time: number };
 
 export interface Bodies {
   MasterStatus: MasterStatusView;
+  Reachability: ReachabilityReport;
   Members: {
     leader: string;
     lastIndex: number;

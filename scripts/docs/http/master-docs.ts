@@ -73,6 +73,10 @@ export const MESOS_DOCS: RouteDocs = {
 
 export const CLUSTER_DOCS: RouteDocs = {
   "GET /tepui/v1/status": ok("Get this master's Raft status and the leader's address", typed("MasterStatus")),
+  "GET /tepui/v1/reachability": ok(
+    "Test TCP connections from this master to the other masters, and to the agents whose ids are in `agent` parameters",
+    typed("Reachability"),
+  ),
   "GET /tepui/v1/members": ok("List the Raft members and their replication progress", typed("Members")),
   "POST /tepui/v1/members": ok(
     "Add, promote or remove a member, or transfer leadership",

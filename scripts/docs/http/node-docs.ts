@@ -48,5 +48,9 @@ export const AGENT_DOCS: RouteDocs<`GET ${AgentPath}`> = {
   }),
   "GET /monitor/statistics": ok("Get the resource usage of containers", UNSPECIFIED),
   "GET /monitor/statistics.json": ok("Alias of `/monitor/statistics`", UNSPECIFIED),
+  "GET /tepui/v1/agent/reachability": ok(
+    "Test TCP connections from this agent to its masters",
+    typed("Reachability"),
+  ),
   "GET /tepui/v1/agent/state": ok("Get the agent's connection, recovery and task status", UNSPECIFIED),
 };

@@ -5,6 +5,7 @@ import { CallTimes } from "../../contract/metrics/call-times.ts";
 import { PrometheusRenderer } from "../../contract/metrics/exposition.ts";
 import { combineFileSources, type FileSource, singleFileSource } from "../../http/file-source.ts";
 import type { AllowedHost } from "../../http/origin-guard.ts";
+import { TcpProber } from "../../http/reachability.ts";
 import type { TlsPort } from "../../http/server.ts";
 import { FIXED_VERBOSITY, type Verbosity } from "../../http/verbosity.ts";
 import type { Logger } from "../../kernel/ports.ts";
@@ -30,6 +31,8 @@ export interface AgentHttpOptions {
   readonly logFile?: string;
   /** The configured addresses of the agent and its masters, as `host` or `host:port`. */
   readonly ownNames?: readonly string[];
+  /** `host:port` of the configured masters. */
+  readonly masters?: readonly string[];
   /** Additional hosts that are accepted in the Host and Origin headers: `--allowed-hosts`. */
   readonly allowedHosts?: readonly AllowedHost[];
   /** The agent's flags by name, as served to authorized clients; none if omitted. */
@@ -47,6 +50,7 @@ export interface AgentApi extends AgentHttpOptions {
   readonly files: FileSource;
   readonly metricsRenderer: PrometheusRenderer;
   readonly callTimes: CallTimes;
+  readonly prober: TcpProber;
   /** The requesting client; null if access control is disabled. */
   readonly client: ApiClient | null;
   /** Returns a signal that aborts when the container exits. */
@@ -70,6 +74,7 @@ export function createAgentApi(
     client: null,
     metricsRenderer: new PrometheusRenderer(),
     callTimes: new CallTimes(),
+    prober: new TcpProber(),
     exitSignal: createExitSignals(options.agent),
     startedMs: Date.now(),
     disableTimeout,

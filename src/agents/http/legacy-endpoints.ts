@@ -38,6 +38,7 @@ export const PATH_HANDLERS: Readonly<Record<AgentPath, PathHandler>> = {
   "/files/read": files("/files/read"),
   "/files/download": files("/files/download"),
   "/files/debug": json(attachedFiles),
+  "/tepui/v1/agent/reachability": json(({ prober, masters = [] }) => prober.probe(masters)),
   "/tepui/v1/agent/state": json(({ agent, version }) => ({ version, ...agent.status() })),
 };
 

@@ -53,6 +53,7 @@ import {
 } from "./tepui/certificates.ts";
 import { historyReply } from "./tepui/history.ts";
 import { changeMembers, listMembers } from "./tepui/members.ts";
+import { reachabilityReply } from "./tepui/reachability.ts";
 import { statusReply } from "./tepui/status.ts";
 import { whyReply } from "./tepui/why.ts";
 import { uiReply } from "./ui/files.ts";
@@ -92,6 +93,7 @@ export const PATH_HANDLERS: Readonly<Record<Exclude<PathName, CallPath>, Endpoin
   "ANY /metrics/snapshot": ({ metrics }, { query, jsonp }) => snapshotReply(metrics, query, jsonp),
   "ANY /tepui/v1/status": statusReply,
   "GET /tepui/v1/committed": getCommitIndex,
+  "GET /tepui/v1/reachability": reachabilityReply,
   "GET /tepui/v1/members": listMembers,
   "POST /tepui/v1/members": changeMembers,
   "ANY /tepui/v1/why": whyReply,

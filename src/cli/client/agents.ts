@@ -59,7 +59,8 @@ export async function streamToAgent(
   return openRequest(`http://${agent}${path}`, { method: "POST", headers, credentials, timeoutMs: 0 });
 }
 
-async function credentialsFor(agent: string | null): Promise<HttpHeaders> {
+/** @param agent null for a ticket that all agents accept */
+export async function credentialsFor(agent: string | null): Promise<HttpHeaders> {
   const own = authorizationHeaders();
   if (own.Authorization === undefined) return own;
   const cached = tickets.get(agent);

@@ -2,6 +2,8 @@
 
 export interface MasterStatus {
   readonly self: string;
+  /** Omitted by older masters. */
+  readonly version?: string;
   readonly role: string;
   readonly term: number;
   readonly leader: { readonly id: string; readonly apiAddress: string | null } | null;
@@ -30,6 +32,7 @@ export interface MasterStatus {
   readonly expiries?: readonly { readonly what: string; readonly name: string; readonly at: number }[];
   readonly members: readonly {
     readonly id: string;
+    readonly raftAddress?: string;
     readonly apiAddress: string;
     readonly kind: "voter" | "leaving" | "learner";
   }[];

@@ -223,6 +223,10 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
       "tepui recover --data-dir /var/lib/tepui/master --member m1=10.0.0.1:5052,10.0.0.1:5050",
     ],
   ],
+  doctor: [
+    ["Check this machine; some checks need root", "tepui doctor host"],
+    ["Check a cluster", "tepui doctor cluster --master 10.0.0.1:5050"],
+  ],
   why: [
     ["Explain why a service is not running", "tepui why web"],
     ["Explain why it was not running ten minutes ago", "tepui why web --at 10m"],

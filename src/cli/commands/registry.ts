@@ -180,6 +180,11 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
     title: "Troubleshooting",
     commands: [
       {
+        name: "doctor",
+        summary: "check a machine or a cluster for problems",
+        load: async () => (await import("./doctor/doctor.ts")).doctorCommand(),
+      },
+      {
         name: "why",
         summary: "explain why a service, job or task is not running",
         load: async () => (await import("./explain/why.ts")).whyCommand(),

@@ -165,6 +165,8 @@ export const MASTER_PATHS = {
   "ANY /tepui/v1/status": { servedBy: "each", needs: [] },
   /** The commit index. Followers request it before they serve a read. */
   "GET /tepui/v1/committed": { servedBy: "leader", isPublic: true, needs: [] },
+  /** Whether this master can connect to the other masters and to agents. */
+  "GET /tepui/v1/reachability": { servedBy: "each", needs: ["get_endpoints"] },
   "GET /tepui/v1/members": { servedBy: "leader", needs: ["get_endpoints"] },
   "POST /tepui/v1/members": { servedBy: "leader", needs: ["change_members"] },
   "ANY /tepui/v1/why": { servedBy: "leader", needs: ["view_roles"], requiresAllObjects: true },

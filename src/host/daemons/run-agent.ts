@@ -162,6 +162,7 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
     host: config.listenHost,
     port: config.port,
     workDirectory,
+    masters: config.masters,
     ownNames: [machine.hostname, config.hostname ?? "", config.ip ?? "", ...config.masters].filter(Boolean),
     allowedHosts: config.allowedHosts ?? [],
     ...(access.access === null ? {} : { access: access.access }),

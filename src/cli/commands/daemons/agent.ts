@@ -39,7 +39,7 @@ import { type Shutdown, watchShutdown } from "./shutdown.ts";
 import { preferStateDirectory } from "./state-directory.ts";
 import { type TlsSettings, tlsSettings, toApiTls } from "./tls-settings.ts";
 
-const settings: readonly Setting[] = [
+export const settings: readonly Setting[] = [
   masterAddressesSetting,
   {
     flags: "--port <port>",
@@ -177,7 +177,12 @@ const IMAGE_GC_INTERVAL_MS = 60_000;
 const JOIN_RETRY_MS_MIN = 500;
 const JOIN_RETRY_MS_MAX = 15_000;
 
-interface AgentFlags extends NetworkFlags, IsolationFlags, FetcherFlags, AgentAccessFlags, TlsSettings {
+export interface AgentFlags
+  extends NetworkFlags,
+    IsolationFlags,
+    FetcherFlags,
+    AgentAccessFlags,
+    TlsSettings {
   readonly master: readonly string[];
   readonly port: number;
   readonly listen: string;

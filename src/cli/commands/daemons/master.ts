@@ -29,7 +29,7 @@ import { caKeySetting, type TlsSettings, tlsSettings, toApiTls } from "./tls-set
 
 const SECONDS_MAX = 10_000_000;
 
-const settings: readonly Setting[] = [
+export const settings: readonly Setting[] = [
   { flags: "--id <name>", description: "unique member id of this master", default: "m1" },
   {
     flags: "--member <name=raft,api>",
@@ -151,7 +151,7 @@ const settings: readonly Setting[] = [
   logFileSetting,
 ];
 
-interface MasterFlags extends OfferFlags, MasterAccessFlags, TlsSettings, DnsFlags {
+export interface MasterFlags extends OfferFlags, MasterAccessFlags, TlsSettings, DnsFlags {
   readonly tlsCaKey?: string;
   readonly storeKey?: string;
   readonly id: string;

@@ -20,7 +20,7 @@ import { print } from "../../output/terminal.ts";
 import { watchShutdown } from "./shutdown.ts";
 import { type TlsSettings, tlsSettings, toApiTls } from "./tls-settings.ts";
 
-const settings: readonly Setting[] = [
+export const settings: readonly Setting[] = [
   mastersSetting,
   {
     flags: "--listen <host>",
@@ -61,7 +61,7 @@ const settings: readonly Setting[] = [
   ...logSettings,
 ];
 
-interface ServicesFlags extends TlsSettings {
+export interface ServicesFlags extends TlsSettings {
   readonly master: readonly string[];
   readonly listen: string;
   readonly port: number;

@@ -1,0 +1,182 @@
+// Collects the reports of a cluster's masters and agents with the user's credentials, and evaluates them.
+import { X509Certificate } from "node:crypto";
+import { setTimeout as sleep } from "node:timers/promises";
+import { checkValidity } from "../../../host/doctor/certificates.ts";
+import { checkProcesses, type ProcessReport } from "../../../host/doctor/cluster.ts";
+import { type Finding, finding, listNames, orOk } from "../../../host/doctor/finding.ts";
+import { REQUEST_TIMEOUT_MS } from "../../../host/doctor/limits.ts";
+import { probeApi, tlsFinding, unreachableFinding } from "../../../host/doctor/probe.ts";
+import { trustFromEnvironment } from "../../../http/client.ts";
+import { PROBED_AGENTS_MAX, type ReachabilityReport } from "../../../http/reachability.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
+import { err, ok, type Result } from "../../../kernel/result.ts";
+import { credentialsFor } from "../../client/agents.ts";
+import { AccessDeniedError, type HttpHeaders, isAccessDenied, request } from "../../client/http.ts";
+import type { MasterStatus } from "../../client/master-status.ts";
+import { fetchAnyStatus, fetchMemberStatus } from "../../client/masters.ts";
+import type { AgentRow } from "../cluster/agents.ts";
+import { checkQuorum } from "./quorum.ts";
+
+/** Long enough for an election that is in progress. */
+const ELECTION_WAIT_MS = 2_000;
+
+interface Agent extends AgentRow {
+  /** `slave(1)@host:port` */
+  readonly pid: string;
+}
+
+type Target = Pick<ProcessReport, "name" | "kind" | "address" | "raftAddress" | "version" | "expiries">;
+
+export async function checkCluster(masters: readonly string[]): Promise<readonly Finding[]> {
+  const { cert } = trustFromEnvironment() ?? {};
+  const own =
+    cert === undefined ? [] : checkValidity("your client certificate", new X509Certificate(cert), Date.now());
+  const first = await fetchAnyStatus(masters).catch((error: Error) => error);
+  if (first instanceof Error) return [...own, ...(await explainNoStatus(masters, first))];
+  const statuses = await fetchStatuses(first);
+  const leader = statuses.find(({ ready }) => ready);
+  const { members } = leader ?? first;
+  const agents = await listAgents(members.find(({ id }) => id === leader?.self)?.apiAddress);
+  const query = agents.probed.map(({ id }) => `agent=${encodeURIComponent(id)}`).join("&");
+  const reports = await Promise.all([
+    ...members.map(({ id, apiAddress: address, raftAddress = null }) => {
+      const { version, expiries } = statuses.find(({ self }) => self === id) ?? {};
+      const target = {
+        name: `master ${id}`,
+        kind: "master",
+        address,
+        raftAddress,
+        version,
+        expiries,
+      } as const;
+      return collect(target, `/tepui/v1/reachability?${query}`);
+    }),
+    ...agents.probed.map(({ hostname, pid }) => {
+      const target = {
+        name: `agent ${hostname}`,
+        kind: "agent",
+        address: pid.replace(/^.*@/, ""),
+        raftAddress: null,
+      } as const;
+      return collect(target, "/tepui/v1/agent/reachability");
+    }),
+  ]);
+  return [
+    ...checkQuorum(members, statuses),
+    ...agents.findings,
+    ...checkProcesses(reports, Date.now()),
+    ...own,
+  ];
+}
+
+async function explainNoStatus(masters: readonly string[], error: Error): Promise<readonly Finding[]> {
+  if (error instanceof AccessDeniedError)
+    return [
+      finding("quorum", "failure", `the masters rejected the request: ${error.message}`, {
+        fix: "Log in, or set TEPUI_TOKEN or a client certificate.",
+        commands: ["tepui login"],
+      }),
+    ];
+  const causes = masters.map(async (address) => {
+    const probe = await probeApi(address, trustFromEnvironment());
+    if (probe.kind === "up") return [];
+    if (probe.kind === "tls-error") return tlsFinding(`the master at ${address}`, probe);
+    const failed = { sources: ["this machine"], target: "the API of a master", address, error: probe.error };
+    return unreachableFinding(failed, "failure");
+  });
+  const fix =
+    "Check TEPUI_MASTER, and set TEPUI_CA if the cluster uses TLS. No other cluster check could run.";
+  return [finding("quorum", "failure", error.message, { fix }), ...(await Promise.all(causes)).flat()];
+}
+
+async function fetchStatuses({ members }: MasterStatus): Promise<readonly MasterStatus[]> {
+  const fetchAll = async () =>
+    (await Promise.all(members.map(({ apiAddress }) => fetchMemberStatus(apiAddress)))).filter(
+      (each) => each !== null,
+    );
+  const statuses = await fetchAll();
+  if (statuses.some(({ ready }) => ready) && statuses.every(({ leader }) => leader !== null)) return statuses;
+  await sleep(ELECTION_WAIT_MS);
+  return await fetchAll();
+}
+
+async function listAgents(
+  leader: string | undefined,
+): Promise<{ readonly probed: readonly Agent[]; readonly findings: readonly Finding[] }> {
+  const body = leader === undefined ? err("no leader responds") : await read(leader, "/slaves");
+  if (!body.ok)
+    return { probed: [], findings: [finding("agents", "skipped", `cannot list the agents: ${body.error}`)] };
+  const { slaves } = JSON.parse(body.value) as { readonly slaves: readonly Agent[] };
+  const disconnected = slaves.filter(({ active, deactivated }) => !active && !deactivated);
+  const probed = [...new Set([...disconnected, ...slaves])].slice(0, PROBED_AGENTS_MAX);
+  const findings: Finding[] = [];
+  const fix = "Run sudo tepui doctor on those machines, and read the agents' logs.";
+  if (disconnected.length > 0) {
+    const names = listNames(disconnected.map(({ hostname }) => hostname));
+    findings.push(finding("agents", "failure", `disconnected from the leader: ${names}`, { fix }));
+  }
+  const metrics = await read(leader ?? "", "/metrics");
+  const unreachable = metrics.ok
+    ? /^tepui_agents\{state="unreachable"\} ([1-9]\d*)$/m.exec(metrics.value)?.[1]
+    : undefined;
+  if (unreachable !== undefined)
+    findings.push(
+      finding("agents", "warning", `agents that are marked unreachable: ${unreachable}`, {
+        fix: `${fix} Remove agents that will not return with tepui agents mark-gone.`,
+        commands: ["tepui agents list"],
+      }),
+    );
+  if (slaves.length === 0)
+    findings.push(
+      finding("agents", "warning", "no agent is registered", { commands: ["tepui agents invite"] }),
+    );
+  if (probed.length < slaves.length)
+    findings.push(
+      finding("agents", "skipped", `only ${probed.length} of ${slaves.length} agents are probed`),
+    );
+  return { probed, findings: orOk(findings, "agents", `all agents are connected (${slaves.length})`) };
+}
+
+async function collect(target: Target, reachabilityPath: string): Promise<ProcessReport> {
+  const probe = await probeApi(target.address, trustFromEnvironment());
+  const unavailable = (reason: string) => ({
+    ...target,
+    probe,
+    metrics: err(reason),
+    connections: err(reason),
+  });
+  if (probe.kind !== "up") return unavailable("this machine cannot connect");
+  try {
+    const credentials = target.kind === "agent" ? await credentialsFor(null) : undefined;
+    const [metrics, body] = await Promise.all([
+      read(target.address, "/metrics", credentials),
+      read(target.address, reachabilityPath, credentials),
+    ]);
+    const connections = body.ok ? ok((JSON.parse(body.value) as ReachabilityReport).probes) : body;
+    return { ...target, probe, metrics, connections };
+  } catch (error) {
+    return unavailable(errorMessage(error));
+  }
+}
+
+async function read(
+  address: string,
+  path: string,
+  credentials?: HttpHeaders,
+): Promise<Result<string, string>> {
+  try {
+    // The server may itself be waiting for its probes to time out.
+    const options = {
+      timeoutMs: 2 * REQUEST_TIMEOUT_MS,
+      ...(credentials === undefined ? {} : { credentials }),
+    };
+    const { status, text } = await request(`http://${address}${path}`, options);
+    if (status === 200) return ok(text);
+    if (status === 404) return err("this needs a newer release of Tepui there");
+    return err(
+      isAccessDenied(status) ? `permission denied (${text.trim()})` : `HTTP ${status} ${text}`.trim(),
+    );
+  } catch (error) {
+    return err(errorMessage(error));
+  }
+}

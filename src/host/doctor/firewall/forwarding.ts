@@ -1,0 +1,70 @@
+// Checks that the firewall forwards the traffic of containers on the bridge network. The agent adds its own rules with
+// iptables, but an accept there does not override a drop in another table.
+import { defaultBridge, type Subnet } from "../../../agents/networks/default-bridge.ts";
+import { type Finding, finding } from "../finding.ts";
+import { managerOf } from "./fixes.ts";
+import { type BaseChain, evaluate, type Packet } from "./rules.ts";
+
+export interface Bridge {
+  readonly device: string;
+  /** In CIDR notation. */
+  readonly subnet: string;
+}
+
+const RELOAD = "sudo firewall-cmd --reload";
+
+/** The bridge that the agent uses or would create. Rejects if its subnet overlaps with a route. */
+export async function findBridge(configured: Subnet | null): Promise<Bridge> {
+  const { name, plugins } = await defaultBridge(configured, false);
+  const ipam = plugins[0]?.ipam as { readonly ranges: readonly [readonly [{ readonly subnet: string }]] };
+  return { device: name, subnet: ipam.ranges[0][0].subnet };
+}
+
+/** @param firewalldConf the text of /etc/firewalld/firewalld.conf */
+export function checkForwarding(
+  chains: readonly BaseChain[],
+  { device, subnet }: Bridge,
+  firewalldConf: string,
+): readonly Finding[] {
+  const source = subnet.replace(/\/.*/, "");
+  const packet: Packet = { family: 4, protocol: "tcp", port: 443, source, destination: null, device };
+  const warn = (message: string, fix: string, commands: readonly string[]) =>
+    finding("firewall", "warning", message, { fix, commands });
+  const findings = chains
+    .filter((chain) => chain.hook === "forward" && evaluate(chain, packet).kind === "blocked")
+    .flatMap((chain) => {
+      const { table, name } = chain;
+      if (managerOf(chain) === "firewalld" || table === "iptables") return [];
+      const rules = table.includes(" ")
+        ? [
+            'iifname "tepui-*" accept',
+            'oifname "tepui-*" ct status dnat accept',
+            'oifname "tepui-*" ct state established,related accept',
+          ].map((rule) => `sudo nft insert rule ${table} ${name} '${rule}'`)
+        : ["-i", "-o"].map((option) => `sudo ${table} -I FORWARD ${option} tepui-+ -j ACCEPT`);
+      return warn(
+        `the chain ${name} of ${table} drops the traffic of containers on the bridge network`,
+        "Insert these rules, and add them to the rules that are loaded at boot.",
+        rules,
+      );
+    });
+  const firewalld = chains.find((chain) => chain.hook === "input" && managerOf(chain) === "firewalld");
+  if (firewalld === undefined) return findings;
+  if (evaluate(firewalld, packet).path.every((name) => !name.endsWith("IN_trusted")))
+    findings.push(
+      warn(
+        `the bridge subnet ${subnet} is not in firewalld's trusted zone`,
+        "Add it, or running containers lose their outgoing connections and DNS when firewalld reloads.",
+        [`sudo firewall-cmd --permanent --zone=trusted --add-source=${subnet}`, RELOAD],
+      ),
+    );
+  if (/^\s*StrictForwardPorts\s*=\s*(yes|true)/im.test(firewalldConf))
+    findings.push(
+      warn(
+        "firewalld blocks the published ports of containers",
+        "Set StrictForwardPorts=no in /etc/firewalld/firewalld.conf.",
+        [RELOAD],
+      ),
+    );
+  return findings;
+}

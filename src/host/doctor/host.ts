@@ -1,0 +1,37 @@
+// Runs the checks of one machine.
+import { checkCertificates } from "./certificates.ts";
+import { checkCgroups } from "./cgroups.ts";
+import { checkTimeSync } from "./clock.ts";
+import { type Daemon, severityFor } from "./daemon.ts";
+import { checkDisk } from "./disk.ts";
+import { type Finding, finding } from "./finding.ts";
+import { checkFirewall } from "./firewall/check.ts";
+import { checkMasters } from "./masters.ts";
+import { checkPorts } from "./ports.ts";
+import { checkCni, checkContainerd } from "./runtime.ts";
+
+export async function checkHost(daemons: readonly Daemon[], nowMs: number): Promise<readonly Finding[]> {
+  if (daemons.length === 0)
+    return [
+      finding("settings", "skipped", "no host check could run, because no settings file could be read"),
+    ];
+  const findings = await Promise.all([
+    ...daemons.flatMap(checkAgent),
+    checkPorts(daemons),
+    checkFirewall(daemons),
+    checkTimeSync(),
+    checkCertificates(daemons, nowMs),
+    checkMasters(daemons),
+  ]);
+  // Last, so that the other checks do not delay the measurement of the sync time.
+  const disks = await Promise.all(daemons.map(checkDisk));
+  return [...findings, ...disks].flat();
+}
+
+function checkAgent(daemon: Daemon): readonly Promise<readonly Finding[]>[] {
+  const { runtime } = daemon;
+  const severity = severityFor(daemon);
+  return runtime === null
+    ? []
+    : [checkCgroups(severity), checkContainerd(runtime, severity), checkCni(runtime, severity)];
+}

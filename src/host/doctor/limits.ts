@@ -1,0 +1,26 @@
+// The timeouts and thresholds of `tepui doctor`.
+
+/** For one HTTP request or one call to containerd. */
+export const REQUEST_TIMEOUT_MS = 4_000;
+export const PROGRAM_TIMEOUT_MS = 10_000;
+export const PROGRAM_OUTPUT_BYTES_MAX = 64 * 1024 * 1024;
+
+/** Clock skew from which schedules and the timestamps of different machines visibly disagree. */
+export const SKEW_WARNING_MS = 2_000;
+/** Clock skew from which short-lived tokens of an identity provider may be rejected. */
+export const SKEW_FAILURE_MS = 60_000;
+
+/** Every commit waits for a sync on a majority of the masters. Compared with the median. */
+export const SYNC_WARNING_MS = 100;
+export const SYNC_SAMPLES_MAX = 15;
+/** No further sample starts after this time. */
+export const SYNC_SAMPLING_MS_MAX = 1_500;
+export const SYNC_TIMEOUT_MS = 6_000;
+
+/** The threshold of the TepuiDiskNearlyFull alert. It applies only below FREE_WARNING_BYTES. */
+export const FREE_WARNING_FRACTION = 0.1;
+export const FREE_WARNING_BYTES = 20 * 1024 ** 3;
+export const FREE_FAILURE_BYTES = 128 * 1024 ** 2;
+
+/** The threshold of the TepuiMasterBehind alert. */
+export const LAG_WARNING_ENTRIES = 10_000;

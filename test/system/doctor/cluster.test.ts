@@ -1,0 +1,144 @@
+// `tepui doctor` on a secured cluster of three machines. Each test adds a real fault. The last ones do not remove it.
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { issueCertificate } from "../../../src/host/tls/ca.ts";
+import { assertDefined } from "../../../src/kernel/assert.ts";
+import type { Environment, Machine } from "../../machines/machine.ts";
+import { type SetupCluster, startSetupCluster } from "../../machines/setup-cluster.ts";
+import { eventually } from "../../support/cluster.ts";
+import { doctor } from "./report.ts";
+
+const DAY_MS = 86_400_000;
+
+let cluster: SetupCluster;
+let viewer: Environment;
+
+beforeAll(async () => {
+  cluster = await startSetupCluster();
+  viewer = await cluster.user("kim", "viewer");
+  await eventually("the services to listen", () => host(1).run("ss -ltn | grep :8080"));
+});
+
+afterAll(() => cluster?.destroy());
+
+const host = (n: number): Machine => assertDefined(cluster.servers[n - 1], "the server");
+const checkCluster = (env = viewer) => doctor(cluster.workstation, "tepui doctor", env);
+const stop = (unit: string) => assertDefined(cluster.units.get(unit), unit).stop();
+
+test("a healthy cluster has no findings, and a viewer can run every check", async () => {
+  const { findings, problems, skipped } = await checkCluster();
+  expect([problems, skipped]).toEqual([[], []]);
+  expect(new Set(findings.map(({ check }) => check))).toEqual(
+    new Set(["quorum", "agents", "versions", "reachability", "clock", "certificates", "disk"]),
+  );
+});
+
+test("a healthy host has no findings, although Tepui holds its ports", async () => {
+  const { findings, problems, skipped } = await doctor(host(1), "tepui doctor", cluster.admin);
+  expect([problems, skipped]).toEqual([[], ["clock"]]);
+  expect(findings.filter(({ check }) => check === "settings")).toHaveLength(3);
+});
+
+test("checks that the user may not run are skipped, and the routes require authorization", async () => {
+  const framework = await cluster.user("spark", "framework");
+  const { problems, skipped } = await checkCluster(framework);
+  expect(problems).toEqual([]);
+  expect(skipped).toEqual(expect.arrayContaining(["reachability", "disk"]));
+  const { TEPUI_TOKEN: _, ...anonymous } = framework;
+  expect((await checkCluster(anonymous)).findings).toMatchObject([
+    { status: "failure", commands: ["tepui login"] },
+  ]);
+  const curl = "curl -s -o /dev/null -w '%{http_code} ' --cacert $TEPUI_CA https://10.0.0.1";
+  const statuses = `${curl}:5050/tepui/v1/reachability; ${curl}:5051/tepui/v1/agent/reachability`;
+  expect(await cluster.workstation.run(statuses, { env: anonymous })).toBe("401 401 ");
+});
+
+test("a master probes only the addresses of members", async () => {
+  const url = "https://10.0.0.1:5050/tepui/v1/reachability?agent=10.0.0.4:80";
+  const body = await cluster.workstation.run(
+    `curl -s --cacert $TEPUI_CA --oauth2-bearer $TEPUI_TOKEN '${url}'`,
+    { env: viewer },
+  );
+  const addresses = ["10.0.0.2:5052", "10.0.0.2:5050", "10.0.0.3:5052", "10.0.0.3:5050"];
+  expect(JSON.parse(body)).toEqual({ probes: addresses.map((address) => ({ address, error: null })) });
+});
+
+test("blocked ports are found in each direction, and the printed commands open them", async () => {
+  // Established connections stay up, so the fault would otherwise show only after a restart.
+  await host(2).run("iptables -A INPUT -s 10.0.0.3 -p tcp --syn -m multiport --dports 5050:5052 -j DROP");
+  const [remote, local, peer] = await Promise.all([checkCluster(), doctor(host(2)), doctor(host(3))]);
+  expect(remote.problems.toSorted()).toEqual([
+    "failure reachability: master m3 cannot connect to the API of agent host-2 at 10.0.0.2:5051: timed out",
+    "failure reachability: master m3 cannot connect to the Raft port of master m2 at 10.0.0.2:5052: timed out",
+    "failure reachability: master m3, agent host-3 cannot connect to the API of master m2 at 10.0.0.2:5050: timed out",
+  ]);
+  expect(peer.problems).toEqual([
+    "failure reachability: this machine cannot connect to the API of a master at 10.0.0.2:5050: timed out",
+    "failure reachability: this machine cannot connect to the Raft port of a master at 10.0.0.2:5052: timed out",
+  ]);
+  expect(local.problems.toSorted()).toEqual(
+    [5050, 5051, 5052].map((port) =>
+      expect.stringMatching(`^failure firewall: iptables blocks port ${port}/tcp .* from 10.0.0.3$`),
+    ),
+  );
+  const commands = local.findings.flatMap(({ check, commands = [] }) =>
+    check === "firewall" ? commands : [],
+  );
+  await host(2).run(commands.join(" && ").replaceAll("sudo ", ""));
+  const fixed = await Promise.all([checkCluster(), doctor(host(2))]);
+  expect(fixed.flatMap(({ problems }) => problems)).toEqual([]);
+});
+
+test("a shifted clock, an expiring certificate and a certificate for another address are found", async () => {
+  const dir = "/etc/tepui-master";
+  const ca = { cert: await host(1).read(`${dir}/ca.pem`), key: await host(1).read(`${dir}/ca.key`) };
+  const clock = pathToFileURL(join(import.meta.dirname, "../../support/jumping-clock.mjs"));
+  clock.searchParams.set("ahead", join(cluster.directory, "ahead"));
+  await writeFile(join(cluster.directory, "ahead"), "90000");
+  const restart = async (n: number, daemon: string, hosts: string[], ageDays: number, env: Environment) => {
+    const subject = daemon === "agent" ? { name: `agent:a${n}`, role: "agent" as const } : { name: `m${n}` };
+    const { cert, key } = await issueCertificate(ca, { ...subject, hosts }, Date.now() - ageDays * DAY_MS);
+    const cwd = `/etc/tepui-${daemon}`;
+    await stop(`host-${n}/tepui-${daemon}`);
+    await host(n).write(`${cwd}/tls.pem`, cert);
+    await host(n).write(`${cwd}/tls.key`, key);
+    return host(n).start(`${daemon}-again`, ["tepui", daemon, "--config", `${daemon}.json`], { cwd, env });
+  };
+  const [agent] = await Promise.all([
+    restart(1, "agent", ["10.0.0.99"], 0, {}),
+    restart(3, "master", ["10.0.0.3"], 354.5, { NODE_OPTIONS: `--import=${clock.href}` }),
+  ]);
+  await eventually("the agent to register", () => agent.log().includes('"registered"'));
+  const expected = [
+    expect.stringMatching(/^failure clock: the clock of master m3 is at least \d\d s ahead of /),
+    expect.stringMatching(/^warning certificates: the certificate of master m3 expires in 10 days/),
+    expect.stringMatching(/^failure certificates: TLS to agent host-1 at 10.0.0.1:5051 failed: .*10.0.0.99/),
+  ];
+  await expect.poll(async () => (await checkCluster()).problems, { timeout: 40_000 }).toEqual(expected);
+  const [first, third] = await Promise.all([doctor(host(1)), doctor(host(3))]);
+  expect(first.problems).toEqual([
+    expect.stringMatching(/^failure clock: the clock of the master at 10.0.0.3:5050 is at least/),
+    "failure certificates: /etc/tepui-agent/tls.pem is not valid for 10.0.0.1",
+  ]);
+  expect(third.problems).toContainEqual(
+    expect.stringContaining("/etc/tepui-master/tls.pem expires in 10 days"),
+  );
+});
+
+test("a stopped agent and the loss of the quorum are found", async () => {
+  const problems = async () => (await checkCluster()).problems;
+  await stop("host-2/tepui-agent");
+  await expect
+    .poll(problems, { timeout: 30_000 })
+    .toContain("failure agents: disconnected from the leader: host-2");
+  await stop("host-2/tepui-master");
+  await expect
+    .poll(problems, { timeout: 30_000 })
+    .toContain("warning quorum: no response from m2: 2 of 3 voters respond, and a quorum is 2");
+  await stop("host-1/tepui-master");
+  await expect
+    .poll(problems, { timeout: 30_000 })
+    .toContain("failure quorum: no leader responds: 1 of 3 voters respond, and a quorum is 2");
+});

@@ -1,0 +1,122 @@
+// `tepui doctor` on one simulated machine without a cluster.
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { assertDefined } from "../../../src/kernel/assert.ts";
+import type { Machine } from "../../machines/machine.ts";
+import { createSite, type Site } from "../../machines/site.ts";
+import { eventually } from "../../support/cluster.ts";
+import { doctor, parseReport } from "./report.ts";
+
+let site: Site;
+let machine: Machine;
+
+beforeAll(async () => {
+  site = await createSite("doctor", 1);
+  machine = assertDefined(site.servers[0], "the server");
+  const member = "m1=127.0.0.1:5052,10.0.0.1:5050";
+  const master = { member, listen: "0.0.0.0", "dns-port": 53, "data-dir": "disk/master" };
+  await machine.write("/run/conf/master.json", JSON.stringify(master));
+  await machine.write(
+    "/run/conf/worker.json",
+    '{"runtime": "containerd", /* no master yet */ "work_dir": "/var/lib/a"}',
+  );
+});
+
+afterAll(() => site?.destroy());
+
+/** Runs a script in a mount namespace of its own before the command. */
+const afterMounts = (script: string) => `unshare --mount sh -c '${script} && exec "$@"' sh tepui doctor`;
+
+async function listen(address: string) {
+  const daemon = machine.start("httpd", ["busybox", "httpd", "-f", "-p", address]);
+  await eventually(`a listener on ${address}`, () => machine.run(`ss -ltn | grep ${address}`));
+  return daemon;
+}
+
+test("a machine without settings passes, with a stub resolver on port 53", async () => {
+  const stub = await listen("127.0.0.53:53");
+  const { findings, problems, skipped } = await doctor(machine);
+  await stub.stop();
+  expect([problems, skipped]).toEqual([[], ["settings", "clock"]]);
+  const passed = findings.filter(({ status }) => status === "ok").map(({ check }) => check);
+  expect(passed).toEqual(expect.arrayContaining(["cgroups", "containerd", "cni", "ports", "firewall"]));
+});
+
+test("the program that holds a port is named", async () => {
+  const daemons = [await listen("10.0.0.1:5050"), await listen("0.0.0.0:53")];
+  const { code, stdout } = await machine.shell("tepui doctor --config /run/conf");
+  for (const daemon of daemons) await daemon.stop();
+  expect(stdout).toMatch(
+    /^FAIL +ports +busybox \(pid \d+\) listens on 10.0.0.1:5050\/tcp, the master's API port$/m,
+  );
+  expect(stdout).toMatch(
+    /listens on 0.0.0.0:53\/tcp.*\n +Stop that program, or change "dns-port" in \/run\/conf\/master.json/,
+  );
+  expect(code).toBe(1);
+});
+
+test("without root, the checks that need it are skipped", async () => {
+  const other = await listen("10.0.0.1:5051");
+  // The capability only lets the user read the checkout and Node, wherever they are.
+  const user =
+    "setpriv --reuid=65534 --regid=65534 --clear-groups --inh-caps=+dac_read_search --ambient-caps=+dac_read_search";
+  const { problems, skipped } = await doctor(machine, `PATH=$PATH:${process.env.PATH} ${user} tepui doctor`);
+  await other.stop();
+  expect(problems).toEqual([]);
+  expect(skipped).toEqual(expect.arrayContaining(["cgroups", "containerd", "ports", "firewall", "disk"]));
+});
+
+test("missing cgroups and CNI plugins, an unsynchronized clock and an nftables policy are found", async () => {
+  // The test cannot run systemd, or change the state of the kernel's clock.
+  await machine.write(
+    "/run/fake/timedatectl",
+    "#!/bin/sh\necho CanNTP=yes; echo NTPSynchronized=no\n",
+    0o755,
+  );
+  await machine.run(
+    "nft 'add table inet f; add chain inet f in { type filter hook input priority 0; policy drop; }'",
+  );
+  const hide = "umount -l /sys/fs/cgroup && mount -t tmpfs none /usr/lib/cni";
+  const { findings, problems } = await doctor(machine, `PATH=/run/fake:$PATH ${afterMounts(hide)}`);
+  expect(problems).toEqual(
+    expect.arrayContaining([
+      expect.stringMatching(/^warning cgroups: the agent cannot enforce/),
+      expect.stringMatching(/^warning cni: CNI plugins not found .*: loopback, bridge/),
+      "warning clock: the clock is not synchronized with a time server",
+      "warning firewall: nftables blocks port 31000-32000/tcp (the ports of tasks)",
+    ]),
+  );
+  const commands = findings.flatMap((each) => each.commands ?? []);
+  expect(commands).toContain("sudo apt-get install --no-remove containernetworking-plugins");
+  await machine.run(commands.flatMap((line) => /^sudo (nft .*)/.exec(line)?.[1] ?? []).join(" && "));
+  expect((await doctor(machine)).problems).toEqual([]);
+});
+
+test("a disk that is too small and does not complete writes is found", async () => {
+  const output =
+    await machine.run(`set -e; cd /run/conf; mkdir disk; truncate -s 16M image; mkfs.ext4 -q image
+    mount -o loop image disk
+    fsfreeze -f disk; tepui doctor --config master.json --json > report &
+    for i in $(seq 600); do [ -s report ] || sleep 0.1; done
+    fsfreeze -u disk; wait; umount disk; cat report`);
+  expect(parseReport(output).problems).toEqual([
+    expect.stringMatching(/^warning ports: tepui master is not running/),
+    expect.stringMatching(/^failure disk: the disk of \/run\/conf\/disk\/master has 0.0 of/),
+    expect.stringMatching(/^failure disk: .* did not complete a write/),
+  ]);
+});
+
+test("an invalid settings file is reported with its line", async () => {
+  await machine.write("/run/bad/agent.json", '{\n"runtme": "process"}');
+  const { problems } = await doctor(machine, "tepui doctor --config /run/bad");
+  expect(problems).toEqual([
+    expect.stringMatching(/^failure settings: \/run\/bad\/agent.json:2: unknown setting "runtme"/),
+  ]);
+});
+
+test("a stopped containerd is found", async () => {
+  // The machine has its own PID namespace.
+  const pid = /pid=(\d+)/.exec(await machine.run("ss -lxpH src /run/containerd/containerd.sock"))?.[1];
+  await machine.run(`kill -KILL ${pid}`);
+  const { problems } = await doctor(machine, "tepui doctor --config /run/conf/worker.json");
+  expect(problems).toContainEqual(expect.stringMatching(/^failure containerd: containerd does not respond/));
+});
