@@ -1,0 +1,54 @@
+// The checks of the VM test. Each depends on the ones before it.
+import * as firstBoot from "./first-boot.ts";
+import type { Guest } from "./guest.ts";
+import * as lifecycle from "./lifecycle.ts";
+import * as resources from "./resources.ts";
+
+/** A check may return a measurement, which is printed. */
+type Check = (guest: Guest) => Promise<unknown>;
+
+function survives(script: string, unit: string): Check {
+  return (guest) => lifecycle.checkTasksSurvive(guest, script, [unit]);
+}
+
+export const CHECKS: Readonly<Record<string, Check>> = {
+  "cloud-init installs the package": firstBoot.checkCloudInit,
+  "the agent joins, with the config drive's zone and instance ID": firstBoot.checkAgentJoined,
+  "the cluster is secured and its units are hardened": firstBoot.checkSecured,
+  "a container service and a process service run": firstBoot.deployServices,
+  "tepui doctor finds no failure": firstBoot.checkDoctor,
+  "processes, containers and a pod start": resources.deployWorkloads,
+  "they are siblings in one delegated cgroup": resources.checkHierarchy,
+  "the kernel kills tasks before the agent": resources.checkOomOrder,
+  "the agent restarts after a crash": survives(
+    "systemctl kill --kill-whom=main --signal=KILL tepui-agent",
+    "tepui-agent",
+  ),
+  "CPU time follows the shares": resources.checkShares,
+  "a CPU limit holds": resources.checkCpuLimit,
+  "memory limits hold in both runtimes": resources.checkMemoryLimits,
+  "deleted tasks leave no cgroup": resources.checkCleanup,
+  "tasks survive a restart of the master": survives("systemctl restart tepui-master", "tepui-master"),
+  "tasks survive a restart of the services": survives("systemctl restart tepui-services", "tepui-services"),
+  "tasks survive a restart of the agent": survives(
+    "systemctl daemon-reload; systemctl restart tepui-agent",
+    "tepui-agent",
+  ),
+  "tasks survive a restart of containerd": survives("systemctl restart containerd", "containerd"),
+  "tasks survive an upgrade of the package": lifecycle.checkUpgrade,
+  "the services run again after a reboot": lifecycle.checkReboot,
+  "the agent stays stopped after SIGUSR1": lifecycle.checkLeave,
+  "purging the package keeps the data": lifecycle.checkRemoval,
+};
+
+export async function runChecks(guest: Guest, checks = Object.entries(CHECKS)): Promise<void> {
+  for (const [name, check] of checks) {
+    const start = performance.now();
+    process.stdout.write(`… ${name}\n`);
+    const measurement = await check(guest);
+    const seconds = Math.round((performance.now() - start) / 1000);
+    process.stdout.write(
+      `  passed in ${seconds} s${typeof measurement === "string" ? `: ${measurement}` : ""}\n`,
+    );
+  }
+}

@@ -1,0 +1,88 @@
+// Checks restarts, an upgrade, a reboot and removal under systemd, with running tasks.
+import assert from "node:assert/strict";
+import { setTimeout as sleep } from "node:timers/promises";
+import { AGENT, activeAgent, cgroupOf, MASTER, request, SERVICES, unitProperty, waitFor } from "./cluster.ts";
+import { servicesReady, servicesRunning, WORKER_SLEEPER } from "./first-boot.ts";
+import type { Guest } from "./guest.ts";
+import { FILES_DIR } from "./image.ts";
+
+export const DEB = `${FILES_DIR}/tepui.deb`;
+const UNITS = ["tepui-master", "tepui-services", "tepui-agent"];
+/** Several times the unit's RestartSec. */
+const STAYS_STOPPED_MS = 15_000;
+
+async function clusterReady(guest: Guest): Promise<void> {
+  await waitFor("the agent's API", () => request(guest, "GET", `${AGENT}/state`));
+  await activeAgent(guest);
+  await servicesReady(guest);
+  await waitFor("the tasks to run", async () => {
+    const { tasks } = await request(guest, "GET", `${SERVICES}/v2/tasks`);
+    return tasks.length >= 2 && tasks.every(({ state }: { state: string }) => state === "TASK_RUNNING");
+  });
+}
+
+/** The services' processes with their limits. */
+async function describeTasks(guest: Guest): Promise<readonly string[]> {
+  const lines: string[] = [];
+  for (const pid of await servicesRunning(guest))
+    lines.push(`${pid} ${await guest.run(`cd ${await cgroupOf(guest, pid)}; cat memory.max cpu.weight`)}`);
+  return lines;
+}
+
+/** Runs the script, which must restart the units and leave the tasks and their limits alone. */
+export async function checkTasksSurvive(
+  guest: Guest,
+  script: string,
+  units: readonly string[],
+): Promise<void> {
+  const before = await describeTasks(guest);
+  const mainPids = new Map<string, string>();
+  for (const unit of units) mainPids.set(unit, await unitProperty(guest, unit, "MainPID"));
+  await guest.run(script);
+  for (const [unit, pid] of mainPids)
+    await waitFor(
+      `${unit} to restart`,
+      async () => ![pid, "0"].includes(await unitProperty(guest, unit, "MainPID")),
+    );
+  await clusterReady(guest);
+  assert.deepEqual(await describeTasks(guest), before);
+}
+
+export function checkUpgrade(guest: Guest): Promise<void> {
+  // For the same version, dpkg runs the same maintainer scripts as for a newer one.
+  return checkTasksSurvive(guest, `dpkg --install ${DEB}`, UNITS);
+}
+
+export async function checkReboot(guest: Guest): Promise<void> {
+  const bootId = () => guest.run("cat /proc/sys/kernel/random/boot_id");
+  const [before, agent] = [await bootId(), await activeAgent(guest)];
+  await guest.run("systemd-run --on-active=3 --timer-property=AccuracySec=1 systemctl reboot");
+  await waitFor("the next boot", async () => (await bootId()) !== before);
+  await servicesRunning(guest);
+  await clusterReady(guest);
+  assert.equal((await activeAgent(guest)).id, agent.id);
+}
+
+export async function checkLeave(guest: Guest): Promise<void> {
+  await guest.run("systemctl kill --kill-whom=main --signal=USR1 tepui-agent");
+  await waitFor(
+    "the agent to exit",
+    async () => (await unitProperty(guest, "tepui-agent", "MainPID")) === "0",
+  );
+  await sleep(STAYS_STOPPED_MS);
+  assert.equal(await unitProperty(guest, "tepui-agent", "ActiveState"), "inactive");
+  assert.equal(
+    (await guest.shell(`pgrep --exact --full 'sleep ${WORKER_SLEEPER}|httpd -f -p 80'`)).stdout,
+    "",
+  );
+  assert.deepEqual((await request(guest, "GET", `${MASTER}/slaves`)).slaves, []);
+}
+
+export async function checkRemoval(guest: Guest): Promise<void> {
+  await guest.run("dpkg --purge tepui; test ! -e /usr/bin/tepui");
+  assert.equal((await guest.shell("pgrep --uid tepui-master,tepui-services")).stdout, "");
+  await guest.run(`dpkg --install ${DEB}; systemctl enable --now tepui-master tepui-services`);
+  await servicesReady(guest);
+  const { apps } = await request(guest, "GET", `${SERVICES}/v2/apps`);
+  assert.deepEqual(apps.map(({ id }: { id: string }) => id).sort(), ["/web", "/worker"]);
+}
