@@ -39,7 +39,9 @@ export function createCompositeRuntime(images: Runtime, plain: Runtime): Runtime
     updateGpus: async (spec, pid) => await images.updateGpus?.(spec, pid),
     attach: (spec, volumes) => attach(runtimeFor(spec), spec, volumes),
     async recover(id, inside) {
-      for (const runtime of both) {
+      // containerd's runtime comes last. It clears the cgroup of a container that it does not know, and a process task
+      // has the same cgroup path.
+      for (const runtime of [plain, images]) {
         const found = await runtime.recover(id, inside);
         if (found === "gone") continue;
         owners.set(id, runtime);
