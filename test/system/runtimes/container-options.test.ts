@@ -1,8 +1,9 @@
 // Tests container options end to end, from the Mesos messages to what a program in a real container sees.
+import { existsSync } from "node:fs";
 import { chmod, mkdir, mkdtemp, readdir, readFile, readlink, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { dirname, join } from "node:path";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { commandSpec } from "../../../src/agents/container-spec/container-spec.ts";
 import { unsupportedFeatures } from "../../../src/agents/container-spec/unsupported.ts";
 import type { ContainerSpec } from "../../../src/agents/runtime.ts";
@@ -11,6 +12,7 @@ import { cdiGpus } from "../../../src/agents/runtimes/containerd/devices/cdi.ts"
 import type { CommandInfo, ContainerInfo, Parameter, TaskInfo } from "../../../src/contract/types.ts";
 import { buildBusyboxArchive } from "../../../src/host/containers/busybox-image.ts";
 import { silentLogger } from "../../../src/kernel/ports.ts";
+import { unpackDebianPackages } from "../../support/debian-packages.ts";
 import { ensurePrograms } from "../../support/programs.ts";
 import { makeRuntime } from "./make-runtime.ts";
 import { eventually, newContainerId, realClock, startWatched, type WatchedRuntime } from "./support.ts";
@@ -313,6 +315,64 @@ test("applies capabilities, seccomp profiles and namespace options", async () =>
   expect(await lines(mesos({ linux_info: { effective_capabilities: capability_info } }), status)).toEqual([
     "CapEff:\t0000000000001000",
   ]);
+});
+
+/** Makes the host's programs available in a container. */
+const HOST_PROGRAMS = ["/usr", "/lib", "/lib64", dirname(process.execPath)]
+  .filter((path) => existsSync(path))
+  .map((path) => `${path}:${path}:ro`);
+
+/** System call numbers by architecture. io_uring_setup is 425 on all of them. */
+const SYSCALLS =
+  process.arch === "arm64" ? { personality: 92, socket: 198 } : { personality: 135, socket: 41 };
+
+test("the default seccomp filter denies io_uring, AF_ALG, AF_VSOCK and disabling ASLR", async () => {
+  const calls = {
+    io_uring: "425, 0, 0",
+    alg: `${SYSCALLS.socket}, 38, 5, 0`,
+    vsock: `${SYSCALLS.socket}, 40, 1, 0`,
+    vsockWithHighBits: `${SYSCALLS.socket}, (1 << 32) + 40, 1, 0`,
+    noAslr: `${SYSCALLS.personality}, 0x40000`,
+    inet: `${SYSCALLS.socket}, 2, 1, 0`,
+  };
+  const script = Object.entries(calls)
+    .map(([name, args]) => `print "${name} " if syscall(${args}) < 0 && $! == 1;`)
+    .join("");
+  const denied = async (more: object) => {
+    const { output, errors } = await run(
+      { value: `/usr/bin/perl -e '${script}'` },
+      docker({ volume: HOST_PROGRAMS, ...more }),
+    );
+    return output + errors;
+  };
+  expect(await denied({})).toBe("io_uring alg vsock vsockWithHighBits noAslr ");
+  expect(await denied({ "security-opt": "seccomp=unconfined" })).not.toMatch(/alg|vsock|noAslr/);
+});
+
+test("a program with threads, child processes and sockets runs under the default seccomp filter", async () => {
+  const script = [
+    'fs.promises.writeFile("file", child_process.execSync("echo hello")).then(() => {',
+    'const server = net.createServer((socket) => fs.createReadStream("file").pipe(socket));',
+    'server.listen(0, "127.0.0.1", () => net.connect(server.address().port, "127.0.0.1").pipe(process.stdout)).unref() })',
+  ].join("");
+  const outcome = await run(
+    { value: `${process.execPath} -e '${script}'` },
+    docker({ volume: HOST_PROGRAMS }),
+  );
+  expect(outcome).toMatchObject({ code: 0, output: "hello\n", errors: "" });
+});
+
+test("the example image works if the host's busybox is dynamically linked", async () => {
+  const root = join(directory, "dynamic");
+  await unpackDebianPackages(["busybox"], root);
+  const image = join(root, "image.tar");
+  vi.stubEnv("PATH", `${root}/bin:${root}/usr/bin:${process.env.PATH}`);
+  await buildBusyboxArchive(image).finally(() => vi.unstubAllEnvs());
+  const outcome = await run(
+    { value: "grep -m1 -o libc.so /proc/self/maps", user: "nobody" },
+    mesos({}, image),
+  );
+  expect(outcome).toMatchObject({ code: 0, output: "libc.so\n" });
 });
 
 test("exposes the container's limits read-only under /sys/fs/cgroup", async () => {

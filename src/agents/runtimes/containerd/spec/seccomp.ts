@@ -1,5 +1,6 @@
-// The default seccomp filter. It denies system calls that affect the host or that containers do not normally need,
-// unless the container has a capability for them.
+// The default seccomp filter: an allowlist that is at least as strict as containerd's. Other system calls, such as
+// those of io_uring, fail with EPERM.
+import { ALLOWED_SYSCALLS, SYSCALLS_BY_CAPABILITY } from "./seccomp-syscalls.ts";
 
 /** As in the OCI runtime spec. */
 export interface SeccompFilter {
@@ -25,28 +26,21 @@ export interface SeccompArgument {
 
 const EPERM = 1;
 const ENOSYS = 38;
-
-/** System calls that are allowed only with one of the listed capabilities. */
-const GUARDED: readonly (readonly [capabilities: string, names: string])[] = [
-  [
-    "CAP_SYS_ADMIN",
-    "fanotify_init fsconfig fsmount fsopen fspick lookup_dcookie mount mount_setattr move_mount open_tree pivot_root " +
-      "quotactl quotactl_fd setdomainname sethostname setns swapoff swapon umount umount2 unshare",
-  ],
-  ["CAP_SYS_ADMIN CAP_BPF", "bpf"],
-  ["CAP_SYS_ADMIN CAP_PERFMON", "perf_event_open"],
-  ["CAP_SYS_BOOT", "kexec_file_load kexec_load reboot"],
-  ["CAP_SYS_MODULE", "create_module delete_module finit_module get_kernel_syms init_module query_module"],
-  ["CAP_SYS_PACCT", "acct"],
-  ["CAP_SYS_PTRACE", "kcmp process_madvise"],
-  ["CAP_SYS_RAWIO", "ioperm iopl"],
-  ["CAP_SYS_TIME", "clock_settime clock_settime64 settimeofday stime"],
-  ["CAP_DAC_READ_SEARCH", "open_by_handle_at"],
-  ["", "_sysctl add_key keyctl nfsservctl request_key sysfs uselib userfaultfd ustat vm86 vm86old"],
-];
+const ALLOW = "SCMP_ACT_ALLOW";
 
 /** CLONE_NEWNS, CLONE_NEWCGROUP, CLONE_NEWUTS, CLONE_NEWIPC, CLONE_NEWUSER, CLONE_NEWPID and CLONE_NEWNET. */
-const NAMESPACE_FLAGS = [0x00020000, 0x02000000, 0x04000000, 0x08000000, 0x10000000, 0x20000000, 0x40000000];
+const NAMESPACE_FLAGS = 0x7e020000;
+
+/** The kernel's crypto API. This is the first address family that is denied. */
+const AF_ALG = 38;
+/**
+ * AF_NFC, then AF_KCM to AF_MCTP. AF_VSOCK (40) is denied because it can reach the hypervisor. An open range would also
+ * match a denied family with high bits set, which the kernel ignores.
+ */
+const FAMILIES_AFTER_AF_ALG = [39, 41, 42, 43, 44, 45];
+
+/** PER_LINUX and PER_LINUX32, each with and without UNAME26, and the value that only reads the personality. */
+const PERSONALITIES = [0x0, 0x8, 0x20000, 0x20008, 0xffffffff];
 
 /** The system call ABIs that each architecture supports, native first. */
 const ARCHITECTURES: Readonly<Record<string, readonly string[]>> = {
@@ -56,21 +50,32 @@ const ARCHITECTURES: Readonly<Record<string, readonly string[]>> = {
 
 /** @param nodeArch a value of `os.arch()` */
 export function defaultFilter(capabilities: readonly string[], nodeArch: string): SeccompFilter {
-  const lacksAll = (guards: string) => !guards.split(" ").some((name) => capabilities.includes(name));
-  const names = GUARDED.flatMap(([guards, calls]) => (lacksAll(guards) ? calls.split(" ") : []));
-  const denied = { action: "SCMP_ACT_ERRNO", errnoRet: EPERM };
-  const namespaces = NAMESPACE_FLAGS.map((value) => ({
-    names: ["clone"],
-    ...denied,
-    args: [{ index: 0, value, valueTwo: value, op: "SCMP_CMP_MASKED_EQ" }],
-  }));
-  // seccomp cannot inspect clone3's flags, which are passed in memory. ENOSYS makes programs fall back to clone.
-  const clone3 = { names: ["clone3"], action: "SCMP_ACT_ERRNO", errnoRet: ENOSYS };
+  const names = [...ALLOWED_SYSCALLS, ...capabilities.flatMap((name) => SYSCALLS_BY_CAPABILITY[name] ?? [])];
   return {
-    defaultAction: "SCMP_ACT_ALLOW",
+    defaultAction: "SCMP_ACT_ERRNO",
+    defaultErrnoRet: EPERM,
     architectures: architecturesOf(nodeArch),
-    syscalls: [{ names, ...denied }, ...(lacksAll("CAP_SYS_ADMIN") ? [...namespaces, clone3] : [])],
+    syscalls: [
+      { names: [...new Set(names)], action: ALLOW },
+      allowIf("socket", { index: 0, op: "SCMP_CMP_LT", value: AF_ALG }),
+      ...FAMILIES_AFTER_AF_ALG.map((value) => allowIf("socket", { index: 0, op: "SCMP_CMP_EQ", value })),
+      ...PERSONALITIES.map((value) => allowIf("personality", { index: 0, op: "SCMP_CMP_EQ", value })),
+      ...(names.includes("clone") ? [] : cloneWithoutNamespaces(nodeArch)),
+    ],
   };
+}
+
+function cloneWithoutNamespaces(nodeArch: string): readonly SeccompRule[] {
+  const index = nodeArch === "s390x" ? 1 : 0;
+  return [
+    allowIf("clone", { index, op: "SCMP_CMP_MASKED_EQ", value: NAMESPACE_FLAGS, valueTwo: 0 }),
+    // seccomp cannot inspect clone3's flags, which are passed in memory. ENOSYS makes programs fall back to clone.
+    { names: ["clone3"], action: "SCMP_ACT_ERRNO", errnoRet: ENOSYS },
+  ];
+}
+
+function allowIf(name: string, condition: SeccompArgument): SeccompRule {
+  return { names: [name], action: ALLOW, args: [condition] };
 }
 
 export function architecturesOf(nodeArch: string): readonly string[] {
