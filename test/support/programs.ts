@@ -25,6 +25,7 @@ const PACKAGES = {
   mvn: "maven",
   nft: "nftables",
   openssl: "openssl",
+  patchelf: "patchelf",
   prometheus: "prometheus",
   "qemu-img": "qemu-utils",
   "qemu-system-x86_64": "qemu-system-x86",
