@@ -2,12 +2,20 @@
 // other hosts can reach their mapped ports. Agents on one host with the same subnet share the bridge.
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
+import type { Attachment } from "./attachment.ts";
 import type { NetworkConfiguration } from "./configurations.ts";
 
 /** IPv4. */
 export interface Subnet {
   readonly address: number;
   readonly prefix: number;
+}
+
+export interface Bridge {
+  readonly device: string;
+  /** CIDR notation. */
+  readonly subnet: string;
+  readonly gateway: string;
 }
 
 interface Route extends Subnet {
@@ -48,14 +56,17 @@ function networkOf(address: number, prefix: number): number {
   return Math.floor(address / size) * size;
 }
 
+function formatAddress(address: number): string {
+  return [24, 16, 8, 0].map((shift) => Math.floor(address / 2 ** shift) % 256).join(".");
+}
+
 function formatSubnet({ address, prefix }: Subnet): string {
-  return `${[24, 16, 8, 0].map((shift) => Math.floor(address / 2 ** shift) % 256).join(".")}/${prefix}`;
+  return `${formatAddress(address)}/${prefix}`;
 }
 
 /**
  * Rejects if the subnet overlaps with a route of this host.
  * @param subnet null to use the first candidate without a conflict
- * @param publishes whether the container has port mappings
  */
 export async function defaultBridge(
   subnet: Subnet | null,
@@ -107,6 +118,15 @@ function bridgeName(subnet: Subnet): string {
   return `tepui-${createHash("sha256").update(formatSubnet(subnet)).digest("hex").slice(0, 8)}`;
 }
 
+/** Returns null if the attachment is to another network than the default bridge. */
+export function bridgeOf({ network, plugins }: Attachment): Bridge | null {
+  if (!/^tepui-[0-9a-f]{8}$/.test(network)) return null;
+  const ipam = plugins[0]?.ipam as { ranges?: { subnet?: string }[][] } | undefined;
+  const subnet = ipam?.ranges?.[0]?.[0]?.subnet;
+  if (subnet === undefined) return null;
+  return { device: network, subnet, gateway: formatAddress(parseSubnet(subnet).address + 1) };
+}
+
 function bridgeConfiguration(subnet: Subnet, hasPortMappings: boolean): NetworkConfiguration {
   const device = bridgeName(subnet);
   const ipam = {
@@ -122,13 +142,14 @@ function bridgeConfiguration(subnet: Subnet, hasPortMappings: boolean): NetworkC
         type: "bridge",
         bridge: device,
         isGateway: true,
-        ipMasq: true,
+        // firewall.ts masquerades the whole subnet, with a rule that it can restore after a flush.
+        ipMasq: false,
         // Lets a container reach its own mapped ports.
         hairpinMode: true,
         capabilities: { ips: true },
         ipam,
       },
-      // Needed where the FORWARD policy is DROP, for example on hosts with Docker.
+      // Adds the container to the trusted zone of firewalld, whose rules apply in addition to those of firewall.ts.
       { type: "firewall" },
       // portmap is slow even without any mappings.
       ...(hasPortMappings ? [{ type: "portmap", capabilities: { portMappings: true } }] : []),

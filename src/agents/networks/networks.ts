@@ -7,9 +7,10 @@ import type { DnsServers, Networks } from "../ports.ts";
 import { Semaphore } from "../runtimes/semaphore.ts";
 import { type Attachment, type AttachTarget, attach, detach, planAttachment } from "./attachment.ts";
 import { type NetworkConfiguration, readConfigurations } from "./configurations.ts";
-import { defaultBridge, type Subnet } from "./default-bridge.ts";
+import { type Bridge, bridgeOf, defaultBridge, type Subnet } from "./default-bridge.ts";
 import { type DefaultDns, defaultDnsOf } from "./default-dns.ts";
 import { writeEtcFiles } from "./etc-files.ts";
+import { containersWithPortMappings, ensureBridgeRules } from "./firewall.ts";
 import type { HostResolver } from "./host-resolver.ts";
 import { NETWORK_CHANGES_IN_FLIGHT_MAX } from "./limits.ts";
 import { createNamespace, isNamespace, releaseNamespace } from "./namespace.ts";
@@ -40,11 +41,16 @@ export interface NetworkSettings {
 }
 
 export const DEFAULT_CONFIGURATIONS = "/etc/cni/net.d";
-/** The locations used by Debian and by upstream CNI releases. */
-export const DEFAULT_PLUGINS: readonly string[] = ["/usr/lib/cni", "/opt/cni/bin"];
+/** The locations used by Debian, upstream CNI releases and RHEL. */
+export const DEFAULT_PLUGINS: readonly string[] = ["/usr/lib/cni", "/opt/cni/bin", "/usr/libexec/cni"];
+
+export interface HostNetworks extends Networks {
+  /** Restores the default bridge's rules and port mappings if they are missing, as after a firewall reload. */
+  repairFirewall(): Promise<void>;
+}
 
 /** Has no side effects until a method is called. */
-export function createNetworks(options: NetworksOptions): Networks {
+export function createNetworks(options: NetworksOptions): HostNetworks {
   return new CniNetworks(options);
 }
 
@@ -54,7 +60,7 @@ const LOOPBACK: NetworkConfiguration = {
   plugins: [{ type: "loopback" }],
 };
 
-class CniNetworks implements Networks {
+class CniNetworks implements HostNetworks {
   readonly #dir: string;
   readonly #settings: NetworkSettings;
   readonly #nameServers: DnsServers | null;
@@ -63,6 +69,8 @@ class CniNetworks implements Networks {
   readonly #slots = new Semaphore(NETWORK_CHANGES_IN_FLIGHT_MAX);
   /** The latest operation on each owner's network. Operations are serialized per owner. */
   readonly #changes = new Map<ContainerId, Promise<unknown>>();
+  /** Concurrent checks could add the same rule twice. */
+  readonly #firewallLock = new Semaphore(1);
   readonly #firstAdds = new Map<string, Promise<void>>();
   #orphans: Promise<void> | undefined;
 
@@ -107,6 +115,45 @@ class CniNetworks implements Networks {
     return (await this.#hostResolver?.resolvConf()) ?? null;
   }
 
+  async repairFirewall(): Promise<void> {
+    const bridges = new Map<string, Bridge>();
+    const publishers = new Set<ContainerId>();
+    for (const owner of await this.owners()) {
+      for (const attachment of await this.#liveAttachments(owner)) {
+        const bridge = bridgeOf(attachment);
+        if (bridge !== null) bridges.set(bridge.device, bridge);
+        if (bridge !== null && "portMappings" in attachment.capabilities) publishers.add(owner);
+      }
+    }
+    for (const bridge of bridges.values()) await this.#ensureBridgeRules(bridge);
+    if (publishers.size === 0) return;
+    const mapped = await containersWithPortMappings();
+    for (const owner of publishers)
+      if (!mapped.has(owner)) await this.#change(owner, () => this.#restorePortMappings(owner));
+  }
+
+  /** Empty unless the owner's network is completely set up. */
+  async #liveAttachments(owner: ContainerId): Promise<readonly Attachment[]> {
+    const record = await readRecord(this.#dirOf(owner));
+    const isLive = record?.joined !== undefined && (await isNamespace(record.joined.namespace));
+    return isLive ? record.attachments : [];
+  }
+
+  async #ensureBridgeRules(bridge: Bridge): Promise<void> {
+    const added = await this.#firewallLock.run(() => ensureBridgeRules(bridge));
+    if (added) this.#logger.info("network.firewall-rules-added", { bridge: bridge.device });
+  }
+
+  /** Repeats the ADD of the plugins after the bridge plugin, which is idempotent. */
+  async #restorePortMappings(owner: ContainerId): Promise<void> {
+    for (const attachment of await this.#liveAttachments(owner)) {
+      if (bridgeOf(attachment) === null) continue;
+      const plugins = attachment.plugins.slice(1);
+      await attach({ ...attachment, plugins }, this.#targetOf(owner), async () => undefined);
+      this.#logger.info("network.port-mappings-restored", { owner });
+    }
+  }
+
   #change<T>(owner: ContainerId, work: () => Promise<T>): Promise<T> {
     const before = this.#changes.get(owner) ?? Promise.resolve();
     this.#orphans ??= this.#killOrphans();
@@ -142,6 +189,8 @@ class CniNetworks implements Networks {
     const loopback = await planAttachment(0, { name: "lo", info: {} }, LOOPBACK, this.#pluginSearchPath());
     await attach({ ...loopback, interface: "lo" }, target, async () => undefined);
     for (const attachment of record.attachments) {
+      const bridge = bridgeOf(attachment);
+      if (bridge !== null) await this.#ensureBridgeRules(bridge);
       await this.#attach(attachment, target, () => writeRecord(dir, record));
     }
     const joined = await this.#describe(owner, hostname, networks, record);

@@ -65,7 +65,7 @@ export async function findPlugin(type: string, dirs: readonly string[]): Promise
 function installHint(type: string): string {
   return type === "mesos-cni-port-mapper"
     ? 'it ships with Mesos, in libexec/mesos; the standard plugin "portmap" also maps ports'
-    : "the standard plugins are in the Debian package containernetworking-plugins";
+    : "the standard plugins are in the package containernetworking-plugins";
 }
 
 function isExecutable(path: string): Promise<boolean> {

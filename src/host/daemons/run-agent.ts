@@ -10,6 +10,7 @@ import { networkProbes } from "../../agents/checks/network-probes.ts";
 import { type DetectedMachine, detectMachine } from "../../agents/detect-machine.ts";
 import { createFetcher } from "../../agents/fetcher/fetcher.ts";
 import { type AgentHttp, startAgentHttp } from "../../agents/http/server.ts";
+import { monitorFirewall } from "../../agents/networks/firewall-monitor.ts";
 import { HostResolver } from "../../agents/networks/host-resolver.ts";
 import { createNetworks, type NetworkSettings } from "../../agents/networks/networks.ts";
 import type { DnsServers } from "../../agents/ports.ts";
@@ -245,6 +246,14 @@ function buildAgent(
   }: AgentParts,
 ): Agent {
   const resources = agentResources(machine, config.resources);
+  const networks = createNetworks({
+    dir: join(workDirectory, "networks"),
+    settings: config.networks,
+    nameServers,
+    hostResolver,
+    logger: config.logger,
+  });
+  void monitorFirewall(networks, config.logger);
   return createAgent({
     clock: nodeClock,
     steadyMs,
@@ -257,13 +266,7 @@ function buildAgent(
       cacheDir: config.fetcherCache?.dir ?? join(workDirectory, "fetched"),
       ...(config.fetcherCache === undefined ? {} : { cacheBytesMax: config.fetcherCache.bytesMax }),
     }),
-    networks: createNetworks({
-      dir: join(workDirectory, "networks"),
-      settings: config.networks,
-      nameServers,
-      hostResolver,
-      logger: config.logger,
-    }),
+    networks,
     probes: networkProbes,
     logger: config.logger,
     masters: config.masters,

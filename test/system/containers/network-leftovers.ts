@@ -3,6 +3,8 @@ import { readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { run } from "../../netns/commands.ts";
 
+/** `npm run test:containerd2` sets the variable. */
+export const PLUGINS = process.env.TEPUI_TEST_CNI_PLUGINS ?? "/usr/lib/cni";
 const LEASES = "/var/lib/cni/networks";
 
 /**
@@ -21,7 +23,7 @@ export async function networkLeftovers(
   const lines = async (...args: readonly string[]) => (await run(enter, [...rest, ...args])).split("\n");
   const links = (await lines("ip", "-o", "link")).filter((line) => line.includes("veth"));
   const rules = (await lines("iptables-save")).filter(
-    (line) => line.includes(prefix) || line.includes("id:"),
+    (line) => !line.startsWith("-A TEPUI-") && (line.includes(prefix) || line.includes("id:")),
   );
   const leases = (await readdir(LEASES, { recursive: true }).catch(() => [])).filter((path) =>
     path.includes(`/${prefix}`),

@@ -10,12 +10,11 @@ import { run, tryRun } from "../../netns/commands.ts";
 import { createNetwork, type LabNetwork } from "../../netns/network.ts";
 import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { type RunningCommand, startTepui } from "../../support/tepui.ts";
-import { networkLeftovers, removeLeases } from "./network-leftovers.ts";
+import { networkLeftovers, PLUGINS, removeLeases } from "./network-leftovers.ts";
 
 /** Derived from the pid, because another test run may share this machine. */
 const PREFIX = `10.210.${process.pid % 250}.`;
 const SUBNET = `${PREFIX}0/24`;
-const PLUGINS = "/usr/lib/cni";
 const SERVE = "busybox nc -ll -p 80 -e /bin/echo hello";
 
 /** A CNI plugin that logs its input, passes the previous result through, and deletes the network's config file. */
@@ -79,7 +78,7 @@ async function readPort(from: string, address: string, port: number): Promise<st
 
 const remains = () => networkLeftovers(lab.inside("machine"), PREFIX, cluster.dataDirectory);
 
-test("published ports and DNS work across an agent restart, and are cleaned up afterward", async () => {
+test("published ports and DNS work across an agent restart and a firewall reload, and are cleaned up afterward", async () => {
   const image = assertDefined(runtime.image ?? undefined, "an image");
   const server = tepuiRun("--image", image, "-p", "31080:80", "--", `echo at=$MESOS_CONTAINER_IP; ${SERVE}`);
   const readPublishedPort = () => readPort("other", lab.address("machine"), 31_080);
@@ -90,12 +89,15 @@ test("published ports and DNS work across an agent restart, and are cleaned up a
 
   const agent = assertDefined(cluster.agents[0], "an agent");
   await agent.stop("SIGKILL");
+  // The restarted agent restores the rules that a firewall reload removed.
+  const [enter = "", ...rest] = lab.inside("machine");
+  await run(enter, [...rest, "nft", "flush", "ruleset"]);
   agent.start();
   const script = `busybox nc ${address} 80; busybox nslookup -type=a leader.mesos`;
   const client = await tepuiRun("--network", "bridge", "--", script).ended;
   // The master listens on the machine's loopback address, which DNS maps to the container's gateway.
   expect(client.stdout).toMatch(/hello[\s\S]*Name:\s+leader\.mesos\s+Address: 10\.210\.\d+\.1\n/);
-  expect(await readPublishedPort()).toBe("hello\n");
+  expect(await eventually("the restored port", readPublishedPort)).toBe("hello\n");
   expect(await remains()).not.toEqual([]);
   server.child.kill("SIGINT");
   await server.ended;

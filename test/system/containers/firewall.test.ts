@@ -1,0 +1,158 @@
+// Tests the default bridge on hosts whose firewall drops packets by default. Each machine is a network namespace, so
+// the host is not affected.
+import { type ChildProcess, spawn } from "node:child_process";
+import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import type { NetworkRecord } from "../../../src/agents/networks/records.ts";
+import { run } from "../../netns/commands.ts";
+import { createNetwork, type LabNetwork } from "../../netns/network.ts";
+import { eventually } from "../../support/cluster.ts";
+import { CHECKOUT, unpackVersion } from "../../support/old-version.ts";
+import { networkLeftovers, PLUGINS, removeLeases } from "./network-leftovers.ts";
+
+/** Derived from the pid, because another test run may share this machine. */
+const PREFIX = `10.212.${process.pid % 250}.`;
+const GATEWAY = `${PREFIX}1`;
+const PUBLISHED_PORT = 31_000;
+const SCRIPT = join(import.meta.dirname, "join-network.ts");
+/** The last release that relied on the CNI firewall plugin alone. */
+const OLD_RELEASE = "dc2333f2";
+const OLD_SCRIPT = "test/e2e/networks/join.ts";
+
+/** Docker's and ufw's policies, with the final REJECT rule of RHEL's iptables service. */
+const HOST_RULES = `*filter
+:INPUT DROP [0:0]
+:FORWARD DROP [0:0]
+:OUTPUT ACCEPT [0:0]
+:DOCKER-USER - [0:0]
+-A INPUT -m conntrack --ctstate RELATED,ESTABLISHED -j ACCEPT
+-A FORWARD -j DOCKER-USER
+-A FORWARD -i docker0 -j ACCEPT
+-A FORWARD -j REJECT --reject-with icmp-host-prohibited
+-A DOCKER-USER -j RETURN
+COMMIT
+*nat
+COMMIT
+`;
+
+type Place = readonly string[];
+
+let dir: string;
+let lab: LabNetwork;
+let machine: Place;
+let other: Place;
+const servers: ChildProcess[] = [];
+
+beforeEach(async () => {
+  dir = await mkdtemp(join(tmpdir(), "tepui-firewall-"));
+  lab = await createNetwork(`tepui-fw-${process.pid}`, ["machine", "other"]);
+  machine = [...lab.inside("machine"), "env", `PATH=${dir}/bin:${process.env.PATH}`];
+  other = lab.inside("other");
+});
+
+afterEach(async () => {
+  for (const server of servers.splice(0)) server.kill("SIGKILL");
+  await agent(SCRIPT, "leave");
+  await lab.destroy();
+  await removeLeases(PREFIX);
+  await rm(dir, { recursive: true, force: true });
+});
+
+function runIn([program = "", ...prefix]: Place, args: readonly string[], input?: string): Promise<string> {
+  return run(program, [...prefix, ...args], input);
+}
+
+function agent(script: string, ...args: readonly string[]): Promise<string> {
+  return runIn(machine, [process.execPath, script, dir, PLUGINS, `${PREFIX}0/24`, ...args]);
+}
+
+async function useBackend(backend: string): Promise<void> {
+  await mkdir(join(dir, "bin"));
+  for (const name of ["iptables", "iptables-restore", "iptables-save", "ip6tables"])
+    await symlink(`/usr/sbin/xtables-${backend}-multi`, join(dir, "bin", name));
+}
+
+async function reaches(from: Place, address: string, port: number): Promise<boolean> {
+  const response = await runIn(from, ["busybox", "nc", "-w", "2", address, String(port)]).catch(() => "");
+  return response === "hello\n";
+}
+
+async function serve(place: Place, port: number): Promise<void> {
+  const [program = "", ...prefix] = place;
+  const args = [...prefix, "busybox", "nc", "-ll", "-p", String(port), "-e", "/bin/echo", "hello"];
+  servers.push(spawn(program, args, { stdio: "ignore" }));
+  await eventually("the server to listen", async () =>
+    (await runIn(place, ["ss", "-ltnH"])).includes(`:${port} `),
+  );
+}
+
+/** Sets up a container's network, with a server on port 80 that is published on `hostPort`. */
+async function startContainer(id: string, hostPort: number, script = SCRIPT) {
+  await agent(script, "join", id, String(hostPort));
+  const { joined } = JSON.parse(
+    await readFile(join(dir, "networks", id, "network.json"), "utf8"),
+  ) as NetworkRecord;
+  const place = ["nsenter", `--net=${joined?.namespace}`];
+  await serve(place, 80);
+  return { place, address: joined?.networks[0]?.ip_addresses?.[0]?.ip_address ?? "" };
+}
+
+const loadHostRules = () => runIn(machine, ["iptables-restore"], HOST_RULES);
+const reachesPublishedPort = (from: Place) => reaches(from, lab.address("machine"), PUBLISHED_PORT);
+const rules = async () => (await runIn(machine, ["iptables", "-S"])).split("\n");
+
+test.each(["nft", "legacy"])(
+  "only published ports are open under a DROP policy (iptables-%s)",
+  async (backend) => {
+    await useBackend(backend);
+    await loadHostRules();
+    const hostRules = await rules();
+    const web = await startContainer("web", PUBLISHED_PORT);
+    const client = await startContainer("client", PUBLISHED_PORT + 1);
+    await Promise.all([serve(other, 80), serve(machine, 53), serve(machine, 22)]);
+    const connections = async () => ({
+      published: await reachesPublishedPort(other),
+      // `other` has no route to the containers, so this needs masquerading.
+      outgoing: await reaches(client.place, lab.address("other"), 80),
+      betweenContainers: await reaches(client.place, web.address, 80),
+      dns: await reaches(client.place, GATEWAY, 53),
+    });
+    const allWork = { published: true, outgoing: true, betweenContainers: true, dns: true };
+    expect(await connections()).toEqual(allWork);
+    expect(await reachesPublishedPort(web.place)).toBe(true);
+    expect((await rules()).filter((rule) => !/TEPUI-|CNI-/.test(rule))).toEqual(hostRules);
+
+    // A reload removes every rule that the host's firewall does not know.
+    await loadHostRules();
+    await agent(SCRIPT, "repair");
+    expect(await connections()).toEqual(allWork);
+    const repaired = await rules();
+    await agent(SCRIPT, "repair");
+    expect(await rules()).toEqual(repaired);
+
+    await runIn(other, ["ip", "route", "add", `${PREFIX}0/24`, "via", lab.address("machine")]);
+    expect(await Promise.all([reaches(other, web.address, 80), reaches(web.place, GATEWAY, 22)])).toEqual([
+      false,
+      false,
+    ]);
+    await runIn(machine, ["iptables", "-A", "CNI-ADMIN", "-s", lab.address("other"), "-j", "REJECT"]);
+    expect(await reachesPublishedPort(other)).toBe(false);
+  },
+);
+
+test("a container of an earlier release becomes reachable, and is cleaned up", async () => {
+  const sources = await unpackVersion(OLD_RELEASE, join(dir, "old"));
+  const script = join(sources, OLD_SCRIPT);
+  await mkdir(dirname(script), { recursive: true });
+  await writeFile(script, await run("git", ["-C", CHECKOUT, "show", `${OLD_RELEASE}:${OLD_SCRIPT}`]));
+  await loadHostRules();
+  await startContainer("old", PUBLISHED_PORT, script);
+  expect(await reachesPublishedPort(other)).toBe(false);
+  await agent(SCRIPT, "repair");
+  expect(await reachesPublishedPort(other)).toBe(true);
+  for (const server of servers.splice(0)) server.kill("SIGKILL");
+  await agent(SCRIPT, "leave");
+  expect(await networkLeftovers(machine, PREFIX, dir)).toEqual([]);
+});
