@@ -1,16 +1,21 @@
 // Runs Debian's tinyproxy with basic authentication and its own /etc/hosts, so that only the proxy resolves the names.
-import { spawn } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFile, writeFile } from "node:fs/promises";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
-import { eventually } from "./cluster.ts";
+import { eventually, TEPUI_COMMAND } from "./cluster.ts";
 import { ensurePrograms } from "./programs.ts";
 
 export const PROXY_PASSWORD = "pr0xy-pass";
 
-/** Values of TEPUI_NODE: the Node on the PATH, which may be as old as 20, and the one that runs the tests. */
-export const NODES = ["node", process.execPath];
+/** Commands that run the bundle on the Node that runs npm, which may be as old as 20, and on the one that runs the tests. */
+export const NODES = [...new Set([process.env.npm_node_execpath ?? process.execPath, process.execPath])].map(
+  (node) => ({
+    version: execFileSync(node, ["--version"], { encoding: "utf8" }).trim(),
+    command: TEPUI_COMMAND.map((word) => (word.startsWith("TEPUI_NODE=") ? `TEPUI_NODE=${node}` : word)),
+  }),
+);
 
 export interface TestProxy {
   /** Includes the credentials. */

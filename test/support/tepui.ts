@@ -23,10 +23,12 @@ export interface TepuiOptions {
   readonly cwd?: string;
   /** Command prefix, for example to enter a network namespace. */
   readonly inside?: readonly string[];
+  /** The program and arguments that run `tepui`. */
+  readonly command?: readonly string[];
 }
 
 export function startTepui(args: readonly string[], options: TepuiOptions = {}): RunningCommand {
-  const [program = "", ...prefixArgs] = [...(options.inside ?? []), ...TEPUI_COMMAND];
+  const [program = "", ...prefixArgs] = [...(options.inside ?? []), ...(options.command ?? TEPUI_COMMAND)];
   const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith("TEPUI_"));
   const child = spawn(program, [...prefixArgs, ...args], {
     env: { ...Object.fromEntries(inherited), ...options.env },

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { buildBusyboxArchive } from "../../../src/host/containers/busybox-image.ts";
 import { chooseRuntime, type PreparedRuntime } from "../../../src/host/containers/prepare-runtime.ts";
 import { createCa, issueCertificate } from "../../../src/host/tls/ca.ts";
-import { startTestCluster } from "../../support/cluster.ts";
+import { startTestCluster, TEPUI_COMMAND } from "../../support/cluster.ts";
 import { ensurePrograms } from "../../support/programs.ts";
 import { envPrefix, NODES, PROXY_PASSWORD, startProxy, type TestProxy } from "../../support/proxy.ts";
 import { LOGIN, startRegistry, type TestRegistry } from "../../support/registry.ts";
@@ -93,7 +93,7 @@ afterAll(async () => {
 });
 
 /** Returns a function for `tepui run`. The cluster does not listen on loopback, which is never proxied. */
-async function startCluster(variables: Readonly<Record<string, string>>) {
+async function startCluster(variables: Readonly<Record<string, string>>, command = TEPUI_COMMAND) {
   const inside = [...enter(INSIDE), ...envPrefix({ SSL_CERT_DIR: join(dir, "ssl"), ...variables })];
   const paths = [
     "--registry-hosts",
@@ -102,50 +102,62 @@ async function startCluster(variables: Readonly<Record<string, string>>) {
     join(dir, "config.json"),
   ];
   const flags = { masterFlags: ["--insecure-raft"], agentFlags: [...runtime.agentFlags, ...paths] };
-  const cluster = await startTestCluster({ masters: 1, agents: 1, host: CLUSTER_IP, inside, ...flags });
+  const cluster = await startTestCluster({
+    masters: 1,
+    agents: 1,
+    host: CLUSTER_IP,
+    inside,
+    command,
+    ...flags,
+  });
   onTestFinished(() => cluster.destroy());
   return (...args: string[]) => tepui(["run", "--master", cluster.apis.join(","), ...args], { inside });
 }
 
-test.each(NODES)("pulls and fetches use the proxy, and cluster traffic does not, on %s", async (node) => {
-  const tag = randomUUID();
-  await origin.push(join(dir, "image.tar"), "app", tag, [`TAG=${tag}`]);
-  const run = await startCluster({
-    TEPUI_NODE: node,
-    HTTPS_PROXY: proxy.url,
-    http_proxy: proxy.url.replace("http://", ""),
-  });
-  const credentials = `${LOGIN.user}:${LOGIN.password}`;
-  const fetches = [
-    `https://${credentials}@${CORPORATE}/v2/_catalog`,
-    `http://${credentials}@${PLAIN}/v2/app/tags/list`,
-  ];
-  const [pulled, mutual, wrongName] = await Promise.all([
-    run(
-      "--image",
-      `${CORPORATE}/app:${tag}`,
-      ...fetches.flatMap((url) => ["--uri", url]),
-      "--",
-      "cd $MESOS_SANDBOX; cat _catalog list; env",
-    ),
-    run("--image", `${MUTUAL}/app:${tag}`, "--", "echo $TAG"),
-    run("--image", `other.test/app:${tag}`, "--", "true"),
-  ]);
-  expect(pulled.stdout, pulled.stderr).toMatch(/"repositories":\["app"\].*"tags":/s);
-  expect(pulled.stdout).not.toContain(PROXY_PASSWORD);
-  expect(mutual.stdout, mutual.stderr).toBe(`${tag}\n`);
-  expect(wrongName.stderr).toMatch(
-    /cannot connect to other\.test through the proxy .*does not match certificate/,
-  );
-  expect(new Set(await proxy.requests())).toEqual(
-    new Set([
-      `CONNECT ${CORPORATE}:443`,
-      `CONNECT ${MUTUAL}`,
-      "CONNECT other.test:443",
-      `GET http://${PLAIN}/v2/app/tags/list`,
-    ]),
-  );
-});
+test.each(NODES)(
+  "pulls and fetches use the proxy, and cluster traffic does not, on $version",
+  async ({ command }) => {
+    const tag = randomUUID();
+    await origin.push(join(dir, "image.tar"), "app", tag, [`TAG=${tag}`]);
+    const run = await startCluster(
+      {
+        HTTPS_PROXY: proxy.url,
+        http_proxy: proxy.url.replace("http://", ""),
+      },
+      command,
+    );
+    const credentials = `${LOGIN.user}:${LOGIN.password}`;
+    const fetches = [
+      `https://${credentials}@${CORPORATE}/v2/_catalog`,
+      `http://${credentials}@${PLAIN}/v2/app/tags/list`,
+    ];
+    const [pulled, mutual, wrongName] = await Promise.all([
+      run(
+        "--image",
+        `${CORPORATE}/app:${tag}`,
+        ...fetches.flatMap((url) => ["--uri", url]),
+        "--",
+        "cd $MESOS_SANDBOX; cat _catalog list; env",
+      ),
+      run("--image", `${MUTUAL}/app:${tag}`, "--", "echo $TAG"),
+      run("--image", `other.test/app:${tag}`, "--", "true"),
+    ]);
+    expect(pulled.stdout, pulled.stderr).toMatch(/"repositories":\["app"\].*"tags":/s);
+    expect(pulled.stdout).not.toContain(PROXY_PASSWORD);
+    expect(mutual.stdout, mutual.stderr).toBe(`${tag}\n`);
+    expect(wrongName.stderr).toMatch(
+      /cannot connect to other\.test through the proxy .*does not match certificate/,
+    );
+    expect(new Set(await proxy.requests())).toEqual(
+      new Set([
+        `CONNECT ${CORPORATE}:443`,
+        `CONNECT ${MUTUAL}`,
+        "CONNECT other.test:443",
+        `GET http://${PLAIN}/v2/app/tags/list`,
+      ]),
+    );
+  },
+);
 
 test("errors name the cause and omit the proxy's password", async () => {
   const run = await startCluster({

@@ -10,7 +10,7 @@ import { type ClientMetadata, Provider } from "oidc-provider";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 import { createCa, issueCertificate } from "../../../src/host/tls/ca.ts";
 import { createFetch } from "../../../src/http/outgoing/fetch.ts";
-import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
+import { eventually, startTestCluster, TEPUI_COMMAND, type TestCluster } from "../../support/cluster.ts";
 import { envPrefix, NODES, startProxy } from "../../support/proxy.ts";
 import { type CommandResult, startTepui, tepui } from "../../support/tepui.ts";
 
@@ -51,13 +51,9 @@ async function start(client: Partial<ClientMetadata> = {}, flags: readonly strin
   await startMaster(issuer, flags);
 }
 
-async function startMaster(
-  issuer: string,
-  flags: readonly string[],
-  inside: readonly string[] = [],
-): Promise<void> {
+async function startMaster(issuer: string, flags: readonly string[], command = TEPUI_COMMAND): Promise<void> {
   const oidc = ["--oidc-issuer", issuer, "--oidc-client-id", "tepui", "--oidc-roles", "groups:admins=admin"];
-  cluster = await startTestCluster({ masters: 1, agents: 0, masterFlags: [...oidc, ...flags], inside });
+  cluster = await startTestCluster({ masters: 1, agents: 0, masterFlags: [...oidc, ...flags], command });
   await eventually("a master", async () => (await fetch(`http://${cluster.apis[0]}/health`)).ok || undefined);
 }
 
@@ -129,10 +125,11 @@ async function signIn(
   name: string,
   flags: readonly string[] = [],
   variables: Readonly<Record<string, string>> = {},
+  command = TEPUI_COMMAND,
 ): Promise<CommandResult> {
   person = name;
   const env = { XDG_CONFIG_HOME: join(dir, name), DISPLAY: "", ...variables };
-  const login = startTepui(["login", "--sso", "--master", cluster.apis[0] ?? "", ...flags], { env });
+  const login = startTepui(["login", "--sso", "--master", cluster.apis[0] ?? "", ...flags], { env, command });
   const address = await eventually("the sign-in URL", async () =>
     login.child.exitCode === null ? /sign in at (\S+)\n/.exec(login.stderr())?.[1] : null,
   );
@@ -152,7 +149,7 @@ test("login sends the client secret and uses the redirect port from its own sett
   expect((await signIn("kim", flags)).stderr).toMatch(
     /login failed: .*invalid_client.*check --oidc-client-secret/,
   );
-  expect(await signIn("kim", flags, { TEPUI_OIDC_CLIENT_SECRET: `${SECRET}\n` })).toMatchObject(LOGGED_IN);
+  expect(await signIn("kim", flags, { TEPUI_OIDC_CLIENT_SECRET: SECRET })).toMatchObject(LOGGED_IN);
 });
 
 test("login needs no flags if the master has the client secret and the redirect port", async () => {
@@ -164,8 +161,8 @@ test("login needs no flags if the master has the client secret and the redirect 
 });
 
 test.each(NODES)(
-  "the master and login reach a provider with a private CA through a proxy, on %s",
-  async (node) => {
+  "the master and login reach a provider with a private CA through a proxy, on $version",
+  async ({ command }) => {
     const ca = await createCa("corporate", Date.now());
     await writeFile(join(dir, "ca.pem"), ca.cert);
     server = createTlsServer(
@@ -175,10 +172,10 @@ test.each(NODES)(
     server.on("request", providerAt(issuer));
     const proxy = await startProxy(dir, { hosts: "127.0.0.1 login.test" });
     onTestFinished(proxy.stop);
-    const env = { TEPUI_NODE: node, HTTPS_PROXY: proxy.url, SSL_CERT_FILE: join(dir, "ca.pem") };
-    await startMaster(issuer, [], envPrefix(env));
-    expect(await signIn("kim", [], env)).toMatchObject(LOGGED_IN);
-    const untrusted = await signIn("kim", [], { ...env, SSL_CERT_FILE: "" });
+    const env = { HTTPS_PROXY: proxy.url, SSL_CERT_FILE: join(dir, "ca.pem") };
+    await startMaster(issuer, [], [...envPrefix(env), ...command]);
+    expect(await signIn("kim", [], env, command)).toMatchObject(LOGGED_IN);
+    const untrusted = await signIn("kim", [], { ...env, SSL_CERT_FILE: "" }, command);
     expect(untrusted.stderr).toMatch(
       /cannot connect to login\.test:\d+ through the proxy .*add the certificate's CA/,
     );
