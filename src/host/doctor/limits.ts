@@ -1,8 +1,9 @@
 // The timeouts and thresholds of `tepui doctor`.
 
-/** For one HTTP request or one call to containerd. */
-export const REQUEST_TIMEOUT_MS = 4_000;
-export const PROGRAM_TIMEOUT_MS = 10_000;
+export const CONNECT_TIMEOUT_MS = 4_000;
+/** For a response on an open connection. Generous, so that a busy process is not reported as down. */
+export const REQUEST_TIMEOUT_MS = 15_000;
+export const PROGRAM_TIMEOUT_MS = 15_000;
 export const PROGRAM_OUTPUT_BYTES_MAX = 64 * 1024 * 1024;
 
 /** Clock skew from which schedules and the timestamps of different machines visibly disagree. */

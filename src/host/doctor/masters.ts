@@ -14,8 +14,13 @@ export async function checkMasters(daemons: readonly Daemon[]): Promise<readonly
   if (apis.size === 0) return [];
   const problems: Finding[] = [];
   const clocks: MachineClock[] = [];
-  const report = (target: string, address: string, error: string) =>
-    problems.push(unreachableFinding({ sources: ["this machine"], target, address, error }, "failure"));
+  const report = (target: string, address: string, error: string) => {
+    const failed = unreachableFinding({ sources: ["this machine"], target, address, error }, "failure");
+    problems.push({
+      ...failed,
+      fix: `${failed.fix} If that master was removed, update this machine's settings.`,
+    });
+  };
   const [raft, probes] = await Promise.all([
     new TcpProber().probe(daemons.flatMap(({ raftPeers }) => raftPeers)),
     Promise.all(

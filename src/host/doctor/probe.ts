@@ -6,7 +6,7 @@ import { parseAddressOrThrow } from "../net/tcp-network.ts";
 import { REISSUE, RENEW } from "./certificates.ts";
 import type { ClockOffset } from "./clock.ts";
 import { type Finding, finding, listNames, type Remedy, type Status } from "./finding.ts";
-import { REQUEST_TIMEOUT_MS } from "./limits.ts";
+import { CONNECT_TIMEOUT_MS, REQUEST_TIMEOUT_MS } from "./limits.ts";
 
 export type ApiProbe =
   | { readonly kind: "up"; readonly offset: ClockOffset | null; readonly certificate: X509Certificate | null }
@@ -28,9 +28,11 @@ const CONNECTION_ERRORS: Readonly<Record<string, string>> = {
 
 export function probeApi(address: string, trust: Trust | null): Promise<ApiProbe> {
   return new Promise((resolve) => {
-    const options = { agent: false, timeout: REQUEST_TIMEOUT_MS };
+    const options = { agent: false, timeout: CONNECT_TIMEOUT_MS };
     const sentMs = Date.now();
     const request = requestCluster(`http://${address}/health`, options, undefined, trust);
+    // Takes effect when the connection is open.
+    request.setTimeout(REQUEST_TIMEOUT_MS);
     request.once("response", ({ headers, socket }) => {
       // The Date header is rounded down to a second.
       const dateMs = Date.parse(headers.date ?? "");

@@ -1,5 +1,6 @@
 // Checks what an agent needs to run containers: containerd, runc and the CNI plugins.
-import { access, constants } from "node:fs/promises";
+import { once } from "node:events";
+import { createConnection } from "node:net";
 import { defaultBridge } from "../../agents/networks/default-bridge.ts";
 import { findPlugin } from "../../agents/networks/programs.ts";
 import { connect } from "../../agents/runtimes/containerd/client/connection.ts";
@@ -39,8 +40,11 @@ async function checkDaemon(address: string, severity: Status): Promise<Finding> 
       fix: "Start containerd, or correct the agent's containerd-address.",
       commands: ["sudo systemctl enable containerd", "sudo systemctl restart containerd"],
     });
+  // The gRPC client would retry a refused connection until its timeout.
+  const socket = createConnection({ path: address });
   try {
-    await access(address, constants.W_OK);
+    await once(socket, "connect");
+    socket.destroy();
   } catch (error) {
     if (hasCode(error, "EACCES")) return needsRoot("containerd", `connecting to ${address}`);
     return down(hasCode(error, "ENOENT") ? "the socket does not exist" : errorMessage(error));

@@ -18,6 +18,13 @@ let viewer: Environment;
 beforeAll(async () => {
   cluster = await startSetupCluster();
   viewer = await cluster.user("kim", "viewer");
+  // An agent verifies credentials with the leader, so the tests must not cut an agent off from it.
+  const asAdmin = (script: string) => cluster.workstation.run(script, { env: cluster.admin });
+  await asAdmin("tepui members transfer m1");
+  await eventually("the agents to reconnect", async () => {
+    const agents: readonly { active: boolean }[] = JSON.parse(await asAdmin("tepui agents list --json"));
+    return agents.every(({ active }) => active);
+  });
   await eventually("the services to listen", () => host(1).run("ss -ltn | grep :8080"));
 });
 

@@ -33,6 +33,7 @@ async function listen(address: string) {
 }
 
 test("a machine without settings passes, with a stub resolver on port 53", async () => {
+  await machine.write("/etc/tepui.tar", "not a directory");
   const stub = await listen("127.0.0.53:53");
   const { findings, problems, skipped } = await doctor(machine);
   await stub.stop();

@@ -95,8 +95,10 @@ async function fetchStatuses({ members }: MasterStatus): Promise<readonly Master
       (each) => each !== null,
     );
   const statuses = await fetchAll();
-  if (statuses.some(({ ready }) => ready) && statuses.every(({ leader }) => leader !== null)) return statuses;
-  await sleep(ELECTION_WAIT_MS);
+  const isStable = statuses.some(({ ready }) => ready) && statuses.every(({ leader }) => leader !== null);
+  if (isStable && statuses.length === members.length) return statuses;
+  // One missed response or an election is not a fault.
+  if (!isStable) await sleep(ELECTION_WAIT_MS);
   return await fetchAll();
 }
 
@@ -165,9 +167,8 @@ async function read(
   credentials?: HttpHeaders,
 ): Promise<Result<string, string>> {
   try {
-    // The server may itself be waiting for its probes to time out.
     const options = {
-      timeoutMs: 2 * REQUEST_TIMEOUT_MS,
+      timeoutMs: REQUEST_TIMEOUT_MS,
       ...(credentials === undefined ? {} : { credentials }),
     };
     const { status, text } = await request(`http://${address}${path}`, options);

@@ -1,5 +1,5 @@
 // Finds the settings files of this machine's daemons, and reads them as the daemons do.
-import { existsSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { access, constants, readdir, stat } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { configuredResources } from "../../../host/config/agent-resources.ts";
@@ -35,7 +35,8 @@ export async function findSettingsFiles(path: string | undefined): Promise<reado
     path === undefined
       ? (await readdir("/etc")).filter((name) => name.startsWith("tepui")).map((name) => join("/etc", name))
       : [resolve(path)];
-  const found = dirs.map((dir) =>
+  const isDirectory = (dir: string) => statSync(dir, { throwIfNoEntry: false })?.isDirectory() === true;
+  const found = dirs.filter(isDirectory).map((dir) =>
     access(dir, constants.X_OK).then(
       () => KINDS.map((kind) => join(dir, `${kind}.json`)).filter((file) => existsSync(file)),
       () => [dir],

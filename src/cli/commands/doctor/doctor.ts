@@ -45,9 +45,11 @@ export function doctorCommand(): Command {
       command.setOptionValue("config", undefined);
     });
   withSettings(command, [mastersSetting, jsonSetting]);
-  for (const option of command.options.filter(({ long }) => long === "--config"))
+  for (const option of command.options.filter(({ long }) => long === "--config")) {
+    option.flags = "--config <path>";
     option.description =
       "settings file of a master, an agent or the services, or a directory of such files; by default /etc/tepui*";
+  }
   return command.action(run);
 }
 
