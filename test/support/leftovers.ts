@@ -45,7 +45,9 @@ export async function cgroupDirs(dir: string): Promise<readonly string[]> {
     .split("\n")
     .filter((line) => / - cgroup2? /.test(line))
     .map((line) => line.split(" ")[4] ?? "");
-  return mounts.map((mount) => join(mount, "tepui", key)).filter((path) => existsSync(path));
+  // On cgroup v2 with systemd, an agent that was started from a shell uses a scope.
+  const bases = mounts.flatMap((mount) => [mount, join(mount, "system.slice", `tepui-${key}.scope`)]);
+  return bases.map((base) => join(base, "tepui", key)).filter((path) => existsSync(path));
 }
 
 async function containerdLeftovers(address: string): Promise<readonly string[]> {

@@ -39,8 +39,7 @@ export function createCompositeRuntime(images: Runtime, plain: Runtime): Runtime
     updateGpus: async (spec, pid) => await images.updateGpus?.(spec, pid),
     attach: (spec, volumes) => attach(runtimeFor(spec), spec, volumes),
     async recover(id, inside) {
-      // containerd's runtime comes last. It clears the cgroup of a container that it does not know, and a process task
-      // has the same cgroup path.
+      // The process runtime comes first, because it needs no requests to rule out a container.
       for (const runtime of [plain, images]) {
         const found = await runtime.recover(id, inside);
         if (found === "gone") continue;

@@ -309,7 +309,10 @@ async function findGpus({ runtime, logger }: AgentConfig): Promise<readonly stri
   return gpus;
 }
 
-async function buildRuntime(config: AgentConfig, directory: string): Promise<Runtime> {
+export async function buildRuntime(
+  config: Pick<AgentConfig, "runtime" | "logger" | "switchUser">,
+  directory: string,
+): Promise<Runtime> {
   const { runtime, logger, switchUser } = config;
   const processDirectory = join(directory, "process");
   // Earlier releases named the process tasks' parent after this directory, so on cgroup v1 it keeps its path.

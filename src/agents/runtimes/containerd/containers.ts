@@ -2,7 +2,7 @@
 import { access, appendFile } from "node:fs/promises";
 import { join } from "node:path";
 import { status } from "@grpc/grpc-js";
-import type { ContainerId } from "../../../kernel/ids.ts";
+import { asId, type ContainerId } from "../../../kernel/ids.ts";
 import type { Clock } from "../../../kernel/ports.ts";
 import { type ContainerSpec, RuntimeFailure, type TerminalSize, type WithoutSlot } from "../../runtime.ts";
 import { cgroupPids, outOfMemoryKills, removeCgroups } from "../cgroups/cgroups.ts";
@@ -159,10 +159,15 @@ export async function signalContainer(
   id: string,
   signal: "SIGTERM" | "SIGKILL",
 ): Promise<void> {
-  const members = await cgroupPids(cgroupDirsOf(session, id));
+  const members = await cgroupPids(await ownCgroups(session, id));
   if (members.length > 0) return sendSignal(members, signal);
   const request = { containerId: id, signal: SIGNAL_NUMBERS[signal], all: true };
   await ignoreNotFound(session.connection.call(killTask, request));
+}
+
+/** Empty for an ID that this runtime did not launch: a cgroup with that name belongs to a process task or a pod. */
+async function ownCgroups(session: Session, id: string): Promise<readonly string[]> {
+  return (await session.records.read(asId<ContainerId>(id))) === undefined ? [] : cgroupDirsOf(session, id);
 }
 
 /** Whether the container had an OOM kill. Must be called before its task is deleted. */
@@ -184,7 +189,7 @@ export async function removeContainer(session: Session, id: ContainerId, clock: 
   await removeMounts(session, id);
   await removePodIpc(session, id);
   await removeTerminalFiles(terminalDir(session, id));
-  await removeCgroups(cgroupDirsOf(session, id)).catch(() => undefined);
+  await removeCgroups(await ownCgroups(session, id)).catch(() => undefined);
   session.podByContainer.delete(id);
 }
 
