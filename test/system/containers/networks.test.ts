@@ -140,6 +140,19 @@ test("a named network's plugins get Mesos' arguments, and the same config on DEL
   await eventually("the address to be released", async () => (await leases()).length === 0);
 });
 
+test("finds the plugins in /usr/libexec/cni, where RHEL installs them", async () => {
+  const dir = join(directory, "rhel");
+  const agent = `${process.execPath} ${import.meta.dirname}/join-network.ts ${dir} ${dir} ${SUBNET}`;
+  const script = [
+    "mount -t tmpfs none /usr/libexec && mkdir /usr/libexec/cni",
+    `mount --bind ${PLUGINS} /usr/libexec/cni`,
+    "for hidden in /usr/lib/cni /opt/cni; do [ ! -d $hidden ] || mount -t tmpfs none $hidden; done",
+    `${agent} join web && ${agent} leave`,
+  ].join(" && ");
+  const [enter = "", ...rest] = lab.inside("machine");
+  expect(await run(enter, [...rest, "unshare", "--mount", "sh", "-c", script])).toBe('["web"]');
+});
+
 test("the next agent cleans up after a kill during any plugin call", async () => {
   const dir = join(directory, "killed");
   const work = async (plugins: string, ...args: readonly string[]) => {
