@@ -38,6 +38,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
   "tasks survive an upgrade of the package": lifecycle.checkUpgrade,
   "the services run again after a reboot": lifecycle.checkReboot,
   "the agent stays stopped after SIGUSR1": lifecycle.checkLeave,
+  "without DelegateSubgroup, limits hold and the agent can restart": lifecycle.checkWithoutSubgroup,
   "purging the package keeps the data": lifecycle.checkRemoval,
 };
 

@@ -78,6 +78,19 @@ export async function checkLeave(guest: Guest): Promise<void> {
   assert.deepEqual((await request(guest, "GET", `${MASTER}/slaves`)).slaves, []);
 }
 
+/** RHEL 9 and Debian 12 have systemd 252, which ignores DelegateSubgroup=. Units of earlier releases lack it too. */
+export async function checkWithoutSubgroup(guest: Guest): Promise<string> {
+  const dropIns = "/etc/systemd/system/tepui-agent.service.d";
+  await guest.run(`
+    mkdir -p ${dropIns}; printf '[Service]\\nDelegateSubgroup=\\n' > ${dropIns}/old-systemd.conf
+    systemctl daemon-reload; systemctl start tepui-agent`);
+  const [pid = ""] = await servicesRunning(guest);
+  const cgroup = await cgroupOf(guest, pid);
+  assert.match(cgroup, /\.scope\//);
+  await checkTasksSurvive(guest, "systemctl restart tepui-agent", ["tepui-agent"]);
+  return cgroup;
+}
+
 export async function checkRemoval(guest: Guest): Promise<void> {
   await guest.run("dpkg --purge tepui; test ! -e /usr/bin/tepui");
   assert.equal((await guest.shell("pgrep --uid tepui-master,tepui-services")).stdout, "");
