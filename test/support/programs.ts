@@ -27,6 +27,7 @@ const PACKAGES = {
   openssl: "openssl",
   patchelf: "patchelf",
   prometheus: "prometheus",
+  python3: "python3-venv",
   "qemu-img": "qemu-utils",
   "qemu-system-x86_64": "qemu-system-x86",
   "redis-server": "redis-server",
