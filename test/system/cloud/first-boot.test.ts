@@ -43,7 +43,8 @@ let workstation: Machine;
 const production = (path: string) => join(workstation.home, "production", path);
 const read = (path: string) => workstation.read(production(path));
 const admin = (script: string) => workstation.run(`. production/admin/env; ${script}`);
-const curl = (path: string) => `curl -sSL --cacert $TEPUI_CA --cert $TEPUI_CERT --key $TEPUI_KEY https://10.0.0.1:${path}`;
+const curl = (path: string) =>
+  `curl -sSL --cacert $TEPUI_CA --cert $TEPUI_CERT --key $TEPUI_KEY https://10.0.0.1:${path}`;
 /** An agent names its cgroups after this path, and all machines share one cgroup tree. */
 const workDir = ({ hostname }: Machine) => `/var/lib/tepui/${site.name}-${hostname}`;
 
@@ -57,7 +58,10 @@ beforeAll(async () => {
     const metadata = { uuid: `id-${machine.hostname}`, availability_zone: machine === agent ? "az 2" : "1" };
     await machine.write("/run/drive/openstack/latest/meta_data.json", JSON.stringify(metadata));
     await machine.run(`mkdir -p /var/lib/tepui/agent; ln -s agent ${workDir(machine)}`);
-    await machine.write("/etc/default/tepui", `TEPUI_CONFIG_DRIVE=/run/drive\nTEPUI_WORK_DIR=${workDir(machine)}\n`);
+    await machine.write(
+      "/etc/default/tepui",
+      `TEPUI_CONFIG_DRIVE=/run/drive\nTEPUI_WORK_DIR=${workDir(machine)}\n`,
+    );
   }
   // The workstation has containerd's binary, but does not run it.
   await workstation.run("echo TEPUI_RUNTIME=process >> /etc/default/tepui");
@@ -71,14 +75,20 @@ afterAll(async () => {
 
 async function boot(machine: Machine, userData: string, env = {}): Promise<CommandResult> {
   const { write_files: files, runcmd } = parse(userData);
-  for (const { path, content, permissions } of files) await machine.write(path, content, Number.parseInt(permissions, 8));
+  for (const { path, content, permissions } of files)
+    await machine.write(path, content, Number.parseInt(permissions, 8));
   return await machine.shell(runcmd[0].join(" "), { env });
 }
 
 function activeAgents(count: number): Promise<readonly AgentView[]> {
   const list = async () => {
-    const active = JSON.parse(await admin(curl("5050/slaves"))).slaves.filter((each: AgentView) => each.active);
-    return active.length === count && active.sort((a: AgentView, b: AgentView) => a.hostname.localeCompare(b.hostname));
+    const active = JSON.parse(await admin(curl("5050/slaves"))).slaves.filter(
+      (each: AgentView) => each.active,
+    );
+    return (
+      active.length === count &&
+      active.sort((a: AgentView, b: AgentView) => a.hostname.localeCompare(b.hostname))
+    );
   };
   return eventually(`${count} agents`, list, TIMEOUT_MS);
 }
@@ -95,7 +105,9 @@ async function statusWith(invitation: string, request: string): Promise<string> 
   const credential = parseInvitation(invitation);
   if ("token" in credential) throw new Error("expected a certificate");
   await workstation.write("/run/invited.pem", credential.cert + credential.key);
-  return await admin(`TEPUI_CERT=/run/invited.pem TEPUI_KEY=/run/invited.pem; ${curl(request)} -o /dev/null -w '%{http_code}'`);
+  return await admin(
+    `TEPUI_CERT=/run/invited.pem TEPUI_KEY=/run/invited.pem; ${curl(request)} -o /dev/null -w '%{http_code}'`,
+  );
 }
 
 test("an agent that boots before the master joins with setup's invitation, in its zone", async () => {
@@ -109,7 +121,9 @@ test("an agent that boots before the master joins with setup's invitation, in it
       domain: { fault_domain: { region: { name: "production" }, zone: { name: zone } } },
     })),
   );
-  expect(await master.read("/run/systemctl.log")).toMatch(/enable --now tepui-master tepui-services\n.*enable tepui-agent/s);
+  expect(await master.read("/run/systemctl.log")).toMatch(
+    /enable --now tepui-master tepui-services\n.*enable tepui-agent/s,
+  );
   expect(JSON.parse(await agent.read("/etc/tepui/agent.json"))).toMatchObject({ runtime: "containerd" });
   expect(await agent.run("stat -c %a /etc/tepui/*")).toBe("600\n");
   expect(await agent.run("curl -sko /dev/null -w '%{http_code}' https://localhost:5051/state")).toBe("401");
@@ -144,12 +158,21 @@ test("tepui join accepts the output of tepui agents invite, and returns when the
 });
 
 test("a service spreads over zones, and survives an agent's restart with an expired invitation and a new zone", async () => {
-  const app = { id: "spread", cmd: "sleep 600", cpus: 0.01, mem: 32, instances: 6, constraints: [["@zone", "GROUP_BY", "2"]] };
+  const app = {
+    id: "spread",
+    cmd: "sleep 600",
+    cpus: 0.01,
+    mem: 32,
+    instances: 6,
+    constraints: [["@zone", "GROUP_BY", "2"]],
+  };
   const create = `${curl("8080/v2/apps")} -f -H content-type:application/json -d '${JSON.stringify(app)}'`;
   await eventually("the services to start", () => admin(create), TIMEOUT_MS);
   const running = async () => {
     const { tasks } = JSON.parse(await admin(curl("8080/v2/apps/spread/tasks")));
-    const all: { id: string; zone: string }[] = tasks.filter(({ state }: { state: string }) => state === "TASK_RUNNING");
+    const all: { id: string; zone: string }[] = tasks.filter(
+      ({ state }: { state: string }) => state === "TASK_RUNNING",
+    );
     return all.length === app.instances && all.map(({ id, zone }) => `${zone}/${id}`).sort();
   };
   const before = await eventually("all instances", running, TIMEOUT_MS);
@@ -162,10 +185,15 @@ test("a service spreads over zones, and survives an agent's restart with an expi
 });
 
 test("the user data of tepui agents invite installs a verified package, through the proxy", async () => {
-  await workstation.run(`mkdir tepui-1; echo 'touch /run/installed' > tepui-1/install.sh; tar -czf "it's.tgz" tepui-1`);
+  await workstation.run(
+    `mkdir tepui-1; echo 'touch /run/installed' > tepui-1/install.sh; tar -czf "it's.tgz" tepui-1`,
+  );
   const sha256 = (await workstation.run(`sha256sum < "it's.tgz"`)).slice(0, 64);
   const userData = (flags: string) => admin(`tepui agents invite --cloud-init ${flags}`);
-  const wrong = await boot(agent, await userData(`--package "$PWD/it's.tgz" --package-sha256 ${"0".repeat(64)}`));
+  const wrong = await boot(
+    agent,
+    await userData(`--package "$PWD/it's.tgz" --package-sha256 ${"0".repeat(64)}`),
+  );
   expect(wrong).toMatchObject({ code: 1, stderr: expect.stringContaining("checksum is not") });
   await expect(agent.read("/run/installed")).rejects.toThrow("ENOENT");
 
@@ -174,9 +202,21 @@ test("the user data of tepui agents invite installs a verified package, through 
     const server = require("net").connect(8443, "127.0.0.1", () => client.write("HTTP/1.1 200 OK\\r\\n\\r\\n"));
     client.on("error", () => {}).pipe(server).on("error", () => {}).pipe(client);
   }).listen(3128, () => console.log("ready"))`;
-  await workstation.run(`cp "it's.tgz" tepui.tgz; openssl req -x509 -newkey ed25519 -nodes -subj /CN=files.test -keyout web.key -out web.pem`);
+  await workstation.run(
+    `cp "it's.tgz" tepui.tgz; openssl req -x509 -newkey ed25519 -nodes -subj /CN=files.test -keyout web.key -out web.pem`,
+  );
   const daemons = [
-    workstation.start("files", ["openssl", "s_server", "-WWW", "-accept", "8443", "-cert", "web.pem", "-key", "web.key"]),
+    workstation.start("files", [
+      "openssl",
+      "s_server",
+      "-WWW",
+      "-accept",
+      "8443",
+      "-cert",
+      "web.pem",
+      "-key",
+      "web.key",
+    ]),
     workstation.start("proxy", [process.execPath, "-e", proxy]),
   ];
   await eventually("the servers", () => daemons.every((each) => /ACCEPT|ready/.test(each.log())), TIMEOUT_MS);
@@ -190,14 +230,20 @@ test("the user data of tepui agents invite installs a verified package, through 
 test("user data says so if the image does not have Tepui", async () => {
   await agent.run("mkdir /run/bin; ln -s /bin/sh /bin/bash /run/bin");
   const result = await boot(agent, await read("cloud-init/agent.yaml"), { PATH: "/run/bin" });
-  expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining("this image does not have Tepui") });
+  expect(result).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining("this image does not have Tepui"),
+  });
 });
 
 test("a master's volume is formatted only if it is empty", async () => {
   await workstation.run("tepui setup production --masters 10.0.0.2");
   const [{ content: script }] = parse(await read("cloud-init/master-m2.yaml")).write_files.slice(-1);
   const id = "3f1c2a9e-7b54-4c1d-9a0e-5d8f6b2c7e41";
-  await agent.write("/run/boot", `systemctl() { :; }\n${script.replace("TEPUI_VOLUME_ID", id).replace("/dev/disk/by-id/", "/run/disks/")}`);
+  await agent.write(
+    "/run/boot",
+    `systemctl() { :; }\n${script.replace("TEPUI_VOLUME_ID", id).replace("/dev/disk/by-id/", "/run/disks/")}`,
+  );
   const data = "/var/lib/tepui/master";
   const result = await agent.shell(`set -e; truncate -s 64M volume; mkdir /run/disks
     disk=$(losetup --find --show volume); trap 'losetup --detach $disk' EXIT
@@ -206,5 +252,9 @@ test("a master's volume is formatted only if it is empty", async () => {
     sh /run/boot; cat ${data}/log; umount ${data}; grep -c ${data} /etc/fstab
     dd if=/dev/zero of=$disk bs=2048 count=1 conv=fsync status=none
     sh /run/boot`);
-  expect(result).toMatchObject({ code: 1, stdout: "kept\n1\n", stderr: expect.stringContaining("has data but no file system") });
+  expect(result).toMatchObject({
+    code: 1,
+    stdout: "kept\n1\n",
+    stderr: expect.stringContaining("has data but no file system"),
+  });
 });

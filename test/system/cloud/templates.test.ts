@@ -32,7 +32,8 @@ beforeAll(async () => {
 afterAll(() => rm(dir, { recursive: true, force: true }));
 
 test("cloud-init accepts the user data, and would reject a misspelled key", async () => {
-  for (const name of ["master-m1.yaml", "agent.yaml"]) expect(await validateUserData(file(name))).toContain("Valid");
+  for (const name of ["master-m1.yaml", "agent.yaml"])
+    expect(await validateUserData(file(name))).toContain("Valid");
   const broken = join(dir, "broken.yaml");
   await writeFile(broken, (await readFile(file("agent.yaml"), "utf8")).replace("permissions:", "mode:"));
   await expect(validateUserData(broken)).rejects.toThrow("'mode' was unexpected");
@@ -72,5 +73,7 @@ test("Heat accepts the template, and keeps servers whose user data changes", asy
 test("Heat would reject a misspelled property of the agents", async () => {
   const template = await readFile(file("heat.yaml"), "utf8");
   await writeFile(file("broken.yaml"), template.replace(/(resource_def:.*)config_drive/s, "$1configdrive"));
-  await expect(validateTemplate(file("broken.yaml"), PARAMETERS)).rejects.toThrow("Unknown Property configdrive");
+  await expect(validateTemplate(file("broken.yaml"), PARAMETERS)).rejects.toThrow(
+    "Unknown Property configdrive",
+  );
 });

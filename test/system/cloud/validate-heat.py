@@ -31,7 +31,7 @@ def describe(each):
         result["isReplacedByUserData"] = bool(replaces)
     if each.type() == "OS::Heat::ResourceGroup":
         members = each._parse_nested_stack("members", each.child_template(), {})
-        result["members"] = [describe(member) for member in members.values()]
+        result["members"] = [describe(members[name]) for name in sorted(members)]
     return result
 
 

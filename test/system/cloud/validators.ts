@@ -43,7 +43,10 @@ export async function validateUserData(file: string): Promise<string> {
 }
 
 /** @returns the resources by name @throws Error if the template is invalid */
-export async function validateTemplate(file: string, parameters: object): Promise<Record<string, HeatResource>> {
+export async function validateTemplate(
+  file: string,
+  parameters: object,
+): Promise<Record<string, HeatResource>> {
   const command = [PYTHON, join(import.meta.dirname, "validate-heat.py"), file, JSON.stringify(parameters)];
   return JSON.parse((await run("unshare", ["--net", ...command])).stdout);
 }

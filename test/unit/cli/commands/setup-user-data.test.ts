@@ -30,10 +30,18 @@ test("user data follows edited settings, added masters and renewed certificates"
   await setup("--renew", "--hours", "2");
   const { write_files: files } = parse(await read("cloud-init/master-m1.yaml"));
   for (const name of ["master.json", "tls.pem"])
-    expect(files).toContainEqual({ path: `/etc/tepui/${name}`, permissions: "0600", content: await read(`m1/${name}`) });
+    expect(files).toContainEqual({
+      path: `/etc/tepui/${name}`,
+      permissions: "0600",
+      content: await read(`m1/${name}`),
+    });
   const text = (await read("cloud-init/invitation")).trim();
   const agent = await read("cloud-init/agent.yaml");
-  expect([agent.includes(text), agent.includes("/opt/tepui.deb"), agent.includes("PRIVATE KEY")]).toEqual([true, true, false]);
+  expect([agent.includes(text), agent.includes("/opt/tepui.deb"), agent.includes("PRIVATE KEY")]).toEqual([
+    true,
+    true,
+    false,
+  ]);
   const invitation = parseInvitation(text);
   expect(invitation).toMatchObject({ masters: ["10.0.0.1:5050", "10.0.0.2:5050"], region: "c" });
   const { validFrom, validTo } = new X509Certificate("cert" in invitation ? invitation.cert : "");
@@ -56,7 +64,9 @@ test("a cluster that was set up without a region gets none, because its masters 
 
 test("rejects a package URL without a checksum, and user data that Nova would reject", async () => {
   const { setup } = await newDirectory();
-  await expect(setup("--masters", "10.0.0.1", "--package", "https://example.com/t.deb")).rejects.toThrow("--package-sha256");
+  await expect(setup("--masters", "10.0.0.1", "--package", "https://example.com/t.deb")).rejects.toThrow(
+    "--package-sha256",
+  );
   const masterFiles = { acls: "x".repeat(49_152) };
   expect(() => userData({ masters: [], install: {}, masterFiles })).toThrow("OpenStack accepts 65535");
 });
