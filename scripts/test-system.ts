@@ -19,6 +19,7 @@ const PROGRAMS = [
   "/usr/lib/cni/bridge",
   "bzip2",
   "xz",
+  "systemd-analyze",
   "prometheus",
   "/usr/bin/chromium",
   "/usr/lib/python3/dist-packages/marathon",

@@ -34,6 +34,7 @@ const PACKAGES = {
   runc: "runc",
   tinyproxy: "tinyproxy-bin",
   xorrisofs: "xorriso",
+  "systemd-analyze": "systemd",
   xz: "xz-utils",
   "/usr/bin/chromium": "chromium",
   "/usr/lib/cni/bridge": "containernetworking-plugins",

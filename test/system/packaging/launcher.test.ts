@@ -1,0 +1,38 @@
+// The steps that precede the CLI: `npm start`'s platform check, and the shell part of bin/tepui.mjs.
+import { spawnSync } from "node:child_process";
+import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, expect, test } from "vitest";
+
+const ROOT = join(import.meta.dirname, "../../..");
+const dir = mkdtempSync(join(tmpdir(), "tepui-launcher-"));
+
+afterAll(() => rmSync(dir, { recursive: true, force: true }));
+
+test.each([
+  ["darwin", "Linux VM"],
+  ["win32", "WSL2"],
+])("on %s, npm start says what it needs and does not run the launcher", (platform, advice) => {
+  const project = join(dir, platform);
+  for (const name of ["package.json", "scripts/require-linux.mjs"])
+    cpSync(join(ROOT, name), join(project, name));
+  // npm itself must still see Linux.
+  const preload = `if (process.argv[1].endsWith("require-linux.mjs")) Object.defineProperty(process, "platform", { value: "${platform}" });`;
+  writeFileSync(join(project, "platform.cjs"), preload);
+  const env = { ...process.env, NODE_OPTIONS: `--require ${project}/platform.cjs` };
+  const { status, stdout, stderr } = spawnSync("npm", ["start"], { cwd: project, env, encoding: "utf8" });
+  expect({ status, stderr }).toEqual({ status: 1, stderr: expect.stringContaining(advice) });
+  expect(stdout).not.toContain("tepui.mjs");
+});
+
+test.each(["master", "login"])("tepui %s keeps NODE_EXTRA_CA_CERTS on Node 20", (command) => {
+  const launcher = join(dir, "installed/bin/tepui.mjs");
+  cpSync(join(ROOT, "bin/tepui.mjs"), launcher);
+  const node = join(dir, "node");
+  writeFileSync(node, '#!/bin/sh\n[ "$1" = --version ] && echo v20.11.0 || echo "$NODE_EXTRA_CA_CERTS"\n', {
+    mode: 0o755,
+  });
+  const env = { PATH: process.env.PATH, TEPUI_NODE: node, NODE_EXTRA_CA_CERTS: "/corporate.pem" };
+  expect(spawnSync(launcher, [command], { env, encoding: "utf8" }).stdout).toBe("/corporate.pem\n");
+});
