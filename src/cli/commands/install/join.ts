@@ -6,7 +6,7 @@ import { text as readStream } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { Command } from "commander";
-import { DEFAULT_PATH, findProgram } from "../../../agents/runtimes/programs.ts";
+import { isContainerdInstalled } from "../../../host/containers/installed.ts";
 import { configuredResources, parseAttributes } from "../../../host/config/agent-resources.ts";
 import { parseLenientJson } from "../../../host/config/lenient-json.ts";
 import { formatInvitation, INVITATION_PATTERN, parseInvitation } from "../../../host/tls/invitation.ts";
@@ -142,7 +142,7 @@ async function settingsText(invitation: string, flags: AgentSettings): Promise<s
       throw new Error(`${SETTINGS_FILE} already exists: set "${changed[0]}" there instead`);
     return existing.replace(INVITATION_PATTERN, invitation);
   }
-  const hasContainerd = (await findProgram("containerd", DEFAULT_PATH, "/", undefined)) !== undefined;
+  const hasContainerd = await isContainerdInstalled();
   const agent = {
     listen: ip?.includes(":") === true ? "::" : "0.0.0.0",
     ...overrides,
