@@ -6,9 +6,9 @@ import { text as readStream } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { Command } from "commander";
-import { isContainerdInstalled } from "../../../host/containers/installed.ts";
 import { configuredResources, parseAttributes } from "../../../host/config/agent-resources.ts";
 import { parseLenientJson } from "../../../host/config/lenient-json.ts";
+import { isContainerdInstalled } from "../../../host/containers/installed.ts";
 import { formatInvitation, INVITATION_PATTERN, parseInvitation } from "../../../host/tls/invitation.ts";
 import {
   isAgentRegistered,
