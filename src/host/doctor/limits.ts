@@ -1,5 +1,6 @@
 // The timeouts and thresholds of `tepui doctor`.
 
+/** For a TCP connection to another machine. */
 export const CONNECT_TIMEOUT_MS = 4_000;
 /** For a response on an open connection. Generous, so that a busy process is not reported as down. */
 export const REQUEST_TIMEOUT_MS = 15_000;
