@@ -5,7 +5,10 @@ import { parseAddressOrThrow } from "../net/tcp-network.ts";
 export interface InstallOptions {
   /** The .deb or tarball: an https URL, or a path on the image. Absent if the image has Tepui. */
   readonly package?: { readonly source: string; readonly sha256: string | null };
-  readonly proxy?: string;
+  /** Null for none. */
+  readonly proxy?: string | null;
+  /** Hosts and domains that bypass the proxy, besides the masters. */
+  readonly proxyExceptions?: readonly string[];
 }
 
 export interface BootPlan {
@@ -69,10 +72,10 @@ volume=${VOLUME_PLACEHOLDER}
 case $volume in TEPUI_*) ;; *) mount_volume ;; esac`;
 
 export function bootScript({ masters, install, isMaster, agent }: BootPlan): string {
-  const { package: file, proxy } = install;
+  const { package: file, proxy = null, proxyExceptions = [] } = install;
   const lines = [
     HEADER,
-    ...(proxy === undefined ? [] : [proxyCommand(proxy, masters)]),
+    ...(proxy === null ? [] : [proxyCommand(proxy, masters, proxyExceptions)]),
     ...(file === undefined ? [] : [`package=${quote(file.source)}`, `sha256=${file.sha256 ?? ""}`, INSTALL]),
     REQUIRE_TEPUI,
     ...(isMaster ? [MOUNT_VOLUME, "systemctl enable --now tepui-master tepui-services"] : []),
@@ -81,9 +84,13 @@ export function bootScript({ masters, install, isMaster, agent }: BootPlan): str
   return `${lines.join("\n")}\n`;
 }
 
-function proxyCommand(proxy: string, masters: readonly string[]): string {
+function proxyCommand(proxy: string, masters: readonly string[], exceptions: readonly string[]): string {
   const direct = ["localhost", "127.0.0.1", ...masters.map((master) => parseAddressOrThrow(master).host)];
-  const variables = Object.entries({ HTTP_PROXY: proxy, HTTPS_PROXY: proxy, NO_PROXY: direct.join(",") });
+  const variables = Object.entries({
+    HTTP_PROXY: proxy,
+    HTTPS_PROXY: proxy,
+    NO_PROXY: [...direct, ...exceptions].join(","),
+  });
   const lines = variables.map(([name, value]) => quote(`${name}=${quote(value)}`));
   // The URL may contain a password.
   return `(umask 077; printf '\\n%s' ${lines.join(" ")} '' >>/etc/default/tepui)`;

@@ -4,6 +4,7 @@ import type { InstallOptions } from "../../../host/setup/boot-script.ts";
 import { type Setting, wholeNumber } from "../../flags/settings.ts";
 
 const HOURS_MAX = 24 * 30;
+const NO_PROXY = "none";
 
 export const hoursSetting: Setting = {
   flags: "--hours <number>",
@@ -27,9 +28,14 @@ export const installSettings: readonly Setting[] = [
   },
   {
     flags: "--proxy <url>",
-    description: "HTTP proxy through which the machines download packages and images",
+    description: "HTTP proxy through which the machines download packages and images, or none",
     variable: "TEPUI_MACHINE_PROXY",
     parse: parseProxy,
+  },
+  {
+    flags: "--proxy-exceptions <list>",
+    description: "comma-separated hosts, domains and subnets that bypass the proxy, as in NO_PROXY",
+    parse: parseExceptions,
   },
 ];
 
@@ -37,6 +43,7 @@ export interface InstallFlags {
   readonly package?: string;
   readonly packageSha256?: string;
   readonly proxy?: string;
+  readonly proxyExceptions?: readonly string[];
 }
 
 /** Omits what the flags leave unset. @throws Error if the package and its checksum do not go together */
@@ -44,18 +51,21 @@ export function toInstallOptions({
   package: source,
   packageSha256: sha256,
   proxy,
+  proxyExceptions,
 }: InstallFlags): InstallOptions {
   if (source === undefined && sha256 !== undefined) throw new Error("--package-sha256 requires --package");
   if (source?.startsWith("/") === false && sha256 === undefined)
     throw new Error("a --package URL requires --package-sha256: compute it with sha256sum");
   return {
     ...(source !== undefined && { package: { source, sha256: sha256 ?? null } }),
-    ...(proxy !== undefined && { proxy }),
+    ...(proxy !== undefined && { proxy: proxy === NO_PROXY ? null : proxy }),
+    ...(proxyExceptions !== undefined && { proxyExceptions }),
   };
 }
 
 function parsePackage(text: string): string {
   const source = text.trim();
+  if (/\.rpm$/i.test(source)) throw new InvalidArgumentError("Tepui has no RPM package: use the tarball.");
   if (source.startsWith("/")) return source;
   if (URL.canParse(source) && new URL(source).protocol === "https:") return new URL(source).href;
   throw new InvalidArgumentError("It must be an https URL, or an absolute path on the machines' image.");
@@ -70,8 +80,15 @@ function parseChecksum(text: string): string {
 
 function parseProxy(text: string): string {
   const url = text.trim();
+  if (url === "" || url.toLowerCase() === NO_PROXY) return NO_PROXY;
   if (/^https?:\/\/[^\s']+$/i.test(url) && URL.canParse(url)) return url;
   throw new InvalidArgumentError(
-    "It must be a URL such as http://proxy.example.com:3128, with quotes and spaces percent-encoded.",
+    "It must be a URL such as http://proxy.example.com:3128. In a password, percent-encode # / ? @, quotes and spaces.",
   );
+}
+
+function parseExceptions(text: string): readonly string[] {
+  const entries = text.split(/[\s,]+/).filter((entry) => entry !== "");
+  if (entries.every((entry) => /^[\w.*:/[\]-]+$/.test(entry))) return entries;
+  throw new InvalidArgumentError("It must be a list such as .corp,registry.example.com,10.0.0.0/8.");
 }

@@ -43,6 +43,7 @@ export function nextSteps(
       daemon === "master" ? `'systemd-sysusers ${remoteDir}/sysusers.conf && ${enable}'` : enable;
     return `  scp -r ${dir}/${name} root@${scpHost(address)}:${remoteDir} && ssh root@${address.host} ${remote}`;
   };
+  if (masters.length + agents.length === 0) return [`Updated ${dir}. No machine was added.`];
   if (isLocalCluster(plan)) return localSteps(dir, masters, agents);
   const join = masters.map(
     (machine) =>

@@ -121,6 +121,10 @@ async function setup(name: string, flags: SetupFlags): Promise<void> {
   rejectDuplicates([...masters, ...agents]);
   const region = isNew ? newRegion(flags, cluster, masters) : existing.region;
   const plan: ClusterPlan = { cluster, masters, agents, region, initialMembers: isNew ? masters : null };
+  if (added.masters.length > 0 && masters.length % 2 === 0)
+    printNotice(
+      `${masters.length} masters tolerate no more failures than ${masters.length - 1}: use an odd number`,
+    );
   if (isNew) await writeAdminPassword(dir);
   const secrets = await loadOrCreateSecrets(join(dir, "authority"), cluster);
   const now = Date.now();
@@ -237,7 +241,10 @@ function rejectDuplicates(machines: readonly Machine[]): void {
   ] as const) {
     const all = machines.map(of);
     const duplicate = all.find((each, i) => all.indexOf(each) < i);
-    if (duplicate !== undefined) throw new Error(`two machines have the ${kind} ${duplicate}`);
+    if (duplicate !== undefined)
+      throw new Error(
+        `two machines have the ${kind} ${duplicate}; to add machines to an existing directory, list only the new ones`,
+      );
   }
 }
 

@@ -45,7 +45,7 @@ const definitionSettings: readonly Setting[] = [
     defaultText: "all",
     parse: wholeNumber(1, COUNT_MAX),
   },
-  { flags: "--image <image>", description: "container image" },
+  { flags: "--image <image>", description: "Docker image name, or the path of an OCI archive on the agent" },
   { flags: "--cpus <n>", description: "CPUs per task", default: 0.1, parse: positiveNumber },
   { flags: "--mem <mb>", description: "memory per task, in MB", default: 128, parse: positiveNumber },
   {

@@ -53,7 +53,7 @@ const settings: readonly Setting[] = [
     defaultText: "1, or the current count of an existing service",
     parse: wholeNumber(0, INSTANCES_MAX),
   },
-  { flags: "--image <image>", description: "Docker image name" },
+  { flags: "--image <image>", description: "Docker image name, or the path of an OCI archive on the agent" },
   { flags: "--cpus <n>", description: "CPUs per instance", default: 0.1, parse: positiveNumber },
   { flags: "--mem <mb>", description: "memory per instance in MB", default: 128, parse: positiveNumber },
   ...portSettings,

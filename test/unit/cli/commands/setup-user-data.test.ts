@@ -70,3 +70,12 @@ test("rejects a package URL without a checksum, and user data that Nova would re
   const masterFiles = { acls: "x".repeat(49_152) };
   expect(() => userData({ masters: [], install: {}, masterFiles })).toThrow("OpenStack accepts 65535");
 });
+
+test("a proxy is remembered with its exceptions until --proxy none removes it", async () => {
+  const { setup, read } = await newDirectory();
+  await setup("--masters", "10.0.0.1", "--proxy", "http://proxy.test:3128");
+  await setup("--proxy-exceptions", ".corp, 10.1.0.0/16");
+  expect(await read("cloud-init/agent.yaml")).toMatch(/proxy\.test:3128[\s\S]*,\.corp,10\.1\.0\.0\/16/);
+  await setup("--proxy", "none");
+  expect(await read("cloud-init/agent.yaml")).not.toContain("proxy.test");
+});
