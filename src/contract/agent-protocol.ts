@@ -4,6 +4,12 @@
 // unchanged.
 import type { EncodedMessage } from "../kernel/encoded-message.ts";
 import type {
+  AgentNetworkStatus,
+  NetworkChangesFrame,
+  NetworkConfigFrame,
+  NetworkStatusFrame,
+} from "./cluster-network.ts";
+import type {
   AgentInfo,
   DurationInfo,
   ExecutorInfo,
@@ -49,6 +55,7 @@ export type FromAgent =
       readonly executorId: string;
       readonly waitStatus: number;
     }
+  | NetworkStatusFrame
   | { readonly kind: "pong" }
   /** The agent is shutting down permanently (SIGUSR1) and has killed its tasks. */
   | { readonly kind: "unregister" };
@@ -91,6 +98,8 @@ export interface RegisterAgent {
   readonly takesGroups?: boolean;
   /** The agent supports `revoked` frames. Older agents close the connection on one. */
   readonly takesRevoked?: boolean;
+  /** Present if the agent supports `network-config` and `network-changes` frames, even if it cannot join. */
+  readonly clusterNetwork?: AgentNetworkStatus;
   /** Tasks without an acknowledged terminal update, each with the latest state that was sent or is queued. */
   readonly tasks: readonly {
     readonly frameworkId: string;
@@ -159,6 +168,8 @@ export type ToAgent =
   /** The framework was removed: kill its executors and tasks, and drop its updates. */
   | { readonly kind: "shutdown-framework"; readonly frameworkId: string }
   | AgentVolumes
+  | NetworkConfigFrame
+  | NetworkChangesFrame
   /** Ids of revoked certificates, in addition to those sent earlier. Requires `takesRevoked`. */
   | { readonly kind: "revoked"; readonly certificates: readonly string[] }
   | { readonly kind: "ping" };

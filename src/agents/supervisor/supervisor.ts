@@ -213,6 +213,9 @@ function handleFrame(core: Core, frame: MasterFrame): void {
     case "volumes":
       applyVolumeList(core, frame);
       return;
+    case "network-config":
+    case "network-changes":
+      return;
     default:
       assertNever(frame);
   }

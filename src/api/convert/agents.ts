@@ -60,6 +60,7 @@ export function reportCommand(frame: AgentReport, agentId: AgentId, now: Millis)
       return { kind: "executor-exited", agentId, ...executorOf(frame), waitStatus: frame.waitStatus };
     case "unregister":
       return { kind: "unregister-agent", agentId };
+    case "network-status":
     case "register":
     case "pong":
       return null;

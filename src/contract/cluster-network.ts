@@ -1,0 +1,132 @@
+// The cluster network's contract: the labels with which frameworks use it, its DNS names, and the frames between the
+// leader and the agents. All addresses are IPv4 in dotted form, and all ranges are in CIDR form.
+
+/** The network that every task may join. Named networks share its addresses but are isolated from it. */
+export const CLUSTER_NETWORK = "cluster";
+
+/** NetworkInfo label, repeatable: the task is a backend of this name's virtual address, on all ports, while ready. */
+export const SERVICE_LABEL = "tepui.service";
+/** NetworkInfo label, repeatable: a name that resolves to the container's address for members of that network. */
+export const ALIAS_LABEL = "tepui.alias";
+/** NetworkInfo label: the suffix, such as `shop`, under which the container looks up short service names. */
+export const SCOPE_LABEL = "tepui.scope";
+/** Marathon's labels `VIP_0`, `VIP_1` and so on, on the ports of a DiscoveryInfo. */
+export const VIP_LABEL_PREFIX = "VIP_";
+
+/**
+ * A text attribute with the value `cluster`, in offers of agents that can run tasks on the cluster network. The master
+ * adds it to offers only; it is not part of the AgentInfo.
+ */
+export const NETWORK_ATTRIBUTE = "tepui.network";
+
+/** Service names are `NAME.svc.DOMAIN`, where the domain is the masters' DNS domain. */
+export const SERVICE_SUBDOMAIN = "svc";
+/** Named VIPs are `NAME.FRAMEWORK.l4lb.thisdcos.directory`. */
+export const VIP_DOMAIN = "l4lb.thisdcos.directory";
+
+const DNS_LABEL = /^[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?$/;
+/** Leaves room for the suffix within the 253 characters of a DNS name. */
+const NAME_LENGTH_MAX = 200;
+
+/** Whether the text is valid as a service name, alias or scope. Case does not matter. */
+export function isDnsName(text: string): boolean {
+  const labels = text.toLowerCase().split(".");
+  return text.length <= NAME_LENGTH_MAX && labels.every((label) => DNS_LABEL.test(label));
+}
+
+/** The search domains of a container, most specific first: `a.b` gives `a.b.svc.D`, `b.svc.D` and `svc.D`. */
+export function searchDomains(scope: string | null, domain: string): readonly string[] {
+  const labels = [...(scope === null ? [] : scope.toLowerCase().split(".")), SERVICE_SUBDOMAIN];
+  return labels.map((_, at) => [...labels.slice(at), domain].join("."));
+}
+
+/** The DNS name of a virtual address, without a trailing dot; null if its name is the address itself. */
+export function dnsNameOf(name: string, domain: string): string | null {
+  if (name.endsWith(`.${SERVICE_SUBDOMAIN}`)) return `${name}.${domain}`;
+  return name.endsWith(`.${VIP_DOMAIN}`) ? name : null;
+}
+
+/** What an agent reports about itself, in `register` and in `network-status` frames. */
+export interface AgentNetworkStatus {
+  /** Why the agent cannot join, as a sentence for the operator; null if it can. */
+  readonly problem: string | null;
+  /** The address at which the agent receives VXLAN packets; null if there is a problem. */
+  readonly address: string | null;
+  /**
+   * The NetworkInfo names that the agent serves itself: its CNI configurations and built-in bridges. The master checks
+   * every other name against the named networks before a launch, so the agent need not know them.
+   */
+  readonly localNetworks: readonly string[];
+}
+
+/** Reports a change of the status. Sent only after a `network-config` frame, which shows that the master accepts it. */
+export interface NetworkStatusFrame {
+  readonly kind: "network-status";
+  readonly status: AgentNetworkStatus;
+}
+
+/** Sent after `registered`, before any launch that needs it, and whenever the configuration changes. */
+export interface NetworkConfigFrame {
+  readonly kind: "network-config";
+  /** Null if the network is turned off. */
+  readonly config: NetworkConfig | null;
+}
+
+export interface NetworkConfig {
+  /** The range of all container addresses. */
+  readonly range: string;
+  /** The range from which virtual addresses are assigned. A `VIP_n` label can name an address outside it. */
+  readonly virtualRange: string;
+  /** The agent's part of `range`. Null if it has never been able to join, or if the range is exhausted. */
+  readonly subnet: string | null;
+  /** The masters' DNS domain, such as `mesos`. Set even if the masters serve no DNS. */
+  readonly domain: string;
+}
+
+/** Changes to the agent's table, in order. Only agents with a subnet and no problem receive them. */
+export interface NetworkChangesFrame {
+  readonly kind: "network-changes";
+  readonly changes: readonly NetworkChange[];
+}
+
+export const NETWORK_CHANGES_PER_FRAME_MAX = 200;
+
+/** Each row replaces the row of the same kind and key. Removing an unknown row is not an error. */
+export type NetworkChange =
+  /**
+   * Starts a snapshot, which may span many frames. The agent collects the following changes in an empty table and keeps
+   * using its current table until `complete`. Another `begin` discards an incomplete snapshot.
+   */
+  | { readonly kind: "begin" }
+  | { readonly kind: "complete" }
+  /** Keyed by subnet; includes the receiving agent. `address` is the agent's VXLAN endpoint; null removes the row. */
+  | { readonly kind: "peer"; readonly subnet: string; readonly address: string | null }
+  /** Keyed by name: `db.shop.svc`, `db.marathon.l4lb.thisdcos.directory` or `1.2.3.4`. See `dnsNameOf`. */
+  | { readonly kind: "virtual-address"; readonly name: string; readonly value: VirtualAddress | null }
+  /** Keyed by container address. */
+  | { readonly kind: "member"; readonly address: string; readonly value: Member | null };
+
+export interface VirtualAddress {
+  readonly address: string;
+  /** The container addresses that receive connections to any port, which is not translated. Ready tasks only. */
+  readonly backends: readonly string[];
+  /** The ports from `VIP_n` labels that have a ready backend. A virtual address never has both kinds of backends. */
+  readonly ports: readonly VirtualPort[];
+}
+
+export interface VirtualPort {
+  readonly protocol: "tcp" | "udp";
+  readonly port: number;
+  /** Container addresses and ports, or for tasks outside the cluster network, agent addresses and host ports. */
+  readonly backends: readonly { readonly address: string; readonly port: number }[];
+}
+
+/**
+ * A container on the cluster network, from the first status update that has its address until it terminates. Its own
+ * agent knows it earlier, so isolation is enforced by the agent of the container that opens a connection.
+ */
+export interface Member {
+  /** Includes `cluster` if the container has joined it. Aliases are in lower case. */
+  readonly networks: readonly { readonly name: string; readonly aliases: readonly string[] }[];
+  readonly isReady: boolean;
+}
