@@ -1,4 +1,5 @@
 // The interface between the runtime and the pure core of a built-in framework.
+import type { VolumeListing } from "../../contract/named-volumes.ts";
 import type { InverseOffer, Offer, OfferOperation, TaskStatus } from "../../contract/types.ts";
 import type { Clock, Random } from "../../kernel/ports.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
@@ -20,6 +21,8 @@ export interface RuntimePorts<Entry> {
 export interface RunningCore {
   /** Resolves when the resulting changes are persisted. A status update is acknowledged only then. */
   handle(input: SchedulerInput): Promise<void>;
+  /** Whether a task that waits for an offer has named volumes. Offers then come with the list of volumes. */
+  needsVolumes?(): boolean;
   /** Cancels timers, stops sending actions and rejects pending requests, with `cause` if a write failed. Tasks keep running. */
   stop(cause?: Error): void;
 }
@@ -29,7 +32,7 @@ export type SchedulerInput =
   /** Repeated after every master failover: earlier offers are invalid, and tasks must be reconciled. */
   | { readonly kind: "subscribed"; readonly frameworkId: string; readonly homeRegion?: string }
   | { readonly kind: "disconnected" }
-  | { readonly kind: "offers"; readonly offers: readonly Offer[] }
+  | { readonly kind: "offers"; readonly offers: readonly Offer[]; readonly volumes?: VolumeListing }
   | { readonly kind: "rescinded"; readonly offerId: string }
   /** Agents that are scheduled for maintenance. */
   | { readonly kind: "inverse-offers"; readonly offers: readonly InverseOffer[] }

@@ -1,0 +1,228 @@
+// Named volumes: how a task requests one, what the masters report about them, and where such a task can launch.
+import { err, ok, type Result } from "../kernel/result.ts";
+import type { ContainerInfo, Offer, Parameter, Resource, Volume } from "./types.ts";
+
+/** The disk space that a new volume reserves unless its request has a size. */
+export const VOLUME_SIZE_MB_DEFAULT = 128;
+const VOLUME_SIZE_MB_MAX = 2 ** 30;
+const VOLUME_NAME_CHARACTERS_MAX = 200;
+const VOLUME_NAME = /^(?:[A-Za-z0-9][\w.-]*\/)?[A-Za-z0-9][\w.-]*$/;
+
+/** A task's request for a named volume. The first launch creates the volume on the task's agent. */
+export interface VolumeRequest {
+  /** `NAME` or `SCOPE/NAME`. Each principal has its own names. */
+  readonly name: string;
+  /** Absolute in an image, or relative to the sandbox. */
+  readonly containerPath: string;
+  readonly readOnly?: boolean;
+  /** The disk space to reserve if the volume is new. It is accounted for, but not enforced. Default: 128. */
+  readonly sizeMb?: number;
+  /** Do not fill a new volume from the image. */
+  readonly noCopy?: boolean;
+}
+
+/** A named volume as the masters report it. */
+export interface VolumeInfo {
+  readonly name: string;
+  /** The principal whose frameworks can mount the volume. Empty for frameworks without a principal. */
+  readonly owner: string;
+  readonly sizeMb: number;
+  readonly agentId: string;
+  readonly hostname: string;
+  /** The data directory, relative to the agent's work directory. */
+  readonly path: string;
+  /** Milliseconds since the epoch. */
+  readonly createdAt: number;
+  /** `unavailable`: the agent is disconnected or deactivated. `lost`: the agent was removed from the cluster. */
+  readonly status: "available" | "unavailable" | "lost";
+  /** Why the volume is not available, and what to do about it. */
+  readonly reason?: string;
+  /** The tasks that mount the volume. */
+  readonly users: readonly { readonly frameworkId: string; readonly taskId: string }[];
+}
+
+/** The response of `GET /tepui/v1/volumes`. */
+export interface VolumeListing {
+  readonly volumes: readonly VolumeInfo[];
+  /** The ids of the agents whose version has no named volumes. */
+  readonly unsupportedAgents: readonly string[];
+}
+
+/** Returns the validation error, or null. */
+export function validateVolumeName(name: string): string | null {
+  return VOLUME_NAME.test(name) && name.length <= VOLUME_NAME_CHARACTERS_MAX
+    ? null
+    : `Invalid volume name ${JSON.stringify(name.slice(0, VOLUME_NAME_CHARACTERS_MAX))}: expected NAME or SCOPE/NAME, ` +
+        `of at most ${VOLUME_NAME_CHARACTERS_MAX} letters, digits, "_", "." and "-", starting with a letter or digit`;
+}
+
+/** Parses megabytes, or a size with a unit such as `10G` or `512 MiB`. Returns undefined if the size is invalid. */
+export function parseVolumeSize(size: string | number): number | undefined {
+  const [, amount, unit = "m"] =
+    /^(\d+(?:\.\d+)?)\s*(?:([mgt])(?:i?b?))?$/.exec(`${size}`.trim().toLowerCase()) ?? [];
+  const sizeMb = Math.ceil(Number(amount) * 1_024 ** "mgt".indexOf(unit));
+  return sizeMb >= 1 && sizeMb <= VOLUME_SIZE_MB_MAX ? sizeMb : undefined;
+}
+
+/** The path that ACL rules for services match a volume by. A volume without a scope belongs to the root. */
+export function volumePath(name: string): string {
+  return name.includes("/") ? `/${name}` : "/";
+}
+
+/** Builds the entry for `ContainerInfo.volumes`. */
+export function namedVolume({ name, containerPath, readOnly, sizeMb, noCopy }: VolumeRequest): Volume {
+  const parameter = [
+    ...(sizeMb === undefined ? [] : [{ key: "size", value: `${sizeMb}` }]),
+    ...(noCopy === true ? [{ key: "nocopy", value: "true" }] : []),
+  ];
+  const options = parameter.length === 0 ? {} : { driver_options: { parameter } };
+  return {
+    container_path: containerPath,
+    mode: readOnly === true ? "RO" : "RW",
+    source: { type: "DOCKER_VOLUME", docker_volume: { driver: "local", name, ...options } },
+  };
+}
+
+/** Whether the driver means a named volume. Other drivers are not supported. */
+export function isLocalDriver(driver: string | undefined): boolean {
+  return driver === undefined || ["", "local"].includes(driver.trim());
+}
+
+/** Returns the named volumes that the container requests, or the first validation error. */
+export function volumeRequests(
+  container: ContainerInfo | undefined,
+): Result<readonly VolumeRequest[], string> {
+  const requests: VolumeRequest[] = [];
+  const { volume_driver, parameters = [] } = container?.docker ?? {};
+  const driver =
+    parameters.findLast(({ key }) => optionName(key) === "volume-driver")?.value ?? volume_driver;
+  for (const request of [
+    ...(container?.volumes ?? []).map((volume) => containerVolume(volume, driver)),
+    ...(isLocalDriver(driver) ? parameters.map(parameterVolume) : []),
+  ]) {
+    if (request === null) continue;
+    if (typeof request === "string") return err(request);
+    const error = validateVolumeName(request.name);
+    if (error !== null) return err(error);
+    requests.push(request);
+  }
+  return ok(requests);
+}
+
+/**
+ * Returns null if the entry is not a named volume, and a string if it is an invalid one.
+ * @param dockerDriver if DockerInfo names a driver, a relative `host_path` is a volume name, as in Mesos
+ */
+export function containerVolume(
+  volume: Volume,
+  dockerDriver: string | undefined,
+): VolumeRequest | string | null {
+  const { source, host_path, container_path: containerPath, mode } = volume;
+  const mount = { containerPath, readOnly: mode === "RO" };
+  if (host_path !== undefined) {
+    const isName = dockerDriver?.trim() === "local" && source === undefined && !host_path.startsWith("/");
+    return isName ? { ...mount, name: host_path } : null;
+  }
+  if (source?.type !== "DOCKER_VOLUME" || source.docker_volume === undefined) return null;
+  const { name, driver, driver_options } = source.docker_volume;
+  if (!isLocalDriver(driver)) return null;
+  let request: VolumeRequest = { ...mount, name };
+  for (const { key, value } of driver_options?.parameter ?? []) {
+    const sizeMb = key === "size" ? parseVolumeSize(value) : undefined;
+    if (sizeMb !== undefined) request = { ...request, sizeMb };
+    else if (key === "nocopy") request = { ...request, noCopy: value !== "false" };
+    else return `Invalid option ${key}=${value} of volume "${name}": expected size (such as 10G) or nocopy`;
+  }
+  return request;
+}
+
+const VOLUME_FLAGS: ReadonlySet<string> = new Set("ro rw z Z nocopy cached delegated consistent".split(" "));
+const MOUNT_KEYS: ReadonlySet<string> = new Set(
+  "type source src target destination dst readonly ro volume-nocopy volume-driver".split(" "),
+);
+
+/** Returns the request in a Docker `volume` or `mount` parameter, or null if the parameter has none. */
+export function parameterVolume({ key, value }: Parameter): VolumeRequest | null {
+  const option = optionName(key);
+  if (option === "mount") return mountVolume(value);
+  if (option !== "volume" && option !== "v") return null;
+  const [name = "", containerPath = "", flagList = "rw", ...rest] = value.trim().split(":");
+  const flags = flagList.split(",");
+  if (/^[/.~]|^$/.test(name) || containerPath === "" || rest.length > 0) return null;
+  if (!flags.every((flag) => VOLUME_FLAGS.has(flag))) return null;
+  return { name, containerPath, readOnly: flags.includes("ro"), noCopy: flags.includes("nocopy") };
+}
+
+function mountVolume(value: string): VolumeRequest | null {
+  const pairs = value.split(",").map((part) => part.trim().split(/=(.*)/s));
+  const fields = new Map(pairs.map(([key = "", text]) => [key.toLowerCase(), text]));
+  const isSet = (key: string) => fields.has(key) && !["false", "0"].includes(fields.get(key) ?? "");
+  const name = fields.get("source") ?? fields.get("src");
+  const containerPath = fields.get("target") ?? fields.get("destination") ?? fields.get("dst");
+  if ((fields.get("type") ?? "volume") !== "volume" || !isLocalDriver(fields.get("volume-driver")))
+    return null;
+  if (name === undefined || containerPath === undefined) return null;
+  if (![...fields.keys()].every((key) => MOUNT_KEYS.has(key))) return null;
+  return { name, containerPath, readOnly: isSet("readonly") || isSet("ro"), noCopy: isSet("volume-nocopy") };
+}
+
+function optionName(key: string): string {
+  return key.trim().toLowerCase().replace(/^-+/, "");
+}
+
+type VolumeNeed = Pick<VolumeRequest, "name" | "sizeMb">;
+type Location = Pick<VolumeInfo, "agentId" | "hostname" | "reason">;
+
+/** Decides which offers suit a task with named volumes. Create one for each batch of offers. */
+export class VolumePlacement {
+  readonly #locations: Map<string, Location> | undefined;
+  readonly #unsupportedAgents: ReadonlySet<string>;
+  /** The disk space of the volumes claimed so far, by agent. */
+  readonly #claimedMb = new Map<string, number>();
+
+  /** @param listing the framework's own volumes; undefined if they could not be read */
+  constructor(listing: VolumeListing | undefined) {
+    this.#locations = listing && new Map(listing.volumes.map((volume) => [volume.name, volume]));
+    this.#unsupportedAgents = new Set(listing?.unsupportedAgents);
+  }
+
+  /** Returns why a task with these volumes cannot launch on the offer, or null if it can. */
+  check(requests: readonly VolumeNeed[], offer: Pick<Offer, "agent_id" | "resources">): string | null {
+    if (requests.length === 0) return null;
+    if (this.#locations === undefined) return "The list of volumes has not been read from the masters yet";
+    const agentId = offer.agent_id.value;
+    for (const { name } of requests) {
+      const location = this.#locations.get(name);
+      if (location !== undefined && (location.agentId !== agentId || location.reason !== undefined))
+        return location.reason ?? `Volume "${name}" is on agent ${location.hostname}`;
+    }
+    if (this.#unsupportedAgents.has(agentId)) return "The agent's version does not support named volumes";
+    const neededMb = this.#newSizeMb(requests);
+    const freeMb = unreservedDiskMb(offer.resources ?? []) - (this.#claimedMb.get(agentId) ?? 0);
+    return neededMb === 0 || neededMb <= freeMb
+      ? null
+      : `A new volume needs ${neededMb} MB of unreserved disk`;
+  }
+
+  /** Records a launch, so that later tasks follow the volumes that it creates. */
+  claim(requests: readonly VolumeNeed[], { agent_id, hostname }: Pick<Offer, "agent_id" | "hostname">): void {
+    const agentId = agent_id.value;
+    this.#claimedMb.set(agentId, (this.#claimedMb.get(agentId) ?? 0) + this.#newSizeMb(requests));
+    for (const { name } of requests) {
+      if (this.#locations?.has(name) === false) this.#locations.set(name, { agentId, hostname });
+    }
+  }
+
+  #newSizeMb(requests: readonly VolumeNeed[]): number {
+    const missing = requests.filter(({ name }) => this.#locations?.has(name) !== true);
+    const sizes = new Map(missing.map(({ name, sizeMb }) => [name, sizeMb ?? VOLUME_SIZE_MB_DEFAULT]));
+    return [...sizes.values()].reduce((all, each) => all + each, 0);
+  }
+}
+
+function unreservedDiskMb(resources: readonly Resource[]): number {
+  return resources
+    .filter(({ name, disk, revocable }) => name === "disk" && disk === undefined && revocable === undefined)
+    .filter(({ role = "*", reservations = [] }) => role === "*" && reservations.length === 0)
+    .reduce((all, { scalar }) => all + (scalar?.value ?? 0), 0);
+}
