@@ -53,6 +53,8 @@ export interface SecretMount {
   readonly target: string;
   /** The secret's value in base64. */
   readonly data: string;
+  /** Set for a config file: its permission bits. */
+  readonly configMode?: number;
 }
 
 /** Linux options for an isolated container. */

@@ -1,7 +1,9 @@
 // Parses ContainerInfo.volumes: host paths, sandbox paths, secrets and images.
+import { CONFIG_DRIVER } from "../../contract/config-file.ts";
 import type { ContainerInfo, Volume } from "../../contract/types.ts";
 import { normalizeTarget } from "../volumes/paths.ts";
 import { resolveSandboxMount } from "../volumes/sandbox-mounts.ts";
+import { configFileMount } from "./config-file.ts";
 import type { OptionsDraft } from "./draft.ts";
 import { registryCredentials, secretBytes } from "./secrets.ts";
 import type { Mount, SandboxMount } from "./types.ts";
@@ -39,6 +41,7 @@ function toMount(
   if ([source, host_path, image].filter((field) => field !== undefined).length !== 1) {
     return "a volume without exactly one of source, host_path and image";
   }
+  if (source?.docker_volume?.driver === CONFIG_DRIVER) return configFileMount(volume, target);
   const readOnly = volume.mode === "RO";
   const isMade = container.type === "DOCKER";
   if (image !== undefined) {

@@ -1,9 +1,9 @@
 // Prepares volumes at launch: checks that they exist, sets their owner and, for plain processes, symlinks them into the
 // sandbox. Tasks control the contents of sandboxes and volumes, so symlinks in them are never followed.
 import { constants } from "node:fs";
-import { type FileHandle, lstat, mkdir, open, readlink, stat, symlink, unlink } from "node:fs/promises";
+import { type FileHandle, lstat, mkdir, open, readlink, rm, stat, symlink, unlink } from "node:fs/promises";
 import { errorMessage } from "../../kernel/errors.ts";
-import type { SandboxMount } from "../container-options/types.ts";
+import type { SandboxMount, SecretMount } from "../container-options/types.ts";
 import { type ContainerSpec, RuntimeFailure, type VolumeMount } from "../runtime.ts";
 import type { Account } from "./accounts.ts";
 import { isMountPoint } from "./mount-points.ts";
@@ -56,11 +56,12 @@ export async function linkVolumes(
 }
 
 /**
- * Links host and sandbox volumes for a plain process. Other kinds have already been rejected.
+ * Links host and sandbox volumes for a plain process, and writes its config files. Other kinds have already been rejected.
  * @param owner the owner of new directories
  */
 export async function linkMounts(spec: ContainerSpec, owner: Account | undefined): Promise<void> {
   for (const mount of spec.mounts ?? []) {
+    if (mount.kind === "secret") await writeConfigFile(spec.sandbox, mount, owner);
     if (mount.kind !== "host" && mount.kind !== "sandbox") continue;
     const source = mount.kind === "host" ? mount.source : `${mount.sandbox}/${mount.path}`;
     const parts = mount.target.split("/");
@@ -76,6 +77,32 @@ export async function linkMounts(spec: ContainerSpec, owner: Account | undefined
       }
     });
   }
+}
+
+/** Replaces a fetched file at the same path, as a mount hides a file of the image. */
+async function writeConfigFile(
+  sandbox: string,
+  { target, data, configMode = 0o400 }: SecretMount,
+  owner: Account | undefined,
+): Promise<void> {
+  const parts = target.split("/");
+  const name = parts.pop() ?? "";
+  await withVolumeError({ source: `${sandbox}/${target}`, target }, async () => {
+    const dir = await openBelow(sandbox, parts, owner);
+    try {
+      await rm(`${pathOf(dir)}/${name}`, { force: true });
+      const file = await open(`${pathOf(dir)}/${name}`, "wx", 0o400);
+      try {
+        await file.writeFile(Buffer.from(data, "base64"));
+        if (owner !== undefined) await file.chown(owner.uid, owner.gid);
+        await file.chmod(configMode);
+      } finally {
+        await file.close();
+      }
+    } finally {
+      await dir.close();
+    }
+  });
 }
 
 /** Replaces a symlink left by an earlier volume in an executor's sandbox, but no other kind of file. */

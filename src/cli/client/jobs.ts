@@ -1,5 +1,7 @@
 // Types and requests for the jobs API (`/v1/jobs`), which the services process serves.
+
 import { setTimeout as sleep } from "node:timers/promises";
+import type { ConfigFile } from "../../frameworks/services/definitions/types.ts";
 import { NotFoundError, type ServicesClient } from "./services.ts";
 
 export interface JobView {
@@ -12,6 +14,7 @@ export interface JobView {
     readonly cmd?: string;
     readonly args?: readonly string[];
     readonly instances?: number;
+    readonly configs?: readonly ConfigFile[];
     readonly docker?: { readonly image: string };
     readonly ucr?: { readonly image: { readonly id: string } };
   };

@@ -1,4 +1,5 @@
 // The parts of the services API's responses that the CLI reads.
+import type { ConfigFile } from "../../frameworks/services/definitions/types.ts";
 
 export interface DeploymentResult {
   readonly deploymentId: string;
@@ -30,6 +31,7 @@ export interface AppView {
   readonly version: string;
   readonly versionInfo?: { readonly lastConfigChangeAt: string };
   readonly container?: { readonly docker?: { readonly image: string } };
+  readonly configs?: readonly ConfigFile[];
   readonly healthChecks?: readonly unknown[];
   readonly labels?: Readonly<Record<string, string>>;
   readonly deployments?: readonly { readonly id: string }[];
@@ -67,7 +69,9 @@ export interface PodView {
   readonly version: string;
   readonly labels?: Readonly<Record<string, string>>;
   readonly scaling: { readonly kind: string; readonly instances: number };
+  readonly configs?: readonly ConfigFile[];
   readonly containers: readonly {
+    readonly configs?: readonly ConfigFile[];
     readonly image?: { readonly id: string };
     readonly resources: { readonly cpus: number; readonly mem: number };
   }[];

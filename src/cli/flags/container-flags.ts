@@ -1,9 +1,13 @@
 // Container flags with Docker's names and syntax. They reach the agent as Docker parameters.
+
 import { InvalidArgumentError } from "commander";
+import { configFileVolume } from "../../contract/config-file.ts";
 import type { ContainerInfo, Parameter } from "../../contract/types.ts";
 import type { TaskRequest } from "../../frameworks/sdk/index.ts";
+import type { ConfigFile } from "../../frameworks/services/definitions/types.ts";
 import { expectedOptionValue, parseBytes, volumesFromOptions } from "../../host/containers/docker-options.ts";
 import type { TerminalWindow } from "../commands/task/container-session.ts";
+import { configFileSetting } from "./config-files.ts";
 import type { Setting } from "./settings.ts";
 
 const BYTES_PER_MB = 1024 * 1024;
@@ -14,6 +18,7 @@ export const containerSettings: readonly Setting[] = [
     "-v, --volume <mount>",
     "mount an agent path as /host/path:/container/path; append :ro for read-only",
   ),
+  configFileSetting,
   {
     flags: "-e, --env <variable>",
     description: "set an environment variable as NAME=value, or NAME to copy its local value; repeatable",
@@ -43,6 +48,7 @@ export const containerSettings: readonly Setting[] = [
 export interface ContainerFlags {
   readonly image?: string;
   readonly volume?: readonly string[];
+  readonly configFile?: readonly ConfigFile[];
   readonly env?: readonly string[];
   readonly hostname?: string;
   readonly workdir?: string;
@@ -69,12 +75,22 @@ export function toContainerFields(
   const environment = Object.fromEntries((flags.env ?? []).map(splitVariable));
   const { memoryLimit } = flags;
   const terminal = window === null ? {} : { tty_info: { window_size: window } };
-  const container = { ...toContainerInfo(flags), ...terminal };
+  const container = { ...withConfigFiles(toContainerInfo(flags), flags), ...terminal };
   return {
     ...(Object.keys(container).length === 0 ? {} : { container }),
     ...(Object.keys(environment).length === 0 ? {} : { environment }),
     ...(memoryLimit === undefined ? {} : { limits: { mem: { value: memoryLimit } } }),
   };
+}
+
+function withConfigFiles(
+  info: Partial<ContainerInfo>,
+  { configFile = [] }: ContainerFlags,
+): Partial<ContainerInfo> {
+  const files = configFile.map(({ content, encoding, ...options }) =>
+    configFileVolume(options, { type: "VALUE", value: { data: Buffer.from(content, encoding ?? "utf8") } }),
+  );
+  return files.length === 0 ? info : { ...info, volumes: [...(info.volumes ?? []), ...files] };
 }
 
 function toContainerInfo(flags: ContainerFlags): Partial<ContainerInfo> {

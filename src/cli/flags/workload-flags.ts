@@ -1,4 +1,5 @@
 // Builds the fields that apps and jobs share from the flags of `tepui service run` and `tepui job run`.
+import type { ConfigFile } from "../../frameworks/services/definitions/types.ts";
 import { type ContainerFlags, toContainerFields } from "./container-flags.ts";
 
 export interface WorkloadFlags extends ContainerFlags {
@@ -14,6 +15,7 @@ interface WorkloadFields {
   readonly mem: number;
   readonly env?: Readonly<Record<string, string>>;
   readonly user?: string;
+  readonly configs?: readonly ConfigFile[];
 }
 
 interface Mount {
@@ -33,12 +35,13 @@ export function toWorkloadFields(argv: readonly string[], flags: WorkloadFlags):
     ...{ cpus, mem },
     ...(environment === undefined ? {} : { env: environment }),
     ...(user === undefined ? {} : { user }),
+    ...(flags.configFile === undefined ? {} : { configs: flags.configFile }),
   };
 }
 
 /** For tasks without an image. With an image, mounts are passed as Docker parameters. */
 export function toMounts(flags: ContainerFlags): readonly Mount[] {
-  const volumes = toContainerFields(flags).container?.volumes ?? [];
+  const volumes = toContainerFields({ ...flags, configFile: [] }).container?.volumes ?? [];
   return volumes.map(({ container_path, host_path = "", mode }) => ({
     containerPath: container_path,
     hostPath: host_path,

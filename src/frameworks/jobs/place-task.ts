@@ -16,6 +16,9 @@ import { omitUndefined } from "../services/placement/task-info/omit-undefined.ts
 import type { PlaceTask, TaskToPlace } from "./core/ports.ts";
 import type { RunSpec } from "./definitions/types.ts";
 
+/** Name of the jobs' store. */
+export const JOBS_STORE = "jobs";
+
 const NS_PER_SECOND = 1_000_000_000n;
 /** Job constraints depend only on the agent, not on other instances. */
 const NO_PEERS = { instances: [], except: "", since: "" };
@@ -78,7 +81,7 @@ function taskOf(
     name: jobId,
     task_id: { value: taskId },
     command: commandOfApp(app, { variables }),
-    ...omitUndefined({ container: containerOfApp(app, taskId, NO_PORTS, secretOf) }),
+    ...omitUndefined({ container: containerOfApp(app, taskId, NO_PORTS, secretOf, JOBS_STORE) }),
     ...killPolicyOf(taskKillGracePeriodSeconds),
     ...(timeLimitSeconds === undefined
       ? {}
@@ -122,7 +125,7 @@ function toApp(runSpec: RunSpec): AppDefinition {
   return {
     id: "/",
     ...{ cpus, mem, disk, gpus, secrets, networks },
-    ...omitUndefined({ cmd, args, user, container: containerOf(runSpec) }),
+    ...omitUndefined({ cmd, args, user, configs: runSpec.configs, container: containerOf(runSpec) }),
     fetch: artifacts.map(({ extract = true, ...artifact }) => ({ ...artifact, extract })),
     constraints: placement.constraints.map(({ attribute, operator, value = "" }) => [
       attribute,

@@ -3,6 +3,7 @@
 import { errorMessage } from "../../kernel/errors.ts";
 import type { Clock, Logger, Random, Timer } from "../../kernel/ports.ts";
 import type { FrameworkError, KeyStore, StoreEntry } from "../sdk/index.ts";
+import { ConfigStore } from "./config-store.ts";
 import type { RunningCore, RuntimePorts } from "./core.ts";
 import { RESTART_DELAY_MS } from "./limits.ts";
 import { Scheduler, type SchedulerSettings } from "./scheduler.ts";
@@ -80,7 +81,8 @@ export class FrameworkRunner<Entry, Core> {
       abdicate === undefined
         ? await StoreWriter.claim(store, leaseVersion)
         : StoreWriter.forLeaseStore(store, leaseVersion);
-    const { entries } = await store.list();
+    const configs = new ConfigStore((await store.list()).entries);
+    const { entries } = configs;
     const storedId = entries.find(({ key }) => key === FRAMEWORK_ID_KEY);
     const frameworkId = storedId === undefined ? undefined : (JSON.parse(storedId.value) as string);
     let scheduler: Scheduler | undefined;
@@ -89,7 +91,7 @@ export class FrameworkRunner<Entry, Core> {
       clock,
       random,
       persist: (groups, onBehalfOf) =>
-        writer.write(this.#encode(groups), onBehalfOf).catch((error: unknown) => {
+        writer.write(this.#encode(groups, configs), onBehalfOf).catch((error: unknown) => {
           if (error instanceof Error) writeError = error;
           this.#fail(error, leaseVersion);
           throw error;
@@ -117,8 +119,8 @@ export class FrameworkRunner<Entry, Core> {
   }
 
   /** Lazy, so that a large write does not block the event loop for all of its store changes at once. */
-  *#encode(groups: readonly (readonly Entry[])[]): Iterable<readonly KeyWrite[]> {
-    for (const group of groups) yield group.map((entry) => this.#framework.encode(entry));
+  *#encode(groups: readonly (readonly Entry[])[], configs: ConfigStore): Iterable<readonly KeyWrite[]> {
+    for (const group of groups) yield* configs.split(group.map((entry) => this.#framework.encode(entry)));
   }
 
   async #stopTerm(): Promise<void> {

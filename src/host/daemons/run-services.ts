@@ -1,9 +1,11 @@
 // Runs the services process: wires the services and jobs frameworks to the real clock, network and certificates, and
 // starts their REST API.
+
 import { randomUUID } from "node:crypto";
 import { hostname } from "node:os";
 import type { RunningJobs } from "../../frameworks/jobs/core/ports.ts";
 import { jobsFramework } from "../../frameworks/jobs/framework.ts";
+import { JOBS_STORE } from "../../frameworks/jobs/place-task.ts";
 import { fetchPrincipal, resolvesSecrets } from "../../frameworks/runtime/master-queries.ts";
 import { probe } from "../../frameworks/runtime/probe.ts";
 import { FrameworkRuntime } from "../../frameworks/runtime/runtime.ts";
@@ -27,8 +29,6 @@ import { nodeClock } from "../node/clock.ts";
 import { nodeRandom } from "../node/random.ts";
 import { type ApiTls, openApiTls } from "../tls/api-tls.ts";
 import { packageVersion } from "../version.ts";
-
-const JOBS_STORE_NAME = "jobs";
 
 export interface ServicesConfig {
   /** `host:port` of any or all masters. */
@@ -105,9 +105,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     newId: randomUUID,
     probe: (other) => probe(other, tls === null ? null : caOnly(trust)),
   });
-  jobs = runtime.add(
-    jobsFramework({ store: new Store({ masters, name: JOBS_STORE_NAME }), scheduler, secrets }),
-  );
+  jobs = runtime.add(jobsFramework({ store: new Store({ masters, name: JOBS_STORE }), scheduler, secrets }));
   leadership = {
     now: () => ({ services: runtime.core, address: runtime.leader }),
     abdicate: () => runtime.abdicate(),

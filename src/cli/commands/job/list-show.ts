@@ -1,4 +1,5 @@
 // `tepui job ls`, `show` and `runs`: jobs and the results of their runs.
+
 import type { Command } from "commander";
 import {
   fetchJob,
@@ -15,6 +16,7 @@ import { table, truncateCell } from "../../output/table.ts";
 import { type Line, print, printJson } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
 import { fetchCausesLine } from "../explain/diagnosis.ts";
+import { configLines } from "../service/config-summary.ts";
 import { nextRunLinesOfResponse } from "./next-runs.ts";
 
 const settings = [watchSetting, ...serviceSettings, jsonSetting];
@@ -97,6 +99,7 @@ async function show(name: string, flags: ServiceFlags): Promise<void> {
       ? []
       : ["", ...table(["SCHEDULE", "EXPRESSION", "TIME ZONE", "NEXT (UTC)"], schedules)]),
     ...nextRunLinesOfResponse(job.schedules, Date.now()),
+    ...configLines(job.run.configs),
     ...runsTable(job),
   ]);
 }

@@ -1,10 +1,12 @@
 // Reads app, pod and group definitions from files in lenient JSON or YAML.
+import { dirname } from "node:path";
 import { text as textOf } from "node:stream/consumers";
-import { isMap, isPair, isScalar, parseAllDocuments, visit } from "yaml";
+import { isMap, isPair, isScalar, isSeq, parseAllDocuments, visit } from "yaml";
 import { parseLenientJson } from "../../../host/config/lenient-json.ts";
 import { readText, toFilePath } from "../../../host/config/text-files.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { isObject } from "../../../kernel/is-object.ts";
+import { withConfigContents } from "../../flags/config-files.ts";
 
 export type Fields = Readonly<Record<string, unknown>>;
 
@@ -31,8 +33,20 @@ export async function readDefinitions(path: string): Promise<readonly Definition
     const format = detectForeignFormat(body);
     if (format !== undefined)
       throw new Error(`${place} is ${format}; Tepui reads the formats of Marathon, Metronome and Chronos`);
-    return { kind: kindOf(body), body: stringifyMaps(body), place };
+    return {
+      kind: kindOf(body),
+      body: readConfigs(stringifyMaps(body), path === "-" ? "." : dirname(name), place),
+      place,
+    };
   });
+}
+
+function readConfigs(body: Fields, directory: string, place: string): Fields {
+  try {
+    return withConfigContents(body, directory) as Fields;
+  } catch (error) {
+    throw new Error(`${place}: ${errorMessage(error)}`);
+  }
 }
 
 async function readFileText(file: string): Promise<string> {
@@ -57,10 +71,11 @@ function parseYaml(text: string, name: string): readonly unknown[] {
       );
     }
     visit(document, {
-      // `VERSION: 1.10` means the string "1.10", not the number 1.1.
+      // `VERSION: 1.10` means the string "1.10", not the number 1.1, and `mode: 0644` is not the number 644.
       Pair(_, { key, value }) {
-        if (!isScalar(key) || !STRING_MAPS.has(String(key.value)) || !isMap(value)) return;
-        for (const item of value.items) {
+        const name = isScalar(key) ? String(key.value) : "";
+        const maps = name === "configs" && isSeq(value) ? value.items : STRING_MAPS.has(name) ? [value] : [];
+        for (const item of maps.flatMap((each) => (isMap(each) ? each.items : []))) {
           if (isPair(item) && isScalar(item.value) && item.value.value !== null) {
             item.value.value = item.value.source ?? item.value.value;
           }

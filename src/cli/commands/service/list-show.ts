@@ -1,4 +1,5 @@
 // `tepui service ls` and `tepui service show`.
+
 import type { Command } from "commander";
 import { type DiagnosisReport, displayLabel } from "../../../frameworks/diagnosis/format.ts";
 import { hasEveryAgentLabel } from "../../../frameworks/services/core/run-spec.ts";
@@ -12,6 +13,7 @@ import { table, truncateCell } from "../../output/table.ts";
 import { type Line, print, printJson } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
 import { fetchDiagnoses, linesWithStderr } from "../explain/diagnosis.ts";
+import { configLines } from "./config-summary.ts";
 import { isHealthy, undefinedIfNotFound } from "./progress.ts";
 
 export function addListAndShow(parent: Command): void {
@@ -142,6 +144,7 @@ async function show(name: string, flags: ServiceFlags): Promise<void> {
     ...(await causeLines(diagnosis, flags)),
     "",
     ...table(["INSTANCE", "HOST", "STATE", "SINCE"], rows),
+    ...configLines([pod.spec, ...pod.spec.containers].flatMap(({ configs }) => configs ?? [])),
   ]);
 }
 
@@ -163,6 +166,7 @@ async function showApp(client: ServicesClient, app: AppView, flags: ServiceFlags
     ...servicesTable([app], [], diagnosis && [diagnosis]),
     ...(await causeLines(diagnosis, flags)),
     ...(rows.length === 0 ? [] : ["", ...table(["INSTANCE", "ADDRESS", "STATE", "SINCE"], rows)]),
+    ...configLines(app.configs),
     ...(older.length === 0 ? [] : ["", `older versions: ${older.slice(0, VERSIONS_LISTED_MAX).join(", ")}`]),
   ]);
 }

@@ -17,12 +17,14 @@ import {
   toFieldWarnings,
 } from "../../../frameworks/services/definitions/index.ts";
 import { NULL_NUMBER } from "../../../frameworks/services/definitions/schema/combinators.ts";
+import type { ConfigFile } from "../../../frameworks/services/definitions/types.ts";
 import type { DesiredState, RunSpec } from "../../../frameworks/services/model.ts";
 import { isObject } from "../../../kernel/is-object.ts";
 import { pushAll } from "../../../kernel/lists.ts";
 import type { Result } from "../../../kernel/result.ts";
 import { formatValidationError, type ServicesClient } from "../../client/services.ts";
 import { MultiError } from "../../output/multi-error.ts";
+import { summarizeConfig } from "./config-summary.ts";
 import type { DefinitionItem } from "./definition-files.ts";
 
 export interface Preview {
@@ -144,6 +146,14 @@ function comparableFields(spec: RunSpec | undefined, old: RunSpec | undefined): 
 
 export function* diffFields(field: string, before: unknown, after: unknown): Generator<FieldChange> {
   if (isDeepEqual(before, after)) return;
+  if (/(^|\.)configs$/.test(field) && Array.isArray(before ?? after)) {
+    yield* diffConfigs(
+      field,
+      before as readonly ConfigFile[] | undefined,
+      after as readonly ConfigFile[] | undefined,
+    );
+    return;
+  }
   if (Array.isArray(before) && Array.isArray(after) && before.length === after.length) {
     for (const [at, each] of before.entries()) yield* diffFields(`${field}(${at})`, each, after[at]);
     return;
@@ -155,6 +165,19 @@ export function* diffFields(field: string, before: unknown, after: unknown): Gen
   for (const name of new Set([...Object.keys(before), ...Object.keys(after)])) {
     yield* diffFields(field === "" ? name : `${field}.${name}`, before[name], after[name]);
   }
+}
+
+/** One change per file, such as `configs(/etc/nginx/nginx.conf)`, with its size and digest instead of its content. */
+function* diffConfigs(
+  field: string,
+  before: readonly ConfigFile[] = [],
+  after: readonly ConfigFile[] = [],
+): Generator<FieldChange> {
+  const byPath = (files: readonly ConfigFile[]) =>
+    new Map(files.map((file) => [file.containerPath, summarizeConfig(file)]));
+  const [old, next] = [byPath(before), byPath(after)];
+  for (const path of new Set([...old.keys(), ...next.keys()]))
+    yield* diffFields(`${field}(${path})`, old.get(path), next.get(path));
 }
 
 /** Lists each changed field. New items get a one-line summary. */

@@ -1,12 +1,14 @@
 // `tepui service update`: changes the named fields of an app and leaves all others as they are.
+
 import { type Command, InvalidArgumentError } from "commander";
 import { absolutePath } from "../../../frameworks/services/definitions/index.ts";
-import type { App, AppDefinition } from "../../../frameworks/services/definitions/types.ts";
+import type { App, AppDefinition, ConfigFile } from "../../../frameworks/services/definitions/types.ts";
 import { omitUndefined } from "../../../frameworks/services/placement/task-info/omit-undefined.ts";
 import { RejectedError } from "../../client/http.ts";
 import type { DeploymentResult } from "../../client/service-types.ts";
 import { createServicesClient, NotFoundError } from "../../client/services.ts";
 import { jsonSetting, serviceSettings } from "../../flags/client-settings.ts";
+import { configFileSetting } from "../../flags/config-files.ts";
 import { positiveNumber, withSettings } from "../../flags/settings.ts";
 import { print, printJson } from "../../output/terminal.ts";
 import { type FollowFlags, followDeployment, followSettings } from "./follow-deployment.ts";
@@ -22,6 +24,8 @@ interface UpdateFlags extends FollowFlags {
   readonly envRm?: readonly string[];
   readonly label?: readonly Pair[];
   readonly labelRm?: readonly string[];
+  readonly configFile?: readonly ConfigFile[];
+  readonly configFileRm?: readonly string[];
 }
 
 export function addUpdate(parent: Command): void {
@@ -36,6 +40,16 @@ export function addUpdate(parent: Command): void {
     .option("--mem <mb>", "memory per instance in MB", positiveNumber)
     .option("-e, --env <name=value>", "set an environment variable; can be repeated", addPair)
     .option("--env-rm <name>", "remove an environment variable; can be repeated", addName)
+    .option(
+      configFileSetting.flags,
+      "add or replace a config file, as FILE:/path/in/the/container[:MODE]; can be repeated",
+      configFileSetting.parse,
+    )
+    .option(
+      "--config-file-rm <path>",
+      "remove the config file at this container path; can be repeated",
+      addName,
+    )
     .option("--label <name=value>", "set a label; can be repeated", addPair)
     .option("--label-rm <name>", "remove a label; can be repeated", addName);
   withSettings(command, [...followSettings, ...serviceSettings, jsonSetting]).action(update);
@@ -83,6 +97,7 @@ function changedFields(app: AppDefinition, argv: readonly string[], flags: Updat
     cmd: argv.length === 1 ? argv[0] : undefined,
     args: argv.length > 1 ? argv : undefined,
     container: image === undefined ? undefined : withImage(app, image),
+    configs: editByPath(app.configs, flags.configFile, flags.configFileRm, `${app.id} has no config file at`),
     env: editMap(app.env, flags.env, flags.envRm, `${app.id} has no variable`),
     labels: editMap(app.labels, flags.label, flags.labelRm, `${app.id} has no label`),
   });
@@ -105,4 +120,18 @@ function editMap<Value>(
   for (const name of removed) if (!entries.delete(name)) throw new RejectedError(`${missingText} ${name}`);
   for (const [name, value] of set) entries.set(name, value);
   return Object.fromEntries(entries);
+}
+
+/** Adds, replaces and removes items by their container path. Undefined if nothing is set or removed. */
+function editByPath<Item extends { readonly containerPath: string }>(
+  current: readonly Item[] = [],
+  set: readonly Item[] = [],
+  removed: readonly string[] = [],
+  missingText = "",
+): readonly Item[] | undefined {
+  if (set.length + removed.length === 0) return undefined;
+  const items = new Map(current.map((item) => [item.containerPath, item]));
+  for (const path of removed) if (!items.delete(path)) throw new RejectedError(`${missingText} ${path}`);
+  for (const item of set) items.set(item.containerPath, item);
+  return [...items.values()];
 }

@@ -1,4 +1,5 @@
 // The schema of a job: Metronome's fields with their limits and defaults, and Tepui's extensions.
+import { configFiles } from "../../services/definitions/config-files.ts";
 import {
   bool,
   dictionary,
@@ -7,6 +8,7 @@ import {
   integer,
   list,
   object,
+  omitIfEmpty,
   oneOf,
   optional,
   required,
@@ -156,6 +158,7 @@ const runSpec = object<RunSpec>({
   ucr: optional(ucr),
   networks: withDefault(list(network), []),
   volumes: withDefault(list(volume), []),
+  configs: omitIfEmpty(configFiles),
   placement: withDefault(object<RunSpec["placement"]>({ constraints: withDefault(list(constraint), []) }), {
     constraints: [],
   }),

@@ -1,5 +1,5 @@
 // The job definition: Metronome's fields plus Tepui's extensions. Chronos jobs are converted to these types.
-import type { EnvVarValueOrSecret, KVLabels, Secrets } from "../../services/definitions/types.ts";
+import type { ConfigFile, EnvVarValueOrSecret, KVLabels, Secrets } from "../../services/definitions/types.ts";
 
 /** A job with all defaults filled in. */
 export interface JobDefinition {
@@ -63,6 +63,7 @@ export interface RunSpec {
   readonly ucr?: JobUcr;
   readonly networks: readonly JobNetwork[];
   readonly volumes: readonly JobVolume[];
+  readonly configs?: readonly ConfigFile[];
   readonly placement: { readonly constraints: readonly JobConstraint[] };
   /** The run fails if no task is launched within this many seconds of its creation. */
   readonly maxLaunchDelay: number;

@@ -1,7 +1,10 @@
 // Cross-field validation rules for jobs and schedules.
+
 import { validateRole } from "../../../contract/role-names.ts";
+import { validateConfigs } from "../../services/definitions/config-files.ts";
 import type { Detail } from "../../services/definitions/rejection.ts";
-import { isValidRegex } from "../../services/definitions/validation/common.ts";
+import { detailsOf } from "../../services/definitions/schema/combinators.ts";
+import { isValidRegex, within } from "../../services/definitions/validation/common.ts";
 import { parseInterval } from "../schedule/interval.ts";
 import { isTimeZone } from "../schedule/time-zone.ts";
 import type { JobDefinition, RunSpec, Schedule } from "./types.ts";
@@ -63,6 +66,12 @@ function validateRunRole({ role }: RunSpec): readonly Detail[] {
   return error === null ? [] : [{ path: "/run/role", errors: [error] }];
 }
 
+function validateRunConfigs({ configs, docker, ucr, volumes }: RunSpec): readonly Detail[] {
+  const volumePaths = volumes.map(({ containerPath }) => containerPath);
+  const violations = validateConfigs(configs, { hasImage: (docker ?? ucr) !== undefined, volumePaths });
+  return detailsOf([...within("/run/configs", violations)]);
+}
+
 const SCHEDULE_RULES: readonly Rule<Schedule>[] = [
   [
     "",
@@ -98,6 +107,7 @@ export function validateJob(job: JobDefinition): readonly Detail[] {
     ...checkRules(JOB_RULES, job, ""),
     ...checkRules(RUN_SPEC_RULES, job.run, "/run"),
     ...validateRunRole(job.run),
+    ...validateRunConfigs(job.run),
     ...schedules,
   ];
 }

@@ -33,6 +33,7 @@ export interface App {
   readonly backoffFactor?: number;
   readonly backoffSeconds?: number;
   readonly cmd?: string;
+  readonly configs?: readonly ConfigFile[];
   readonly constraints?: readonly AppConstraint[];
   readonly container?: Container;
   readonly cpus?: number;
@@ -76,6 +77,8 @@ export interface Pod {
   readonly version?: string;
   readonly user?: string;
   readonly environment?: EnvVars;
+  /** For every container. */
+  readonly configs?: readonly ConfigFile[];
   readonly containers: readonly PodContainer[];
   readonly secrets?: Secrets;
   readonly volumes?: readonly PodVolume[];
@@ -118,6 +121,17 @@ export interface ExecutorResources {
   readonly cpus?: number;
   readonly mem?: number;
   readonly disk?: number;
+}
+
+/** A Tepui extension: a file that is part of the definition and appears read-only in the container. */
+export interface ConfigFile {
+  /** Absolute in the image, or relative to the sandbox. */
+  readonly containerPath: string;
+  readonly content: string;
+  /** Without it, `content` is UTF-8 text. */
+  readonly encoding?: "base64";
+  /** Octal permission bits. Default: `0444`. */
+  readonly mode?: string;
 }
 
 export interface Artifact {
@@ -235,6 +249,7 @@ export interface PodContainer {
   readonly user?: string;
   readonly healthCheck?: HealthCheck;
   readonly check?: Check;
+  readonly configs?: readonly ConfigFile[];
   readonly volumeMounts?: readonly VolumeMount[];
   readonly artifacts?: readonly Artifact[];
   readonly labels?: KVLabels;

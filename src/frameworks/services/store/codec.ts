@@ -1,5 +1,7 @@
 // Encodes the core's entries as store values, and decodes them again.
+
 import { deflateRawSync, inflateRawSync } from "node:zlib";
+import { hasConfigs } from "../../runtime/config-store.ts";
 import type { StoreEntry } from "../../sdk/index.ts";
 import type { StateEntry } from "../core/state/entries.ts";
 import type { PathId } from "../definitions/types.ts";
@@ -21,7 +23,8 @@ const PLAIN_KINDS: ReadonlySet<string> = new Set(["group", "wanted", "instance",
 export function encodeValue(entry: StateEntry): string | undefined {
   if (entry.value === undefined) return undefined;
   const text = JSON.stringify(entry.kind === "deployment" ? withVersions(entry.value) : entry.value);
-  if (text.length <= UNCOMPRESSED_CHARACTERS_MAX) return text;
+  // The runtime moves config files to keys of their own, and must be able to find them.
+  if (text.length <= UNCOMPRESSED_CHARACTERS_MAX || hasConfigs(text)) return text;
   const compressed: CompressedValue = { deflated: deflateRawSync(text).toString("base64") };
   const compressedText = JSON.stringify(compressed);
   return compressedText.length < text.length ? compressedText : text;

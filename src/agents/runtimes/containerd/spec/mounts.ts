@@ -98,11 +98,11 @@ async function prepareSandboxMount(mount: SandboxMount, account: Account): Promi
   return bind(join(mount.sandbox, mount.path), mount.readOnly);
 }
 
-/** Only the container's user can read the file, and only the agent can access its directory. */
+/** The container's user owns the file, and only the agent can access its directory. */
 async function prepareSecretMount(
   session: Session,
   { id }: ContainerSpec,
-  { data }: SecretMount,
+  { data, configMode }: SecretMount,
   account: Account,
   index: number,
 ): Promise<Prepared> {
@@ -111,6 +111,7 @@ async function prepareSecretMount(
   try {
     await file.chown(account.uid, account.gid);
     await file.writeFile(Buffer.from(data, "base64"));
+    if (configMode !== undefined) await file.chmod(configMode);
   } finally {
     await file.close();
   }

@@ -1,5 +1,6 @@
 // The schema of apps.
 
+import { configFiles } from "../config-files.ts";
 import type {
   App,
   AppCheck,
@@ -251,6 +252,7 @@ const fields: Fields<App> = {
   backoffFactor: withDefault(double({ min: 1 }), 1.15),
   backoffSeconds: withDefault(count, 1),
   cmd: optional(nonEmptyText),
+  configs: omitIfEmpty(configFiles),
   constraints: omitIfEmpty(list(list(text()), { unique: true })),
   container: optional(container),
   cpus: withDefault(double({ min: 0.001 }), 1),

@@ -1,6 +1,7 @@
 // The schema of pods.
 
 import { isObject } from "../../../../kernel/is-object.ts";
+import { configFiles } from "../config-files.ts";
 import type {
   Check,
   Constraint,
@@ -141,6 +142,7 @@ const container = object<PodContainer>({
     }),
   ),
   check: optional(object<Check>(checks)),
+  configs: omitIfEmpty(configFiles),
   volumeMounts: omitIfEmpty(
     list(
       object<VolumeMount>({
@@ -201,6 +203,7 @@ const fields: Fields<Pod> = {
   version: optional(timestamp),
   user: optional(text()),
   environment: omitIfEmpty(environment),
+  configs: omitIfEmpty(configFiles),
   containers: required(list(container, { min: 1 })),
   secrets: omitIfEmpty(secrets),
   volumes: omitIfEmpty(list(volume)),

@@ -1,5 +1,6 @@
 // Cross-field validation of apps, in Marathon's stages: a later stage runs only if the earlier ones pass.
 
+import { validateConfigs } from "../config-files.ts";
 import { isNonEmpty } from "../normalization/legacy-fields.ts";
 import { ROOT } from "../paths.ts";
 import type { DefinitionSettings } from "../settings.ts";
@@ -92,6 +93,11 @@ export function* validateApp(app: App, roles: Roles, settings: DefinitionSetting
   yield* when(app.id === ROOT, "", "must not be root");
   yield* within("/dependencies", each(app.dependencies, validateId));
   yield* validateCommand(app);
+  const volumePaths = (app.container?.volumes ?? []).map(({ containerPath }) => containerPath);
+  yield* within(
+    "/configs",
+    validateConfigs(app.configs, { hasImage: app.container?.docker !== undefined, volumePaths }),
+  );
   yield* within("/container", validateContainer(app, settings));
   yield* when(
     (app.instances ?? 1) > 1 && app.container?.volumes?.some(isDvdi) === true,

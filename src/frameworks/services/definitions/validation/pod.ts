@@ -1,5 +1,6 @@
 // Cross-field validation of pods.
 
+import { configsOfContainer, validateConfigs, validateConfigTotals } from "../config-files.ts";
 import { absolutePath, ROOT } from "../paths.ts";
 import type { DefinitionSettings } from "../settings.ts";
 import type { Endpoint, HealthCheck, Image, Pod, PodContainer, PodVolume, VolumeMount } from "../types.ts";
@@ -38,6 +39,10 @@ export function* validatePod(pod: Pod, settings: DefinitionSettings): Violations
   yield* when(pod.user === "", "/user", "must not be empty");
   yield* within("/environment", validateEnvironment(pod.environment, secrets, settings));
   yield* within("/volumes", validateVolumes(pod, settings));
+  yield* within(
+    "/configs",
+    validateConfigTotals([pod, ...containers].flatMap(({ configs }) => configs ?? [])),
+  );
   yield* within(
     "/containers",
     each(containers, (container) => validateContainer(container, pod, settings)),
@@ -94,7 +99,12 @@ function* validateVolumes(
 }
 
 function* validateContainer(container: PodContainer, pod: Pod, settings: DefinitionSettings): Violations {
-  const { endpoints = [], resourceLimits, resources } = container;
+  const { endpoints = [], resourceLimits, resources, image, volumeMounts = [] } = container;
+  const volumePaths = volumeMounts.map(({ mountPath }) => mountPath);
+  yield* within(
+    "/configs",
+    validateConfigs(configsOfContainer(pod, container), { hasImage: image !== undefined, volumePaths }),
+  );
   yield* within("/resourceLimits", validateResourceLimits(resourceLimits, resources.cpus, resources.mem));
   yield* when(
     pod.legacySharedCgroups === true && resourceLimits !== undefined,

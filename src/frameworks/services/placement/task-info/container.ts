@@ -1,4 +1,5 @@
 // Builds ContainerInfo: image, networks and port mappings, volumes, Linux options and TTY.
+
 import type {
   ContainerInfo,
   ContainerInfoDockerInfo,
@@ -18,6 +19,7 @@ import type {
 } from "../../definitions/types.ts";
 import type { SecretOf } from "../secrets.ts";
 import type { SpecPort } from "../spec-ports.ts";
+import { configVolumesOf } from "./config-files.ts";
 import { labelsOf } from "./labels.ts";
 import { omitUndefined } from "./omit-undefined.ts";
 
@@ -36,9 +38,13 @@ export function containerOfApp(
   taskId: string,
   published: PublishedPorts,
   secretOf: SecretOf,
+  configStore?: string,
 ): ContainerInfo | undefined {
   const { container, networks, tty } = app;
-  const volumes = (container?.volumes ?? []).flatMap((volume) => volumeOf(volume, secretOf));
+  const volumes = [
+    ...(container?.volumes ?? []).flatMap((volume) => volumeOf(volume, secretOf)),
+    ...configVolumesOf(app.configs, configStore),
+  ];
   const common = {
     ...(volumes.length === 0 ? {} : { volumes }),
     ...linuxInfoOf(container?.linuxInfo),

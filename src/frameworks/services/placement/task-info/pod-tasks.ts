@@ -1,11 +1,14 @@
 // Builds the executor and the task group of a pod from the resources allocated to it.
+
 import type { ContainerInfo, ExecutorInfo, Resource, TaskInfo, Volume } from "../../../../contract/types.ts";
+import { configsOfContainer } from "../../definitions/config-files.ts";
 import type { PodContainer, PodDefinition, PodVolume, VolumeMount } from "../../definitions/types.ts";
 import type { SecretOf } from "../secrets.ts";
 import { portsOfContainer, portsOfPod, type SpecPort } from "../spec-ports.ts";
 import { killPolicyOf, limitsOf } from "./app-task.ts";
 import { checkOfContainer, healthCheckOfContainer } from "./checks.ts";
 import { commandOfContainer } from "./command.ts";
+import { configVolumesOf } from "./config-files.ts";
 import { imageOf, linuxInfoOf, networkInfosOf } from "./container.ts";
 import { discoveryOf } from "./discovery.ts";
 import { environmentOfContainer } from "./environment.ts";
@@ -107,7 +110,10 @@ function taskOf(
 /** Each container has its own cgroups unless `legacySharedCgroups` is set. */
 function containerOf(pod: PodDefinition, container: PodContainer, secretOf: SecretOf): ContainerInfo {
   const { image, volumeMounts = [], linuxInfo, tty } = container;
-  const volumes = volumeMounts.map((mount) => volumeOf(mount, pod.volumes ?? [], secretOf));
+  const volumes = [
+    ...volumeMounts.map((mount) => volumeOf(mount, pod.volumes ?? [], secretOf)),
+    ...configVolumesOf(configsOfContainer(pod, container)),
+  ];
   const { linux_info } = linuxInfoOf(linuxInfo);
   return {
     type: "MESOS",
