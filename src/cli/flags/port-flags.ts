@@ -17,7 +17,7 @@ export const portSettings: readonly Setting[] = [
   },
   {
     flags: "--network <name>",
-    description: "network to join: host, bridge, none, or the name of a CNI network",
+    description: "network to join: host, bridge, none, cluster, a named network or a CNI network",
     defaultText: "host; bridge with -p",
   },
 ];

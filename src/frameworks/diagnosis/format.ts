@@ -1,4 +1,6 @@
 // Formats a diagnosis. Reports include this text, so that the CLI, the debugger and the web UI show the same wording.
+import { noAgentOffersPort } from "../../contract/host-ports.ts";
+import { noAgentCanJoin } from "../../contract/offered-networks.ts";
 import { formatTimestamp } from "../services/core/timestamps.ts";
 import type { AbsentAgent, Cause, Diagnosis, FailureCause } from "./model.ts";
 
@@ -22,6 +24,7 @@ const LABELS: Readonly<Record<Cause["kind"], string>> = {
   quota: "quota",
   constraint: "constraint",
   port: "port unavailable",
+  network: "network unavailable",
   "insufficient-resources": "insufficient resources",
   "agent-excluded": "agent excluded",
   "offers-declined": "offers declined",
@@ -92,7 +95,9 @@ function formatCause(cause: Cause): string {
       if (cause.port === null) return "no eligible agent has enough free host ports";
       return cause.isInUse
         ? `port ${cause.port} is in use on every eligible agent`
-        : `no agent offers port ${cause.port} (see the agents' --resources)`;
+        : noAgentOffersPort(cause.port);
+    case "network":
+      return noAgentCanJoin(cause.network);
     case "insufficient-resources":
       return cause.isTooLarge
         ? `no agent has ${formatAmount(cause.resource, cause.needed)}; the largest has ${cause.available}`

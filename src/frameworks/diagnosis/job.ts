@@ -1,6 +1,8 @@
 // Diagnoses the active runs of a job, with the same causes as a service.
+
 import type { Run, Task } from "../jobs/core/model.ts";
 import type { RunSpec } from "../jobs/definitions/types.ts";
+import { networkNamesOf } from "../services/placement/networks.ts";
 import { failureCause } from "./failure.ts";
 import { type Cause, type Diagnosis, relevantCauses } from "./model.ts";
 import type { Requirements } from "./placement.ts";
@@ -46,12 +48,13 @@ function isPending({ run: { work, stopping }, tasks }: ActiveRun): boolean {
   return tasks.length < work.instances || tasks.some(({ phase }) => phase === "waiting");
 }
 
-function requirementsOf({ role = "*", cpus, mem, disk, gpus, placement }: RunSpec): Requirements {
+function requirementsOf({ role = "*", cpus, mem, disk, gpus, placement, networks }: RunSpec): Requirements {
   return {
     role,
     acceptedRoles: [],
     scalars: { cpus, mem, disk, gpus },
     ports: [],
+    networks: networkNamesOf(networks),
     constraints: placement.constraints.map(({ attribute, operator, value = "" }) => [
       attribute,
       operator,

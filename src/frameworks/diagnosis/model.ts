@@ -48,6 +48,7 @@ export type InstanceCause =
 export type PlacementCause =
   | { readonly kind: "quota"; readonly resource: string; readonly needed: number; readonly quota: QuotaBound }
   | { readonly kind: "constraint"; readonly constraint: string }
+  | { readonly kind: "network"; readonly network: string }
   | { readonly kind: "port"; readonly port: number | null; readonly isInUse: boolean }
   | {
       readonly kind: "insufficient-resources";

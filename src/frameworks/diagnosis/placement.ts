@@ -1,4 +1,6 @@
 // Explains why a task cannot be placed, by filtering the agents with one requirement after another.
+import { WEB_PORTS } from "../../contract/host-ports.ts";
+import { canJoinNetwork } from "../../contract/offered-networks.ts";
 import type { Resource } from "../../contract/types.ts";
 import type { AppConstraint, AppDefinition } from "../services/definitions/types.ts";
 import type { Instance, Place } from "../services/model.ts";
@@ -33,6 +35,8 @@ export interface Requirements {
   readonly scalars: Readonly<Record<string, number>>;
   /** 0 stands for any port. */
   readonly ports: readonly number[];
+  /** The names of the container networks to join. */
+  readonly networks: readonly string[];
   readonly constraints: readonly AppConstraint[];
   /** The placed instances that constraints are evaluated against. */
   readonly peers: readonly Instance[];
@@ -92,6 +96,10 @@ function filterByConstraints(
   let agents = all.filter(({ isRemote }) => allowsRemote || !isRemote);
   if (agents.length === 0)
     return { kind: "constraint", constraint: "@region (default: the masters' region)" };
+  for (const network of requirements.networks) {
+    agents = agents.filter(({ place }) => canJoinNetwork(network, place.attributes));
+    if (agents.length === 0) return { kind: "network", network };
+  }
   const checker = new Constraints();
   const peers = { instances: requirements.peers, since: "" };
   for (const constraint of requirements.constraints) {
@@ -120,7 +128,7 @@ function filterByResources(
       return { kind: "insufficient-resources", resource, needed, available, isTooLarge: basis === "total" };
   }
   for (const port of requirements.ports) {
-    candidates = candidates.filter(({ usable }) => hasPort(usable, port, requirements.ports.length));
+    candidates = candidates.filter(({ usable }) => hasPort(usable, port, requirements.ports));
     if (candidates.length === 0) return { kind: "port", port: port || null, isInUse: basis === "free" };
   }
   return candidates.map(({ agent }) => agent);
@@ -146,10 +154,11 @@ export function roundAmount(amount: number): number {
   return Math.round(amount * 1_000) / 1_000;
 }
 
-function hasPort(resources: readonly Resource[], port: number, count: number): boolean {
+function hasPort(resources: readonly Resource[], port: number, requested: readonly number[]): boolean {
   const ranges = resources.flatMap(({ name, ranges }) => (name === "ports" ? (ranges?.range ?? []) : []));
   if (port !== 0) return containsPort(ranges, port);
-  return ranges.reduce((sum, { begin, end }) => sum + end - begin + 1, 0) >= count;
+  const withheld = WEB_PORTS.filter((each) => containsPort(ranges, each) && !requested.includes(each));
+  return ranges.reduce((sum, { begin, end }) => sum + end - begin + 1, -withheld.length) >= requested.length;
 }
 
 function quotaCause({ role, scalars }: Requirements, cluster: ClusterView) {

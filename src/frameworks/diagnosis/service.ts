@@ -1,5 +1,6 @@
 // Diagnoses a service from the records that its scheduler persists. The injected environment supplies the cluster's
 // state.
+
 import type { RecordedFailure } from "../services/core/instances/failures.ts";
 import { isServing } from "../services/core/instances/serving.ts";
 import {
@@ -10,6 +11,7 @@ import {
   isOnEveryAgent,
 } from "../services/core/run-spec.ts";
 import type { Delay, Deployment, Instance, RunSpec } from "../services/model.ts";
+import { networkNamesOf } from "../services/placement/networks.ts";
 import { resourceRequestsOf } from "../services/placement/resources/requests.ts";
 import { volumesOf } from "../services/placement/resources/volumes.ts";
 import { portsOf } from "../services/placement/spec-ports.ts";
@@ -163,6 +165,7 @@ function requirementsOf(service: ServiceRecords, resident: Instance | undefined)
     acceptedRoles: placement?.acceptedResourceRoles ?? [],
     scalars: { cpus: sum("cpus"), mem: sum("mem"), disk: sum("disk") + newDisk, gpus: sum("gpus") },
     ports: portsOf(spec).flatMap(({ hostPort }) => hostPort ?? []),
+    networks: networkNamesOf(spec.definition.networks),
     constraints: (placement?.constraints ?? []).map((each) =>
       "fieldName" in each ? [each.fieldName, each.operator, each.value ?? ""] : each,
     ),

@@ -1,9 +1,12 @@
 // Builds the LAUNCH operation for a run's task if it fits an offer. The run spec is converted to an app definition, so
 // that jobs and services share the code that builds tasks.
+
 import type { TaskInfo } from "../../contract/types.ts";
 import type { AppDefinition, AppVolume, Container } from "../services/definitions/types.ts";
 import { formatDouble } from "../services/definitions/validation/common.ts";
+import type { Place } from "../services/model.ts";
 import { Constraints } from "../services/placement/constraints.ts";
+import { canJoinNetworks, identityOfJob, withNetworkIdentity } from "../services/placement/networks.ts";
 import { placeOf } from "../services/placement/place-of.ts";
 import { takeScalars } from "../services/placement/resources/requests.ts";
 import { ownerOf, roleOf, UNRESERVED } from "../services/placement/resources/reservations.ts";
@@ -35,13 +38,14 @@ export function newTaskPlacement(secret: FindSecret): PlaceTask {
   };
   return ({ offer, resources = [] }, request) => {
     const app = appOf(request.work);
-    if (!constraints.areMet({ kind: "app", definition: app }, placeOf(offer), NO_PEERS))
-      return { kind: "rejected" };
+    const place = placeOf(offer);
+    if (!canJoinNetworks(app.networks, place)) return { kind: "rejected" };
+    if (!constraints.areMet({ kind: "app", definition: app }, place, NO_PEERS)) return { kind: "rejected" };
     const pool = new ResourcePool(resources, resourcePreference);
     const taken = takeScalars(pool, [request.work]);
     if (typeof taken === "string") return { kind: "rejected" };
     const task: TaskInfo = {
-      ...taskOf(app, request, offer.hostname, secretsOf(app.secrets, secret)),
+      ...taskOf(app, request, place, secretsOf(app.secrets, secret)),
       agent_id: offer.agent_id,
       resources: taken.flat(),
     };
@@ -66,22 +70,24 @@ const resourcePreference: Preference = (resource) => {
 function taskOf(
   app: AppDefinition,
   request: TaskToPlace,
-  host: string,
+  place: Place,
   secretOf: SecretOf,
 ): Omit<TaskInfo, "agent_id"> {
   const { taskId, jobId, work: runSpec } = request;
   const { timeLimitSeconds, taskKillGracePeriodSeconds } = runSpec;
   // The job's own variables take precedence.
-  const variables = Object.entries({ ...variablesOf(request, host), ...runSpec.env }).map(([name, value]) =>
-    typeof value === "string"
-      ? { name, value }
-      : ({ name, type: "SECRET", secret: secretOf(value.secret) } as const),
+  const variables = Object.entries({ ...variablesOf(request, place.host), ...runSpec.env }).map(
+    ([name, value]) =>
+      typeof value === "string"
+        ? { name, value }
+        : ({ name, type: "SECRET", secret: secretOf(value.secret) } as const),
   );
+  const container = containerOfApp(app, taskId, NO_PORTS, secretOf, JOBS_STORE);
   return {
     name: jobId,
     task_id: { value: taskId },
     command: commandOfApp(app, { variables }),
-    ...omitUndefined({ container: containerOfApp(app, taskId, NO_PORTS, secretOf, JOBS_STORE) }),
+    ...omitUndefined({ container: withNetworkIdentity(container, identityOfJob(jobId), place) }),
     ...killPolicyOf(taskKillGracePeriodSeconds),
     ...(timeLimitSeconds === undefined
       ? {}

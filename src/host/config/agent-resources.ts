@@ -1,9 +1,11 @@
 // The resources and attributes that an agent advertises. Configured resources override detected ones.
+
 import type { DetectedMachine } from "../../agents/detect-machine.ts";
 import { detectedResources } from "../../agents/detect-machine.ts";
 import { parseResources, type Resources } from "../../allocator/index.ts";
 import { resourcesFromWire, resourcesToWire } from "../../api/convert/resources.ts";
 import { decodeJson } from "../../contract/codec/codec.ts";
+import { INSTALLED_AGENT_PORTS } from "../../contract/host-ports.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import type { Attribute, Resource } from "../../contract/types.ts";
 import type { Result } from "../../kernel/result.ts";
@@ -26,6 +28,15 @@ export function configuredResources(configured: string): readonly Resource[] {
   const mistakes = new Set(resources.map(findResourceMistake).filter((mistake) => mistake !== null));
   if (mistakes.size > 0) throw new Error(`--resources: ${[...mistakes].join("; ")}`);
   return resources;
+}
+
+/** Adds the ports of a newly installed agent to a valid `--resources` value, unless it has ports. */
+export function withInstalledPorts(configured = ""): string {
+  const text = configured.trim().replace(/;$/, "");
+  if (text === "") return INSTALLED_AGENT_PORTS;
+  if (configuredResources(text).some(({ name }) => name === "ports")) return configured;
+  if (!text.startsWith("[")) return `${text};${INSTALLED_AGENT_PORTS}`;
+  return JSON.stringify([...JSON.parse(text), ...configuredResources(INSTALLED_AGENT_PORTS)]);
 }
 
 /** Returns a hint for common mistakes, such as another tool's syntax. */

@@ -1,4 +1,5 @@
 // Generates the OpenStack Heat template of a cluster. It refers to the user data files in its directory.
+import { WEB_PORTS } from "../../contract/host-ports.ts";
 import { DEFAULT_PORTS, ipVersionOf } from "../../kernel/address.ts";
 import { VOLUME_PLACEHOLDER } from "./boot-script.ts";
 import type { ClusterPlan, Machine } from "./machines.ts";
@@ -158,7 +159,7 @@ function securityGroups({ masters, agents }: ClusterPlan): object {
     ]),
     agent_group: group([
       cluster,
-      ...agentPorts.map((port) => allow(clients, "tcp", port)),
+      ...[...agentPorts, ...WEB_PORTS].map((port) => allow(clients, "tcp", port)),
       ...["tcp", "udp"].map((protocol) => allow(clients, protocol, 31_000, 32_000)),
     ]),
   };

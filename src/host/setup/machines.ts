@@ -1,4 +1,5 @@
 // Generates the settings, certificates and systemd units for each machine of a new secured cluster.
+import { INSTALLED_AGENT_PORTS } from "../../contract/host-ports.ts";
 import { type Address, DEFAULT_PORTS, formatAddress } from "../../kernel/address.ts";
 import { issueCertificate, type KeyPair } from "../tls/ca.ts";
 import { CONFIG_DIR, SYSTEM_USERS, systemdUnit } from "./units.ts";
@@ -151,6 +152,7 @@ export async function agentFiles(
     ip: address.host,
     "work-dir": isLocalMachine(machine) ? "data" : "/var/lib/tepui/agent",
     runtime: "process",
+    resources: INSTALLED_AGENT_PORTS,
     region: plan.region,
     ...TLS_SETTINGS,
     "authenticate-http-readonly": true,

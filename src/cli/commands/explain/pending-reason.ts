@@ -1,5 +1,7 @@
 // Summarizes a `tepui why` report as one sentence on why a task is pending.
+
 import { parseResources } from "../../../allocator/index.ts";
+import { noAgentOffersPort } from "../../../contract/host-ports.ts";
 import { agentName, quotaBoundText, rejectionText } from "../../../host/format/why-report.ts";
 import { minOf } from "../../../kernel/lists.ts";
 import type { Readable, WhyReport } from "../../../state/why.ts";
@@ -54,7 +56,7 @@ function missingPort(agents: readonly Agent[]): PendingReason | null {
   const [first = [], ...others] = agents.map(({ lacksTotal }) => parsePorts(lacksTotal));
   const port = first.find((each) => others.every((ports) => ports.includes(each)));
   if (port === undefined) return null;
-  const text = `no agent offers port ${port} (see the agents' --resources)`;
+  const text = noAgentOffersPort(port);
   return { key: text, text };
 }
 

@@ -6,7 +6,11 @@ import { text as readStream } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { Command } from "commander";
-import { configuredResources, parseAttributes } from "../../../host/config/agent-resources.ts";
+import {
+  configuredResources,
+  parseAttributes,
+  withInstalledPorts,
+} from "../../../host/config/agent-resources.ts";
 import { parseLenientJson } from "../../../host/config/lenient-json.ts";
 import { isContainerdInstalled } from "../../../host/containers/installed.ts";
 import { formatInvitation, INVITATION_PATTERN, parseInvitation } from "../../../host/tls/invitation.ts";
@@ -64,7 +68,7 @@ const settings: readonly Setting[] = [
   {
     flags: "--resources <text>",
     description: 'resources to offer, such as "cpus:4;mem:8192"',
-    defaultText: "detected from the host",
+    defaultText: "detected from the host, with the ports 80, 443 and 31000 to 32000",
     parse: (text) => validated(text, configuredResources),
   },
   {
@@ -135,7 +139,8 @@ async function settingsText(invitation: string, flags: AgentSettings): Promise<s
     if (!INVITATION_PATTERN.test(existing))
       throw new Error(`${SETTINGS_FILE} already configures an agent without an invitation: remove it first`);
     const current = await parseSettings(existing);
-    const changed = Object.entries(overrides).find(
+    const hasSameResources = current.resources === withInstalledPorts(resources);
+    const changed = Object.entries({ ...overrides, ...(hasSameResources && { resources: undefined }) }).find(
       ([name, value]) => value !== undefined && value !== Reflect.get(current, name),
     );
     if (changed !== undefined)
@@ -146,6 +151,7 @@ async function settingsText(invitation: string, flags: AgentSettings): Promise<s
   const agent = {
     listen: ip?.includes(":") === true ? "::" : "0.0.0.0",
     ...overrides,
+    resources: withInstalledPorts(resources),
     "work-dir": WORK_DIR,
     runtime: hasContainerd ? "containerd" : "process",
     "authenticate-http-readonly": true,

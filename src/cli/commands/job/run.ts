@@ -80,7 +80,7 @@ const definitionSettings: readonly Setting[] = [
   },
   {
     flags: "--network <name>",
-    description: "network mode: host, bridge, or the name of a CNI network on the agents",
+    description: "network to join: host, bridge, cluster, a named network or a CNI network",
     defaultText: "host",
   },
   // Job definitions have no fields for these two.

@@ -1,6 +1,8 @@
 // `tepui run`: runs one task, streams its output, and exits with its exit code.
+
 import { randomUUID } from "node:crypto";
 import { Command } from "commander";
+import { noAgentCanJoin } from "../../../contract/offered-networks.ts";
 import {
   Framework,
   FrameworkError,
@@ -180,8 +182,10 @@ async function run(args: readonly string[], flags: RunFlags, command: Command): 
           ports.update(update);
           session?.update(update, () => void framework.kill(taskId).catch(() => undefined));
         },
-        // The pending notices report this in more detail.
-        onWaiting: () => undefined,
+        // The pending notices report all other reasons in more detail.
+        onWaiting: (_id, reason) => {
+          if (reason === noAgentCanJoin(flags.network ?? "")) printNotice(`waiting: ${reason}`);
+        },
       },
     );
     await output.finish();

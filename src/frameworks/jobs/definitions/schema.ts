@@ -120,7 +120,7 @@ const ucr = object<JobUcr>({
 
 const network = object<JobNetwork>({
   name: optional(nonEmptyText),
-  mode: required(oneOf("host", "container/bridge", "container")),
+  mode: withDefault(oneOf("host", "container/bridge", "container"), "container"),
   labels: optional(labels),
 });
 

@@ -1,4 +1,5 @@
 // Assigns pending tasks to offers: first fit, round-robin over the offers to spread the tasks across agents.
+import { canJoinNetwork, noAgentCanJoin } from "../../../contract/offered-networks.ts";
 import type { Offer } from "../../../contract/types.ts";
 import { maxOf } from "../../../kernel/lists.ts";
 import { TASKS_PER_ACCEPT_MAX } from "../limits.ts";
@@ -57,6 +58,7 @@ function placeNext<Task extends { readonly request: TaskRequest }>(
   for (; plan.next < pending.length; plan.next++) {
     const task = pending[plan.next];
     if (task === undefined || placed.has(task) || !fits(task.request, plan.remaining)) continue;
+    if (!canJoin(task.request, plan.offer)) continue;
     plan.isTruncated = plan.tasks.length === TASKS_PER_ACCEPT_MAX;
     if (plan.isTruncated) return false;
     const { cpus, mem, ports } = task.request;
@@ -75,6 +77,7 @@ export function explainNoFit(request: TaskRequest, offers: readonly Offer[]): st
   const ports = request.ports?.flatMap(({ host }) => (host === undefined ? [] : ` and port ${host}`)) ?? [];
   const needs = `${request.cpus} CPUs and ${request.mem} MB${ports.join("")}`;
   if (offers.length === 0) return `it needs ${needs}; there are no offers`;
+  if (!offers.some((offer) => canJoin(request, offer))) return noAgentCanJoin(request.network ?? "");
   const largest = (name: string): number => maxOf(offers.map((offer) => amountOf(offer, name)));
   return `it needs ${needs}; the largest offers have ${largest("cpus")} CPUs and ${largest("mem")} MB`;
 }
@@ -106,6 +109,14 @@ function fits(request: TaskRequest, remaining: Capacity): boolean {
   const hasCapacity =
     toThousandths(request.cpus) <= remaining.cpus && toThousandths(request.mem) <= remaining.mem;
   return hasCapacity && remaining.ports.has(request.ports);
+}
+
+function canJoin({ network }: TaskRequest, { attributes = [] }: Offer): boolean {
+  if (network === undefined) return true;
+  return canJoinNetwork(
+    network,
+    attributes.map(({ name, text }) => ({ name, text: text?.value ?? "" })),
+  );
 }
 
 function toThousandths(value: number): number {

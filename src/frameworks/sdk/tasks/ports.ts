@@ -1,12 +1,14 @@
 // Assigns the host ports of an offer to the ports that tasks publish.
+
 import { hostAddressLabel } from "../../../contract/host-address-label.ts";
+import { WEB_PORTS } from "../../../contract/host-ports.ts";
 import type { NetworkInfo, Offer, Resource } from "../../../contract/types.ts";
 
 /** A container port that is published on a port of the agent. */
 export interface PublishedPort {
   /** The port inside the container. */
   readonly container: number;
-  /** The port on the agent. Default: any offered port. */
+  /** The port on the agent. Default: any offered port except 80 and 443. */
   readonly host?: number;
   /** The transport protocol. Default: `tcp`. */
   readonly protocol?: "tcp" | "udp" | "sctp";
@@ -56,7 +58,7 @@ export class OfferedPorts {
   #firstFree(claimed: ReadonlySet<number>): number | undefined {
     for (const { begin, end } of this.#ranges) {
       for (let port = begin; port <= end; port++)
-        if (!claimed.has(port) && !this.#taken.has(port)) return port;
+        if (!claimed.has(port) && !this.#taken.has(port) && !WEB_PORTS.includes(port)) return port;
     }
     return undefined;
   }

@@ -27,8 +27,8 @@ export interface TaskRequest {
   /** The container image: a reference, or the path of an OCI archive on the agent. Requires the containerd runtime. */
   readonly image?: string;
   /**
-   * The network to join: `host`, `bridge`, `none` (loopback only), or the name of a CNI network on the agent. Default:
-   * `bridge` if the task publishes ports, otherwise `host`.
+   * The network to join: `host`, `bridge`, `none` (loopback only), `cluster`, a named network, or a CNI network of the
+   * agent. Default: `bridge` if the task publishes ports, otherwise `host`.
    */
   readonly network?: string;
   /** Container ports to publish on the agent. */

@@ -1,9 +1,11 @@
 // Derives the probes that the scheduler sends to a task: Marathon's HTTP, HTTPS and TCP health checks, and readiness
 // checks. Mesos health checks run on the agent instead.
+
 import { ipVersionOf } from "../../../kernel/address.ts";
-import type { AppDefinition, AppHealthCheck, ReadinessCheck } from "../definitions/types.ts";
+import type { AppDefinition, AppHealthCheck } from "../definitions/types.ts";
 import type { InstanceTask, Place, RunSpec } from "../model.ts";
 import { isHostNetwork, portsOfApp } from "../placement/spec-ports.ts";
+import { portIndexOf, withDelegatedChecks } from "./delegation.ts";
 
 /** The target is always the instance itself. */
 export interface Probe {
@@ -32,7 +34,7 @@ export interface ReadinessProbe extends Probe {
 
 export function healthProbes(spec: RunSpec, task: InstanceTask, place: Place): readonly HealthProbe[] {
   if (spec.kind === "pod") return [];
-  return (spec.definition.healthChecks ?? []).flatMap((check, index) => {
+  return (withDelegatedChecks(spec.definition, place).healthChecks ?? []).flatMap((check, index) => {
     const { protocol = "HTTP" } = check;
     if (protocol !== "HTTP" && protocol !== "HTTPS" && protocol !== "TCP") return [];
     const target = addressOf(spec.definition, task, place, check);
@@ -54,8 +56,8 @@ export function healthProbes(spec: RunSpec, task: InstanceTask, place: Place): r
 
 export function readinessProbes(spec: RunSpec, task: InstanceTask, place: Place): readonly ReadinessProbe[] {
   if (spec.kind === "pod") return [];
-  return (spec.definition.readinessChecks ?? []).flatMap((check) => {
-    const index = indexOfPort(spec.definition, check);
+  return (withDelegatedChecks(spec.definition, place).readinessChecks ?? []).flatMap((check) => {
+    const index = portIndexOf(spec.definition, check);
     const target = addressOf(spec.definition, task, place, { portIndex: index });
     if (target === undefined) return [];
     return {
@@ -68,10 +70,6 @@ export function readinessProbes(spec: RunSpec, task: InstanceTask, place: Place)
       readyStatuses: check.httpStatusCodesForReady ?? [200],
     };
   });
-}
-
-function indexOfPort(app: AppDefinition, { portName = "http-api" }: ReadinessCheck): number {
-  return portsOfApp(app).findIndex(({ name }) => name === portName);
 }
 
 /**

@@ -1,10 +1,13 @@
 // Matches an instance against an offer. Returns the operations that launch it, or the first reject reason in Marathon's
 // order.
+
 import type { Offer } from "../../../contract/types.ts";
+import { withDelegatedChecks } from "../checks/delegation.ts";
 import { configVersionOf, hasReadinessChecks } from "../core/run-spec.ts";
 import type { PlaceInstance, Placement, PlacementRequest, RemainingOffer } from "../interfaces.ts";
 import type { Place, RejectReason, RunSpec } from "../model.ts";
 import { Constraints, hasRegionConstraint } from "./constraints.ts";
+import { canJoinNetworks } from "./networks.ts";
 import { placeOf } from "./place-of.ts";
 import { allocate, preferenceOf } from "./resources/allocate.ts";
 import { resourceRequestsOf } from "./resources/requests.ts";
@@ -46,6 +49,7 @@ function findRejectReason(
   const isRemoteRegion = homeRegion !== undefined && region !== homeRegion && !hasRegionConstraint(spec);
   const others = { instances: peers, since: configVersionOf(spec) };
   if (isRemoteRegion || !constraints.areMet(spec, place, others)) return "UnfulfilledConstraint";
+  if (!canJoinNetworks(spec.definition.networks, place)) return "UnfulfilledConstraint";
   if (findVolumes(instance.place?.volumes ?? [], unused ?? []) === null)
     return "NoCorrespondingReservationFound";
   return isInMaintenance(offer, nowMs) ? "AgentMaintenance" : undefined;
@@ -86,8 +90,11 @@ function placeAt(
   if (typeof allocation === "string") return reject(allocation);
   if (allocation.volumes.length === 0 && wastesGpus(offer, spec)) return reject("DeclinedScarceResources");
   const secretOf = secretsOf(spec.definition.secrets, request.secret);
-  const grant = { ...allocation, offer, request, secretOf };
-  const launch = spec.kind === "app" ? launchApp(spec.definition, grant) : launchPod(spec.definition, grant);
+  const grant = { ...allocation, offer, place, request, secretOf };
+  const launch =
+    spec.kind === "app"
+      ? launchApp(withDelegatedChecks(spec.definition, place), grant)
+      : launchPod(spec.definition, grant);
   // Persisted before the launch, so that DNS never sees a running task without its readiness state.
   const readiness = hasReadinessChecks(spec) ? { isReady: false } : {};
   return {

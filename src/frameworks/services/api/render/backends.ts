@@ -1,8 +1,11 @@
 // `embed=apps.backends`, which Marathon does not have: the addresses to which a load balancer may send an app's traffic.
+
 import { isServing } from "../../core/instances/serving.ts";
 import type { AppDefinition } from "../../definitions/types.ts";
 import type { Instance, ServicesState } from "../../model.ts";
 import { agentAddressOf } from "../../placement/agent-address.ts";
+import { hasClusterAddress } from "../../placement/networks.ts";
+import { portsOfApp } from "../../placement/spec-ports.ts";
 import { instancesOf, servicePortsOf, specOf } from "./specs.ts";
 
 export interface Backend {
@@ -25,8 +28,15 @@ function backendsOfInstance(state: ServicesState, instance: Instance): readonly 
   if (spec?.kind !== "app" || place === undefined || task === undefined) return [];
   if (!isServing(spec, instance)) return [];
   const host = agentAddressOf(spec, task, place);
+  const address = hasClusterAddress(spec.definition.networks, place)
+    ? task.ipAddresses[0]?.ipAddress
+    : undefined;
+  const ports = portsOfApp(spec.definition);
   return servicePortsOf(spec.definition).flatMap((servicePort, at) => {
-    const port = task.hostPorts[at] ?? 0;
-    return port === 0 ? [] : { servicePort, host, port };
+    const hostPort = task.hostPorts[at] ?? 0;
+    if (hostPort > 0) return { servicePort, host, port: hostPort };
+    // Every agent reaches an unpublished port at the container's address.
+    const port = ports[at]?.containerPort ?? 0;
+    return address === undefined || port === 0 ? [] : { servicePort, host: address, port };
   });
 }

@@ -2,6 +2,7 @@
 // persisted.
 
 import type { TaskStatus } from "../../../../contract/types.ts";
+import { delegatedReadinessCheck, withDelegatedChecks } from "../../checks/delegation.ts";
 import type { Health, Instance, InstanceTask } from "../../model.ts";
 import { isRunByAgent } from "../../placement/task-info/checks.ts";
 import { type Core, emitEvent, specOf } from "../core.ts";
@@ -55,10 +56,27 @@ export function withHealth(
   { healthy: isHealthy, reason }: TaskStatus,
 ): InstanceTask {
   if (isHealthy === undefined) return task;
-  const check = Math.max(0, healthChecksOf(specOf(core, instance)).findIndex(isRunByAgent));
+  const spec = specOf(core, instance);
+  const app = spec?.kind === "app" ? withDelegatedChecks(spec.definition, instance.place) : undefined;
+  const check = Math.max(0, (app?.healthChecks ?? []).findIndex(isRunByAgent));
   const isKnown = healthOfCheck(task, check)?.isHealthy === isHealthy;
   if (isKnown && (isHealthy || reason === "REASON_RECONCILIATION")) return task;
   return applyResult(core, instance, task, { taskId: task.id, check, isHealthy });
+}
+
+/** Applies the result of a readiness check that the agent runs. As with the scheduler's own, one success is final. */
+export function withReadiness(
+  core: Core,
+  instance: Instance,
+  task: InstanceTask,
+  { check_status }: TaskStatus,
+): InstanceTask {
+  const code = check_status?.http?.status_code;
+  if (code === undefined || task.isReady !== false || instance.place === undefined) return task;
+  const spec = specOf(core, instance);
+  const check = spec?.kind === "app" ? delegatedReadinessCheck(spec.definition, instance.place) : undefined;
+  if (check === undefined) return task;
+  return (check.httpStatusCodesForReady ?? [200]).includes(code) ? { ...task, isReady: true } : task;
 }
 
 /** Returns the latest result of one of the task's health checks. */

@@ -17,7 +17,7 @@ import {
 } from "../instances/instances.ts";
 import { recordDrain } from "../instances/leaving-agents.ts";
 import { findTask, instanceIdOf } from "./find-task.ts";
-import { emitHealthEvents, withHealth } from "./health.ts";
+import { emitHealthEvents, withHealth, withReadiness } from "./health.ts";
 
 /** Terminal states that trigger the launch backoff. */
 const BACKOFF_STATES: ReadonlySet<string> = new Set([
@@ -103,7 +103,7 @@ function applyUpdate(
   task: InstanceTask,
   status: TaskStatus,
 ): void {
-  const checked = withHealth(core, instance, task, status);
+  const checked = withReadiness(core, instance, withHealth(core, instance, task, status), status);
   if (checked === task && status.state === task.state) return;
   const next = withStatus(core, checked, status);
   emitStatusUpdate(core, instance, next, status);

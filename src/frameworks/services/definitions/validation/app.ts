@@ -1,5 +1,6 @@
 // Cross-field validation of apps, in Marathon's stages: a later stage runs only if the earlier ones pass.
 
+import { CLUSTER_NETWORK } from "../../../../contract/cluster-network.ts";
 import { validateConfigs } from "../config-files.ts";
 import { isNonEmpty } from "../normalization/legacy-fields.ts";
 import { ROOT } from "../paths.ts";
@@ -117,7 +118,9 @@ export function* validateApp(app: App, roles: Roles, settings: DefinitionSetting
   yield* validateReadinessChecks(app);
   yield* validateStrategies(app);
   yield* when(
-    app.container?.type === "DOCKER" && countNetworks(app, "container") > 1,
+    app.container?.type === "DOCKER" &&
+      countNetworks(app, "container") > 1 &&
+      !networks?.some(({ name }) => name === CLUSTER_NETWORK),
     "",
     "may only specify a single container network when using the Docker container engine",
   );

@@ -1,5 +1,6 @@
 // Allocates ports from an offer's ranges. Dynamic ports are consecutive, to limit fragmentation. They start at a random
 // position, so that a port is not reused while load balancers still route to its previous owner.
+import { WEB_PORTS } from "../../../../contract/host-ports.ts";
 
 /** Both bounds are inclusive. */
 export interface PortRange {
@@ -25,7 +26,9 @@ export function choosePorts(
   for (const port of fixed) {
     if (port !== undefined && !groups.some((ranges) => containsPort(ranges, port))) return null;
   }
-  const free = requested.includes(0) ? freePorts(groups, fixed, position()) : undefined;
+  const free = requested.includes(0)
+    ? freePorts(groups, new Set([...fixed, ...WEB_PORTS]), position())
+    : undefined;
   const chosen = requested.map((port) => (port === 0 ? free?.next().value : (port ?? 0)));
   return chosen.every((port) => port !== undefined) ? chosen : null;
 }

@@ -1,6 +1,8 @@
 // Builds the TaskInfo of an app from the resources allocated to it.
+
 import type { CommandInfo, ExecutorInfo, Resource, TaskInfo } from "../../../../contract/types.ts";
 import type { AppDefinition, ResourceLimits } from "../../definitions/types.ts";
+import { identityOfService, withNetworkIdentity } from "../networks.ts";
 import { hasCustomExecutor } from "../resources/requests.ts";
 import { portsOfApp } from "../spec-ports.ts";
 import { checkOfApp, healthCheckOfApp } from "./checks.ts";
@@ -20,7 +22,11 @@ export function launchApp(app: AppDefinition, grant: Grant): Launch {
   const ports = portsOfApp(app);
   const id = taskIdOf(request.instance, APP_CONTAINER);
   const published = { ports, hostPorts };
-  const container = containerOfApp(app, id, published, secretOf);
+  const container = withNetworkIdentity(
+    containerOfApp(app, id, published, secretOf),
+    identityOfService(app.id),
+    grant.place,
+  );
   const context = { taskId: id, host: offer.hostname, ...published, random: request.random, secretOf };
   const command = commandOfApp(app, environmentOfApp(app, context));
   const [taskResources = [], executorResources = []] = grant.resources;

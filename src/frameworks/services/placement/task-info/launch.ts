@@ -1,10 +1,13 @@
 // The resources allocated to an instance, and the operations that launch it.
+
 import type { ExecutorInfo, Offer, OfferOperation, Resource, TaskInfo } from "../../../../contract/types.ts";
 import type { PlacementRequest } from "../../interfaces.ts";
+import type { Place } from "../../model.ts";
 import type { SecretOf } from "../secrets.ts";
 
 export interface Grant {
   readonly offer: Offer;
+  readonly place: Place;
   readonly request: PlacementRequest;
   /** One list per resource request, in the same order. */
   readonly resources: readonly (readonly Resource[])[];

@@ -3,6 +3,7 @@
 import type { ContainerInfo, ExecutorInfo, Resource, TaskInfo, Volume } from "../../../../contract/types.ts";
 import { configsOfContainer } from "../../definitions/config-files.ts";
 import type { PodContainer, PodDefinition, PodVolume, VolumeMount } from "../../definitions/types.ts";
+import { identityOfService, withNetworkIdentity } from "../networks.ts";
 import type { SecretOf } from "../secrets.ts";
 import { portsOfContainer, portsOfPod, type SpecPort } from "../spec-ports.ts";
 import { killPolicyOf, limitsOf } from "./app-task.ts";
@@ -56,17 +57,19 @@ function executorOf(
   pod: PodDefinition,
   executorId: string,
   resources: readonly Resource[],
-  { ports, volumes, hostPorts, offer }: Grant,
+  { ports, volumes, hostPorts, offer, place }: Grant,
 ): ExecutorInfo {
   const networks = networkInfosOf(pod.networks ?? [], { ports: portsOfPod(pod), hostPorts });
   const linux = linuxInfoOf(pod.linuxInfo);
-  const container = { ...networks, ...linux };
+  const fields = { ...networks, ...linux };
+  const info = Object.keys(fields).length === 0 ? undefined : ({ type: "MESOS", ...fields } as const);
+  const container = withNetworkIdentity(info, identityOfService(pod.id), place);
   return {
     type: "DEFAULT",
     executor_id: { value: executorId },
     framework_id: offer.framework_id,
     resources: [...resources, ...ports, ...volumes],
-    ...(Object.keys(container).length === 0 ? {} : { container: { type: "MESOS", ...container } }),
+    ...(container === undefined ? {} : { container }),
     ...labelsOf(pod.labels),
   };
 }

@@ -2,6 +2,7 @@
 // are retried until acknowledged, and reconciliation. An unreachable agent's updates are not delivered.
 import { isDeepStrictEqual } from "node:util";
 import type {
+  Attribute,
   Offer,
   OfferOperation,
   Resource,
@@ -51,6 +52,8 @@ export class VirtualCluster {
   readonly unavailable = new Set<string>();
   /** The role that offers are allocated to. */
   role = "*";
+  /** The attributes of every offer. */
+  attributes: readonly Attribute[] = [];
   private readonly clock: VirtualClock;
   private scheduler: HandleInput | undefined;
   private isSuppressed = false;
@@ -264,6 +267,7 @@ export class VirtualCluster {
       agent_id: { value: id },
       hostname: `host-${id}`,
       allocation_info: { role: this.role },
+      attributes: this.attributes,
       // Later than the end of any test.
       ...(this.unavailable.has(id)
         ? { unavailability: { start: { nanoseconds: 4_000_000_000_000_000_000n } } }

@@ -1,0 +1,18 @@
+// Host ports that tasks receive only when they request them by number.
+
+/** HTTP and HTTPS. A task that requests any free port must not receive a machine's web traffic. */
+export const WEB_PORTS: readonly number[] = [80, 443];
+
+/** The ports of the agents that `tepui setup` and `tepui join` configure, as a value of `--resources`. */
+export const INSTALLED_AGENT_PORTS = portsResourceText(WEB_PORTS);
+
+export function noAgentOffersPort(port: number): string {
+  const resources = portsResourceText([...new Set([...WEB_PORTS, port])].sort((a, b) => a - b));
+  return `no agent offers port ${port}; restart an agent with --resources '${resources}'`;
+}
+
+/** The given ports and an agent's default range. */
+function portsResourceText(ports: readonly number[]): string {
+  const others = ports.filter((port) => port < 31_000 || port > 32_000);
+  return `ports:[${[...others.map((port) => `${port}-${port}`), "31000-32000"].join(",")}]`;
+}

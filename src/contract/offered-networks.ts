@@ -1,0 +1,38 @@
+// Tells from the attributes of an offer which networks a task can join on that agent.
+import { CLUSTER_NETWORK, NETWORK_ATTRIBUTE } from "./cluster-network.ts";
+
+/**
+ * A text attribute with the comma-separated networks that the agent serves itself, such as its CNI configurations. The
+ * master adds it to offers only while a name could be ambiguous: named networks exist, or the agent has a CNI network
+ * called `cluster`.
+ */
+export const LOCAL_NETWORKS_ATTRIBUTE = "tepui.local-networks";
+
+type Attributes = readonly { readonly name: string; readonly text: string }[];
+
+/** Whether the name means the cluster network or a named network on this agent, and the agent can join it. */
+export function isOnClusterNetwork(network: string, attributes: Attributes): boolean {
+  return needsClusterNetwork(network, attributes) && hasClusterNetwork(attributes);
+}
+
+/** False if the name means the cluster network or a named network, and the agent cannot join it. */
+export function canJoinNetwork(network: string, attributes: Attributes): boolean {
+  return !needsClusterNetwork(network, attributes) || hasClusterNetwork(attributes);
+}
+
+export function noAgentCanJoin(network: string): string {
+  return `no agent can join the network ${network}; tepui network ls shows why`;
+}
+
+/** They need no support from the agent's configuration. */
+const BUILT_IN: ReadonlySet<string> = new Set(["host", "none", "bridge"]);
+
+function needsClusterNetwork(network: string, attributes: Attributes): boolean {
+  const local = attributes.find(({ name }) => name === LOCAL_NETWORKS_ATTRIBUTE);
+  if (local === undefined) return network === CLUSTER_NETWORK;
+  return !BUILT_IN.has(network) && !local.text.split(",").includes(network);
+}
+
+function hasClusterNetwork(attributes: Attributes): boolean {
+  return attributes.some(({ name, text }) => name === NETWORK_ATTRIBUTE && text === CLUSTER_NETWORK);
+}

@@ -1,0 +1,69 @@
+// Hands the scheduler's checks of unpublished ports on the cluster network to the agent, because the scheduler's machine
+// has a route to containers only if it also runs an agent. A task has room for one health check and one general check.
+import type { AppCheck, AppDefinition, AppHealthCheck, ReadinessCheck } from "../definitions/types.ts";
+import type { Place } from "../model.ts";
+import { hasClusterAddress } from "../placement/networks.ts";
+import { portsOfApp } from "../placement/spec-ports.ts";
+import { isRunByAgent } from "../placement/task-info/checks.ts";
+
+type Agent = Pick<Place, "attributes">;
+
+/** Unlike the scheduler, an agent does not check more often during startup, and deployments wait for the first success. */
+const INTERVAL_SECONDS_MAX = 5;
+const DELAY_SECONDS = 1;
+
+/** Returns the app as the agent and the scheduler check it. Health checks keep their indexes. */
+export function withDelegatedChecks(app: AppDefinition, agent: Agent | undefined): AppDefinition {
+  if (agent === undefined || !hasClusterAddress(app.networks, agent)) return app;
+  const { healthChecks = [] } = app;
+  const delegated = healthChecks.some(isRunByAgent)
+    ? undefined
+    : healthChecks.find((check) => isUnpublished(app, check));
+  const readiness = delegatedReadinessCheck(app, agent);
+  return {
+    ...app,
+    healthChecks: healthChecks.map((check) => (check === delegated ? toAgentHealthCheck(check) : check)),
+    ...(readiness === undefined ? {} : { check: toAgentCheck(app, readiness), readinessChecks: [] }),
+  };
+}
+
+/** The readiness check whose result arrives as the task's check status. General checks do not support HTTPS. */
+export function delegatedReadinessCheck(app: AppDefinition, agent: Agent): ReadinessCheck | undefined {
+  const [check] = app.readinessChecks ?? [];
+  if (check === undefined || check.protocol === "HTTPS" || app.check !== undefined) return undefined;
+  const isUnreachable = isUnpublished(app, { portIndex: portIndexOf(app, check) });
+  return isUnreachable && hasClusterAddress(app.networks, agent) ? check : undefined;
+}
+
+export function portIndexOf(app: AppDefinition, { portName = "http-api" }: ReadinessCheck): number {
+  return portsOfApp(app).findIndex(({ name }) => name === portName);
+}
+
+/** An explicit `port` is always a port of the container. */
+function isUnpublished(app: AppDefinition, { port = 0, portIndex = 0 }: AppHealthCheck): boolean {
+  const mapping = portsOfApp(app)[portIndex];
+  return port > 0 || (mapping?.hostPort === undefined && (mapping?.containerPort ?? 0) > 0);
+}
+
+/** A shorter interval allows proportionally more failures, so that a failing task is killed no earlier. */
+function toAgentHealthCheck(check: AppHealthCheck): AppHealthCheck {
+  const { protocol, intervalSeconds = 60, maxConsecutiveFailures = 3 } = check;
+  const factor = Math.max(1, intervalSeconds / INTERVAL_SECONDS_MAX);
+  return {
+    ...check,
+    protocol: protocol === "TCP" ? "MESOS_TCP" : protocol === "HTTPS" ? "MESOS_HTTPS" : "MESOS_HTTP",
+    delaySeconds: DELAY_SECONDS,
+    intervalSeconds: Math.min(intervalSeconds, INTERVAL_SECONDS_MAX),
+    maxConsecutiveFailures: Math.ceil(maxConsecutiveFailures * factor),
+  };
+}
+
+function toAgentCheck(app: AppDefinition, check: ReadinessCheck): AppCheck {
+  const { path = "/", intervalSeconds = 30, timeoutSeconds = 10 } = check;
+  return {
+    http: { portIndex: portIndexOf(app, check), path },
+    delaySeconds: DELAY_SECONDS,
+    intervalSeconds: Math.min(intervalSeconds, INTERVAL_SECONDS_MAX),
+    timeoutSeconds,
+  };
+}

@@ -1,0 +1,176 @@
+// Apps, pods and jobs on the cluster network: placement, labels, checks and web ports.
+import { expect, test } from "vitest";
+import type { Attribute, ContainerInfo } from "../../../../../src/contract/types.ts";
+import { describeDiagnosis } from "../../../../../src/frameworks/diagnosis/format.ts";
+import { placementCauses, type Requirements } from "../../../../../src/frameworks/diagnosis/placement.ts";
+import { newTaskPlacement } from "../../../../../src/frameworks/jobs/place-task.ts";
+import { explainNoFit, place as placeTasks } from "../../../../../src/frameworks/sdk/tasks/placement.ts";
+import { OfferedPorts } from "../../../../../src/frameworks/sdk/tasks/ports.ts";
+import { healthProbes, readinessProbes } from "../../../../../src/frameworks/services/checks/probes.ts";
+import type { AppDefinition } from "../../../../../src/frameworks/services/definitions/types.ts";
+import { placeOf } from "../../../../../src/frameworks/services/placement/place-of.ts";
+import {
+  agentResources,
+  configuredResources,
+  withInstalledPorts,
+} from "../../../../../src/host/config/agent-resources.ts";
+import { job } from "../../jobs/world.ts";
+import { app, offered, PLAIN, place, placed, pod, scalar, taskOf, text } from "./samples.ts";
+
+const JOINED = text("tepui.network", "cluster");
+const local = (names: string) => text("tepui.local-networks", names);
+const offerWith = (...attributes: Attribute[]) => offered(PLAIN, { attributes });
+const on = (name: string) => ({ networks: [{ mode: "container", name }] }) as const;
+
+function labelsOf(container: ContainerInfo | undefined): readonly string[] {
+  const labels = container?.network_infos?.[0]?.labels?.labels ?? [];
+  return labels.map(({ key, value }) => `${key}=${value}`);
+}
+
+test.each([
+  ["/db", ["tepui.service=db"]],
+  ["/shop/db", ["tepui.service=db.shop", "tepui.scope=shop"]],
+  ["/shop/eu/db", ["tepui.service=db.eu.shop", "tepui.scope=eu.shop"]],
+])("names the app and the pod %s", (id, labels) => {
+  const container = { type: "DOCKER", docker: { image: "postgres" } } as const;
+  expect(labelsOf(taskOf(app({ id, container, ...on("cluster") }), offerWith(JOINED)).container)).toEqual(
+    labels,
+  );
+  const [launch] = placed(pod({ id, ...on("cluster") }), offerWith(JOINED)).operations;
+  expect(labelsOf(launch?.launch_group?.executor.container)).toEqual(labels);
+});
+
+test("a definition can add a service name and replace the scope", () => {
+  const labels = { "tepui.service": "www", "tepui.scope": "billing" };
+  const task = taskOf(app({ networks: [{ mode: "container", name: "cluster", labels }] }), offerWith(JOINED));
+  expect(labelsOf(task.container)).toEqual([
+    "tepui.service=www",
+    "tepui.scope=billing",
+    "tepui.service=web.shop",
+  ]);
+});
+
+test.each([
+  ["cluster", [], "rejected"],
+  ["cluster", [JOINED], "labeled"],
+  ["cluster", [local("bridge,cluster")], "unlabeled"],
+  ["cluster", [JOINED, local("cluster")], "unlabeled"],
+  ["backend", [JOINED, local("bridge")], "labeled"],
+  ["backend", [local("bridge")], "rejected"],
+  ["calico", [JOINED, local("bridge,calico")], "unlabeled"],
+  ["calico", [JOINED], "unlabeled"],
+  ["calico", [], "unlabeled"],
+])("network %s with the attributes %j: %s", (name, attributes, expected) => {
+  const offer = offerWith(...attributes);
+  const outcomeOf = (container: ContainerInfo | undefined) =>
+    container === undefined ? "rejected" : labelsOf(container).length > 0 ? "labeled" : "unlabeled";
+  const service = place(app(on(name)), offer);
+  const work = job("shop.migrate", { run: on(name) }).run;
+  const run = { taskId: "t", jobId: "shop.migrate", runId: "r", index: 0, attempt: 1, work };
+  for (const placement of [service, newTaskPlacement(() => undefined)(offer, run)]) {
+    const [operation] = placement.kind === "placed" ? placement.operations : [];
+    expect(outcomeOf(operation?.launch?.task_infos?.[0]?.container)).toBe(expected);
+  }
+  const request = { id: "t", cpus: 0.1, mem: 32, command: "true", network: name };
+  expect(placeTasks([{ request }], [offer.offer])).toHaveLength(expected === "rejected" ? 0 : 1);
+  expect(explainNoFit(request, [offer.offer]).includes("no agent can join")).toBe(expected === "rejected");
+});
+
+test("a job has the scope of its group and no service name", () => {
+  const work = job("a", { run: on("cluster") }).run;
+  const run = { taskId: "t", jobId: "Shop.eu.migrate", runId: "r", index: 0, attempt: 1, work };
+  const placement = newTaskPlacement(() => undefined)(offerWith(JOINED), run);
+  const [operation] = placement.kind === "placed" ? placement.operations : [];
+  expect(labelsOf(operation?.launch?.task_infos?.[0]?.container)).toEqual(["tepui.scope=eu.shop"]);
+});
+
+function webApp(mapping: object, overrides: Partial<AppDefinition> = {}) {
+  const portMappings = [{ containerPort: 8080, name: "http-api", ...mapping }];
+  return app({ ...on("cluster"), container: { type: "MESOS", portMappings }, ...overrides });
+}
+
+test("a VIP label is on the container port of an unpublished port", () => {
+  const task = taskOf(webApp({ labels: { VIP_0: "/web:80" } }), offerWith(JOINED));
+  expect(task.discovery?.ports?.ports).toMatchObject([
+    { number: 8080, labels: { labels: expect.arrayContaining([{ key: "VIP_0", value: "/web:80" }]) } },
+  ]);
+});
+
+test("the agent checks an unpublished port, and the scheduler a published one", () => {
+  const checks = {
+    healthChecks: [{ protocol: "HTTP", path: "/ok" }],
+    readinessChecks: [{ path: "/ready" }],
+  } as const;
+  const launch = (mapping: object) => {
+    const spec = webApp(mapping, checks);
+    const { place: agent, tasks, operations } = placed(spec, offerWith(JOINED));
+    const probes = Object.values(tasks).flatMap((task) => [
+      ...healthProbes(spec, task, agent),
+      ...readinessProbes(spec, task, agent),
+    ]);
+    const { health_check, check } = operations[0]?.launch?.task_infos?.[0] ?? {};
+    return { probes: probes.map(({ host, port }) => `${host}:${port}`), health_check, check };
+  };
+  expect(launch({})).toMatchObject({
+    probes: [],
+    // Three failures at the default interval of 60 s take as long.
+    health_check: { http: { port: 8080, path: "/ok" }, interval_seconds: 5, consecutive_failures: 36 },
+    check: { http: { port: 8080, path: "/ready" } },
+  });
+  expect(launch({ hostPort: 31_005 })).toEqual({ probes: ["host1:31005", "host1:31005"] });
+});
+
+const MACHINE = {
+  hostname: "h",
+  ip: "10.0.0.1",
+  cpus: 4,
+  memMb: 1024,
+  diskMb: 1024,
+  ports: { begin: 1, end: 1 },
+};
+
+test("an installed agent's ports 80 and 443 go only to tasks that request them", () => {
+  const offer = offered(agentResources(MACHINE, withInstalledPorts()), { attributes: [JOINED] });
+  const hostPortOf = (hostPort: number) => placed(webApp({ hostPort }), offer).tasks._app?.hostPorts;
+  expect([80, 443, 0].flatMap(hostPortOf)).toEqual([80, 443, 31_000]);
+  expect(new OfferedPorts(offer.offer).take([{ container: 1 }, { container: 2, host: 80 }])).toEqual([
+    31_000, 80,
+  ]);
+});
+
+test.each([
+  ["cpus:2;", [80, 443, 31_000]],
+  [JSON.stringify([scalar("cpus", 2)]), [80, 443, 31_000]],
+  ["cpus:2;ports:[5000-6000]", [5_000]],
+])("tepui join --resources %s", (resources, starts) => {
+  const all = configuredResources(withInstalledPorts(resources));
+  expect(all.flatMap(({ ranges }) => ranges?.range ?? []).map(({ begin }) => begin)).toEqual(starts);
+  expect(all).toContainEqual(expect.objectContaining(scalar("cpus", 2)));
+});
+
+test.each([
+  [{ networks: ["cluster"] }, "no agent can join the network cluster; tepui network ls shows why"],
+  [
+    { ports: [8080] },
+    "no agent offers port 8080; restart an agent with --resources 'ports:[80-80,443-443,8080-8080,31000-32000]'",
+  ],
+])("explains why a task that needs %j waits", (needs, message) => {
+  const agent = {
+    place: placeOf(offered().offer),
+    total: PLAIN,
+    free: PLAIN,
+    exclusion: null,
+    isRemote: false,
+  };
+  const none = { acceptedRoles: [], ports: [], networks: [], constraints: [], peers: [] };
+  const requirements: Requirements = { role: "*", scalars: {}, avoidsGpus: false, ...none, ...needs };
+  const cluster = {
+    agents: () => [agent],
+    absence: () => null,
+    quotaBound: () => null,
+    isSchedulerConnected: true,
+  };
+  const causes = placementCauses(requirements, cluster);
+  const report = describeDiagnosis({ kind: "service", name: "/web", wanted: 1, running: 0, causes });
+  expect(report.causes.map((cause) => cause.text)).toEqual([message]);
+});
