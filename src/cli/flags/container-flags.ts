@@ -2,6 +2,7 @@
 
 import { InvalidArgumentError } from "commander";
 import { configFileVolume } from "../../contract/config-file.ts";
+import { parameterVolume, type VolumeRequest, validateVolumeName } from "../../contract/named-volumes.ts";
 import type { ContainerInfo, Parameter } from "../../contract/types.ts";
 import type { TaskRequest } from "../../frameworks/sdk/index.ts";
 import type { ConfigFile } from "../../frameworks/services/definitions/types.ts";
@@ -13,11 +14,12 @@ import type { Setting } from "./settings.ts";
 const BYTES_PER_MB = 1024 * 1024;
 
 export const containerSettings: readonly Setting[] = [
-  repeatableSetting(
-    "volume",
-    "-v, --volume <mount>",
-    "mount an agent path as /host/path:/container/path; append :ro for read-only",
-  ),
+  {
+    flags: "-v, --volume <mount>",
+    description:
+      "mount a named volume as NAME:/container/path, or an agent path as /host/path:/container/path; append :ro for read-only; repeatable",
+    parse: addVolume,
+  },
   configFileSetting,
   {
     flags: "-e, --env <variable>",
@@ -95,13 +97,27 @@ function withConfigFiles(
 
 function toContainerInfo(flags: ContainerFlags): Partial<ContainerInfo> {
   const { image, hostname, volume = [], privileged = false } = flags;
-  const mounts = volume.map((value) => ({ key: "volume", value }));
+  const mounts = volume
+    .map((value) => ({ key: "volume", value }))
+    .filter((each) => parameterVolume(each) === null);
   const named = hostname === undefined ? {} : { hostname };
   if (image === undefined)
     return { ...named, ...(mounts.length === 0 ? {} : { volumes: volumesFromOptions(mounts) }) };
   const parameters = [...mounts, ...toDockerParameters(flags)];
   if (parameters.length === 0 && !privileged) return named;
   return { ...named, docker: { image, ...(privileged ? { privileged } : {}), parameters } };
+}
+
+export function toNamedVolumes({ volume = [] }: ContainerFlags): readonly VolumeRequest[] {
+  return volume.flatMap((value) => parameterVolume({ key: "volume", value }) ?? []);
+}
+
+/** As in Docker, a source that does not start with a slash is the name of a volume. */
+export function addVolume(text: string, previous: unknown): readonly unknown[] {
+  const named = parameterVolume({ key: "volume", value: text });
+  const error = named === null ? null : validateVolumeName(named.name);
+  if (error !== null) throw new InvalidArgumentError(`${error}.`);
+  return [...previousValues(previous), named === null ? parseParameter("volume", text) : text.trim()];
 }
 
 /** The parameters that require an image. */

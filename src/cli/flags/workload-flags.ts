@@ -1,6 +1,6 @@
 // Builds the fields that apps and jobs share from the flags of `tepui service run` and `tepui job run`.
-import type { ConfigFile } from "../../frameworks/services/definitions/types.ts";
-import { type ContainerFlags, toContainerFields } from "./container-flags.ts";
+import type { AppHostVolume, ConfigFile, NamedVolume } from "../../frameworks/services/definitions/types.ts";
+import { type ContainerFlags, toContainerFields, toNamedVolumes } from "./container-flags.ts";
 
 export interface WorkloadFlags extends ContainerFlags {
   readonly cpus: number;
@@ -18,12 +18,6 @@ interface WorkloadFields {
   readonly configs?: readonly ConfigFile[];
 }
 
-interface Mount {
-  readonly containerPath: string;
-  readonly hostPath: string;
-  readonly mode: "RO" | "RW";
-}
-
 /** @param argv a single argument is a shell command line, unless there is an entrypoint */
 export function toWorkloadFields(argv: readonly string[], flags: WorkloadFlags): WorkloadFields {
   const { cpus, mem, entrypoint, user } = flags;
@@ -39,14 +33,25 @@ export function toWorkloadFields(argv: readonly string[], flags: WorkloadFlags):
   };
 }
 
-/** For tasks without an image. With an image, mounts are passed as Docker parameters. */
-export function toMounts(flags: ContainerFlags): readonly Mount[] {
+/** With an image, host paths are passed as Docker parameters instead. */
+export function toMounts(flags: ContainerFlags): readonly (AppHostVolume | NamedVolume)[] {
   const volumes = toContainerFields({ ...flags, configFile: [] }).container?.volumes ?? [];
-  return volumes.map(({ container_path, host_path = "", mode }) => ({
-    containerPath: container_path,
-    hostPath: host_path,
-    mode: mode === "RO" ? "RO" : "RW",
-  }));
+  const hostPaths = volumes.map(
+    ({ container_path, host_path = "", mode }): AppHostVolume => ({
+      containerPath: container_path,
+      hostPath: host_path,
+      mode: mode === "RO" ? "RO" : "RW",
+    }),
+  );
+  const named = toNamedVolumes(flags).map(
+    ({ containerPath, name, readOnly, noCopy }): NamedVolume => ({
+      containerPath,
+      name,
+      mode: readOnly === true ? "RO" : "RW",
+      ...(noCopy === true ? { noCopy } : {}),
+    }),
+  );
+  return [...hostPaths, ...named];
 }
 
 /** @param name the value of `--network` */

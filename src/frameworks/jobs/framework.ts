@@ -43,6 +43,7 @@ export function jobsFramework({
           if (input.kind === "subscribed" || input.kind === "offers" || input.kind === "status")
             await jobs.handle(input);
         },
+        needsVolumes: () => jobs.needsVolumes(),
         stop: (cause) => jobs.stop(cause),
       };
     },

@@ -1,8 +1,9 @@
 // Builds the LAUNCH operation for a run's task if it fits an offer. The run spec is converted to an app definition, so
 // that jobs and services share the code that builds tasks.
 
+import { pathOfJob } from "../../contract/auth/service-rules.ts";
 import type { TaskInfo } from "../../contract/types.ts";
-import type { AppDefinition, AppVolume, Container } from "../services/definitions/types.ts";
+import type { AppDefinition } from "../services/definitions/types.ts";
 import { formatDouble } from "../services/definitions/validation/common.ts";
 import type { Place } from "../services/model.ts";
 import { Constraints } from "../services/placement/constraints.ts";
@@ -18,6 +19,7 @@ import { containerOfApp } from "../services/placement/task-info/container.ts";
 import { omitUndefined } from "../services/placement/task-info/omit-undefined.ts";
 import type { PlaceTask, TaskToPlace } from "./core/ports.ts";
 import type { RunSpec } from "./definitions/types.ts";
+import { containerOfJob } from "./definitions/volumes.ts";
 
 /** Name of the jobs' store. */
 export const JOBS_STORE = "jobs";
@@ -82,7 +84,7 @@ function taskOf(
         ? { name, value }
         : ({ name, type: "SECRET", secret: secretOf(value.secret) } as const),
   );
-  const container = containerOfApp(app, taskId, NO_PORTS, secretOf, JOBS_STORE);
+  const container = containerOfApp({ ...app, id: pathOfJob(jobId) }, taskId, NO_PORTS, secretOf, JOBS_STORE);
   return {
     name: jobId,
     task_id: { value: taskId },
@@ -131,7 +133,7 @@ function toApp(runSpec: RunSpec): AppDefinition {
   return {
     id: "/",
     ...{ cpus, mem, disk, gpus, secrets, networks },
-    ...omitUndefined({ cmd, args, user, configs: runSpec.configs, container: containerOf(runSpec) }),
+    ...omitUndefined({ cmd, args, user, configs: runSpec.configs, container: containerOfJob(runSpec) }),
     fetch: artifacts.map(({ extract = true, ...artifact }) => ({ ...artifact, extract })),
     constraints: placement.constraints.map(({ attribute, operator, value = "" }) => [
       attribute,
@@ -151,19 +153,5 @@ function toApp(runSpec: RunSpec): AppDefinition {
     upgradeStrategy: { maximumOverCapacity: 0, minimumHealthCapacity: 0 },
     version: "",
     versionInfo: { lastScalingAt: "", lastConfigChangeAt: "" },
-  };
-}
-
-function containerOf({ docker, ucr, volumes }: RunSpec): Container | undefined {
-  if (docker === undefined && ucr === undefined && volumes.length === 0) return undefined;
-  const appVolumes = volumes.map(({ containerPath, hostPath = "", mode = "RW", secret }): AppVolume => {
-    return secret === undefined ? { containerPath, hostPath, mode } : { containerPath, secret };
-  });
-  const image =
-    docker ?? (ucr && { image: ucr.image.id, ...omitUndefined({ forcePullImage: ucr.image.forcePull }) });
-  return {
-    type: docker === undefined ? "MESOS" : "DOCKER",
-    volumes: appVolumes,
-    ...omitUndefined({ docker: image }),
   };
 }

@@ -51,6 +51,7 @@ export function servicesFramework(options: ServicesFrameworkOptions): BuiltInFra
         core: services,
         roles: [...new Set(["*", ...roles])],
         handle: (input) => services.handle(input),
+        needsVolumes: () => services.needsVolumes(),
         stop(cause) {
           checker.stop();
           services.stop(cause);

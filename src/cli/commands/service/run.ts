@@ -167,10 +167,11 @@ function containerFields(flags: RunFlags): Partial<App> {
       : { hostPort: host ?? 0 }),
     ...protocolOf(protocol),
   }));
+  const volumes = toMounts(flags);
   const container: Container =
     image === undefined
-      ? { type: "MESOS", volumes: toMounts(flags) }
-      : { type: "DOCKER", docker: toDockerSpec(image, flags) };
+      ? { type: "MESOS", volumes }
+      : { type: "DOCKER", docker: toDockerSpec(image, flags), ...(volumes.length === 0 ? {} : { volumes }) };
   const isOnHost = network === "host";
   return {
     container: isOnHost ? container : { ...container, portMappings: mappings },

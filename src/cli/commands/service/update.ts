@@ -2,14 +2,22 @@
 
 import { type Command, InvalidArgumentError } from "commander";
 import { absolutePath } from "../../../frameworks/services/definitions/index.ts";
-import type { App, AppDefinition, ConfigFile } from "../../../frameworks/services/definitions/types.ts";
+import { withoutOutdatedDefaults } from "../../../frameworks/services/definitions/normalization/defaults.ts";
+import type {
+  App,
+  AppDefinition,
+  ConfigFile,
+  DockerParameter,
+} from "../../../frameworks/services/definitions/types.ts";
 import { omitUndefined } from "../../../frameworks/services/placement/task-info/omit-undefined.ts";
 import { RejectedError } from "../../client/http.ts";
 import type { DeploymentResult } from "../../client/service-types.ts";
 import { createServicesClient, NotFoundError } from "../../client/services.ts";
 import { jsonSetting, serviceSettings } from "../../flags/client-settings.ts";
 import { configFileSetting } from "../../flags/config-files.ts";
+import { addVolume } from "../../flags/container-flags.ts";
 import { positiveNumber, withSettings } from "../../flags/settings.ts";
+import { toMounts } from "../../flags/workload-flags.ts";
 import { print, printJson } from "../../output/terminal.ts";
 import { type FollowFlags, followDeployment, followSettings } from "./follow-deployment.ts";
 import { fetchCurrentDefinitions } from "./preview.ts";
@@ -25,6 +33,8 @@ interface UpdateFlags extends FollowFlags {
   readonly label?: readonly Pair[];
   readonly labelRm?: readonly string[];
   readonly configFile?: readonly ConfigFile[];
+  readonly volume?: readonly string[];
+  readonly volumeRm?: readonly string[];
   readonly configFileRm?: readonly string[];
 }
 
@@ -48,6 +58,16 @@ export function addUpdate(parent: Command): void {
     .option(
       "--config-file-rm <path>",
       "remove the config file at this container path; can be repeated",
+      addName,
+    )
+    .option(
+      "-v, --volume <mount>",
+      "mount a named volume or an agent path, as SOURCE:/container/path[:ro]; can be repeated",
+      addVolume,
+    )
+    .option(
+      "--volume-rm <path>",
+      "unmount the volume at this container path and keep its data; can be repeated",
       addName,
     )
     .option("--label <name=value>", "set a label; can be repeated", addPair)
@@ -79,7 +99,13 @@ async function update(
   const changes = changedFields(spec.definition, argv, flags);
   if (Object.keys(changes).length === 0)
     return command.error("error: specify a field to change, such as --image");
-  const { version: _version, versionInfo: _info, cmd, args, ...others } = spec.definition;
+  const {
+    version: _version,
+    versionInfo: _info,
+    cmd,
+    args,
+    ...others
+  } = withoutOutdatedDefaults(spec.definition, changes);
   // A partial update cannot replace `cmd` by `args` or the reverse, so the whole definition is sent.
   const body = { ...others, ...(argv.length === 0 ? omitUndefined({ cmd, args }) : {}), ...changes };
   const path = `/v2/apps${id}?partialUpdate=false&force=${flags.force === true}`;
@@ -91,16 +117,36 @@ async function update(
 
 function changedFields(app: AppDefinition, argv: readonly string[], flags: UpdateFlags): Partial<App> {
   const { cpus, mem, image } = flags;
+  const container = image === undefined ? undefined : withImage(app, image);
   return omitUndefined({
     cpus,
     mem,
     cmd: argv.length === 1 ? argv[0] : undefined,
     args: argv.length > 1 ? argv : undefined,
-    container: image === undefined ? undefined : withImage(app, image),
+    container: withVolumes(app.id, container ?? app.container, flags) ?? container,
     configs: editByPath(app.configs, flags.configFile, flags.configFileRm, `${app.id} has no config file at`),
     env: editMap(app.env, flags.env, flags.envRm, `${app.id} has no variable`),
     labels: editMap(app.labels, flags.label, flags.labelRm, `${app.id} has no label`),
   });
+}
+
+/** Undefined if no volume is mounted or unmounted. */
+function withVolumes(
+  id: string,
+  current: App["container"],
+  { volume = [], volumeRm = [] }: UpdateFlags,
+): App["container"] {
+  if (volume.length + volumeRm.length === 0) return undefined;
+  const { docker, ...container } = current ?? { type: "MESOS" };
+  const added = toMounts({ volume });
+  const paths = [...volumeRm, ...added.map(({ containerPath }) => containerPath)];
+  // `service run` passes host paths as Docker parameters.
+  const targetOf = ({ key, value }: DockerParameter) => (key === "volume" ? (value.split(":")[1] ?? "") : "");
+  const targets = docker?.parameters?.map(targetOf) ?? [];
+  const parameters = docker?.parameters?.filter((each) => !paths.includes(targetOf(each))) ?? [];
+  const removed = volumeRm.filter((path) => !targets.includes(path));
+  const volumes = editByPath(current?.volumes, added, removed, `${id} has no volume at`);
+  return { ...container, ...omitUndefined({ volumes, docker: docker && { ...docker, parameters } }) };
 }
 
 function withImage({ id, container }: AppDefinition, image: string): NonNullable<App["container"]> {

@@ -25,7 +25,7 @@ export function restrictedJobs(jobs: RunningJobs, rights: Rights): RunningJobs {
   const authorize = (id: string, runSpec?: RunSpec): void => {
     const rejection =
       rights.checkChange(pathOfJob(id)) ??
-      (runSpec === undefined ? undefined : rights.checkLaunch(requirementsOfJob(runSpec)));
+      (runSpec === undefined ? undefined : rights.checkLaunch(requirementsOfJob(id, runSpec)));
     if (rejection !== undefined) throw new JobForbidden(rejection);
   };
   let visibleState: JobsState | undefined;
@@ -50,7 +50,7 @@ export function restrictedJobs(jobs: RunningJobs, rights: Rights): RunningJobs {
       return visibleState;
     },
     async define(definition, ...rest) {
-      await rights.loadUserVerdicts(requirementsOfJob(definition.run));
+      await rights.loadUserVerdicts(requirementsOfJob(definition.id, definition.run));
       authorize(definition.id, definition.run);
       const hidden = definition.dependencies.map(({ id }) => id).filter((id) => !mayView(id));
       if (hidden.length > 0) return err({ kind: "unknown-dependencies", ids: hidden });
@@ -58,7 +58,7 @@ export function restrictedJobs(jobs: RunningJobs, rights: Rights): RunningJobs {
     },
     async start(id, ...rest) {
       const runSpec = runSpecOf(id);
-      if (runSpec !== undefined) await rights.loadUserVerdicts(requirementsOfJob(runSpec));
+      if (runSpec !== undefined) await rights.loadUserVerdicts(requirementsOfJob(id, runSpec));
       authorize(id, runSpecOf(id));
       return await change("started job", id, () => jobs.start(id, ...rest));
     },

@@ -28,3 +28,5 @@ export const LOST_LAUNCHES_MAX = 20;
 export const CALENDAR_CACHE_SIZE_MAX = 20_000;
 /** The filter duration for declined offers. A new run revives offers. */
 export const DECLINE_SECONDS = 300;
+/** The filter duration while a run waits for a named volume: only new offers reveal that the volume became usable. */
+export const DECLINE_VOLUME_SECONDS = 2;

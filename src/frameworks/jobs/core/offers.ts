@@ -1,10 +1,12 @@
 // Matches offers to waiting runs, by priority and then by age, and spreads each run's tasks across the offers. A task
 // is persisted before it is launched, so that the next leader can reconcile it.
+import { type VolumeListing, VolumePlacement } from "../../../contract/named-volumes.ts";
 import type { Offer, OfferOperation } from "../../../contract/types.ts";
 import { pushAll } from "../../../kernel/lists.ts";
 import type { RemainingOffer } from "../../services/interfaces.ts";
-import { DECLINE_SECONDS, LAUNCHES_PER_STEP_MAX } from "./limits.ts";
-import type { Run, RunState, Task } from "./model.ts";
+import { volumeRequestsOfJob } from "../definitions/volumes.ts";
+import { DECLINE_SECONDS, DECLINE_VOLUME_SECONDS, LAUNCHES_PER_STEP_MAX } from "./limits.ts";
+import type { JobsState, Run, RunState, Task } from "./model.ts";
 import type { TaskToPlace } from "./ports.ts";
 import { expectStatusUpdate } from "./reconciliation.ts";
 import { canLaunch, refreshWaiting } from "./runs.ts";
@@ -16,12 +18,24 @@ interface OfferPlan {
   readonly operations: OfferOperation[];
 }
 
-export function handleOffers(step: Step, offers: readonly Offer[]): void {
+/** Whether a waiting run has a named volume. */
+export function needsVolumes({ waiting, runs }: JobsState): boolean {
+  return [...waiting].some((id) => {
+    const run = runs.get(id)?.run;
+    return run !== undefined && volumeRequestsOfJob(run.jobId, run.work).length > 0;
+  });
+}
+
+export function handleOffers(step: Step, offers: readonly Offer[], listing?: VolumeListing): void {
   const available = offers.map((offer): OfferPlan => {
     return { offer, remaining: { offer, resources: offer.resources }, operations: [] };
   });
-  const hitLaunchLimit = launchAll(step, available);
-  const refuseSeconds = hitLaunchLimit ? 0 : DECLINE_SECONDS;
+  const hitLaunchLimit = launchAll(step, available, new VolumePlacement(listing));
+  const refuseSeconds = hitLaunchLimit
+    ? 0
+    : needsVolumes(step.state)
+      ? DECLINE_VOLUME_SECONDS
+      : DECLINE_SECONDS;
   for (const { offer, operations } of available) {
     if (operations.length > 0)
       step.actions.push({ kind: "accept", offerIds: [offer.id.value], operations, refuseSeconds });
@@ -33,13 +47,14 @@ export function handleOffers(step: Step, offers: readonly Offer[]): void {
 }
 
 /** @returns true if the launch limit per step was reached, so the offers may still fit more tasks */
-function launchAll(step: Step, available: readonly OfferPlan[]): boolean {
+function launchAll(step: Step, available: readonly OfferPlan[], volumes: VolumePlacement): boolean {
   let launches = 0;
   for (const runState of sortedWaitingRuns(step)) {
     let next = 0;
+    followLaunches(runState, volumes);
     while (canLaunch(step.state, runState)) {
       if (launches === LAUNCHES_PER_STEP_MAX) return true;
-      const used = launchNext(step, runState, available, next);
+      const used = launchNext(step, runState, available, next, volumes);
       if (used === undefined) break;
       next = used + 1;
       launches++;
@@ -47,6 +62,13 @@ function launchAll(step: Step, available: readonly OfferPlan[]): boolean {
     refreshWaiting(step, runState);
   }
   return false;
+}
+
+/** The listing may lack a volume that a launch in progress creates. The run's other tasks follow that launch. */
+function followLaunches({ run, tasks }: RunState, volumes: VolumePlacement): void {
+  const requests = volumeRequestsOfJob(run.jobId, run.work);
+  const live = requests.length === 0 ? undefined : [...tasks.values()].find(({ phase }) => phase === "live");
+  if (live !== undefined) volumes.claim(requests, { agent_id: { value: live.agentId }, hostname: live.host });
 }
 
 function sortedWaitingRuns({ state }: Step): readonly RunState[] {
@@ -65,18 +87,22 @@ function launchNext(
   runState: RunState,
   available: readonly OfferPlan[],
   first: number,
+  volumes: VolumePlacement,
 ): number | undefined {
   const [index = runState.tasks.size] = runState.ready;
   const previous = runState.tasks.get(index);
   const request = requestOf(step, runState.run, index, (previous?.attempt ?? 0) + 1);
   const role = roleOf(runState.run.work);
+  const requests = volumeRequestsOfJob(request.jobId, request.work);
   for (let tried = 0; tried < available.length; tried++) {
     const offerIndex = (first + tried) % available.length;
     const candidate = available[offerIndex];
     if (candidate === undefined) return undefined;
     if ((candidate.offer.allocation_info?.role ?? role) !== role) continue;
+    if (volumes.check(requests, candidate.offer) !== null) continue;
     const placement = step.ports.place(candidate.remaining, request);
     if (placement.kind === "rejected") continue;
+    volumes.claim(requests, candidate.offer);
     candidate.remaining = placement.remaining;
     pushAll(candidate.operations, placement.operations);
     saveTask(step, runState, newLaunchedTask(step, candidate.offer, request, previous));

@@ -1,6 +1,7 @@
 // The interfaces of the jobs core: its dependencies (clock, calendar, task placement, scheduler connection, store) and
 // its API.
 
+import type { VolumeListing } from "../../../contract/named-volumes.ts";
 import type { Offer, TaskStatus } from "../../../contract/types.ts";
 import type { Result } from "../../../kernel/result.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
@@ -53,7 +54,11 @@ export type TaskPlacement =
 
 export type JobsInput =
   | { readonly kind: "subscribed"; readonly frameworkId: string }
-  | { readonly kind: "offers"; readonly offers: readonly Offer[] }
+  | {
+      readonly kind: "offers";
+      readonly offers: readonly Offer[];
+      readonly volumes?: VolumeListing | undefined;
+    }
   /** Acknowledge the update after the promise from `handle` has resolved. */
   | { readonly kind: "status"; readonly status: TaskStatus };
 
@@ -62,6 +67,8 @@ export interface RunningJobs {
   /** Callers must not modify the result. */
   state(): JobsState;
   handle(input: JobsInput): Promise<void>;
+  /** Whether the next offers need the list of named volumes. */
+  needsVolumes(): boolean;
   /** @param mode "create" fails if the job exists, "replace" fails if it does not, and "upsert" allows both */
   define(
     definition: JobDefinition,

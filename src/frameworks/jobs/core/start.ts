@@ -5,7 +5,7 @@ import type { SchedulerAction } from "../../runtime/core.ts";
 import { Outbox } from "../../runtime/outbox.ts";
 import { handleAlarms } from "./alarms.ts";
 import { SLEEP_MS_MAX } from "./limits.ts";
-import { handleOffers } from "./offers.ts";
+import { handleOffers, needsVolumes } from "./offers.ts";
 import { defineJob, markSucceeded, removeJob, startJob, stopJobRun } from "./operations.ts";
 import type { JobsInput, JobsPorts, RunningJobs } from "./ports.ts";
 import { onSubscribed } from "./reconciliation.ts";
@@ -52,6 +52,7 @@ export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): 
   return {
     state: () => state,
     handle: (input) => runStep((step) => handleInput(step, input)),
+    needsVolumes: () => needsVolumes(state),
     define: (definition, mode) => runStep((step) => defineJob(step, definition, mode)),
     remove: (id, { stopRuns = false } = {}) => runStep((step) => removeJob(step, id, stopRuns)),
     start: (id, args) => runStep((step) => startJob(step, id, args)),
@@ -79,6 +80,6 @@ function coalesce(actions: readonly SchedulerAction[]): readonly SchedulerAction
 
 function handleInput(step: Step, input: JobsInput): void {
   if (input.kind === "subscribed") onSubscribed(step, input.frameworkId);
-  else if (input.kind === "offers") handleOffers(step, input.offers);
+  else if (input.kind === "offers") handleOffers(step, input.offers, input.volumes);
   else handleStatusUpdate(step, input.status);
 }

@@ -268,7 +268,7 @@ function renderContainer({ docker, ucr, volumes, networks }: RunSpec): object {
       image,
       network: network?.mode === "container/bridge" ? "BRIDGE" : named.length > 0 ? "USER" : "HOST",
       networkInfos: named,
-      volumes: volumes.filter(({ secret }) => secret === undefined),
+      volumes: volumes.filter(({ hostPath }) => hostPath !== undefined),
       forcePullImage: docker?.forcePullImage ?? ucr?.image.forcePull ?? false,
       parameters: docker?.parameters ?? [],
     },

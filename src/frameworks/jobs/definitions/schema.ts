@@ -1,5 +1,7 @@
 // The schema of a job: Metronome's fields with their limits and defaults, and Tepui's extensions.
+
 import { configFiles } from "../../services/definitions/config-files.ts";
+import { volumeSize } from "../../services/definitions/named-volumes.ts";
 import {
   bool,
   dictionary,
@@ -129,6 +131,9 @@ const volume = object<JobVolume>({
   hostPath: optional(nonEmptyText),
   mode: optional(readMode),
   secret: optional(nonEmptyText),
+  name: optional(nonEmptyText),
+  size: volumeSize,
+  noCopy: optional(bool),
 });
 
 const operator: Schema<JobConstraint["operator"]> = {

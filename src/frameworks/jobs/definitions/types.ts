@@ -128,6 +128,10 @@ export interface JobVolume {
   readonly hostPath?: string;
   readonly mode?: "RO" | "RW";
   readonly secret?: string;
+  /** A named volume, and the megabytes of disk to reserve if it is new. */
+  readonly name?: string;
+  readonly size?: number;
+  readonly noCopy?: boolean;
 }
 
 export interface JobConstraint {

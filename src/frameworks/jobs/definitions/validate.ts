@@ -1,13 +1,16 @@
 // Cross-field validation rules for jobs and schedules.
 
+import { pathOfJob } from "../../../contract/auth/service-rules.ts";
 import { validateRole } from "../../../contract/role-names.ts";
 import { validateConfigs } from "../../services/definitions/config-files.ts";
+import { validateNamedVolumes } from "../../services/definitions/named-volumes.ts";
 import type { Detail } from "../../services/definitions/rejection.ts";
 import { detailsOf } from "../../services/definitions/schema/combinators.ts";
 import { isValidRegex, within } from "../../services/definitions/validation/common.ts";
 import { parseInterval } from "../schedule/interval.ts";
 import { isTimeZone } from "../schedule/time-zone.ts";
 import type { JobDefinition, RunSpec, Schedule } from "./types.ts";
+import { containerOfJob } from "./volumes.ts";
 
 type Rule<Subject> = readonly [path: string, isViolated: (subject: Subject) => boolean, error: string];
 
@@ -45,8 +48,11 @@ const RUN_SPEC_RULES: readonly Rule<RunSpec>[] = [
   [
     "/volumes",
     ({ volumes }) =>
-      volumes.some(({ hostPath, secret }) => (hostPath === undefined) === (secret === undefined)),
-    "each volume must specify exactly one of hostPath and secret",
+      volumes.some(
+        ({ hostPath, secret, name }) =>
+          [hostPath, secret, name].filter((each) => each !== undefined).length !== 1,
+      ),
+    "each volume must specify exactly one of hostPath, secret and name",
   ],
   [
     "/secrets",
@@ -66,10 +72,14 @@ function validateRunRole({ role }: RunSpec): readonly Detail[] {
   return error === null ? [] : [{ path: "/run/role", errors: [error] }];
 }
 
-function validateRunConfigs({ configs, docker, ucr, volumes }: RunSpec): readonly Detail[] {
+function validateMounts({ id, run }: JobDefinition): readonly Detail[] {
+  const { configs, docker, ucr, volumes } = run;
+  const hasImage = (docker ?? ucr) !== undefined;
   const volumePaths = volumes.map(({ containerPath }) => containerPath);
-  const violations = validateConfigs(configs, { hasImage: (docker ?? ucr) !== undefined, volumePaths });
-  return detailsOf([...within("/run/configs", violations)]);
+  return detailsOf([
+    ...within("/run/configs", validateConfigs(configs, { hasImage, volumePaths })),
+    ...within("/run/volumes", validateNamedVolumes(pathOfJob(id), containerOfJob(run), { hasImage })),
+  ]);
 }
 
 const SCHEDULE_RULES: readonly Rule<Schedule>[] = [
@@ -107,7 +117,7 @@ export function validateJob(job: JobDefinition): readonly Detail[] {
     ...checkRules(JOB_RULES, job, ""),
     ...checkRules(RUN_SPEC_RULES, job.run, "/run"),
     ...validateRunRole(job.run),
-    ...validateRunConfigs(job.run),
+    ...validateMounts(job),
     ...schedules,
   ];
 }

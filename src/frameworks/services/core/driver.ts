@@ -22,6 +22,7 @@ import { cancelDeployment, changeDesiredState, killInstances } from "./deploymen
 import type { Input } from "./inputs.ts";
 import { clearDelay } from "./instances/backoff.ts";
 import { ENTRIES_PER_WRITE_MAX, TIMER_MS_MAX } from "./limits.ts";
+import { needsVolumes } from "./offers/volume-offers.ts";
 import type { CorePorts, RunningServices, StartServices } from "./ports.ts";
 import { keyOf, type StateEntry } from "./state/entries.ts";
 import { load } from "./state/load.ts";
@@ -122,6 +123,10 @@ class CoreServices implements RunningServices {
     }
     this.pending.inputs.push(input);
     return this.pending.persisted.promise;
+  }
+
+  needsVolumes(): boolean {
+    return needsVolumes(this.core);
   }
 
   stop(cause?: Error): void {

@@ -22,6 +22,10 @@ export const REFUSE_LEAVING_SECONDS = 10;
 /** Unused offers retained per queued run spec: the latest one from each of this many agents. */
 export const UNUSED_OFFERS_MAX = 20;
 
+/** Offer filter duration while a queued instance waits for the agent of its named volume. */
+export const REFUSE_VOLUME_SECONDS = 5;
+/** Offer filter duration while it waits for an old instance to exit, or for the list of volumes. */
+export const REFUSE_VOLUME_BUSY_SECONDS = 1;
 /** Offer filter duration while the launch queue is empty. */
 export const REFUSE_IDLE_SECONDS = 3_600;
 

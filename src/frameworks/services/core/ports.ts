@@ -16,6 +16,8 @@ export interface CorePorts extends RuntimePorts<StateEntry> {
 export interface RunningServices extends Services {
   /** Resolves when the resulting state changes are persisted. */
   handle(input: Input): Promise<void>;
+  /** Whether the next offers need the list of named volumes. */
+  needsVolumes(): boolean;
   /** Cancels the timer, stops running actions and rejects pending requests. */
   stop(cause?: Error): void;
 }

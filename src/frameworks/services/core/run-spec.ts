@@ -1,6 +1,8 @@
 // Accessors that hide the differences between app and pod definitions.
 
+import type { VolumeRequest } from "../../../contract/named-volumes.ts";
 import { maxOf } from "../../../kernel/lists.ts";
+import { namedVolumesOf } from "../definitions/named-volumes.ts";
 import type { AppHealthCheck, PathId, UnreachableStrategy } from "../definitions/types.ts";
 import type { RunSpec } from "../model.ts";
 import { isDeepEqual } from "./deep-equal.ts";
@@ -143,6 +145,23 @@ export function isOldestFirst(spec: RunSpec): boolean {
 export function isResident(spec: RunSpec): boolean {
   if (spec.kind === "pod") return (spec.definition.volumes ?? []).some((each) => "persistent" in each);
   return (spec.definition.container?.volumes ?? []).some((each) => "persistent" in each);
+}
+
+export function volumeRequestsOf({ definition }: RunSpec): readonly VolumeRequest[] {
+  return namedVolumesOf(definition);
+}
+
+/** True if a volume of any kind ties the instances to their agent. */
+export function isPinned(spec: RunSpec): boolean {
+  return isResident(spec) || volumeRequestsOf(spec).length > 0;
+}
+
+/** True if an instance must exit before its replacement starts, because both would write to one named volume. */
+export function stopsFirst(spec: RunSpec): boolean {
+  return (
+    upgradeStrategyOf(spec).maximumOverCapacity === 0 &&
+    volumeRequestsOf(spec).some(({ readOnly }) => readOnly !== true)
+  );
 }
 
 export function hasConstraints({ kind, definition }: RunSpec): boolean {

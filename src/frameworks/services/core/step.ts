@@ -60,7 +60,7 @@ function handleInput(core: Core, input: Input): void {
       detectReturnedAgents(core, input.offers);
       // Converge first, because earlier inputs may have changed the launch queue.
       convergeAll(core);
-      handleOffers(core, input.offers);
+      handleOffers(core, input.offers, input.volumes);
       break;
     case "rescinded":
       for (const ids of core.maintenance.values()) ids.delete(input.offerId);

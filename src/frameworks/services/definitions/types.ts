@@ -250,6 +250,7 @@ export interface PodContainer {
   readonly healthCheck?: HealthCheck;
   readonly check?: Check;
   readonly configs?: readonly ConfigFile[];
+  readonly volumes?: readonly NamedVolume[];
   readonly volumeMounts?: readonly VolumeMount[];
   readonly artifacts?: readonly Artifact[];
   readonly labels?: KVLabels;
@@ -290,7 +291,23 @@ export interface DockerContainer {
   readonly privileged?: boolean;
 }
 
-export type AppVolume = AppPersistentVolume | AppExternalVolume | AppSecretVolume | AppHostVolume;
+export type AppVolume =
+  | AppPersistentVolume
+  | AppExternalVolume
+  | AppSecretVolume
+  | AppHostVolume
+  | NamedVolume;
+
+/** A Tepui extension: a volume that lives on one agent and outlives the service. */
+export interface NamedVolume {
+  readonly containerPath: string;
+  readonly name: string;
+  readonly mode: ReadMode;
+  /** The megabytes of disk to reserve if the volume is new. */
+  readonly size?: number;
+  /** Do not fill a new volume from the image. */
+  readonly noCopy?: boolean;
+}
 
 export interface ContainerPortMapping {
   readonly containerPort: AnyPort;

@@ -1,7 +1,10 @@
-// What the submitter of a definition must be authorized for: the Unix users that its tasks run as, and the secrets that
-// they receive.
+// What the submitter of a definition must be authorized for: the Unix users that its tasks run as, and the secrets and
+// named volumes that they receive.
+
 import { taskUser } from "../../../../contract/auth/service-rules.ts";
 import type { RunSpec as JobRunSpec } from "../../../jobs/definitions/types.ts";
+import { volumeRequestsOfJob } from "../../../jobs/definitions/volumes.ts";
+import { namedVolumesOf } from "../../definitions/named-volumes.ts";
 import type { Secrets } from "../../definitions/types.ts";
 import type { RunSpec } from "../../model.ts";
 
@@ -12,15 +15,19 @@ export interface LaunchRequirements {
   readonly users: readonly string[];
   /** The secrets' sources. */
   readonly secrets: readonly string[];
+  /** The full names of the named volumes. */
+  readonly volumes: readonly string[];
 }
 
 export function requirementsOfSpec({ kind, definition }: RunSpec): LaunchRequirements {
+  const named = namedVolumesOf(definition).map(({ name }) => name);
   if (kind === "app") {
     const { user, container, secrets, env = {} } = definition;
     const references = [...Object.values(env), ...(container?.volumes ?? []), container?.docker?.pullConfig];
     return {
       users: [taskUser(user || DEFAULT_USER, container?.docker?.parameters)],
       secrets: sourcesOf(secrets, references),
+      volumes: named,
     };
   }
   const { user, containers, secrets, environment = {}, volumes = [] } = definition;
@@ -32,11 +39,14 @@ export function requirementsOfSpec({ kind, definition }: RunSpec): LaunchRequire
   return {
     users: containers.map((each) => taskUser((each.user ?? user) || DEFAULT_USER)),
     secrets: sourcesOf(secrets, references),
+    volumes: named,
   };
 }
 
-export function requirementsOfJob({ user, docker, secrets, env, volumes }: JobRunSpec): LaunchRequirements {
+export function requirementsOfJob(id: string, runSpec: JobRunSpec): LaunchRequirements {
+  const { user, docker, secrets, env, volumes } = runSpec;
   return {
+    volumes: volumeRequestsOfJob(id, runSpec).map(({ name }) => name),
     users: [taskUser(user || DEFAULT_USER, docker?.parameters)],
     secrets: sourcesOf(secrets, [...Object.values(env), ...volumes]),
   };

@@ -163,7 +163,11 @@ function launchedBy(
 
 function combinedRequirements(specs: readonly (RunSpec | undefined)[]): LaunchRequirements {
   const all = specs.flatMap((spec) => (spec === undefined ? [] : [requirementsOfSpec(spec)]));
-  return { users: all.flatMap(({ users }) => users), secrets: all.flatMap(({ secrets }) => secrets) };
+  return {
+    users: all.flatMap(({ users }) => users),
+    secrets: all.flatMap(({ secrets }) => secrets),
+    volumes: all.flatMap(({ volumes }) => volumes),
+  };
 }
 
 /** Returns the ids of changed apps, pods and groups. An ancestor group counts only if its own settings changed. */

@@ -1,11 +1,13 @@
 // The per-path permissions of one request's client for services, jobs and secrets. Each denial names the rule that
 // caused it.
+
 import {
   findRule,
   findViewRule,
   pathOfSecret,
   type ServiceRule,
 } from "../../../../contract/auth/service-rules.ts";
+import { volumePath } from "../../../../contract/named-volumes.ts";
 import { absolutePath } from "../../definitions/paths.ts";
 import { createRejection, type Rejection } from "../../definitions/rejection.ts";
 import type { LaunchRequirements } from "./launch-requirements.ts";
@@ -70,12 +72,26 @@ export class Rights {
       if (!this.#users.has(user)) this.#users.set(user, await this.#options.runAs(user));
   }
 
-  checkLaunch({ users, secrets }: LaunchRequirements): Rejection | undefined {
+  checkLaunch({ users, secrets, volumes }: LaunchRequirements): Rejection | undefined {
     const notLoaded = createRejection(503, "The definition changed while it was being authorized; try again");
     return [
       ...users.map((user) => (this.#users.has(user) ? this.#users.get(user) : notLoaded)),
       ...secrets.map((source) => this.checkSecret(source)),
+      ...volumes.map((name) => this.#checkVolume(name)),
     ].find((each) => each !== undefined);
+  }
+
+  /** A volume without a scope can belong to any top-level service, so it needs permission for every path. */
+  #checkVolume(name: string): Rejection | undefined {
+    const path = volumePath(name);
+    if (path !== "/")
+      return forbidden(`volume ${name} needs change_services ${path}`, this.#changeDenial(path));
+    const { change } = this.#options;
+    const denial = denialBy(
+      change.rules.find(({ isAllowed }) => !isAllowed) ?? findRule(change.rules, path),
+      change,
+    );
+    return forbidden(`volume ${name} is outside any group and needs change_services on all paths`, denial);
   }
 
   #viewDenial(path: string): string | null {

@@ -15,7 +15,9 @@ import {
   configVersionOf,
   instanceCountOf,
   isOnEveryAgent,
+  isPinned,
   isResident,
+  stopsFirst,
   upgradeStrategyOf,
   versionOf,
 } from "../run-spec.ts";
@@ -96,7 +98,7 @@ function scale(core: Core, spec: RunSpec): void {
 
 /** True if the instance's agent is leaving and no volume pins the instance to it. */
 function mustMove(core: Core, spec: RunSpec, instance: Instance): boolean {
-  return !isResident(spec) && isOnLeavingAgent(core, instance);
+  return isOnLeavingAgent(core, instance) && !isPinned(spec);
 }
 
 function rollingUpdate(core: Core, spec: RunSpec): void {
@@ -142,7 +144,9 @@ function boundsOf(spec: RunSpec, count: number): Bounds {
   const healthyMin = Math.ceil(count * minimumHealthCapacity - 1e-6);
   const max = isResident(spec) ? count : Math.floor(count * (1 + maximumOverCapacity) + 1e-6);
   if (healthyMin < max) return { healthyMin, max };
-  return isResident(spec) ? { healthyMin: max - 1, max } : { healthyMin, max: healthyMin + 1 };
+  return isResident(spec) || stopsFirst(spec)
+    ? { healthyMin: max - 1, max }
+    : { healthyMin, max: healthyMin + 1 };
 }
 
 /**

@@ -1,5 +1,6 @@
 // Matches queued instances to offers, oldest first, and spreads each run spec over the available offers. A placement is
 // persisted before the offer is accepted, so the next leader knows every launched task.
+import type { VolumeListing } from "../../../../contract/named-volumes.ts";
 import type { Offer, OfferOperation } from "../../../../contract/types.ts";
 import { pushAll } from "../../../../kernel/lists.ts";
 import type { Placement, RemainingOffer } from "../../interfaces.ts";
@@ -23,6 +24,7 @@ import { isAgentLeaving, isOnLeavingAgent } from "../instances/leaving-agents.ts
 import { REFUSE_IDLE_SECONDS, REFUSE_LEAVING_SECONDS, REFUSE_WAITING_SECONDS } from "../limits.ts";
 import { configVersionOf, hasConstraints, isResident, roleOf } from "../run-spec.ts";
 import { isDelayed } from "./demand.ts";
+import { VolumeOffers } from "./volume-offers.ts";
 
 /** An offer and the operations planned on it so far. */
 interface OfferPlan {
@@ -35,6 +37,8 @@ interface OfferPlan {
    * matching each.
    */
   readonly tooManyCpus: Map<string, number>;
+  /** Shared by the offers of one batch. */
+  readonly volumes: VolumeOffers;
 }
 
 /** Offers that arrived together, partitioned once by whether their agent is draining or scheduled for maintenance. */
@@ -42,9 +46,11 @@ interface Batch {
   readonly plans: readonly OfferPlan[];
   readonly staying: readonly OfferPlan[];
   readonly leaving: readonly OfferPlan[];
+  readonly volumes: VolumeOffers;
 }
 
-export function handleOffers(core: Core, offers: readonly Offer[]): void {
+export function handleOffers(core: Core, offers: readonly Offer[], listing?: VolumeListing): void {
+  const volumes = new VolumeOffers(core, listing);
   core.demand.lastActivityAt = core.nowMs;
   for (const { agent_id, url } of offers) {
     if (url?.address.ip !== undefined) updateAgentAddress(core, agent_id.value, url.address.ip);
@@ -55,12 +61,13 @@ export function handleOffers(core: Core, offers: readonly Offer[]): void {
       operations: [],
       launched: [],
       tooManyCpus: new Map(),
+      volumes,
     }),
   );
   const isFromLeavingAgent = ({ remaining }: OfferPlan): boolean =>
     isAgentLeaving(core, remaining.offer.agent_id.value);
   const staying = plans.filter((offer) => !isFromLeavingAgent(offer));
-  const batch = { plans, staying, leaving: plans.filter(isFromLeavingAgent) };
+  const batch = { plans, staying, leaving: plans.filter(isFromLeavingAgent), volumes };
   for (const [specId, ids] of [...core.launchQueue]) {
     if (isDelayed(core, specId)) continue;
     for (const [spec, instances] of groupByConfig(core, ids)) placeQueued(core, spec, instances, batch);
@@ -69,7 +76,7 @@ export function handleOffers(core: Core, offers: readonly Offer[]): void {
     if (!isDelayed(core, specId)) placeOnEveryAgent(core, spec, staying);
   }
   for (const offer of plans) releaseOrphans(core, offer);
-  acceptOrDecline(core, plans);
+  acceptOrDecline(core, plans, volumes.refuseSecondsMax);
 }
 
 /** Destroys offered volumes and reservations that no instance will use again. */
@@ -85,15 +92,20 @@ function releaseOrphans(core: Core, plan: OfferPlan): void {
   plan.remaining = remaining;
 }
 
-function acceptOrDecline(core: Core, plans: readonly OfferPlan[]): void {
-  const refuseSeconds = core.launchQueue.size > 0 ? REFUSE_WAITING_SECONDS : REFUSE_IDLE_SECONDS;
+function acceptOrDecline(core: Core, plans: readonly OfferPlan[], refuseSecondsMax: number): void {
+  const refuseSeconds =
+    core.launchQueue.size > 0 ? Math.min(REFUSE_WAITING_SECONDS, refuseSecondsMax) : REFUSE_IDLE_SECONDS;
   const unused = new Map<number, Set<string>>();
   for (const { remaining, operations, launched } of plans) {
     const { id, allocation_info, unavailability } = remaining.offer;
     core.demand.filtered.add(allocation_info?.role ?? "*");
     const isUnavailable = core.launchQueue.size > 0 && unavailability !== undefined;
     if (operations.length === 0) {
-      addTo(unused, isUnavailable ? REFUSE_LEAVING_SECONDS : refuseSeconds, id.value);
+      addTo(
+        unused,
+        isUnavailable ? Math.min(REFUSE_LEAVING_SECONDS, refuseSeconds) : refuseSeconds,
+        id.value,
+      );
       continue;
     }
     for (const { entries, actions } of launched) {
@@ -123,7 +135,8 @@ function groupByConfig(core: Core, ids: Iterable<string>): Iterable<readonly [Ru
 
 /** @param queued instances that have the same configuration */
 function placeQueued(core: Core, spec: RunSpec, queued: readonly Instance[], batch: Batch): void {
-  const { plans, staying, leaving } = batch;
+  const { plans, staying, leaving, volumes } = batch;
+  volumes.followLaunches(spec);
   const peers = peersOf(core, spec);
   const unpinned = queued.filter((each) => !hasVolumes(each));
   for (const instance of queued) {
@@ -135,7 +148,11 @@ function placeQueued(core: Core, spec: RunSpec, queued: readonly Instance[], bat
   for (const { remaining } of leaving) {
     tally?.recordRejected({ offer: remaining.offer, reason: "AgentMaintenance", at: core.nowMs });
   }
-  spread(core, unpinned, peers, staying);
+  // A named volume cannot move, so its agent is used until the maintenance begins.
+  const withVolumes = leaving.filter(({ remaining }) =>
+    volumes.isOnAgent(spec, remaining.offer.agent_id.value),
+  );
+  spread(core, unpinned, peers, withVolumes.length > 0 ? withVolumes : staying);
 }
 
 /** Places instances round-robin until no offer fits another one. */
@@ -218,6 +235,11 @@ function tryPlace(core: Core, instance: Instance, peers: Instance[], plan: Offer
     tally.recordRejected({ offer: plan.remaining.offer, reason: "InsufficientCpus", at: core.nowMs });
     return "InsufficientCpus";
   }
+  if (!plan.volumes.allows(spec, instance, plan.remaining)) {
+    const reason = "NoCorrespondingReservationFound";
+    tally.recordRejected({ offer: plan.remaining.offer, reason, at: core.nowMs });
+    return reason;
+  }
   const next = { ...withoutPlace(instance), incarnation: instance.incarnation + 1 };
   const placement = core.placement.place(plan.remaining, {
     spec,
@@ -235,7 +257,9 @@ function tryPlace(core: Core, instance: Instance, peers: Instance[], plan: Offer
     return placement.reason;
   }
   tally.recordUsed(core.nowMs);
-  peers.push(launch(core, next, placement, plan));
+  const launched = launch(core, next, placement, plan);
+  plan.volumes.claim(spec, launched);
+  peers.push(launched);
   return "placed";
 }
 

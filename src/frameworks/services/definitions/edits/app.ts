@@ -5,6 +5,7 @@ import { err, ok, type Result } from "../../../../kernel/result.ts";
 import { isDeepEqual } from "../../core/deep-equal.ts";
 import type { DesiredState } from "../../model.ts";
 import { normalizeApp } from "../normalization/app.ts";
+import { withoutOutdatedDefaults } from "../normalization/defaults.ts";
 import { findLegacyConflict, migratePartialApp } from "../normalization/legacy-fields.ts";
 import { absolutePath, ROOT } from "../paths.ts";
 import { createRejection, type Rejection } from "../rejection.ts";
@@ -171,7 +172,11 @@ function updatedApp(
   if (conflict !== undefined) return err(createRejection(500, conflict));
   const { healthChecks, ...others } = partial;
   const changes = isDeepEqual(healthChecks, current.healthChecks) ? others : partial;
-  const merged: App = { ...current, ...migratePartialApp(changes, settings), id };
+  const merged: App = {
+    ...withoutOutdatedDefaults(current, changes),
+    ...migratePartialApp(changes, settings),
+    id,
+  };
   return normalizeApp(merged, { ...context, isUpdate: true });
 }
 

@@ -1,6 +1,8 @@
 // Normalizes an app from a request into its stored form: validates it by Marathon's rules and fills in all defaults.
+
 import { err, type Result } from "../../../../kernel/result.ts";
 import { isDeepEqual } from "../../core/deep-equal.ts";
+import { hasWritableVolume, namedVolumesOf } from "../named-volumes.ts";
 import { absolutePath } from "../paths.ts";
 import { createRejection, type Rejection } from "../rejection.ts";
 import { storedAppSchema } from "../schema/app.ts";
@@ -87,10 +89,13 @@ function withAppDefaults(app: App, { roles, settings, version }: AppContext): Ap
   const { residency: _, ...rest } = app;
   const isOnHost = usesHostNetwork(app.networks);
   const isResident = hasPersistentVolumes(app);
-  const hasVolumes = isResident || app.container?.volumes?.some((volume) => "external" in volume) === true;
+  const isPinned = isResident || namedVolumesOf(app).length > 0;
+  const hasVolumes =
+    isResident ||
+    hasWritableVolume(app) ||
+    app.container?.volumes?.some((volume) => "external" in volume) === true;
   const container = normalizeContainer(app, isOnHost);
-  const unreachableStrategy =
-    app.unreachableStrategy ?? (isResident ? "disabled" : defaultUnreachableStrategy);
+  const unreachableStrategy = app.unreachableStrategy ?? (isPinned ? "disabled" : defaultUnreachableStrategy);
   return {
     ...rest,
     ...(app.healthChecks === undefined ? {} : { healthChecks: app.healthChecks.map(normalizeHealthCheck) }),

@@ -1,6 +1,9 @@
 // Defaults shared by apps and pods.
+
+import { isDeepEqual } from "../../core/deep-equal.ts";
+import { hasWritableVolume } from "../named-volumes.ts";
 import type { DefinitionSettings } from "../settings.ts";
-import type { Network, UnreachableStrategy, UpgradeStrategy } from "../types.ts";
+import type { App, Network, UnreachableStrategy, UpgradeStrategy } from "../types.ts";
 
 export const defaultUnreachableStrategy: UnreachableStrategy = {
   inactiveAfterSeconds: 0,
@@ -19,4 +22,19 @@ export function withDefaultNetworkName(
 ): Network {
   const isNamed = network.name !== undefined || network.mode !== "container";
   return isNamed || defaultNetworkName === undefined ? network : { ...network, name: defaultNetworkName };
+}
+
+/** An update that adds the first writable named volume must not inherit the default strategies of an app without one. */
+export function withoutOutdatedDefaults(current: App, changes: Partial<App>): App {
+  if (hasWritableVolume(current) || !hasWritableVolume({ ...current, ...changes })) return current;
+  const { upgradeStrategy, unreachableStrategy, ...rest } = current;
+  return {
+    ...rest,
+    ...(upgradeStrategy === undefined || isDeepEqual(upgradeStrategy, defaultUpgradeStrategy)
+      ? {}
+      : { upgradeStrategy }),
+    ...(unreachableStrategy === undefined || isDeepEqual(unreachableStrategy, defaultUnreachableStrategy)
+      ? {}
+      : { unreachableStrategy }),
+  };
 }

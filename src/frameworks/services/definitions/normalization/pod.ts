@@ -1,5 +1,7 @@
 // Normalizes a pod from a request into its stored form: validates it and fills in all defaults.
+
 import { err, type Result } from "../../../../kernel/result.ts";
+import { hasWritableVolume, namedVolumesOf } from "../named-volumes.ts";
 import { absolutePath } from "../paths.ts";
 import type { Rejection } from "../rejection.ts";
 import { parseWithSchema } from "../schema/parse.ts";
@@ -56,9 +58,12 @@ function withSchedulingDefaults(pod: Pod): PodSchedulingPolicy {
   const isResident = hasPersistentVolume(pod);
   return {
     backoff: backoff ?? { backoff: 1, backoffFactor: 1.15, maxLaunchDelay: 300 },
-    upgrade: upgrade ?? (isResident ? residentUpgradeStrategy : defaultUpgradeStrategy),
+    upgrade:
+      upgrade ?? (isResident || hasWritableVolume(pod) ? residentUpgradeStrategy : defaultUpgradeStrategy),
     placement: placement ?? {},
     killSelection: killSelection ?? "YOUNGEST_FIRST",
-    unreachableStrategy: unreachableStrategy ?? (isResident ? "disabled" : defaultUnreachableStrategy),
+    unreachableStrategy:
+      unreachableStrategy ??
+      (isResident || namedVolumesOf(pod).length > 0 ? "disabled" : defaultUnreachableStrategy),
   };
 }

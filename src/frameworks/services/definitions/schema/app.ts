@@ -1,6 +1,8 @@
 // The schema of apps.
 
+import { isObject } from "../../../../kernel/is-object.ts";
 import { configFiles } from "../config-files.ts";
+import { namedVolumeSchema } from "../named-volumes.ts";
 import type {
   App,
   AppCheck,
@@ -115,7 +117,7 @@ const dvdiVolume = object<DVDIExternalVolumeInfo>({
 
 const externalVolume: Schema<ExternalVolumeInfo> = union(csiVolume, dvdiVolume);
 
-const volume: Schema<AppVolume> = union(
+const marathonVolume: Schema<AppVolume> = union(
   object<AppPersistentVolume>({
     containerPath: required(nonEmptyText),
     persistent: required(persistentVolume),
@@ -133,6 +135,15 @@ const volume: Schema<AppVolume> = union(
     mode: required(readMode),
   }),
 );
+
+/** Marathon ignores `name` in its own kinds of volume. */
+const volume: Schema<AppVolume> = {
+  read(json, at, issues) {
+    const has = (field: string) => isObject(json) && (json[field] ?? null) !== null;
+    const isNamed = has("name") && !["persistent", "external", "secret", "hostPath"].some(has);
+    return (isNamed ? namedVolumeSchema : marathonVolume).read(json, at, issues);
+  },
+};
 
 const portMapping = object<ContainerPortMapping>({
   containerPort: withDefault(anyPort, 0),

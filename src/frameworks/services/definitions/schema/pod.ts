@@ -2,6 +2,7 @@
 
 import { isObject } from "../../../../kernel/is-object.ts";
 import { configFiles } from "../config-files.ts";
+import { namedVolumeSchema } from "../named-volumes.ts";
 import type {
   Check,
   Constraint,
@@ -143,6 +144,7 @@ const container = object<PodContainer>({
   ),
   check: optional(object<Check>(checks)),
   configs: omitIfEmpty(configFiles),
+  volumes: omitIfEmpty(list(namedVolumeSchema)),
   volumeMounts: omitIfEmpty(
     list(
       object<VolumeMount>({

@@ -1,7 +1,9 @@
 // Cross-field validation of apps, in Marathon's stages: a later stage runs only if the earlier ones pass.
 
 import { CLUSTER_NETWORK } from "../../../../contract/cluster-network.ts";
+import { hasEveryAgentLabel } from "../../core/run-spec.ts";
 import { validateConfigs } from "../config-files.ts";
+import { validateNamedVolumes } from "../named-volumes.ts";
 import { isNonEmpty } from "../normalization/legacy-fields.ts";
 import { ROOT } from "../paths.ts";
 import type { DefinitionSettings } from "../settings.ts";
@@ -164,6 +166,11 @@ function* validateContainer(app: App, settings: DefinitionSettings): Violations 
   yield* within("/portMappings", validatePorts(portMappings ?? []));
   yield* within("/portMappings", each(portMappings, portMappingValidator(app)));
   yield* within("/volumes", validateVolumes(volumes ?? [], secrets, settings));
+  const isOnEveryAgent = hasEveryAgentLabel(app.labels ?? {});
+  yield* within(
+    "/volumes",
+    validateNamedVolumes(app.id, container, { hasImage: docker !== undefined, isOnEveryAgent }),
+  );
   if (type === "DOCKER") {
     yield* when(docker === undefined, "/docker", "not defined");
     yield* when(

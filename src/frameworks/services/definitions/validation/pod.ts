@@ -1,6 +1,8 @@
 // Cross-field validation of pods.
 
+import { hasEveryAgentLabel } from "../../core/run-spec.ts";
 import { configsOfContainer, validateConfigs, validateConfigTotals } from "../config-files.ts";
+import { validateNamedVolumes } from "../named-volumes.ts";
 import { absolutePath, ROOT } from "../paths.ts";
 import type { DefinitionSettings } from "../settings.ts";
 import type { Endpoint, HealthCheck, Image, Pod, PodContainer, PodVolume, VolumeMount } from "../types.ts";
@@ -100,7 +102,15 @@ function* validateVolumes(
 
 function* validateContainer(container: PodContainer, pod: Pod, settings: DefinitionSettings): Violations {
   const { endpoints = [], resourceLimits, resources, image, volumeMounts = [] } = container;
-  const volumePaths = volumeMounts.map(({ mountPath }) => mountPath);
+  const isOnEveryAgent = hasEveryAgentLabel(pod.labels ?? {});
+  yield* within(
+    "/volumes",
+    validateNamedVolumes(absolutePath(pod.id), container, { hasImage: image !== undefined, isOnEveryAgent }),
+  );
+  const volumePaths = [
+    ...volumeMounts.map(({ mountPath }) => mountPath),
+    ...(container.volumes ?? []).map(({ containerPath }) => containerPath),
+  ];
   yield* within(
     "/configs",
     validateConfigs(configsOfContainer(pod, container), { hasImage: image !== undefined, volumePaths }),

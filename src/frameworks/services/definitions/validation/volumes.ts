@@ -1,5 +1,6 @@
 // Validation of app volumes.
 
+import { driverOf } from "../named-volumes.ts";
 import type { DefinitionSettings } from "../settings.ts";
 import type {
   AppPersistentVolume,
@@ -30,8 +31,9 @@ export function* validateVolumes(
     if ("persistent" in volume) {
       yield* validatePersistentVolume(volume);
     } else if ("external" in volume) {
-      yield* requireFeature("external_volumes", "", settings);
-      if (settings.features.has("external_volumes")) {
+      const isNamed = driverOf(volume) === "local";
+      if (!isNamed) yield* requireFeature("external_volumes", "", settings);
+      if (isNamed || settings.features.has("external_volumes")) {
         yield* within("/external", validateExternalVolume(volume.external));
       }
     } else if ("secret" in volume) {

@@ -1,5 +1,6 @@
 // Builds ContainerInfo: image, networks and port mappings, volumes, Linux options and TTY.
 
+import { namedVolume, parameterVolume } from "../../../../contract/named-volumes.ts";
 import type {
   ContainerInfo,
   ContainerInfoDockerInfo,
@@ -9,10 +10,12 @@ import type {
   NetworkInfoPortMapping,
   Volume,
 } from "../../../../contract/types.ts";
+import { driverOf, namedVolumesOf, toVolumeRequest } from "../../definitions/named-volumes.ts";
 import type {
   AppDefinition,
   AppVolume,
   DockerContainer,
+  DockerParameter,
   DockerPullConfig,
   LinuxInfo,
   Network,
@@ -43,6 +46,7 @@ export function containerOfApp(
   const { container, networks, tty } = app;
   const volumes = [
     ...(container?.volumes ?? []).flatMap((volume) => volumeOf(volume, secretOf)),
+    ...namedVolumesOf(app).map(namedVolume),
     ...configVolumesOf(app.configs, configStore),
   ];
   const common = {
@@ -101,8 +105,17 @@ function dockerInfo(
     network: network === undefined ? "HOST" : modes[network.mode ?? "container"],
     ...(mappings.length === 0 ? {} : { port_mappings: mappings }),
     ...omitUndefined({ privileged, force_pull_image: forcePullImage }),
-    parameters: [...parameters, { key: "label", value: `MESOS_TASK_ID=${taskId}` }],
+    parameters: [...parameters.filter(isPassedOn), { key: "label", value: `MESOS_TASK_ID=${taskId}` }],
   };
+}
+
+/**
+ * Named volumes are passed as volumes, under their scoped names. The default volume driver is dropped because it would turn
+ * relative host paths into names.
+ */
+function isPassedOn(parameter: DockerParameter): boolean {
+  const isLocalDriver = /^\s*-*volume-driver\s*$/i.test(parameter.key) && parameter.value.trim() === "local";
+  return !isLocalDriver && parameterVolume(parameter) === null;
 }
 
 /** Returns no field for the host network. */
@@ -154,10 +167,10 @@ export function linuxInfoOf({ seccomp, ipcInfo }: LinuxInfo = {}): { readonly li
   return { linux_info };
 }
 
-/** Skips persistent volumes, which are passed as resources. */
+/** Skips persistent volumes, which are passed as resources, and named volumes. */
 function volumeOf(volume: AppVolume, secretOf: SecretOf): readonly Volume[] {
   const { containerPath: container_path } = volume;
-  if ("persistent" in volume) return [];
+  if ("persistent" in volume || "name" in volume || toVolumeRequest(volume).length > 0) return [];
   if ("secret" in volume) {
     return [{ container_path, mode: "RO", source: { type: "SECRET", secret: secretOf(volume.secret) } }];
   }
@@ -167,7 +180,7 @@ function volumeOf(volume: AppVolume, secretOf: SecretOf): readonly Volume[] {
     const source =
       provider === "csi"
         ? ({ type: "CSI_VOLUME" } as const)
-        : ({ type: "DOCKER_VOLUME", docker_volume: { name } } as const);
+        : ({ type: "DOCKER_VOLUME", docker_volume: { name, driver: driverOf(volume) || "dvdi" } } as const);
     return [{ container_path, mode: volume.mode, source }];
   }
   return [{ container_path, mode: volume.mode, host_path: volume.hostPath }];

@@ -1,7 +1,7 @@
 // Builds task and executor labels: the definition's own, and the handover time for agent drains.
 import { HANDOVER_LABEL } from "../../../../contract/handover-label.ts";
 import type { Labels } from "../../../../contract/types.ts";
-import { isOnEveryAgent, isResident } from "../../core/run-spec.ts";
+import { isOnEveryAgent, isPinned } from "../../core/run-spec.ts";
 import type { KVLabels } from "../../definitions/types.ts";
 import type { RunSpec } from "../../model.ts";
 
@@ -16,7 +16,7 @@ export function labelsOf(labels: KVLabels | undefined): { readonly labels?: Labe
 
 /** Instances that are pinned to their agent get no handover time, because they cannot be replaced elsewhere. */
 export function taskLabelsOf(spec: RunSpec, labels: KVLabels | undefined): { readonly labels?: Labels } {
-  if (isResident(spec) || isOnEveryAgent(spec)) return labelsOf(labels);
+  if (isPinned(spec) || isOnEveryAgent(spec)) return labelsOf(labels);
   const seconds = labels?.[HANDOVER_LABEL] ?? spec.definition.labels?.[HANDOVER_LABEL] ?? HANDOVER_SECONDS;
   return labelsOf({ ...labels, [HANDOVER_LABEL]: seconds });
 }

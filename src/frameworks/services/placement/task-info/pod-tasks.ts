@@ -1,7 +1,9 @@
 // Builds the executor and the task group of a pod from the resources allocated to it.
 
+import { namedVolume } from "../../../../contract/named-volumes.ts";
 import type { ContainerInfo, ExecutorInfo, Resource, TaskInfo, Volume } from "../../../../contract/types.ts";
 import { configsOfContainer } from "../../definitions/config-files.ts";
+import { scopedVolumes } from "../../definitions/named-volumes.ts";
 import type { PodContainer, PodDefinition, PodVolume, VolumeMount } from "../../definitions/types.ts";
 import { identityOfService, withNetworkIdentity } from "../networks.ts";
 import type { SecretOf } from "../secrets.ts";
@@ -115,6 +117,7 @@ function containerOf(pod: PodDefinition, container: PodContainer, secretOf: Secr
   const { image, volumeMounts = [], linuxInfo, tty } = container;
   const volumes = [
     ...volumeMounts.map((mount) => volumeOf(mount, pod.volumes ?? [], secretOf)),
+    ...scopedVolumes(pod.id, container).map(namedVolume),
     ...configVolumesOf(configsOfContainer(pod, container)),
   ];
   const { linux_info } = linuxInfoOf(linuxInfo);

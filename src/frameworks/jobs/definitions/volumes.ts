@@ -1,0 +1,34 @@
+// Converts a job's container to an app's, so that jobs and services share the code for volumes.
+import { pathOfJob } from "../../../contract/auth/service-rules.ts";
+import type { VolumeRequest } from "../../../contract/named-volumes.ts";
+import { scopedVolumes } from "../../services/definitions/named-volumes.ts";
+import type { AppVolume, Container } from "../../services/definitions/types.ts";
+import type { JobVolume, RunSpec } from "./types.ts";
+
+export function containerOfJob({ docker, ucr, volumes }: RunSpec): Container | undefined {
+  if (docker === undefined && ucr === undefined && volumes.length === 0) return undefined;
+  const forcePull = ucr?.image.forcePull === undefined ? {} : { forcePullImage: ucr.image.forcePull };
+  const image = docker ?? (ucr && { image: ucr.image.id, ...forcePull });
+  return {
+    type: docker === undefined ? "MESOS" : "DOCKER",
+    volumes: volumes.map(toAppVolume),
+    ...(image === undefined ? {} : { docker: image }),
+  };
+}
+
+function toAppVolume({
+  containerPath,
+  hostPath = "",
+  mode = "RW",
+  secret,
+  name,
+  ...options
+}: JobVolume): AppVolume {
+  if (name !== undefined) return { containerPath, name, mode, ...options };
+  return secret === undefined ? { containerPath, hostPath, mode } : { containerPath, secret };
+}
+
+/** The job `shop.backup` mounts the same named volumes as the services in `/shop`. */
+export function volumeRequestsOfJob(id: string, runSpec: RunSpec): readonly VolumeRequest[] {
+  return scopedVolumes(pathOfJob(id), containerOfJob(runSpec));
+}

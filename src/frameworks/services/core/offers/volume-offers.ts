@@ -1,0 +1,89 @@
+// Restricts run specs with named volumes to the offers of their volumes' agent, during one batch of offers.
+import { type VolumeListing, VolumePlacement } from "../../../../contract/named-volumes.ts";
+import type { RemainingOffer } from "../../interfaces.ts";
+import type { Instance, RunSpec } from "../../model.ts";
+import { type Core, instancesOf, specOf } from "../core.ts";
+import { isIdle } from "../instances/instances.ts";
+import { REFUSE_VOLUME_BUSY_SECONDS, REFUSE_VOLUME_SECONDS } from "../limits.ts";
+import { instanceCountOf, stopsFirst, volumeRequestsOf } from "../run-spec.ts";
+import { instanceIdOf } from "../tasks/find-task.ts";
+
+/** Whether a queued instance has a named volume. */
+export function needsVolumes(core: Core): boolean {
+  for (const ids of core.launchQueue.values()) {
+    for (const id of ids) {
+      const instance = core.state.instances.get(id);
+      const spec = instance && specOf(core, instance);
+      if (spec !== undefined && volumeRequestsOf(spec).length > 0) return true;
+    }
+  }
+  return false;
+}
+
+export class VolumeOffers {
+  /** Only new offers reveal that a volume became usable, so offers are declined briefly while one is awaited. */
+  refuseSecondsMax = Number.POSITIVE_INFINITY;
+  readonly #core: Core;
+  readonly #listing: VolumeListing | undefined;
+  readonly #placement: VolumePlacement;
+
+  constructor(core: Core, listing: VolumeListing | undefined) {
+    this.#core = core;
+    this.#listing = listing;
+    this.#placement = new VolumePlacement(listing);
+  }
+
+  /** The listing may lack a volume that a launch in progress creates. Other instances follow that launch. */
+  followLaunches(spec: RunSpec): void {
+    if (volumeRequestsOf(spec).length === 0) return;
+    for (const instance of instancesOf(this.#core, spec.definition.id)) {
+      const launched = isIdle(instance) ? undefined : specOf(this.#core, instance);
+      if (launched !== undefined) this.claim(launched, instance);
+    }
+  }
+
+  claim(spec: RunSpec, { place }: Instance): void {
+    const requests = volumeRequestsOf(spec);
+    if (place !== undefined && requests.length > 0)
+      this.#placement.claim(requests, { agent_id: { value: place.agentId }, hostname: place.host });
+  }
+
+  isOnAgent(spec: RunSpec, agentId: string): boolean {
+    return this.#volumesOf(spec).some((volume) => volume.agentId === agentId);
+  }
+
+  allows(spec: RunSpec, instance: Instance, { offer, resources = [] }: RemainingOffer): boolean {
+    const requests = volumeRequestsOf(spec);
+    if (requests.length === 0) return true;
+    const isHere = this.#placement.check(requests, { ...offer, resources }) === null;
+    const isBusy = this.#listing === undefined || (isHere && this.#hasAllWriters(spec, instance));
+    if (isHere && !isBusy) return true;
+    const seconds = isBusy ? REFUSE_VOLUME_BUSY_SECONDS : REFUSE_VOLUME_SECONDS;
+    this.refuseSecondsMax = Math.min(this.refuseSecondsMax, seconds);
+    return false;
+  }
+
+  /**
+   * Counts the masters' tasks too, because an instance that was given up as unreachable may have returned with its
+   * agent, and runs until it is killed.
+   */
+  #hasAllWriters(spec: RunSpec, { id }: Instance): boolean {
+    if (!stopsFirst(spec)) return false;
+    const prefix = id.slice(0, id.lastIndexOf("."));
+    const users = this.#volumesOf(spec)
+      .flatMap((volume) => volume.users.flatMap(({ taskId }) => instanceIdOf(taskId) ?? []))
+      .filter((user) => user.slice(0, user.lastIndexOf(".")) === prefix);
+    const active = instancesOf(this.#core, spec.definition.id).flatMap((each) =>
+      isIdle(each) ? [] : each.id,
+    );
+    const desired = this.#core.state.specs.get(spec.definition.id) ?? spec;
+    return new Set([...users, ...active]).size >= instanceCountOf(desired);
+  }
+
+  #volumesOf(spec: RunSpec): VolumeListing["volumes"] {
+    const names = volumeRequestsOf(spec).map(({ name }) => name);
+    return names.length === 0
+      ? []
+      : (this.#listing?.volumes ?? []).filter(({ name }) => names.includes(name));
+  }
+}
