@@ -1,0 +1,171 @@
+// The agent's in-memory copy of the cluster network: peers, virtual addresses and members from the leader, and the
+// agent's own containers. The nftables code and the DNS relay read it.
+import {
+  ALIAS_LABEL,
+  type Member,
+  type NetworkChange,
+  type NetworkConfig,
+  SCOPE_LABEL,
+  type VirtualAddress,
+} from "../../contract/cluster-network.ts";
+import type { NetworkInfo } from "../../contract/types.ts";
+
+/** A container of this agent. It is known before it starts, and so before the leader reports it. */
+export interface LocalMember extends Pick<Member, "networks"> {
+  readonly scope: string | null;
+}
+
+/** The keys of the rows that have changed or have been removed. */
+export interface ChangedKeys {
+  readonly subnets: Set<string>;
+  readonly virtualAddresses: Set<string>;
+  readonly members: Set<string>;
+}
+
+type Row = Exclude<NetworkChange, { readonly kind: "begin" | "complete" }>;
+
+const NONE: ReadonlySet<string> = new Set();
+
+export class NetworkTable {
+  config: NetworkConfig | null = null;
+  /** VXLAN endpoints by subnet. */
+  readonly #peers = new Map<string, string>();
+  readonly #byName = new Map<string, VirtualAddress>();
+  readonly #byAddress = new Map<string, VirtualAddress>();
+  readonly #members = new Map<string, Member>();
+  readonly #local = new Map<string, LocalMember>();
+  /** Member addresses by `NETWORK` and by `NETWORK ALIAS`. */
+  readonly #index = new Map<string, Set<string>>();
+  /** The rows of an incomplete snapshot. */
+  #snapshot: Row[] | null = null;
+  #changed = noChanges();
+
+  get peers(): ReadonlyMap<string, string> {
+    return this.#peers;
+  }
+
+  /** By name, such as `db.shop.svc` or `db.marathon.l4lb.thisdcos.directory`. */
+  get virtualAddresses(): ReadonlyMap<string, VirtualAddress> {
+    return this.#byName;
+  }
+
+  /** By address, as the leader reports them. */
+  get members(): ReadonlyMap<string, Member> {
+    return this.#members;
+  }
+
+  /** By address. */
+  get localMembers(): ReadonlyMap<string, LocalMember> {
+    return this.#local;
+  }
+
+  get isReceivingSnapshot(): boolean {
+    return this.#snapshot !== null;
+  }
+
+  virtualAddressAt(address: string): VirtualAddress | undefined {
+    return this.#byAddress.get(address);
+  }
+
+  /** The networks of the container with this address, whether it is local or not. */
+  networksOf(address: string): Member["networks"] {
+    return (this.#local.get(address) ?? this.#members.get(address))?.networks ?? [];
+  }
+
+  /** The addresses of a network's members, ready or not; with a lower-case alias, only of those that have it. */
+  addressesIn(network: string, alias?: string): ReadonlySet<string> {
+    return this.#index.get(alias === undefined ? network : `${network} ${alias}`) ?? NONE;
+  }
+
+  apply(change: NetworkChange): void {
+    if (change.kind === "begin") this.#snapshot = [];
+    else if (change.kind === "complete") this.#completeSnapshot();
+    else if (this.#snapshot !== null) this.#snapshot.push(change);
+    else this.#setRow(change);
+  }
+
+  /** @param infos the container's NetworkInfos on the cluster network; null removes the container */
+  setLocal(address: string, infos: readonly NetworkInfo[] | null): void {
+    this.#changeMember(address, () => setOrDelete(this.#local, address, infos && localMember(infos)));
+  }
+
+  /** The leader's rows. */
+  rows(): readonly Row[] {
+    return [
+      ...[...this.#peers].map(([subnet, address]): Row => ({ kind: "peer", subnet, address })),
+      ...[...this.#members].map(([address, value]): Row => ({ kind: "member", address, value })),
+      ...[...this.#byName].map(([name, value]): Row => ({ kind: "virtual-address", name, value })),
+    ];
+  }
+
+  /** Returns what has changed since the previous call. */
+  takeChanges(): ChangedKeys {
+    const changed = this.#changed;
+    this.#changed = noChanges();
+    return changed;
+  }
+
+  #completeSnapshot(): void {
+    if (this.#snapshot === null) return;
+    for (const row of this.rows())
+      this.#setRow(row.kind === "peer" ? { ...row, address: null } : { ...row, value: null });
+    for (const row of this.#snapshot) this.#setRow(row);
+    this.#snapshot = null;
+  }
+
+  #setRow(row: Row): void {
+    if (row.kind === "peer") {
+      setOrDelete(this.#peers, row.subnet, row.address);
+      this.#changed.subnets.add(row.subnet);
+    } else if (row.kind === "member")
+      this.#changeMember(row.address, () => setOrDelete(this.#members, row.address, row.value));
+    else if (row.kind === "virtual-address") this.#setVirtualAddress(row.name, row.value);
+  }
+
+  #setVirtualAddress(name: string, value: VirtualAddress | null): void {
+    const old = this.#byName.get(name);
+    // The address may already belong to another name.
+    if (old !== undefined && this.#byAddress.get(old.address) === old) this.#byAddress.delete(old.address);
+    if (value !== null) this.#byAddress.set(value.address, value);
+    setOrDelete(this.#byName, name, value);
+    for (const each of [old, value]) if (each != null) this.#changed.virtualAddresses.add(each.address);
+  }
+
+  #changeMember(address: string, change: () => void): void {
+    for (const key of this.#indexKeys(address)) {
+      this.#index.get(key)?.delete(address);
+      if (this.#index.get(key)?.size === 0) this.#index.delete(key);
+    }
+    change();
+    for (const key of this.#indexKeys(address))
+      this.#index.set(key, (this.#index.get(key) ?? new Set<string>()).add(address));
+    this.#changed.members.add(address);
+  }
+
+  #indexKeys(address: string): readonly string[] {
+    return this.networksOf(address).flatMap(({ name, aliases }) => [
+      name,
+      ...aliases.map((alias) => `${name} ${alias}`),
+    ]);
+  }
+}
+
+function noChanges(): ChangedKeys {
+  return { subnets: new Set(), virtualAddresses: new Set(), members: new Set() };
+}
+
+function setOrDelete<Value>(map: Map<string, Value>, key: string, value: Value | null): void {
+  if (value === null) map.delete(key);
+  else map.set(key, value);
+}
+
+function localMember(infos: readonly NetworkInfo[]): LocalMember {
+  const values = ({ labels }: NetworkInfo, label: string) =>
+    (labels?.labels ?? [])
+      .filter(({ key }) => key === label)
+      .map(({ value = "" }) => value.trim().toLowerCase());
+  return {
+    networks: infos.map((info) => ({ name: info.name ?? "", aliases: values(info, ALIAS_LABEL) })),
+    scope: infos.flatMap((info) => values(info, SCOPE_LABEL))[0] ?? null,
+  };
+}
