@@ -211,7 +211,8 @@ class AgentDriver implements Agent {
     const mayHaveProcess = container.phase !== "ended" && kindOf(container) !== "pod";
     const found = mayHaveProcess ? await this.#options.runtime.recover(id, container.spec.inside) : "gone";
     const network = found === "gone" ? [] : await recoverNetwork(this.#options.networks, container);
-    return [...network, { kind: "recovered", id, pid: found === "gone" ? null : found.pid }];
+    const image = container.phase === "launching" ? await this.#options.runtime.imageOf?.(id) : undefined;
+    return [...network, { kind: "recovered", id, pid: found === "gone" ? null : found.pid, image }];
   }
 
   /** Kills the containers that have no checkpoint record. */

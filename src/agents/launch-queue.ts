@@ -98,7 +98,8 @@ export class LaunchQueue {
       const { pid } = await this.#options.runtime.launch(specWithToken, (work) =>
         this.#withoutSlot(launch, work),
       );
-      return { kind: "started", id, pid };
+      if (spec.image === undefined) return { kind: "started", id, pid };
+      return { kind: "started", id, pid, image: await this.#options.runtime.imageOf?.(id) };
     } catch (error) {
       if (error instanceof LaunchCancelled) return { kind: "launch-cancelled", id };
       const code = error instanceof RuntimeFailure ? error.code : "launch-failed";

@@ -70,7 +70,12 @@ export interface Runtime {
    * @param pid any process of the container; 0 for a pod
    */
   resize?(id: ContainerId, pid: number, limits: ContainerLimits): Promise<void>;
-  /** Sends the signal to every process of the container. Succeeds if the container has exited. */
+  /** Describes the image that a container was launched from. Absent if the runtime has no images. */
+  imageOf?(id: ContainerId): Promise<ContainerImage | undefined>;
+  /**
+   * Sends the signal to every process of the container. For a container with `stop` options, SIGTERM stands for its
+   * stop signal. Succeeds if the container has exited.
+   */
   signal(id: ContainerId, signal: "SIGTERM" | "SIGKILL"): Promise<void>;
   /**
    * Returns the bytes used by a running container's sandbox and writable layer, excluding volumes. Absent if the
@@ -145,6 +150,8 @@ export interface ContainerSpec {
   readonly imageLogins?: string;
   /** Pull the image even if containerd already has one with that name. */
   readonly pullAlways?: boolean;
+  /** Stop the container as Docker does, with a signal to process 1. Otherwise every process receives SIGTERM. */
+  readonly stop?: StopOptions;
   /** The persistent volumes to mount. */
   readonly volumes?: readonly VolumeMount[];
   /** Defaults to the host network. */
@@ -175,6 +182,32 @@ export interface ContainerSpec {
   readonly terminal?: TerminalSize;
   /** Connect the standard streams to the agent instead of the sandbox's files. */
   readonly io?: { readonly terminal: TerminalSize | null };
+}
+
+export interface StopOptions {
+  /** Defaults to the image's STOPSIGNAL, or else to SIGTERM. */
+  readonly signal?: number;
+  /** `argv` runs the task's command with a shell, which does not forward signals. */
+  readonly isShellCommand: boolean;
+  /** Kill the container after this time if no process is acting on the signal. */
+  readonly unhandledGraceMs?: number;
+}
+
+export interface ContainerImage {
+  /** The digest that the reference resolved to. Absent for an OCI archive. */
+  readonly digest?: string;
+  readonly healthCheck?: ImageHealthCheck;
+}
+
+/** An image's HEALTHCHECK. */
+export interface ImageHealthCheck {
+  readonly argv: readonly string[];
+  readonly intervalMs: number;
+  readonly timeoutMs: number;
+  readonly startPeriodMs: number;
+  /** The interval until the first result that counts. */
+  readonly startIntervalMs: number;
+  readonly retries: number;
 }
 
 export interface VolumeMount {

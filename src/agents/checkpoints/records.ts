@@ -19,7 +19,13 @@ import type { TaskChecks } from "../checks/health.ts";
 
 export { isTerminal } from "../../kernel/task-states.ts";
 
-import type { ContainerLimits, ContainerSpec, RuntimeFailureCode, VolumeMount } from "../runtime.ts";
+import type {
+  ContainerImage,
+  ContainerLimits,
+  ContainerSpec,
+  RuntimeFailureCode,
+  VolumeMount,
+} from "../runtime.ts";
 
 /** Incremented when records change in a way that older agents cannot read. */
 export const CHECKPOINT_FORMAT = 1;
@@ -133,6 +139,8 @@ export interface ContainerRecord {
   uris?: readonly CommandInfoURI[];
   /** The container's own networks and addresses. Absent on the host network. */
   networks?: readonly NetworkInfo[];
+  /** Set when the container has started, if it has an image. */
+  image?: ContainerImage;
   /** The executor was issued an authentication token. */
   readonly hasToken?: true;
   /** Grace period from SIGTERM, or from an executor's SHUTDOWN event, to SIGKILL. */

@@ -1,6 +1,7 @@
 // Schedules task checks and health checks and applies their outcomes, as Mesos' built-in executors do. Reported results
 // are checkpointed with the task, so that they are not reported again after an agent restart. Custom executors check
 // their own tasks.
+
 import type { CheckInfo, CheckStatusInfo, CommandInfo } from "../../contract/types.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import { randomUuid } from "../../kernel/random.ts";
@@ -18,6 +19,7 @@ import {
   type ProbeDefinition,
 } from "./config.ts";
 import { evaluateHealth } from "./health.ts";
+import { imageCheckConfig } from "./image-check.ts";
 import {
   type CheckOutcome,
   emptyCheckStatus,
@@ -30,25 +32,25 @@ import type { CheckKind, Probe } from "./probe.ts";
 const CHECK_KINDS: readonly CheckKind[] = ["health", "check"];
 
 /** Schedules the first checks of a task that has started running. */
-export function startChecks(core: Core, { containerId }: ContainerRecord, task: TaskRecord): void {
+export function startChecks(core: Core, container: ContainerRecord, task: TaskRecord): void {
   for (const checkKind of CHECK_KINDS) {
-    const config = checkConfigFor(task, checkKind);
+    const config = checkConfigFor(task, container, checkKind);
     if (config === null) continue;
     task.checks = { sinceMs: core.now.steadyMs, failures: 0 };
     saveTask(core, task);
-    scheduleCheck(core, containerId, checkKind, config.delayMs);
+    scheduleCheck(core, container.containerId, checkKind, config.delayMs);
   }
 }
 
 /** Reschedules checks after an agent restart, with jitter so that they do not all run at once. */
-export function resumeChecks(core: Core, { containerId }: ContainerRecord): void {
-  for (const task of tasksIn(core, containerId)) {
+export function resumeChecks(core: Core, container: ContainerRecord): void {
+  for (const task of tasksIn(core, container.containerId)) {
     for (const checkKind of CHECK_KINDS) {
-      const config = checkConfigFor(task, checkKind);
+      const config = checkConfigFor(task, container, checkKind);
       if (config === null) continue;
       const untilFirstMs = config.delayMs - ageMs(core, task);
       const jitterMs = (core.random.uint32() / 2 ** 32) * config.intervalMs;
-      scheduleCheck(core, containerId, checkKind, Math.max(untilFirstMs, jitterMs));
+      scheduleCheck(core, container.containerId, checkKind, Math.max(untilFirstMs, jitterMs));
     }
   }
 }
@@ -56,7 +58,7 @@ export function resumeChecks(core: Core, { containerId }: ContainerRecord): void
 /** Called when the deadline `health:<id>` or `check:<id>` expires. */
 export function onCheckDue(core: Core, container: ContainerRecord, checkKind: CheckKind): void {
   const task = checkedTask(core, container);
-  const config = task === null ? null : checkConfigFor(task, checkKind);
+  const config = task === null ? null : checkConfigFor(task, container, checkKind);
   if (config === null) return;
   const { containerId: id } = container;
   const probe = createProbe(core, container, config.probe);
@@ -73,15 +75,21 @@ export function onCheckCompleted(
   const container = core.containers.get(id);
   const task = container === undefined ? null : checkedTask(core, container);
   if (container === undefined || task === null) return;
-  scheduleCheck(core, id, checkKind, checkConfigFor(task, checkKind)?.intervalMs ?? 0);
+  const scheduleNext = () =>
+    scheduleCheck(core, id, checkKind, checkConfigFor(task, container, checkKind)?.intervalMs ?? 0);
+  scheduleNext();
   if (outcome.kind === "skipped") {
     // Debug level: this can repeat at every check of a thousand tasks, and an unavailable runtime is logged elsewhere.
     core.logger.debug("check skipped", { task: task.taskId, checkKind, why: outcome.why });
     return;
   }
-  const { health_check, check } = task.info;
-  if (checkKind === "health" && health_check !== undefined) {
-    applyHealthResult(core, container, task, healthCheckConfig(health_check), failureMessage(outcome));
+  const { check } = task.info;
+  const health = checkKind === "health" ? healthConfigFor(task, container) : null;
+  if (health !== null) {
+    const isFirst = task.checks?.healthy === undefined;
+    applyHealthResult(core, container, task, health, failureMessage(outcome));
+    // An image's check changes its interval with the first result.
+    if (isFirst && task.info.health_check === undefined) scheduleNext();
   } else if (check !== undefined)
     applyCheckResult(core, container, task, check, toCheckStatus(check, outcome));
 }
@@ -91,11 +99,17 @@ function scheduleCheck(core: Core, id: ContainerId, checkKind: CheckKind, inMs: 
 }
 
 function checkConfigFor(
-  { info: { health_check, check } }: TaskRecord,
+  task: TaskRecord,
+  container: ContainerRecord,
   checkKind: CheckKind,
 ): CheckConfig | null {
-  if (checkKind === "health") return health_check === undefined ? null : healthCheckConfig(health_check);
-  return check === undefined ? null : checkConfig(check);
+  if (checkKind === "health") return healthConfigFor(task, container);
+  return task.info.check === undefined ? null : checkConfig(task.info.check);
+}
+
+function healthConfigFor(task: TaskRecord, container: ContainerRecord): HealthCheckConfig | null {
+  const { health_check } = task.info;
+  return health_check === undefined ? imageCheckConfig(task, container) : healthCheckConfig(health_check);
 }
 
 function checkedTask(core: Core, container: ContainerRecord): TaskRecord | null {

@@ -1,5 +1,6 @@
 // Parses DockerInfo.parameters, the options of `docker run`, into the same container options as Mesos' own messages.
 // docs/guides/containers.md lists them.
+
 import type { Parameter } from "../../contract/types.ts";
 import { pushAll } from "../../kernel/lists.ts";
 import { isNetworkParameter } from "../networks/network-spec.ts";
@@ -10,6 +11,7 @@ import { parseTmpfsOption, parseVolumeOption } from "./docker-volume.ts";
 import type { OptionsDraft } from "./draft.ts";
 import { HOSTNAME } from "./hostname.ts";
 import { parseRlimit } from "./rlimits.ts";
+import { parseSignal } from "./signals.ts";
 import { hasTerminal } from "./terminal.ts";
 
 /** @returns a description of the expected format if the value is invalid */
@@ -54,6 +56,7 @@ const parsers: ReadonlyMap<string, Parser> = new Map<string, Parser>([
   ["read-only", flagParser("hasReadOnlyRoot")],
   ["security-opt", parseSecurityOpt],
   ["shm-size", (value, { linux }) => parseSize(value, linux, "shmBytes")],
+  ["stop-signal", parseStopSignal],
   ["sysctl", parseSysctl],
   ["tmpfs", parseTmpfsOption],
   // Only validated here; terminal.ts applies it.
@@ -198,6 +201,13 @@ function parseIpc(value: string, { linux }: OptionsDraft): string | undefined {
 function parsePid(value: string, { linux }: OptionsDraft): string | undefined {
   if (value !== "host") return '"host"';
   linux.sharesPids = true;
+  return undefined;
+}
+
+function parseStopSignal(value: string, draft: OptionsDraft): string | undefined {
+  const signal = parseSignal(value);
+  if (signal === undefined) return 'a signal such as "SIGQUIT", "3" or "RTMIN+3"';
+  draft.stopSignal = signal;
   return undefined;
 }
 

@@ -13,6 +13,7 @@ export interface OptionsDraft {
   entrypoint?: string;
   workingDir?: string;
   user?: string;
+  stopSignal?: number;
   /** See ContainerSpec. */
   imageLogins?: string;
   readonly limits: Mutable<LimitOverrides>;

@@ -2,6 +2,7 @@
 // the agent adds no resources to a command task, because it runs no executor process for it.
 
 import { durationMs, formatMesosDuration } from "../../contract/durations.ts";
+import { labelValue, UNHANDLED_SIGNAL_LABEL } from "../../contract/image-labels.ts";
 import type {
   CommandInfo,
   ContainerInfo,
@@ -21,7 +22,7 @@ import type { SandboxPaths } from "../container-options/volumes.ts";
 import { EXECUTOR_BACKOFF_MS_MAX, EXECUTOR_RECOVERY_MS, EXECUTOR_SHUTDOWN_GRACE_MS } from "../limits.ts";
 import { sharedNetwork } from "../networks/joined-spec.ts";
 import { parseNetworkSpec } from "../networks/network-spec.ts";
-import type { ContainerLimits, ContainerSpec } from "../runtime.ts";
+import type { ContainerLimits, ContainerSpec, StopOptions } from "../runtime.ts";
 import type { SupervisorSettings } from "../supervisor/core.ts";
 import { hasLimits } from "../supervisor/resizing.ts";
 import { mountsInSandbox } from "../volumes/sandbox-mounts.ts";
@@ -86,7 +87,10 @@ export function commandSpec(
     ...allocationRole(task.resources, placement.framework),
     MESOS_TASK_ID: task.task_id.value,
   };
-  return buildSpec(placement, command, task.container, environment, limits);
+  const spec = buildSpec(placement, command, task.container, environment, limits);
+  const unhandledGraceMs = Number.parseFloat(labelValue(task, UNHANDLED_SIGNAL_LABEL) ?? "") * 1_000;
+  const isShortened = spec.stop !== undefined && unhandledGraceMs >= 0 && unhandledGraceMs < 2 ** 31;
+  return isShortened ? { ...spec, stop: { ...spec.stop, unhandledGraceMs } } : spec;
 }
 
 /**
@@ -166,12 +170,20 @@ export function buildSpec(
     sandboxMount: settings.sandboxMount,
     ...(image === undefined ? {} : { image, agentVariables: agentVariables(environment, options) }),
     ...(image !== undefined && forcesPull(container) ? { pullAlways: true } : {}),
+    ...(container?.type === "DOCKER" || options.stopSignal !== undefined
+      ? { stop: stopOptions(command, options) }
+      : {}),
     ...(network === undefined ? {} : { network }),
     ...nonEmptyOptions({ ...options, linux: withParentIpc(placement.pod, options.linux) }),
     ...podGroupOf(placement.pod),
     ...(terminal === null ? {} : { terminal }),
     limits: { ...limits, ...limitOverrides(options) },
   };
+}
+
+function stopOptions({ value = "", shell }: CommandInfo, { stopSignal }: ContainerOptions): StopOptions {
+  const isShellCommand = value !== "" && shell !== false;
+  return { isShellCommand, ...(stopSignal === undefined ? {} : { signal: stopSignal }) };
 }
 
 function sandboxesOf({ settings, sandbox, pod }: Placement): SandboxPaths {

@@ -69,7 +69,7 @@ export function pidExists(pid: number): boolean {
 }
 
 /** Ignores processes that no longer exist. */
-export function sendSignal(pids: readonly number[], signal: "SIGTERM" | "SIGKILL"): void {
+export function sendSignal(pids: readonly number[], signal: "SIGTERM" | "SIGKILL" | number): void {
   for (const pid of pids) {
     try {
       process.kill(pid, signal);

@@ -9,6 +9,7 @@ import type { CheckKind, Probe } from "../checks/probe.ts";
 import type { FromMaster } from "../frames.ts";
 import type {
   ContainerExit,
+  ContainerImage,
   ContainerLimits,
   ContainerSpec,
   RuntimeFailureCode,
@@ -26,7 +27,12 @@ export type Input =
   | { readonly kind: "dialed"; readonly attempt: number }
   /** A container that is about to launch has joined its own network, with these addresses. */
   | { readonly kind: "joined"; readonly id: ContainerId; readonly networks: readonly NetworkInfo[] }
-  | { readonly kind: "started"; readonly id: ContainerId; readonly pid: number }
+  | {
+      readonly kind: "started";
+      readonly id: ContainerId;
+      readonly pid: number;
+      readonly image?: ContainerImage | undefined;
+    }
   | {
       readonly kind: "launch-failed";
       readonly id: ContainerId;
@@ -42,7 +48,12 @@ export type Input =
   /** The container uses more disk than it was allocated. */
   | { readonly kind: "disk-exceeded"; readonly id: ContainerId }
   /** Sent after an agent restart. `pid` is null if the runtime does not know the container. */
-  | { readonly kind: "recovered"; readonly id: ContainerId; readonly pid: number | null }
+  | {
+      readonly kind: "recovered";
+      readonly id: ContainerId;
+      readonly pid: number | null;
+      readonly image?: ContainerImage | undefined;
+    }
   | {
       readonly kind: "executor-call";
       readonly requestId: number;

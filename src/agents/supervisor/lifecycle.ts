@@ -5,7 +5,7 @@ import { LAUNCH_FAILED } from "../../kernel/task-messages.ts";
 import { type ContainerRecord, executorKey, kindOf } from "../checkpoints/records.ts";
 import type { ContainerOutcome } from "../container-kinds/hooks.ts";
 import { hooksFor } from "../container-kinds/kinds.ts";
-import type { ContainerExit, RuntimeFailureCode } from "../runtime.ts";
+import type { ContainerExit, ContainerImage, RuntimeFailureCode } from "../runtime.ts";
 import { releaseVolumes } from "../volumes/volumes.ts";
 import {
   type Core,
@@ -21,11 +21,12 @@ import { hasMovedMachine, hasRebooted } from "./machine-identity.ts";
 import { signalTermination, terminateContainer } from "./termination.ts";
 import { respondToWaits } from "./waiting-clients.ts";
 
-export function onStarted(core: Core, id: ContainerId, pid: number): void {
+export function onStarted(core: Core, id: ContainerId, pid: number, image?: ContainerImage): void {
   const container = core.containers.get(id);
   if (container === undefined || container.phase !== "launching") return;
   container.phase = "running";
   container.pid = pid;
+  if (image !== undefined) container.image = image;
   saveContainer(core, container);
   hooksFor(container).onStarted(core, container);
   const exit = core.earlyExits.get(id);
@@ -176,12 +177,12 @@ function dropExecutorIndex(core: Core, container: ContainerRecord): void {
  * Called for each container after an agent restart.
  * @param pid null if the runtime does not know the container
  */
-export function onRecovered(core: Core, id: ContainerId, pid: number | null): void {
+export function onRecovered(core: Core, id: ContainerId, pid: number | null, image?: ContainerImage): void {
   const container = core.containers.get(id);
   if (container === undefined) return;
   if (container.phase === "ended") removeFromRuntime(core, container);
   else if (pid === null) handleMissingContainer(core, container);
-  else if (container.phase === "launching") onStarted(core, id, pid);
+  else if (container.phase === "launching") onStarted(core, id, pid, image);
   else resume(core, container, pid);
 }
 

@@ -1,5 +1,6 @@
 // Builds TaskStatus messages as Mesos' agent and its command executor send them (recorded: launch-fail, kill,
 // executor-exits-before-subscribe).
+
 import type {
   CheckStatusInfo,
   ContainerID,
@@ -12,6 +13,7 @@ import type {
 import { ipVersionOf } from "../../kernel/address.ts";
 import { randomUuid } from "../../kernel/random.ts";
 import type { ContainerRecord, TaskRecord } from "../checkpoints/records.ts";
+import { imageStatusLabels } from "../checks/image-check.ts";
 import { emptyCheckStatus } from "../checks/outcome.ts";
 import { type Core, hasCapability } from "./core.ts";
 
@@ -37,6 +39,7 @@ export function commandStatus(
   return {
     ...(check === undefined ? {} : { check_status: emptyCheckStatus(check) }),
     ...baseStatus(core, task, fields),
+    ...imageStatusLabels(task, container),
     source: "SOURCE_EXECUTOR",
     executor_id: { value: container.executorId },
     container_status: containerStatus(core, container, undefined),

@@ -81,7 +81,7 @@ function dispatch(core: Core, input: Input): void {
       networkJoined(core, input.id, input.networks);
       return;
     case "started":
-      onStarted(core, input.id, input.pid);
+      onStarted(core, input.id, input.pid, input.image);
       return;
     case "launch-failed":
       core.counters.launchFailures += 1;
@@ -103,7 +103,7 @@ function dispatch(core: Core, input: Input): void {
       onExited(core, input.exit);
       return;
     case "recovered":
-      onRecovered(core, input.id, input.pid);
+      onRecovered(core, input.id, input.pid, input.image);
       return;
     case "executor-call": {
       const reply = handleExecutorCall(core, input.call, input.streamId);

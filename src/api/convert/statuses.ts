@@ -1,5 +1,7 @@
 // Converts a stored TaskStatus to Mesos' message. Statuses from agents stay encoded until their fields are needed.
+
 import { decodeStatus } from "../../contract/codec/encoded-status.ts";
+import { DIGEST_STATUS_LABEL, HEALTHCHECK_STATUS_LABEL } from "../../contract/image-labels.ts";
 import type { TaskStatus as WireStatus } from "../../contract/types.ts";
 import { assert } from "../../kernel/assert.ts";
 import type { TaskStatus } from "../../state/model.ts";
@@ -16,8 +18,12 @@ export function statusToWire({ wire, data }: TaskStatus): WireStatus {
 export function inheritStatusFields(status: TaskStatus, previous: TaskStatus | undefined): WireStatus {
   const wire = statusToWire(status);
   if (previous === undefined) return wire;
-  const { healthy, check_status, container_status } = statusToWire(previous);
+  const { healthy, check_status, container_status, labels } = statusToWire(previous);
+  const ofImage = (labels?.labels ?? []).filter(
+    ({ key }) => key === DIGEST_STATUS_LABEL || key === HEALTHCHECK_STATUS_LABEL,
+  );
   return {
+    ...(ofImage.length === 0 ? {} : { labels: { labels: ofImage } }),
     ...wire,
     ...(healthy === undefined ? {} : { healthy }),
     ...(check_status === undefined ? {} : { check_status }),

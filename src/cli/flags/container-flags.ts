@@ -36,6 +36,11 @@ export const containerSettings: readonly Setting[] = [
     "--entrypoint <program>",
     "program to run; the command becomes its arguments",
   ),
+  parameterSetting(
+    "stop-signal",
+    "--stop-signal <signal>",
+    "signal that stops the container, instead of the image's STOPSIGNAL",
+  ),
   repeatableSetting("cap-add", "--cap-add <capability>", "add a Linux capability"),
   repeatableSetting("cap-drop", "--cap-drop <capability>", "drop a Linux capability"),
   repeatableSetting("device", "--device <device>", "expose a host device to the container"),
@@ -55,6 +60,7 @@ export interface ContainerFlags {
   readonly hostname?: string;
   readonly workdir?: string;
   readonly entrypoint?: string;
+  readonly stopSignal?: string;
   readonly capAdd?: readonly string[];
   readonly capDrop?: readonly string[];
   readonly device?: readonly string[];
@@ -125,6 +131,7 @@ function toDockerParameters(flags: ContainerFlags): readonly Parameter[] {
   const byKey: readonly (readonly [key: string, values: readonly (string | undefined)[] | undefined])[] = [
     ["workdir", [flags.workdir]],
     ["entrypoint", [flags.entrypoint]],
+    ["stop-signal", [flags.stopSignal]],
     ["cap-add", flags.capAdd],
     ["cap-drop", flags.capDrop],
     ["device", flags.device],

@@ -1,5 +1,7 @@
 // Extracts the DNS-relevant data from a task's TaskInfo and latest status.
+
 import { decodeStored } from "../../contract/codec/encoded.ts";
+import { HEALTHCHECK_STATUS_LABEL, labelValue } from "../../contract/image-labels.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import type { NetworkInfo, Port, Resource, TaskInfo, TaskStatus } from "../../contract/types.ts";
 import type { RunningTask } from "../changes.ts";
@@ -45,7 +47,8 @@ export function readTask({ info, status }: RunningTask, sources: readonly IpSour
 }
 
 function isHealthPending({ health_check }: TaskInfo, status: TaskStatus | null): boolean {
-  return health_check !== undefined && status?.healthy === undefined;
+  if (status?.healthy !== undefined) return false;
+  return health_check !== undefined || labelValue(status ?? {}, HEALTHCHECK_STATUS_LABEL) === "true";
 }
 
 /** Returns null if the task uses the agent's addresses. */

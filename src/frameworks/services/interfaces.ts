@@ -57,6 +57,8 @@ export interface ChangeOptions {
   readonly force?: boolean;
   /** Run specs to restart even though their definitions are unchanged. */
   readonly restart?: readonly PathId[];
+  /** The run specs in `restart` resolve their image tags in the registry again. */
+  readonly pull?: boolean;
   /** Deletes the persistent volumes of the apps and pods that the change deletes. Otherwise they are retained. */
   readonly deleteVolumes?: boolean;
 }

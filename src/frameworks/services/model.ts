@@ -22,7 +22,19 @@ export type RunSpec = (
    * it.
    */
   readonly wasHealthy?: true;
+  /** Absent without an image, and for a service from an older release until it is deployed with a pull. */
+  readonly imagePolicy?: ImagePolicy;
 };
+
+/** How a version uses its images. A version with a policy is pinned to the first digest that its tasks report. */
+export interface ImagePolicy {
+  /** The image's HEALTHCHECK applies, and the default grace period is Docker's. */
+  readonly hasImageDefaults?: true;
+  /** Agents pull each image until the version is pinned. */
+  readonly pulls?: true;
+  /** By image name. Up to date only on a stored version. */
+  readonly digests?: Readonly<Record<string, string>>;
+}
 
 /** A group of apps, pods and subgroups. Membership follows from their path ids. */
 export interface Group {
@@ -119,6 +131,8 @@ export interface InstanceTask {
   readonly ipAddresses: readonly IpAddress[];
   /** The combined health check result. Absent without health checks and before the first result. */
   readonly health?: Health;
+  /** The agent runs the image's HEALTHCHECK. */
+  readonly hasImageCheck?: true;
   /** The result of each health check if the app has several. Null before a check's first result. */
   readonly checks?: readonly (Health | null)[];
   /** False from launch until the readiness checks pass. Absent without readiness checks. */

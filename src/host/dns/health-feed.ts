@@ -14,6 +14,8 @@ const NOT_READY = '"isReady":false';
 const SCHEDULED = '"condition":"Scheduled"';
 /** Occurs in a service definition that has health checks. */
 const HAS_HEALTH_CHECKS = '"healthChecks":[{';
+/** Occurs in an instance whose agent runs the image's HEALTHCHECK. */
+const HAS_IMAGE_CHECK = '"hasImageCheck":true';
 
 export class HealthFeed {
   /** The instances that were reported as unhealthy, by store and key. */
@@ -84,6 +86,7 @@ export class HealthFeed {
  */
 function awaitsFirstCheck(value: string, storeState: Store | undefined): boolean {
   if (value === "" || value.includes(SCHEDULED) || value.includes(HEALTHY)) return false;
+  if (value.includes(HAS_IMAGE_CHECK)) return true;
   const [id, version] = [/"specId":"([^"]+)"/, /"specVersion":"([^"]+)"/].map(
     (field) => field.exec(value)?.[1],
   );

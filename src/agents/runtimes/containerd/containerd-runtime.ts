@@ -1,11 +1,13 @@
 // The runtime that runs containers through containerd's gRPC API. Containers keep running while the agent is down. An
 // exit is persisted before the task is deleted, so that it can be reported again after a restart.
+
 import { join, resolve } from "node:path";
 import { status } from "@grpc/grpc-js";
 import { asId, type ContainerId } from "../../../kernel/ids.ts";
 import type { Clock, Logger, Timer } from "../../../kernel/ports.ts";
 import {
   type ContainerExit,
+  type ContainerImage,
   type ContainerLimits,
   type ContainerPresence,
   type ContainerSpec,
@@ -45,11 +47,13 @@ import {
   resizeTerminalOf,
   signalContainer,
   startContainer,
+  stopContainer,
 } from "./containers.ts";
 import { DEFAULT_CDI_DIRS, DEFAULT_HOSTS_DIR } from "./default-paths.ts";
 import { updateGpuNodes } from "./devices/gpus.ts";
 import { ExecProcesses } from "./exec-processes.ts";
 import { type ExitRecorder, startExitRecorder } from "./exit-recorder.ts";
+import { readImageRecord } from "./image-record.ts";
 import type { RegistrySettings } from "./images/registry/repository.ts";
 import type { LifecycleRecord } from "./records.ts";
 import { openSession, type Session } from "./session.ts";
@@ -303,9 +307,17 @@ class ContainerdRuntime implements Runtime {
   }
 
   signal(id: ContainerId, signal: "SIGTERM" | "SIGKILL"): Promise<void> {
-    return this.#guarded((state) =>
-      state.execs.has(id) ? state.execs.signal(id, signal) : signalContainer(state.session, id, signal),
-    );
+    return this.#guarded(({ execs, session }) => {
+      if (execs.has(id)) return execs.signal(id, signal);
+      if (signal === "SIGTERM") return stopContainer(session, id, this.#options.clock);
+      return signalContainer(session, id, signal);
+    });
+  }
+
+  async imageOf(id: ContainerId): Promise<ContainerImage | undefined> {
+    const state = this.#state;
+    if (state === undefined || state.execs.has(id)) return undefined;
+    return (await readImageRecord(state.session, id))?.image;
   }
 
   resize(id: ContainerId, pid: number, limits: ContainerLimits): Promise<void> {

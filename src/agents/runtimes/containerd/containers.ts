@@ -1,4 +1,5 @@
 // The lifecycle of one container in containerd: snapshot, container object, task and cleanup.
+
 import { access, appendFile } from "node:fs/promises";
 import { join } from "node:path";
 import { status } from "@grpc/grpc-js";
@@ -30,6 +31,7 @@ import {
   type TaskProcess,
 } from "./client/methods.ts";
 import { toExecFailure } from "./exec-failure.ts";
+import { readImageRecord, writeImageRecord } from "./image-record.ts";
 import type { ReadyImage } from "./images/image-store.ts";
 import { cgroupDirsOf, type Session } from "./session.ts";
 import { containerOptions } from "./spec/container-options.ts";
@@ -38,6 +40,7 @@ import { checkSandboxMounts, removeMounts } from "./spec/mounts.ts";
 import { OCI_SPEC_TYPE, ociSpec } from "./spec/oci-spec.ts";
 import { removePodIpc } from "./spec/pod-ipc.ts";
 import { prepareStdio, terminalDir } from "./stdio.ts";
+import { sendStopSignal } from "./stop-signal.ts";
 
 const RUNTIME_NAME = "io.containerd.runc.v2";
 const AGENT_LABEL = "tepui.agent";
@@ -58,16 +61,20 @@ export async function startContainer(
   }
   const { group } = spec;
   if (group !== undefined) session.podByContainer.set(spec.id, group);
+  // A full disk must not fail the launch here.
+  const report = (line: string) =>
+    appendFile(join(spec.sandbox, "stderr"), `${line}\n`).catch(() => undefined);
   const image = await session.images.ensure(
     spec.image,
     spec.pullAlways === true ? "always" : "if-missing",
     withoutSlot,
-    // A full disk must not fail the launch here.
-    (line) => void appendFile(join(spec.sandbox, "stderr"), `${line}\n`).catch(() => undefined),
+    (line) => void report(line),
     spec.imageLogins,
   );
+  if (image.settings.warning !== undefined) await report(`Warning: ${image.settings.warning}`);
   await session.cgroups.prepare(group);
   const mounts = await prepareRoot(session, spec.id, image);
+  await writeImageRecord(session, spec, image);
   await createContainerObject(session, spec, image, mounts);
   try {
     const request = { containerId: spec.id, rootfs: mounts, ...(await prepareStdio(session, spec)) };
@@ -147,6 +154,23 @@ export async function listTasksById(session: Session): Promise<ReadonlyMap<strin
     if (isStatus(error, status.RESOURCE_EXHAUSTED)) return new Map();
     throw error;
   }
+}
+
+/** Asks the container to exit: with its stop signal if it has one, otherwise with SIGTERM to every process. */
+export async function stopContainer(session: Session, id: ContainerId, clock: Clock): Promise<void> {
+  const [record, { stop } = {}] = await Promise.all([session.records.read(id), readImageRecord(session, id)]);
+  if (stop === undefined || record?.stage !== "running") return await signalContainer(session, id, "SIGTERM");
+  const members = await cgroupPids(cgroupDirsOf(session, id));
+  if (members.length === 0) {
+    const request = { containerId: id, signal: stop.signal, all: false };
+    return await ignoreNotFound(session.connection.call(killTask, request));
+  }
+  const isStopping = sendStopSignal(record.pid, members, stop);
+  if (stop.unhandledGraceMs === undefined) return;
+  clock.after(stop.unhandledGraceMs, () => {
+    // If this fails, the supervisor kills the container at the end of the grace period.
+    if (!isStopping()) signalContainer(session, id, "SIGKILL").catch(() => undefined);
+  });
 }
 
 /**

@@ -44,6 +44,9 @@ export const KILL_RETRY_MS = 10_000;
 /** Mesos' default kill grace period. */
 export const KILL_GRACE_SECONDS_DEFAULT = 3;
 
+/** Docker's default grace period, for new services of the container type DOCKER. */
+export const IMAGE_KILL_GRACE_SECONDS = 10;
+
 /** How long an instance of a new version without checks must run before old instances are killed. */
 export const MIN_HEALTHY_MS = 2_000;
 

@@ -6,7 +6,7 @@ import { namedVolumesOf } from "../definitions/named-volumes.ts";
 import type { AppHealthCheck, PathId, UnreachableStrategy } from "../definitions/types.ts";
 import type { RunSpec } from "../model.ts";
 import { isDeepEqual } from "./deep-equal.ts";
-import { KILL_GRACE_SECONDS_DEFAULT } from "./limits.ts";
+import { IMAGE_KILL_GRACE_SECONDS, KILL_GRACE_SECONDS_DEFAULT } from "./limits.ts";
 
 /** Label that runs one instance on every agent that has the resources and satisfies the constraints. */
 export const EVERY_AGENT_LABEL = "TEPUI_EVERY_AGENT";
@@ -188,11 +188,35 @@ export function hasReadinessChecks(spec: RunSpec): boolean {
 
 /** For a pod, the longest grace period of its containers. */
 export function graceSecondsOf(spec: RunSpec): number {
-  if (spec.kind === "app") return spec.definition.taskKillGracePeriodSeconds ?? KILL_GRACE_SECONDS_DEFAULT;
+  if (spec.kind === "app") {
+    const { container, taskKillGracePeriodSeconds } = spec.definition;
+    const isAsInDocker = spec.imagePolicy?.hasImageDefaults === true && container?.type === "DOCKER";
+    return (
+      taskKillGracePeriodSeconds ?? (isAsInDocker ? IMAGE_KILL_GRACE_SECONDS : KILL_GRACE_SECONDS_DEFAULT)
+    );
+  }
   return maxOf(
     spec.definition.containers.map(({ lifecycle }) => lifecycle?.killGracePeriodSeconds ?? 0),
     KILL_GRACE_SECONDS_DEFAULT,
   );
+}
+
+interface SpecImage {
+  readonly name: string;
+  /** The definition asks for a pull at every launch. */
+  readonly isForced: boolean;
+  /** Absent for an app. */
+  readonly container?: string;
+}
+
+export function imagesOf(spec: RunSpec): readonly SpecImage[] {
+  if (spec.kind === "pod") {
+    return spec.definition.containers.flatMap(({ name: container, image }) =>
+      image === undefined ? [] : [{ name: image.id, isForced: image.forcePull === true, container }],
+    );
+  }
+  const docker = spec.definition.container?.docker;
+  return docker === undefined ? [] : [{ name: docker.image, isForced: docker.forcePullImage === true }];
 }
 
 /** Apps and groups that must be deployed first. */

@@ -1,8 +1,11 @@
 // Parses an image's index, manifest and config (OCI image spec 1.0 and the Docker equivalents). Only the fields in use
 // are validated.
+
 import { createHash } from "node:crypto";
+import type { ImageHealthCheck } from "../../../runtime.ts";
 import { MAX_IMAGE_DOCUMENT_BYTES, MAX_INDEX_DEPTH, MAX_LAYERS } from "../../limits.ts";
 import type { Descriptor } from "../client/methods.ts";
+import { parseHealthCheck } from "./health-check.ts";
 
 export interface Platform {
   readonly os: string;
@@ -30,6 +33,12 @@ export interface ImageSettings {
   readonly command: readonly string[];
   /** Empty if the image does not set it. */
   readonly workingDir: string;
+  readonly stopSignal: string;
+  /** The paths of the image's VOLUME instructions. */
+  readonly volumes: readonly string[];
+  readonly healthCheck: ImageHealthCheck | undefined;
+  /** Set if the image is for another architecture. It may still run, natively or through an emulator. */
+  readonly warning?: string;
 }
 
 /** Reads a whole blob. Its size has already been checked. */
@@ -52,12 +61,18 @@ export async function readImage(
   const document = await readJson(manifest, readBlob);
   const config = descriptor(document.config);
   const layers = list(document.layers).map(descriptor);
-  const { config: settings, rootfs } = await readJson(config, readBlob);
+  const { config: settings, rootfs, os, architecture } = await readJson(config, readBlob);
+  if (typeof os === "string" && os !== "" && os !== platform.os) {
+    throw new Error(`the image is for ${os}, but this agent runs ${platform.os}`);
+  }
   const diffIds = list(record(rootfs).diff_ids).map(digest);
   if (diffIds.length !== layers.length || layers.length === 0 || layers.length > MAX_LAYERS) {
     throw new Error(`the manifest has ${layers.length} layers, but the image config has ${diffIds.length}`);
   }
-  return { indexes, manifest, config, layers, diffIds, settings: readSettings(settings) };
+  const isForeign = typeof architecture === "string" && !["", platform.architecture].includes(architecture);
+  const mismatch = `the image is built for ${architecture}, but this agent runs on ${platform.architecture}`;
+  const warning = isForeign ? { warning: mismatch } : {};
+  return { indexes, manifest, config, layers, diffIds, settings: { ...readSettings(settings), ...warning } };
 }
 
 /** Computes OCI chain IDs, which containerd uses as snapshot names. */
@@ -116,6 +131,9 @@ function readSettings(value: unknown): ImageSettings {
     entrypoint: strings(settings.Entrypoint),
     command: strings(settings.Cmd),
     workingDir: text(settings.WorkingDir),
+    stopSignal: text(settings.StopSignal),
+    volumes: Object.keys(record(settings.Volumes ?? {})),
+    healthCheck: parseHealthCheck(settings.Healthcheck, strings(settings.Shell)),
   };
 }
 

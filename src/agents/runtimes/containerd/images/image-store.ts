@@ -23,6 +23,8 @@ import { unpack, withLease } from "./unpack.ts";
 export interface ReadyImage {
   /** Name of the image in containerd. */
   readonly name: string;
+  /** The digest of the index or manifest that the name points to. */
+  readonly digest: string;
   /** The parent of the containers' snapshots. */
   readonly snapshot: string;
   readonly settings: ImageSettings;
@@ -72,6 +74,12 @@ export function createImageStore(
     return image;
   };
   const findOnce = singleFlight(find);
+  /** `name:tag@digest` needs no registry if the tag has that digest here. */
+  const findCached = async (name: string) => {
+    const [tagged = "", digest] = name.split("@");
+    const byTag = digest === undefined ? undefined : await findOnce(normalizeReference(tagged));
+    return byTag !== undefined && byTag.digest === digest ? byTag : await findOnce(name);
+  };
   const archiveOnce = singleFlight((path) => ensureArchive(connection, platform, path, known, find));
   const pullOnce = singleFlight(async (pullKey) => {
     const [name = "", dockerConfig]: readonly (string | undefined)[] = JSON.parse(pullKey);
@@ -95,7 +103,7 @@ export function createImageStore(
     ensure: async (image, pull, withoutSlot, report = () => undefined, dockerConfig) => {
       if (isArchivePath(image)) return await archiveOnce(image);
       const name = normalizeReference(image);
-      const found = pull === "always" ? undefined : await findOnce(name);
+      const found = pull === "always" ? undefined : await findCached(name);
       const pullKey = JSON.stringify(dockerConfig === undefined ? [name] : [name, dockerConfig]);
       return found ?? (await withoutSlot(() => progress.during(name, report, () => pullOnce(pullKey))));
     },
@@ -147,7 +155,8 @@ async function ensureReference(
   if (target === undefined) return undefined;
   try {
     const content = await readImage(target, platform, (blob) => readWholeBlob(connection, blob));
-    return { name, snapshot: await unpack(connection, snapshotter, content), settings: content.settings };
+    const snapshot = await unpack(connection, snapshotter, content);
+    return { name, digest: target.digest, snapshot, settings: content.settings };
   } catch (error) {
     if (isNotFound(error)) return undefined;
     throw unusable(name, error);

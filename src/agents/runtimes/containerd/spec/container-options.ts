@@ -1,8 +1,9 @@
 // Collects the inputs of a container's OCI runtime spec from the container spec, the image and the agent's settings.
+
 import { constants } from "node:fs";
 import { open, readFile } from "node:fs/promises";
 import { withAllCapabilities } from "../../../container-options/capabilities.ts";
-import { type ContainerSpec, RuntimeFailure } from "../../../runtime.ts";
+import type { ContainerSpec } from "../../../runtime.ts";
 import type { Account } from "../../accounts.ts";
 import type { Mount } from "../client/methods.ts";
 import { DEFAULT_CDI_DIRS } from "../default-paths.ts";
@@ -13,6 +14,7 @@ import { cgroupPathOf, type Session } from "../session.ts";
 import { etcFileMounts } from "./etc-files.ts";
 import { resolveUser } from "./image-accounts.ts";
 import { argvOf } from "./image-command.ts";
+import { prepareImageVolumes } from "./image-volumes.ts";
 import { withInitProcess } from "./init-process.ts";
 import { devicesOf, seccompFilterFor } from "./isolation.ts";
 import { type OciMount, prepareMounts } from "./mounts.ts";
@@ -44,6 +46,7 @@ export async function containerOptions(
   const edits = [...shared, ...own];
   const { argv, mounts } =
     linux.hasInit === true ? await withInitProcess(command) : { argv: command, mounts: [] };
+  const imageVolumes = await prepareImageVolumes(image, root, account);
   return {
     argv,
     env: [
@@ -58,6 +61,7 @@ export async function containerOptions(
     sandboxMount,
     workingDir: spec.workingFolder ?? (image.settings.workingDir || sandboxMount),
     volumes: spec.volumes ?? [],
+    imageVolumes: linux.hasReadOnlyRoot === true ? imageVolumes : [],
     mounts: [
       ...mounts,
       ...edits.flatMap((each) => (each.mounts ?? []).map(mountOfCdi)),
@@ -113,14 +117,7 @@ async function withGroups(
   root: readonly Mount[],
 ): Promise<Account> {
   const added = await Promise.all(
-    names.map(async (name) => {
-      const found = await resolveUser(`0:${name}`, image.name, root).catch(() => undefined);
-      if (found !== undefined) return found.gid;
-      throw new RuntimeFailure(
-        "launch-failed",
-        `the image ${image.name} has no group "${name}" in /etc/group`,
-      );
-    }),
+    names.map(async (name) => (await resolveUser(`0:${name}`, image.name, root)).gid),
   );
   return withIds(account, added);
 }

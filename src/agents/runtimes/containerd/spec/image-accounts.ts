@@ -1,11 +1,12 @@
-// Resolves a user from an image's /etc/passwd and /etc/group. Reads the snapshot's layer directories directly, so
-// nothing has to be mounted.
-import { type FileHandle, lstat, open, readFile } from "node:fs/promises";
-import { join } from "node:path";
+// Resolves a user from an image's /etc/passwd and /etc/group.
+
+import { type FileHandle, open, readFile } from "node:fs/promises";
+import { errorMessage } from "../../../../kernel/errors.ts";
 import { RuntimeFailure } from "../../../runtime.ts";
 import { type Account, findAccount } from "../../accounts.ts";
 import { MAX_ACCOUNT_FILE_BYTES } from "../../limits.ts";
 import type { Mount } from "../client/methods.ts";
+import { resolveInImage } from "./image-paths.ts";
 
 /**
  * Rejects with a RuntimeFailure "unknown-user".
@@ -13,39 +14,37 @@ import type { Mount } from "../client/methods.ts";
  */
 export async function resolveUser(user: string, image: string, mounts: readonly Mount[]): Promise<Account> {
   if (user === "" || user === "root") return { uid: 0, gid: 0, groups: [0] };
-  const layers = layersOf(mounts);
+  const numeric = /^\d+:\d+$/.test(user) ? findAccount(user, "", "") : undefined;
+  if (numeric !== undefined) return numeric;
   const [passwd, group] = await Promise.all([
-    readFromTopLayer(layers, "etc/passwd"),
-    readFromTopLayer(layers, "etc/group"),
+    readAccountFile(mounts, "/etc/passwd", image),
+    readAccountFile(mounts, "/etc/group", image),
   ]);
   const account = findAccount(user, passwd, group);
   if (account !== undefined) return account;
+  const [name = "", groupName] = user.split(":", 2);
+  if (findAccount(name, passwd, group) !== undefined) {
+    throw new RuntimeFailure("unknown-user", `the image ${image} has no group "${groupName}" in /etc/group`);
+  }
   const reason = `the image ${image} has no user "${user}" in /etc/passwd`;
   throw new RuntimeFailure("unknown-user", `${reason}; use a numeric UID or a user that exists in the image`);
 }
 
-/** A snapshot's directories, topmost first: the overlay layers, or the source of a bind mount. */
-export function layersOf(mounts: readonly Mount[]): readonly string[] {
-  return mounts.flatMap((mount) => {
-    if (mount.type !== "overlay") return [mount.source];
-    const value = (name: string) =>
-      mount.options.find((option) => option.startsWith(`${name}=`))?.slice(name.length + 1);
-    const upper = value("upperdir");
-    return [...(upper === undefined ? [] : [upper]), ...(value("lowerdir")?.split(":") ?? [])];
-  });
-}
-
-/** Reads the file from the topmost layer that has it. A whiteout means that it was deleted. */
-async function readFromTopLayer(layers: readonly string[], path: string): Promise<string> {
-  for (const layer of layers) {
-    const found = await lstat(join(layer, path)).catch(() => undefined);
-    if (found === undefined) continue;
-    // A symlink could point outside the image.
-    return found.isFile() && found.size <= MAX_ACCOUNT_FILE_BYTES
-      ? await readFile(join(layer, path), "latin1")
-      : "";
+/** A missing file has no entries. A file that cannot be read is an error, or the user would get the wrong groups. */
+async function readAccountFile(mounts: readonly Mount[], path: string, image: string): Promise<string> {
+  try {
+    const steps = await resolveInImage(mounts, path);
+    const { entry, path: target = "/" } = steps.at(-1) ?? {};
+    if (entry === undefined && target === path) return "";
+    if (entry === undefined) throw new Error(`it leads to ${target}, which is not a file of the image`);
+    if (!entry.stats.isFile()) throw new Error("it is not a regular file");
+    if (entry.stats.size > MAX_ACCOUNT_FILE_BYTES)
+      throw new Error(`it exceeds ${MAX_ACCOUNT_FILE_BYTES} bytes`);
+    return await readFile(entry.hostPath, "latin1");
+  } catch (error) {
+    const text = `cannot read ${path} of the image ${image}: ${errorMessage(error)}`;
+    throw new RuntimeFailure("unknown-user", text, { cause: error });
   }
-  return "";
 }
 
 /** Creates an output file for appending, owned by the user. */

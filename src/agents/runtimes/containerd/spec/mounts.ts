@@ -140,18 +140,18 @@ async function prepareImageMount(
 
 /** Creates the directory if it is missing. */
 export async function ensureFilesDir(session: Session, id: string): Promise<string> {
-  const dir = dirOf(session, id);
+  const dir = filesDirOf(session, id);
   await mkdir(dir, { recursive: true, mode: 0o700 });
   return dir;
 }
 
-function dirOf({ directory }: Session, id: string): string {
+export function filesDirOf({ directory }: Session, id: string): string {
   return join(directory, `${id}.files`);
 }
 
 /** Removes the files and snapshots created for a container's mounts. Idempotent. */
 export async function removeMounts(session: Session, id: string): Promise<void> {
-  const dir = dirOf(session, id);
+  const dir = filesDirOf(session, id);
   for (const name of await readdir(dir).catch(() => [])) {
     const index = /^image-(\d+)$/.exec(name)?.[1];
     if (index === undefined) continue;

@@ -28,6 +28,8 @@ export interface OciOptions {
   readonly workingDir: string;
   /** Persistent volumes. A relative target is resolved against the sandbox. */
   readonly volumes: readonly VolumeMount[];
+  /** Mounted first, so that every other mount takes precedence. */
+  readonly imageVolumes?: readonly OciMount[];
   readonly mounts: readonly OciMount[];
   readonly linux: LinuxOptions;
   /** The pod's shared IPC namespace; undefined for a private one or the host's. */
@@ -181,7 +183,11 @@ function mountsOf(options: OciOptions): readonly OciMount[] {
   ];
   // Mount parents before children, or the children would be hidden.
   const depth = ({ destination }: OciMount) => destination.split("/").length;
-  return [...systemMounts(options), ...containerMounts.sort((a, b) => depth(a) - depth(b))];
+  return [
+    ...(options.imageVolumes ?? []),
+    ...systemMounts(options),
+    ...containerMounts.sort((a, b) => depth(a) - depth(b)),
+  ];
 }
 
 const STRICT = ["nosuid", "noexec", "nodev"];

@@ -1,13 +1,17 @@
 // Handlers that create, update, restart and delete apps under `/v2/apps`.
-import { err, ok } from "../../../../kernel/result.ts";
+
+import { err, ok, type Result } from "../../../../kernel/result.ts";
 import {
   type ChangeAppOptions,
   changeApp,
   changeApps,
   createApp,
+  type Edit,
+  type Rejection,
   remove,
   renderAppDefinition,
 } from "../../definitions/index.ts";
+import type { ChangeOptions } from "../../interfaces.ts";
 import { type ApiContext, publish } from "../context.ts";
 import {
   deploymentHeader,
@@ -46,7 +50,7 @@ export async function updateApp(context: ApiContext, request: ApiRequest): Promi
   const options = changeOptionsOf(request);
   const history = versionHistoryOf(context.services.state());
   const edit = changeApp(idParam(request), body.value, options, history, context.settings);
-  return await applyEdit(context, edit, options, (applied) => {
+  return await applyEdit(context, edit, { ...options, ...pullOptions(request, edit) }, (applied) => {
     const app = appOf(applied.desired, applied.id);
     if (app !== undefined) publishPostEvent(context, request, renderAppDefinition(app));
     return applied.isNew
@@ -61,7 +65,14 @@ export async function updateApps(context: ApiContext, request: ApiRequest): Prom
   if (!body.ok) return errorReply(body.error);
   const options = changeOptionsOf(request);
   const edit = changeApps(body.value, options, versionHistoryOf(context.services.state()), context.settings);
-  return await applyEdit(context, edit, options, (applied) => deploymentReply(applied));
+  return await applyEdit(context, edit, { ...options, ...pullOptions(request, edit) }, (applied) =>
+    deploymentReply(applied),
+  );
+}
+
+/** `pull=true` restarts the apps with the images that their tags point to now. */
+function pullOptions(request: ApiRequest, edit: Result<Edit, Rejection>): ChangeOptions {
+  return edit.ok && queryFlag(request, "pull") ? { restart: edit.value.ids, pull: true } : {};
 }
 
 function changeOptionsOf(request: ApiRequest): ChangeAppOptions {
@@ -78,7 +89,7 @@ export async function restartApp(context: ApiContext, request: ApiRequest): Prom
   const notFound = message(404, `App '${id}' does not exist`);
   const changed = await context.services.change(
     (desired) => (appOf(desired, id) === undefined ? err({ kind: "unknown" as const }) : ok(desired)),
-    { force: queryFlag(request, "force"), restart: [id] },
+    { force: queryFlag(request, "force"), restart: [id], pull: queryFlag(request, "pull") },
   );
   if (changed.ok) return deploymentReply(changed.value);
   return changed.error.kind === "unknown" ? notFound : errorReply(changed.error);

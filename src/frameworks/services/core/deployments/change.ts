@@ -1,5 +1,6 @@
 // Applies changes to the desired state. Each change gets a version and is compared with the previous state; the
 // difference becomes a deployment.
+
 import { randomUuid } from "../../../../kernel/random.ts";
 import { err, ok, type Result } from "../../../../kernel/result.ts";
 import { changedKeys } from "../../definitions/edits/overlay-map.ts";
@@ -17,6 +18,7 @@ import { isDeepEqual } from "../deep-equal.ts";
 import { hasVolumes, killInstance, retireInstance } from "../instances/instances.ts";
 import { configVersionOf, instanceCountOf, isSameConfig, versionOf, withInstanceCount } from "../run-spec.ts";
 import { rollbackTarget } from "../state/healthy-versions.ts";
+import { restoresDigests, withImagePolicy } from "../state/image-policy.ts";
 import { ServicePorts } from "../state/service-ports.ts";
 import { pruneDeletedSpecs, storeDeletion, storeVersion, withVersion } from "../state/versions.ts";
 import { abortDeployment, remainingWorkOf, startDeployment } from "./deployments.ts";
@@ -38,6 +40,9 @@ export function changeDesiredState(
   const requested = next(desired, version);
   if (requested === undefined) return ok(undefined);
   const restarted = new Set(options.restart);
+  for (const id of changedKeys(desired.specs, requested.specs)) {
+    if (restoresDigests(core, desired, requested, id)) restarted.add(id);
+  }
   const specs = diffSpecs(desired.specs, requested.specs, restarted);
   // A deletion is never blocked by a running deployment.
   const locked = [...specs].filter(([id, spec]) => spec !== undefined && core.deploymentOf.has(id));
@@ -54,7 +59,9 @@ export function changeDesiredState(
     const old = desired.specs.get(id);
     if (spec !== undefined) {
       const withPorts = core.servicePorts.assign(spec, old);
-      specs.set(id, withVersion(withPorts, old, version, restarted.has(id)));
+      const versioned = withVersion(withPorts, old, version, restarted.has(id));
+      const isPull = options.pull === true && options.restart?.includes(id) === true;
+      specs.set(id, withImagePolicy(core, versioned, { requested: spec, old, isPull }));
     }
     updateServicePorts(core, old, specs.get(id));
   }

@@ -10,8 +10,8 @@ export function isServing(spec: RunSpec, { condition, tasks }: Instance): boolea
   if (condition !== "Running") return false;
   const needsReadiness = hasReadinessChecks(spec);
   return Object.entries(tasks).every(
-    ([container, { health, isReady }]) =>
+    ([container, { health, isReady, hasImageCheck = false }]) =>
       (!needsReadiness || isReady === true) &&
-      (!containerHasHealthCheck(spec, container) || health?.isHealthy === true),
+      (!(hasImageCheck || containerHasHealthCheck(spec, container)) || health?.isHealthy === true),
   );
 }

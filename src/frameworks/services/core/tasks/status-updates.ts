@@ -18,6 +18,7 @@ import {
 import { recordDrain } from "../instances/leaving-agents.ts";
 import { findTask, instanceIdOf } from "./find-task.ts";
 import { emitHealthEvents, withHealth, withReadiness } from "./health.ts";
+import { acceptDigest, withImageCheck } from "./images.ts";
 
 /** Terminal states that trigger the launch backoff. */
 const BACKOFF_STATES: ReadonlySet<string> = new Set([
@@ -76,8 +77,17 @@ export function handleStatusUpdate(core: Core, status: TaskStatus): void {
   else if (!isTerminal(found.task.state ?? "") && !isOutdated(found.task, status)) {
     const announcesDrain = status.state === "TASK_RUNNING" && status.reason === "REASON_AGENT_DRAINING";
     const instance = announcesDrain ? recordDrain(core, found.instance) : found.instance;
+    const isOnDigest = acceptDigest(core, instance, found.container, status);
     applyUpdate(core, instance, found.container, found.task, status);
+    if (!isOnDigest) relaunch(core, taskId);
   }
+}
+
+/** The next launch names the digest. */
+function relaunch(core: Core, taskId: string): void {
+  const instance = findTask(core, taskId)?.instance;
+  if (instance === undefined || isIdle(instance) || instance.condition === "Killing") return;
+  killInstance(core, instance, instance.goal);
 }
 
 /** Kills a task whose instance was expunged or requeued. Tasks whose ids are not instance task ids are ignored. */
@@ -103,7 +113,8 @@ function applyUpdate(
   task: InstanceTask,
   status: TaskStatus,
 ): void {
-  const checked = withReadiness(core, instance, withHealth(core, instance, task, status), status);
+  const known = withImageCheck(task, status);
+  const checked = withReadiness(core, instance, withHealth(core, instance, known, status), status);
   if (checked === task && status.state === task.state) return;
   const next = withStatus(core, checked, status);
   emitStatusUpdate(core, instance, next, status);

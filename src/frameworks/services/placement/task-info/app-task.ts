@@ -10,6 +10,7 @@ import { commandOfApp } from "./command.ts";
 import { containerOfApp } from "./container.ts";
 import { discoveryOf, hostNameOf } from "./discovery.ts";
 import { environmentOfApp } from "./environment.ts";
+import { applyImagePolicy } from "./image-policy.ts";
 import { taskLabelsOf } from "./labels.ts";
 import { type Grant, type Launch, launch } from "./launch.ts";
 import { omitUndefined } from "./omit-undefined.ts";
@@ -47,7 +48,10 @@ export function launchApp(app: AppDefinition, grant: Grant): Launch {
       check: app.check === undefined ? undefined : checkOfApp(app.check, published),
     }),
   };
-  return { operation: launch(task), tasks: { [APP_CONTAINER]: { id, hostPorts } } };
+  return {
+    operation: launch(applyImagePolicy(request.spec, task)),
+    tasks: { [APP_CONTAINER]: { id, hostPorts } },
+  };
 }
 
 /** Builds a custom executor: a program in the sandbox that receives the command as its arguments. */

@@ -15,6 +15,7 @@ import { configVolumesOf } from "./config-files.ts";
 import { imageOf, linuxInfoOf, networkInfosOf } from "./container.ts";
 import { discoveryOf } from "./discovery.ts";
 import { environmentOfContainer } from "./environment.ts";
+import { applyImagePolicy } from "./image-policy.ts";
 import { labelsOf, taskLabelsOf } from "./labels.ts";
 import { type Grant, type Launch, launchGroup } from "./launch.ts";
 import { taskIdOf } from "./task-id.ts";
@@ -45,7 +46,7 @@ export function launchPod(pod: PodDefinition, grant: Grant): Launch {
       ),
     };
   });
-  const tasks = placed.map(({ task }) => task);
+  const tasks = placed.map(({ task }) => applyImagePolicy(request.spec, task));
   return {
     operation: launchGroup(executorOf(pod, executorId, executorResources, grant), tasks),
     tasks: Object.fromEntries(

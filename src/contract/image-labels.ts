@@ -1,0 +1,23 @@
+// The labels through which frameworks and agents exchange information about a task's image. Unlike an unknown Docker
+// parameter, an unknown label is no error on an older agent.
+import type { Labels } from "./types.ts";
+
+/** Task label. If "true", the image's HEALTHCHECK applies unless the task has a health check of its own. */
+export const IMAGE_HEALTHCHECK_LABEL = "TEPUI_IMAGE_HEALTHCHECK";
+
+/** Task label. Shortens the grace period to this many seconds if no process is acting on the stop signal by then. */
+export const UNHANDLED_SIGNAL_LABEL = "TEPUI_UNHANDLED_SIGNAL_GRACE_SECONDS";
+
+/** Status label: the digest of the container's image. Absent for an OCI archive. */
+export const DIGEST_STATUS_LABEL = "tepui.image.digest";
+
+/** Status label: "true" if the agent runs the image's HEALTHCHECK, so that the task is not ready until it is healthy. */
+export const HEALTHCHECK_STATUS_LABEL = "tepui.image.healthcheck";
+
+/** Returns the value trimmed and in lowercase. */
+export function labelValue({ labels }: { readonly labels?: Labels }, key: string): string | undefined {
+  return labels?.labels
+    ?.findLast((label) => label.key === key)
+    ?.value?.trim()
+    .toLowerCase();
+}

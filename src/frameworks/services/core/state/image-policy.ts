@@ -1,0 +1,90 @@
+// Decides how each version of a service uses its images, and records the digests that the version is pinned to. The
+// policy is stored beside the definition, so that services from older releases, which have none, behave as before.
+import type { PathId } from "../../definitions/types.ts";
+import type { DesiredState, ImagePolicy, RunSpec } from "../../model.ts";
+import { type Core, persist } from "../core.ts";
+import { isDeepEqual } from "../deep-equal.ts";
+import { configVersionOf, imagesOf, isSameConfig, labelsOf, versionOf } from "../run-spec.ts";
+
+/** If "false", each agent uses the image that it has under that name. */
+const PIN_LABEL = "TEPUI_PIN_IMAGE";
+
+interface Change {
+  /** The run spec as requested. After a rollback it still has the version that it was copied from. */
+  readonly requested: RunSpec;
+  readonly old: RunSpec | undefined;
+  readonly isPull: boolean;
+}
+
+/** @param next the new version */
+export function withImagePolicy(core: Core, next: RunSpec, { requested, old, isPull }: Change): RunSpec {
+  const images = imagesOf(next);
+  if (images.length === 0) return next;
+  const isNew = old === undefined || imagesOf(old).length === 0;
+  const rolledBack = rollbackSource(core, requested, old);
+  const previous = isNew
+    ? { hasImageDefaults: true as const }
+    : (rolledBack ?? stored(core, old))?.imagePolicy;
+  if (previous === undefined && !isPull) return next;
+  if (old !== undefined && configVersionOf(old) === configVersionOf(next)) {
+    return { ...next, imagePolicy: { ...stored(core, old)?.imagePolicy } };
+  }
+  const { hasImageDefaults, digests = {} }: ImagePolicy = previous ?? {};
+  const retained = images.flatMap(({ name, isForced }) => {
+    const digest = digests[name];
+    const isResolvedAgain = isPull || (isForced && rolledBack === undefined) || !mayPin(next);
+    return typeof digest !== "string" || isResolvedAgain ? [] : [[name, digest] as const];
+  });
+  const imagePolicy: ImagePolicy = {
+    ...(hasImageDefaults === undefined ? {} : { hasImageDefaults }),
+    ...(isPull ? { pulls: true } : {}),
+    ...(retained.length === 0 ? {} : { digests: Object.fromEntries(retained) }),
+  };
+  return { ...next, imagePolicy };
+}
+
+/** The older version that a change returns to. A pod has no rollback request, so it is found by its definition. */
+function rollbackSource(core: Core, requested: RunSpec, old: RunSpec | undefined): RunSpec | undefined {
+  if (old === undefined || versionOf(requested) === versionOf(old)) return undefined;
+  if (requested.kind === "app") return stored(core, requested);
+  if (isSameConfig(requested, old)) return undefined;
+  const history = [...(core.state.versions.get(old.definition.id)?.values() ?? [])];
+  return history.findLast((each) => isSameConfig(each, requested));
+}
+
+/** Whether a change returns an app to a version with other digests, which needs a restart even if nothing else differs. */
+export function restoresDigests(core: Core, desired: DesiredState, next: DesiredState, id: PathId): boolean {
+  const [old, requested] = [desired.specs.get(id), next.specs.get(id)];
+  if (old === undefined || requested?.kind !== "app") return false;
+  const digests = rollbackSource(core, requested, old)?.imagePolicy?.digests;
+  return digests !== undefined && !isDeepEqual(digests, stored(core, old)?.imagePolicy?.digests);
+}
+
+/**
+ * Pins the configuration of `spec` to the first digest that a task reports for the image.
+ * @returns false if it is already pinned to another digest
+ */
+export function pinDigest(core: Core, spec: RunSpec, image: string, digest: string): boolean {
+  if (spec.imagePolicy === undefined || !mayPin(spec) || image.includes("@")) return true;
+  const pinned = spec.imagePolicy.digests?.[image];
+  if (typeof pinned === "string") return pinned === digest;
+  const { id } = spec.definition;
+  // Versions that differ only in their instance count share their instances.
+  for (const [version, each] of [...(core.state.versions.get(id) ?? [])]) {
+    if (configVersionOf(each) !== configVersionOf(spec)) continue;
+    const digests = { ...each.imagePolicy?.digests, [image]: digest };
+    const value = { ...each, imagePolicy: { ...each.imagePolicy, digests } };
+    core.state.replaceVersion(id, version, value);
+    persist(core, { kind: "spec", id, version, value });
+  }
+  return true;
+}
+
+function mayPin(spec: RunSpec): boolean {
+  return labelsOf(spec)[PIN_LABEL]?.trim().toLowerCase() !== "false";
+}
+
+/** Digests are recorded in the version history only, and not in the desired state. */
+function stored(core: Core, spec: RunSpec): RunSpec | undefined {
+  return core.state.versions.get(spec.definition.id)?.get(versionOf(spec));
+}
