@@ -21,6 +21,8 @@ export interface DeploymentView {
 }
 
 export interface AppView {
+  /** By image name. */
+  readonly imageDigests?: Readonly<Record<string, string>>;
   readonly id: string;
   readonly cmd?: string;
   readonly args?: readonly string[];
@@ -52,6 +54,7 @@ export interface TaskView {
 }
 
 export interface PodStatusView {
+  readonly imageDigests?: AppView["imageDigests"];
   readonly id: string;
   readonly status: string;
   readonly spec: PodView;

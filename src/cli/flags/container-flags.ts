@@ -30,6 +30,7 @@ export const containerSettings: readonly Setting[] = [
     ...parameterSetting("hostname", "--hostname <name>", "hostname of the container"),
     variable: "TEPUI_CONTAINER_HOSTNAME",
   },
+  { flags: "--pull", description: "check the registry for a newer image, even if the agent has this tag" },
   parameterSetting("workdir", "-w, --workdir <path>", "working directory in the container"),
   parameterSetting(
     "entrypoint",
@@ -60,6 +61,7 @@ export interface ContainerFlags {
   readonly hostname?: string;
   readonly workdir?: string;
   readonly entrypoint?: string;
+  readonly pull?: boolean;
   readonly stopSignal?: string;
   readonly capAdd?: readonly string[];
   readonly capDrop?: readonly string[];
@@ -70,6 +72,7 @@ export interface ContainerFlags {
 
 /** Returns an error message if a container-only flag is used without an image, otherwise null. */
 export function validateContainerFlags(flags: ContainerFlags): string | null {
+  if (flags.image === undefined && flags.pull === true) return "--pull requires --image";
   const [first] = toDockerParameters(flags);
   if (flags.image !== undefined || (first === undefined && flags.privileged !== true)) return null;
   return `--${first?.key ?? "privileged"} requires --image`;
@@ -110,8 +113,9 @@ function toContainerInfo(flags: ContainerFlags): Partial<ContainerInfo> {
   if (image === undefined)
     return { ...named, ...(mounts.length === 0 ? {} : { volumes: volumesFromOptions(mounts) }) };
   const parameters = [...mounts, ...toDockerParameters(flags)];
-  if (parameters.length === 0 && !privileged) return named;
-  return { ...named, docker: { image, ...(privileged ? { privileged } : {}), parameters } };
+  if (parameters.length === 0 && !privileged && flags.pull !== true) return named;
+  const pull = flags.pull === true ? { force_pull_image: true } : {};
+  return { ...named, docker: { image, ...pull, ...(privileged ? { privileged } : {}), parameters } };
 }
 
 export function toNamedVolumes({ volume = [] }: ContainerFlags): readonly VolumeRequest[] {

@@ -101,7 +101,10 @@ function checkCauses(service: ServiceRecords, running: readonly Instance[]): rea
     if (spec === undefined || isServing(spec, instance)) return [];
     const tasks = Object.values(instance.tasks);
     const failing = tasks.find(({ health }) => health?.isHealthy === false);
-    const isHealthy = !hasHealthChecks(spec) || tasks.every(({ health }) => health?.isHealthy === true);
+    const isHealthy = tasks.every(
+      ({ health, hasImageCheck = false }) =>
+        health?.isHealthy === true || !(hasImageCheck || hasHealthChecks(spec)),
+    );
     if (isHealthy) return [{ kind: "readiness-check", check: readinessCheckText(spec) }];
     const message = failing && (failing.health?.lastFailureCause ?? failing.message ?? "no details");
     return [{ kind: "health-check", check: healthCheckText(spec), message: message ?? null, restarts: 0 }];

@@ -253,6 +253,10 @@ function toRunSpec(args: readonly string[], flags: RunFlags): Partial<RunSpec> {
     ...(timeLimit === undefined ? {} : { timeLimitSeconds: Math.ceil(timeLimit) }),
     ...(retries === undefined ? {} : { restart: { policy: "ON_FAILURE", retries } as RunSpec["restart"] }),
     ...(volumes.length === 0 ? {} : { volumes }),
-    ...(image === undefined ? {} : { docker: toDockerSpec(image, flags) }),
+    ...(image === undefined
+      ? {}
+      : {
+          docker: { ...toDockerSpec(image, flags), ...(flags.pull === true ? { forcePullImage: true } : {}) },
+        }),
   };
 }

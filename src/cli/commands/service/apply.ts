@@ -21,6 +21,8 @@ import { reportRetainedVolumes, requireVolumeRetention } from "./volumes.ts";
 
 interface ApplyFlags extends FollowFlags {
   readonly dryRun?: boolean;
+  /** Only for apps: restart them with the images that their tags point to now. */
+  readonly pull?: boolean;
 }
 
 export function addApply(parent: Command): void {
@@ -52,13 +54,14 @@ export async function applyItems(items: readonly DefinitionItem[], flags: ApplyF
   for (const each of preview.ignored) printNotice(formatIgnored(each).slice(2));
   const deleted = preview.changes.flatMap(({ id, kind }) => (kind === "deleted" ? id : []));
   await requireVolumeRetention(client, deleted);
-  const deployments = preview.changes.length === 0 ? [] : await send(client, resolved, flags);
+  const deployments =
+    preview.changes.length === 0 && flags.pull !== true ? [] : await send(client, resolved, flags);
   if (items.some(({ place }) => place === "--name")) reportDropped(preview);
   for (const deployed of deployments) await followDeployment(client, deployed, flags);
   await reportRetainedVolumes(client, deleted);
   if (flags.json === true) printJson({ ...preview, deployments });
   else if (flags.detach === true) print(deployments.map(({ deploymentId }) => deploymentId));
-  else print(resultLines(preview));
+  else print(resultLines(preview, deployments.length > 0));
 }
 
 /** `run` replaces the whole definition. Values are not printed: a variable may hold a password. */
@@ -72,8 +75,8 @@ function reportDropped({ changes }: Preview): void {
   }
 }
 
-function resultLines({ changes }: Preview): readonly string[] {
-  if (changes.length === 0) return ["no changes"];
+function resultLines({ changes }: Preview, isDeployed: boolean): readonly string[] {
+  if (changes.length === 0) return [isDeployed ? "restarted with the current image" : "no changes"];
   const labels = { new: "is running", changed: "is updated", deleted: "is deleted" };
   return changes.map(({ id, kind }) => `${id} ${labels[kind]}`);
 }
@@ -95,10 +98,10 @@ function withInstances(item: DefinitionItem, { specs }: DesiredState): Definitio
 async function send(
   client: ServicesClient,
   items: readonly DefinitionItem[],
-  { force = false }: ApplyFlags,
+  { force = false, pull = false }: ApplyFlags,
 ): Promise<readonly DeploymentResult[]> {
   const apps = items.filter(({ kind }) => kind === "app").map(({ body }) => body);
-  const query = `force=${force}`;
+  const query = `force=${force}${pull ? "&pull=true" : ""}`;
   const deployments: DeploymentResult[] = [];
   if (apps.length > 0) {
     deployments.push(

@@ -36,7 +36,10 @@ export function addLifecycleCommands(parent: Command): void {
       .description("replace all instances in a rolling restart")
       .argument("<name>", NAME_HELP)
       .action(restart),
-    settings,
+    [
+      { flags: "--pull", description: "use the image that the tag points to in the registry now" },
+      ...settings,
+    ],
   );
   withSettings(
     parent
@@ -105,10 +108,10 @@ async function scalePod(
   return await sendPod(client, { ...pod, scaling: { kind: "fixed", instances } }, query);
 }
 
-async function restart(name: string, flags: FollowFlags): Promise<void> {
+async function restart(name: string, flags: FollowFlags & { readonly pull?: boolean }): Promise<void> {
   const client = await createServicesClient(flags);
   const id = absolutePath(name);
-  const path = `/v2/apps${id}/restart?force=${flags.force === true}`;
+  const path = `/v2/apps${id}/restart?force=${flags.force === true}${flags.pull === true ? "&pull=true" : ""}`;
   const deployed = await undefinedIfNotFound(client.send<DeploymentResult>("POST", path));
   if (deployed !== undefined) return await finish(client, deployed, flags, `${id} is restarted`);
   if ((await undefinedIfNotFound(client.get(`/v2/pods${id}`))) === undefined) throw notFoundError(id);

@@ -76,7 +76,7 @@ function appRow(app: AppView, diagnosis: DiagnosisReport | undefined): readonly 
   return [
     app.id,
     `${lost === 0 ? tasksRunning : diagnosis?.running}${target}`,
-    healthChecks.length === 0
+    healthChecks.length === 0 && tasksHealthy === 0
       ? ""
       : `${lost === 0 ? tasksHealthy : Math.min(tasksHealthy, diagnosis?.running ?? 0)}${target}`,
     formatAppCommand(app),
@@ -126,7 +126,9 @@ function formatPodImages({ containers }: PodView): string {
 async function show(name: string, flags: ServiceFlags): Promise<void> {
   const client = await createServicesClient(flags);
   const id = absolutePath(name);
-  const app = await undefinedIfNotFound(client.get<{ readonly app: AppView }>(`/v2/apps${id}`));
+  const app = await undefinedIfNotFound(
+    client.get<{ readonly app: AppView }>(`/v2/apps${id}?embed=app.imageDigests`),
+  );
   if (app !== undefined) return await showApp(client, app.app, flags);
   const pod = await undefinedIfNotFound(client.get<PodStatusView>(`/v2/pods${id}::status`));
   if (pod === undefined) throw new NotFoundError(`service ${id} not found; see tepui service ls`);
@@ -144,6 +146,7 @@ async function show(name: string, flags: ServiceFlags): Promise<void> {
     ...(await causeLines(diagnosis, flags)),
     "",
     ...table(["INSTANCE", "HOST", "STATE", "SINCE"], rows),
+    ...digestLines(pod.imageDigests),
     ...configLines([pod.spec, ...pod.spec.containers].flatMap(({ configs }) => configs ?? [])),
   ]);
 }
@@ -166,9 +169,14 @@ async function showApp(client: ServicesClient, app: AppView, flags: ServiceFlags
     ...servicesTable([app], [], diagnosis && [diagnosis]),
     ...(await causeLines(diagnosis, flags)),
     ...(rows.length === 0 ? [] : ["", ...table(["INSTANCE", "ADDRESS", "STATE", "SINCE"], rows)]),
+    ...digestLines(app.imageDigests),
     ...configLines(app.configs),
     ...(older.length === 0 ? [] : ["", `older versions: ${older.slice(0, VERSIONS_LISTED_MAX).join(", ")}`]),
   ]);
+}
+
+function digestLines(digests: AppView["imageDigests"]): readonly Line[] {
+  return digests === undefined ? [] : ["", ...table(["IMAGE", "DIGEST"], Object.entries(digests))];
 }
 
 async function causeLines(

@@ -1,5 +1,7 @@
 // `tepui service run`: builds an app definition from the same flags as `tepui run`.
+
 import type { Command } from "commander";
+import { IMAGE_HEALTHCHECK_LABEL } from "../../../contract/image-labels.ts";
 import type { PublishedPort } from "../../../frameworks/sdk/index.ts";
 import { INGRESS_LABEL } from "../../../frameworks/services/core/run-spec.ts";
 import type { App, Container } from "../../../frameworks/services/definitions/types.ts";
@@ -67,6 +69,7 @@ const settings: readonly Setting[] = [
     description: "HTTP health check: GET this path on the first port; status 200 to 399 means healthy",
   },
   ...healthSettings.map((setting) => SERVICE_HEALTH.find(({ flags }) => flags === setting.flags) ?? setting),
+  { flags: "--no-healthcheck", description: "ignore the image's HEALTHCHECK" },
   // App definitions cannot set a hostname.
   ...containerSettings.filter(({ flags }) => !flags.startsWith("--hostname")),
   {
@@ -91,6 +94,7 @@ interface RunFlags extends FollowFlags, PortFlags, WorkloadFlags, HealthFlags {
   readonly name?: string;
   readonly instances?: number;
   readonly healthPath?: string;
+  readonly healthcheck?: boolean;
   readonly ingress?: boolean;
   readonly role?: string;
   readonly dryRun?: boolean;
@@ -137,11 +141,19 @@ export function toAppDefinition(name: string, args: readonly string[], flags: Ru
     ...(memoryLimit === undefined ? {} : { resourceLimits: { mem: memoryLimit } }),
     ...(role === undefined ? {} : { role }),
     ...toHealthChecks(flags),
-    ...(flags.ingress === true ? { labels: { [INGRESS_LABEL]: "true" } } : {}),
+    ...toLabels(flags),
     ...(flags.image === undefined && (flags.network ?? "host") === "host"
       ? hostFields(flags)
       : containerFields(flags)),
   };
+}
+
+function toLabels({ ingress, healthcheck }: RunFlags): Partial<App> {
+  const labels = {
+    ...(ingress === true ? { [INGRESS_LABEL]: "true" } : {}),
+    ...(healthcheck === false ? { [IMAGE_HEALTHCHECK_LABEL]: "false" } : {}),
+  };
+  return Object.keys(labels).length === 0 ? {} : { labels };
 }
 
 /** Uses host ports, which the task reads from `$PORT0`, `$PORT1` and so on. */

@@ -26,6 +26,7 @@ type Pair = readonly [string, string];
 
 interface UpdateFlags extends FollowFlags {
   readonly image?: string;
+  readonly pull?: boolean;
   readonly cpus?: number;
   readonly mem?: number;
   readonly env?: readonly Pair[];
@@ -46,6 +47,7 @@ export function addUpdate(parent: Command): void {
     .argument("<name>", "service name, such as shop/web")
     .argument("[command...]", "after --: a new shell command line, or a program and its arguments")
     .option("--image <image>", "new image")
+    .option("--pull", "use the image that the tag points to in the registry now")
     .option("--cpus <n>", "CPUs per instance", positiveNumber)
     .option("--mem <mb>", "memory per instance in MB", positiveNumber)
     .option("-e, --env <name=value>", "set an environment variable; can be repeated", addPair)
@@ -97,7 +99,7 @@ async function update(
   if (spec === undefined) throw new NotFoundError(`service ${id} not found; see tepui service ls`);
   if (spec.kind === "pod") throw new RejectedError(`${id} is a pod; change it with tepui service apply`);
   const changes = changedFields(spec.definition, argv, flags);
-  if (Object.keys(changes).length === 0)
+  if (Object.keys(changes).length === 0 && flags.pull !== true)
     return command.error("error: specify a field to change, such as --image");
   const {
     version: _version,
@@ -108,7 +110,7 @@ async function update(
   } = withoutOutdatedDefaults(spec.definition, changes);
   // A partial update cannot replace `cmd` by `args` or the reverse, so the whole definition is sent.
   const body = { ...others, ...(argv.length === 0 ? omitUndefined({ cmd, args }) : {}), ...changes };
-  const path = `/v2/apps${id}?partialUpdate=false&force=${flags.force === true}`;
+  const path = `/v2/apps${id}?partialUpdate=false&force=${flags.force === true}${flags.pull === true ? "&pull=true" : ""}`;
   const deployed = await client.send<DeploymentResult>("PUT", path, body);
   await followDeployment(client, deployed, flags);
   if (flags.json === true) printJson(deployed);

@@ -30,7 +30,12 @@ export async function prepareImageVolumes(
       if (last === undefined || SYSTEM_PATH.test(last.path)) continue;
       if (last.entry === undefined) await createDirectories(root, steps, account);
       // A relative source is resolved against the bundle.
-      mounts.push({ destination: last.path, type: "bind", source: `rootfs${last.path}`, options: ["bind", "rw"] });
+      mounts.push({
+        destination: last.path,
+        type: "bind",
+        source: `rootfs${last.path}`,
+        options: ["bind", "rw"],
+      });
     } catch (error) {
       const text = `cannot create the volume ${volume} of the image ${name}: ${errorMessage(error)}`;
       throw new RuntimeFailure("volume-unavailable", text, { cause: error });
@@ -40,7 +45,11 @@ export async function prepareImageVolumes(
 }
 
 /** A directory in the writable layer determines the owner and mode, so existing ones are copied from the image. */
-async function createDirectories(root: readonly Mount[], steps: readonly ImagePath[], account: Account): Promise<void> {
+async function createDirectories(
+  root: readonly Mount[],
+  steps: readonly ImagePath[],
+  account: Account,
+): Promise<void> {
   const [writable] = layersOf(root);
   if (writable === undefined) throw new Error("the snapshot has no writable layer");
   for (const { path, entry } of steps) {

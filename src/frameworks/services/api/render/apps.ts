@@ -1,9 +1,11 @@
 // Renders apps with the additional fields that `embed` selects.
+
 import { renderAppDefinition } from "../../definitions/index.ts";
 import type { AppDefinition } from "../../definitions/types.ts";
 import type { ServicesState } from "../../model.ts";
 import { backendsOf } from "./backends.ts";
 import { deploymentsBySpec, readinessOf } from "./deployments.ts";
+import { renderImageDigests } from "./specs.ts";
 import { taskCountsOf, taskStatsOf } from "./statistics.ts";
 import { renderAppTasks, renderFailure } from "./tasks.ts";
 
@@ -12,6 +14,7 @@ export type AppPart =
   | "deployments"
   | "readiness"
   | "backends"
+  | "imageDigests"
   | "tasks"
   | "lastTaskFailure"
   | "taskStats";
@@ -25,6 +28,7 @@ const PARTS: Readonly<Record<string, readonly AppPart[]>> = {
   lastTaskFailure: ["lastTaskFailure"],
   counts: ["counts"],
   backends: ["backends"],
+  imageDigests: ["imageDigests"],
   taskStats: ["taskStats"],
 };
 
@@ -54,6 +58,7 @@ export class AppRenderer {
       ...(parts.has("deployments") ? { deployments: this.#deploymentsOf(app) } : {}),
       ...(parts.has("readiness") ? { readinessCheckResults: this.#readiness(app) } : {}),
       ...(parts.has("backends") ? { backends: backendsOf(state, app) } : {}),
+      ...(parts.has("imageDigests") ? renderImageDigests(state, app) : {}),
       ...(parts.has("tasks") ? { tasks: renderAppTasks(state, app.id) } : {}),
       ...(parts.has("lastTaskFailure") && failure !== undefined
         ? { lastTaskFailure: renderFailure(app.id, failure) }

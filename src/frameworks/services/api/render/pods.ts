@@ -10,7 +10,7 @@ import type {
   Resources,
 } from "../../definitions/types.ts";
 import type { Condition, Instance, InstanceTask, ServicesState, TaskFailure } from "../../model.ts";
-import { instancesOf, specOf } from "./specs.ts";
+import { instancesOf, renderImageDigests, specOf } from "./specs.ts";
 import { isActiveTask, optionalTime, renderVolumes, roleOf, taskStateOf } from "./tasks.ts";
 import { toTimestamp } from "./timestamp.ts";
 
@@ -49,6 +49,7 @@ export function renderPodStatus(
   return {
     id: pod.id,
     spec,
+    ...renderImageDigests(state, pod),
     status: podState(state, pod, instances),
     statusSince: toTimestamp(since),
     instances,

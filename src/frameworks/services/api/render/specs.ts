@@ -3,6 +3,15 @@ import type { AppDefinition, PathId } from "../../definitions/types.ts";
 import type { Instance, RunSpec, ServicesState } from "../../model.ts";
 
 /** Returns the instance's version of the run spec, or the current one if that version was pruned. */
+/** The digests that a version is pinned to, by image name; no field if there are none. */
+export function renderImageDigests(
+  { versions }: ServicesState,
+  { id, version }: { readonly id: string; readonly version: string },
+): object {
+  const imageDigests = versions.get(id)?.get(version)?.imagePolicy?.digests;
+  return imageDigests === undefined ? {} : { imageDigests };
+}
+
 export function specOf({ versions, desired }: ServicesState, instance: Instance): RunSpec | undefined {
   const { specId, specVersion } = instance;
   return versions.get(specId)?.get(specVersion) ?? desired.specs.get(specId);

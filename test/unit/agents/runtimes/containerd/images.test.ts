@@ -10,7 +10,7 @@ import {
 } from "../../../../../src/agents/runtimes/containerd/images/documents.ts";
 import { normalizeReference } from "../../../../../src/agents/runtimes/containerd/images/reference.ts";
 import { indexTar } from "../../../../../src/agents/runtimes/containerd/images/tar-index.ts";
-import { layersOf } from "../../../../../src/agents/runtimes/containerd/spec/image-accounts.ts";
+import { layersOf } from "../../../../../src/agents/runtimes/containerd/spec/image-paths.ts";
 import { mergeEnvironment } from "../../../../../src/agents/runtimes/containerd/spec/oci-spec.ts";
 
 const dir = await mkdtemp(join(tmpdir(), "tepui-images-"));
