@@ -116,7 +116,7 @@ function findPathRule(
 }
 
 /** Returns the first denying rule, unless a rule that allows all paths precedes it. */
-function firstDenial(rules: readonly ServiceRule[]): ServiceRule | undefined {
+export function firstDenial(rules: readonly ServiceRule[]): ServiceRule | undefined {
   const rule = rules.find(({ isAllowed, paths }) => !isAllowed || paths === undefined);
   return rule?.isAllowed === false ? rule : undefined;
 }

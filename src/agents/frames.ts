@@ -89,6 +89,8 @@ const isVolume = (value: unknown): boolean =>
   isString(value.role) &&
   isString(value.id) &&
   isNumber(value.since) &&
+  (value.named === undefined ||
+    (isObject(value.named) && isString(value.named.owner) && isString(value.named.name))) &&
   (value.source === null ||
     (isObject(value.source) && isString(value.source.type) && isString(value.source.root)));
 const isOptionalString: Check = (value) => value === undefined || isString(value);

@@ -224,6 +224,16 @@ export interface VolumeMount {
   readonly readOnly: boolean;
   /** The container's user becomes the volume's owner, unless that user is root. */
   readonly owned: boolean;
+  /** Set for a named volume, whose `source` is created on first use. */
+  readonly named?: NamedVolumeMount;
+}
+
+export interface NamedVolumeMount {
+  readonly name: string;
+  /** A task has already run with the volume, so a missing source means that its data is lost. */
+  readonly initialized: boolean;
+  /** Do not fill the volume from the image. */
+  readonly noCopy: boolean;
 }
 
 export interface ContainerLimits {

@@ -146,6 +146,7 @@ function replyToRejection({ code, message }: Rejection): Reply {
       return text(413, message);
     case "agent-not-found":
     case "store-unknown":
+    case "volume-unknown":
     case "token-unknown":
       return text(404, message);
     case "agent-state-conflict":

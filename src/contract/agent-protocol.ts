@@ -96,6 +96,8 @@ export interface RegisterAgent {
   readonly drains?: boolean;
   /** The agent supports `run-group` frames. Older agents close the connection on one. */
   readonly takesGroups?: boolean;
+  /** The agent mounts the volumes that have `AgentVolume.named`. */
+  readonly takesNamedVolumes?: boolean;
   /** The agent supports `revoked` frames. Older agents close the connection on one. */
   readonly takesRevoked?: boolean;
   /** Present if the agent supports `network-config` and `network-changes` frames, even if it cannot join. */
@@ -204,6 +206,8 @@ export interface AgentVolume {
   readonly since: number;
   /** `DiskInfo.source`; null for the agent's work directory. */
   readonly source: { readonly type: string; readonly root: string } | null;
+  /** Set for a named volume. Once it is `initialized`, missing data is an error and is never replaced. */
+  readonly named?: { readonly owner: string; readonly name: string; readonly initialized: boolean };
 }
 
 /** The DNS servers that resolve task names. */

@@ -46,6 +46,8 @@ export interface VolumeListing {
   readonly volumes: readonly VolumeInfo[];
   /** The ids of the agents whose version has no named volumes. */
   readonly unsupportedAgents: readonly string[];
+  /** The principals that run the built-in services and jobs; normally one. */
+  readonly servicesOwners?: readonly string[];
 }
 
 /** Returns the validation error, or null. */
@@ -88,14 +90,19 @@ export function isLocalDriver(driver: string | undefined): boolean {
   return driver === undefined || ["", "local"].includes(driver.trim());
 }
 
+/** Returns the volume driver that the container's DockerInfo names. */
+export function volumeDriver(container: ContainerInfo | undefined): string | undefined {
+  const { volume_driver, parameters } = container?.docker ?? {};
+  return parameters?.findLast(({ key }) => key.trim() === "volume-driver")?.value ?? volume_driver;
+}
+
 /** Returns the named volumes that the container requests, or the first validation error. */
 export function volumeRequests(
   container: ContainerInfo | undefined,
 ): Result<readonly VolumeRequest[], string> {
   const requests: VolumeRequest[] = [];
-  const { volume_driver, parameters = [] } = container?.docker ?? {};
-  const driver =
-    parameters.findLast(({ key }) => optionName(key) === "volume-driver")?.value ?? volume_driver;
+  const parameters = container?.docker?.parameters ?? [];
+  const driver = volumeDriver(container);
   for (const request of [
     ...(container?.volumes ?? []).map((volume) => containerVolume(volume, driver)),
     ...(isLocalDriver(driver) ? parameters.map(parameterVolume) : []),
@@ -143,9 +150,9 @@ const MOUNT_KEYS: ReadonlySet<string> = new Set(
 
 /** Returns the request in a Docker `volume` or `mount` parameter, or null if the parameter has none. */
 export function parameterVolume({ key, value }: Parameter): VolumeRequest | null {
-  const option = optionName(key);
+  const option = key.trim();
   if (option === "mount") return mountVolume(value);
-  if (option !== "volume" && option !== "v") return null;
+  if (option !== "volume") return null;
   const [name = "", containerPath = "", flagList = "rw", ...rest] = value.trim().split(":");
   const flags = flagList.split(",");
   if (/^[/.~]|^$/.test(name) || containerPath === "" || rest.length > 0) return null;
@@ -164,10 +171,6 @@ function mountVolume(value: string): VolumeRequest | null {
   if (name === undefined || containerPath === undefined) return null;
   if (![...fields.keys()].every((key) => MOUNT_KEYS.has(key))) return null;
   return { name, containerPath, readOnly: isSet("readonly") || isSet("ro"), noCopy: isSet("volume-nocopy") };
-}
-
-function optionName(key: string): string {
-  return key.trim().toLowerCase().replace(/^-+/, "");
 }
 
 type VolumeNeed = Pick<VolumeRequest, "name" | "sizeMb">;

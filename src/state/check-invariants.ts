@@ -1,5 +1,6 @@
 // Invariants that must hold after every event. The checks recompute everything from tasks, executors and offers, so
 // their cost grows with the cluster. Use them in tests and simulations, not on the command path.
+
 import {
   add,
   checkAllocator,
@@ -42,6 +43,7 @@ import {
 import { frameworkOf, isConnected } from "./lookups.ts";
 import { findMaintenance, isDown, machineKey } from "./machines.ts";
 import type { Agent, ClusterState, Framework, Task } from "./model.ts";
+import { checkNamedVolumes } from "./named-volumes/invariants.ts";
 import { countPairs, pairsOf } from "./pairs.ts";
 import { DEFAULT_POLICY, policyChanges, withChanges } from "./policy.ts";
 import { isTerminal } from "./statuses.ts";
@@ -62,6 +64,7 @@ export function checkInvariants(state: ClusterState): void {
   checkPolicy(state);
   checkMaintenance(state);
   checkStores(state);
+  checkNamedVolumes(state);
   assert(
     new QuotaPlan(state.allocator, new Map()).validate() === null,
     "the quota hierarchy is inconsistent",

@@ -36,6 +36,7 @@ import type {
   TaskStateName,
   TaskStatus,
 } from "./model.ts";
+import type { VolumeCommand, VolumeSpec } from "./named-volumes/model.ts";
 import type { Policy } from "./policy.ts";
 import type { StoreName, StoreValue } from "./stores.ts";
 
@@ -209,6 +210,7 @@ type CommandBody =
   | { readonly kind: "note-certificate"; readonly certificate: CertificateInfo }
   | { readonly kind: "revoke-certificate"; readonly certificate: CertificateInfo }
   /** Unbinds the agent id from its certificate, so that the next agent to register with the id takes it over. */
+  | VolumeCommand
   | { readonly kind: "release-agent"; readonly agentId: AgentId }
   /** All masters can read `format`. */
   | { readonly kind: "raise-format"; readonly format: number }
@@ -290,7 +292,7 @@ export interface LaunchGroup {
   /** See Executor for `limitsEachTask`. */
   readonly executor: NonNullable<TaskSpec["executor"]> & { readonly limitsEachTask: boolean };
   /** The TaskInfos have no executor. */
-  readonly tasks: readonly (Pick<TaskSpec, "taskId" | "agentId" | "resources"> & {
+  readonly tasks: readonly (Pick<TaskSpec, "taskId" | "agentId" | "resources" | "volumes"> & {
     readonly wire: EncodedMessage;
   })[];
   /** Validation error found by the API layer. */
@@ -355,6 +357,8 @@ export interface TaskSpec {
     readonly wire: Opaque;
   } | null;
   readonly hasCommand: boolean;
+  /** The named volumes of the task and its executor. */
+  readonly volumes?: readonly VolumeSpec[];
   /** Validation error found by the API layer, such as a bad id or a negative resource. The task gets TASK_ERROR. */
   readonly invalid: string | null;
   /** True if the error also invalidates every other task of the same LAUNCH. */
@@ -438,6 +442,7 @@ export interface Rejection {
     | "operation-invalid"
     /** The required resources are not free, even after rescinding offers. */
     | "operation-conflict"
+    | "volume-unknown"
     /** The command would produce an event that an older master cannot read. */
     | "masters-too-old"
     /** A cluster limit is reached. */

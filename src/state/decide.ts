@@ -1,6 +1,7 @@
 // Validates a command against the state and returns the resulting events. `decide` is pure: it never changes the state,
 // and time and ids come from the context. All events of a command are decided against the state before the first of
 // them.
+
 import { allocate } from "../allocator/index.ts";
 import { assertNever } from "../kernel/assert.ts";
 import type { OfferId } from "../kernel/ids.ts";
@@ -55,6 +56,7 @@ import { decideCreateToken, decideRevokeToken } from "./decide/tokens.ts";
 import { decideUpdateWeights } from "./decide/weights.ts";
 import { OFFERS_BYTES_MAX, OFFERS_PER_CYCLE_MAX } from "./limits.ts";
 import type { ClusterState, Offer } from "./model.ts";
+import { decideCreateVolume, decideRemoveVolume } from "./named-volumes/decide.ts";
 import { allocateOptions } from "./requirements.ts";
 
 export type { Decision, Reply } from "./decide/decision.ts";
@@ -86,6 +88,8 @@ type OperatorCommand = Extract<
       | "start-maintenance"
       | "stop-maintenance"
       | "operate"
+      | "create-volume"
+      | "remove-volume"
       | "update-weights"
       | "update-quotas"
       | "set-quota"
@@ -205,6 +209,10 @@ function decideForOperator(state: ClusterState, command: OperatorCommand, contex
       return decideStopMaintenance(state, command.machines);
     case "operate":
       return decideOperate(state, command, context);
+    case "create-volume":
+      return decideCreateVolume(state, command, context);
+    case "remove-volume":
+      return decideRemoveVolume(state, command);
     case "update-weights":
       return decideUpdateWeights(state, command);
     case "update-quotas":

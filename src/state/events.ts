@@ -35,6 +35,7 @@ import type {
   TaskStateName,
   TaskStatus,
 } from "./model.ts";
+import type { VolumeEvent } from "./named-volumes/model.ts";
 import type { RecordedPolicy } from "./policy.ts";
 import type { StoreName, StoreValue } from "./stores.ts";
 
@@ -51,6 +52,7 @@ type EventBody =
   | MaintenanceEvent
   | OfferEvent
   | AgentResourcesConverted
+  | VolumeEvent
   | OperationEvent
   | TaskEvent
   | ExecutorExited

@@ -32,6 +32,7 @@ export function createClusterState(): ClusterState {
     certificates: new Map(),
     revokedCertificates: new Map(),
     stores: createStores(),
+    namedVolumes: new Map(),
     orders: [],
     digests: [],
   };

@@ -2,6 +2,7 @@
 // determined by the log, and snapshots restore it. Ids are never reused. Deadlines and durations use cluster time;
 // timestamps use wall-clock time.
 // Property names are part of the snapshot format and cannot be renamed.
+
 import type {
   AgentProperties,
   AllocatorState,
@@ -26,6 +27,7 @@ import type {
   Term,
   WallMillis,
 } from "../kernel/ids.ts";
+import type { NamedVolume } from "./named-volumes/model.ts";
 import type { Policy } from "./policy.ts";
 import type { Stores } from "./stores.ts";
 
@@ -79,6 +81,8 @@ export interface ClusterState {
   /** By id, oldest first, at most CERTIFICATES_REVOKED_MAX. */
   revokedCertificates: Map<string, RevokedCertificate>;
   stores: Stores;
+  /** By id, oldest first, at most NAMED_VOLUMES_MAX. */
+  namedVolumes: Map<string, NamedVolume>;
   /** The audit log of recent operator actions. Newest last, at most OPERATOR_ACTIONS_MAX. */
   orders: OperatorAction[];
   /** State digests computed by the leader, which replicas compare with their own. Newest last, at most DIGESTS_MAX. */
@@ -324,6 +328,7 @@ export interface AgentSpec {
   readonly drains?: boolean;
   /** The agent supports task groups. */
   readonly takesGroups?: true;
+  readonly takesNamedVolumes?: true;
   /** The attributes that offer constraints match on. Missing for agents in logs of older versions. */
   readonly facts?: AgentProperties;
   /** The AgentInfo as received, without `id`. */
@@ -412,6 +417,8 @@ export interface AgentVolume {
   readonly since: number;
   /** The disk source; null for the agent's root disk. */
   readonly source: { readonly type: string; readonly root: string } | null;
+  /** Set if this is a named volume. `initialized`: a task has run with it. Since format 8. */
+  readonly named?: { readonly owner: string; readonly name: string; readonly initialized: boolean };
 }
 
 export interface Agent {

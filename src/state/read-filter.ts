@@ -80,6 +80,7 @@ export class ReadFilter {
     });
     return {
       ...visible,
+      namedVolumes: new Map(),
       frameworks,
       completedFrameworks: this.#frameworks(state.completedFrameworks),
       agents: new Map(agents),

@@ -3,6 +3,7 @@
 
 import type { ApiContext } from "../../../src/api/context.ts";
 import type { MasterStatusView } from "../../../src/api/endpoints/tepui/status.ts";
+import type { VolumeInfo, VolumeListing } from "../../../src/contract/named-volumes.ts";
 import type { renderJob, renderRun, renderSchedule } from "../../../src/frameworks/jobs/api/render.ts";
 import type { renderChronosJob } from "../../../src/frameworks/jobs/definitions/chronos.ts";
 import type { ChronosJob } from "../../../src/frameworks/jobs/definitions/chronos-schema.ts";
@@ -84,6 +85,9 @@ export interface Bodies {
   NewToken: Pick<AccessToken, "id" | "principal" | "role"> & { token: string };
   TokenList: { tokens: (Omit<AccessToken, "hash" | "expiry" | "onlyAt"> & { expiresInMs: number | null })[] };
   CertificateRequest: { request: string; name: string; hosts: string[] };
+  NamedVolume: VolumeInfo;
+  NamedVolumeList: VolumeListing;
+  NamedVolumeRequest: { name: string; size?: number | string; agent?: string };
   CertificateList: { certificates: ((KnownCertificate | RevokedCertificate) & { agentId: string | null })[] };
   RevocationRequest: { certificate: string };
   RevocationResult: { revoked: CertificateInfo[] };

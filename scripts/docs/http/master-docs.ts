@@ -226,3 +226,24 @@ function form(properties: object): Content {
     required: Object.keys(properties),
   });
 }
+
+const VOLUME_OWNER = [STRING, "The principal that owns the volume. Default: the client's."] as const;
+
+export const VOLUME_DOCS: RouteDocs = {
+  "GET /tepui/v1/volumes": ok("List the named volumes that the client may view", typed("NamedVolumeList"), {
+    query: {
+      owner: [STRING, "Only the volumes of this principal."],
+      frameworkId: [STRING, "Only the volumes that this framework can mount."],
+    },
+  }),
+  "POST /tepui/v1/volumes": ok("Create a named volume", typed("NamedVolume"), {
+    query: { owner: VOLUME_OWNER },
+    body: typed("NamedVolumeRequest"),
+    responses: { 409: ["The volume exists with another size or agent, or the agent has no room.", TEXT] },
+  }),
+  "DELETE /tepui/v1/volumes": ok("Delete a named volume and its data", undefined, {
+    query: { name: [STRING, "`NAME` or `SCOPE/NAME`."], owner: VOLUME_OWNER },
+    required: ["name"],
+    responses: { 404: ["No such volume.", TEXT], 409: ["A task uses the volume.", TEXT] },
+  }),
+};

@@ -12,7 +12,14 @@ import { AGENT_SUMMARIES, EXECUTOR_SUMMARIES, MASTER_SUMMARIES, SCHEDULER_SUMMAR
 import { DNS_DOCS } from "./dns-docs.ts";
 import { HISTORY_DOCS } from "./history-docs.ts";
 import { CHRONOS_DOCS, METRONOME_DOCS } from "./jobs-docs.ts";
-import { ACCESS_DOCS, CLUSTER_DOCS, INTERNAL_DOCS, MESOS_DOCS, STORE_DOCS } from "./master-docs.ts";
+import {
+  ACCESS_DOCS,
+  CLUSTER_DOCS,
+  INTERNAL_DOCS,
+  MESOS_DOCS,
+  STORE_DOCS,
+  VOLUME_DOCS,
+} from "./master-docs.ts";
 import { AGENT_DOCS } from "./node-docs.ts";
 import {
   content,
@@ -88,6 +95,7 @@ export function servers(): readonly Server[] {
     ["Master: Mesos endpoints", "The Mesos endpoints that predate the v1 API, and metrics.", MESOS_DOCS],
     ["Master: cluster", "Raft membership and scheduling diagnostics.", CLUSTER_DOCS],
     ["Master: authentication", "Tokens, certificates and permission checks.", ACCESS_DOCS],
+    ["Master: named volumes", "Storage that outlives tasks and frameworks.", VOLUME_DOCS],
     ["Master: key-value store", "Replicated storage for frameworks.", STORE_DOCS],
     [
       "Master: history",

@@ -1,7 +1,7 @@
 // The agent's checkpoint records: one per framework, container, task, volume and retained sandbox. The supervisor
 // changes records in place and marks their keys; the driver writes them before it performs any effect. Property names
 // are part of the disk format.
-import type { DrainRequest } from "../../contract/agent-protocol.ts";
+import type { AgentVolume, DrainRequest } from "../../contract/agent-protocol.ts";
 import type {
   CommandInfoURI,
   ExecutorInfo,
@@ -201,6 +201,8 @@ export interface VolumeRecord {
   knownBy?: string;
   /** While removing: the volume to create at the same path afterwards. */
   next: VolumeIdentity | null;
+  /** As in the master's latest list. */
+  named?: NonNullable<AgentVolume["named"]>;
 }
 
 /** The agent registration under which the cluster knows the volumes. */

@@ -1,6 +1,7 @@
 // Parses DockerInfo.parameters, the options of `docker run`, into the same container options as Mesos' own messages.
 // docs/guides/containers.md lists them.
 
+import { isLocalDriver, parameterVolume } from "../../contract/named-volumes.ts";
 import type { Parameter } from "../../contract/types.ts";
 import { pushAll } from "../../kernel/lists.ts";
 import { isNetworkParameter } from "../networks/network-spec.ts";
@@ -64,11 +65,14 @@ const parsers: ReadonlyMap<string, Parser> = new Map<string, Parser>([
   ["ulimit", parseUlimit],
   ["user", stringParser("user")],
   ["volume", parseVolumeOption],
+  ["volume-driver", (value) => (isLocalDriver(value) ? undefined : '"local"')],
   ["workdir", parseWorkdir],
 ]);
 
 export function parseDockerParameters(parameters: readonly Parameter[], draft: OptionsDraft): void {
   for (const { key, value } of parameters.filter((parameter) => !isNetworkParameter(parameter.key))) {
+    // `claimVolumes` mounts named volumes.
+    if (parameterVolume({ key, value }) !== null) continue;
     const parser = parsers.get(key.trim());
     const name = `DockerInfo.parameters "${key}"`;
     // Supported only with a terminal, because otherwise the container has no input.

@@ -1,5 +1,7 @@
 // Parses ContainerInfo.volumes: host paths, sandbox paths, secrets and images.
+
 import { CONFIG_DRIVER } from "../../contract/config-file.ts";
+import { containerVolume, volumeDriver } from "../../contract/named-volumes.ts";
 import type { ContainerInfo, Volume } from "../../contract/types.ts";
 import { normalizeTarget } from "../volumes/paths.ts";
 import { resolveSandboxMount } from "../volumes/sandbox-mounts.ts";
@@ -19,6 +21,8 @@ export interface SandboxPaths {
 
 export function parseVolumes(container: ContainerInfo, sandboxes: SandboxPaths, draft: OptionsDraft): void {
   for (const volume of container.volumes ?? []) {
+    // `claimVolumes` mounts named volumes.
+    if (containerVolume(volume, volumeDriver(container)) !== null) continue;
     const target = normalizeTarget(volume.container_path);
     const mount =
       target === null
@@ -94,6 +98,8 @@ function sourceToMount(
       const data = secretBytes(source.secret);
       return typeof data === "string" ? data : { kind: "secret", target, data: data.toString("base64") };
     }
+    case "DOCKER_VOLUME":
+      return `a DOCKER_VOLUME with the driver "${source.docker_volume?.driver ?? ""}"`;
     default:
       return `volumes of type ${source.type ?? "UNKNOWN"}`;
   }

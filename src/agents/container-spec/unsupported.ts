@@ -1,5 +1,6 @@
 // The task and executor features that this agent does not support. A task that requests one gets TASK_ERROR rather than
 // running without it. docs/reference/mesos-compatibility.md lists the same features.
+import { isLocalDriver } from "../../contract/named-volumes.ts";
 import type { CommandInfo, ContainerInfo, ExecutorInfo, Resource, TaskInfo } from "../../contract/types.ts";
 import { validateCommandInfo } from "../container-options/command.ts";
 import { parseContainerOptions } from "../container-options/container-options.ts";
@@ -12,7 +13,7 @@ type FeatureRule<Subject> = readonly [what: string, asks: (subject: Subject) => 
 
 const containerRules: readonly FeatureRule<ContainerInfo>[] = [
   ["Appc images", (container) => container.mesos?.image?.type === "APPC"],
-  ["DockerInfo.volume_driver", ({ docker }) => docker?.volume_driver !== undefined],
+  ['DockerInfo.volume_driver other than "local"', ({ docker }) => !isLocalDriver(docker?.volume_driver)],
 ];
 
 /**

@@ -1,10 +1,12 @@
 // Prepares volumes at launch: checks that they exist, sets their owner and, for plain processes, symlinks them into the
 // sandbox. Tasks control the contents of sandboxes and volumes, so symlinks in them are never followed.
+
 import { constants } from "node:fs";
 import { type FileHandle, lstat, mkdir, open, readlink, rm, stat, symlink, unlink } from "node:fs/promises";
 import { errorMessage } from "../../kernel/errors.ts";
 import type { SandboxMount, SecretMount } from "../container-options/types.ts";
 import { type ContainerSpec, RuntimeFailure, type VolumeMount } from "../runtime.ts";
+import { ensureVolumeData, type FillVolume } from "../volumes/named-data.ts";
 import type { Account } from "./accounts.ts";
 import { isMountPoint } from "./mount-points.ts";
 
@@ -15,14 +17,21 @@ const DIR_MODE = 0o755;
 
 /**
  * Makes the container's user the owner of the volumes, unless that user is root.
+ * @param fillFrom fills a new named volume from a directory of the container's image
  * @throws RuntimeFailure if a volume is missing
  */
 export async function prepareVolumes(
   volumes: readonly VolumeMount[] | undefined,
   account: Account | undefined,
+  fillFrom?: (path: string) => FillVolume,
 ): Promise<void> {
   for (const volume of volumes ?? []) {
     await withVolumeError(volume, async () => {
+      const { named, source, target } = volume;
+      if (named !== undefined) {
+        const fill = named.noCopy || !target.startsWith("/") ? undefined : fillFrom?.(target);
+        await ensureVolumeData(source, named, account, fill);
+      }
       if (volume.mounted && !(await isMountPoint(volume.source))) throw new Error("no disk is mounted there");
       const dir = await open(volume.source, DIR_FLAGS);
       try {

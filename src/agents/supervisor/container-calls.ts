@@ -1,5 +1,6 @@
 // Launches, waits for, signals and removes containers on behalf of executors, operators, sessions and checks. As in the
 // agent API, a container is addressed by the names of its ancestors and itself, starting at the root.
+import { volumeRequests } from "../../contract/named-volumes.ts";
 import { randomUuid } from "../../kernel/random.ts";
 import { type ContainerRecord, kindOf } from "../checkpoints/records.ts";
 import { parentSandbox } from "../container-spec/container-spec.ts";
@@ -106,8 +107,10 @@ function unsupportedLaunchFeatures(
   const parentPaths = parent === null ? undefined : parentSandbox(settings, parent);
   const gpus = countGpus(resources) > 0 ? ["gpus for a container without a task"] : [];
   const others = resources.filter(({ name }) => name !== "gpus");
+  const volumes = volumeRequests(container);
   return [
     ...gpus,
+    ...(volumes.ok && volumes.value.length === 0 ? [] : ["named volumes for a container without a task"]),
     ...unsupportedFeatures({ command, container, resources: others }, settings.runtime, parentPaths),
   ];
 }

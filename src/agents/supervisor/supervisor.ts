@@ -298,6 +298,7 @@ export function buildRegistration(core: Core, version: string): RegisterAgent {
     takesVolumes: true,
     drains: true,
     takesGroups: true,
+    takesNamedVolumes: true,
     takesRevoked: true,
     tasks: [...core.tasks.values()].map(({ frameworkId, taskId, state }) => ({ frameworkId, taskId, state })),
     executors: liveExecutors(core),

@@ -1,5 +1,6 @@
 // Resolves the persistent volumes that a task requests: checks that the agent has them and can mount them, and builds
 // the mounts.
+import { type VolumeRequest, volumeRequests } from "../../contract/named-volumes.ts";
 import type { TaskInfo } from "../../contract/types.ts";
 import { type ContainerRecord, isTerminal, type TaskRecord } from "../checkpoints/records.ts";
 import { imageOf } from "../container-spec/unsupported.ts";
@@ -7,7 +8,7 @@ import type { ContainerSpec, VolumeMount } from "../runtime.ts";
 import { type Core, tasksIn } from "../supervisor/core.ts";
 import { normalizeTarget, type VolumeUse, validateVolumeUses, volumeUses } from "./paths.ts";
 import { mountsInSandbox, resolveSandboxMount } from "./sandbox-mounts.ts";
-import { findVolumes, isVolumeInUse } from "./volumes.ts";
+import { findNamedVolume, findVolumes, isVolumeInUse } from "./volumes.ts";
 
 /** A volume that the agent knows. Its directory may not exist yet. */
 export interface ClaimedVolume {
@@ -30,16 +31,45 @@ export function claimVolumes(
 ): VolumeClaim | { readonly kind: "unknown" } | { readonly kind: "invalid"; readonly error: string } {
   const taskUses = volumeUses(info.resources ?? []);
   const executorUses = volumeUses(info.executor?.resources ?? []);
-  if (taskUses.length + executorUses.length === 0) return { kind: "known", task: [], executor: [] };
   const container = info.executor === undefined ? info.container : info.executor.container;
-  const error = validateVolumeUses([...executorUses, ...taskUses], imageOf(container) !== undefined);
+  const requests = volumeRequests(container);
+  if (!requests.ok) return { kind: "invalid", error: requests.error };
+  const namedUses = requests.value.map(({ name, containerPath }) => ({ id: name, containerPath }));
+  const uses = [...executorUses, ...taskUses, ...namedUses];
+  if (uses.length === 0) return { kind: "known", task: [], executor: [] };
+  const error = validateVolumeUses(uses, imageOf(container) !== undefined);
   if (error !== null) return { kind: "invalid", error };
   const [task, executor] = [resolveUses(core, taskUses), resolveUses(core, executorUses)];
-  if (task === null || executor === null) {
+  const named = resolveRequests(core, core.frameworks.get(frameworkId)?.principal ?? "", requests.value);
+  if (task === null || executor === null || named === null) {
     core.logger.warn("task requests unknown volumes", { frameworkId, taskId: info.task_id.value });
     return { kind: "unknown" };
   }
-  return { kind: "known", task, executor };
+  return info.executor === undefined
+    ? { kind: "known", task: [...task, ...named], executor }
+    : { kind: "known", task, executor: [...executor, ...named] };
+}
+
+/** A named volume keeps the owner that it got on first use. */
+function resolveRequests(
+  core: Core,
+  owner: string,
+  requests: readonly VolumeRequest[],
+): readonly ClaimedVolume[] | null {
+  const claimed: ClaimedVolume[] = [];
+  for (const { name, containerPath, readOnly = false, noCopy = false } of requests) {
+    const record = findNamedVolume(core, owner, name);
+    const target = normalizeTarget(containerPath);
+    if (record === undefined || target === null) return null;
+    const source = `${core.settings.absoluteVolume(record.path)}/data`;
+    const named = { name, noCopy, initialized: record.named?.initialized === true };
+    claimed.push({
+      id: name,
+      path: record.path,
+      mount: { source, mounted: false, target, readOnly, owned: false, named },
+    });
+  }
+  return claimed;
 }
 
 /** A volume that is already in use keeps its owner, so that its current users keep their access. */
@@ -94,7 +124,7 @@ export function validateAttach(
   const ownSources = new Set(own.map((path) => core.settings.absoluteVolume(path)));
   const live = tasksIn(core, containerId).filter(({ state }) => !isTerminal(state));
   const taken = [
-    ...(spec.volumes ?? []).filter(({ source }) => ownSources.has(source)),
+    ...(spec.volumes ?? []).filter(({ source, named }) => named !== undefined || ownSources.has(source)),
     ...live.flatMap(({ mounts = [] }) => mounts),
   ];
   const conflicting = added.filter(({ mount }) => taken.some((other) => conflictsWith(mount, other)));

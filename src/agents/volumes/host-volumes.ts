@@ -84,7 +84,7 @@ async function removeVolume(dir: string): Promise<void> {
   await syncDir(dirname(dir));
 }
 
-async function syncDir(path: string): Promise<void> {
+export async function syncDir(path: string): Promise<void> {
   const dir = await open(path, constants.O_RDONLY | constants.O_DIRECTORY);
   try {
     await dir.sync();

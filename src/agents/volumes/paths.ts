@@ -77,7 +77,10 @@ function hasSize({ type, scalar }: Resource): boolean {
 }
 
 /** Returns the validation error, or null. An absolute container path requires an image. */
-export function validateVolumeUses(uses: readonly VolumeUse[], hasImage: boolean): string | null {
+export function validateVolumeUses(
+  uses: readonly Pick<VolumeUse, "id" | "containerPath">[],
+  hasImage: boolean,
+): string | null {
   const targets = new Set<string>();
   for (const { id, containerPath } of uses) {
     const target = normalizeTarget(containerPath);

@@ -37,6 +37,27 @@ export function applyVolumeList(core: Core, { registration, asOf, volumes }: Age
     if (!desired.has(record.path)) handleUnlisted(core, record, asOf);
   }
   for (const volume of desired.values()) ensureVolume(core, volume, asOf);
+  labelNamedVolumes(core, volumes);
+}
+
+function labelNamedVolumes(core: Core, volumes: readonly AgentVolume[]): void {
+  const labels = new Map(volumes.map(({ role, id, named }) => [`${role} ${id}`, named]));
+  for (const record of core.volumes.values()) {
+    const named = labels.get(`${record.identity.role} ${record.identity.id}`);
+    if (named === undefined || named.initialized === record.named?.initialized) continue;
+    record.named = named;
+    saveVolume(core, record);
+  }
+}
+
+/** Returns undefined if the agent does not have the volume. A removed or retained volume of that name does not count. */
+export function findNamedVolume(core: Core, owner: string, name: string): VolumeRecord | undefined {
+  return [...core.volumes.values()].find(
+    (record) =>
+      record.named?.name === name &&
+      record.named.owner === owner &&
+      matchesVolume(record, record.identity.role, record.identity.id),
+  );
 }
 
 /** The agent is back with the cluster that knows the retained volume, so that cluster's list applies again. */

@@ -97,7 +97,14 @@ function executorOf(frame: { readonly frameworkId: string; readonly executorId: 
   return { frameworkId: asId(frame.frameworkId), executorId: asId(frame.executorId) };
 }
 
-function agentSpec({ info, ip, version, drains, takesGroups }: RegisterFrame): Result<AgentSpec, string> {
+function agentSpec({
+  takesNamedVolumes,
+  info,
+  ip,
+  version,
+  drains,
+  takesGroups,
+}: RegisterFrame): Result<AgentSpec, string> {
   const resources = resourcesFromWire(info.resources ?? []);
   if (!resources.ok) return err(resources.error);
   const address = canonicalIp(ip ?? "");
@@ -111,6 +118,7 @@ function agentSpec({ info, ip, version, drains, takesGroups }: RegisterFrame): R
     attributes: Object.fromEntries(attributes),
     ...(drains === true ? { drains } : {}),
     ...(takesGroups === true ? { takesGroups } : {}),
+    ...(takesNamedVolumes === true ? { takesNamedVolumes } : {}),
     facts: constraintInputs(info),
     version,
     wire,

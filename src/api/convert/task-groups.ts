@@ -1,5 +1,6 @@
 // Converts LAUNCH_GROUP to the input of `decide`. Validation that needs no cluster state happens here, with Mesos'
 // order and messages, and `decide` reports the error. One invalid task fails the whole group.
+
 import { Packr } from "msgpackr";
 import { NO_RESOURCES, type Resources, scalarOf } from "../../allocator/resources/resources.ts";
 import { AGENT_FRAME_BYTES_MAX } from "../../contract/agent-protocol.ts";
@@ -18,6 +19,7 @@ import type { LaunchGroup } from "../../state/commands.ts";
 import type { FrameworkSpec, Opaque } from "../../state/model.ts";
 import { opaqueEqual, withAllocation } from "../../state/opaque.ts";
 import { validateId } from "./ids.ts";
+import { taskVolumes } from "./named-volumes.ts";
 import { createResourcesParser, validateNoDuplicates } from "./resources.ts";
 import { validateLimits, validateTask } from "./tasks.ts";
 
@@ -45,6 +47,10 @@ export function toLaunchGroup(
   const infos = task_group.tasks ?? [];
   const taskResources = infos.map((info) => parseResources(info.resources ?? []));
   const executorResources = parseResources(executor.resources ?? []);
+  // A custom executor interprets its tasks' containers itself.
+  const volumes = infos.map(({ container }) =>
+    taskVolumes(executor.container, executor.type === "DEFAULT" ? container : undefined),
+  );
   return {
     kind: "launch-group",
     operationId,
@@ -58,12 +64,14 @@ export function toLaunchGroup(
       taskId: asId<TaskId>(info.task_id.value),
       agentId: asId<AgentId>(info.agent_id.value),
       resources: resourcesOrNone(taskResources[at]),
+      ...volumes[at],
       wire: wireOf(info, encoded),
     })),
     invalid:
       validateTasks(infos, taskResources, role) ??
       validateExecutor(executor, executorResources) ??
       validateGroup(infos, executor) ??
+      volumes.find(({ error }) => error !== undefined)?.error ??
       validateSize(infos, executor, framework, role),
   };
 }

@@ -1,5 +1,6 @@
 // Converts a TaskInfo to the input of `decide`. Validation that needs no cluster state happens here, and `decide`
 // reports the error as TASK_ERROR.
+
 import { NO_RESOURCES, type Resources } from "../../allocator/resources/resources.ts";
 import { encodedTaskInfo } from "../../contract/codec/encoded.ts";
 import type { DurationInfo, ExecutorInfo, TaskInfo } from "../../contract/types.ts";
@@ -8,6 +9,7 @@ import { type AgentId, asId, type ExecutorId, type TaskId } from "../../kernel/i
 import { ok, type Result } from "../../kernel/result.ts";
 import type { TaskSpec } from "../../state/commands.ts";
 import { validateId } from "./ids.ts";
+import { taskVolumes } from "./named-volumes.ts";
 import { allocationRoles, resourcesFromWire, validateNoDuplicates } from "./resources.ts";
 
 const NONE: Result<Resources, string> = ok(NO_RESOURCES);
@@ -36,6 +38,7 @@ export function taskSpec(
   const executorResources =
     info.executor === undefined ? NONE : parseResources(info.executor.resources ?? []);
   const error = validateTaskInfo(info, role, resources, executorResources);
+  const { volumes, error: volumeError } = taskVolumes((info.executor ?? info).container);
   return {
     taskId: asId<TaskId>(info.task_id.value),
     name: info.name,
@@ -43,7 +46,8 @@ export function taskSpec(
     resources: resources.ok ? resources.value : NO_RESOURCES,
     executor: executorOf(info.executor, executorResources),
     hasCommand: info.command !== undefined,
-    invalid: error?.text ?? null,
+    ...(volumes === undefined ? {} : { volumes }),
+    invalid: error?.text ?? volumeError ?? null,
     poisonsOperation: error?.failsOperation ?? false,
     wire: info.executor === undefined ? (encoded ?? encodedTaskInfo(info)) : { ...info },
   };

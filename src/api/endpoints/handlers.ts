@@ -55,6 +55,7 @@ import { historyReply } from "./tepui/history.ts";
 import { changeMembers, listMembers } from "./tepui/members.ts";
 import { reachabilityReply } from "./tepui/reachability.ts";
 import { statusReply } from "./tepui/status.ts";
+import { createVolume, listVolumes, removeVolume } from "./tepui/volumes.ts";
 import { whyReply } from "./tepui/why.ts";
 import { uiReply } from "./ui/files.ts";
 
@@ -113,6 +114,9 @@ export const PATH_HANDLERS: Readonly<Record<Exclude<PathName, CallPath>, Endpoin
   "POST /tepui/v1/tokens": createToken,
   "DELETE /tepui/v1/tokens": revokeToken,
   "GET /tepui/v1/authority": getCaCertificate,
+  "GET /tepui/v1/volumes": listVolumes,
+  "POST /tepui/v1/volumes": createVolume,
+  "DELETE /tepui/v1/volumes": removeVolume,
   "POST /tepui/v1/certificates": issueCertificate,
   "GET /tepui/v1/certificates": listCertificates,
   "POST /tepui/v1/revoked-certificates": revokeCertificates,

@@ -1,10 +1,12 @@
 // Authorizes the operations of an ACCEPT. An unauthorized task or operation fails individually with a status update,
 // and the rest of the call proceeds.
+
 import { taskUser } from "../../access/task-user.ts";
 import type { RequiredPermission } from "../../contract/auth/permissions.ts";
 import type { ExecutorInfo, MasterCall, OfferOperation, TaskInfo } from "../../contract/types.ts";
 import type { Accept, Operation } from "../../state/commands.ts";
 import type { ClusterState, FrameworkSpec } from "../../state/model.ts";
+import { findNamedVolume, NAMED_VOLUMES_ROLE, type VolumeSpec } from "../../state/named-volumes/model.ts";
 import { CALL_AUTHORIZATIONS } from "../operator/authorization.ts";
 
 /** Returns the reason for the denial, or null if all requests are authorized. */
@@ -48,18 +50,26 @@ function authorizeOperation(
   const authorizeTask = (task: TaskInfo | undefined, executor = task?.executor): string | null =>
     authorizer.checkPermissions([runTaskRequest(task, executor, framework)]) ??
     authorizer.checkSecrets([task, executor]);
+  const owner = framework.principal ?? "";
+  const authorizeVolumes = (volumes: readonly VolumeSpec[] = []): string | null =>
+    volumes.some(({ name }) => findNamedVolume(state, { owner, name }) === undefined)
+      ? authorizer.checkPermissions([{ permission: "create_volumes", object: { role: NAMED_VOLUMES_ROLE } }])
+      : null;
   switch (operation.kind) {
     case "launch": {
       const infos = wireOperation.launch?.task_infos ?? [];
       const tasks = operation.tasks.map((task, i) => {
-        const denial = task.invalid === null ? authorizeTask(infos[i]) : null;
+        const denial =
+          task.invalid === null ? (authorizeTask(infos[i]) ?? authorizeVolumes(task.volumes)) : null;
         return denial === null ? task : { ...task, invalid: denial, isForbidden: true as const };
       });
       return { ...operation, tasks };
     }
     case "launch-group": {
       const { task_group, executor } = wireOperation.launch_group ?? {};
-      const denials = (task_group?.tasks ?? []).map((task) => authorizeTask(task, executor));
+      const denials = (task_group?.tasks ?? []).map(
+        (task, i) => authorizeTask(task, executor) ?? authorizeVolumes(operation.tasks[i]?.volumes),
+      );
       const denial = operation.invalid ?? denials.find((each) => each !== null) ?? null;
       return {
         ...operation,

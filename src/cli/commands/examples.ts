@@ -193,6 +193,11 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   ],
   "tokens list": [["List the valid tokens", "tepui tokens list"]],
   "tokens revoke": [["Revoke a token by its ID", "tepui tokens revoke 3f9a1c07"]],
+  "volume ls": [["List the named volumes", "tepui volume ls"]],
+  "volume create": [
+    ["Reserve 20 GB on an agent for /shop", "tepui volume create shop/pgdata --size 20G --agent a2"],
+  ],
+  "volume rm": [["Delete a volume and its data", "tepui volume rm shop/pgdata"]],
   "certificates list": [
     ["List the client certificates that the masters have seen", "tepui certificates list"],
   ],

@@ -53,6 +53,11 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
         load: async () => (await import("./job/job.ts")).jobCommand(),
       },
       {
+        name: "volume",
+        summary: "list, create and remove named volumes",
+        load: async () => (await import("./cluster/volume.ts")).volumeCommand(),
+      },
+      {
         name: "secret",
         summary: "manage the secrets of services and jobs",
         load: async () => (await import("./auth/secret.ts")).secretCommand(),

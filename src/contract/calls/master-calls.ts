@@ -200,6 +200,10 @@ export const MASTER_PATHS = {
   "POST /tepui/v1/revoked-certificates": { servedBy: "leader", needs: ["manage_tokens"] },
   /** Unbinds an agent id from its certificate, so that the next agent with another certificate can claim it. */
   "DELETE /tepui/v1/agent-holder": { servedBy: "leader", needs: ["manage_tokens"] },
+  /** Named volumes. The handlers authorize each volume by its owner or its path. */
+  "GET /tepui/v1/volumes": { servedBy: "leader", needs: [] },
+  "POST /tepui/v1/volumes": { servedBy: "leader", needs: [] },
+  "DELETE /tepui/v1/volumes": { servedBy: "leader", needs: [] },
   /** The most recent operator actions. */
   "GET /tepui/v1/orders": { servedBy: "leader", needs: ["get_endpoints"] },
   /** `…/NAME`: the frameworks' key-value stores. */

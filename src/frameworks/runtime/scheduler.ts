@@ -1,4 +1,5 @@
 // Adapts the SDK to a core: scheduler events become the core's inputs, and the core's actions become scheduler calls.
+import type { Offer } from "../../contract/types.ts";
 import { assertNever } from "../../kernel/assert.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import type { Logger } from "../../kernel/ports.ts";
@@ -21,6 +22,8 @@ interface SchedulerOptions {
 export class Scheduler {
   readonly #options: SchedulerOptions;
   readonly #framework: Framework;
+  /** The ids of the valid offers that wait for the list of volumes. */
+  readonly #waitingOffers = new Set<string>();
 
   constructor(options: SchedulerOptions) {
     const { settings, frameworkId, roles } = options;
@@ -44,10 +47,18 @@ export class Scheduler {
       })
       .on("disconnected", ({ reason }) => {
         logger.info("disconnected from the masters", { reason });
+        this.#waitingOffers.clear();
         return core.handle({ kind: "disconnected" });
       })
-      .on("offers", (offers) => core.handle({ kind: "offers", offers }))
-      .on("rescind", (offerId) => core.handle({ kind: "rescinded", offerId }))
+      .on("offers", (offers) =>
+        core.needsVolumes?.() === true
+          ? this.#offerWithVolumes(offers)
+          : core.handle({ kind: "offers", offers }),
+      )
+      .on("rescind", (offerId) => {
+        this.#waitingOffers.delete(offerId);
+        return core.handle({ kind: "rescinded", offerId });
+      })
       .on("inverseOffers", (offers) => core.handle({ kind: "inverse-offers", offers }))
       .on("update", (status) => core.handle({ kind: "status", status }))
       .on("fatal", onFatal)
@@ -67,7 +78,20 @@ export class Scheduler {
   }
 
   async stop(): Promise<void> {
+    this.#waitingOffers.clear();
     await this.#framework.stop();
+  }
+
+  async #offerWithVolumes(received: readonly Offer[]): Promise<void> {
+    const { core, logger } = this.#options;
+    for (const { id } of received) this.#waitingOffers.add(id.value);
+    const volumes = await this.#framework.volumes().catch((error: unknown) => {
+      logger.warn("cannot list the named volumes", { error: errorMessage(error) });
+      return undefined;
+    });
+    const offers = received.filter(({ id }) => this.#waitingOffers.delete(id.value));
+    if (offers.length > 0)
+      await core.handle({ kind: "offers", offers, ...(volumes === undefined ? {} : { volumes }) });
   }
 
   #call(action: SchedulerAction): Promise<void> {

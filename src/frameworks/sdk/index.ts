@@ -1,5 +1,12 @@
 // `tepui/sdk`: the public API for framework authors.
 export type { MessageInit } from "../../contract/message-init.ts";
+export {
+  namedVolume,
+  type VolumeInfo,
+  type VolumeListing,
+  VolumePlacement,
+  type VolumeRequest,
+} from "../../contract/named-volumes.ts";
 export type {
   FrameworkInfo,
   KillPolicy,
@@ -49,6 +56,7 @@ export type { PublishedPort } from "./tasks/ports.ts";
 export { hasEnded, type RunTasksOptions, runTasks, type TaskOutcome } from "./tasks/run-tasks.ts";
 export { readSandboxFile } from "./tasks/sandbox.ts";
 export { type SandboxAddress, type TaskRequest, taskInfo } from "./tasks/task-request.ts";
+export { Volumes, type VolumesOptions } from "./volumes.ts";
 
 // Deprecated names from earlier releases.
 

@@ -56,3 +56,8 @@ export const STORE_UNREAD_CHARACTERS_MAX = 64 * 1024 * 1024;
 
 /** Tasks that `runTasks` launches in one ACCEPT, to stay below the masters' 8 MiB body limit. */
 export const TASKS_PER_ACCEPT_MAX = 1_000;
+
+/** How long a scheduler holds offers while it reads the list of named volumes. */
+export const VOLUMES_TIMEOUT_MS = 5_000;
+/** The filter duration while a task waits for a named volume, whose state can change without new resources. */
+export const VOLUME_DECLINE_SECONDS = 5;

@@ -18,6 +18,8 @@ const ACTION_TEXTS: Readonly<Record<string, string>> = {
   AgentDrainStarted: "started draining agent",
   AgentRemoved: "removed agent",
   AgentResourcesConverted: "changed reservations or volumes on agent",
+  VolumeCreated: "created volume",
+  VolumeRemoved: "removed volume",
   MaintenanceScheduled: "scheduled maintenance of",
   MaintenanceStarted: "started maintenance of",
   MaintenanceStopped: "stopped maintenance of",

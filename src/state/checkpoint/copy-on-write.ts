@@ -67,6 +67,10 @@ export class CopyOnWrite {
     this.#images.preserveList(SECTIONS.stores, store.entries, valuesOf);
   }
 
+  namedVolumes(): void {
+    this.#images.preserveList(SECTIONS.lists, this.state.namedVolumes, valuesOf);
+  }
+
   weights(): void {
     this.#images.preserveList(SECTIONS.lists, this.state.weights, entriesOf);
   }

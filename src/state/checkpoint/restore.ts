@@ -1,5 +1,6 @@
 // Restores a state from snapshot units: the inverse of units.ts. The file's checksum protects the units' contents, so
 // they are not validated here, but units that are out of order cause an error.
+
 import { emptyCapabilityCounts } from "../../allocator/capabilities.ts";
 import { detachString } from "../../kernel/detach-string.ts";
 import type { ExecutorId, FrameworkId, TaskId } from "../../kernel/ids.ts";
@@ -15,6 +16,7 @@ import type {
   RevokedCertificate,
   Task,
 } from "../model.ts";
+import type { NamedVolume } from "../named-volumes/model.ts";
 import { setPair } from "../pairs.ts";
 import { type RecordedPolicy, withChanges } from "../policy.ts";
 import { allocatorReaders } from "./allocator-restore.ts";
@@ -58,6 +60,7 @@ const readers: ReadonlyMap<number, UnitReader> = new Map<number, UnitReader>([
     TAGS.offersOfFramework,
     (draft, ids: readonly Offer["id"][]) => addKeys(requireParent(draft.framework).offers, ids),
   ],
+  [TAGS.namedVolumes, ({ state }, list: readonly NamedVolume[]) => addById(state.namedVolumes, list)],
   [TAGS.agent, addAgent],
   [TAGS.tasksOnAgent, enterFrameworkOnAgent],
   [TAGS.executorsOnAgent, enterFrameworkOnAgent],

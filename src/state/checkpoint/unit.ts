@@ -68,6 +68,8 @@ export const TAGS = {
   unreachableTask: 43,
   completedTask: 44,
   completedFramework: 45,
+  /** A list of named volumes. */
+  namedVolumes: 60,
 } as const;
 
 /** Maximum number of list items per unit. */

@@ -28,6 +28,7 @@ export function* unitsOf(state: ClusterState, images: BeforeImages): Generator<U
   yield* unitsOfList(TAGS.tokens, images.list(state.tokens, valuesOf));
   yield* unitsOfList(TAGS.certificates, images.list(state.certificates, valuesOf));
   yield* unitsOfList(TAGS.revokedCertificates, images.list(state.revokedCertificates, valuesOf));
+  yield* unitsOfList(TAGS.namedVolumes, images.list(state.namedVolumes, valuesOf));
   images.enter(SECTIONS.allocator);
   yield* allocatorUnits(state.allocator, images);
   images.enter(SECTIONS.stores);

@@ -6,6 +6,7 @@ import type { Effect } from "../effects.ts";
 import type { Event } from "../events.ts";
 import { findExecutor, findTask, isConnected } from "../lookups.ts";
 import type { ClusterState, Task } from "../model.ts";
+import { initializedVolumes } from "../named-volumes/launch.ts";
 import { isTerminal } from "../statuses.ts";
 import { accepted, type Decision, dropped, rejected, responded } from "./decision.ts";
 import { connectedFramework } from "./frameworks.ts";
@@ -80,7 +81,10 @@ export function decideUpdateStatus(state: ClusterState, command: CommandOf<"upda
     if (!isConnected(state.frameworks.get(frameworkId))) return dropped();
     return responded([{ to: "framework", frameworkId, event: repeatedUpdate }]);
   }
-  return accepted([{ kind: "TaskStatusUpdated", frameworkId, taskId, agentId, status, latestState }]);
+  return accepted([
+    ...initializedVolumes(state, task, status.state),
+    { kind: "TaskStatusUpdated", frameworkId, taskId, agentId, status, latestState },
+  ]);
 }
 
 /** Decides each update independently, against the state before the first. */

@@ -1,4 +1,5 @@
 // The registry of all event kinds.
+import { VOLUME_EVENTS } from "../named-volumes/events.ts";
 import { AGENT_EVENTS } from "./agents.ts";
 import { CERTIFICATE_EVENTS } from "./certificates.ts";
 import { CLUSTER_EVENTS } from "./cluster.ts";
@@ -20,4 +21,5 @@ export const EVENT_KINDS: EventKinds = {
   ...OPERATION_EVENTS,
   ...STORE_EVENTS,
   ...TASK_EVENTS,
+  ...VOLUME_EVENTS,
 };

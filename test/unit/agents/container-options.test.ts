@@ -65,9 +65,9 @@ test("rejects invalid volumes and names their container_path", () => {
     const volumes = [{ container_path: "/v", mode: "RW", ...volume } as const];
     return unsupported({ container: { ...image, volumes } }).join();
   };
-  expect(parse({ source: { type: "DOCKER_VOLUME" } })).toContain(
-    'volumes of type DOCKER_VOLUME (ContainerInfo.volumes, container_path "/v")',
-  );
+  expect(
+    parse({ source: { type: "DOCKER_VOLUME", docker_volume: { name: "v", driver: "rexray" } } }),
+  ).toContain('a DOCKER_VOLUME with the driver "rexray" (ContainerInfo.volumes, container_path "/v")');
   expect(parse({ source: { type: "CSI_VOLUME" } })).toContain("CSI_VOLUME");
   expect(parse({ host_path: "../../etc" })).toContain('"../../etc"');
   expect(parse({ source: { type: "SANDBOX_PATH", sandbox_path: { type: "PARENT", path: "x" } } })).toContain(

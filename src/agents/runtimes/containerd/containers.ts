@@ -35,6 +35,7 @@ import { readImageRecord, writeImageRecord } from "./image-record.ts";
 import type { ReadyImage } from "./images/image-store.ts";
 import { cgroupDirsOf, type Session } from "./session.ts";
 import { containerOptions } from "./spec/container-options.ts";
+import { copyFromImage } from "./spec/copy-from-image.ts";
 import { prepareOutput, resolveUser } from "./spec/image-accounts.ts";
 import { checkSandboxMounts, removeMounts } from "./spec/mounts.ts";
 import { OCI_SPEC_TYPE, ociSpec } from "./spec/oci-spec.ts";
@@ -117,7 +118,11 @@ async function createContainerObject(
   const account = await resolveUser(spec.user ?? image.settings.user, image.name, mounts);
   await prepareOutput(join(spec.sandbox, "stdout"), account);
   await prepareOutput(join(spec.sandbox, "stderr"), account);
-  await prepareVolumes(spec.volumes, account);
+  await prepareVolumes(
+    spec.volumes,
+    account,
+    (path) => (data, scratch) => copyFromImage(mounts, path, data, scratch),
+  );
   const hostFiles = spec.joined === undefined ? await existing(HOST_FILES) : [];
   const value = ociSpec(await containerOptions(session, spec, image, mounts, account, hostFiles));
   const container = {

@@ -1,6 +1,8 @@
 // A typed client of the Mesos v1 scheduler API. It subscribes, follows the leading master, and acknowledges status
 // updates after they are handled. Task placement is left to the user or to `runTasks`.
+
 import type { MessageInit } from "../../../contract/message-init.ts";
+import type { VolumeListing } from "../../../contract/named-volumes.ts";
 import type {
   FrameworkInfo,
   InverseOffer,
@@ -18,10 +20,11 @@ import { toError } from "../../../kernel/errors.ts";
 import { resolvePlatform } from "../default-platform.ts";
 import { FrameworkError } from "../errors.ts";
 import { type Identity, identityHeaders, identityTrust } from "../identity.ts";
-import { DECLINE_SECONDS, TEARDOWN_MS_MAX } from "../limits.ts";
+import { DECLINE_SECONDS, TEARDOWN_MS_MAX, VOLUMES_TIMEOUT_MS } from "../limits.ts";
 import type { Platform, PlatformClock, PlatformFiles } from "../platform.ts";
 import { killPolicyWithGrace } from "../tasks/task-request.ts";
 import { parseMasters } from "../transport/master-addresses.ts";
+import { Volumes } from "../volumes.ts";
 import { CallOrder } from "./call-order.ts";
 import { HeldOffers } from "./held-offers.ts";
 import { readFrameworkId, writeFrameworkId } from "./id-file.ts";
@@ -107,6 +110,7 @@ export class Framework {
   private isTearingDown = false;
   private readonly heldOffers: HeldOffers;
   private readonly unreachableWarning: UnreachableWarning;
+  private volumesClient: Volumes | undefined;
   private callOrder: CallOrder = new CallOrder();
 
   /** @throws Error if `masters` is empty or contains an invalid address */
@@ -145,6 +149,18 @@ export class Framework {
   /** Returns `host:port` of the leading master, or undefined while not subscribed. */
   leader(): string | undefined {
     return this.subscription.master();
+  }
+
+  /**
+   * Returns the named volumes that this framework can mount, for `VolumePlacement`.
+   * @throws FrameworkError if the framework has never subscribed or no leader responds within a few seconds
+   */
+  async volumes(): Promise<VolumeListing> {
+    if (this.frameworkId === undefined)
+      throw new FrameworkError("not-connected", "the framework has not subscribed");
+    const platform = { ...this.options.outside, ...this.options.platform };
+    this.volumesClient ??= new Volumes({ ...this.options, platform, timeoutMs: VOLUMES_TIMEOUT_MS });
+    return await this.volumesClient.list(this.frameworkId);
   }
 
   /** Registers an event handler, which may be asynchronous. */
@@ -205,6 +221,7 @@ export class Framework {
       }
     } finally {
       this.subscription.stop();
+      this.volumesClient?.close();
       this.heldOffers.clear();
       await this.emit("stopped", undefined);
     }

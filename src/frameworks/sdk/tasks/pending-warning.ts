@@ -1,4 +1,5 @@
 // Reports why a task of `runTasks` has not been launched for a long time, so that a stuck run does not look busy.
+import type { VolumePlacement } from "../../../contract/named-volumes.ts";
 import type { Offer } from "../../../contract/types.ts";
 import { WARNING_DELAY_MS } from "../limits.ts";
 import type { PlatformClock, PlatformTimer } from "../platform.ts";
@@ -11,6 +12,7 @@ export class PendingWarning {
   readonly #report: (request: TaskRequest, reason: string) => void;
   #request: TaskRequest | undefined;
   #offers: readonly Offer[] = [];
+  #volumes: VolumePlacement | undefined;
   #timer: PlatformTimer | undefined;
   readonly #isIdle: () => boolean;
 
@@ -30,7 +32,8 @@ export class PendingWarning {
    * @param request the first pending task
    * @param offers the offers that fit no task
    */
-  update(request: TaskRequest | undefined, offers: readonly Offer[]): void {
+  update(request: TaskRequest | undefined, offers: readonly Offer[], volumes?: VolumePlacement): void {
+    this.#volumes = volumes;
     this.#request = request;
     if (request === undefined) {
       this.reset();
@@ -49,7 +52,7 @@ export class PendingWarning {
 
   #check(): void {
     if (this.#request === undefined) return;
-    if (this.#isIdle()) this.#report(this.#request, explainNoFit(this.#request, this.#offers));
+    if (this.#isIdle()) this.#report(this.#request, explainNoFit(this.#request, this.#offers, this.#volumes));
     else this.#timer = this.#clock.after(WARNING_DELAY_MS, () => this.#check());
   }
 

@@ -1,10 +1,11 @@
 // Assigns pending tasks to offers: first fit, round-robin over the offers to spread the tasks across agents.
+import { VolumePlacement } from "../../../contract/named-volumes.ts";
 import { canJoinNetwork, noAgentCanJoin } from "../../../contract/offered-networks.ts";
 import type { Offer } from "../../../contract/types.ts";
 import { maxOf } from "../../../kernel/lists.ts";
 import { TASKS_PER_ACCEPT_MAX } from "../limits.ts";
 import { OfferedPorts } from "./ports.ts";
-import type { TaskRequest } from "./task-request.ts";
+import { type TaskRequest, volumesOf } from "./task-request.ts";
 
 export interface Placement<Task> {
   readonly offer: Offer;
@@ -25,11 +26,12 @@ interface Capacity {
 export function place<Task extends { readonly request: TaskRequest }>(
   pending: Task[],
   offers: readonly Offer[],
+  volumes: VolumePlacement = new VolumePlacement(undefined),
 ): readonly Placement<Task>[] {
   const plans = offers.map((offer) => newPlan<Task>(offer));
   const placed = new Set<Task>();
   let open = plans;
-  while (open.length > 0) open = open.filter((plan) => placeNext(plan, pending, placed));
+  while (open.length > 0) open = open.filter((plan) => placeNext(plan, pending, placed, volumes));
   const others = pending.filter((task) => !placed.has(task));
   pending.length = 0;
   for (const task of others) pending.push(task);
@@ -54,17 +56,21 @@ function placeNext<Task extends { readonly request: TaskRequest }>(
   plan: Plan<Task>,
   pending: readonly Task[],
   placed: Set<Task>,
+  volumes: VolumePlacement,
 ): boolean {
   for (; plan.next < pending.length; plan.next++) {
     const task = pending[plan.next];
     if (task === undefined || placed.has(task) || !fits(task.request, plan.remaining)) continue;
     if (!canJoin(task.request, plan.offer)) continue;
+    const requests = volumesOf(task.request);
+    if (volumes.check(requests, plan.offer) !== null) continue;
     plan.isTruncated = plan.tasks.length === TASKS_PER_ACCEPT_MAX;
     if (plan.isTruncated) return false;
     const { cpus, mem, ports } = task.request;
     plan.remaining.cpus -= toThousandths(cpus);
     plan.remaining.mem -= toThousandths(mem);
     plan.remaining.ports.take(ports);
+    if (requests.length > 0) volumes.claim(requests, plan.offer);
     plan.tasks.push(task);
     placed.add(task);
     return true;
@@ -73,7 +79,14 @@ function placeNext<Task extends { readonly request: TaskRequest }>(
 }
 
 /** Compares the task's resources with the largest offers, for a warning. */
-export function explainNoFit(request: TaskRequest, offers: readonly Offer[]): string {
+export function explainNoFit(
+  request: TaskRequest,
+  offers: readonly Offer[],
+  volumes?: VolumePlacement,
+): string {
+  const reasons = offers.map((offer) => volumes?.check(volumesOf(request), offer) ?? null);
+  const [reason = null] = reasons;
+  if (reason !== null && !reasons.includes(null)) return reason;
   const ports = request.ports?.flatMap(({ host }) => (host === undefined ? [] : ` and port ${host}`)) ?? [];
   const needs = `${request.cpus} CPUs and ${request.mem} MB${ports.join("")}`;
   if (offers.length === 0) return `it needs ${needs}; there are no offers`;

@@ -1,5 +1,6 @@
 // A simple batch scheduler: runs a list of tasks to completion, with first-fit placement and retries. No result is lost
 // or counted twice in a master failover. More advanced schedulers use `Framework` directly.
+import { VolumePlacement } from "../../../contract/named-volumes.ts";
 import type { Offer, OfferOperation, TaskInfo, TaskStatus } from "../../../contract/types.ts";
 import { toError } from "../../../kernel/errors.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
@@ -10,13 +11,20 @@ import {
   LOST_LAUNCHES_MAX,
   RECONCILE_INTERVAL_MS,
   REVIVE_DEBOUNCE_MS,
+  VOLUME_DECLINE_SECONDS,
 } from "../limits.ts";
 import type { PlatformTimer } from "../platform.ts";
 import type { Framework } from "../scheduler/framework.ts";
 import { PendingWarning } from "./pending-warning.ts";
 import { type Placement, place } from "./placement.ts";
 import { OfferedPorts } from "./ports.ts";
-import { type SandboxAddress, sandboxAddress, type TaskRequest, taskInfo } from "./task-request.ts";
+import {
+  type SandboxAddress,
+  sandboxAddress,
+  type TaskRequest,
+  taskInfo,
+  volumesOf,
+} from "./task-request.ts";
 
 /** The result of one request of `runTasks`. */
 export interface TaskOutcome {
@@ -107,6 +115,7 @@ class TaskRun {
   private readonly outcomes = new Map<string, TaskOutcome>();
   private reconcileTimer: PlatformTimer | undefined;
   private reviveTimer: PlatformTimer | undefined;
+  private readonly hasVolumes: boolean;
   private isDone = false;
   /** Consecutive launches that the master has rejected. */
   private rejections = 0;
@@ -121,6 +130,7 @@ class TaskRun {
     this.framework = framework;
     this.requests = requests;
     this.options = options;
+    this.hasVolumes = requests.some((request) => volumesOf(request).length > 0);
     this.resolve = resolve;
     this.reject = reject;
     this.pending = requests.map((request) => ({ request, attempts: 0, launches: 0 }));
@@ -176,24 +186,41 @@ class TaskRun {
     this.reconcileTimer = this.framework.clock.after(RECONCILE_INTERVAL_MS, () => this.reconcile());
   }
 
-  private readonly onOffers = (offers: readonly Offer[]): void => {
-    const placements = place(this.pending, offers);
+  private readonly onOffers = (offers: readonly Offer[]): void | Promise<void> =>
+    this.needsVolumes() ? this.placeWithVolumes(offers) : this.placeOn(offers);
+
+  private needsVolumes(): boolean {
+    return this.hasVolumes && this.pending.some(({ request }) => volumesOf(request).length > 0);
+  }
+
+  /** If no leader responds, the offers are declined briefly. */
+  private async placeWithVolumes(offers: readonly Offer[]): Promise<void> {
+    const listing = await this.framework.volumes().catch((error: unknown) => {
+      if (error instanceof FrameworkError && error.code === "refused")
+        this.fail(new Error(`cannot list the named volumes (HTTP ${error.status}): ${error.message}`));
+      return undefined;
+    });
+    this.placeOn(offers, new VolumePlacement(listing));
+  }
+
+  private placeOn(offers: readonly Offer[], volumes?: VolumePlacement): void {
+    const placements = place(this.pending, offers, volumes);
     const used = new Set(placements.map(({ offer }) => offer));
     const unused = offers.filter((offer) => !used.has(offer));
     if (placements.length > 0) this.pendingWarning.reset();
-    this.pendingWarning.update(this.pending[0]?.request, unused);
+    this.pendingWarning.update(this.pending[0]?.request, unused, volumes);
     const calls = placements.map((placement) => this.launch(placement));
     if (unused.length > 0) calls.push(this.framework.decline(unused, this.refuseSeconds()));
     for (const call of calls) this.failIfRejected(call);
     if (this.pending.length === 0) this.failIfRejected(this.framework.suppress());
-  };
+  }
 
   /**
    * The rest of an offer fits no pending task, so a long filter is safe: the agent is offered again when more of it is
    * free, and a retry sends REVIVE.
    */
   private refuseSeconds(): number {
-    return this.options.refuseSeconds ?? DECLINE_SECONDS;
+    return this.options.refuseSeconds ?? (this.needsVolumes() ? VOLUME_DECLINE_SECONDS : DECLINE_SECONDS);
   }
 
   private async launch(placement: Placement<PendingTask>): Promise<void> {

@@ -1,4 +1,5 @@
 // A task description for framework authors, and its conversion to a Mesos TaskInfo.
+import { namedVolume, type VolumeRequest, volumeRequests } from "../../../contract/named-volumes.ts";
 import type {
   CommandInfo,
   CommandInfoURI,
@@ -33,6 +34,8 @@ export interface TaskRequest {
   readonly network?: string;
   /** Container ports to publish on the agent. */
   readonly ports?: readonly PublishedPort[];
+  /** Named volumes to mount. `runTasks` launches the task on their agent. */
+  readonly namedVolumes?: readonly VolumeRequest[];
   /** Additional ContainerInfo fields. */
   readonly container?: Partial<ContainerInfo>;
   /** Resource limits above the requested amounts, for example `{ mem: { value: 512 } }` (in MB). */
@@ -100,21 +103,33 @@ export function taskInfo(
   };
 }
 
+/** Returns the task's named volumes, including those in its `container`. The masters reject invalid ones at launch. */
+export function volumesOf({ namedVolumes = [], container }: TaskRequest): readonly VolumeRequest[] {
+  if (container === undefined) return namedVolumes;
+  const requests = volumeRequests({ type: "MESOS", ...container });
+  return requests.ok ? [...namedVolumes, ...requests.value] : namedVolumes;
+}
+
 /** @param graceSeconds time from SIGTERM to SIGKILL */
 export function killPolicyWithGrace(graceSeconds: number): KillPolicy {
   return { grace_period: { nanoseconds: BigInt(Math.round(graceSeconds * 1_000_000_000)) } };
 }
 
 function containerFields(
-  { image, network, ports, container }: TaskRequest,
+  { image, network, ports, container, namedVolumes = [] }: TaskRequest,
   hostPorts: readonly number[],
 ): Pick<TaskInfo, "container"> {
   const info = networkInfo(network, ports, hostPorts);
-  if (image === undefined && info === undefined && container === undefined) return {};
+  if (image === undefined && info === undefined && container === undefined && namedVolumes.length === 0)
+    return {};
   const mesos =
     image === undefined ? {} : { mesos: { image: { type: "DOCKER", docker: { name: image } } } as const };
   const networks = info === undefined ? {} : { network_infos: [info] };
-  return { container: { type: "MESOS", ...mesos, ...networks, ...container } };
+  const volumes =
+    namedVolumes.length === 0
+      ? {}
+      : { volumes: [...(container?.volumes ?? []), ...namedVolumes.map(namedVolume)] };
+  return { container: { type: "MESOS", ...mesos, ...networks, ...container, ...volumes } };
 }
 
 function commandInfo(request: TaskRequest): CommandInfo {

@@ -1,5 +1,6 @@
 // Decides ACCEPT and DECLINE. Operations run in order, each on the resources left by the previous ones. Unused
 // resources are declined.
+
 import {
   add,
   addSharedOnce,
@@ -32,6 +33,7 @@ import {
 } from "../../limits.ts";
 import { after, agentOf } from "../../lookups.ts";
 import type { ClusterState, Framework, Offer } from "../../model.ts";
+import { launchWithVolumes, type VolumeUnavailable } from "../../named-volumes/launch.ts";
 import { type MasterReason, masterStatus, orLost } from "../../statuses.ts";
 import { usesOf } from "../../usage.ts";
 import { accepted, type Decision, dropped, partiallyAccepted } from "../decision.ts";
@@ -72,6 +74,7 @@ export function decideAccept(state: ClusterState, command: Accept, { now, wall }
     feedbackCount: 0,
     taskIds: new Set(),
     executors: new Map(),
+    newVolumes: new Set(),
     now,
     wall,
   };
@@ -213,10 +216,12 @@ function applyOperation(
   if (operation.kind === "launch-group") return applyLaunchGroup(launch, operation);
   const error = validateLaunch(operation);
   if (error !== null) return operation.tasks.map((task) => taskError(framework, task, error, wall));
-  return operation.tasks.map((task) => {
-    const outcome = launchTask(launch, task);
+  return operation.tasks.flatMap((task) => {
+    const outcome = launchWithVolumes(launch, task.invalid === null ? [task] : [], () =>
+      launchTask(launch, task),
+    );
     const reason = task.isForbidden === true ? "TASK_UNAUTHORIZED" : "TASK_INVALID";
-    return typeof outcome === "string" ? taskError(framework, task, outcome, wall, reason) : outcome;
+    return isRefusal(outcome) ? taskError(framework, task, outcome, wall, reason) : outcome;
   });
 }
 
@@ -224,8 +229,10 @@ function applyOperation(
 function applyLaunchGroup(launch: LaunchContext, group: LaunchGroup): readonly Event[] {
   const { framework, wall } = launch;
   if (group.tasks.length === 0) return [];
-  const outcome = launchGroup(launch, group);
-  if (typeof outcome !== "string") return [outcome];
+  const outcome = launchWithVolumes(launch, group.invalid === null ? group.tasks : [], () =>
+    launchGroup(launch, group),
+  );
+  if (!isRefusal(outcome)) return outcome;
   const reason = group.isForbidden === true ? "TASK_GROUP_UNAUTHORIZED" : "TASK_GROUP_INVALID";
   return group.tasks.map((task) => taskError(framework, task, outcome, wall, reason));
 }
@@ -293,14 +300,26 @@ function operationError(framework: Framework, operation: Operation, message: str
   return [{ kind: "OperationRefused", frameworkId: framework.id, operationId, message: truncated }];
 }
 
+function isRefusal(outcome: ReturnType<typeof launchWithVolumes>): outcome is string | VolumeUnavailable {
+  return !Array.isArray(outcome);
+}
+
 function taskError(
   framework: Framework,
   task: Pick<TaskSpec, "taskId" | "agentId">,
-  message: string,
+  error: string | VolumeUnavailable,
   wall: WallMillis,
   reason: MasterReason = "TASK_INVALID",
 ): Event {
-  const status = masterStatus({ ...taskIdentity(task), state: "TASK_ERROR", reason, message }, wall);
+  const parts =
+    typeof error === "string"
+      ? ({ state: "TASK_ERROR", reason, message: error } as const)
+      : ({
+          state: orLost(framework, "TASK_DROPPED"),
+          reason: "RESOURCES_UNKNOWN",
+          message: error.unavailable,
+        } as const);
+  const status = masterStatus({ ...taskIdentity(task), ...parts }, wall);
   return { kind: "TaskRefused", frameworkId: framework.id, ...taskIdentity(task), status };
 }
 

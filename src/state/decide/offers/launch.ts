@@ -52,6 +52,8 @@ export interface LaunchContext {
   readonly taskIds: Set<TaskId>;
   /** Executors started by these tasks. */
   readonly executors: Map<ExecutorId, StartedExecutor>;
+  /** The names of the volumes that these tasks have created. */
+  readonly newVolumes: Set<string>;
   readonly now: Millis;
   readonly wall: WallMillis;
 }

@@ -1,6 +1,8 @@
 // Operator operations on an agent's resources. Offers that hold the needed resources are rescinded, with a filter as if
 // they were declined. A rejected operation rescinds nothing.
+
 import { add, addSharedOnce, availableOn, equal, without } from "../../../allocator/index.ts";
+import type { Millis } from "../../../kernel/ids.ts";
 import { pushAll } from "../../../kernel/lists.ts";
 import { agentTotal } from "../../agent-resources.ts";
 import type { Context, Operate } from "../../commands.ts";
@@ -31,6 +33,17 @@ export function decideOperate(
   const operation = resolveVolumes(requested, agentTotal(agent));
   const error = validateConversion(operation, agentTotal(agent), null, () => usesOf(state, agent));
   if (error !== null) return rejected("operation-invalid", error);
+  return convertOnAgent(state, agent, operation, now);
+}
+
+/** Applies a valid operation. */
+export function convertOnAgent(
+  state: ClusterState,
+  agent: Agent,
+  operation: Operate["operation"],
+  now: Millis,
+): Decision {
+  const agentId = agent.id;
   const { offers, outcome } = selectOffersToRescind(state, agent, operation);
   if (typeof outcome === "string") return rejected("operation-conflict", outcome);
   if (!fitsUnreachableTasks(state, agent, outcome)) {

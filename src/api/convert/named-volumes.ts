@@ -1,0 +1,28 @@
+// Converts the named volumes of a task's containers to the input of `decide`.
+import { VOLUME_SIZE_MB_DEFAULT, volumeRequests } from "../../contract/named-volumes.ts";
+import type { ContainerInfo } from "../../contract/types.ts";
+import type { VolumeSpec } from "../../state/named-volumes/model.ts";
+
+const VOLUMES_PER_TASK_MAX = 64;
+
+interface TaskVolumes {
+  /** Omitted if there are none. */
+  readonly volumes?: readonly VolumeSpec[];
+  readonly error?: string;
+}
+
+const NONE: TaskVolumes = {};
+
+/** @param containers the containers that the agent starts for the task */
+export function taskVolumes(...containers: readonly (ContainerInfo | undefined)[]): TaskVolumes {
+  const volumes: VolumeSpec[] = [];
+  for (const container of containers) {
+    if (container === undefined) continue;
+    const requests = volumeRequests(container);
+    if (!requests.ok) return { error: requests.error };
+    for (const { name, sizeMb = VOLUME_SIZE_MB_DEFAULT } of requests.value) volumes.push({ name, sizeMb });
+  }
+  if (volumes.length > VOLUMES_PER_TASK_MAX)
+    return { error: `A task may mount at most ${VOLUMES_PER_TASK_MAX} named volumes` };
+  return volumes.length === 0 ? NONE : { volumes };
+}

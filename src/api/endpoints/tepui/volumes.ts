@@ -1,0 +1,148 @@
+// /tepui/v1/volumes: lists, creates and removes named volumes. The volumes of the built-in services and jobs are
+// authorized by path, like the services themselves, and all others by their owner.
+import { firstDenial, serviceRulesOf } from "../../../access/authorizer.ts";
+import { workloadsOf } from "../../../access/workloads.ts";
+import type { Principal, RequiredPermission } from "../../../contract/auth/permissions.ts";
+import {
+  parseVolumeSize,
+  VOLUME_SIZE_MB_DEFAULT,
+  type VolumeInfo,
+  type VolumeListing,
+  validateVolumeName,
+  volumePath,
+} from "../../../contract/named-volumes.ts";
+import { type AgentId, asId, type FrameworkId } from "../../../kernel/ids.ts";
+import type { ClusterState } from "../../../state/model.ts";
+import {
+  dataPathOf,
+  findNamedVolume,
+  liveUsers,
+  NAMED_VOLUMES_ROLE,
+  type NamedVolume,
+  type VolumeName,
+  volumeStatus,
+} from "../../../state/named-volumes/model.ts";
+import { type ApiContext, confirmReply, replyToOutcome } from "../../context.ts";
+import { badRequest, empty, forbidden, legacyJson, type Reply, text } from "../../http/reply.ts";
+import { ID_CHARACTERS_MAX } from "../../limits.ts";
+import { resolveOwner } from "../../store/request.ts";
+import { isString, parseJsonFields } from "../json-body.ts";
+import type { PathRequest } from "../request.ts";
+
+export function listVolumes(context: ApiContext, { query, principal, target }: PathRequest): Promise<Reply> {
+  const state = context.master.state();
+  const frameworkId = query.get("frameworkId");
+  const framework = frameworkId === null ? null : state.frameworks.get(asId<FrameworkId>(frameworkId));
+  if (framework === undefined) return confirmReply(context, text(404, "Framework cannot be found"), target);
+  const owner = framework === null ? query.get("owner") : (framework.spec.principal ?? "");
+  const servicesOwners = servicesOwnersOf(state);
+  const isVisible = (volume: VolumeName): boolean =>
+    volume.owner === (principal?.name ?? "") ||
+    context.gate.canView(
+      principal,
+      servicesOwners.includes(volume.owner)
+        ? { permission: "view_services", object: { path: volumePath(volume.name) } }
+        : { permission: "view_frameworks", object: { principal: volume.owner } },
+    );
+  const listing: VolumeListing = {
+    volumes: [...state.namedVolumes.values()]
+      .filter((volume) => (owner === null || volume.owner === owner) && isVisible(volume))
+      .map((volume) => volumeInfo(state, volume)),
+    unsupportedAgents: [...state.agents.values()].flatMap(({ id, spec }) =>
+      spec.takesNamedVolumes ? [] : id,
+    ),
+    servicesOwners,
+  };
+  return confirmReply(context, legacyJson(JSON.stringify(listing), null), target);
+}
+
+export async function createVolume(context: ApiContext, request: PathRequest): Promise<Reply> {
+  const { name, size, agent } = parseJsonFields(request.body);
+  if (!isString(name)) return badRequest('"name" must be a string');
+  const volume = parseName(name, request);
+  if ("status" in volume) return volume;
+  const state = context.master.state();
+  const denial = authorize(context, request.principal, volume, "create");
+  if (denial !== null) return denial;
+  const given = size ?? findNamedVolume(state, volume)?.sizeMb ?? VOLUME_SIZE_MB_DEFAULT;
+  const sizeMb = isString(given) || typeof given === "number" ? parseVolumeSize(given) : undefined;
+  if (sizeMb === undefined)
+    return badRequest('"size" must be a number of megabytes, or a size such as "10G"');
+  const agentId = agent === undefined ? null : findAgent(state, agent);
+  if (agentId !== null && typeof agentId !== "string") return agentId;
+  const outcome = await context.master.submit({ kind: "create-volume", ...volume, sizeMb, agentId });
+  const after = context.master.state();
+  const created = findNamedVolume(after, volume);
+  const done =
+    created === undefined
+      ? text(409, `Volume "${volume.name}" was removed by another request`)
+      : legacyJson(JSON.stringify(volumeInfo(after, created)), null);
+  return await replyToOutcome(context, outcome, done, request.target);
+}
+
+export async function removeVolume(context: ApiContext, request: PathRequest): Promise<Reply> {
+  const volume = parseName(request.query.get("name") ?? "", request);
+  if ("status" in volume) return volume;
+  const denial = authorize(context, request.principal, volume, "remove");
+  if (denial !== null) return denial;
+  const outcome = await context.master.submit({ kind: "remove-volume", ...volume });
+  return await replyToOutcome(context, outcome, empty(200), request.target);
+}
+
+function parseName(given: string, { query, principal }: PathRequest): VolumeName | Reply {
+  const [name, owner] = [given.trim(), resolveOwner(query, principal)];
+  if (owner.length > ID_CHARACTERS_MAX) return badRequest(`"owner" exceeds ${ID_CHARACTERS_MAX} characters`);
+  const error = validateVolumeName(name);
+  return error === null ? { owner, name } : badRequest(error);
+}
+
+/** @param given an agent's id or hostname */
+function findAgent({ agents }: ClusterState, given: unknown): AgentId | Reply {
+  if (!isString(given)) return badRequest('"agent" must be the id or hostname of an agent');
+  const wanted = given.trim();
+  if (agents.has(asId<AgentId>(wanted))) return asId<AgentId>(wanted);
+  const [first, second] = [...agents.values()].filter(
+    ({ spec, connection }) =>
+      connection.kind === "connected" && spec.hostname.toLowerCase() === wanted.toLowerCase(),
+  );
+  if (first === undefined) return text(404, `No connected agent has the id or hostname "${wanted}"`);
+  return second === undefined
+    ? first.id
+    : badRequest(`Several agents have the hostname "${wanted}": specify an id`);
+}
+
+/** Returns the error response, or null. Creating a volume for another principal needs the right to remove its volumes. */
+function authorize(
+  { gate, master }: ApiContext,
+  principal: Principal | null,
+  { owner, name }: VolumeName,
+  action: "create" | "remove",
+): Reply | null {
+  if (owner !== principal?.name && servicesOwnersOf(master.state()).includes(owner)) {
+    const path = volumePath(name);
+    const denial = path === "/" ? firstDenial(serviceRulesOf(gate.acls(), principal).change) : undefined;
+    return denial === undefined
+      ? gate.authorize(principal, [{ permission: "change_services", object: { path } }])
+      : forbidden(
+          `Volume "${name}" has no scope, so only a user who may change all services may ${action} it`,
+        );
+  }
+  const create: RequiredPermission = { permission: "create_volumes", object: { role: NAMED_VOLUMES_ROLE } };
+  const destroy: RequiredPermission = { permission: "destroy_volumes", object: { principal: owner } };
+  if (action === "remove") return gate.authorize(principal, [destroy]);
+  return gate.authorize(principal, owner === (principal?.name ?? "") ? [create] : [create, destroy]);
+}
+
+/** The stores identify the services' principal even while no services process is subscribed. */
+function servicesOwnersOf({ stores }: ClusterState): readonly string[] {
+  const builtIn = [...stores.all.values()].filter(({ name }) => workloadsOf(name).workloads !== undefined);
+  return [...new Set(builtIn.map(({ owner }) => owner))];
+}
+
+function volumeInfo(state: ClusterState, volume: NamedVolume): VolumeInfo {
+  const { name, owner, sizeMb, agentId, createdAt } = volume;
+  const hostname = state.agents.get(agentId)?.spec.hostname ?? volume.hostname;
+  const users = liveUsers(state, volume).map(({ frameworkId, taskId }) => ({ frameworkId, taskId }));
+  const path = dataPathOf(volume);
+  return { name, owner, sizeMb, agentId, hostname, path, createdAt, ...volumeStatus(state, volume), users };
+}

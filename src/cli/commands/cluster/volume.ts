@@ -1,0 +1,105 @@
+// `tepui volume`: lists, creates and removes named volumes.
+import { Command } from "commander";
+import type { VolumeInfo, VolumeListing } from "../../../contract/named-volumes.ts";
+import { clusterTarget, queryLeader, sendToLeader } from "../../client/masters.ts";
+import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
+import { withSettings } from "../../flags/settings.ts";
+import { table } from "../../output/table.ts";
+import { print, printJson, printNotice } from "../../output/terminal.ts";
+
+const PATH = "/tepui/v1/volumes";
+const NAME_HELP = "NAME, or GROUP/NAME for a volume of the services and jobs in a top-level group";
+const OWNER_HELP = "the principal that owns the volume (default: the principal of the services)";
+
+interface VolumeFlags extends OperatorFlags {
+  readonly owner?: string;
+  readonly size?: string;
+  readonly agent?: string;
+}
+
+export function volumeCommand(): Command {
+  const command = new Command("volume").description("list, create and remove named volumes");
+  const subcommands = [
+    command
+      .command("ls")
+      .alias("list")
+      .description("list named volumes with their agents and the tasks that use them")
+      .option("--owner <principal>", "only the volumes of this principal")
+      .action(list),
+    command
+      .command("create")
+      .description("create a volume ahead of its first use, to choose its size or agent")
+      .argument("<name>", NAME_HELP)
+      .option("--size <size>", "disk space to reserve, in MB or with a unit such as 10G (default: 128)")
+      .option("--agent <agent>", "ID or hostname (default: the agent with the most free disk space)")
+      .option("--owner <principal>", OWNER_HELP)
+      .action(create),
+    command
+      .command("rm")
+      .alias("remove")
+      .description("delete volumes and their data; fails while a task uses them")
+      .argument("<name...>", NAME_HELP)
+      .option("--owner <principal>", OWNER_HELP)
+      .action(remove),
+  ];
+  for (const subcommand of subcommands) withSettings(subcommand, operatorSettings);
+  return command;
+}
+
+async function list(flags: VolumeFlags): Promise<void> {
+  const { volumes } = await fetchListing(flags);
+  if (flags.json === true) printJson(volumes);
+  else if (volumes.length === 0) print("No volumes.");
+  else {
+    print(table(["NAME", "OWNER", "MB", "AGENT", "STATUS", "USED BY"], volumes.map(toRow)));
+    for (const { reason } of volumes) if (reason !== undefined) printNotice(reason);
+  }
+}
+
+function toRow({ name, owner, sizeMb, hostname, status, users }: VolumeInfo): readonly string[] {
+  return [name, owner, `${sizeMb}`, hostname, status, users.map(({ taskId }) => taskId).join(", ")];
+}
+
+async function create(name: string, flags: VolumeFlags): Promise<void> {
+  const query = new URLSearchParams(ownerQuery(flags, await fetchListing(flags)));
+  const body = { name: normalize(name), size: flags.size, agent: flags.agent };
+  const volume = JSON.parse(
+    await sendToLeader(clusterTarget(flags), "POST", `${PATH}?${query}`, body),
+  ) as VolumeInfo;
+  if (flags.json === true) printJson(volume);
+  else print(`Volume ${volume.name} has ${volume.sizeMb} MB on ${volume.hostname}.`);
+}
+
+async function remove(names: readonly string[], flags: VolumeFlags): Promise<void> {
+  const listing = await fetchListing(flags);
+  const owner = ownerQuery(flags, listing);
+  const removed = names.map(normalize);
+  for (const name of removed) {
+    const owners = listing.volumes.filter((volume) => volume.name === name).map((volume) => volume.owner);
+    if (owner.owner !== undefined && owners.length > 0 && !owners.includes(owner.owner))
+      throw new Error(`volume ${name} does not belong to the services: add --owner "${owners[0]}"`);
+    await sendToLeader(clusterTarget(flags), "DELETE", `${PATH}?${new URLSearchParams({ name, ...owner })}`);
+    if (flags.json !== true) print(`Removed volume ${name}.`);
+  }
+  if (flags.json === true) printJson({ removed });
+}
+
+/** Without services, the masters default to the client's own principal. */
+function ownerQuery(flags: VolumeFlags, { servicesOwners = [] }: VolumeListing): { owner?: string } {
+  if (flags.owner === undefined && servicesOwners.length > 1)
+    throw new Error(
+      `several principals run services (${servicesOwners.join(", ")}): choose one with --owner`,
+    );
+  const owner = flags.owner ?? servicesOwners[0];
+  return owner === undefined ? {} : { owner };
+}
+
+async function fetchListing(flags: VolumeFlags): Promise<VolumeListing> {
+  const query = new URLSearchParams(flags.owner === undefined ? {} : { owner: flags.owner });
+  return (await queryLeader(`${PATH}?${query}`, clusterTarget(flags))) as VolumeListing;
+}
+
+/** Accepts `/shop/pgdata`, as services' paths are written. */
+function normalize(name: string): string {
+  return name.trim().replace(/^\//, "");
+}

@@ -1,0 +1,86 @@
+// The client of the masters' named volumes. It does not need a subscribed framework.
+import type { VolumeInfo, VolumeListing } from "../../contract/named-volumes.ts";
+import { resolvePlatform } from "./default-platform.ts";
+import { FrameworkError } from "./errors.ts";
+import { type Identity, identityHeaders, identityTrust } from "./identity.ts";
+import { STORE_TIMEOUT_MS } from "./limits.ts";
+import type { Platform, Transport } from "./platform.ts";
+import { LeaderClient } from "./transport/leader-client.ts";
+import { parseMasters } from "./transport/master-addresses.ts";
+
+/** Options of a `Volumes` client. */
+export interface VolumesOptions extends Identity {
+  /** `host:port` of one or more masters, as an array or comma-separated. The SDK follows redirects to the leader. */
+  readonly masters: string | readonly string[];
+  /** The principal whose volumes to manage. Default: the authenticated principal; `list` then shows all visible volumes. */
+  readonly owner?: string;
+  /** How long a call is retried until a leader responds, in milliseconds. Default: one minute. */
+  readonly timeoutMs?: number;
+  /** Replaces the clock, randomness or network, for tests. Omitted parts are real, or simulated inside a simulation. */
+  readonly platform?: Partial<Platform>;
+}
+
+/** Manages named volumes. Its methods throw a FrameworkError if the masters reject the request or no leader responds. */
+export class Volumes {
+  readonly #owner: Readonly<Record<string, string>>;
+  readonly #transport: Transport;
+  readonly #client: LeaderClient;
+
+  /** @throws Error if `masters` is empty or contains an invalid address */
+  constructor(options: VolumesOptions) {
+    const platform = resolvePlatform(options.platform);
+    const masters = parseMasters(options.masters);
+    this.#owner = options.owner === undefined ? {} : { owner: options.owner };
+    this.#transport = platform.connect(identityTrust(options));
+    this.#client = new LeaderClient({
+      masters,
+      headers: identityHeaders(options),
+      transport: this.#transport,
+      platform,
+      timeoutMs: options.timeoutMs ?? STORE_TIMEOUT_MS,
+    });
+  }
+
+  /** @param frameworkId lists only the volumes that this framework can mount */
+  async list(frameworkId?: string): Promise<VolumeListing> {
+    return JSON.parse(
+      await this.#request("GET", frameworkId === undefined ? {} : { frameworkId }),
+    ) as VolumeListing;
+  }
+
+  /**
+   * Creates an empty volume, or returns the existing one if it matches the options.
+   * @param options `size` is in MB or has a unit; `agent` is an id or a hostname, by default the agent with the most free disk
+   */
+  async create(
+    name: string,
+    options: { readonly size?: number | string; readonly agent?: string } = {},
+  ): Promise<VolumeInfo> {
+    return JSON.parse(await this.#request("POST", {}, JSON.stringify({ name, ...options }))) as VolumeInfo;
+  }
+
+  /** Deletes the volume and its data. Fails with status 409 while a task uses it, and 404 if it does not exist. */
+  async remove(name: string): Promise<void> {
+    await this.#request("DELETE", { name });
+  }
+
+  /** Aborts the requests in flight. Optional: an idle client does not keep the process alive. */
+  close(): void {
+    this.#transport.close();
+  }
+
+  async #request(
+    method: "GET" | "POST" | "DELETE",
+    query: Record<string, string>,
+    body?: string,
+  ): Promise<string> {
+    const path = `/tepui/v1/volumes?${new URLSearchParams({ ...query, ...this.#owner })}`;
+    const { status, text } = await this.#client.requestText({
+      method,
+      path,
+      ...(body === undefined ? {} : { body }),
+    });
+    if (status !== 200) throw new FrameworkError("refused", text, status);
+    return text;
+  }
+}

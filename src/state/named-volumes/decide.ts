@@ -1,0 +1,105 @@
+// Creates and removes named volumes on request.
+import { availableOn } from "../../allocator/index.ts";
+import type { AgentId } from "../../kernel/ids.ts";
+import { agentTotal } from "../agent-resources.ts";
+import type { Context } from "../commands.ts";
+import { accepted, type Decision, dropped, rejected } from "../decide/decision.ts";
+import { mastersTooOld } from "../decide/format.ts";
+import { convertOnAgent } from "../decide/resources/operator.ts";
+import type { Event } from "../events.ts";
+import type { Agent, ClusterState } from "../model.ts";
+import {
+  checkAgentSupport,
+  checkVolumeLimits,
+  newPlace,
+  persistentDisk,
+  unreservedDisk,
+  unreservedDiskMb,
+} from "./disk.ts";
+import {
+  findNamedVolume,
+  liveUsers,
+  NAMED_VOLUMES_SINCE,
+  persistentVolumeOf,
+  type VolumeCommand,
+  type VolumeName,
+} from "./model.ts";
+
+type CreateVolume = Extract<VolumeCommand, { kind: "create-volume" }>;
+
+const USERS_NAMED_MAX = 5;
+
+/** Succeeds without a change if the volume exists as requested, so that a client can retry. */
+export function decideCreateVolume(state: ClusterState, command: CreateVolume, { now }: Context): Decision {
+  const { owner, name, sizeMb, agentId } = command;
+  if (state.format < NAMED_VOLUMES_SINCE) return mastersTooOld();
+  const existing = findNamedVolume(state, command);
+  if (existing !== undefined) {
+    return existing.sizeMb === sizeMb && (agentId ?? existing.agentId) === existing.agentId
+      ? dropped()
+      : conflict(`Volume "${name}" already exists on agent ${existing.hostname}, with ${existing.sizeMb} MB`);
+  }
+  const agent = selectAgent(state, agentId);
+  if (typeof agent === "string") return conflict(agent);
+  const error = checkAgentSupport(agent) ?? checkVolumeLimits(state, agentTotal(agent), 1);
+  if (error !== null) return conflict(error);
+  const freeMb = freeDiskMb(state, agent);
+  if (freeMb < sizeMb)
+    return conflict(
+      `Volume "${name}" needs ${sizeMb} MB of disk, but agent ${agent.spec.hostname} has ${freeMb} MB free`,
+    );
+  const place = newPlace(state, agent, command, 0);
+  const disk = { source: unreservedDisk(sizeMb), resources: persistentDisk(place) };
+  const operation = { kind: "convert", type: "CREATE", operationId: null, invalid: null, ...disk } as const;
+  const decision = convertOnAgent(state, agent, operation, now);
+  if (decision.kind === "rejected") return decision;
+  return accepted([...decision.events, { kind: "VolumeCreated", owner, name, ...place }]);
+}
+
+/** The agent deletes the data when it is next connected. The data of a lost volume stays on its disk. */
+export function decideRemoveVolume(state: ClusterState, { owner, name }: VolumeName): Decision {
+  const volume = findNamedVolume(state, { owner, name });
+  if (volume === undefined) return rejected("volume-unknown", `Volume "${name}" does not exist`);
+  const removed: Event = { kind: "VolumeRemoved", owner, name };
+  if (persistentVolumeOf(state, volume) === undefined) return accepted([removed]);
+  const users = liveUsers(state, volume).map(({ taskId }) => taskId);
+  if (users.length > 0) {
+    const more = users.length > USERS_NAMED_MAX ? ", ..." : "";
+    return conflict(`Volume "${name}" is in use by ${users.slice(0, USERS_NAMED_MAX).join(", ")}${more}`);
+  }
+  const disk = { consumed: persistentDisk(volume), converted: unreservedDisk(volume.sizeMb) };
+  const { agentId } = volume;
+  return accepted([
+    { kind: "AgentResourcesConverted", agentId, operation: "DESTROY", ...disk, by: null },
+    removed,
+  ]);
+}
+
+function selectAgent(state: ClusterState, agentId: AgentId | null): Agent | string {
+  if (agentId !== null) {
+    const agent = state.agents.get(agentId);
+    return agent?.connection.kind === "connected" ? agent : `Agent ${agentId} is not connected`;
+  }
+  let best: { readonly agent: Agent; readonly freeMb: number } | undefined;
+  for (const agent of state.agents.values()) {
+    const isActive = agent.connection.kind === "connected" && agent.deactivation === undefined;
+    if (!isActive || checkAgentSupport(agent) !== null) continue;
+    const freeMb = freeDiskMb(state, agent);
+    if (best === undefined || freeMb > best.freeMb) best = { agent, freeMb };
+  }
+  return best?.agent ?? "No active agent supports named volumes";
+}
+
+/** Includes offered space, because offers can be rescinded. */
+function freeDiskMb(state: ClusterState, agent: Agent): number {
+  let freeMb = unreservedDiskMb(availableOn(state.allocator, agent.id));
+  for (const offerId of agent.offers.keys()) {
+    const offer = state.offers.get(offerId);
+    if (offer !== undefined && offer.optimistic !== true) freeMb += unreservedDiskMb(offer.resources);
+  }
+  return freeMb;
+}
+
+function conflict(message: string): Decision {
+  return rejected("operation-conflict", message);
+}

@@ -1,0 +1,49 @@
+// The resources of a named volume: unreserved root disk, converted into a reserved persistent volume in one step.
+import type { Resources } from "../../allocator/index.ts";
+import { serializeMeta } from "../../allocator/resources/metadata.ts";
+import { AGENT_RESOURCES_MAX } from "../limits.ts";
+import type { Agent, ClusterState } from "../model.ts";
+import { NAMED_VOLUMES_MAX, NAMED_VOLUMES_ROLE, type VolumePlace, type VolumeSpec } from "./model.ts";
+
+export function unreservedDisk(sizeMb: number): Resources {
+  return [{ name: "disk", meta: "", value: { kind: "scalar", millis: sizeMb * 1_000 } }];
+}
+
+export function unreservedDiskMb(resources: Resources): number {
+  const { value } = resources.find(({ name, meta }) => name === "disk" && meta === "") ?? {};
+  return value?.kind === "scalar" ? value.millis / 1_000 : 0;
+}
+
+export function persistentDisk({ persistenceId, sizeMb }: VolumePlace): Resources {
+  const meta = serializeMeta({
+    name: "",
+    type: "SCALAR",
+    reservations: [{ type: "DYNAMIC", role: NAMED_VOLUMES_ROLE }],
+    disk: { persistence: { id: persistenceId }, volume: { container_path: "volume", mode: "RW" } },
+  });
+  return unreservedDisk(sizeMb).map((disk) => ({ ...disk, meta }));
+}
+
+/**
+ * The persistence id is never reused, so a new volume cannot get the directory of an earlier one with its name.
+ * @param earlier the number of volumes that the same command has created
+ */
+export function newPlace(state: ClusterState, agent: Agent, spec: VolumeSpec, earlier: number): VolumePlace {
+  const persistenceId = `${spec.name.replace("/", "_")}-${state.eventCount + earlier}`;
+  return { agentId: agent.id, hostname: agent.spec.hostname, persistenceId, sizeMb: spec.sizeMb };
+}
+
+/** @param added the number of new volumes */
+export function checkVolumeLimits(state: ClusterState, total: Resources, added: number): string | null {
+  if (state.namedVolumes.size + added > NAMED_VOLUMES_MAX)
+    return `The cluster has reached the limit of ${NAMED_VOLUMES_MAX} named volumes (NAMED_VOLUMES_MAX)`;
+  return total.length + added > AGENT_RESOURCES_MAX
+    ? `The agent would have more than ${AGENT_RESOURCES_MAX} different resources (AGENT_RESOURCES_MAX)`
+    : null;
+}
+
+export function checkAgentSupport({ id, spec }: Agent): string | null {
+  return spec.takesNamedVolumes === true
+    ? null
+    : `Agent ${spec.hostname} (${id}, version ${spec.version}) does not support named volumes`;
+}

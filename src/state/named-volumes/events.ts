@@ -1,0 +1,91 @@
+// The events of named volumes.
+import { assertDefined } from "../../kernel/assert.ts";
+import type { WallMillis } from "../../kernel/ids.ts";
+import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
+import { preserveAgent, volumesEffects } from "../event-kinds/agents.ts";
+import type { EventKinds } from "../event-kinds/event-kind.ts";
+import { noEffects } from "../event-kinds/receivers.ts";
+import type { EventOf } from "../events.ts";
+import { agentOf } from "../lookups.ts";
+import type { ClusterState } from "../model.ts";
+import {
+  findNamedVolume,
+  liveUsers,
+  NAMED_VOLUMES_SINCE,
+  type NamedVolume,
+  namedVolumeId,
+  persistentVolumeOf,
+  type VolumeName,
+} from "./model.ts";
+
+export const VOLUME_EVENTS = {
+  VolumeCreated: {
+    since: NAMED_VOLUMES_SINCE,
+    evolve: volumeCreated,
+    preserve: (cow, { agentId }) => {
+      cow.namedVolumes();
+      preserveAgent(cow, agentId);
+    },
+    effects: ({ agentId }, state) => volumesEffects(state, agentId),
+    text: (e) => `${label(e)} on ${e.agentId}, ${e.sizeMb} MB`,
+    subjects: (e) => [label(e)],
+  },
+  VolumeMounted: {
+    since: NAMED_VOLUMES_SINCE,
+    evolve: volumeMounted,
+    preserve: (cow) => cow.namedVolumes(),
+    effects: noEffects,
+    text: (e) => `${label(e)} by ${e.users.map(({ taskId }) => taskId).join(", ")}`,
+  },
+  VolumeInitialized: {
+    since: NAMED_VOLUMES_SINCE,
+    evolve: (state, event) => labelPersistentVolume(state, volumeOf(state, event), true),
+    preserve: preserveAgentOf,
+    effects: (event, state) => volumesEffects(state, volumeOf(state, event).agentId),
+    text: label,
+  },
+  VolumeRemoved: {
+    since: NAMED_VOLUMES_SINCE,
+    evolve: (state, event) => void state.namedVolumes.delete(namedVolumeId(event)),
+    preserve: (cow) => cow.namedVolumes(),
+    effects: noEffects,
+    text: label,
+    subjects: (e) => [label(e)],
+  },
+} satisfies Partial<EventKinds>;
+
+function volumeCreated(state: ClusterState, event: EventOf<"VolumeCreated">, createdAt: WallMillis): void {
+  const { owner, name, agentId, hostname, persistenceId, sizeMb } = event;
+  const id = namedVolumeId(event);
+  const volume = { id, owner, name, agentId, hostname, persistenceId, sizeMb, createdAt, users: [] };
+  state.namedVolumes.set(id, volume);
+  labelPersistentVolume(state, volume, false);
+}
+
+function volumeMounted(state: ClusterState, event: EventOf<"VolumeMounted">): void {
+  const volume = volumeOf(state, event);
+  const added = new Set(event.users.map(({ frameworkId, taskId }) => `${frameworkId} ${taskId}`));
+  const others = liveUsers(state, volume).filter((user) => !added.has(`${user.frameworkId} ${user.taskId}`));
+  state.namedVolumes.set(volume.id, { ...volume, users: [...others, ...event.users] });
+}
+
+/** The agent finds a task's volume by this label. */
+function labelPersistentVolume(state: ClusterState, volume: NamedVolume, initialized: boolean): void {
+  const agent = agentOf(state, volume.agentId);
+  const persistent = persistentVolumeOf(state, volume);
+  const named = { owner: volume.owner, name: volume.name, initialized };
+  agent.volumes = (agent.volumes ?? []).map((each) => (each === persistent ? { ...each, named } : each));
+}
+
+function preserveAgentOf(cow: CopyOnWrite, name: VolumeName): void {
+  const volume = findNamedVolume(cow.state, name);
+  if (volume !== undefined) preserveAgent(cow, volume.agentId);
+}
+
+function volumeOf(state: ClusterState, { owner, name }: VolumeName): NamedVolume {
+  return assertDefined(findNamedVolume(state, { owner, name }), "named volume", { owner, name });
+}
+
+function label({ owner, name }: VolumeName): string {
+  return owner === "" ? name : `${name} of ${owner}`;
+}

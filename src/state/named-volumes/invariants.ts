@@ -1,0 +1,33 @@
+// Invariants that tie named volumes to the agents' persistent volumes.
+import { containsWhole } from "../../allocator/index.ts";
+import { assert } from "../../kernel/assert.ts";
+import { agentTotal } from "../agent-resources.ts";
+import { agentOf } from "../lookups.ts";
+import type { ClusterState } from "../model.ts";
+import { persistentDisk } from "./disk.ts";
+import {
+  findNamedVolume,
+  NAMED_VOLUMES_MAX,
+  NAMED_VOLUMES_ROLE,
+  namedVolumeId,
+  persistentVolumeOf,
+} from "./model.ts";
+
+export function checkNamedVolumes(state: ClusterState): void {
+  assert(state.namedVolumes.size <= NAMED_VOLUMES_MAX, "more named volumes than allowed");
+  for (const [id, volume] of state.namedVolumes) {
+    assert(id === volume.id && id === namedVolumeId(volume), "a named volume has the wrong key", { id });
+    if (persistentVolumeOf(state, volume) === undefined) continue;
+    const total = agentTotal(agentOf(state, volume.agentId));
+    assert(containsWhole(total, persistentDisk(volume)), "a named volume's disk is not reserved", { id });
+  }
+  for (const agent of state.agents.values()) {
+    for (const { role, id, named } of agent.volumes ?? []) {
+      if (named === undefined) continue;
+      const volume = findNamedVolume(state, named);
+      const isMatch =
+        role === NAMED_VOLUMES_ROLE && volume?.agentId === agent.id && volume.persistenceId === id;
+      assert(isMatch, "an agent has a named volume that the cluster does not list", { id });
+    }
+  }
+}
