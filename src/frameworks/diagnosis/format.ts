@@ -19,6 +19,7 @@ const LABELS: Readonly<Record<Cause["kind"], string>> = {
   "readiness-check": "not ready",
   "agent-unreachable": "agent unreachable",
   "volume-agent-absent": "volume unavailable",
+  "named-volume": "volume",
   "run-failed": "last run failed",
   starting: "starting",
   quota: "quota",
@@ -83,6 +84,8 @@ function formatCause(cause: Cause): string {
       return `${formatAgent(cause.agent)}; ${cause.taskIds.length === 0 ? "the task would fit there" : "the state of its tasks is unknown"}`;
     case "volume-agent-absent":
       return `${formatAgent(cause.agent)}, and it holds the persistent volume`;
+    case "named-volume":
+      return cause.reason;
     case "run-failed":
       return `${cause.runId}: ${cause.message}`;
     case "starting":

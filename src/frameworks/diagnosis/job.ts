@@ -1,7 +1,7 @@
 // Diagnoses the active runs of a job, with the same causes as a service.
 
 import type { Run, Task } from "../jobs/core/model.ts";
-import type { RunSpec } from "../jobs/definitions/types.ts";
+import { volumeRequestsOfJob } from "../jobs/definitions/volumes.ts";
 import { networkNamesOf } from "../services/placement/networks.ts";
 import { failureCause } from "./failure.ts";
 import { type Cause, type Diagnosis, relevantCauses } from "./model.ts";
@@ -25,7 +25,7 @@ export function diagnoseJob(
     .filter((task) => task.state === "TASK_RUNNING" && environment.absence(task) === null).length;
   const causes = runs.flatMap((activeRun) => [
     ...activeRun.tasks.flatMap((task) => taskCauses(activeRun.run, task, environment)),
-    ...(isPending(activeRun) ? environment.placement(requirementsOf(activeRun.run.work)) : []),
+    ...(isPending(activeRun) ? environment.placement(requirementsOf(activeRun.run)) : []),
   ]);
   if (runs.length === 0 && last?.end?.outcome === "failed")
     causes.push({ kind: "run-failed", runId: last.id, message: last.end.message ?? "no details" });
@@ -48,7 +48,8 @@ function isPending({ run: { work, stopping }, tasks }: ActiveRun): boolean {
   return tasks.length < work.instances || tasks.some(({ phase }) => phase === "waiting");
 }
 
-function requirementsOf({ role = "*", cpus, mem, disk, gpus, placement, networks }: RunSpec): Requirements {
+function requirementsOf({ jobId, work }: Run): Requirements {
+  const { role = "*", cpus, mem, disk, gpus, placement, networks } = work;
   return {
     role,
     acceptedRoles: [],
@@ -61,6 +62,7 @@ function requirementsOf({ role = "*", cpus, mem, disk, gpus, placement, networks
       value,
     ]),
     peers: [],
+    namedVolumes: volumeRequestsOfJob(jobId, work),
     avoidsGpus: false,
   };
 }

@@ -58,6 +58,7 @@ export type PlacementCause =
       readonly available: number;
       readonly isTooLarge: boolean;
     }
+  | { readonly kind: "named-volume"; readonly reason: string }
   | { readonly kind: "agent-excluded"; readonly host: string; readonly reason: string }
   | { readonly kind: "offers-declined"; readonly reasons: readonly string[] }
   | { readonly kind: "no-agents" | "scheduler-disconnected" | "waiting-for-offer" };

@@ -1,5 +1,7 @@
 // Explains why a task cannot be placed, by filtering the agents with one requirement after another.
+
 import { WEB_PORTS } from "../../contract/host-ports.ts";
+import type { VolumeRequest } from "../../contract/named-volumes.ts";
 import { canJoinNetwork } from "../../contract/offered-networks.ts";
 import type { Resource } from "../../contract/types.ts";
 import type { AppConstraint, AppDefinition } from "../services/definitions/types.ts";
@@ -7,7 +9,8 @@ import type { Instance, Place } from "../services/model.ts";
 import { Constraints } from "../services/placement/constraints.ts";
 import { containsPort } from "../services/placement/resources/port-ranges.ts";
 import { ownerOf, roleOf, UNRESERVED } from "../services/placement/resources/reservations.ts";
-import type { AbsentAgent, Cause, QuotaBound } from "./model.ts";
+import { type AbsentAgent, type Cause, isTransient, type QuotaBound } from "./model.ts";
+import { type FindVolume, volumeRestriction } from "./named-volumes.ts";
 
 /** The information about the cluster that a diagnosis needs. */
 export interface ClusterView {
@@ -16,6 +19,7 @@ export interface ClusterView {
   absence(place: Pick<Place, "agentId" | "host">): AbsentAgent | null;
   /** Returns the quota that prevents the role from using this additional amount, or null. */
   quotaBound(role: string, resource: string, amount: number): QuotaBound | null;
+  readonly volume: FindVolume;
   readonly isSchedulerConnected: boolean;
 }
 
@@ -42,12 +46,23 @@ export interface Requirements {
   readonly peers: readonly Instance[];
   /** Whether agents with GPUs are reserved for tasks that need GPUs. */
   readonly avoidsGpus: boolean;
+  readonly namedVolumes?: readonly VolumeRequest[];
   /** An instance with persistent volumes can only run on the agent that has them. */
   readonly resident?: { readonly instanceId: string; readonly place: Place };
 }
 
 export function placementCauses(requirements: Requirements, cluster: ClusterView): readonly Cause[] {
   if (!cluster.isSchedulerConnected) return [{ kind: "scheduler-disconnected" }];
+  const { obstacle, pin, newMb } = volumeRestriction(requirements.namedVolumes ?? [], cluster.volume);
+  if (obstacle !== undefined) return [obstacle];
+  const scalars = { ...requirements.scalars, disk: (requirements.scalars.disk ?? 0) + newMb };
+  const agents = () =>
+    cluster.agents().filter(({ place }) => pin === undefined || place.agentId === pin.agentId);
+  const causes = agentCauses({ ...requirements, scalars }, { ...cluster, agents });
+  return pin === undefined || causes.every(isTransient) ? causes : [pin.cause, ...causes];
+}
+
+function agentCauses(requirements: Requirements, cluster: ClusterView): readonly Cause[] {
   const volumeAgent = requirements.resident?.place;
   const absent = volumeAgent === undefined ? null : cluster.absence(volumeAgent);
   if (absent !== null) return [{ kind: "volume-agent-absent", agent: absent, taskIds: [] }];

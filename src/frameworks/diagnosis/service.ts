@@ -9,6 +9,7 @@ import {
   healthChecksOf,
   instanceCountOf,
   isOnEveryAgent,
+  volumeRequestsOf,
 } from "../services/core/run-spec.ts";
 import type { Delay, Deployment, Instance, RunSpec } from "../services/model.ts";
 import { networkNamesOf } from "../services/placement/networks.ts";
@@ -43,7 +44,7 @@ export function diagnoseService(service: ServiceRecords, environment: Environmen
   const failures = instanceCountOf(spec) === 0 ? [] : failureCauses(service, live);
   const starting = present.filter(({ condition }) => STARTING.has(condition)).length;
   const causes = relevantCauses([
-    ...absenceCauses(lost, environment),
+    ...absenceCauses(spec, lost, environment),
     // A process that crashes also fails its checks.
     ...(failures.length > 0 ? failures : checkCauses(service, running)),
     ...pendingRequirements(service, live).flatMap(environment.placement),
@@ -59,11 +60,12 @@ function absenceOf({ place }: Instance, { absence }: Environment) {
   return place === undefined ? null : absence(place);
 }
 
-function absenceCauses(lost: readonly Instance[], environment: Environment): readonly Cause[] {
+function absenceCauses(spec: RunSpec, lost: readonly Instance[], environment: Environment): readonly Cause[] {
   const taskIds = lost.flatMap(({ tasks }) => Object.values(tasks).map(({ id }) => id));
   return lost.flatMap((instance) => {
     const agent = absenceOf(instance, environment);
-    const kind = isResident(instance) ? "volume-agent-absent" : "agent-unreachable";
+    const kind =
+      isResident(instance) || volumeRequestsOf(spec).length > 0 ? "volume-agent-absent" : "agent-unreachable";
     return agent === null ? [] : [{ kind, agent, taskIds }];
   });
 }
@@ -173,6 +175,7 @@ function requirementsOf(service: ServiceRecords, resident: Instance | undefined)
       "fieldName" in each ? [each.fieldName, each.operator, each.value ?? ""] : each,
     ),
     peers: instances.filter(isPeer),
+    namedVolumes: volumeRequestsOf(spec),
     avoidsGpus: sum("gpus") === 0 && volumes.length === 0 && !isUnrestricted,
     ...(resident?.place === undefined
       ? {}

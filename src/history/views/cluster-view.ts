@@ -1,4 +1,5 @@
 // Adapts the cluster's state to the interface that the diagnosis of services and jobs uses.
+
 import { NO_RESOURCES, type Resources, scalarOf, sum, withAncestors } from "../../allocator/index.ts";
 import { consumedQuota } from "../../allocator/quota/quota.ts";
 import { isInRoleSubtree, parseMeta } from "../../allocator/resources/metadata.ts";
@@ -9,11 +10,15 @@ import { placeOf } from "../../frameworks/services/placement/place-of.ts";
 import { asId } from "../../kernel/ids.ts";
 import { findMaintenance } from "../../state/machines.ts";
 import type { Agent, ClusterState, Offer } from "../../state/model.ts";
+import { findNamedVolume, volumeStatus } from "../../state/named-volumes/model.ts";
+import { findStoreByName } from "./store-records.ts";
 
 const MILLIS = 1_000;
 
 export function createDiagnosisEnvironment(state: ClusterState, frameworkName: string): Environment {
   const schedulers = [...state.frameworks.values()].filter(({ spec }) => spec.name === frameworkName);
+  // The scheduler may be hidden from the user, but its store has the same name and principal.
+  const owner = findStoreByName(state, frameworkName)?.owner;
   let agents: readonly AgentView[] | undefined;
   const view: ClusterView = {
     agents: () => {
@@ -26,6 +31,10 @@ export function createDiagnosisEnvironment(state: ClusterState, frameworkName: s
       return { id, host, state: connection?.kind ?? "removed", since: connection?.since ?? null };
     },
     quotaBound: (role, resource, amount) => quotaBound(state, role, resource, Math.round(amount * MILLIS)),
+    volume(name) {
+      const volume = findNamedVolume(state, { owner: owner ?? "", name });
+      return volume && { ...volume, ...volumeStatus(state, volume) };
+    },
     // A scheduler that is hidden from the user is not known to be disconnected.
     isSchedulerConnected:
       schedulers.length === 0 || schedulers.some(({ connection }) => connection.kind === "connected"),

@@ -39,7 +39,7 @@ export function* readRecords<Value>(
   }
 }
 
-function findStoreByName({ stores }: ClusterState, name: string): Store | undefined {
+export function findStoreByName({ stores }: ClusterState, name: string): Store | undefined {
   return (
     findStore(stores, { owner: BUILT_IN_PRINCIPAL, name }) ??
     [...stores.all.values()].find((each) => each.name === name)

@@ -17,6 +17,7 @@ import {
   type ContainerFlags,
   containerSettings,
   toContainerFields,
+  toNamedVolumes,
   validateContainerFlags,
 } from "../../flags/container-flags.ts";
 import {
@@ -284,5 +285,6 @@ function toTaskRequest(id: string, args: readonly string[], flags: RunFlags): Ta
     ...(flags.user === undefined ? {} : { user: flags.user }),
     ...(flags.uri === undefined ? {} : { uris: flags.uri }),
     ...toHealthCheck(flags),
+    namedVolumes: toNamedVolumes(flags),
   };
 }

@@ -1,6 +1,8 @@
 // An in-memory master and agents, as a scheduler sees them: offers and filters, task lifecycles, status updates that
 // are retried until acknowledged, and reconciliation. An unreachable agent's updates are not delivered.
+
 import { isDeepStrictEqual } from "node:util";
+import { type VolumeListing, volumeRequests } from "../../../../../src/contract/named-volumes.ts";
 import type {
   Attribute,
   Offer,
@@ -50,6 +52,10 @@ export class VirtualCluster {
   isLost: (action: SchedulerAction) => boolean = () => false;
   /** Agents with scheduled maintenance. */
   readonly unavailable = new Set<string>();
+  /** The agent of each named volume. */
+  readonly volumes = new Map<string, string>();
+  /** Whether the list of volumes omits all of them, like one that was read before their creation. */
+  isListingStale = false;
   /** The role that offers are allocated to. */
   role = "*";
   /** The attributes of every offer. */
@@ -192,6 +198,7 @@ export class VirtualCluster {
     this.tasks.set(info.task_id.value, { info, agentId, state: "TASK_STAGING", updates: [] });
     const agent = this.agents.get(agentId);
     for (const each of reservedOf(info)) if (agent !== undefined) take(agent, each);
+    for (const name of volumeNamesOf(info)) if (!this.volumes.has(name)) this.volumes.set(name, agentId);
     const states = this.behave(info);
     const next = (index: number): void => {
       const state = states[index];
@@ -250,7 +257,18 @@ export class VirtualCluster {
       const isOffered = agent.isReachable && !agent.isDraining && agent.offer === undefined;
       if (isOffered && agent.filteredUntil <= this.clock.monotonicMs()) offers.push(this.offer(id, agent));
     }
-    if (offers.length > 0) void this.scheduler({ kind: "offers", offers });
+    if (offers.length > 0) void this.scheduler({ kind: "offers", offers, volumes: this.listing() });
+  }
+
+  private listing(): VolumeListing {
+    const volumes = [...(this.isListingStale ? [] : this.volumes)].map(([name, agentId]) => ({
+      ...{ name, agentId, owner: "", sizeMb: 128, hostname: `host-${agentId}`, path: name, createdAt: 0 },
+      status: "available" as const,
+      users: this.alive()
+        .filter(({ info }) => volumeNamesOf(info).includes(name))
+        .map(({ info }) => ({ frameworkId: "f", taskId: info.task_id.value })),
+    }));
+    return { volumes, unsupportedAgents: [] };
   }
 
   private offer(id: string, agent: VirtualAgent): Offer {
@@ -326,6 +344,12 @@ function applyOperation(agent: VirtualAgent, { reserve, unreserve, create, destr
     agent.reserved.push(withoutDisk(volume));
   }
   for (const each of unreserve?.resources ?? []) take(agent, each);
+}
+
+export function volumeNamesOf({ container }: TaskInfo): readonly string[] {
+  const requests = volumeRequests(container);
+  if (!requests.ok) throw new Error(requests.error);
+  return requests.value.map(({ name }) => name);
 }
 
 function withoutDisk({ disk: _, ...plain }: Resource): Resource {

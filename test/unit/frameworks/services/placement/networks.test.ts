@@ -167,6 +167,7 @@ test.each([
   const cluster = {
     agents: () => [agent],
     absence: () => null,
+    volume: () => undefined,
     quotaBound: () => null,
     isSchedulerConnected: true,
   };

@@ -1,0 +1,125 @@
+// Instances follow their named volumes, and a service never has more writers on a volume than it asked for.
+import { expect, test } from "vitest";
+import { Requests } from "../definitions/samples.ts";
+import { deployed, instancesOf, SECOND, taskIdsOf } from "./scenario.ts";
+import { volumeNamesOf } from "./virtual-cluster.ts";
+import { World } from "./world.ts";
+
+const DB = "/shop/db";
+const volume = (name: string, mode = "RW") => ({ name, containerPath: `/${name}`, mode });
+
+/** Has the defaults that the API fills in. */
+function db(fields: object = {}, volumes = [volume("pgdata")]) {
+  const requests = new Requests();
+  const container = { docker: { image: "postgres" }, volumes };
+  expect(requests.post({ id: DB, cpus: 0.1, container, ...fields })).toBeUndefined();
+  return Object.fromEntries(requests.desired.specs);
+}
+
+/** Records the most tasks that ever ran at once. Calls are slow, so that an overlap would show. */
+function watched() {
+  const world = new World();
+  const seen = { most: 0 };
+  world.cluster.delayMs = () => 1_500;
+  world.cluster.behave = () => {
+    seen.most = Math.max(seen.most, world.cluster.alive().length);
+    return ["TASK_RUNNING"];
+  };
+  return { world, seen };
+}
+
+const agentsOf = (world: World) => world.tasksOf(DB).map(({ agentId }) => agentId);
+
+test("a volume draws all instances to its agent, under its scoped name", async () => {
+  const world = new World();
+  world.cluster.volumes.set("shop/pgdata", "a2");
+  await deployed(db({ instances: 3 }, [volume("wal"), volume("pgdata")]), world);
+  expect(agentsOf(world)).toEqual(["a2", "a2", "a2"]);
+  expect(world.tasksOf(DB).map(({ info }) => volumeNamesOf(info))[0]).toEqual(["shop/wal", "shop/pgdata"]);
+});
+
+test("instances follow the first launch before the volume is listed", async () => {
+  const world = new World();
+  world.cluster.isListingStale = true;
+  world.cluster.drain("a0");
+  await deployed(db({ instances: 2 }), world);
+  world.cluster.undrain("a0");
+  await deployed(db({ instances: 4 }), world);
+  expect(agentsOf(world)).toEqual(["a1", "a1", "a1", "a1"]);
+});
+
+test("volumes on different agents launch nothing", async () => {
+  const world = new World();
+  world.cluster.volumes.set("shop/a", "a0").set("shop/b", "a1");
+  await world.change(db({}, [volume("a"), volume("b")]));
+  await world.clock.advance(30 * SECOND);
+  expect(world.cluster.tasks.size).toBe(0);
+  world.cluster.volumes.delete("shop/b");
+  await world.clock.advance(10 * SECOND);
+  expect(agentsOf(world)).toEqual(["a0"]);
+});
+
+test.each([
+  ["an update", (world: World) => world.change(db({ env: { V: "2" } }))],
+  ["a restart", (world: World) => world.change({}, { restart: [DB] })],
+  [
+    "scaling to zero and back",
+    async (world: World) => {
+      await world.change(db({ instances: 0 }));
+      await world.change(db(), { force: true });
+    },
+  ],
+])("%s stops the old instance first", async (_, act) => {
+  const { world, seen } = watched();
+  await deployed(db(), world);
+  const [before, agents] = [taskIdsOf(world, DB), agentsOf(world)];
+  await act(world);
+  await world.settle();
+  expect(taskIdsOf(world, DB)).not.toEqual(before);
+  expect([seen.most, agentsOf(world)]).toEqual([1, agents]);
+});
+
+test("an update during a partition waits until the returning instance has exited", async () => {
+  const { world, seen } = watched();
+  await deployed(db(), world);
+  const [agent = ""] = agentsOf(world);
+  world.cluster.disconnectAgent(agent);
+  await world.change(db({ env: { V: "2" } }));
+  await world.clock.advance(600 * SECOND);
+  world.cluster.isLost = ({ kind }) => kind === "kill";
+  world.cluster.reconnectAgent(agent);
+  await world.clock.advance(20 * SECOND);
+  world.cluster.setTaskState(taskIdsOf(world, DB)[0] ?? "", "TASK_KILLED");
+  await world.settle();
+  expect([seen.most, agentsOf(world)]).toEqual([1, [agent]]);
+});
+
+test.each([
+  ["a read-only volume", {}, "RO"],
+  [
+    "an upgrade strategy with surge",
+    { upgradeStrategy: { maximumOverCapacity: 1, minimumHealthCapacity: 1 } },
+    "RW",
+  ],
+])("with %s, the new instance starts first", async (_, fields, mode) => {
+  const { world, seen } = watched();
+  await deployed(db(fields, [volume("pgdata", mode)]), world);
+  await deployed(db({ ...fields, env: { V: "2" } }, [volume("pgdata", mode)]), world);
+  expect(seen.most).toBe(2);
+});
+
+test("a drain does not move the instance, which returns with its agent", async () => {
+  const world = await deployed(db());
+  const [agent = ""] = agentsOf(world);
+  world.cluster.drain(agent);
+  await world.clock.advance(10 * SECOND);
+  expect(instancesOf(world)).toHaveLength(1);
+  world.cluster.setTaskState(taskIdsOf(world, DB)[0] ?? "", "TASK_KILLED", {
+    reason: "REASON_AGENT_DRAINING",
+  });
+  await world.clock.advance(60 * SECOND);
+  expect(agentsOf(world)).toEqual([]);
+  world.cluster.undrain(agent);
+  await world.clock.advance(10 * SECOND);
+  expect(agentsOf(world)).toEqual([agent]);
+});
