@@ -1,6 +1,6 @@
 // `npm run test:system`: runs the tests in test/system. As root on Debian it first installs the programs that they need, unless
 // TEPUI_TEST_NO_INSTALL=1; elsewhere it lists the missing ones. Arguments go to vitest: `npm run test:system -- web-ui`.
-import { ensurePrograms } from "../test/support/programs.ts";
+import { ensurePrograms, ensureTraefik } from "../test/support/programs.ts";
 import { runVitest } from "./vitest.ts";
 
 const PROGRAMS = [
@@ -28,10 +28,12 @@ const PROGRAMS = [
 ] as const;
 
 if (process.env.TEPUI_TEST_NO_INSTALL !== "1") {
-  await ensurePrograms(PROGRAMS).catch((error: Error) => {
-    process.stderr.write(`Cannot run the system tests: ${error.message}\n`);
-    process.exit(1);
-  });
+  await ensurePrograms(PROGRAMS)
+    .then(() => ensureTraefik())
+    .catch((error: Error) => {
+      process.stderr.write(`Cannot run the system tests: ${error.message}\n`);
+      process.exit(1);
+    });
 }
 if (process.getuid?.() !== 0)
   process.stderr.write("Warning: not running as root. Tests that need root will fail.\n");

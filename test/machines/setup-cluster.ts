@@ -27,9 +27,11 @@ export interface SetupCluster extends Site {
 export interface SetupClusterOptions {
   /** The `tepui` to install; the current one by default. */
   readonly command?: readonly string[];
+  /** The port ranges that the agents offer, such as `[80-80,31000-32000]`. */
+  readonly ports?: string;
 }
 
-export async function startSetupCluster({ command }: SetupClusterOptions = {}): Promise<SetupCluster> {
+export async function startSetupCluster({ command, ports }: SetupClusterOptions = {}): Promise<SetupCluster> {
   const site = await createSite("setup", 3, command);
   const { servers, workstation } = site;
   const addresses = servers.map(({ address }) => address).join(",");
@@ -37,7 +39,7 @@ export async function startSetupCluster({ command }: SetupClusterOptions = {}): 
   const production = join(workstation.home, "production");
   for (const [i, server] of servers.entries()) {
     const file = join(production, `a${i + 1}`, "agent.json");
-    const settings = { ...JSON.parse(await workstation.read(file)), ...agentSettings(site, server) };
+    const settings = { ...JSON.parse(await workstation.read(file)), ...agentSettings(site, server, ports) };
     await workstation.write(file, JSON.stringify(settings, null, 2));
   }
   const units = await followSteps(site, steps);
@@ -68,8 +70,9 @@ export async function startSetupCluster({ command }: SetupClusterOptions = {}): 
   return cluster;
 }
 
-function agentSettings(site: Site, server: Machine): object {
-  return { runtime: "containerd", resources: "cpus:4;mem:4096", "work-dir": workDirectory(site, server) };
+function agentSettings(site: Site, server: Machine, ports: string | undefined): object {
+  const resources = `cpus:4;mem:4096${ports === undefined ? "" : `;ports:${ports}`}`;
+  return { runtime: "containerd", resources, "work-dir": workDirectory(site, server) };
 }
 
 /** An agent names its cgroups after this path, and all machines share one cgroup tree. */

@@ -3,6 +3,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { DEFAULT_PATH, findProgram } from "../../src/agents/runtimes/programs.ts";
 
 /** A program's name, or the absolute path of a file, and the Debian package that provides it. */
@@ -77,6 +78,29 @@ export async function ensurePrograms(
   }
   const units = packages.flatMap((name) => UNITS[name] ?? []);
   if (units.length > 0) await succeeds("systemctl", ["disable", ...units], env);
+}
+
+/** Debian has no Traefik package. */
+const TRAEFIK_PACKAGE = "traefik=3.7";
+const TRAEFIK_PREFIX = join(import.meta.dirname, "../../node_modules/.cache/traefik");
+
+/**
+ * Returns the path of Traefik. If it is not on the PATH, installs it from conda-forge into node_modules.
+ * @throws Error that says how to install it by hand
+ */
+export async function ensureTraefik(env = process.env): Promise<string> {
+  const find = (program: string) => findProgram(program, `${env.PATH}:${TRAEFIK_PREFIX}/bin`, "/", undefined);
+  const create = ["create", "--yes", "--quiet", "--prefix", TRAEFIK_PREFIX, "--override-channels"];
+  if ((await find("traefik")) === undefined && (await find("micromamba")) !== undefined) {
+    process.stderr.write(`Installing ${TRAEFIK_PACKAGE} from conda-forge\n`);
+    await succeeds("micromamba", [...create, "--channel", "conda-forge", TRAEFIK_PACKAGE], env);
+  }
+  const path = await find("traefik");
+  if (path !== undefined) return path;
+  throw new Error(
+    "missing: traefik; put Traefik 3.7 or newer on the PATH (https://github.com/traefik/traefik/releases), " +
+      "or micromamba, which then installs it from conda-forge",
+  );
 }
 
 async function missingPrograms(programs: readonly Program[], path: string): Promise<readonly Program[]> {

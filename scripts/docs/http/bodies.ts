@@ -23,6 +23,8 @@ import type { renderQueue } from "../../../src/frameworks/services/api/render/qu
 import type { renderTask } from "../../../src/frameworks/services/api/render/tasks.ts";
 import type { RejectionBody } from "../../../src/frameworks/services/definitions/rejection.ts";
 import type { App, GroupUpdate, Pod } from "../../../src/frameworks/services/definitions/types.ts";
+import type { TargetGroup } from "../../../src/frameworks/services/discovery/prometheus.ts";
+import type { TraefikConfiguration } from "../../../src/frameworks/services/discovery/traefik.ts";
 import type { agentDetail, agentRow } from "../../../src/history/views/agents.ts";
 import type { diagnoseByName } from "../../../src/history/views/diagnoses.ts";
 import type { frameworkDetail, frameworkRow } from "../../../src/history/views/frameworks.ts";
@@ -147,6 +149,9 @@ export interface Bodies {
   GroupUpdateResult: Bodies["DeploymentResult"] | { steps: object[] };
   LaunchQueue: { queue: Returned<typeof renderQueue> };
   VolumeList: { volumes: VolumeView[] };
+  TraefikConfiguration: TraefikConfiguration;
+  TargetGroupList: TargetGroup[];
+  LabelErrorList: { errors: { id: string; label: string; message: string }[] };
   SecretValue: { value: string };
   SecretVersion: { name: string; version: number };
   SecretList: { secrets: Bodies["SecretVersion"][] };

@@ -125,6 +125,17 @@ export const SERVICES_DOCS: RouteDocs = {
   }),
   "GET /v2/volumes": ok("List persistent volumes", typed("VolumeList")),
   "DELETE /v2/volumes/{id}": ok("Delete the retained volumes of a service or group", typed("VolumeList")),
+  "GET /v2/discovery/traefik": ok(
+    "Get the configuration for Traefik's HTTP provider",
+    typed("TraefikConfiguration"),
+  ),
+  "GET /v2/discovery/prometheus": ok(
+    "List targets for Prometheus' HTTP service discovery",
+    typed("TargetGroupList"),
+  ),
+  "GET /v2/discovery/errors": ok("List errors in Traefik and Prometheus labels", typed("LabelErrorList"), {
+    query: { id: [STRING, "Lists only the errors of this app, such as `/shop/web`."] },
+  }),
   "GET /v2/secrets": ok("List secrets, without their values", typed("SecretList")),
   "PUT /v2/secrets/{name}": ok("Set a secret", typed("SecretVersion"), {
     body: typed("SecretValue"),

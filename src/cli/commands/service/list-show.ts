@@ -4,6 +4,7 @@ import type { Command } from "commander";
 import { type DiagnosisReport, displayLabel } from "../../../frameworks/diagnosis/format.ts";
 import { hasEveryAgentLabel } from "../../../frameworks/services/core/run-spec.ts";
 import { absolutePath } from "../../../frameworks/services/definitions/index.ts";
+import type { LabelError } from "../../../frameworks/services/discovery/ports.ts";
 import { formatAddress } from "../../../kernel/address.ts";
 import type { AppView, PodStatusView, PodView, TaskView } from "../../client/service-types.ts";
 import { createServicesClient, NotFoundError, type ServicesClient } from "../../client/services.ts";
@@ -168,6 +169,7 @@ async function showApp(client: ServicesClient, app: AppView, flags: ServiceFlags
   print([
     ...servicesTable([app], [], diagnosis && [diagnosis]),
     ...(await causeLines(diagnosis, flags)),
+    ...(await labelErrorLines(client, app)),
     ...(rows.length === 0 ? [] : ["", ...table(["INSTANCE", "ADDRESS", "STATE", "SINCE"], rows)]),
     ...digestLines(app.imageDigests),
     ...configLines(app.configs),
@@ -177,6 +179,18 @@ async function showApp(client: ServicesClient, app: AppView, flags: ServiceFlags
 
 function digestLines(digests: AppView["imageDigests"]): readonly Line[] {
   return digests === undefined ? [] : ["", ...table(["IMAGE", "DIGEST"], Object.entries(digests))];
+}
+
+/** A scheduler of an older release does not have the route. */
+async function labelErrorLines(
+  client: ServicesClient,
+  { id, labels = {} }: AppView,
+): Promise<readonly string[]> {
+  if (Object.keys(labels).length === 0) return [];
+  const { errors } = await client
+    .get<{ readonly errors: readonly LabelError[] }>(`/v2/discovery/errors?${new URLSearchParams({ id })}`)
+    .catch(() => ({ errors: [] }));
+  return errors.length === 0 ? [] : ["", ...errors.map(({ label, message }) => `label ${label} ${message}`)];
 }
 
 async function causeLines(

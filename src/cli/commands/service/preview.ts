@@ -3,6 +3,7 @@
 import { checkVolumesUnchanged } from "../../../frameworks/services/api/guards/volumes.ts";
 import { isDeepEqual } from "../../../frameworks/services/core/deep-equal.ts";
 import { ServicePorts } from "../../../frameworks/services/core/state/service-ports.ts";
+import { changedKeys } from "../../../frameworks/services/definitions/edits/overlay-map.ts";
 import {
   changeApp,
   changeGroup,
@@ -18,6 +19,7 @@ import {
 } from "../../../frameworks/services/definitions/index.ts";
 import { NULL_NUMBER } from "../../../frameworks/services/definitions/schema/combinators.ts";
 import type { ConfigFile } from "../../../frameworks/services/definitions/types.ts";
+import { labelErrors } from "../../../frameworks/services/discovery/label-errors.ts";
 import type { DesiredState, RunSpec } from "../../../frameworks/services/model.ts";
 import { isObject } from "../../../kernel/is-object.ts";
 import { pushAll } from "../../../kernel/lists.ts";
@@ -97,6 +99,7 @@ export function previewChanges(
         ignored,
         toFieldWarnings(edit.value.ignoredFields).map((each) => ({ ...each, place: item.place })),
       );
+    if (changed.ok) pushAll(ignored, labelWarnings(after, changed.value));
     if (changed.ok) after = changed.value;
     else problems.push(formatValidationErrors(item, changed.error));
   }
@@ -108,6 +111,14 @@ export function previewChanges(
     .map((each) => formatIgnored(each).slice(2));
   if (problems.length > 0) throw new MultiError([...typos, ...problems]);
   return { changes: diffSpecs(desired, after), ignored };
+}
+
+function labelWarnings(before: DesiredState, after: DesiredState): Preview["ignored"] {
+  return [...changedKeys(before.specs, after.specs)].flatMap((id) => {
+    const spec = after.specs.get(id);
+    const errors = spec?.kind === "app" && spec !== before.specs.get(id) ? labelErrors(spec.definition) : [];
+    return errors.map(({ label, message }) => ({ place: id, path: `label ${label}`, reason: message }));
+  });
 }
 
 function formatValidationErrors({ place }: DefinitionItem, { body }: Rejection): string {

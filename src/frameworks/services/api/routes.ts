@@ -4,6 +4,7 @@ import type { ApiContext } from "./context.ts";
 import { deleteApp, postApp, restartApp, updateApp, updateApps } from "./handlers/app-changes.ts";
 import { getAppOrApps, listApps } from "./handlers/apps.ts";
 import { cancelDeployment, listDeployments } from "./handlers/deployments.ts";
+import { getTraefikConfiguration, listLabelErrors, listPrometheusTargets } from "./handlers/discovery.ts";
 import {
   deleteGroup,
   getGroup,
@@ -146,5 +147,8 @@ export const ROUTES: readonly Route[] = [
   { method: "GET", path: "/v2/secrets", permission: "view", handle: listSecrets },
   { method: "PUT", path: "/v2/secrets/{name+}", permission: "change", handle: putSecret, body: "json" },
   { method: "DELETE", path: "/v2/secrets/{name+}", permission: "change", handle: deleteSecret },
+  { method: "GET", path: "/v2/discovery/traefik", permission: "view", handle: getTraefikConfiguration },
+  { method: "GET", path: "/v2/discovery/prometheus", permission: "view", handle: listPrometheusTargets },
+  { method: "GET", path: "/v2/discovery/errors", permission: "view", handle: listLabelErrors },
   ...JOB_ROUTES,
 ];

@@ -72,3 +72,8 @@ export const TIMER_MS_MAX = 86_400_000;
 export const STABLE_UPTIME_FACTOR = 3;
 export const STABLE_MS_MIN = 30_000;
 export const STABLE_MS_MAX = 600_000;
+
+/** The default shutdown delay of an app with Traefik labels. It covers polls 1 s apart and Traefik's 2 s throttle. */
+export const TRAEFIK_SHUTDOWN_DELAY_SECONDS = 5;
+/** The longest time that an instance keeps running after its removal from load balancers. */
+export const SHUTDOWN_DELAY_SECONDS_MAX = 600;

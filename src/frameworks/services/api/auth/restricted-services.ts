@@ -23,6 +23,8 @@ import type { Rights } from "./rights.ts";
 
 /** The part of `Services` that handlers use, with authorization failures added to the results. */
 export interface HandlerServices extends Pick<Services, "state" | "resetDelay"> {
+  /** Includes what the client may not view, for conflict checks. A response must not reveal it. */
+  unrestrictedState?(): ServicesState;
   change<ChangeError>(
     change: (desired: DesiredState, version: string) => Result<DesiredState, ChangeError>,
     options?: ChangeOptions,
@@ -45,6 +47,10 @@ export class RestrictedServices implements HandlerServices {
   constructor(services: Services, rights: Rights) {
     this.#services = services;
     this.#rights = rights;
+  }
+
+  unrestrictedState(): ServicesState {
+    return this.#services.state();
   }
 
   state(): ServicesState {

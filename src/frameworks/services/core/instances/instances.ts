@@ -10,6 +10,7 @@ import { LAUNCH_CONFIRM_TIMEOUT_MS, ORPHANED_VOLUMES_MS_MAX } from "../limits.ts
 import { requestOffers } from "../offers/demand.ts";
 import { graceSecondsOf, instanceCountOf, isOnEveryAgent, roleOf, versionOf } from "../run-spec.ts";
 import { isServing } from "./serving.ts";
+import { shutdownDelayMs } from "./shutdown-delay.ts";
 
 /** Adds a new instance to the launch queue. */
 export function createInstance(core: Core, spec: RunSpec): void {
@@ -130,7 +131,9 @@ export function killInstance(core: Core, instance: Instance, goal: Goal, version
     removeInstance(core, instance, "Gone");
   } else {
     putInstance(core, { ...next, condition: "Killing", since: core.nowMs });
-    if (instance.condition !== "Killing") killTasks(core, next);
+    // After a shutdown delay, `checkTimeouts` sends the KILL.
+    if (isReady(core, instance) && shutdownDelayMs(specOf(core, next)) > 0) core.lastCallAt.delete(next.id);
+    else if (instance.condition !== "Killing") killTasks(core, next);
   }
 }
 

@@ -9,6 +9,7 @@ import { type Core, specOf } from "../core.ts";
 import { KILL_RETRY_MS, LAUNCH_CONFIRM_TIMEOUT_MS } from "../limits.ts";
 import { unreachableTimeoutsOf } from "../run-spec.ts";
 import { graceMsOf, hasVolumes, killTasks, putInstance, removeInstance } from "./instances.ts";
+import { shutdownDelayMs } from "./shutdown-delay.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
 
@@ -50,6 +51,9 @@ export function activeTasks(instance: Instance): readonly TaskRef[] {
 function retryKill(core: Core, instance: Instance): number {
   const timeout = graceMsOf(core, instance) + KILL_RETRY_MS;
   const lastCallAt = core.lastCallAt.get(instance.id);
+  const delayMs = shutdownDelayMs(specOf(core, instance));
+  if (lastCallAt === undefined && delayMs > 0 && core.nowMs < instance.since + delayMs)
+    return instance.since + delayMs;
   if (lastCallAt !== undefined && core.nowMs < lastCallAt + timeout) return lastCallAt + timeout;
   killTasks(core, instance);
   return core.nowMs + timeout;

@@ -1,0 +1,115 @@
+// Merges the routes of all apps into the response that Traefik's HTTP provider polls.
+import type { AppDefinition, PathId } from "../definitions/types.ts";
+import type { ServicesState } from "../model.ts";
+import { addressesOf, type LabelError } from "./ports.ts";
+import { type AppRoutes, qualifiedName, type Router, routesOfApp } from "./traefik-app.ts";
+
+export interface TraefikConfiguration {
+  readonly http?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
+}
+
+interface Claim {
+  readonly app: AppDefinition;
+  readonly name: string;
+  readonly router: Router;
+}
+
+export function traefikConfiguration(
+  state: ServicesState,
+  apps: readonly AppDefinition[],
+): TraefikConfiguration {
+  const exposed = exposedApps(apps);
+  const rejected = new Set(conflictingClaims(state, exposed).map(({ router }) => router));
+  const http: Record<string, Record<string, unknown>> = {};
+  // Traefik rejects empty sections, so each is created with its first object.
+  const add = (section: string, app: AppDefinition, name: string, value: unknown): void => {
+    http[section] ??= {};
+    http[section][qualifiedName(app, name)] = value;
+  };
+  for (const [app, { middlewares, routers, services }] of exposed) {
+    for (const [name, router] of routers) if (!rejected.has(router)) add("routers", app, name, router);
+    for (const [name, middleware] of middlewares) add("middlewares", app, name, middleware);
+    for (const [name, { loadBalancer, port, scheme }] of services) {
+      const servers = addressesOf(state, app, port).map((address) => ({ url: `${scheme}://${address}` }));
+      add("services", app, name, {
+        loadBalancer: { ...loadBalancer, ...(servers.length > 0 && { servers }) },
+      });
+    }
+  }
+  return Object.keys(http).length === 0 ? {} : { http };
+}
+
+/** Lists the routers that are omitted. The message does not name the other app, which the user may not be allowed to see. */
+export function ruleConflicts(
+  state: ServicesState,
+  apps: readonly AppDefinition[],
+): readonly (LabelError & { readonly id: PathId })[] {
+  return conflictingClaims(state, exposedApps(apps)).map(({ app, name, router }) => ({
+    id: app.id,
+    label: `traefik.http.routers.${name}.rule`,
+    message: `is ignored: another service already uses the rule ${router.rule}`,
+  }));
+}
+
+function exposedApps(apps: readonly AppDefinition[]): ReadonlyMap<AppDefinition, AppRoutes> {
+  const exposed = new Map<AppDefinition, AppRoutes>();
+  for (const app of apps) {
+    const routes = routesOfApp(app);
+    if (routes?.ok === true) exposed.set(app, routes.value);
+  }
+  return exposed;
+}
+
+/** A rule belongs to the app that has used it longest. Returns the other apps' routers that compete for its requests. */
+function conflictingClaims(
+  state: ServicesState,
+  exposed: ReadonlyMap<AppDefinition, AppRoutes>,
+): readonly Claim[] {
+  const byRule = new Map<string, Claim[]>();
+  for (const [app, { routers }] of exposed) {
+    for (const [name, router] of routers) {
+      const claims = byRule.get(ruleKey(router)) ?? [];
+      byRule.set(ruleKey(router), claims);
+      claims.push({ app, name, router });
+    }
+  }
+  return [...byRule].flatMap(([rule, claims]) => {
+    if (claims.every(({ app }) => app === claims[0]?.app)) return [];
+    const oldestFirst = claims
+      .map((claim) => ({ ...claim, order: `${claimedAt(state, claim.app, rule)} ${claim.app.id}` }))
+      .sort((a, b) => Number(a.order > b.order) - Number(a.order < b.order));
+    const accepted: Claim[] = [];
+    return oldestFirst.filter((claim) => {
+      const isTaken = accepted.some(
+        ({ app, router }) => app !== claim.app && shareEntryPoint(router, claim.router),
+      );
+      if (!isTaken) accepted.push(claim);
+      return isTaken;
+    });
+  });
+}
+
+function ruleKey({ rule }: Router): string {
+  return rule
+    .replaceAll(/\s/g, "")
+    .replaceAll('"', "`")
+    .replaceAll(/host\([^)]*\)/gi, (matcher) => matcher.toLowerCase());
+}
+
+/** A router without entry points uses all of them. */
+function shareEntryPoint({ entryPoints: a = [] }: Router, { entryPoints: b = [] }: Router): boolean {
+  return a.length === 0 || b.length === 0 || a.some((name) => b.includes(name));
+}
+
+/** The first of the consecutive versions that have the rule. A version with invalid labels does not end the claim. */
+function claimedAt({ versions }: ServicesState, app: AppDefinition, rule: string): string {
+  let since = app.version;
+  for (const spec of [...(versions.get(app.id)?.values() ?? [])].reverse()) {
+    if (spec.kind !== "app" || spec.deletedAt !== undefined) break;
+    const routes = routesOfApp(spec.definition);
+    if (routes?.ok === false) continue;
+    if (![...(routes?.value.routers.values() ?? [])].some((router) => ruleKey(router) === rule)) break;
+    since = spec.definition.version;
+  }
+  return since;
+}
