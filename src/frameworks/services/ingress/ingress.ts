@@ -1,29 +1,19 @@
 // A TCP proxy that listens on service ports and balances connections round-robin across instances.
-import { connect, createServer, type Server, type Socket } from "node:net";
+import { createServer, type Server, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { formatAddress } from "../../../kernel/address.ts";
 import type { Logger } from "../../../kernel/ports.ts";
 import { throttledWarnings, type Warn } from "../throttled-warnings.ts";
-import {
-  INGRESS_CONNECT_MS_MAX,
-  INGRESS_CONNECTIONS_MAX,
-  INGRESS_KEEPALIVE_MS,
-  INGRESS_POLL_MS,
-  INGRESS_ROUNDS,
-} from "./limits.ts";
+import { INGRESS_CONNECTIONS_MAX, INGRESS_POLL_MS, INGRESS_ROUNDS } from "./limits.ts";
+import { KEEPALIVE_OPTIONS, TargetPool } from "./pool.ts";
 import type { Target, Targets } from "./targets.ts";
 
 interface Listener {
   readonly port: number;
   readonly server: Server;
   readonly warn: Warn;
-  targets: readonly Target[];
-  /** Round-robin counter. */
-  next: number;
+  readonly pool: TargetPool;
 }
-
-/** Without TCP keepalive, a peer that vanished would occupy a connection slot forever. */
-const KEEPALIVE_OPTIONS = { keepAlive: true, keepAliveInitialDelay: INGRESS_KEEPALIVE_MS };
 
 export class Ingress {
   readonly #host: string;
@@ -39,16 +29,17 @@ export class Ingress {
 
   /** Updates the listening ports and their targets. Established connections are not affected. */
   setTargets(targets: Targets): void {
-    for (const [port, { server }] of this.#listeners) {
+    for (const [port, { pool, server }] of this.#listeners) {
       if (targets.has(port)) continue;
       server.close();
+      pool.setTargets([]);
       this.#listeners.delete(port);
       this.#logger.info("ingress.port-closed", { port });
     }
     for (const [port, portTargets] of targets) {
       const existing = this.#listeners.get(port);
       if (existing === undefined) this.#listen(port, portTargets);
-      else existing.targets = portTargets;
+      else existing.pool.setTargets(portTargets);
     }
   }
 
@@ -66,11 +57,13 @@ export class Ingress {
         handleConnection(listener, client, INGRESS_ROUNDS);
       },
     );
-    const listener: Listener = { port, server, warn: this.#warn, targets, next: 0 };
+    const listener: Listener = { port, server, warn: this.#warn, pool: new TargetPool() };
+    listener.pool.setTargets(targets);
     this.#listeners.set(port, listener);
     server.maxConnections = INGRESS_CONNECTIONS_MAX;
     server.on("error", (error: NodeJS.ErrnoException) => {
       this.#warn(`listen ${port}`, "ingress.port-not-opened", { port, error: error.message });
+      listener.pool.setTargets([]);
       this.#listeners.delete(port);
     });
     // `reusePort` lets a replacement ingress start before this one exits.
@@ -82,13 +75,11 @@ export class Ingress {
 
 /** Tries all targets, starting with the next in turn. If all fail, retries after the next poll. */
 function handleConnection(listener: Listener, client: Socket, rounds: number): void {
-  const { port, targets, next } = listener;
-  listener.next++;
-  const first = targets.length === 0 ? 0 : next % targets.length;
-  proxyToFirst(listener, client, [...targets.slice(first), ...targets.slice(0, first)], () => {
+  const { pool, port } = listener;
+  proxyToFirst(listener, client, pool.candidates(), () => {
     if (rounds > 1) setTimeout(() => handleConnection(listener, client, rounds - 1), INGRESS_POLL_MS);
     else {
-      listener.warn(`none ${port}`, "ingress.no-instance", { port, instances: targets.length });
+      listener.warn(`none ${port}`, "ingress.no-instance", { port, instances: pool.size });
       client.destroy();
     }
   });
@@ -109,27 +100,14 @@ function proxyToFirst(
     onAllFailed();
     return;
   }
-  const upstream = connect({ ...target, allowHalfOpen: true, ...KEEPALIVE_OPTIONS });
-  const failed = (error: string): void => {
-    const address = formatAddress(target);
-    listener.warn(address, "ingress.connect-failed", { port: listener.port, address, error });
-    upstream.destroy();
-    proxyToFirst(listener, client, others, onAllFailed);
-  };
-  const timer = setTimeout(
-    () => failed(`timeout after ${INGRESS_CONNECT_MS_MAX} ms`),
-    INGRESS_CONNECT_MS_MAX,
-  );
-  const onConnectError = (error: Error): void => {
-    clearTimeout(timer);
-    failed(error.message);
-  };
-  upstream.once("error", onConnectError);
-  upstream.once("connect", () => {
-    clearTimeout(timer);
-    upstream.off("error", onConnectError);
+  const onConnected = (upstream: Socket): void => {
     pipeSocket(client, upstream);
     pipeSocket(upstream, client);
+  };
+  listener.pool.connect(target, onConnected, (error) => {
+    const address = formatAddress(target);
+    listener.warn(address, "ingress.connect-failed", { port: listener.port, address, error });
+    proxyToFirst(listener, client, others, onAllFailed);
   });
 }
 

@@ -10,3 +10,5 @@ export const INGRESS_CONNECTIONS_MAX = 10_000;
 export const INGRESS_ROUNDS = 4;
 /** Idle time before TCP keepalive probes start. */
 export const INGRESS_KEEPALIVE_MS = 60_000;
+/** Interval between connection attempts to a target that was ejected after a failed connection. */
+export const INGRESS_PROBE_MS = 1_000;

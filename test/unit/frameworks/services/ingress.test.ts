@@ -1,7 +1,8 @@
 // The ingress proxy, with real sockets.
 import { createServer, type Server } from "node:http";
-import type { AddressInfo } from "node:net";
+import type { AddressInfo, Socket } from "node:net";
 import { Duplex } from "node:stream";
+import { setTimeout as sleep } from "node:timers/promises";
 import { afterEach, expect, test } from "vitest";
 import { Ingress, pipeSocket } from "../../../../src/frameworks/services/ingress/ingress.ts";
 import {
@@ -27,8 +28,8 @@ async function instance(name: string): Promise<Target> {
   return { host: HOST, port: await listening(server) };
 }
 
-async function listening(server: Server): Promise<number> {
-  await new Promise<void>((resolve) => void server.listen(0, HOST, resolve));
+async function listening(server: Server, port = 0): Promise<number> {
+  await new Promise<void>((resolve) => void server.listen(port, HOST, resolve));
   cleanups.push(() => void server.close().closeAllConnections());
   return (server.address() as AddressInfo).port;
 }
@@ -66,6 +67,26 @@ test("balances round-robin, skips dead instances and logs them once", async () =
   expect((await sendRequest(port, long)).slice(1)).toBe(long);
   const error = expect.stringContaining("ECONNREFUSED");
   expect(logged).toEqual([{ event: "ingress.connect-failed", port, address: `${HOST}:${dead.port}`, error }]);
+});
+
+test("sends no client to an instance whose connection failed until a probe reaches it", async () => {
+  const ingress = new Ingress(HOST, silentLogger);
+  cleanups.push(() => ingress.close());
+  const [port, dead] = [await freePort(), { host: HOST, port: await freePort() }];
+  const targets = new Map([[port, [dead, await instance("a")]]]);
+  ingress.setTargets(targets);
+  expect(await sendRequest(port)).toBe("a");
+  // A poll that lists the instance again does not restore it.
+  ingress.setTargets(targets);
+  const sockets: Socket[] = [];
+  const revived = createServer((_, response) => response.end("b"));
+  await listening(
+    revived.on("connection", (socket) => sockets.push(socket)),
+    dead.port,
+  );
+  while ((await sendRequest(port)) !== "b") await sleep(50);
+  // The probe sends nothing.
+  expect(sockets[0]?.bytesRead).toBe(0);
 });
 
 test("holds a connection until an instance is available", async () => {
