@@ -64,6 +64,13 @@ groups:
           summary: "{{ $value }} agents are unreachable"
           description: Their tasks are marked unreachable. If an agent will not return, remove it with `tepui agents mark-gone ID`.
 
+      - alert: TepuiAgentRemovalLimited
+        expr: max(tepui_agent_removals_delayed) > 0
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $value }} timed-out agents wait for the removal rate limit"
+          description: The masters may be cut off from the agents. Check their network, and run `tepui agents list`.
+
       - alert: TepuiTasksWait
         expr: max(tepui_task_start_wait_seconds and on (instance) tepui_master_leading == 1) > 600
         for: 5m

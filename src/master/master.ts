@@ -145,7 +145,14 @@ class MasterLoop implements Master {
 
   async collectMetrics(): Promise<MasterMetrics> {
     const { queued, inFlight } = this.term?.load() ?? { queued: 0, inFlight: 0 };
-    return { member: await this.memberMetrics(), queued, inFlight, cycles: this.cycleTimes.snapshot() };
+    const delayedRemovals = this.term?.delayedRemovals ?? 0;
+    return {
+      member: await this.memberMetrics(),
+      queued,
+      inFlight,
+      delayedRemovals,
+      cycles: this.cycleTimes.snapshot(),
+    };
   }
 
   private memberMetrics(): Promise<MemberMetrics | null> {

@@ -65,12 +65,21 @@ export interface Settings {
   readonly frameworkReconnectMs: number;
   /** Time until a disconnected agent is marked unreachable, in milliseconds (Mesos: 5 pings of 15 s). */
   readonly agentReconnectMs: number;
+  /** Absent if removals are not limited. */
+  readonly agentRemovalLimit?: AgentRemovalLimit | undefined;
   /** This master's fault domain, if any. */
   readonly domain?: FaultDomain;
   /** Rejects agents that have no fault domain. */
   readonly requireAgentDomain?: boolean;
   /** Applied by a new leader if no weight has ever been set. */
   readonly initialWeights?: readonly RoleWeight[];
+}
+
+/** The rate at which disconnected agents are marked unreachable. */
+export interface AgentRemovalLimit {
+  readonly intervalMs: number;
+  /** With `mass-loss`, the limit applies only while most agents are lost. */
+  readonly scope: "always" | "mass-loss";
 }
 
 export type Command = CommandBody & {

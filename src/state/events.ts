@@ -221,7 +221,13 @@ export type AgentLifecycleEvent =
       readonly deadline: Millis;
     }
   /** Follows the TaskUnreachable events of its tasks. The agent is removed at `expiry`. */
-  | { readonly kind: "AgentUnreachable"; readonly agentId: AgentId; readonly expiry: Millis }
+  | {
+      readonly kind: "AgentUnreachable";
+      readonly agentId: AgentId;
+      readonly expiry: Millis;
+      /** The removal rate limit applied. Since format 8. */
+      readonly isRateLimited?: true;
+    }
   | AgentRemoved
   /** Continues the corrections of an AgentRegistered or AgentReregistered in the entries directly after it. */
   | ({ readonly kind: "AgentCorrected"; readonly agentId: AgentId } & AgentCorrections)

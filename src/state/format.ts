@@ -8,6 +8,9 @@ export const FORMAT_VERSION = 8;
 /** The oldest supported format. Formats 1 and 2 were never released. */
 export const OLDEST_FORMAT_WRITTEN = 3;
 
+/** The first format that records when the removal rate limit applied to an agent. */
+export const REMOVAL_RATE_SINCE = 8;
+
 /** The first format that stores wall-clock time separately from cluster time. */
 export const WALL_TIME_SINCE = 4;
 

@@ -28,6 +28,18 @@ export const GONE_AGENTS_MAX = 100_000;
 /** How long an unreachable agent is retained, in milliseconds: two weeks, like Mesos' registry. */
 export const UNREACHABLE_AGENT_MS_MAX = 14 * 24 * 60 * 60 * 1_000;
 
+/** The fewest lost agents that make a mass loss. They must also outnumber the connected agents. */
+export const MASS_LOSS_AGENTS_MIN = 3;
+
+/** How long an agent counts toward a mass loss after it was marked unreachable. */
+export const MASS_LOSS_WINDOW_MS = 60 * 60 * 1_000;
+
+/** The default interval between agent removals during a mass loss. */
+export const MASS_LOSS_REMOVAL_INTERVAL_MS = 10_000;
+
+/** Unused removal permits accumulate for this long, because the leader checks deadlines only periodically. */
+export const AGENT_REMOVAL_BURST_MS = 200;
+
 /** Tasks per ACCEPT. Further tasks get TASK_ERROR. COMMAND_BYTES_MAX also applies. */
 export const TASKS_PER_ACCEPT_MAX = 10_000;
 

@@ -64,6 +64,8 @@ export interface ClusterState {
   absentFrameworks: Map<FrameworkId, Millis>;
   /** Deadlines of disconnected agents and expiry times of unreachable ones. */
   absentAgents: Map<AgentId, Millis>;
+  /** When an agent was last marked unreachable under the removal rate limit. Omitted if that never happened. */
+  rateLimitedRemovalAt?: Millis;
   /** Agents with an unfinished drain, for `expire`. */
   draining: Map<AgentId, true>;
   maintenance: Maintenance;

@@ -5,6 +5,7 @@ import { between, chance, pick, seededRandom } from "../../../src/kernel/random.
 import type { LogLimits } from "../../../src/log/index.ts";
 import type { RaftTuning } from "../../../src/raft/index.ts";
 import type { Settings } from "../../../src/state/commands.ts";
+import { MASS_LOSS_REMOVAL_INTERVAL_MS } from "../../../src/state/limits.ts";
 import { type Policy, policyOf } from "../../../src/state/policy.ts";
 import type { DiskFaults, Range } from "../../../src/testkit/virtual/sim-disk.ts";
 
@@ -170,6 +171,10 @@ export function swarmOptions(seed: string, ticks: number | null): SimOptions {
     settings: {
       frameworkReconnectMs: pick(random, [5_000, 20_000, 60_000]),
       agentReconnectMs: pick(random, [3_000, 15_000, 75_000]),
+      agentRemovalLimit: pick(seededRandom(`agent removal ${seed}`), [
+        { intervalMs: MASS_LOSS_REMOVAL_INTERVAL_MS, scope: "mass-loss" },
+        { intervalMs: 2_000, scope: "always" },
+      ] as const),
     },
     policy: policyOf({
       offerTimeoutMs: pick(random, [null, 2_000, 20_000]),

@@ -93,6 +93,11 @@ function commandMetrics({ counts, runtime, state }: MetricsSample): readonly Met
       "Commands that this master decided as leader; idle commands changed nothing.",
       outcomes,
     ),
+    gauge(
+      "tepui_agent_removals_delayed",
+      "Timed-out agents that this leader has not marked unreachable because of the removal rate limit.",
+      runtime.delayedRemovals,
+    ),
     gauge("tepui_commands_waiting", "Commands waiting to be decided.", runtime.queued),
     gauge(
       "tepui_entries_uncommitted",

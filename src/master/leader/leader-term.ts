@@ -14,6 +14,7 @@ import {
 import { randomUuid } from "../../kernel/random.ts";
 import { ENTRY_BYTES_MAX, UNCOMMITTED_BYTES_MAX } from "../../raft/index.ts";
 import type { Command, Context } from "../../state/commands.ts";
+import { dueAgents } from "../../state/decide/agents/removal-rate.ts";
 import { hasExpired } from "../../state/decide/deadlines.ts";
 import { type Decision, decide } from "../../state/decide.ts";
 import type { Effect } from "../../state/effects.ts";
@@ -60,6 +61,8 @@ export class LeaderTerm {
   private phase: "starting" | "leading" | "abandoned" = "starting";
   /** The last policy submitted, or null to submit it again. */
   private policy: Policy | null = null;
+  /** Timed-out agents that wait for the removal rate limit. */
+  delayedRemovals = 0;
 
   constructor(options: LeaderTermOptions) {
     this.options = options;
@@ -244,6 +247,21 @@ export class LeaderTerm {
   }
 
   private expire(): void {
-    if (hasExpired(this.state(), this.options.replica.now())) this.submitInternal({ kind: "expire" });
+    const { master, replica } = this.options;
+    const [state, now, limit] = [this.state(), replica.now(), master.settings.agentRemovalLimit];
+    this.recordDelayedRemovals(dueAgents(state, now, limit).delayed);
+    if (hasExpired(state, now, limit)) this.submitInternal({ kind: "expire" });
+  }
+
+  private recordDelayedRemovals(agents: number): void {
+    const { logger, settings } = this.options.master;
+    if (agents > 0 && this.delayedRemovals === 0)
+      logger.warn("limiting the rate at which agents are marked unreachable; the masters may be cut off", {
+        agents,
+        intervalMs: settings.agentRemovalLimit?.intervalMs ?? 0,
+      });
+    if (agents === 0 && this.delayedRemovals > 0)
+      logger.info("no more agents wait for the removal rate limit");
+    this.delayedRemovals = agents;
   }
 }

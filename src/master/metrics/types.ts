@@ -23,6 +23,8 @@ export interface MasterMetrics {
   readonly queued: number;
   /** Entries that are not committed yet. */
   readonly inFlight: number;
+  /** Timed-out agents that wait for the removal rate limit. Zero on a follower. */
+  readonly delayedRemovals: number;
   /** The run time and wait time of allocation cycles. */
   readonly cycles: CycleMetrics;
 }

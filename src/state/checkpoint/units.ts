@@ -61,6 +61,7 @@ function headOf(state: ClusterState): unknown {
   return {
     ...{ clusterId, time, eventCount, leader, minted, digests },
     ...operatorsHead(state),
+    ...(state.rateLimitedRemovalAt === undefined ? {} : { rateLimitedRemovalAt: state.rateLimitedRemovalAt }),
 
     ...(format < WALL_TIME_SINCE ? {} : { wall }),
     allocator: { nextClient, live, lastGiven },

@@ -3,7 +3,7 @@
 import { nextFilterExpiry } from "../../allocator/index.ts";
 import type { Millis } from "../../kernel/ids.ts";
 import { pushAll } from "../../kernel/lists.ts";
-import type { Context } from "../commands.ts";
+import type { AgentRemovalLimit, Context } from "../commands.ts";
 import type { Event } from "../events.ts";
 import {
   EXPIRED_OFFERS_MAX,
@@ -17,6 +17,7 @@ import { drainedEvents, hasDrained } from "./agents/availability.ts";
 import { hasDueInverseOffers, inverseOffersDue } from "./agents/inverse-offers.ts";
 import { agentExpiryEvents } from "./agents/registration.ts";
 import { countTasksAndExecutors } from "./agents/removal.ts";
+import { dueAgents, markRateLimited } from "./agents/removal-rate.ts";
 import { type Accepted, accepted, partiallyAccepted } from "./decision.ts";
 import { decideFrameworkRemoval, frameworkRemovalEvents, taskCount } from "./framework-removal.ts";
 import { operationsDue } from "./resources/operation-feedback.ts";
@@ -45,13 +46,14 @@ function otherExpiries(state: ClusterState, context: Context): readonly Event[] 
   const events: Event[] = [];
   const removed = new Set(dueIds(state.absentFrameworks, now));
   let budget = EXPIRY_EVENTS_MAX - removed.size;
-  for (const id of dueIds(state.absentAgents, now)) {
+  const { due, isLimited } = dueAgents(state, now, context.settings.agentRemovalLimit);
+  for (const id of due.slice(0, EXPIRIES_PER_COMMAND_MAX)) {
     if (budget <= 0) break;
     const agent = agentOf(state, id);
     const agentEvents = agentExpiryEvents(state, agent, removed, context, budget);
     budget -=
       agentEvents.length + (agent.connection.kind === "unreachable" ? countTasksAndExecutors(agent) : 0);
-    pushAll(events, agentEvents);
+    pushAll(events, isLimited ? agentEvents.map((each) => markRateLimited(state, each)) : agentEvents);
   }
   pushAll(events, drainedEvents(state, context.wall, EXPIRIES_PER_COMMAND_MAX));
   pushAll(events, inverseOffersDue(state, now));
@@ -66,8 +68,8 @@ function otherExpiries(state: ClusterState, context: Context): readonly Event[] 
 }
 
 /** A cheap check that returns false if `expire` would produce no events. */
-export function hasExpired(state: ClusterState, now: Millis): boolean {
-  if (isDue(state.absentFrameworks, now) || isDue(state.absentAgents, now)) return true;
+export function hasExpired(state: ClusterState, now: Millis, limit?: AgentRemovalLimit): boolean {
+  if (isDue(state.absentFrameworks, now) || dueAgents(state, now, limit).due.length > 0) return true;
   if (hasDrained(state) || hasDueInverseOffers(state, now)) return true;
   const filters = nextFilterExpiry(state.allocator);
   if (filters !== null && filters <= now) return true;

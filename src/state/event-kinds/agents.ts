@@ -83,7 +83,7 @@ export const AGENT_EVENTS = {
       preserveAgent(cow, agentId);
     },
     effects: unreachableEffects,
-    text: (e) => e.agentId,
+    text: (e) => (e.isRateLimited === true ? `${e.agentId}, under the removal rate limit` : e.agentId),
     onWallClock: (event, toWall) => ({ ...event, expiry: toWall(event.expiry) }),
   },
   AgentRemoved: {

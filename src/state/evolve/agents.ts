@@ -115,6 +115,7 @@ export function agentUnreachable(
   releaseExecutors(state, agent);
   agent.connection = { kind: "unreachable", since: wall };
   state.absentAgents.set(agent.id, event.expiry);
+  if (event.isRateLimited === true) state.rateLimitedRemovalAt = state.time;
 }
 
 export function agentResourcesConverted(

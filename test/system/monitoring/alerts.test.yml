@@ -44,6 +44,7 @@ tests:
       - { series: 'tepui_master_leading{instance="m1"}', values: "0x30" }
       - { series: 'tepui_raft_follower_behind_entries{instance="m1", member="m2"}', values: "10001x30" }
       - { series: 'tepui_raft_impeded{instance="m1"}', values: "1x30" }
+      - { series: 'tepui_agent_removals_delayed{instance="m1"}', values: "0x20 4x10" }
       - { series: 'tepui_master_failures_total{instance="m1", cause="disk"}', values: "0x20 1x10" }
       - { series: 'tepui_master_failures_total{instance="m1", cause="bug"}', values: "0x20 1x10" }
       - { series: 'tepui_disk_free_bytes{instance="a1"}', values: "5x30" }
@@ -69,6 +70,7 @@ tests:
           - { labels: '{alertname="TepuiSyncFailed"}', value: 1 }
           - { labels: '{alertname="TepuiMasterFailed"}', value: 1 }
           - { labels: '{alertname="TepuiDiskNearlyFull"}', value: 1 }
+          - { labels: '{alertname="TepuiAgentRemovalLimited"}', value: 1 }
           - { labels: '{alertname="TepuiLogSlow"}', value: 1 }
           - { labels: '{alertname="TepuiArchiveFails"}', value: 1 }
           - { labels: '{alertname="TepuiClockJumps"}', value: 1 }

@@ -9,6 +9,7 @@ import { type Setting, withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
 import { type Line, print, printJson, printNotice } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
+import { delayedRemovalsNotice } from "./delayed-removals.ts";
 import { invite, inviteSettings } from "./invite.ts";
 
 const LIST_COMMAND = "tepui agents list";
@@ -137,6 +138,10 @@ async function list(flags: OperatorFlags): Promise<void> {
   const state = await withUnreachable(await fetchAgentsState(flags), flags);
   if (flags.json === true) printJson(state.slaves);
   else print(state.slaves.length === 0 ? "No agents are registered." : agentsTable(state, Date.now()));
+  if (state.slaves.every(({ active, unreachable }) => active || unreachable)) return;
+  const metrics = await sendToLeader(clusterTarget(flags), "GET", "/metrics").catch(() => "");
+  const notice = delayedRemovalsNotice(metrics);
+  if (notice !== undefined) printNotice(notice);
 }
 
 async function withUnreachable(state: AgentsState, flags: OperatorFlags): Promise<AgentsState> {

@@ -1,5 +1,6 @@
 // `tepui master`: runs a master.
 import { Command } from "commander";
+import { parseAgentRemovalLimit } from "../../../host/config/agent-removal-limit.ts";
 import { parseDomain } from "../../../host/config/domain.ts";
 import { parseInitialWeights } from "../../../host/config/initial-weights.ts";
 import { runMaster } from "../../../host/daemons/run-master.ts";
@@ -93,6 +94,12 @@ export const settings: readonly Setting[] = [
     parse: wholeNumber(1, SECONDS_MAX),
   },
   {
+    flags: "--agent-removal-rate-limit <agents/duration>",
+    description:
+      "maximum rate at which agents are marked unreachable, such as 1/10mins, or none; the default is 1/10secs, " +
+      "and applies only while at least three agents and more than half of all agents are lost",
+  },
+  {
     flags: "--framework-reconnect-timeout <seconds>",
     description: "minimum time that frameworks have to resubscribe after a leader change",
     default: 600,
@@ -165,6 +172,7 @@ export interface MasterFlags extends OfferFlags, MasterAccessFlags, TlsSettings,
   readonly insecureRaft?: boolean;
   readonly join?: boolean;
   readonly agentReconnectTimeout: number;
+  readonly agentRemovalRateLimit?: string;
   readonly frameworkReconnectTimeout: number;
   readonly domain?: string;
   readonly requireAgentDomain?: boolean;
@@ -208,6 +216,7 @@ async function run(flags: MasterFlags): Promise<void> {
     storeKey: flags.storeKey ?? null,
     settings: {
       agentReconnectMs: flags.agentReconnectTimeout * 1000,
+      agentRemovalLimit: parseAgentRemovalLimit(flags.agentRemovalRateLimit),
       frameworkReconnectMs: flags.frameworkReconnectTimeout * 1000,
       initialWeights: parseInitialWeights(flags.weights ?? []),
       ...(flags.domain === undefined ? {} : { domain: parseDomain(flags.domain) }),

@@ -15,6 +15,7 @@ import { AccessDeniedError, type HttpHeaders, isAccessDenied, request } from "..
 import type { MasterStatus } from "../../client/master-status.ts";
 import { fetchAnyStatus, fetchMemberStatus } from "../../client/masters.ts";
 import type { AgentRow } from "../cluster/agents.ts";
+import { delayedRemovalsNotice } from "../cluster/delayed-removals.ts";
 import { checkQuorum } from "./quorum.ts";
 
 /** Long enough for an election that is in progress. */
@@ -118,6 +119,13 @@ async function listAgents(
     findings.push(finding("agents", "failure", `disconnected from the leader: ${names}`, { fix }));
   }
   const metrics = await read(leader ?? "", "/metrics");
+  const delayed = metrics.ok ? delayedRemovalsNotice(metrics.value) : undefined;
+  if (delayed !== undefined)
+    findings.push(
+      finding("agents", "warning", delayed, {
+        fix: "Check the network between masters and agents. Remove agents that will not return with tepui agents mark-gone.",
+      }),
+    );
   const unreachable = metrics.ok
     ? /^tepui_agents\{state="unreachable"\} ([1-9]\d*)$/m.exec(metrics.value)?.[1]
     : undefined;

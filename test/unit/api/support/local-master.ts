@@ -193,7 +193,7 @@ export class LocalMaster implements Master {
   }
 
   async collectMetrics(): Promise<MasterMetrics> {
-    return { member: null, queued: 0, inFlight: 0, cycles: new CycleTimes().snapshot() };
+    return { member: null, queued: 0, inFlight: 0, delayedRemovals: 0, cycles: new CycleTimes().snapshot() };
   }
 
   watch(before: (event: Event) => void): () => void {
