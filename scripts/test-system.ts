@@ -15,6 +15,7 @@ const PROGRAMS = [
   "openssl",
   "ip",
   "nft",
+  "conntrack",
   "iptables",
   "/usr/lib/cni/bridge",
   "bzip2",

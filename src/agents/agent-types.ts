@@ -10,7 +10,7 @@ import {
   SANDBOX_RETENTION_MS,
 } from "./limits.ts";
 import type { MasterLinkStatus } from "./master-link.ts";
-import type { Fetcher, Networks, Probes, Sandboxes, Volumes } from "./ports.ts";
+import type { ClusterNetworkLink, Fetcher, Networks, Probes, Sandboxes, Volumes } from "./ports.ts";
 import type { RunningWorkload } from "./running-workloads.ts";
 import type { ContainerStreams, Runtime, TerminalInput } from "./runtime.ts";
 import type { ContainerCall, ContainerPath } from "./supervisor/container-call-types.ts";
@@ -36,6 +36,8 @@ export interface AgentOptions {
   readonly volumes: Volumes;
   readonly fetcher: Fetcher;
   readonly networks: Networks;
+  /** If omitted, the agent gets no frames of the cluster network. */
+  readonly clusterNetwork?: ClusterNetworkLink;
   readonly probes: Probes;
   readonly logger: Logger;
   /** `host:port` of every master. Not empty. */

@@ -234,7 +234,9 @@ class AgentDriver implements Agent {
     // A shutdown in response to a registration means that the master rejected the agent.
     if (frame.kind === "shutdown" && !this.#link.status().registered) this.#isRejected = true;
     if (frame.kind === "registered") this.#options.onDnsConfig?.(frame.names ?? null);
-    this.#enqueueInput({ kind: "frame", frame });
+    if (frame.kind === "network-config" || frame.kind === "network-changes")
+      this.#options.clusterNetwork?.receive(frame, (status) => this.#link.send(status));
+    else this.#enqueueInput({ kind: "frame", frame });
   }
 
   /** Exits after a rejected registration. Tasks and executors keep running. */
@@ -347,6 +349,9 @@ class AgentDriver implements Agent {
     if (shutdown === null || this.#phase !== "running" || !isIdle(this.#core)) return;
     // Let the container cleanup finish: no later agent process will do it.
     await Promise.all(this.#backgroundJobs);
+    await this.#options.clusterNetwork
+      ?.leave()
+      .catch((error: unknown) => this.#options.logger.warn("cluster-network.not-removed", { error }));
     forgetAll(this.#core);
     await this.#save(takeOutput(this.#core).changes);
     if (!shutdown.byMaster) await this.#link.unregister();
@@ -376,7 +381,7 @@ class AgentDriver implements Agent {
         this.#link.send(effect.frame);
         break;
       case "register":
-        this.#link.register(effect.attempt, buildRegistration(this.#core, this.#options.version));
+        this.#register(effect.attempt);
         break;
       case "fetch":
         this.#fetches.add(effect.container);
@@ -407,6 +412,12 @@ class AgentDriver implements Agent {
       default:
         this.#performInBackground(effect);
     }
+  }
+
+  #register(attempt: number): void {
+    const clusterNetwork = this.#options.clusterNetwork?.register();
+    const frame = buildRegistration(this.#core, this.#options.version);
+    this.#link.register(attempt, clusterNetwork === undefined ? frame : { ...frame, clusterNetwork });
   }
 
   /** Performs an effect whose failure is harmless, because it is repeated at the next agent start at the latest. */

@@ -137,5 +137,14 @@ const toAgentFields: Readonly<Record<string, Readonly<Record<string, Check>>>> =
   "shutdown-framework": { frameworkId: isString },
   volumes: { registration: isString, asOf: isNumber, volumes: isVolumes },
   revoked: { certificates: isStrings },
+  "network-config": {
+    config: (value) =>
+      value === null ||
+      (isObject(value) &&
+        isString(value.range) &&
+        isString(value.virtualRange) &&
+        isStringOrNull(value.subnet)),
+  },
+  "network-changes": { changes: (value) => Array.isArray(value) && value.every(isObject) },
   ping: {},
 };

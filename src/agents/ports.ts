@@ -1,5 +1,11 @@
 // The interfaces through which the agent uses the machine, besides Runtime and the kernel module's: sandboxes, volumes,
 // fetcher, probes, DNS and networks.
+import type {
+  AgentNetworkStatus,
+  NetworkChangesFrame,
+  NetworkConfigFrame,
+  NetworkStatusFrame,
+} from "../contract/cluster-network.ts";
 import type { CommandInfoURI } from "../contract/types.ts";
 import type { ContainerId } from "../kernel/ids.ts";
 import type { CheckOutcome } from "./checks/outcome.ts";
@@ -89,4 +95,14 @@ export interface Networks {
   owners(): Promise<readonly ContainerId[]>;
   /** Path of the resolv.conf for a container on the host's network; null for the host's own file. */
   hostResolvConf?(): Promise<string | null>;
+}
+
+/** The cluster network's part of the connection to the leader. */
+export interface ClusterNetworkLink {
+  /** Returns the status for the first frame of a new connection. */
+  register(): AgentNetworkStatus;
+  /** @param send reports later changes of the status */
+  receive(frame: NetworkConfigFrame | NetworkChangesFrame, send: (frame: NetworkStatusFrame) => void): void;
+  /** Removes the agent's devices and rules from the host. */
+  leave(): Promise<void>;
 }

@@ -10,6 +10,7 @@ import { DEFAULT_PATH, findProgram } from "../../src/agents/runtimes/programs.ts
 const PACKAGES = {
   busybox: "busybox-static",
   bzip2: "bzip2",
+  conntrack: "conntrack",
   containerd: "containerd",
   "docker-registry": "docker-registry",
   curl: "curl",
@@ -18,6 +19,7 @@ const PACKAGES = {
   etcdctl: "etcd-client",
   fsfreeze: "util-linux",
   ip: "iproute2",
+  iperf3: "iperf3",
   iptables: "iptables",
   javac: "default-jdk-headless",
   "mkfs.ext4": "e2fsprogs",

@@ -91,7 +91,7 @@ export interface Termination {
   readonly cause: TerminationCause;
   /** The termination was requested before the container started. */
   readonly duringLaunch: boolean;
-  /** When the termination was requested, on the steady clock. */
+  /** When the grace period starts, on the steady clock. For a backend of a virtual address, after the request. */
   readonly sinceMs: number;
   /** When SIGKILL is sent, on the steady clock. Can only move earlier. */
   killAtMs: number;

@@ -56,11 +56,11 @@ function networkOf(address: number, prefix: number): number {
   return Math.floor(address / size) * size;
 }
 
-function formatAddress(address: number): string {
+export function formatAddress(address: number): string {
   return [24, 16, 8, 0].map((shift) => Math.floor(address / 2 ** shift) % 256).join(".");
 }
 
-function formatSubnet({ address, prefix }: Subnet): string {
+export function formatSubnet({ address, prefix }: Subnet): string {
   return `${formatAddress(address)}/${prefix}`;
 }
 
@@ -72,7 +72,7 @@ export async function defaultBridge(
   subnet: Subnet | null,
   hasPortMappings: boolean,
 ): Promise<NetworkConfiguration> {
-  const routes = parseRoutes(await readFile(ROUTES_FILE, "latin1"));
+  const routes = await readRoutes();
   const free = (subnet === null ? CANDIDATES : [subnet]).find(
     (each) => findConflictingRoute(each, routes) === undefined,
   );
@@ -86,11 +86,18 @@ export async function defaultBridge(
 
 /** Ignores the default route and the bridge's own route, which exists once a container has been attached. */
 function findConflictingRoute(subnet: Subnet, routes: readonly Route[]): Route | undefined {
-  return routes.find((route) => {
-    if (route.prefix === 0 || route.device === bridgeName(subnet)) return false;
-    const prefix = Math.min(route.prefix, subnet.prefix);
-    return networkOf(route.address, prefix) === networkOf(subnet.address, prefix);
-  });
+  return routes.find(
+    (route) => route.prefix > 0 && route.device !== bridgeName(subnet) && overlaps(route, subnet),
+  );
+}
+
+export function overlaps(a: Subnet, b: Subnet): boolean {
+  const prefix = Math.min(a.prefix, b.prefix);
+  return networkOf(a.address, prefix) === networkOf(b.address, prefix);
+}
+
+export async function readRoutes(): Promise<readonly Route[]> {
+  return parseRoutes(await readFile(ROUTES_FILE, "latin1"));
 }
 
 /**

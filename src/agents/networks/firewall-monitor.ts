@@ -1,4 +1,4 @@
-// Periodically restores the default bridge's firewall rules, which a reload of the host's firewall can remove.
+// Periodically restores the rules of the default bridge and the cluster network, which a firewall reload can remove.
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Logger } from "../../kernel/ports.ts";
 import { FIREWALL_CHECK_MS } from "./limits.ts";

@@ -4,7 +4,7 @@
 import type { Bridge } from "./default-bridge.ts";
 import { type ProgramResult, runProgram } from "./programs.ts";
 
-interface Chain {
+export interface Chain {
   readonly table: "filter" | "nat";
   /** The built-in chain that jumps to this one. */
   readonly parent: string;
@@ -13,7 +13,7 @@ interface Chain {
 }
 
 /** The chain that the CNI firewall plugin reserves for the operator's rules. They take precedence over ours. */
-const ADMIN_CHAIN = "CNI-ADMIN";
+export const ADMIN_CHAIN = "CNI-ADMIN";
 /** The chain in which the portmap plugin has rules for each container. */
 const PORTMAP_CHAIN = "CNI-HOSTPORT-DNAT";
 
@@ -40,9 +40,14 @@ function chainsOf({ device, subnet, gateway }: Bridge): readonly Chain[] {
 }
 
 /** Creates the bridge's chains that are not in effect. Returns whether there were any. */
-export async function ensureBridgeRules(bridge: Bridge): Promise<boolean> {
+export function ensureBridgeRules(bridge: Bridge): Promise<boolean> {
+  return ensureChains(chainsOf(bridge));
+}
+
+/** Creates the chains that are not in effect. Returns whether there were any. */
+export async function ensureChains(chains: readonly Chain[]): Promise<boolean> {
   const missing: Chain[] = [];
-  for (const chain of chainsOf(bridge)) {
+  for (const chain of chains) {
     const jump = await iptables(["-t", chain.table, "-C", chain.parent, "-j", chain.name]);
     if (!jump.succeeded) missing.push(chain);
   }
@@ -53,8 +58,16 @@ export async function ensureBridgeRules(bridge: Bridge): Promise<boolean> {
   const result = await runProgram(["iptables-restore", "--wait", "--noflush"], {}, input);
   if (result.succeeded) return true;
   throw new Error(
-    `cannot add the firewall rules of ${bridge.device}: ${result.stderr.trim() || result.exitDescription}`,
+    `cannot add the firewall rules of ${missing[0]?.name}: ${result.stderr.trim() || result.exitDescription}`,
   );
+}
+
+/** Ignores chains that do not exist. */
+export async function removeChains(chains: readonly Omit<Chain, "rules">[]): Promise<void> {
+  for (const { table, parent, name } of chains) {
+    for (const command of [["-D", parent, "-j"], ["-F"], ["-X"]])
+      await iptables(["-t", table, ...command, name]);
+  }
 }
 
 /** The jump is inserted first, because some firewalls end the built-in chains with a REJECT rule. */

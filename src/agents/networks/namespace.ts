@@ -1,7 +1,7 @@
 // Persistent network namespaces: a bind mount on a file keeps the namespace alive without a process.
 import { realpath, writeFile } from "node:fs/promises";
 import { isMountPoint } from "../runtimes/mount-points.ts";
-import { runProgram } from "./programs.ts";
+import { runOrThrow } from "./programs.ts";
 
 /** @param path absolute path of the file to create */
 export async function createNamespace(
@@ -23,12 +23,4 @@ export async function releaseNamespace(
   environment: Readonly<Record<string, string>>,
 ): Promise<void> {
   while (await isNamespace(path)) await runOrThrow(["umount", "-l", path], environment);
-}
-
-async function runOrThrow(
-  argv: readonly string[],
-  environment: Readonly<Record<string, string>>,
-): Promise<void> {
-  const { succeeded, stderr, exitDescription } = await runProgram(argv, environment);
-  if (!succeeded) throw new Error(stderr.trim() || `${argv.join(" ")}: ${exitDescription}`);
 }

@@ -60,9 +60,9 @@ function mesosNetworks({ network_infos = [] }: ContainerInfo): ParsedNetworks {
 
 const NO_PORTS = "port mappings without a bridge or named network";
 
-/** Follows Mesos' Docker containerizer: a single network, and host ports must be in the task's resources. */
+/** As in Mesos' Docker containerizer, host ports must be in the task's resources. They belong to the first network. */
 function dockerNetworks(container: ContainerInfo, resources: readonly Resource[] | null): ParsedNetworks {
-  const { docker, network_infos: [networkInfo] = [] } = container;
+  const { docker, network_infos: [networkInfo, ...others] = [] } = container;
   const name = dockerName(docker, networkInfo);
   const ports = docker?.port_mappings ?? [];
   if (name === null)
@@ -79,7 +79,13 @@ function dockerNetworks(container: ContainerInfo, resources: readonly Resource[]
     ({ host_port }) =>
       `port ${host_port} in DockerInfo.port_mappings: it is not included in the task's resources`,
   );
-  return { networks: [{ name, info, docker: name === BRIDGE ? "BRIDGE" : "USER" }], unsupported };
+  if (name === BRIDGE) return { networks: [{ name, info, docker: "BRIDGE" }], unsupported };
+  const further = others.flatMap((other) =>
+    other.name === undefined || ["", HOST, NONE, name].includes(other.name)
+      ? []
+      : [{ name: other.name, info: other }],
+  );
+  return { networks: [{ name, info }, ...further].map((each) => ({ ...each, docker: "USER" })), unsupported };
 }
 
 function dockerName(

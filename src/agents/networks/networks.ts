@@ -1,12 +1,20 @@
 // Sets up and tears down container networks with CNI plugins. Each container has a directory under the agent's work
 // directory with its network namespace, its attachment record and its name resolution files.
 import { join, resolve } from "node:path";
+import { CLUSTER_NETWORK } from "../../contract/cluster-network.ts";
 import { asId, type ContainerId } from "../../kernel/ids.ts";
 import type { Logger } from "../../kernel/ports.ts";
+import type { ClusterNetwork } from "../cluster-network/cluster-network.ts";
+import { CNI_NETWORK } from "../cluster-network/layout.ts";
+import { membershipOf, mergeRequests } from "../cluster-network/local-members.ts";
 import type { DnsServers, Networks } from "../ports.ts";
 import { Semaphore } from "../runtimes/semaphore.ts";
 import { type Attachment, type AttachTarget, attach, detach, planAttachment } from "./attachment.ts";
-import { type NetworkConfiguration, readConfigurations } from "./configurations.ts";
+import {
+  type LoadedConfigurations,
+  type NetworkConfiguration,
+  readConfigurations,
+} from "./configurations.ts";
 import { type Bridge, bridgeOf, defaultBridge, type Subnet } from "./default-bridge.ts";
 import { type DefaultDns, defaultDnsOf } from "./default-dns.ts";
 import { writeEtcFiles } from "./etc-files.ts";
@@ -27,6 +35,7 @@ export interface NetworksOptions {
   /** Used unless the CNI result or `defaultDns` sets name servers. Defaults to the host's name servers. */
   readonly nameServers?: DnsServers;
   readonly hostResolver?: HostResolver;
+  readonly clusterNetwork?: ClusterNetwork;
   readonly logger: Logger;
 }
 
@@ -38,6 +47,8 @@ export interface NetworkSettings {
   /** Subnet of the default bridge; null to pick a subnet that the host has no route to. */
   readonly bridgeSubnet: Subnet | null;
   readonly defaultDns: DefaultDns;
+  /** Whether the agent joins the cluster network. Defaults to `auto`: unless the cluster is on the loopback interface. */
+  readonly clusterNetwork?: "auto" | "on" | "off";
 }
 
 export const DEFAULT_CONFIGURATIONS = "/etc/cni/net.d";
@@ -45,13 +56,19 @@ export const DEFAULT_CONFIGURATIONS = "/etc/cni/net.d";
 export const DEFAULT_PLUGINS: readonly string[] = ["/usr/lib/cni", "/opt/cni/bin", "/usr/libexec/cni"];
 
 export interface HostNetworks extends Networks {
-  /** Restores the default bridge's rules and port mappings if they are missing, as after a firewall reload. */
+  /** Restores the rules and port mappings of the built-in networks if they are missing, as after a firewall reload. */
   repairFirewall(): Promise<void>;
 }
 
 /** Has no side effects until a method is called. */
 export function createNetworks(options: NetworksOptions): HostNetworks {
   return new CniNetworks(options);
+}
+
+/** Requests for the cluster network and for named networks share one attachment. */
+interface PlannedRequest {
+  readonly request: NetworkRequest;
+  readonly attachment: Attachment;
 }
 
 const LOOPBACK: NetworkConfiguration = {
@@ -65,6 +82,7 @@ class CniNetworks implements HostNetworks {
   readonly #settings: NetworkSettings;
   readonly #nameServers: DnsServers | null;
   readonly #hostResolver: HostResolver | undefined;
+  readonly #cluster: ClusterNetwork | undefined;
   readonly #logger: Logger;
   readonly #slots = new Semaphore(NETWORK_CHANGES_IN_FLIGHT_MAX);
   /** The latest operation on each owner's network. Operations are serialized per owner. */
@@ -74,7 +92,8 @@ class CniNetworks implements HostNetworks {
   readonly #firstAdds = new Map<string, Promise<void>>();
   #orphans: Promise<void> | undefined;
 
-  constructor({ dir, settings, nameServers, hostResolver, logger }: NetworksOptions) {
+  constructor({ dir, settings, nameServers, hostResolver, clusterNetwork, logger }: NetworksOptions) {
+    this.#cluster = clusterNetwork;
     this.#hostResolver = hostResolver;
     this.#nameServers = nameServers ?? null;
     this.#dir = resolve(dir);
@@ -116,13 +135,14 @@ class CniNetworks implements HostNetworks {
   }
 
   async repairFirewall(): Promise<void> {
+    await this.#cluster?.repair();
     const bridges = new Map<string, Bridge>();
     const publishers = new Set<ContainerId>();
     for (const owner of await this.owners()) {
       for (const attachment of await this.#liveAttachments(owner)) {
         const bridge = bridgeOf(attachment);
         if (bridge !== null) bridges.set(bridge.device, bridge);
-        if (bridge !== null && "portMappings" in attachment.capabilities) publishers.add(owner);
+        if (isBuiltIn(attachment) && "portMappings" in attachment.capabilities) publishers.add(owner);
       }
     }
     for (const bridge of bridges.values()) await this.#ensureBridgeRules(bridge);
@@ -144,10 +164,10 @@ class CniNetworks implements HostNetworks {
     if (added) this.#logger.info("network.firewall-rules-added", { bridge: bridge.device });
   }
 
-  /** Repeats the ADD of the plugins after the bridge plugin, which is idempotent. */
+  /** Repeats the ADD of the plugins after the first, which is idempotent. */
   async #restorePortMappings(owner: ContainerId): Promise<void> {
     for (const attachment of await this.#liveAttachments(owner)) {
-      if (bridgeOf(attachment) === null) continue;
+      if (!isBuiltIn(attachment)) continue;
       const plugins = attachment.plugins.slice(1);
       await attach({ ...attachment, plugins }, this.#targetOf(owner), async () => undefined);
       this.#logger.info("network.port-mappings-restored", { owner });
@@ -181,7 +201,11 @@ class CniNetworks implements HostNetworks {
   async #create(owner: ContainerId, { networks, hostname = owner }: NetworkSpec): Promise<JoinedNetwork> {
     if (process.getuid?.() !== 0) throw new Error("container networking requires an agent that runs as root");
     const dir = this.#dirOf(owner);
-    const record: NetworkRecord = { version: 1, attachments: await this.#plan(networks) };
+    const planned = await this.#plan(networks);
+    const record: NetworkRecord = {
+      version: 1,
+      attachments: [...new Set(planned.map(({ attachment }) => attachment))],
+    };
     await writeRecord(dir, record);
     const target = this.#targetOf(owner);
     await createNamespace(target.namespace, target.environment);
@@ -193,9 +217,11 @@ class CniNetworks implements HostNetworks {
       if (bridge !== null) await this.#ensureBridgeRules(bridge);
       await this.#attach(attachment, target, () => writeRecord(dir, record));
     }
-    const joined = await this.#describe(owner, hostname, networks, record);
+    const joined = await this.#describe(owner, hostname, planned, record);
     record.joined = joined;
     await writeRecord(dir, record);
+    const membership = membershipOf(record);
+    if (membership !== null) await this.#cluster?.setLocal(membership[0], membership[1]);
     return joined;
   }
 
@@ -217,24 +243,44 @@ class CniNetworks implements HostNetworks {
     return adding;
   }
 
-  async #plan(requests: readonly NetworkRequest[]): Promise<readonly Attachment[]> {
+  async #plan(requests: readonly NetworkRequest[]): Promise<readonly PlannedRequest[]> {
     if (requests.length === 0) return [];
-    const { networks, errors } = await readConfigurations(this.#settings.configurations);
-    return Promise.all(
-      requests.map(async (request, index) => {
-        const configured = networks.get(request.name);
-        if (configured !== undefined)
-          return planAttachment(index, request, configured, this.#settings.plugins);
-        if (request.name !== BRIDGE)
-          throw new Error(this.#unknownNetworkMessage(request.name, [...networks.keys()], errors));
-        return planAttachment(
-          index,
-          request,
-          await defaultBridge(this.#settings.bridgeSubnet, hasPorts(request.info)),
-          this.#pluginSearchPath(),
-        );
-      }),
-    );
+    const loaded = await readConfigurations(this.#settings.configurations);
+    const isShared = ({ name }: NetworkRequest) =>
+      !loaded.networks.has(name) &&
+      name !== BRIDGE &&
+      (name === CLUSTER_NETWORK || this.#cluster?.hasSubnet === true);
+    const shared = requests.filter(isShared);
+    const planned: PlannedRequest[] = [];
+    for (const request of requests) {
+      const index = new Set(planned.map(({ attachment }) => attachment)).size;
+      const attachment = isShared(request)
+        ? (planned.find((each) => isShared(each.request))?.attachment ??
+          (await this.#planCluster(index, mergeRequests(request, shared))))
+        : await this.#planLocal(index, request, loaded);
+      planned.push({ request, attachment });
+    }
+    return planned;
+  }
+
+  async #planCluster(index: number, request: NetworkRequest): Promise<Attachment> {
+    if (this.#cluster === undefined) throw new Error("the agent has no cluster network");
+    const configuration = await this.#cluster.prepare(hasPorts(request.info));
+    return await planAttachment(index, request, configuration, this.#pluginSearchPath());
+  }
+
+  async #planLocal(
+    index: number,
+    request: NetworkRequest,
+    { networks, errors }: LoadedConfigurations,
+  ): Promise<Attachment> {
+    const configured = networks.get(request.name);
+    if (configured !== undefined)
+      return await planAttachment(index, request, configured, this.#settings.plugins);
+    if (request.name !== BRIDGE)
+      throw new Error(this.#unknownNetworkMessage(request.name, [...networks.keys()], errors));
+    const bridge = await defaultBridge(this.#settings.bridgeSubnet, hasPorts(request.info));
+    return await planAttachment(index, request, bridge, this.#pluginSearchPath());
   }
 
   /** Adds the default directories, because the configured ones may contain only custom plugins. */
@@ -252,20 +298,22 @@ class CniNetworks implements HostNetworks {
   async #describe(
     owner: ContainerId,
     hostname: string,
-    requests: readonly NetworkRequest[],
+    planned: readonly PlannedRequest[],
     record: NetworkRecord,
   ): Promise<JoinedNetwork> {
     const { attachments } = record;
-    const networks = requests.map(({ info }, i) => ({
+    const networks = planned.map(({ request: { name, info }, attachment }) => ({
       ...info,
-      ip_addresses: addressesIn(attachments[i]?.result),
+      // A Docker parameter can name the network without a NetworkInfo.
+      ...(attachment.network === CNI_NETWORK ? { name } : {}),
+      ip_addresses: addressesIn(attachment.result),
     }));
     const addresses = networks.flatMap(({ ip_addresses }) =>
       ip_addresses.map(({ ip_address = "" }) => ip_address),
     );
     const dns = mergeDns(
-      requests.map((request, i) =>
-        dnsIn(attachments[i]?.result, defaultDnsOf(this.#settings.defaultDns, request)),
+      planned.map(({ request, attachment }) =>
+        dnsIn(attachment.result, defaultDnsOf(this.#settings.defaultDns, request)),
       ),
     );
     const gateways = attachments.flatMap(({ result }) => gatewaysIn(result));
@@ -282,6 +330,9 @@ class CniNetworks implements HostNetworks {
     const record = await readRecord(dir);
     const target = this.#targetOf(owner);
     const namespace = (await isNamespace(target.namespace)) ? target.namespace : "";
+    // Before the address is released, because the next container may get it.
+    const [address] = membershipOf(record) ?? [];
+    if (address !== undefined) void this.#cluster?.setLocal(address, null);
     const errors: unknown[] = [];
     for (const attached of record?.attachments.toReversed() ?? []) {
       const dirs = new Set([...attached.pluginFolders, ...this.#pluginSearchPath()]);
@@ -305,6 +356,10 @@ class CniNetworks implements HostNetworks {
       environment: { [MARKER_VARIABLE]: this.#dir },
     };
   }
+}
+
+function isBuiltIn(attachment: Attachment): boolean {
+  return attachment.network === CNI_NETWORK || bridgeOf(attachment) !== null;
 }
 
 /** The gateway addresses on which this agent, or another agent on this host, serves DNS. */

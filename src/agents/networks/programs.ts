@@ -51,6 +51,17 @@ export async function runProgram(
   }
 }
 
+/** Returns the standard output. Rejects with the error output if the program fails. */
+export async function runOrThrow(
+  argv: readonly string[],
+  environment: Readonly<Record<string, string>> = {},
+  input = "",
+): Promise<string> {
+  const { succeeded, stdout, stderr, exitDescription } = await runProgram(argv, environment, input);
+  if (!succeeded) throw new Error(stderr.trim() || `${argv.join(" ")}: ${exitDescription}`);
+  return stdout;
+}
+
 /** Returns the absolute path of a plugin's executable. Rejects with an error that lists the paths tried. */
 export async function findPlugin(type: string, dirs: readonly string[]): Promise<string> {
   for (const dir of dirs) {

@@ -115,7 +115,7 @@ function finalizeContainer(core: Core, container: ContainerRecord, outcome: Cont
   const id = container.containerId;
   container.phase = "ended";
   saveContainer(core, container);
-  for (const name of ["kill", "complete", "register", "health", "check"])
+  for (const name of ["stop", "kill", "complete", "register", "health", "check"])
     core.deadlines.clear(`${name}:${id}`);
   core.awaitingVolumes.delete(id);
   releaseVolumes(core, container.volumes);

@@ -50,7 +50,14 @@ import {
 import { hasMovedMachine, saveMachineIdentity } from "./machine-identity.ts";
 import { acknowledge, resendAll, retryStatus } from "./status-streams.ts";
 import { runGroup } from "./task-groups.ts";
-import { killNow, killTask, shutdownAgent, shutdownExecutor, shutdownFramework } from "./termination.ts";
+import {
+  killNow,
+  killTask,
+  onStopDue,
+  shutdownAgent,
+  shutdownExecutor,
+  shutdownFramework,
+} from "./termination.ts";
 
 export function handle(core: Core, input: Input, now: ClockReading): void {
   core.now = now;
@@ -259,6 +266,7 @@ function fire(core: Core, name: string): void {
 }
 
 const containerDeadlines: Readonly<Record<string, (core: Core, container: ContainerRecord) => void>> = {
+  stop: onStopDue,
   kill: killNow,
   complete: onCompletionTimeReached,
   register: onSubscriptionTimeout,

@@ -11,6 +11,7 @@ import {
   type Termination,
   type TerminationCause,
 } from "../checkpoints/records.ts";
+import { backendRemovalMs } from "../cluster-network/backend-removal.ts";
 import { EXECUTOR_SHUTDOWN_GRACE_MS, SIGKILL_REPEAT_MS } from "../limits.ts";
 import { launchNow } from "../volumes/volumes.ts";
 import {
@@ -92,7 +93,8 @@ export function terminateContainer(
     return;
   }
   const duringLaunch = container.phase === "launching";
-  const sinceMs = core.now.steadyMs;
+  const sinceMs =
+    core.now.steadyMs + (cause === "kill" && graceMs > 0 ? backendRemovalMs(core, container) : 0);
   const requester = by === undefined ? {} : { by };
   container.ending = { cause, duringLaunch, sinceMs, killAtMs: sinceMs + graceMs, ...requester };
   saveContainer(core, container);
@@ -123,8 +125,16 @@ export function signalTermination(core: Core, container: ContainerRecord): void 
     killNow(core, container);
     return;
   }
-  requestGracefulExit(core, container, ending);
+  if (ending.sinceMs > core.now.steadyMs)
+    setSteadyDeadline(core, `stop:${container.containerId}`, ending.sinceMs);
+  else requestGracefulExit(core, container, ending);
   setSteadyDeadline(core, killDeadline(container), ending.killAtMs);
+}
+
+/** Called when the delay of a backend's stop signal expires. */
+export function onStopDue(core: Core, container: ContainerRecord): void {
+  if (container.phase === "running" && container.ending !== null)
+    requestGracefulExit(core, container, container.ending);
 }
 
 /** An executor receives SHUTDOWN, a pod terminates its nested containers, and any other container receives SIGTERM. */

@@ -7,6 +7,7 @@ import { type Agent, createAgent } from "../../agents/agent.ts";
 import type { AgentOptions, AgentStatus } from "../../agents/agent-types.ts";
 import type { MachineIdentity } from "../../agents/checkpoints/records.ts";
 import { networkProbes } from "../../agents/checks/network-probes.ts";
+import type { ClusterNetwork } from "../../agents/cluster-network/cluster-network.ts";
 import { type DetectedMachine, detectMachine } from "../../agents/detect-machine.ts";
 import { createFetcher } from "../../agents/fetcher/fetcher.ts";
 import { type AgentHttp, startAgentHttp } from "../../agents/http/server.ts";
@@ -32,6 +33,7 @@ import { certificateFiles, watchExpiries } from "../auth/expiries.ts";
 import { warnIfInsecure } from "../auth/insecure-warning.ts";
 import { agentResources } from "../config/agent-resources.ts";
 import { domainInfo } from "../config/domain.ts";
+import { openClusterNetwork } from "../containers/cluster-network.ts";
 import { type ImageGcOptions, startImageCollector } from "../containers/image-collector.ts";
 import { openContainerDnsRelay } from "../dns/container-relay.ts";
 import { EXIT } from "../exit-codes.ts";
@@ -137,6 +139,7 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
     isRevoked: access.isRevoked,
   });
   const { tokenOf } = access;
+  const clusterNetwork = await openClusterNetwork({ ...config, workDirectory, ip: config.ip ?? machine.ip });
   const dnsRelay = await openContainerDnsRelay(join(workDirectory, "names.json"), config.logger);
   const hostResolver = new HostResolver(join(workDirectory, "resolv.conf"), dnsRelay);
   await hostResolver.resume();
@@ -151,6 +154,7 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
       network,
       issueToken: tokenOf,
     },
+    clusterNetwork,
     nameServers: dnsRelay,
     hostResolver,
     onDnsConfig: (contact) => dnsRelay.configure(contact),
@@ -191,6 +195,7 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
       dnsRelay.close();
       access.stop();
       await stop(agent, http);
+      await clusterNetwork.close();
       await lock.release();
     },
     shutdown: () => shutdown(agent, http).then(lock.release),
@@ -223,6 +228,7 @@ async function openAccess(
 
 interface AgentParts
   extends Pick<AgentOptions, "runtime" | "network" | "issueToken" | "onDnsConfig" | "onRevoked"> {
+  readonly clusterNetwork: ClusterNetwork;
   readonly nameServers: DnsServers;
   readonly hostResolver: HostResolver;
   readonly machine: DetectedMachine;
@@ -251,6 +257,7 @@ function buildAgent(
     settings: config.networks,
     nameServers,
     hostResolver,
+    clusterNetwork: parts.clusterNetwork,
     logger: config.logger,
   });
   void monitorFirewall(networks, config.logger);

@@ -30,6 +30,13 @@ export const networkSettings: readonly Setting[] = [
     parse: parseSubnetFlag,
   },
   {
+    flags: "--cluster-network <mode>",
+    description:
+      "whether the agent joins the cluster network; auto joins unless the agent or all masters have a loopback address",
+    choices: ["auto", "on", "off"],
+    default: "auto",
+  },
+  {
     flags: "--default-container-dns <json>",
     description:
       "DNS settings for containers with their own network, in the format of Mesos' --default_container_dns",
@@ -51,6 +58,7 @@ export interface NetworkFlags {
   readonly networkCniConfigDir: string;
   readonly networkCniPluginsDir: string;
   readonly bridgeSubnet?: Subnet;
+  readonly clusterNetwork?: "auto" | "on" | "off";
   readonly defaultContainerDns?: string;
 }
 
@@ -59,6 +67,7 @@ export function toNetworkSettings(flags: NetworkFlags): NetworkSettings {
     configurations: flags.networkCniConfigDir,
     plugins: flags.networkCniPluginsDir.split(":").filter((dir) => dir !== ""),
     bridgeSubnet: flags.bridgeSubnet ?? null,
+    clusterNetwork: flags.clusterNetwork ?? "auto",
     defaultDns: toDefaultDns(flags.defaultContainerDns),
   };
 }

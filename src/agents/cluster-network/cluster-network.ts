@@ -1,0 +1,248 @@
+// The agent's membership in the cluster network: receives the leader's frames, reports whether the agent can join, and
+// keeps the kernel in step with the table. The host's network is not touched until the cluster has a container on the
+// network or a virtual address.
+import { once } from "node:events";
+import { type FSWatcher, watch } from "node:fs";
+import { rm } from "node:fs/promises";
+import { createServer, type Server } from "node:net";
+import { join } from "node:path";
+import type { AgentNetworkStatus, NetworkStatusFrame } from "../../contract/cluster-network.ts";
+import type { NetworkInfo } from "../../contract/types.ts";
+import type { Logger } from "../../kernel/ports.ts";
+import { type NetworkConfiguration, readConfigurations } from "../networks/configurations.ts";
+import { BRIDGE } from "../networks/network-spec.ts";
+import type { ClusterNetworkLink } from "../ports.ts";
+import { Semaphore } from "../runtimes/semaphore.ts";
+import { DataPath } from "./data-path.ts";
+import { Journal, type NetworkFrame } from "./journal.ts";
+import { cniConfiguration, type Layout } from "./layout.ts";
+import { VXLAN_DEVICE } from "./limits.ts";
+import { readLocalMembers } from "./local-members.ts";
+import {
+  findMissingRequirement,
+  findRouteCollision,
+  findUnsupportedRule,
+  firstLine,
+} from "./requirements.ts";
+import { NetworkTable } from "./table.ts";
+import { isOwnedBy, readTunnel } from "./tunnel.ts";
+
+export interface ClusterNetworkOptions {
+  /** Absolute, under the work directory. */
+  readonly dir: string;
+  /** The directory of the containers' network records. */
+  readonly networksDir: string;
+  /** The agent's VXLAN endpoint. */
+  readonly address: string;
+  /** Why the agent's settings rule out the network, or null. */
+  readonly disabled: string | null;
+  readonly cniConfigurations: string;
+  readonly cniPlugins: readonly string[];
+  readonly logger: Logger;
+}
+
+/** An abstract socket belongs to a network namespace, as the device and the table do. */
+const HOST_LOCK = "\0tepui-cluster-network";
+const OTHER_AGENT = "another agent on this host has joined the cluster network";
+
+export class ClusterNetwork implements ClusterNetworkLink {
+  readonly table = new NetworkTable();
+  readonly #options: ClusterNetworkOptions;
+  readonly #journal: Journal;
+  readonly #dataPath: DataPath;
+  readonly #lock = new Semaphore(1);
+  #nextSync: Promise<void> | null = null;
+  /** Held once the host meets the requirements. */
+  #hostLock: Server | null = null;
+  #watcher: FSWatcher | null = null;
+  /** The host has, or should have, the device and the rules. */
+  #isInUse = false;
+  #isClosed = false;
+  #mtu = 0;
+  #problem: string | null;
+  #localNetworks: readonly string[] = [];
+  #reported = "";
+  /** Set once the current leader has shown that it accepts status frames. */
+  #send: ((frame: NetworkStatusFrame) => void) | null = null;
+
+  /** Restores the network of an earlier agent process, without the masters. */
+  static async open(options: ClusterNetworkOptions): Promise<ClusterNetwork> {
+    const network = new ClusterNetwork(options);
+    await network.#journal.load();
+    for (const [address, infos] of await readLocalMembers(options.networksDir))
+      network.table.setLocal(address, infos);
+    await network.repair();
+    return network;
+  }
+
+  private constructor(options: ClusterNetworkOptions) {
+    this.#options = options;
+    this.#problem = options.disabled;
+    this.#journal = new Journal(join(options.dir, "table.jsonl"), this.table);
+    this.#dataPath = new DataPath(options.dir, this.table, options.logger);
+  }
+
+  register(): AgentNetworkStatus {
+    this.#send = null;
+    this.#reported = JSON.stringify(this.#status());
+    return this.#status();
+  }
+
+  receive(frame: NetworkFrame, send: (frame: NetworkStatusFrame) => void): void {
+    if (frame.kind === "network-config") this.#send = send;
+    this.#journal.apply(frame);
+    void this.sync();
+  }
+
+  /** Whether the leader treats every network that the agent does not serve itself as a part of the cluster network. */
+  get hasSubnet(): boolean {
+    return this.#layout() !== null;
+  }
+
+  /** Sets the host up for a container. Rejects with a message for the framework. */
+  async prepare(hasPortMappings: boolean): Promise<NetworkConfiguration> {
+    await this.#lock.run(() => this.#sync(true));
+    const layout = this.#layout();
+    if (layout === null || this.#problem !== null) {
+      const reason = this.#problem ?? "the masters have not assigned it a subnet";
+      throw new Error(`the agent cannot join the cluster network: ${reason}`);
+    }
+    const leasesDir = join(this.#options.dir, "leases");
+    return cniConfiguration(layout, { mtu: this.#mtu, leasesDir, hasPortMappings });
+  }
+
+  /** Resolves when the container's memberships are in effect. @param infos null removes the container */
+  setLocal(address: string, infos: readonly NetworkInfo[] | null): Promise<void> {
+    this.table.setLocal(address, infos);
+    return this.sync();
+  }
+
+  /** Resolves when the table's current content is in effect. Changes that arrive during a run share the next one. */
+  sync(): Promise<void> {
+    this.#nextSync ??= this.#lock.run(async () => {
+      // Lets the assignment above, and the other frames of this tick, come first.
+      await Promise.resolve();
+      this.#nextSync = null;
+      await this.#sync(false);
+    });
+    return this.#nextSync;
+  }
+
+  /** Restores what a firewall reload has removed, and checks whether a problem has been fixed. */
+  async repair(): Promise<void> {
+    await this.#readLocalNetworks();
+    await this.#lock.run(async () => {
+      if (this.#options.disabled !== null || this.#isClosed) return;
+      const layout = this.#layout();
+      try {
+        if (this.#hostLock === null) await this.#claimHost();
+        else if (layout !== null) await this.#dataPath.verify(layout);
+      } catch (error) {
+        this.#setProblem(firstLine(error));
+        return;
+      }
+      await this.#sync(false);
+    });
+  }
+
+  async leave(): Promise<void> {
+    this.#isClosed = true;
+    await this.#lock.run(async () => {
+      if (this.#isInUse) await this.#dataPath.remove();
+      await rm(this.#options.dir, { recursive: true, force: true });
+    });
+    await this.close();
+  }
+
+  /** Leaves the host's network as it is. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#watcher?.close();
+    await this.#lock.run(async () => void this.#hostLock?.close());
+  }
+
+  #layout(): Layout | null {
+    const { config } = this.table;
+    if (config?.subnet == null) return null;
+    return { ...config, subnet: config.subnet, address: this.#options.address };
+  }
+
+  async #claimHost(): Promise<void> {
+    const missing = (await findMissingRequirement(this.#options.cniPlugins)) ?? (await findUnsupportedRule());
+    if (missing !== null) throw new Error(missing);
+    const tunnel = await readTunnel();
+    if (tunnel !== null && !isOwnedBy(tunnel, this.#options.dir))
+      throw new Error(`${OTHER_AGENT}; if that agent is gone, run: ip link delete ${VXLAN_DEVICE}`);
+    const server = createServer((socket) => socket.destroy()).unref();
+    await once(server.listen(HOST_LOCK), "listening").catch(() => Promise.reject(new Error(OTHER_AGENT)));
+    this.#hostLock = server;
+    this.#isInUse = tunnel !== null;
+  }
+
+  /** Never rejects: a failure becomes the agent's problem, and `repair` retries. */
+  async #sync(isNeeded: boolean): Promise<void> {
+    const { logger } = this.#options;
+    if (this.#isClosed) return;
+    if (this.#hostLock !== null) {
+      // The file comes first, so that a restarted agent never reverts the kernel to an older state.
+      await this.#journal
+        .flush()
+        .catch((error: unknown) => logger.warn("cluster-network.not-saved", { error }));
+      this.#setProblem(await this.#updateHost(isNeeded).then(() => null, firstLine));
+    }
+    this.#report();
+  }
+
+  async #updateHost(isNeeded: boolean): Promise<void> {
+    const { config, members, localMembers, virtualAddresses } = this.table;
+    const layout = this.#layout();
+    if (layout === null && this.#isInUse && localMembers.size === 0) {
+      await this.#dataPath.remove();
+      this.#isInUse = false;
+    }
+    // A route that is added later does not take the network away from running containers.
+    const collision = config === null || this.#isInUse ? null : await findRouteCollision(config);
+    if (collision !== null) throw new Error(collision);
+    if (layout === null) return;
+    this.#isInUse ||= isNeeded || members.size + localMembers.size + virtualAddresses.size > 0;
+    if (this.#isInUse) this.#mtu = await this.#dataPath.sync(layout);
+  }
+
+  async #readLocalNetworks(): Promise<void> {
+    const dir = this.#options.cniConfigurations;
+    this.#watch(dir);
+    const configured = await readConfigurations(dir).catch(() => null);
+    this.#localNetworks = [...new Set([BRIDGE, ...(configured?.networks.keys() ?? [])])];
+    this.#report();
+  }
+
+  #watch(dir: string): void {
+    if (this.#watcher !== null || this.#isClosed) return;
+    try {
+      this.#watcher = watch(dir, { persistent: false }, () => void this.#readLocalNetworks());
+      this.#watcher.on("error", () => undefined);
+    } catch {
+      // The directory does not exist yet. `repair` reads it periodically.
+    }
+  }
+
+  #setProblem(problem: string | null): void {
+    if (problem !== null && problem !== this.#problem)
+      this.#options.logger.warn("cluster-network.unavailable", { problem });
+    this.#problem = problem;
+    this.#report();
+  }
+
+  #status(): AgentNetworkStatus {
+    const problem = this.#problem;
+    const address = problem === null ? this.#options.address : null;
+    return { problem, address, localNetworks: this.#localNetworks };
+  }
+
+  #report(): void {
+    const status = this.#status();
+    if (this.#send === null || JSON.stringify(status) === this.#reported) return;
+    this.#reported = JSON.stringify(status);
+    this.#send({ kind: "network-status", status });
+  }
+}

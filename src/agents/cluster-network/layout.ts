@@ -1,0 +1,43 @@
+// The addresses that an agent uses on the cluster network, and the CNI configuration that follows from them.
+import type { NetworkConfig } from "../../contract/cluster-network.ts";
+import type { NetworkConfiguration } from "../networks/configurations.ts";
+import { formatAddress, parseSubnet } from "../networks/default-bridge.ts";
+
+export interface Layout extends Pick<NetworkConfig, "range" | "virtualRange"> {
+  readonly subnet: string;
+  /** The agent's VXLAN endpoint. */
+  readonly address: string;
+}
+
+/** The name under which the CNI plugins know the cluster network and all named networks. */
+export const CNI_NETWORK = "tepui-cluster";
+export const CNI_PLUGINS = ["loopback", "ptp", "host-local", "firewall", "portmap"];
+
+/** The host's own address in a subnet. */
+export function gatewayOf(subnet: string): string {
+  return formatAddress(parseSubnet(subnet).address + 1);
+}
+
+/**
+ * Uses `ptp` instead of a bridge, so that the host also routes the traffic between its own containers. NAT and
+ * isolation then apply to it without br_netfilter, and a container cannot claim its neighbor's address with ARP.
+ * @param leasesDir where host-local records the addresses in use
+ */
+export function cniConfiguration(
+  { subnet, range, virtualRange }: Layout,
+  { mtu, leasesDir, hasPortMappings }: { mtu: number; leasesDir: string; hasPortMappings: boolean },
+): NetworkConfiguration {
+  // The ranges have their own routes, because another interface of the container may have the default route.
+  const routes = [range, virtualRange, "0.0.0.0/0"].map((dst) => ({ dst }));
+  const ipam = { type: "host-local", ranges: [[{ subnet }]], routes, dataDir: leasesDir };
+  return {
+    name: CNI_NETWORK,
+    versions: ["0.4.0"],
+    plugins: [
+      { type: "ptp", mtu, ipMasq: false, capabilities: { ips: true }, ipam },
+      // As on the default bridge, for firewalld.
+      { type: "firewall" },
+      ...(hasPortMappings ? [{ type: "portmap", capabilities: { portMappings: true } }] : []),
+    ],
+  };
+}

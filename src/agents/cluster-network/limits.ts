@@ -1,0 +1,25 @@
+// Names, limits and timeouts of the cluster network on an agent. Units are in the names.
+
+/** All agents of a cluster must agree on the UDP port and the network identifier. */
+export const VXLAN_PORT = 4789;
+export const VXLAN_ID = 7453;
+export const VXLAN_DEVICE = "tepui-vxlan";
+/** The outer IPv4, UDP and VXLAN headers, and the inner Ethernet header. */
+export const VXLAN_OVERHEAD_BYTES = 50;
+export const NFT_TABLE = "ip tepui";
+
+/** Backends of one virtual address or port that receive connections; further ones are ignored. A power of 4. */
+export const BACKENDS_MAX = 4096;
+/** Random draws per connection. Each finds a backend with a probability above 1/4. */
+export const BACKEND_DRAWS_MAX = 32;
+/** After the draws, this many backends are tried in order, so that a small service always uses its last good one. */
+export const BACKENDS_SCANNED_MAX = 16;
+/** How long a backend gets no new connections after a connection attempt has failed. */
+export const FAILED_BACKEND_SECONDS = 10;
+export const FAILED_BACKENDS_MAX = 65_535;
+/** An unanswered connection attempt is then forgotten, so that its next SYN goes to another backend. */
+export const CONNECT_SECONDS_MAX = 2;
+/** The time between a kill request and the stop signal, in which all agents remove the task from their backends. */
+export const BACKEND_REMOVAL_MS = 1_000;
+/** The journal is compacted when the appended changes exceed both this size and the size of its snapshot. */
+export const JOURNAL_APPENDED_BYTES_MIN = 1024 * 1024;

@@ -1,0 +1,37 @@
+// Relates a container's NetworkInfos to its single interface on the cluster network.
+import { join } from "node:path";
+import type { NetworkInfo } from "../../contract/types.ts";
+import { type NetworkRecord, readRecord, recordedOwners } from "../networks/records.ts";
+import { addressesIn } from "../networks/results.ts";
+import type { NetworkRequest } from "../networks/types.ts";
+import { CNI_NETWORK } from "./layout.ts";
+
+type LocalMembership = readonly [address: string, infos: readonly NetworkInfo[]];
+
+/** The request for the interface that all these networks share. It has the ports and labels of all of them. */
+export function mergeRequests(first: NetworkRequest, all: readonly NetworkRequest[]): NetworkRequest {
+  const infos = all.map(({ info }) => info);
+  const info = {
+    ...first.info,
+    port_mappings: infos.flatMap(({ port_mappings = [] }) => port_mappings),
+    labels: { labels: infos.flatMap(({ labels }) => labels?.labels ?? []) },
+  };
+  return { ...first, info };
+}
+
+/** Null unless the container is completely set up and on the cluster network. */
+export function membershipOf(record: NetworkRecord | null): LocalMembership | null {
+  const attachment = record?.attachments.find(({ network }) => network === CNI_NETWORK);
+  const address = addressesIn(attachment?.result)[0]?.ip_address;
+  if (address === undefined || record?.joined === undefined) return null;
+  return [address, record.joined.networks.filter((info) => info.ip_addresses?.[0]?.ip_address === address)];
+}
+
+/** Reads the memberships of an earlier agent process's containers. */
+export async function readLocalMembers(networksDir: string): Promise<readonly LocalMembership[]> {
+  const owners = await recordedOwners(networksDir);
+  const records = await Promise.all(
+    owners.map((owner) => readRecord(join(networksDir, owner)).catch(() => null)),
+  );
+  return records.map(membershipOf).filter((membership) => membership !== null);
+}

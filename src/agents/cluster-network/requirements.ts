@@ -1,0 +1,58 @@
+// Finds out why a host cannot join the cluster network. The agent and `tepui doctor` use it. It changes nothing.
+import type { NetworkConfig } from "../../contract/cluster-network.ts";
+import { errorMessage } from "../../kernel/errors.ts";
+import { formatSubnet, overlaps, parseSubnet, readRoutes } from "../networks/default-bridge.ts";
+import { findPlugin, runOrThrow } from "../networks/programs.ts";
+import { DEFAULT_PATH, findProgram } from "../runtimes/programs.ts";
+import { CNI_PLUGINS } from "./layout.ts";
+import { VXLAN_DEVICE } from "./limits.ts";
+import { ruleset } from "./ruleset.ts";
+
+/** Programs and their packages. */
+const PROGRAMS = { nft: "nftables", ip: "iproute2", bridge: "iproute2", iptables: "iptables" };
+/** Any addresses will do for a dry run of the rules. */
+const EXAMPLE = { range: "10.0.0.0/8", virtualRange: "198.18.0.0/15", subnet: "10.0.0.0/24", address: "" };
+/** VPN clients replace the default route with two routes of prefix length 1. */
+const ROUTE_PREFIX_MIN = 8;
+
+/** @returns what is missing, as a sentence for the operator, or null */
+export async function findMissingRequirement(pluginDirs: readonly string[]): Promise<string | null> {
+  for (const [program, name] of Object.entries(PROGRAMS)) {
+    if ((await findProgram(program, process.env.PATH ?? DEFAULT_PATH, "/", undefined)) === undefined)
+      return `the program "${program}" was not found; install the package ${name}`;
+  }
+  return await Promise.all(CNI_PLUGINS.map((type) => findPlugin(type, pluginDirs))).then(
+    () => null,
+    errorMessage,
+  );
+}
+
+/** @returns why nft or the kernel cannot load the rules, or null. Needs root. */
+export function findUnsupportedRule(): Promise<string | null> {
+  return runOrThrow(["nft", "--check", "--file", "-"], {}, ruleset(EXAMPLE)).then(
+    () => null,
+    (error: unknown) => `nft rejects the rules (version 1.0.6 or newer is needed): ${firstLine(error)}`,
+  );
+}
+
+/** @returns a sentence that names the first route of this host that overlaps with a range, or null */
+export async function findRouteCollision({
+  range,
+  virtualRange,
+}: Pick<NetworkConfig, "range" | "virtualRange">): Promise<string | null> {
+  const routes = (await readRoutes()).filter(
+    ({ device, prefix }) =>
+      prefix >= ROUTE_PREFIX_MIN && device !== VXLAN_DEVICE && !(prefix === 32 && device.startsWith("veth")),
+  );
+  for (const each of [range, virtualRange]) {
+    const route = routes.find((other) => overlaps(other, parseSubnet(each)));
+    if (route !== undefined)
+      return `the cluster network's range ${each} overlaps with the route ${formatSubnet(route)} on ${route.device}`;
+  }
+  return null;
+}
+
+/** nft repeats the command below each error. */
+export function firstLine(error: unknown): string {
+  return errorMessage(error).split("\n", 1)[0] ?? "";
+}

@@ -1,0 +1,199 @@
+// The cluster network's nftables table. Its rules depend only on the agent's addresses. Services, containers and peers
+// are elements of hash sets, so neither a change nor a packet costs more in a larger cluster. A chain or a verdict map
+// entry per service would: nft loads, and the kernel validates, all of them for every change.
+import { formatAddress, parseSubnet } from "../networks/default-bridge.ts";
+import type { Layout } from "./layout.ts";
+import {
+  BACKEND_DRAWS_MAX,
+  BACKENDS_MAX,
+  BACKENDS_SCANNED_MAX,
+  CONNECT_SECONDS_MAX,
+  FAILED_BACKEND_SECONDS,
+  FAILED_BACKENDS_MAX,
+  NFT_TABLE,
+  VXLAN_DEVICE,
+  VXLAN_ID,
+  VXLAN_PORT,
+} from "./limits.ts";
+
+/** The destination that the client asked for, before and after NAT. */
+const REQUESTED = "ct original ip daddr";
+const REQUESTED_PORT = `${REQUESTED} . meta l4proto . ct original proto-dst`;
+const TO_VIRTUAL_PORT = `meta l4proto { tcp, udp } ${REQUESTED_PORT} @ports`;
+const IS_VXLAN = `udp dport ${VXLAN_PORT} @th,96,24 ${VXLAN_ID}`;
+/** The source address is not routed through the interface on which the packet arrived. */
+const IS_SPOOFED = "fib saddr . iif oif missing";
+
+/** Deletes the table. Adding it first lets the deletion succeed if it does not exist. */
+export const DELETE_TABLE = `add table ${NFT_TABLE}\ndelete table ${NFT_TABLE}\n`;
+
+/** Replaces the table with one that has all rules and no elements. */
+export function ruleset(layout: Layout): string {
+  const parts = [sets(layout), translation(layout), failureDetection(layout), filter(layout)];
+  return `${DELETE_TABLE}table ${NFT_TABLE} {\n${parts.flat().join("\n")}\n}\n`;
+}
+
+function chain(name: string, rules: readonly string[], hook?: string): string {
+  return [`chain ${name} {`, ...(hook === undefined ? [] : [`type ${hook}`]), ...rules, "}"].join("\n");
+}
+
+/** The backends of a virtual address or port are in consecutive slots, starting at 0. */
+function sets({ subnet }: Layout): readonly string[] {
+  const portKey = `ip daddr . meta l4proto . th dport . ${fixedSlot(0)}`;
+  const { address, prefix } = parseSubnet(subnet);
+  const own = Array.from({ length: 2 ** (32 - prefix) }, (_, i) => formatAddress(address + i));
+  return [
+    "set peers { type ipv4_addr; }",
+    "set cluster { type ipv4_addr; }",
+    `map backends { typeof ip daddr . ${fixedSlot(0)} : ip daddr; }`,
+    "set ports { type ipv4_addr . inet_proto . inet_service; }",
+    `map backend_addresses { typeof ${portKey} : ip daddr; }`,
+    `map backend_ports { typeof ${portKey} : th dport; }`,
+    `set failed { type ipv4_addr . inet_service; flags dynamic, timeout; timeout ${FAILED_BACKEND_SECONDS}s; size ${FAILED_BACKENDS_MAX}; }`,
+    `set hairpin { type ipv4_addr . ipv4_addr; elements = { ${own.map((each) => `${each} . ${each}`).join(", ")} }; }`,
+    `ct timeout connecting { protocol tcp; l3proto ip; policy = { syn_sent: ${CONNECT_SECONDS_MAX} }; }`,
+  ];
+}
+
+/** nft accepts no constant in a lookup key. */
+function fixedSlot(slot: number): string {
+  return `numgen random mod 1 offset ${slot}`;
+}
+
+/**
+ * The first NAT chains write a backend into the packet, where a rule can compare it with the failed ones. The last ones
+ * turn it into a NAT binding. In between, portmap translates a backend that is a published port of this host.
+ */
+function translation({ range, virtualRange, subnet }: Layout): readonly string[] {
+  const bind = [
+    `${TO_VIRTUAL_PORT} dnat to ip daddr : th dport`,
+    `${REQUESTED} ${virtualRange} ip daddr != ${virtualRange} dnat to ip daddr`,
+  ];
+  const fromContainers = [`ip saddr ${subnet} goto select`, 'iifname "tepui-*" goto select'];
+  return [
+    ...balancer(
+      "any",
+      (slot) => `ip daddr set ${REQUESTED} . ${slot} map @backends`,
+      (size) => `numgen random mod ${size}`,
+    ),
+    ...["tcp", "udp"].flatMap((protocol) =>
+      balancer(
+        protocol,
+        (slot) =>
+          `meta l4proto ${protocol} ip daddr set ${REQUESTED_PORT} . ${slot} map @backend_addresses ` +
+          `${protocol} dport set ${REQUESTED_PORT} . ${slot} map @backend_ports`,
+        // A hash, because both lookups must use the same slot.
+        (size, draw) => `jhash ip saddr . th sport mod ${size} seed ${draw + 1}`,
+      ),
+    ),
+    chain("select", [
+      `meta l4proto tcp ${REQUESTED_PORT} @ports ct timeout set "connecting" goto tcp_backend`,
+      `meta l4proto udp ${REQUESTED_PORT} @ports goto udp_backend`,
+      `ip daddr ${virtualRange} meta l4proto tcp ct timeout set "connecting"`,
+      `ip daddr ${virtualRange} goto any_backend`,
+    ]),
+    chain("select_prerouting", fromContainers, "nat hook prerouting priority -110"),
+    chain("select_output", ["goto select"], "nat hook output priority -110"),
+    chain("bind_prerouting", bind, "nat hook prerouting priority -90"),
+    chain("bind_output", bind, "nat hook output priority -90"),
+    chain(
+      "source_nat",
+      [
+        `ip saddr ${subnet} ip daddr != { ${range}, 224.0.0.0/4 } oifname != "lo" masquerade`,
+        // The response must return through the tunnel.
+        `oifname "${VXLAN_DEVICE}" ip saddr != ${range} masquerade`,
+        // A container that is its own backend would discard packets from its own address.
+        "ct status dnat ip saddr . ip daddr @hairpin masquerade",
+      ],
+      "nat hook postrouting priority 100",
+    ),
+  ];
+}
+
+/**
+ * Chooses a backend uniformly without knowing their number: finds the smallest power of 4 that covers the used slots,
+ * then draws below it until a slot has a backend that has not failed. If all have failed, the last one drawn remains.
+ * @param assign a statement that writes the slot's backend into the packet, and ends the rule if the slot is empty
+ */
+function balancer(
+  name: string,
+  assign: (slot: string) => string,
+  draw: (size: number, draw: number) => string,
+): readonly string[] {
+  const sizes = Array.from({ length: Math.log2(BACKENDS_MAX) / 2 }, (_, i) => BACKENDS_MAX / 4 ** i);
+  const attempt = (slot: string) => `${assign(slot)} ip daddr . th dport != @failed accept`;
+  const draws = (size: number) => Array.from({ length: BACKEND_DRAWS_MAX }, (_, i) => attempt(draw(size, i)));
+  const scan = Array.from({ length: BACKENDS_SCANNED_MAX }, (_, slot) => attempt(fixedSlot(slot)));
+  return [
+    chain(`${name}_backend`, [
+      ...sizes.map((size) => `${assign(fixedSlot(size / 4))} goto ${name}_of_${size}`),
+      assign(fixedSlot(0)),
+    ]),
+    ...sizes.map((size) => chain(`${name}_of_${size}`, [...draws(size), `goto ${name}_scan`])),
+    chain(`${name}_scan`, scan),
+  ];
+}
+
+/** Runs after the forward hook, so that connections that isolation drops do not count. */
+function failureDetection({ virtualRange }: Layout): readonly string[] {
+  const unestablished = ["ct status & (dnat | confirmed | assured) == dnat | confirmed goto connecting"];
+  const fail = "update @failed { ct reply ip saddr . ct reply proto-src }";
+  return [
+    chain("watch_postrouting", unestablished, "filter hook postrouting priority 0"),
+    // A packet on the loopback interface has passed the postrouting hook, and would look like a retransmission.
+    chain("watch_input", ['iifname "lo" accept', ...unestablished], "filter hook input priority -10"),
+    chain("connecting", [`${REQUESTED} ${virtualRange} goto detect`, `${TO_VIRTUAL_PORT} goto detect`]),
+    chain("detect", [
+      // The first SYN is not yet confirmed, so this is a retransmission.
+      `tcp flags & (syn | ack) == syn ct status & seen-reply == 0 ${fail}`,
+      `tcp flags & rst == rst ct direction reply ${fail}`,
+    ]),
+  ];
+}
+
+/** The agent of the container that opens a connection enforces isolation, in the chain `shared` (see elements.ts). */
+function filter({ range, virtualRange, subnet }: Layout): readonly string[] {
+  // A virtual address that is still the destination has no backend.
+  const reject = [
+    `ip daddr ${virtualRange} meta l4proto tcp reject with tcp reset`,
+    `ip daddr ${virtualRange} reject`,
+  ];
+  return [
+    chain(
+      "sources",
+      [`ip saddr ${range} ${IS_SPOOFED} drop`, `${IS_VXLAN} goto tunnel`],
+      "filter hook prerouting priority -300",
+    ),
+    chain("tunnel", [
+      "fib daddr type local ip saddr != @peers drop",
+      // A container's packet to a peer would be masqueraded, and the peer would then trust it.
+      'iifname "veth*" drop',
+      'iifname "tepui-*" drop',
+    ]),
+    chain("filter_output", reject, "filter hook output priority -10"),
+    chain(
+      "filter_forward",
+      ["ct state established, related accept", ...reject, `ip daddr ${range} goto admit`],
+      "filter hook forward priority -10",
+    ),
+    chain("admit", [
+      "ct state invalid drop",
+      `iifname "${VXLAN_DEVICE}" accept`,
+      `${REQUESTED} ${virtualRange} goto isolate`,
+      `${TO_VIRTUAL_PORT} goto isolate`,
+      // Published ports are open to everyone.
+      "ct status dnat accept",
+      `ip saddr ${subnet} goto isolate`,
+      "drop",
+    ]),
+    chain("isolate", [
+      "ip saddr @cluster ip daddr @cluster accept",
+      // Containers on the default bridge can use the virtual addresses of the network `cluster`.
+      `ip saddr != ${subnet} ip daddr @cluster accept`,
+      "jump shared",
+      // Not a rejection: the destination may be so new that only the retransmission finds it in a set.
+      "drop",
+    ]),
+    chain("shared", []),
+  ];
+}

@@ -1,0 +1,55 @@
+// The network modules of one agent, without the rest of it, driven by requests from the parent process.
+// Usage: node network-host.ts <work directory> <address>
+import { join } from "node:path";
+import type { NetworkFrame } from "../../src/agents/cluster-network/journal.ts";
+import { createNetworks } from "../../src/agents/networks/networks.ts";
+import type { NetworkInfo } from "../../src/contract/types.ts";
+import { openClusterNetwork } from "../../src/host/containers/cluster-network.ts";
+import { errorMessage } from "../../src/kernel/errors.ts";
+import { asId, type ContainerId } from "../../src/kernel/ids.ts";
+import { type Logger, silentLogger } from "../../src/kernel/ports.ts";
+
+const [, , workDirectory = "", ip = ""] = process.argv;
+const warnings: string[] = [];
+const logger: Logger = { ...silentLogger, warn: (event) => void warnings.push(event) };
+const settings = {
+  configurations: join(workDirectory, "cni"),
+  plugins: [],
+  bridgeSubnet: null,
+  defaultDns: [],
+};
+const clusterNetwork = await openClusterNetwork({
+  ip,
+  masters: [`${ip}:5050`],
+  networks: settings,
+  workDirectory,
+  logger,
+});
+const networks = createNetworks({ dir: join(workDirectory, "networks"), settings, clusterNetwork, logger });
+
+const requests = {
+  /** Resolves when the frame is in effect. */
+  async receive(frame: NetworkFrame) {
+    clusterNetwork.receive(frame, () => undefined);
+    await clusterNetwork.sync();
+  },
+  join: ({ id, infos }: { readonly id: string; readonly infos: readonly NetworkInfo[] }) =>
+    networks.join(asId<ContainerId>(id), {
+      networks: infos.map((info) => ({ name: info.name ?? "", info })),
+    }),
+  remove: (id: string) => networks.leave(asId<ContainerId>(id)),
+  status: async (_: null) => ({ ...clusterNetwork.register(), warnings }),
+  repair: (_: null) => networks.repairFirewall(),
+  leave: (_: null) => clusterNetwork.leave(),
+};
+
+export type HostRequests = typeof requests;
+
+process.on("message", ({ name, argument }: { name: keyof HostRequests; argument: never }) => {
+  requests[name](argument).then(
+    (result: unknown) => process.send?.({ result }),
+    (error: unknown) => process.send?.({ error: errorMessage(error) }),
+  );
+});
+process.on("disconnect", () => process.exit());
+process.send?.({});

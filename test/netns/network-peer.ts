@@ -1,0 +1,54 @@
+// A server and client inside one network namespace, driven by requests from the parent process.
+import { createSocket } from "node:dgram";
+import { once } from "node:events";
+import { createConnection, createServer } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
+
+interface Target {
+  readonly host: string;
+  readonly port: number;
+  readonly timeoutMs: number;
+}
+
+/** All datagrams come from one socket, so that they are one flow. */
+const flow = createSocket("udp4");
+
+const requests = {
+  /** Responds on TCP and UDP with the name and the client's address. */
+  async listen({ name, port }: { readonly name: string; readonly port: number }) {
+    const tcp = createServer((socket) =>
+      socket.on("error", () => undefined).end(`${name} ${socket.remoteAddress}`),
+    );
+    const udp = createSocket("udp4", (_, from) =>
+      udp.send(`${name} ${from.address}`, from.port, from.address),
+    );
+    await Promise.all([once(tcp.listen(port, "0.0.0.0"), "listening"), once(udp.bind(port), "listening")]);
+  },
+  /** Resolves to the response, an error code or "timeout". */
+  async tcp({ host, port, timeoutMs }: Target): Promise<string> {
+    const socket = createConnection({ host, port, signal: AbortSignal.timeout(timeoutMs) });
+    return await socket.toArray().then(
+      (chunks) => chunks.join(""),
+      ({ code }: { code: string }) => (code === "ABORT_ERR" ? "timeout" : code),
+    );
+  },
+  async udp({ host, port, timeoutMs }: Target): Promise<string> {
+    flow.send("?", port, host);
+    return await once(flow, "message", { signal: AbortSignal.timeout(timeoutMs) }).then(
+      ([message]) => String(message),
+      () => "timeout",
+    );
+  },
+  /** Retries until a connection succeeds. */
+  async reach(target: Target): Promise<void> {
+    while (!(await requests.tcp(target)).includes(" ")) await sleep(2);
+  },
+};
+
+export type PeerRequests = typeof requests;
+
+process.on("message", async ({ name, argument }: { name: keyof PeerRequests; argument: never }) => {
+  process.send?.({ result: await requests[name](argument) });
+});
+process.on("disconnect", () => process.exit());
+process.send?.({});
