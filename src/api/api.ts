@@ -39,6 +39,7 @@ import * as limits from "./limits.ts";
 import { LeaderCommit } from "./lists/leader-commit.ts";
 import { Reads } from "./lists/reads.ts";
 import { MasterMetrics } from "./metrics/metrics.ts";
+import { AgentLinks } from "./network/agent-links.ts";
 import { OperatorEndpoint } from "./operator/endpoint.ts";
 import { OperatorStreams } from "./operator/subscribers.ts";
 import { isSessionUpgrade, TerminalSessions } from "./proxy/terminal-sessions.ts";
@@ -187,6 +188,7 @@ class HttpApi implements Api {
     return {
       ...base,
       reads: new Reads(base, options.lists ?? null, new LeaderCommit({ ...base, trust })),
+      agentLinks: options.agentLinks ?? new AgentLinks(),
       backlog,
       metrics,
       verbosity: options.verbosity ?? FIXED_VERBOSITY,

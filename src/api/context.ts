@@ -18,6 +18,7 @@ import { badRequest, type Reply, redirect, text } from "./http/reply.ts";
 import type { BuildResult } from "./lists/build-queue.ts";
 import type { Reads } from "./lists/reads.ts";
 import type { MasterMetrics } from "./metrics/metrics.ts";
+import type { AgentLinks } from "./network/agent-links.ts";
 import type { TerminalSessions } from "./proxy/terminal-sessions.ts";
 import type { Tickets } from "./proxy/tickets.ts";
 import type { SecretBox } from "./store/secrets.ts";
@@ -25,6 +26,7 @@ import type { StoreWatchers } from "./store/watchers.ts";
 import type { CertificateSigner, SignInProvider, UiFiles } from "./types.ts";
 
 export interface ApiContext extends BaseContext {
+  readonly agentLinks: AgentLinks;
   /** Serves cluster-wide list queries. */
   readonly reads: Reads;
   /** Tracks the unsent bytes of all clients. */
@@ -140,11 +142,13 @@ function replyToRejection({ code, message }: Rejection): Reply {
     case "masters-too-old":
       return text(503, message);
     case "operation-conflict":
+    case "network-conflict":
     case "store-conflict":
       return text(409, message);
     case "store-full":
       return text(413, message);
     case "agent-not-found":
+    case "network-unknown":
     case "store-unknown":
     case "volume-unknown":
     case "token-unknown":

@@ -134,3 +134,8 @@ export const TICKET_TTL_MS = 5 * 60 * 1_000;
 
 /** The maximum lifetime of an expiring token: ten years. */
 export const TOKEN_SECONDS_MAX = 10 * 365 * 86_400;
+
+/** The CNI networks that the master records for one agent. */
+export const AGENT_LOCAL_NETWORKS_MAX = 256;
+/** The length of a CNI network's name, and of the reason why an agent cannot join the cluster network. */
+export const AGENT_NETWORK_TEXT_CHARACTERS_MAX = 512;

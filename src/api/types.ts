@@ -10,11 +10,13 @@ import type { LogIndex, MemberId } from "../kernel/ids.ts";
 import type { Clock, Connection, ConnectionHandler, Logger, Random } from "../kernel/ports.ts";
 import type { Result } from "../kernel/result.ts";
 import type { EffectSink, Master } from "../master/types.ts";
+import type { NetworkRanges } from "../state/network/model.ts";
 import type { Expiry } from "./auth/expiries.ts";
 import type { CallObserver, Gate } from "./auth/gate.ts";
 import type { ViewFilter } from "./lists/filter-list.ts";
 import type { ListQuery } from "./lists/queries.ts";
 import type { ThreadMonitor } from "./metrics/sample.ts";
+import type { AgentLinks } from "./network/agent-links.ts";
 import type { SecretBox } from "./store/secrets.ts";
 
 /** Signs the certificates of agents. */
@@ -138,6 +140,8 @@ export interface SigningRequest {
 }
 
 export interface ApiOptions {
+  /** Shared with the network feed. */
+  readonly agentLinks?: AgentLinks;
   readonly master: Master;
   readonly clock: Clock;
   readonly random: Random;
@@ -220,6 +224,10 @@ export interface Advertised {
   readonly domain?: { readonly region: string; readonly zone: string };
   /** The DNS server that agents are told to use for task names. Absent if this master does not serve DNS. */
   readonly dns?: () => DnsContact;
+  /** The domain of service names, which agents serve even if the masters serve no DNS. */
+  readonly dnsDomain?: string;
+  /** The cluster network's ranges in this master's flags. Absent if they turn it off. */
+  readonly network?: NetworkRanges;
 }
 
 /** A master's HTTP server. It is the sink of the master's effects, so attach it before the master starts. */

@@ -1,8 +1,8 @@
 // The cluster network's contract: the labels with which frameworks use it, its DNS names, and the frames between the
 // leader and the agents. All addresses are IPv4 in dotted form, and all ranges are in CIDR form.
+import { VIP_DOMAIN } from "../kernel/network-names.ts";
 
-/** The network that every task may join. Named networks share its addresses but are isolated from it. */
-export const CLUSTER_NETWORK = "cluster";
+export { CLUSTER_NETWORK, VIP_DOMAIN } from "../kernel/network-names.ts";
 
 /** NetworkInfo label, repeatable: the task is a backend of this name's virtual address, on all ports, while ready. */
 export const SERVICE_LABEL = "tepui.service";
@@ -19,10 +19,9 @@ export const VIP_LABEL_PREFIX = "VIP_";
  */
 export const NETWORK_ATTRIBUTE = "tepui.network";
 
+export const DNS_DOMAIN_DEFAULT = "mesos";
 /** Service names are `NAME.svc.DOMAIN`, where the domain is the masters' DNS domain. */
 export const SERVICE_SUBDOMAIN = "svc";
-/** Named VIPs are `NAME.FRAMEWORK.l4lb.thisdcos.directory`. */
-export const VIP_DOMAIN = "l4lb.thisdcos.directory";
 
 const DNS_LABEL = /^[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?$/;
 /** Leaves room for the suffix within the 253 characters of a DNS name. */
@@ -65,7 +64,7 @@ export interface NetworkStatusFrame {
   readonly status: AgentNetworkStatus;
 }
 
-/** Sent after `registered`, before any launch that needs it, and whenever the configuration changes. */
+/** Sent in response to `register` and to each `network-status`, before any new launch that needs it. */
 export interface NetworkConfigFrame {
   readonly kind: "network-config";
   /** Null if the network is turned off. */

@@ -9,6 +9,8 @@ export type ZoneChange =
   | { readonly kind: "masters"; readonly masters: readonly MasterAddress[] }
   /** The address is null if the agent is gone. */
   | { readonly kind: "agent"; readonly id: string; readonly address: HostPort | null }
+  /** The name is as in the log, such as `db.shop.svc`. The address is null once it is released. */
+  | { readonly kind: "virtual-address"; readonly name: string; readonly address: string | null }
   | HealthChange
   | { readonly kind: "framework"; readonly id: string; readonly info: FrameworkAddress | null }
   | {

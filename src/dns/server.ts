@@ -93,6 +93,7 @@ function createAuthority(
     forwards: forwarders?.length !== 0,
     addresses,
     find: (name) => zone.find(name),
+    findVip: (name) => zone.findVip(name),
     isReady: () => zone.isComplete(),
     serial() {
       if (zone.changes() !== seen) serial = Math.floor(Date.now() / 1_000);

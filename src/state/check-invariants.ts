@@ -44,6 +44,7 @@ import { frameworkOf, isConnected } from "./lookups.ts";
 import { findMaintenance, isDown, machineKey } from "./machines.ts";
 import type { Agent, ClusterState, Framework, Task } from "./model.ts";
 import { checkNamedVolumes } from "./named-volumes/invariants.ts";
+import { checkNetwork } from "./network/invariants.ts";
 import { countPairs, pairsOf } from "./pairs.ts";
 import { DEFAULT_POLICY, policyChanges, withChanges } from "./policy.ts";
 import { isTerminal } from "./statuses.ts";
@@ -64,6 +65,7 @@ export function checkInvariants(state: ClusterState): void {
   checkPolicy(state);
   checkMaintenance(state);
   checkStores(state);
+  checkNetwork(state);
   checkNamedVolumes(state);
   assert(
     new QuotaPlan(state.allocator, new Map()).validate() === null,

@@ -37,6 +37,8 @@ import type {
   TaskStatus,
 } from "./model.ts";
 import type { VolumeCommand, VolumeSpec } from "./named-volumes/model.ts";
+import type { NetworkCommand, NetworkRequest } from "./network/commands.ts";
+import type { AgentNetworkReport, NetworkRanges } from "./network/model.ts";
 import type { Policy } from "./policy.ts";
 import type { StoreName, StoreValue } from "./stores.ts";
 
@@ -73,6 +75,8 @@ export interface Settings {
   readonly requireAgentDomain?: boolean;
   /** Applied by a new leader if no weight has ever been set. */
   readonly initialWeights?: readonly RoleWeight[];
+  /** The cluster network is off if omitted. */
+  readonly network?: NetworkRanges;
 }
 
 /** The rate at which disconnected agents are marked unreachable. */
@@ -92,6 +96,7 @@ type CommandBody =
   | { readonly kind: "lead"; readonly memberId: MemberId; readonly term: Term; readonly policy?: Policy }
   /** The leader's offer policy was reconfigured. */
   | { readonly kind: "set-policy"; readonly policy: Policy }
+  | NetworkCommand
   | Subscribe
   | UpdateFramework
   | { readonly kind: "disconnect-framework"; readonly frameworkId: FrameworkId; readonly streamId: StreamId }
@@ -301,7 +306,7 @@ export interface LaunchGroup {
   /** See Executor for `limitsEachTask`. */
   readonly executor: NonNullable<TaskSpec["executor"]> & { readonly limitsEachTask: boolean };
   /** The TaskInfos have no executor. */
-  readonly tasks: readonly (Pick<TaskSpec, "taskId" | "agentId" | "resources" | "volumes"> & {
+  readonly tasks: readonly (Pick<TaskSpec, "taskId" | "agentId" | "resources" | "volumes" | "network"> & {
     readonly wire: EncodedMessage;
   })[];
   /** Validation error found by the API layer. */
@@ -375,6 +380,7 @@ export interface TaskSpec {
   /** The error in `invalid` is an authorization failure. */
   readonly isForbidden?: true;
   readonly wire: StoredTaskInfo;
+  readonly network?: NetworkRequest;
 }
 
 export interface RegisterAgent {
@@ -386,6 +392,8 @@ export interface RegisterAgent {
   readonly holder?: string;
   readonly spec: AgentSpec;
   readonly connectionId: string;
+  /** Omitted if the agent does not support the cluster network. */
+  readonly network?: AgentNetworkReport;
   /** All tasks that the agent reports. */
   readonly tasks: readonly {
     readonly frameworkId: FrameworkId;
@@ -462,6 +470,9 @@ export interface Rejection {
     | "token-refused"
     | "token-unknown"
     | "certificate-refused"
+    /** The network or virtual address is in use or has another owner, or a limit is reached. */
+    | "network-conflict"
+    | "network-unknown"
     /** The versions of `keys` do not match the preconditions. */
     | "store-conflict"
     /** A per-owner or cluster limit is reached. */

@@ -57,6 +57,8 @@ import { decideUpdateWeights } from "./decide/weights.ts";
 import { OFFERS_BYTES_MAX, OFFERS_PER_CYCLE_MAX } from "./limits.ts";
 import type { ClusterState, Offer } from "./model.ts";
 import { decideCreateVolume, decideRemoveVolume } from "./named-volumes/decide.ts";
+import { decideNetwork } from "./network/decide.ts";
+import { withNetworkReport } from "./network/subnets.ts";
 import { allocateOptions } from "./requirements.ts";
 
 export type { Decision, Reply } from "./decide/decision.ts";
@@ -156,6 +158,12 @@ function dispatch(state: ClusterState, command: Command, context: Context): Deci
       return decideRemoveStore(state, command.store);
     case "note-certificate":
       return decideNoteCertificate(state, command.certificate);
+    case "report-network":
+    case "create-network":
+    case "delete-network":
+    case "release-virtual-address":
+    case "collect-virtual-addresses":
+      return decideNetwork(state, command, context);
     case "record-digest":
       return accepted([{ kind: "DigestRecorded", index: command.index, digest: command.digest }]);
     default:
@@ -171,7 +179,7 @@ function decideForAgent(
 ): Decision {
   switch (command.kind) {
     case "register-agent":
-      return decideRegister(state, command, context);
+      return withNetworkReport(state, command, context.settings, decideRegister(state, command, context));
     case "correct-agent":
       return decideCorrect(state, command);
     case "disconnect-agent":

@@ -23,6 +23,7 @@ import type {
   TaskStatus,
   Unavailability,
 } from "./model.ts";
+import type { NetworkRanges } from "./network/model.ts";
 import type { RecentChange } from "./stores.ts";
 
 export type Effect =
@@ -99,6 +100,8 @@ export interface OfferView {
   readonly multiRole: boolean;
   /** The machine's scheduled maintenance, or null. */
   readonly unavailability: Unavailability | null;
+  /** The agent can run tasks on the cluster network. */
+  readonly hasNetwork?: true;
 }
 
 export interface InverseOfferView {
@@ -110,6 +113,11 @@ export interface InverseOfferView {
 }
 
 export type AgentMessage =
+  /** `config` is null if the cluster network is off. */
+  | {
+      readonly kind: "network-config";
+      readonly config: (NetworkRanges & { readonly subnet: string | null }) | null;
+    }
   | {
       readonly kind: "run";
       readonly frameworkId: FrameworkId;

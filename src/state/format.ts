@@ -22,3 +22,6 @@ export const CERTIFICATES_SINCE = 6;
 
 /** The first format in which tasks hold encrypted secrets and every master resolves secret references. */
 export const TASK_SECRETS_SINCE = 7;
+
+/** The first format with the cluster network. */
+export const NETWORK_SINCE = 8;

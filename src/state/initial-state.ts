@@ -3,6 +3,7 @@ import { createAllocatorState } from "../allocator/index.ts";
 import { asMillis, asWallMillis } from "../kernel/ids.ts";
 import { OLDEST_FORMAT_WRITTEN } from "./format.ts";
 import type { ClusterState } from "./model.ts";
+import { createNetworkState } from "./network/model.ts";
 import { DEFAULT_POLICY } from "./policy.ts";
 import { createStores } from "./stores.ts";
 
@@ -32,6 +33,7 @@ export function createClusterState(): ClusterState {
     certificates: new Map(),
     revokedCertificates: new Map(),
     stores: createStores(),
+    network: createNetworkState(),
     namedVolumes: new Map(),
     orders: [],
     digests: [],

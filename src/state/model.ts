@@ -28,6 +28,7 @@ import type {
   WallMillis,
 } from "../kernel/ids.ts";
 import type { NamedVolume } from "./named-volumes/model.ts";
+import type { NetworkState, TaskNetwork } from "./network/model.ts";
 import type { Policy } from "./policy.ts";
 import type { Stores } from "./stores.ts";
 
@@ -83,6 +84,7 @@ export interface ClusterState {
   /** By id, oldest first, at most CERTIFICATES_REVOKED_MAX. */
   revokedCertificates: Map<string, RevokedCertificate>;
   stores: Stores;
+  network: NetworkState;
   /** By id, oldest first, at most NAMED_VOLUMES_MAX. */
   namedVolumes: Map<string, NamedVolume>;
   /** The audit log of recent operator actions. Newest last, at most OPERATOR_ACTIONS_MAX. */
@@ -282,6 +284,8 @@ export interface Task {
   kill: { readonly policy: Opaque | null } | null;
   /** False once the task is terminal or unreachable. */
   holdsResources: boolean;
+  /** Omitted unless the task is on the cluster network or backs a virtual address. */
+  network?: TaskNetwork;
 }
 
 /** The group that a task was launched in. */

@@ -13,6 +13,7 @@ import { isMessageObject } from "../../kernel/is-object.ts";
 import type { AgentMessage } from "../../state/effects.ts";
 import type { DrainConfig } from "../../state/model.ts";
 import { bytesOf } from "../convert/uuids.ts";
+import { isNetworkStatus, normalizeStatus } from "../network/agent-links.ts";
 
 export type RunMessage = Extract<AgentMessage, { readonly kind: "run" }>;
 
@@ -33,6 +34,7 @@ export function decodeAgentFrame(frame: Uint8Array): AgentReport | null {
   if (isReportsFrame(frame)) return decodeReportsFrame(frame);
   const value = tryUnpack(frame);
   if (!isMessageObject(value) || !isFromAgent(value)) return null;
+  if (value.kind === "network-status") return { kind: value.kind, status: normalizeStatus(value.status) };
   return value.kind === "register" ? normalizeRegister(value) : value;
 }
 
@@ -41,7 +43,9 @@ function normalizeRegister(frame: RegisterAgent): RegisterAgent | null {
   try {
     const type = messageTypes.AgentInfo;
     const info = decodeProtobuf(type, encodeProtobuf(type, frame.info));
-    return info.ok ? { ...frame, info: info.value } : null;
+    const { clusterNetwork: status } = frame;
+    const network = status === undefined ? {} : { clusterNetwork: normalizeStatus(status) };
+    return info.ok ? { ...frame, info: info.value, ...network } : null;
   } catch {
     return null;
   }
@@ -54,7 +58,7 @@ function decodeReportsFrame(frame: Uint8Array): AgentReport | null {
 }
 
 /** Converts a message from the cluster to its agent protocol form. */
-export function toAgentMessage(message: AgentMessage): ToAgent {
+export function toAgentMessage(message: Exclude<AgentMessage, { readonly kind: "network-config" }>): ToAgent {
   if (message.kind === "volumes") return volumesMessage(message);
   if (message.kind === "drain") return { kind: "drain", order: toDrainRequest(message.config) };
   const { frameworkId } = message;
@@ -147,6 +151,8 @@ function isFromAgent(
         isNonEmptyString(value.executorId) &&
         Number.isSafeInteger(value.waitStatus)
       );
+    case "network-status":
+      return isNetworkStatus(value.status);
     case "pong":
     case "unregister":
       return true;
@@ -171,6 +177,7 @@ function isRegister(value: PlainObject): boolean {
     (value.drains === undefined || typeof value.drains === "boolean") &&
     (value.takesGroups === undefined || typeof value.takesGroups === "boolean") &&
     (value.tasksPerRunMax === undefined || Number.isSafeInteger(value.tasksPerRunMax)) &&
+    (value.clusterNetwork === undefined || isNetworkStatus(value.clusterNetwork)) &&
     isListOf(value.tasks, isTaskRow) &&
     isListOf(value.executors, isExecutorRow)
   );

@@ -8,6 +8,11 @@ import {
   TASKS_PER_RUN_MAX,
   type ToAgent,
 } from "../../contract/agent-protocol.ts";
+import {
+  type AgentNetworkStatus,
+  DNS_DOMAIN_DEFAULT,
+  type NetworkConfig,
+} from "../../contract/cluster-network.ts";
 import type { AgentId, MemberId } from "../../kernel/ids.ts";
 import type { Connection, ConnectionHandler, Timer } from "../../kernel/ports.ts";
 import { randomUuid } from "../../kernel/random.ts";
@@ -26,6 +31,7 @@ import {
   AGENT_TIMEOUT_GRACE_MS,
   AGENT_UNSENT_BYTES_MAX,
 } from "../limits.ts";
+import { type AgentLink, AgentLinks } from "../network/agent-links.ts";
 import type { SecretBox } from "../store/secrets.ts";
 import { mayHoldSecrets, withResolvedSecrets } from "../task-secrets/resolve.ts";
 import { LaunchBatcher } from "./launch-batcher.ts";
@@ -58,18 +64,24 @@ interface Session {
   takesVolumes: boolean;
   /** Whether the agent accepts notifications of revoked certificates. */
   takesRevoked: boolean;
+  /** Null if the agent does not support the cluster network. */
+  network: AgentLink | null;
 }
 
 export class AgentSessions {
   private readonly context: BaseContext;
   private readonly secrets: SecretBox | null;
+  private readonly links: AgentLinks;
   private readonly packr = new Packr({ useRecords: false });
   private readonly byConnection = new Map<string, Session>();
   private readonly byAgent = new Map<AgentId, Session>();
   /** Sessions whose reregistration is not committed yet, by the id that they claim. */
   private readonly registering = new Map<AgentId, Session>();
 
-  constructor(context: BaseContext & { readonly secrets?: SecretBox | null }) {
+  constructor(
+    context: BaseContext & { readonly secrets?: SecretBox | null; readonly agentLinks?: AgentLinks },
+  ) {
+    this.links = context.agentLinks ?? new AgentLinks();
     this.context = context;
     this.secrets = context.secrets ?? null;
   }
@@ -95,6 +107,7 @@ export class AgentSessions {
       launches: null,
       takesVolumes: false,
       takesRevoked: false,
+      network: null,
     };
     this.byConnection.set(session.id, session);
     session.timer = this.context.clock.after(AGENT_REGISTER_TIMEOUT_MS, () =>
@@ -111,12 +124,27 @@ export class AgentSessions {
   deliverToAgent(agentId: AgentId, message: AgentMessage): void {
     const session = this.byAgent.get(agentId);
     if (session === undefined || (message.kind === "volumes" && !session.takesVolumes)) return;
-    if (message.kind === "run" && session.launches !== null && !mayHoldSecrets(message))
+    if (message.kind === "network-config") this.configureNetwork(session, message.config);
+    else if (message.kind === "run" && session.launches !== null && !mayHoldSecrets(message))
       session.launches.add(message);
     else this.sendTo(session, this.frameOf(message));
   }
 
-  private frameOf(message: AgentMessage): ToAgent {
+  private configureNetwork(session: Session, ranges: Omit<NetworkConfig, "domain"> | null): void {
+    const { network } = session;
+    if (network === null) return;
+    const { dnsDomain: domain = DNS_DOMAIN_DEFAULT } = this.context.advertised();
+    this.sendTo(session, { kind: "network-config", config: ranges === null ? null : { ...ranges, domain } });
+    const isJoined = ranges?.subnet != null && network.status.problem === null;
+    this.links.setSubscribed(network, isJoined && session.phase === "registered");
+  }
+
+  private linkOf(session: Session, status: AgentNetworkStatus): AgentLink {
+    const send = (frame: Uint8Array) => this.writeFrame(session, frame);
+    return { status, send, bufferedBytes: () => session.connection.bufferedBytes() };
+  }
+
+  private frameOf(message: Exclude<AgentMessage, { readonly kind: "network-config" }>): ToAgent {
     const frame = toAgentMessage(message);
     if (!("framework" in message) || (frame.kind !== "run" && frame.kind !== "run-group")) return frame;
     const { frameworkId, framework } = message;
@@ -191,6 +219,8 @@ export class AgentSessions {
       session.instance = frame.instance ?? null;
       session.takesVolumes = frame.takesVolumes === true;
       session.takesRevoked = frame.takesRevoked === true;
+      session.network =
+        frame.clusterNetwork === undefined ? null : this.linkOf(session, frame.clusterNetwork);
       session.launches = new LaunchBatcher(Math.min(frame.tasksPerRunMax ?? 0, TASKS_PER_RUN_MAX), (runs) =>
         this.write(session, runs),
       );
@@ -301,6 +331,7 @@ export class AgentSessions {
     session.agentId = agentId;
     this.registering.delete(agentId);
     this.byAgent.set(agentId, session);
+    if (session.network !== null) this.links.all.set(agentId, session.network);
     const { dns: names } = this.context.advertised();
     this.sendTo(session, {
       kind: "registered",
@@ -347,6 +378,8 @@ export class AgentSessions {
    * submission.
    */
   private report(session: Session, agentId: AgentId, message: AgentReport): void {
+    if (message.kind === "network-status" && session.network !== null)
+      session.network.status = message.status;
     const now = this.context.clock.wallMs();
     const command = this.tryDecode(session, () => reportCommand(message, agentId, now));
     if (command === undefined || command === null) return;
@@ -378,8 +411,12 @@ export class AgentSessions {
   }
 
   private write(session: Session, message: ToAgent): void {
+    this.writeFrame(session, this.packr.pack(message));
+  }
+
+  private writeFrame(session: Session, frame: Uint8Array): void {
     if (session.phase === "closed") return;
-    session.connection.send(this.packr.pack(message));
+    session.connection.send(frame);
     if (session.connection.bufferedBytes() > AGENT_UNSENT_BYTES_MAX) {
       this.closeWithReason(session, "the agent is not reading from its connection");
     }
@@ -428,6 +465,7 @@ export class AgentSessions {
     }
     if (session.agentId !== null && this.byAgent.get(session.agentId) === session) {
       this.byAgent.delete(session.agentId);
+      this.links.remove(session.agentId);
     }
   }
 

@@ -33,6 +33,7 @@ export function registerCommand(frame: RegisterFrame, connectionId: string): Res
     agentId: frame.agentId === undefined ? null : asId<AgentId>(frame.agentId),
     ...(frame.moved === true ? { moved: true } : {}),
     spec: spec.value,
+    ...(frame.clusterNetwork === undefined ? {} : { network: frame.clusterNetwork }),
     connectionId,
     tasks: frame.tasks.map(({ frameworkId, taskId, state }) => ({
       frameworkId: asId<FrameworkId>(frameworkId),
@@ -61,6 +62,7 @@ export function reportCommand(frame: AgentReport, agentId: AgentId, now: Millis)
     case "unregister":
       return { kind: "unregister-agent", agentId };
     case "network-status":
+      return { kind: "report-network", agentId, report: frame.status };
     case "register":
     case "pong":
       return null;

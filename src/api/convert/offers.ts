@@ -1,4 +1,6 @@
 // Converts offers to the wire format for frameworks and operators.
+
+import { CLUSTER_NETWORK, NETWORK_ATTRIBUTE } from "../../contract/cluster-network.ts";
 import type {
   AgentInfo,
   Attribute,
@@ -20,7 +22,11 @@ export interface OfferOptions {
   /** Without MULTI_ROLE, the allocation role is omitted. */
   readonly multiRole: boolean;
   readonly unavailability: Unavailability | null;
+  /** The agent can run tasks on the cluster network. */
+  readonly hasNetwork?: boolean;
 }
+
+const ON_NETWORK: Attribute = { name: NETWORK_ATTRIBUTE, type: "TEXT", text: { value: CLUSTER_NETWORK } };
 
 export function offerToWire(
   offer: Offer,
@@ -28,7 +34,8 @@ export function offerToWire(
   executorIds: readonly ExecutorId[],
   options: OfferOptions,
 ): WireOffer {
-  const { attributes, domain } = passThroughAgentFields(agent);
+  const { attributes: own, domain } = passThroughAgentFields(agent);
+  const attributes = options.hasNetwork === true ? [...(own ?? []), ON_NETWORK] : own;
   const role = options.multiRole ? offer.role : null;
   return {
     id: { value: offer.id },

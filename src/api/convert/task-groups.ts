@@ -18,6 +18,7 @@ import { maxPackedBytes } from "../../state/codec/packed-size.ts";
 import type { LaunchGroup } from "../../state/commands.ts";
 import type { FrameworkSpec, Opaque } from "../../state/model.ts";
 import { opaqueEqual, withAllocation } from "../../state/opaque.ts";
+import { networkRequestOf } from "../network/task-request.ts";
 import { validateId } from "./ids.ts";
 import { taskVolumes } from "./named-volumes.ts";
 import { createResourcesParser, validateNoDuplicates } from "./resources.ts";
@@ -66,6 +67,7 @@ export function toLaunchGroup(
       resources: resourcesOrNone(taskResources[at]),
       ...volumes[at],
       wire: wireOf(info, encoded),
+      ...networkRequestOf(info, executor),
     })),
     invalid:
       validateTasks(infos, taskResources, role) ??

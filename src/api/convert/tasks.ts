@@ -8,6 +8,7 @@ import type { EncodedMessage } from "../../kernel/encoded-message.ts";
 import { type AgentId, asId, type ExecutorId, type TaskId } from "../../kernel/ids.ts";
 import { ok, type Result } from "../../kernel/result.ts";
 import type { TaskSpec } from "../../state/commands.ts";
+import { networkRequestOf } from "../network/task-request.ts";
 import { validateId } from "./ids.ts";
 import { taskVolumes } from "./named-volumes.ts";
 import { allocationRoles, resourcesFromWire, validateNoDuplicates } from "./resources.ts";
@@ -50,6 +51,7 @@ export function taskSpec(
     invalid: error?.text ?? volumeError ?? null,
     poisonsOperation: error?.failsOperation ?? false,
     wire: info.executor === undefined ? (encoded ?? encodedTaskInfo(info)) : { ...info },
+    ...networkRequestOf(info, info.executor),
   };
 }
 

@@ -65,8 +65,13 @@ function offerOf(
   view: EventOf<"offers">["offers"][number],
   refined: boolean,
 ): ReturnType<typeof offerToWire> {
-  const { multiRole, unavailability } = view;
-  const options: OfferOptions = { format: refined ? "refined" : "plain", multiRole, unavailability };
+  const { multiRole, unavailability, hasNetwork = false } = view;
+  const options: OfferOptions = {
+    format: refined ? "refined" : "plain",
+    multiRole,
+    unavailability,
+    hasNetwork,
+  };
   return offerToWire(view.offer, view.agent, view.executorIds, options);
 }
 

@@ -10,6 +10,7 @@ import {
   RECURSION_DESIRED,
   TRUNCATED_RESPONSE,
 } from "dns-packet";
+import { VIP_DOMAIN } from "../../contract/cluster-network.ts";
 import {
   ADDITIONAL_RECORDS_MAX,
   TCP_MESSAGE_BYTES_MAX,
@@ -26,6 +27,8 @@ export interface ZoneAuthority {
   /** Seconds. */
   readonly ttl: number;
   find(name: string): LookupResult;
+  /** Looks up a name relative to the domain of VIPs. If omitted, the server is not authoritative for that domain. */
+  readonly findVip?: (name: string) => LookupResult;
   /** The zone's SOA serial, which increases when the zone changes. */
   serial(): number;
   /** The server's own addresses. */
@@ -57,7 +60,7 @@ const SOA_TIMES = { refresh: 60, retry: 600, expire: 86_400 };
 export function respondToQuery(
   message: Buffer,
   transport: "udp" | "tcp",
-  authority: ZoneAuthority,
+  server: ZoneAuthority,
   random: () => number = Math.random,
 ): Reply {
   if (message.length < HEADER_BYTES || isResponse(message)) return { kind: "none" };
@@ -68,6 +71,7 @@ export function respondToQuery(
   const [question, ...others] = query.questions ?? [];
   if (question === undefined || others.length > 0)
     return { kind: "answer", bytes: errorResponse(message, RCODE.formatError) };
+  const authority = authorityFor(question, server);
   const name = relativeName(question.name, authority.domain);
   // No name in the zone has such characters, and the question could not be echoed unchanged.
   if (name !== null && /[^!-~]|\.\./.test(question.name))
@@ -81,6 +85,11 @@ export function respondToQuery(
     kind: "answer",
     bytes: encodeToFit(query, question, shuffled, sizeLimit(query, transport), authority),
   };
+}
+
+function authorityFor({ name }: Question, server: ZoneAuthority): ZoneAuthority {
+  if (server.findVip === undefined || relativeName(name, VIP_DOMAIN) === null) return server;
+  return { ...server, domain: VIP_DOMAIN, find: server.findVip };
 }
 
 /** Builds a header-only response with an error code. */

@@ -8,6 +8,7 @@ import { readTask } from "./read-task.ts";
 import type { RecordSource, ZoneRecord } from "./records.ts";
 import { ServicesHealth } from "./services-health.ts";
 import { type DnsTaskInfo, type TaskContext, TaskRecords } from "./task-records.ts";
+import { VirtualAddressRecords } from "./virtual-addresses.ts";
 import { type LookupResult, Zone } from "./zone.ts";
 
 export interface ClusterZoneOptions {
@@ -50,7 +51,12 @@ export class ClusterZone {
   }
 
   find(name: string): LookupResult {
-    return this.#current.zone.find(name);
+    return this.#current.virtualAddresses.findService(name) ?? this.#current.zone.find(name);
+  }
+
+  /** @param name relative to the domain of VIPs */
+  findVip(name: string): LookupResult {
+    return this.#current.virtualAddresses.findVip(name);
   }
 
   /** A counter that increases with every change. */
@@ -102,6 +108,7 @@ const NO_ADDRESSES: readonly string[] = [];
 
 class ZoneGeneration {
   readonly zone = new Zone();
+  readonly virtualAddresses = new VirtualAddressRecords(this.zone);
   readonly #hosts: HostCache;
   readonly #sources: readonly IpSource[];
   readonly #agents = new Map<string, AgentEntry>();
@@ -118,6 +125,7 @@ class ZoneGeneration {
   apply(change: Exclude<ZoneChange, { kind: "begin" | "complete" }>): void {
     if (change.kind === "task") this.#applyTask(change);
     else if (change.kind === "health") this.#applyHealth(change);
+    else if (change.kind === "virtual-address") this.virtualAddresses.set(change.name, change.address);
     else if (change.kind === "agent") this.#applyAgent(change.id, change.address);
     else if (change.kind === "framework") this.#applyFramework(change.id, change.info);
     else this.#applyMasters(change.masters);

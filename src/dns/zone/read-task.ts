@@ -3,12 +3,12 @@
 import { decodeStored } from "../../contract/codec/encoded.ts";
 import { HEALTHCHECK_STATUS_LABEL, labelValue } from "../../contract/image-labels.ts";
 import { messageTypes } from "../../contract/message-types.ts";
-import type { NetworkInfo, Port, Resource, TaskInfo, TaskStatus } from "../../contract/types.ts";
+import type { NetworkInfo, Port, Resource, TaskStatus } from "../../contract/types.ts";
 import type { RunningTask } from "../changes.ts";
 import type { IpSource } from "../ip-sources.ts";
 import { SRV_PORTS_MAX } from "../limits.ts";
 import { toLabel } from "./labels.ts";
-import type { DnsTaskInfo, TaskPort } from "./task-records.ts";
+import type { DnsTaskInfo, TaskHealth, TaskPort } from "./task-records.ts";
 
 /** The status labels in which older executors reported the container's address. */
 const ADDRESS_LABELS = {
@@ -37,18 +37,15 @@ export function readTask({ info, status }: RunningTask, sources: readonly IpSour
     addresses: addressesOf(latestStatus, sources),
     ports: ports.length === 0 ? null : ports.slice(0, SRV_PORTS_MAX).map(portOf),
     agentPorts: resourcePorts(task.resources ?? []),
-    health:
-      latestStatus?.healthy === false
-        ? "unhealthy"
-        : isHealthPending(task, latestStatus)
-          ? "pending"
-          : "healthy",
+    health: checkedHealth(task.health_check !== undefined, latestStatus),
   };
 }
 
-function isHealthPending({ health_check }: TaskInfo, status: TaskStatus | null): boolean {
-  if (status?.healthy !== undefined) return false;
-  return health_check !== undefined || labelValue(status ?? {}, HEALTHCHECK_STATUS_LABEL) === "true";
+/** The result of the task's Mesos health check or its image's. A task without one is healthy. */
+export function checkedHealth(hasHealthCheck: boolean, status: TaskStatus | null): TaskHealth {
+  if (status?.healthy !== undefined) return status.healthy ? "healthy" : "unhealthy";
+  const isPending = hasHealthCheck || labelValue(status ?? {}, HEALTHCHECK_STATUS_LABEL) === "true";
+  return isPending ? "pending" : "healthy";
 }
 
 /** Returns null if the task uses the agent's addresses. */
@@ -64,9 +61,13 @@ function addressesOf(status: TaskStatus | null, sources: readonly IpSource[]): r
 
 function networkAddresses(status: TaskStatus | null): readonly string[] {
   const networks = status?.container_status?.network_infos ?? [];
-  return networks
-    .filter((network) => !isBehindAgent(network))
-    .flatMap(({ ip_addresses = [] }) => ip_addresses.flatMap(({ ip_address = "" }) => ip_address || []));
+  // On the cluster network, a container has the same address in each of its networks.
+  const hidden = networks.filter(isBehindAgent).flatMap(addressesIn);
+  return networks.flatMap(addressesIn).filter((address) => !hidden.includes(address));
+}
+
+function addressesIn({ ip_addresses = [] }: NetworkInfo): readonly string[] {
+  return ip_addresses.flatMap(({ ip_address = "" }) => ip_address || []);
 }
 
 /** Such a network is unreachable from other machines. Its ports are published on the agent's address. */

@@ -4,6 +4,7 @@ import { RateLimiter } from "../../access/rate-limits.ts";
 import { credentialExpiries } from "../../api/auth/expiries.ts";
 import {
   type Advertised,
+  AgentLinks,
   type Api,
   type CertificateSigner,
   createAccessGate,
@@ -39,6 +40,7 @@ import { lockDir, warnIfNoFlock } from "../lock/dir-lock.ts";
 import type { LoggingOptions } from "../logging/pino-logger.ts";
 import { resolveHostIp } from "../net/host-ip.ts";
 import { parseAddressOrThrow } from "../net/tcp-network.ts";
+import { startNetworkFeed } from "../network/feed.ts";
 import { nodeClock } from "../node/clock.ts";
 import { type LagMonitor, startLagMonitor } from "../node/event-loop-lag.ts";
 import { nodeHash } from "../node/hash.ts";
@@ -82,6 +84,8 @@ export interface MasterConfig {
   readonly exportRedis: string | null;
   /** DNS is disabled if omitted. */
   readonly dns?: DnsConfig | null;
+  /** The domain of service names on the cluster network, which applies even if DNS is disabled. */
+  readonly dnsDomain?: string;
   /** See `--allowed-hosts` and `--allow-jsonp`. */
   readonly allowedHosts?: readonly AllowedHost[];
   readonly allowJsonp?: boolean;
@@ -132,7 +136,9 @@ export async function runMaster(config: MasterConfig): Promise<RunningMaster> {
   const { dataDirectory, logging, logger } = config;
   const history = createReadReplica({ dataDirectory, logging }, master, logger);
   const expiries = await startExpiryWatch(config, master);
+  const links = new AgentLinks();
   const api = buildApi(config, {
+    links,
     master,
     access,
     address,
@@ -157,6 +163,12 @@ export async function runMaster(config: MasterConfig): Promise<RunningMaster> {
     throw error;
   }
   warmUp(nodeClock);
+  const stopNetworkFeed = startNetworkFeed({
+    master,
+    links,
+    ranges: config.settings.network ?? null,
+    logger,
+  });
   const stopRevocationChecks = tls === null ? () => undefined : closeRevokedConnections(master, tls.port);
   const redisExport = await startExportIfEnabled(config, master);
   const dns = await startDnsIfEnabled(config, master);
@@ -164,6 +176,7 @@ export async function runMaster(config: MasterConfig): Promise<RunningMaster> {
   return {
     async stop() {
       stopRevocationChecks();
+      stopNetworkFeed();
       expiries.stop();
       access.stop();
       whitelist.stop();
@@ -242,6 +255,7 @@ async function openCertificateSigner(
 }
 
 interface ApiParts {
+  readonly links: AgentLinks;
   readonly master: Master;
   readonly access: AccessFiles;
   readonly address: Pick<Advertised, "host" | "port" | "ip">;
@@ -283,6 +297,7 @@ function buildApi(config: MasterConfig, parts: ApiParts): Api {
     insecureReason: insecureWarning(exposure),
     expiries: expiries.expiringSoon,
     master,
+    agentLinks: parts.links,
     clock: nodeClock,
     random: nodeRandom(),
     logger: config.logger,
@@ -291,6 +306,8 @@ function buildApi(config: MasterConfig, parts: ApiParts): Api {
       ...address,
       version: packageVersion(),
       ...(config.settings.domain === undefined ? {} : { domain: config.settings.domain }),
+      ...(config.dnsDomain === undefined ? {} : { dnsDomain: config.dnsDomain }),
+      ...(config.settings.network === undefined ? {} : { network: config.settings.network }),
       ...(dns == null ? {} : { dns: () => dnsContact(dns, master, address.host) }),
     },
     memberApiAddress: (id) => master.members().find((member) => member.id === id)?.apiAddress || null,

@@ -66,6 +66,11 @@ class Feed {
       this.#dirty = new DirtySet();
       this.#health = new HealthFeed();
       this.#unwatch = this.#master.watch((event) => {
+        // New ranges release all virtual addresses, which the event does not list.
+        if (event.kind === "NetworkRangesSet") {
+          for (const name of state.network.addresses.keys()) this.#dirty.virtualAddresses.add(name);
+          this.#scheduleBatch();
+        }
         const hasChanges = "store" in event ? this.#health.apply(event, state) : this.#dirty.add(event);
         if (hasChanges) this.#scheduleBatch();
       });
@@ -144,29 +149,41 @@ function nextBatch(changes: Iterator<ZoneChange | null>, steps: number): Batch {
 }
 
 /** The objects that events have touched since their state was last sent. */
-class DirtySet {
+export class DirtySet {
   readonly agents = new Set<AgentId>();
   readonly frameworks = new Set<FrameworkId>();
   readonly tasks = new Map<FrameworkId, Set<TaskId>>();
+  readonly virtualAddresses = new Set<string>();
 
   isEmpty(): boolean {
-    return this.agents.size + this.frameworks.size + this.tasks.size === 0;
+    return this.agents.size + this.frameworks.size + this.tasks.size + this.virtualAddresses.size === 0;
   }
 
-  /** @returns whether the event affects DNS */
+  /** @returns whether the event affects DNS or the cluster network */
   add(event: Event): boolean {
     switch (event.kind) {
       case "TaskStatusUpdated":
       case "TaskUnreachable":
       case "TaskRecovered":
       case "TaskKillRequested":
+      case "TaskNetworkAttached":
         this.#addTask(event.frameworkId, event.taskId);
         return true;
       case "AgentRegistered":
       case "AgentReregistered":
       case "AgentUnreachable":
+      case "AgentDrainStarted":
       case "AgentRemoved":
         this.agents.add(event.agentId);
+        return true;
+      case "AgentNetworkChanged":
+        this.agents.add(event.agent.id);
+        return true;
+      case "VirtualAddressAssigned":
+        this.virtualAddresses.add(event.name);
+        return true;
+      case "VirtualAddressesReleased":
+        for (const name of event.names) this.virtualAddresses.add(name);
         return true;
       case "FrameworkSubscribed":
       case "FrameworkUpdated":
@@ -199,6 +216,7 @@ function* fullSync(
     for (const task of framework.tasks.values())
       if (hasDnsRecords(task)) yield taskChange(framework, task.id);
   }
+  for (const name of state.network.addresses.keys()) yield virtualAddressChange(state, name);
   yield* health.fullSync(state);
   yield { kind: "complete" };
 }
@@ -210,6 +228,7 @@ function* changesFor(
 ): Generator<ZoneChange> {
   yield* others;
   for (const id of dirty.agents) yield agentChange(state, id);
+  for (const name of dirty.virtualAddresses) yield virtualAddressChange(state, name);
   for (const id of dirty.frameworks) yield frameworkChange(state, id);
   for (const [frameworkId, tasks] of dirty.tasks) {
     const framework = state.frameworks.get(frameworkId);
@@ -224,6 +243,10 @@ function agentChange(state: ClusterState, id: AgentId): ZoneChange {
     return { kind: "agent", id, address: null };
   const { ip, hostname, port } = agent.spec;
   return { kind: "agent", id, address: { host: ip ?? hostname, port } };
+}
+
+function virtualAddressChange({ network }: ClusterState, name: string): ZoneChange {
+  return { kind: "virtual-address", name, address: network.addresses.get(name)?.address ?? null };
 }
 
 function frameworkChange(state: ClusterState, id: FrameworkId): ZoneChange {
@@ -252,7 +275,7 @@ function taskChange(framework: Framework, id: TaskId): ZoneChange {
 }
 
 /** A task that is being killed should get no new clients. */
-function hasDnsRecords({ state, kill }: Task): boolean {
+export function hasDnsRecords({ state, kill }: Task): boolean {
   return state === "TASK_RUNNING" && kill === null;
 }
 
@@ -262,6 +285,6 @@ function runningTask({ agentId, wire, unacknowledged, statuses }: Task): Running
 }
 
 /** Copies the bytes, because a view would clone its whole backing buffer to the other thread. */
-function encodedStatus({ wire }: TaskStatus): EncodedMessage | object {
+export function encodedStatus({ wire }: TaskStatus): EncodedMessage | object {
   return wire instanceof Uint8Array ? toEncodedMessage(wire) : (wire as EncodedMessage | object);
 }

@@ -9,6 +9,7 @@ const ALLOCATION_TRIGGERS: ReadonlySet<Event["kind"]> = new Set([
   "FrameworkRevived",
   "AgentRegistered",
   "AgentReregistered",
+  "AgentNetworkChanged",
   "ExecutorExited",
 ] satisfies Event["kind"][]);
 

@@ -56,6 +56,12 @@ export class CopyOnWrite {
     this.#images.preserveList(SECTIONS.lists, this.state.revokedCertificates, valuesOf);
   }
 
+  network(): void {
+    const { agents, addresses, networks } = this.state.network;
+    for (const map of [agents, addresses, networks])
+      this.#images.preserveList<ReadonlyMap<string, unknown>, unknown>(SECTIONS.lists, map, valuesOf);
+  }
+
   /** Call before the store is created, changed or removed. */
   store(id: string): void {
     const { stores } = this.state;

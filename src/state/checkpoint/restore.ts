@@ -17,6 +17,7 @@ import type {
   Task,
 } from "../model.ts";
 import type { NamedVolume } from "../named-volumes/model.ts";
+import { networkReaders } from "../network/snapshot.ts";
 import { setPair } from "../pairs.ts";
 import { type RecordedPolicy, withChanges } from "../policy.ts";
 import { allocatorReaders } from "./allocator-restore.ts";
@@ -77,6 +78,7 @@ const readers: ReadonlyMap<number, UnitReader> = new Map<number, UnitReader>([
   [TAGS.completedTask, addCompletedTask],
   ...allocatorReaders,
   ...storeReaders,
+  ...networkReaders,
 ]);
 
 function readHead(draft: Draft, head: ClusterState): void {

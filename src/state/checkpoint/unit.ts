@@ -68,6 +68,11 @@ export const TAGS = {
   unreachableTask: 43,
   completedTask: 44,
   completedFramework: 45,
+  /** The cluster network's ranges, then lists of its records. */
+  networkAllocation: 60,
+  networkAgents: 61,
+  virtualAddresses: 62,
+  namedNetworks: 63,
   /** A list of named volumes. */
   namedVolumes: 60,
 } as const;

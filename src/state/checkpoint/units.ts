@@ -5,6 +5,7 @@
 import { compactStatuses, withCompactStatuses } from "../compact-statuses.ts";
 import { WALL_TIME_SINCE } from "../format.ts";
 import type { Agent, ClusterState, Framework, Task, TaskStatus } from "../model.ts";
+import { networkUnits } from "../network/snapshot.ts";
 import { DEFAULT_POLICY, type Policy, policyChanges } from "../policy.ts";
 import { allocatorAgentUnits, allocatorUnits, liveValue } from "./allocator-units.ts";
 import { type BeforeImages, SECTIONS } from "./before-images.ts";
@@ -16,6 +17,7 @@ import { TAGS, type Unit, unit, unitsOfList } from "./unit.ts";
 export function* unitsOf(state: ClusterState, images: BeforeImages): Generator<Unit, void> {
   const { policy } = state;
   const { forgotten } = state.stores;
+  const { allocation } = state.network;
   yield unit(TAGS.head, headOf(state));
   yield* policyUnits(policy);
   images.enter(SECTIONS.lists);
@@ -29,6 +31,7 @@ export function* unitsOf(state: ClusterState, images: BeforeImages): Generator<U
   yield* unitsOfList(TAGS.certificates, images.list(state.certificates, valuesOf));
   yield* unitsOfList(TAGS.revokedCertificates, images.list(state.revokedCertificates, valuesOf));
   yield* unitsOfList(TAGS.namedVolumes, images.list(state.namedVolumes, valuesOf));
+  yield* networkUnits(allocation, state.network, images);
   images.enter(SECTIONS.allocator);
   yield* allocatorUnits(state.allocator, images);
   images.enter(SECTIONS.stores);

@@ -4,6 +4,7 @@ import type { Command, Context } from "../commands.ts";
 import type { Event } from "../events.ts";
 import { after } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
+import { rangeEvents } from "../network/subnets.ts";
 import { type Policy, policyChanges } from "../policy.ts";
 import { accepted, type Decision } from "./decision.ts";
 import { initialWeights } from "./weights.ts";
@@ -27,6 +28,7 @@ export function decideLead(
     },
     ...(command.policy === undefined ? [] : policyChanged(state, command.policy)),
     ...initialWeights(state, settings.initialWeights ?? []),
+    ...rangeEvents(state, settings),
   ]);
 }
 

@@ -268,6 +268,7 @@ function preserveExecutors(cow: CopyOnWrite, agentId: AgentId): void {
 
 function preserveAgentRemoved(cow: CopyOnWrite, agentId: AgentId): void {
   cow.agents();
+  cow.network();
   preserveAgent(cow, agentId);
   if (!cow.state.agents.has(agentId)) return;
   preserveHistory(cow, agentId, Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY);

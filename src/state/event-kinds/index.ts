@@ -6,6 +6,7 @@ import { CLUSTER_EVENTS } from "./cluster.ts";
 import type { EventKinds } from "./event-kind.ts";
 import { FRAMEWORK_EVENTS } from "./frameworks.ts";
 import { MAINTENANCE_EVENTS } from "./maintenance.ts";
+import { NETWORK_EVENTS } from "./network.ts";
 import { OFFER_EVENTS } from "./offers.ts";
 import { OPERATION_EVENTS } from "./operations.ts";
 import { STORE_EVENTS } from "./stores.ts";
@@ -17,6 +18,7 @@ export const EVENT_KINDS: EventKinds = {
   ...AGENT_EVENTS,
   ...CERTIFICATE_EVENTS,
   ...MAINTENANCE_EVENTS,
+  ...NETWORK_EVENTS,
   ...OFFER_EVENTS,
   ...OPERATION_EVENTS,
   ...STORE_EVENTS,

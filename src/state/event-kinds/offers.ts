@@ -14,6 +14,7 @@ import {
 import { agentOf, frameworkOf } from "../lookups.ts";
 import { findMaintenance } from "../machines.ts";
 import type { ClusterState, Offer } from "../model.ts";
+import { hasJoined } from "../network/model.ts";
 import type { EventKinds } from "./event-kind.ts";
 import { noEffects, toFramework } from "./receivers.ts";
 import { refuseUntilOnWallClock, untilText } from "./texts.ts";
@@ -90,6 +91,7 @@ function offersMadeEffects(event: EventOf<"OffersMade">, state: ClusterState): r
       executorIds: [...(framework.executors.get(offer.agentId)?.keys() ?? [])],
       multiRole: framework.spec.capabilities.includes("MULTI_ROLE"),
       unavailability: findMaintenance(state, agentOf(state, offer.agentId).spec)?.unavailability ?? null,
+      ...(hasJoined(state.network, offer.agentId) ? { hasNetwork: true } : {}),
     };
     const others = views.get(framework.id);
     if (others === undefined) views.set(framework.id, [view]);

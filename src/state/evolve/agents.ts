@@ -162,6 +162,7 @@ export function agentRemoved(state: ClusterState, event: EventOf<"AgentRemoved">
   state.agents.delete(agent.id);
   state.absentAgents.delete(agent.id);
   state.draining.delete(agent.id);
+  state.network.agents.delete(agent.id);
   state.maintenance.inverse.delete(agent.id);
   if (event.cause === "expired") return;
   state.goneAgents.set(agent.id, { at: wall, cause: event.cause });

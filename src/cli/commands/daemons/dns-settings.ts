@@ -1,5 +1,6 @@
 // DNS settings of `tepui master`.
 import { InvalidArgumentError } from "commander";
+import { DNS_DOMAIN_DEFAULT } from "../../../contract/cluster-network.ts";
 import { IP_SOURCES, type IpSource } from "../../../dns/ip-sources.ts";
 import type { DnsConfig } from "../../../host/dns/dns.ts";
 import { type Address, formatAddress, ipVersionOf, parseAddress } from "../../../kernel/address.ts";
@@ -28,7 +29,7 @@ export const dnsSettings: readonly Setting[] = [
   {
     flags: "--dns-domain <name>",
     description: "DNS domain of task names",
-    default: "mesos",
+    default: DNS_DOMAIN_DEFAULT,
     parse: parseDnsDomain,
   },
   {

@@ -21,6 +21,11 @@ import {
 import { parseMembers } from "../../flags/member-addresses.ts";
 import { type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
 import { type MasterAccessFlags, masterAccessSettings, toMasterAccessConfig } from "./auth-settings.ts";
+import {
+  type ClusterNetworkFlags,
+  clusterNetworkSettings,
+  toNetworkSettings,
+} from "./cluster-network-settings.ts";
 import { type DnsFlags, dnsSettings, toDnsConfig } from "./dns-settings.ts";
 import { type OfferFlags, offerSettings, policyFromFlags } from "./offer-settings.ts";
 import { reportedMasterFlags } from "./reported-flags.ts";
@@ -148,6 +153,7 @@ export const settings: readonly Setting[] = [
   },
   ...masterAccessSettings,
   ...dnsSettings,
+  ...clusterNetworkSettings,
   allowedHostsSetting,
   {
     flags: "--allow-jsonp",
@@ -158,7 +164,12 @@ export const settings: readonly Setting[] = [
   logFileSetting,
 ];
 
-export interface MasterFlags extends OfferFlags, MasterAccessFlags, TlsSettings, DnsFlags {
+export interface MasterFlags
+  extends OfferFlags,
+    MasterAccessFlags,
+    TlsSettings,
+    DnsFlags,
+    ClusterNetworkFlags {
   readonly tlsCaKey?: string;
   readonly storeKey?: string;
   readonly id: string;
@@ -221,6 +232,7 @@ async function run(flags: MasterFlags): Promise<void> {
       initialWeights: parseInitialWeights(flags.weights ?? []),
       ...(flags.domain === undefined ? {} : { domain: parseDomain(flags.domain) }),
       requireAgentDomain: flags.requireAgentDomain === true,
+      ...toNetworkSettings(flags),
     },
     policy: policyFromFlags(flags),
     whitelistPath: flags.whitelist ?? null,
@@ -228,6 +240,7 @@ async function run(flags: MasterFlags): Promise<void> {
     archive: { bytesMax: flags.logArchiveBytes, ageMsMax: flags.logArchiveAge * 1000 },
     exportRedis: flags.exportRedis ?? null,
     dns: toDnsConfig(flags),
+    dnsDomain: flags.dnsDomain,
     allowedHosts: parseAllowedHosts(flags.allowedHosts ?? []),
     allowJsonp: flags.allowJsonp === true,
     access: toMasterAccessConfig(flags),

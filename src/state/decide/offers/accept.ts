@@ -34,6 +34,7 @@ import {
 import { after, agentOf } from "../../lookups.ts";
 import type { ClusterState, Framework, Offer } from "../../model.ts";
 import { launchWithVolumes, type VolumeUnavailable } from "../../named-volumes/launch.ts";
+import { launchAttached } from "../../network/attach.ts";
 import { type MasterReason, masterStatus, orLost } from "../../statuses.ts";
 import { usesOf } from "../../usage.ts";
 import { accepted, type Decision, dropped, partiallyAccepted } from "../decision.ts";
@@ -74,6 +75,7 @@ export function decideAccept(state: ClusterState, command: Accept, { now, wall }
     feedbackCount: 0,
     taskIds: new Set(),
     executors: new Map(),
+    assigned: [],
     newVolumes: new Set(),
     now,
     wall,
@@ -217,7 +219,7 @@ function applyOperation(
   const error = validateLaunch(operation);
   if (error !== null) return operation.tasks.map((task) => taskError(framework, task, error, wall));
   return operation.tasks.flatMap((task) => {
-    const outcome = launchWithVolumes(launch, task.invalid === null ? [task] : [], () =>
+    const outcome = launchWithExtras(launch, task.invalid === null ? [task] : [], () =>
       launchTask(launch, task),
     );
     const reason = task.isForbidden === true ? "TASK_UNAUTHORIZED" : "TASK_INVALID";
@@ -225,11 +227,20 @@ function applyOperation(
   });
 }
 
+/** Decides a launch together with its networks and named volumes. */
+function launchWithExtras(
+  launch: LaunchContext,
+  tasks: readonly Pick<TaskSpec, "taskId" | "network" | "volumes">[],
+  decideLaunch: Parameters<typeof launchWithVolumes>[2],
+): ReturnType<typeof launchWithVolumes> {
+  return launchAttached(launch, tasks, () => launchWithVolumes(launch, tasks, decideLaunch));
+}
+
 /** Ignores an empty group, like an empty LAUNCH. */
 function applyLaunchGroup(launch: LaunchContext, group: LaunchGroup): readonly Event[] {
   const { framework, wall } = launch;
   if (group.tasks.length === 0) return [];
-  const outcome = launchWithVolumes(launch, group.invalid === null ? group.tasks : [], () =>
+  const outcome = launchWithExtras(launch, group.invalid === null ? group.tasks : [], () =>
     launchGroup(launch, group),
   );
   if (!isRefusal(outcome)) return outcome;

@@ -11,20 +11,18 @@ import {
   sharedOf,
   withoutExclusive,
 } from "../../../allocator/index.ts";
-import type { AgentId, ExecutorId, Millis, RoleName, TaskId, WallMillis } from "../../../kernel/ids.ts";
+import type { ExecutorId, Millis, RoleName, TaskId, WallMillis } from "../../../kernel/ids.ts";
 import type { TaskSpec } from "../../commands.ts";
 import type { StartedExecutor, TaskLaunched } from "../../events.ts";
 import { MESSAGE_CHARACTERS_MAX, TASKS_PER_ACCEPT_MAX, TASKS_PER_FRAMEWORK_MAX } from "../../limits.ts";
 import { findExecutor } from "../../lookups.ts";
-import type { ClusterState, Framework, Opaque } from "../../model.ts";
+import type { Opaque } from "../../model.ts";
+import type { AttachContext } from "../../network/attach.ts";
 import { filledExecutor, filledTask, opaqueEqual } from "../../opaque.ts";
 import { withKnownVolumes } from "../../volumes.ts";
 
 /** Mutable state of an ACCEPT while its operations are decided. */
-export interface LaunchContext {
-  readonly state: ClusterState;
-  readonly framework: Framework;
-  readonly agentId: AgentId;
+export interface LaunchContext extends AttachContext {
   readonly role: RoleName;
   /** Offered resources not yet used by a task. */
   remaining: Resources;

@@ -1,0 +1,57 @@
+// The connected agents that support the cluster network, with their latest reports. The reports of agents that never
+// joined are known only here, not in the log.
+import type { AgentNetworkStatus } from "../../contract/cluster-network.ts";
+import { ipVersionOf } from "../../kernel/address.ts";
+import type { AgentId } from "../../kernel/ids.ts";
+import { isMessageObject } from "../../kernel/is-object.ts";
+import type { Connection } from "../../kernel/ports.ts";
+import { AGENT_LOCAL_NETWORKS_MAX, AGENT_NETWORK_TEXT_CHARACTERS_MAX } from "../limits.ts";
+
+export interface AgentLink extends Pick<Connection, "send" | "bufferedBytes"> {
+  status: AgentNetworkStatus;
+}
+
+export class AgentLinks {
+  readonly all = new Map<AgentId, AgentLink>();
+  /** The links that receive the table. An agent that reconnects has a new link. */
+  readonly subscribers = new Set<AgentLink>();
+  /** Called when a link has become a subscriber. */
+  onSubscribe: (link: AgentLink) => void = () => undefined;
+
+  remove(agentId: AgentId): void {
+    const link = this.all.get(agentId);
+    if (link !== undefined) this.subscribers.delete(link);
+    this.all.delete(agentId);
+  }
+
+  /** Call after the agent was sent its configuration. */
+  setSubscribed(link: AgentLink, isSubscribed: boolean): void {
+    if (!isSubscribed) this.subscribers.delete(link);
+    else if (!this.subscribers.has(link)) {
+      this.subscribers.add(link);
+      this.onSubscribe(link);
+    }
+  }
+}
+
+export function isNetworkStatus(value: unknown): value is AgentNetworkStatus {
+  if (!isMessageObject(value)) return false;
+  const { problem, address, localNetworks } = value;
+  return (
+    (problem === null || typeof problem === "string") &&
+    (address === null || typeof address === "string") &&
+    Array.isArray(localNetworks) &&
+    localNetworks.every((name) => typeof name === "string")
+  );
+}
+
+/** Bounds a status and drops unknown fields, because it may be written to the log. */
+export function normalizeStatus({ problem, address, localNetworks }: AgentNetworkStatus): AgentNetworkStatus {
+  return {
+    problem: problem?.slice(0, AGENT_NETWORK_TEXT_CHARACTERS_MAX) ?? null,
+    address: address !== null && ipVersionOf(address) === 4 ? address : null,
+    localNetworks: localNetworks
+      .filter(({ length }) => length <= AGENT_NETWORK_TEXT_CHARACTERS_MAX)
+      .slice(0, AGENT_LOCAL_NETWORKS_MAX),
+  };
+}

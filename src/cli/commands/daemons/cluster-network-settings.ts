@@ -1,0 +1,51 @@
+// Cluster network settings of `tepui master`.
+import { InvalidArgumentError } from "commander";
+import { isSpecialUse, overlaps, parseCidr } from "../../../kernel/cidr.ts";
+import type { NetworkRanges } from "../../../state/network/model.ts";
+import type { Setting } from "../../flags/settings.ts";
+
+const OFF = "off";
+const PREFIX_MIN = 8;
+const PREFIX_MAX = 24;
+
+export const clusterNetworkSettings: readonly Setting[] = [
+  {
+    flags: "--cluster-network <range>",
+    description:
+      'IPv4 range of containers on the cluster network, of which each agent gets a /24; "off" disables the network',
+    default: "10.240.0.0/12",
+    parse: (text: string) => (text.trim().toLowerCase() === OFF ? OFF : parseRange(text)),
+  },
+  {
+    flags: "--virtual-address-range <range>",
+    description: "IPv4 range of the services' virtual addresses",
+    default: "198.18.0.0/15",
+    parse: parseRange,
+  },
+];
+
+export interface ClusterNetworkFlags {
+  readonly clusterNetwork: string;
+  readonly virtualAddressRange: string;
+}
+
+/** Returns the `network` field of the master's settings. @throws Error */
+export function toNetworkSettings(flags: ClusterNetworkFlags): { readonly network?: NetworkRanges } {
+  const { clusterNetwork: range, virtualAddressRange: virtualRange } = flags;
+  if (range === OFF) return {};
+  if (overlaps(range, virtualRange))
+    throw new Error(`--cluster-network ${range} overlaps with --virtual-address-range ${virtualRange}`);
+  return { network: { range, virtualRange } };
+}
+
+function parseRange(text: string): string {
+  const range = text.trim();
+  const prefix = Number(range.split("/")[1]);
+  if (parseCidr(range) === null || prefix < PREFIX_MIN || prefix > PREFIX_MAX)
+    throw new InvalidArgumentError(
+      `It must be an IPv4 range such as 10.240.0.0/12, with a prefix length from ${PREFIX_MIN} to ${PREFIX_MAX} and no bits set after the prefix.`,
+    );
+  if (isSpecialUse(range))
+    throw new InvalidArgumentError("It must not include loopback, link-local or multicast addresses.");
+  return range;
+}

@@ -1,0 +1,86 @@
+// Derives a task's address and readiness from its statuses.
+import { decodeStored } from "../../contract/codec/encoded.ts";
+import { messageTypes } from "../../contract/message-types.ts";
+import type { TaskStatus } from "../../contract/types.ts";
+import { checkedHealth } from "../../dns/zone/read-task.ts";
+import type { ServicesHealth } from "../../dns/zone/services-health.ts";
+import { ipVersionOf } from "../../kernel/address.ts";
+import { overlaps } from "../../kernel/cidr.ts";
+import type { AgentId, FrameworkId, TaskId } from "../../kernel/ids.ts";
+import { findTask } from "../../state/lookups.ts";
+import type { ClusterState, Task } from "../../state/model.ts";
+import type { TaskNetwork } from "../../state/network/model.ts";
+import { isTerminal } from "../../state/statuses.ts";
+import { encodedStatus, hasDnsRecords } from "../dns/feed.ts";
+
+/** A live task that is a member of a network or a backend of a virtual address. */
+export interface Endpoint {
+  readonly frameworkId: FrameworkId;
+  readonly taskId: TaskId;
+  readonly agentId: AgentId;
+  /** Identifies the container. The tasks of a pod share one. */
+  readonly container: string;
+  readonly network: TaskNetwork;
+  /** The container's address for a member, and otherwise the agent's. Null until it is known. */
+  readonly address: string | null;
+  readonly isReady: boolean;
+}
+
+export function taskKey(frameworkId: FrameworkId, taskId: TaskId): string {
+  return `${frameworkId}/${taskId}`;
+}
+
+/** Returns null if the task has ended or does not use the network. */
+export function readEndpoint(
+  state: ClusterState,
+  health: ServicesHealth,
+  frameworkId: FrameworkId,
+  taskId: TaskId,
+): Endpoint | null {
+  const task = findTask(state, frameworkId, taskId);
+  const spec = state.frameworks.get(frameworkId)?.spec;
+  if (task?.network === undefined || spec === undefined || isTerminal(task.state)) return null;
+  const { network, agentId, executorId } = task;
+  const statuses = agentStatuses(task);
+  const isReady =
+    hasDnsRecords(task) &&
+    // A draining agent kills its other tasks at once, without a kill request in the log.
+    (network.hasHandover || !state.draining.has(agentId)) &&
+    checkedHealth(network.hasHealthCheck, statuses[0] ?? null) === "healthy" &&
+    health.healthOf(taskId, spec.name, spec.principal ?? "") === "healthy";
+  const isMember = network.networks.length > 0;
+  const isShared = isMember && network.sharesExecutorNetwork;
+  const container = isShared ? `${frameworkId}/${agentId}/${executorId}` : taskKey(frameworkId, taskId);
+  const address = isMember ? containerAddress(state, agentId, statuses) : agentAddress(state, agentId);
+  return { frameworkId, taskId, agentId, container, network, address, isReady };
+}
+
+/** Newest first. Statuses that the master generated have neither an address nor a health check's result. */
+function agentStatuses({ statuses }: Task): readonly TaskStatus[] {
+  return statuses
+    .filter(({ uuid }) => uuid !== null)
+    .flatMap((status) => decodeStored(messageTypes.TaskStatus, encodedStatus(status)) ?? [])
+    .reverse();
+}
+
+/** An address outside the agent's subnet is ignored, so that no status can claim another agent's container. */
+function containerAddress(
+  { network }: ClusterState,
+  agentId: AgentId,
+  statuses: readonly TaskStatus[],
+): string | null {
+  const subnet = network.agents.get(agentId)?.subnet;
+  const addresses = statuses
+    .flatMap(({ container_status }) => container_status?.network_infos ?? [])
+    .flatMap(({ ip_addresses = [] }) => ip_addresses.map(({ ip_address = "" }) => ip_address));
+  return (
+    addresses.find((each) => subnet !== undefined && ipVersionOf(each) === 4 && overlaps(subnet, each)) ??
+    null
+  );
+}
+
+function agentAddress({ network, agents }: ClusterState, agentId: AgentId): string | null {
+  const spec = agents.get(agentId)?.spec;
+  const candidates = [spec?.ip, network.agents.get(agentId)?.address, spec?.hostname];
+  return candidates.find((each) => each !== undefined && ipVersionOf(each) === 4) ?? null;
+}

@@ -1,0 +1,188 @@
+// Feeds the cluster network's table from the leader to the agents. Like the DNS feed, it only records which objects an
+// event touched, and reads them later in short slices. It runs only on the leader of a cluster that an agent has joined.
+import { setImmediate } from "node:timers/promises";
+import type { AgentLink, AgentLinks } from "../../api/index.ts";
+import type { ZoneChange } from "../../dns/changes.ts";
+import type { Logger } from "../../kernel/ports.ts";
+import type { Master } from "../../master/types.ts";
+import type { Event } from "../../state/events.ts";
+import { NETWORK_SINCE } from "../../state/format.ts";
+import { findTask } from "../../state/lookups.ts";
+import type { ClusterState } from "../../state/model.ts";
+import type { NetworkRanges } from "../../state/network/model.ts";
+import { rangesProblem } from "../../state/network/subnets.ts";
+import { DirtySet } from "../dns/feed.ts";
+import { HealthFeed } from "../dns/health-feed.ts";
+import {
+  ADDRESS_COLLECTION_MS,
+  NETWORK_BATCH_MS,
+  NETWORK_POLL_MS,
+  NETWORK_STEPS_PER_TURN_MAX,
+} from "./limits.ts";
+import { Publisher } from "./publisher.ts";
+import { NetworkRows, type Row } from "./rows.ts";
+
+export interface NetworkFeedOptions {
+  readonly master: Pick<Master, "state" | "status" | "watch" | "confirmRead" | "submit">;
+  readonly links: AgentLinks;
+  /** The ranges in this master's flags; null if they turn the network off. */
+  readonly ranges: NetworkRanges | null;
+  readonly logger: Logger;
+}
+
+/** @returns a function that stops the feed */
+export function startNetworkFeed(options: NetworkFeedOptions): () => void {
+  const { master, links } = options;
+  let feed: TermFeed | null = null;
+  let format = master.state().format;
+  const poll = (): void => {
+    const state = master.state();
+    if (format < NETWORK_SINCE && state.format >= NETWORK_SINCE) resubmitReports(options);
+    format = state.format;
+    if (feed?.isCurrent() === true) return;
+    feed?.stop();
+    feed = state.network.allocation !== null && master.status().ready ? new TermFeed(options) : null;
+  };
+  links.onSubscribe = (link) => {
+    poll();
+    feed?.subscribe(link);
+  };
+  const timer = setInterval(poll, NETWORK_POLL_MS).unref();
+  return () => {
+    clearInterval(timer);
+    links.onSubscribe = () => undefined;
+    feed?.stop();
+  };
+}
+
+/** Agents that registered during a rolling upgrade can join once all masters support the network. */
+function resubmitReports({ master, links }: NetworkFeedOptions): void {
+  for (const [agentId, { status }] of links.all)
+    void master.submit({ kind: "report-network", agentId, report: status });
+}
+
+/** The feed of one term of leadership. */
+class TermFeed {
+  readonly #options: NetworkFeedOptions;
+  readonly #state: ClusterState;
+  readonly #term: number;
+  readonly #rows: NetworkRows;
+  readonly #publisher: Publisher;
+  readonly #health = new HealthFeed();
+  readonly #unwatch: () => void;
+  readonly #collectionTimer: NodeJS.Timeout;
+  #batchTimer: NodeJS.Timeout | undefined;
+  #dirty = new DirtySet();
+  #phase: "loading" | "idle" | "busy" | "stopped" = "loading";
+
+  constructor(options: NetworkFeedOptions) {
+    const { master, links, ranges, logger } = options;
+    this.#options = options;
+    this.#state = master.state();
+    this.#term = master.status().term;
+    this.#rows = new NetworkRows(this.#state);
+    this.#publisher = new Publisher(links.subscribers);
+    this.#unwatch = master.watch((event) => this.#record(event));
+    const collect = () => void master.submit({ kind: "collect-virtual-addresses" });
+    this.#collectionTimer = setInterval(collect, ADDRESS_COLLECTION_MS).unref();
+    const problem = rangesProblem(this.#state.network, ranges);
+    if (problem !== null) logger.error("cluster network settings refused", { problem });
+    void this.#run(this.#fullSync());
+  }
+
+  isCurrent(): boolean {
+    const { master } = this.#options;
+    if (this.#phase === "stopped" || master.state() !== this.#state) return false;
+    const { ready, term } = master.status();
+    return ready && term === this.#term;
+  }
+
+  /** While the table is loading, agents keep the one that the previous leader sent. */
+  subscribe(link: AgentLink): void {
+    if (this.#phase !== "loading") this.#publisher.sendSnapshot(link);
+  }
+
+  stop(): void {
+    this.#phase = "stopped";
+    this.#unwatch();
+    clearInterval(this.#collectionTimer);
+    clearTimeout(this.#batchTimer);
+    this.#publisher.stop();
+  }
+
+  #record(event: Event): void {
+    if ("store" in event) {
+      if (this.#health.apply(event, this.#state)) this.#schedule();
+    } else if (!this.#isOtherTask(event) && this.#dirty.add(event)) this.#schedule();
+  }
+
+  /** Whether the event concerns a task that does not use the network. */
+  #isOtherTask(event: Event): boolean {
+    if (!("taskId" in event) || event.kind === "TaskNetworkAttached") return false;
+    return findTask(this.#state, event.frameworkId, event.taskId)?.network === undefined;
+  }
+
+  #schedule(): void {
+    if (this.#phase !== "idle") return;
+    this.#phase = "busy";
+    this.#batchTimer = setTimeout(() => void this.#run(this.#dirtyObjects()), NETWORK_BATCH_MS).unref();
+  }
+
+  async #run(steps: Iterable<unknown>): Promise<void> {
+    const rows: Row[] = [];
+    let count = 0;
+    for (const _ of this.#stepsAndRows(steps, rows)) {
+      if (++count % NETWORK_STEPS_PER_TURN_MAX === 0) await setImmediate();
+      if (this.#isStopped()) return;
+    }
+    // The leader's state includes uncommitted events. If they do not commit, the next poll starts a new feed.
+    if (rows.length > 0 && !(await this.#options.master.confirmRead())) this.stop();
+    if (!this.#isStopped()) await this.#publisher.publish(rows);
+    if (!this.#isStopped()) this.#finishRun();
+  }
+
+  #isStopped(): boolean {
+    return this.#phase === "stopped";
+  }
+
+  #finishRun(): void {
+    const wasLoading = this.#phase === "loading";
+    this.#phase = "idle";
+    if (wasLoading) for (const link of this.#options.links.subscribers) this.subscribe(link);
+    if (!this.#dirty.isEmpty() || this.#health.hasChanges()) this.#schedule();
+  }
+
+  /** Health comes last, so that it is at least as recent as the tasks that were read. */
+  *#stepsAndRows(steps: Iterable<unknown>, rows: Row[]): Generator<unknown> {
+    yield* steps;
+    yield* this.#applyHealth(this.#health.takeChanges());
+    for (const row of this.#rows.takeChanges()) yield rows.push(row);
+  }
+
+  *#applyHealth(changes: Iterable<ZoneChange | null>): Generator<void> {
+    for (const change of changes)
+      yield change?.kind === "health" ? this.#rows.applyHealth(change) : undefined;
+  }
+
+  /** The maps may change during iteration. Changed objects are read again in the next run. */
+  *#fullSync(): Generator<void> {
+    const { network, frameworks } = this.#state;
+    yield* this.#applyHealth(this.#health.fullSync(this.#state));
+    for (const id of network.agents.keys()) yield* this.#rows.refreshAgent(id);
+    for (const name of network.addresses.keys()) yield this.#rows.refreshVirtualAddress(name);
+    for (const { id, tasks, unreachableTasks } of frameworks.values())
+      for (const map of [tasks, unreachableTasks])
+        for (const task of map.values())
+          yield task.network === undefined ? undefined : this.#rows.refreshTask(id, task.id);
+  }
+
+  *#dirtyObjects(): Generator<void> {
+    const { agents, frameworks, tasks, virtualAddresses } = this.#dirty;
+    this.#dirty = new DirtySet();
+    for (const id of agents) yield* this.#rows.refreshAgent(id);
+    for (const id of frameworks) yield* this.#rows.refreshFramework(id);
+    for (const name of virtualAddresses) yield this.#rows.refreshVirtualAddress(name);
+    for (const [frameworkId, ids] of tasks)
+      for (const id of ids) yield this.#rows.refreshTask(frameworkId, id);
+  }
+}

@@ -1,0 +1,81 @@
+// Events of the cluster network. They have no effects: the leader's network feed derives the agents' tables from the
+// state.
+import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
+import type { EventOf } from "../events.ts";
+import { findTask } from "../lookups.ts";
+import {
+  agentNetworkChanged,
+  networkCreated,
+  networkDeleted,
+  networkRangesSet,
+  taskNetworkAttached,
+  virtualAddressAssigned,
+  virtualAddressesReleased,
+  virtualAddressesRenewed,
+} from "../network/evolve.ts";
+import { virtualAddressNames } from "../network/model.ts";
+import { preserveAgent } from "./agents.ts";
+import type { EventKinds } from "./event-kind.ts";
+import { noEffects } from "./receivers.ts";
+
+const COMMON = { since: 8, preserve: (cow: CopyOnWrite) => cow.network(), effects: noEffects };
+
+export const NETWORK_EVENTS = {
+  NetworkRangesSet: {
+    ...COMMON,
+    evolve: networkRangesSet,
+    text: ({ ranges }) =>
+      ranges === null ? "off" : `containers ${ranges.range}, virtual addresses ${ranges.virtualRange}`,
+  },
+  AgentNetworkChanged: {
+    ...COMMON,
+    evolve: agentNetworkChanged,
+    preserve: (cow, { agent }) => {
+      cow.network();
+      preserveAgent(cow, agent.id);
+    },
+    text: ({ agent: { id, subnet, address, problem } }) =>
+      `${id}: ${subnet} via ${address}${problem === null ? "" : `: ${problem}`}`,
+  },
+  NetworkCreated: {
+    ...COMMON,
+    evolve: networkCreated,
+    text: (e) => `${e.name}${ownerText(e.owner)}`,
+    subjects: ({ name }) => [name],
+  },
+  NetworkDeleted: { ...COMMON, evolve: networkDeleted, text: (e) => e.name, subjects: ({ name }) => [name] },
+  VirtualAddressAssigned: {
+    ...COMMON,
+    evolve: virtualAddressAssigned,
+    text: (e) => `${e.address} to ${e.name}${ownerText(e.owner)}`,
+  },
+  VirtualAddressesRenewed: { ...COMMON, evolve: virtualAddressesRenewed, text: (e) => e.names.join(", ") },
+  VirtualAddressesReleased: {
+    ...COMMON,
+    evolve: virtualAddressesReleased,
+    text: (e) => e.names.join(", "),
+    subjects: ({ names }) => names,
+  },
+  TaskNetworkAttached: {
+    ...COMMON,
+    evolve: taskNetworkAttached,
+    preserve: (cow, { frameworkId, taskId }) => {
+      const framework = cow.state.frameworks.get(frameworkId);
+      const task = findTask(cow.state, frameworkId, taskId);
+      if (framework !== undefined && task !== undefined) cow.task(framework, task);
+    },
+    text: attachedText,
+  },
+} satisfies Partial<EventKinds>;
+
+function ownerText(owner: string): string {
+  return owner === "" ? "" : `, owned by ${owner}`;
+}
+
+function attachedText({ frameworkId, taskId, network }: EventOf<"TaskNetworkAttached">): string {
+  const parts = [
+    ...network.networks.map(({ name }) => `member of ${name}`),
+    ...virtualAddressNames(network).map((name) => `backend of ${name}`),
+  ];
+  return `${taskId} of ${frameworkId}: ${parts.join(", ")}`;
+}

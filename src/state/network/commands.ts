@@ -1,0 +1,42 @@
+// The commands of the cluster network, and the network settings in a launch.
+import type { AgentId } from "../../kernel/ids.ts";
+import type { AgentNetworkReport } from "./model.ts";
+
+export type NetworkCommand =
+  | { readonly kind: "report-network"; readonly agentId: AgentId; readonly report: AgentNetworkReport }
+  | { readonly kind: "create-network"; readonly name: string; readonly owner: string }
+  /** `owner` is the owner for which the request was authorized. */
+  | { readonly kind: "delete-network"; readonly name: string; readonly owner: string }
+  | { readonly kind: "release-virtual-address"; readonly name: string; readonly owner: string }
+  /** Renews the virtual addresses that are in use, and releases those that have been unused for too long. */
+  | { readonly kind: "collect-virtual-addresses" };
+
+/** What a TaskInfo asks for. Only the state can tell which of its networks belong to the cluster network. */
+export interface NetworkRequest {
+  readonly networks: readonly RequestedNetwork[];
+  readonly vips: readonly RequestedVip[];
+  /** The first malformed VIP label. */
+  readonly invalidVip: string | null;
+  readonly sharesExecutorNetwork: boolean;
+  readonly hasHealthCheck: boolean;
+  readonly hasHandover: boolean;
+}
+
+export interface RequestedNetwork {
+  readonly name: string;
+  readonly aliases: readonly string[];
+  /** Names of virtual addresses, such as `db.shop.svc`. */
+  readonly services: readonly string[];
+  /** The first malformed label. */
+  readonly invalid: string | null;
+}
+
+export interface RequestedVip {
+  /** An IPv4 address, or the name without the framework and the domain. */
+  readonly host: string;
+  readonly protocol: "tcp" | "udp";
+  readonly port: number;
+  readonly containerPort: number;
+  /** Null if the port is not reachable at the agent's address. */
+  readonly hostPort: number | null;
+}

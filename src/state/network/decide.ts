@@ -1,0 +1,88 @@
+// Decides the commands of the cluster network.
+import type { Context } from "../commands.ts";
+import { accepted, type Decision, partiallyAccepted, rejected } from "../decide/decision.ts";
+import type { Event } from "../events.ts";
+import type { ClusterState } from "../model.ts";
+import type { NetworkCommand } from "./commands.ts";
+import {
+  ADDRESSES_PER_EVENT_MAX,
+  NAMED_NETWORKS_MAX,
+  VIRTUAL_ADDRESS_RENEWAL_MS,
+  VIRTUAL_ADDRESS_UNUSED_MS_MAX,
+} from "./limits.ts";
+import { virtualAddressNames } from "./model.ts";
+import { activeRanges, decideReportNetwork } from "./subnets.ts";
+import { attachedTasks, findAttachedTask } from "./usage.ts";
+
+interface Owned {
+  readonly name: string;
+  readonly owner: string;
+}
+
+export function decideNetwork(state: ClusterState, command: NetworkCommand, context: Context): Decision {
+  switch (command.kind) {
+    case "report-network":
+      return decideReportNetwork(state, command.agentId, command.report, context.settings);
+    case "create-network":
+      return createNetwork(state, command, context);
+    case "delete-network":
+      return deleteNetwork(state, command);
+    case "release-virtual-address":
+      return releaseAddress(state, command);
+    case "collect-virtual-addresses":
+      return collectAddresses(state, context);
+  }
+}
+
+/** Idempotent for the same owner, so that a client can retry. */
+function createNetwork({ network }: ClusterState, { name, owner }: Owned, { settings }: Context): Decision {
+  if (activeRanges(network, settings.network ?? null) === null)
+    return rejected("network-conflict", "The cluster network is turned off (--cluster-network off)");
+  const existing = network.networks.get(name);
+  if (existing?.owner === owner) return accepted([]);
+  if (existing !== undefined)
+    return rejected("network-conflict", `Network '${name}' already exists and has another owner`);
+  if (network.networks.size >= NAMED_NETWORKS_MAX)
+    return rejected(
+      "network-conflict",
+      `The cluster already has ${NAMED_NETWORKS_MAX} networks (NAMED_NETWORKS_MAX)`,
+    );
+  return accepted([{ kind: "NetworkCreated", name, owner }]);
+}
+
+function deleteNetwork(state: ClusterState, { name, owner }: Owned): Decision {
+  if (state.network.networks.get(name)?.owner !== owner)
+    return rejected("network-unknown", `Network '${name}' does not exist`);
+  const member = findAttachedTask(state, ({ networks }) => networks.some((each) => each.name === name));
+  if (member !== null)
+    return rejected("network-conflict", `Network '${name}' is in use by task ${member.id}`);
+  return accepted([{ kind: "NetworkDeleted", name }]);
+}
+
+function releaseAddress(state: ClusterState, { name, owner }: Owned): Decision {
+  if (state.network.addresses.get(name)?.owner !== owner)
+    return rejected("network-unknown", `Virtual address '${name}' does not exist`);
+  const backend = findAttachedTask(state, (network) => virtualAddressNames(network).includes(name));
+  if (backend !== null)
+    return rejected("network-conflict", `Virtual address '${name}' is in use by task ${backend.id}`);
+  return accepted([{ kind: "VirtualAddressesReleased", names: [name] }]);
+}
+
+function collectAddresses(state: ClusterState, { now }: Context): Decision {
+  const used = new Set<string>();
+  for (const [, network] of attachedTasks(state))
+    for (const name of virtualAddressNames(network)) used.add(name);
+  const due: string[] = [];
+  for (const { name, usedAt } of state.network.addresses.values()) {
+    if (now - usedAt >= (used.has(name) ? VIRTUAL_ADDRESS_RENEWAL_MS : VIRTUAL_ADDRESS_UNUSED_MS_MAX))
+      due.push(name);
+    if (due.length === ADDRESSES_PER_EVENT_MAX) break;
+  }
+  const events: Event[] = [
+    { kind: "VirtualAddressesRenewed", names: due.filter((name) => used.has(name)) } as const,
+    { kind: "VirtualAddressesReleased", names: due.filter((name) => !used.has(name)) } as const,
+  ].filter(({ names }) => names.length > 0);
+  return due.length < ADDRESSES_PER_EVENT_MAX
+    ? accepted(events)
+    : partiallyAccepted(events, { kind: "collect-virtual-addresses" });
+}

@@ -1,0 +1,27 @@
+// The events of the cluster network. Since format 8.
+import type { FrameworkId, TaskId } from "../../kernel/ids.ts";
+import type { NetworkAgent, NetworkRanges, TaskNetwork } from "./model.ts";
+
+export type NetworkEvent =
+  /** Frees all subnets and virtual addresses; no task uses them. Null turns the network off. */
+  | { readonly kind: "NetworkRangesSet"; readonly ranges: NetworkRanges | null }
+  /** Assigns a subnet, or records a change in the status of an agent that has one. */
+  | { readonly kind: "AgentNetworkChanged"; readonly agent: NetworkAgent }
+  | { readonly kind: "NetworkCreated"; readonly name: string; readonly owner: string }
+  | { readonly kind: "NetworkDeleted"; readonly name: string }
+  | {
+      readonly kind: "VirtualAddressAssigned";
+      readonly name: string;
+      readonly address: string;
+      readonly owner: string;
+    }
+  /** Tasks still name these addresses. */
+  | { readonly kind: "VirtualAddressesRenewed"; readonly names: readonly string[] }
+  | { readonly kind: "VirtualAddressesReleased"; readonly names: readonly string[] }
+  /** Follows the task's launch in the same entry. */
+  | {
+      readonly kind: "TaskNetworkAttached";
+      readonly frameworkId: FrameworkId;
+      readonly taskId: TaskId;
+      readonly network: TaskNetwork;
+    };

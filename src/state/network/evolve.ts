@@ -1,0 +1,79 @@
+// Applies the events of the cluster network.
+import { clearFiltersOfAgent } from "../../allocator/index.ts";
+import { assertDefined } from "../../kernel/assert.ts";
+import type { WallMillis } from "../../kernel/ids.ts";
+import type { EventOf } from "../events.ts";
+import { taskOf } from "../lookups.ts";
+import type { ClusterState } from "../model.ts";
+import type { NetworkAllocation, NetworkState, VirtualAddressRecord } from "./model.ts";
+
+export function networkRangesSet({ network }: ClusterState, { ranges }: EventOf<"NetworkRangesSet">): void {
+  network.allocation = ranges === null ? null : { ...ranges, lastSubnet: null, lastAddress: null };
+  network.agents.clear();
+  network.addresses.clear();
+  network.namesByAddress.clear();
+}
+
+export function agentNetworkChanged(state: ClusterState, { agent }: EventOf<"AgentNetworkChanged">): void {
+  const { network } = state;
+  if (!network.agents.has(agent.id))
+    network.allocation = { ...allocationOf(network), lastSubnet: agent.subnet };
+  network.agents.set(agent.id, agent);
+  // Frameworks may have declined the agent because it was not on the network.
+  clearFiltersOfAgent(state.allocator, agent.id);
+}
+
+export function networkCreated(
+  { network }: ClusterState,
+  { name, owner }: EventOf<"NetworkCreated">,
+  wall: WallMillis,
+): void {
+  network.networks.set(name, { name, owner, createdAt: wall });
+}
+
+export function networkDeleted({ network }: ClusterState, { name }: EventOf<"NetworkDeleted">): void {
+  network.networks.delete(name);
+}
+
+export function virtualAddressAssigned(
+  { network, time }: ClusterState,
+  { name, address, owner }: EventOf<"VirtualAddressAssigned">,
+): void {
+  addVirtualAddress(network, { name, address, owner, usedAt: time });
+  // An address that a VIP label chose is its own name, and takes no part in the rotation.
+  if (name !== address) network.allocation = { ...allocationOf(network), lastAddress: address };
+}
+
+export function addVirtualAddress(network: NetworkState, record: VirtualAddressRecord): void {
+  network.addresses.set(record.name, record);
+  network.namesByAddress.set(record.address, record.name);
+}
+
+export function virtualAddressesRenewed(
+  { network, time }: ClusterState,
+  { names }: EventOf<"VirtualAddressesRenewed">,
+): void {
+  for (const name of names) network.addresses.set(name, { ...addressOf(network, name), usedAt: time });
+}
+
+export function virtualAddressesReleased(
+  { network }: ClusterState,
+  { names }: EventOf<"VirtualAddressesReleased">,
+): void {
+  for (const name of names) {
+    network.namesByAddress.delete(addressOf(network, name).address);
+    network.addresses.delete(name);
+  }
+}
+
+export function taskNetworkAttached(state: ClusterState, event: EventOf<"TaskNetworkAttached">): void {
+  taskOf(state, event.frameworkId, event.taskId).network = event.network;
+}
+
+function allocationOf({ allocation }: NetworkState): NetworkAllocation {
+  return assertDefined(allocation ?? undefined, "event for a cluster network without ranges", {});
+}
+
+function addressOf({ addresses }: NetworkState, name: string): VirtualAddressRecord {
+  return assertDefined(addresses.get(name), "event for an unknown virtual address", { name });
+}

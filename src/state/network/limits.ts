@@ -1,0 +1,14 @@
+// Limits of the cluster network.
+
+/** The prefix length of each agent's subnet. */
+export const SUBNET_PREFIX = 24;
+export const VIRTUAL_ADDRESSES_MAX = 100_000;
+export const NAMED_NETWORKS_MAX = 10_000;
+/** Networks, aliases, service names and VIP labels of one task, together. */
+export const NETWORK_NAMES_PER_TASK_MAX = 64;
+/** A virtual address that no task has named for this long is released: 30 days. */
+export const VIRTUAL_ADDRESS_UNUSED_MS_MAX = 30 * 86_400_000;
+/** How often the log records that a virtual address is still in use: daily. */
+export const VIRTUAL_ADDRESS_RENEWAL_MS = 86_400_000;
+/** Names in one event that renews or releases virtual addresses. */
+export const ADDRESSES_PER_EVENT_MAX = 1_000;

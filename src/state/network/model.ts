@@ -1,0 +1,104 @@
+// The replicated state of the cluster network: its ranges, the agents' subnets, virtual addresses and named networks.
+// Records are immutable. Property names are part of the snapshot format.
+import type { AgentId, Millis, WallMillis } from "../../kernel/ids.ts";
+
+export interface NetworkState {
+  /** Null until the first agent joins, and after the network is turned off. */
+  allocation: NetworkAllocation | null;
+  /** The agents that have a subnet. */
+  agents: Map<AgentId, NetworkAgent>;
+  /** By name, at most VIRTUAL_ADDRESSES_MAX. */
+  addresses: Map<string, VirtualAddressRecord>;
+  /** The name of each virtual address. Derived from `addresses`, so snapshots omit it. */
+  namesByAddress: Map<string, string>;
+  /** By name, at most NAMED_NETWORKS_MAX. */
+  networks: Map<string, NamedNetwork>;
+}
+
+export interface NetworkRanges {
+  /** Container addresses, in CIDR notation. */
+  readonly range: string;
+  readonly virtualRange: string;
+}
+
+/** Subnets and addresses are assigned in rotation, so that a freed one is reused as late as possible. */
+export interface NetworkAllocation extends NetworkRanges {
+  readonly lastSubnet: string | null;
+  readonly lastAddress: string | null;
+}
+
+/** What an agent reports; see AgentNetworkStatus in the contract. */
+export interface AgentNetworkReport {
+  readonly problem: string | null;
+  readonly address: string | null;
+  readonly localNetworks: readonly string[];
+}
+
+export interface NetworkAgent {
+  readonly id: AgentId;
+  /** Stays with the agent until the agent is removed, even while it has a problem. */
+  readonly subnet: string;
+  /** The latest known VXLAN endpoint. */
+  readonly address: string;
+  /** Why the agent takes no new tasks on the network, or null. */
+  readonly problem: string | null;
+  readonly localNetworks: readonly string[];
+}
+
+export interface VirtualAddressRecord {
+  readonly name: string;
+  readonly address: string;
+  /** The principal whose tasks may be backends; "" allows all. */
+  readonly owner: string;
+  /** When a task last named the address, in cluster time, accurate to VIRTUAL_ADDRESS_RENEWAL_MS. */
+  readonly usedAt: Millis;
+}
+
+export interface NamedNetwork {
+  readonly name: string;
+  /** The principal whose tasks may join; "" allows all. */
+  readonly owner: string;
+  readonly createdAt: WallMillis;
+}
+
+/** A task's use of the cluster network. It is recorded at launch, so that nothing decodes the TaskInfo later. */
+export interface TaskNetwork {
+  /** Empty for a task outside the cluster network that only backs VIPs. */
+  readonly networks: readonly { readonly name: string; readonly aliases: readonly string[] }[];
+  /** The names of the virtual addresses that lead to the task on all ports. */
+  readonly services: readonly string[];
+  readonly ports: readonly TaskVirtualPort[];
+  /** The task shares its address with the other tasks of its executor. */
+  readonly sharesExecutorNetwork: boolean;
+  readonly hasHealthCheck: boolean;
+  /** The task keeps running during a drain until its framework has replaced it. */
+  readonly hasHandover: boolean;
+}
+
+export interface TaskVirtualPort {
+  /** The name of the virtual address. */
+  readonly name: string;
+  readonly protocol: "tcp" | "udp";
+  readonly port: number;
+  /** On the container's address, or on the agent's if the task is outside the cluster network. */
+  readonly targetPort: number;
+}
+
+export function createNetworkState(): NetworkState {
+  return {
+    allocation: null,
+    agents: new Map(),
+    addresses: new Map(),
+    namesByAddress: new Map(),
+    networks: new Map(),
+  };
+}
+
+/** Whether the agent can run new tasks on the cluster network. */
+export function hasJoined({ agents }: NetworkState, agentId: AgentId): boolean {
+  return agents.get(agentId)?.problem === null;
+}
+
+export function virtualAddressNames({ services, ports }: TaskNetwork): readonly string[] {
+  return [...new Set([...services, ...ports.map(({ name }) => name)])];
+}

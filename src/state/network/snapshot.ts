@@ -1,0 +1,52 @@
+// The snapshot units of the cluster network, and their readers. A cluster without the network has none.
+import type { BeforeImages } from "../checkpoint/before-images.ts";
+import { valuesOf } from "../checkpoint/copy.ts";
+import type { UnitReader } from "../checkpoint/draft.ts";
+import { TAGS, type Unit, unit, unitsOfList } from "../checkpoint/unit.ts";
+import { addVirtualAddress } from "./evolve.ts";
+import type {
+  NamedNetwork,
+  NetworkAgent,
+  NetworkAllocation,
+  NetworkState,
+  VirtualAddressRecord,
+} from "./model.ts";
+
+/** @param allocation as of the start of the snapshot, because it has no before-image */
+export function* networkUnits(
+  allocation: NetworkAllocation | null,
+  network: NetworkState,
+  images: BeforeImages,
+): Generator<Unit, void> {
+  if (allocation !== null) yield unit(TAGS.networkAllocation, allocation);
+  yield* unitsOfList(TAGS.networkAgents, images.list(network.agents, valuesOf));
+  yield* unitsOfList(TAGS.virtualAddresses, images.list(network.addresses, valuesOf));
+  yield* unitsOfList(TAGS.namedNetworks, images.list(network.networks, valuesOf));
+}
+
+export const networkReaders: readonly (readonly [number, UnitReader])[] = [
+  [
+    TAGS.networkAllocation,
+    ({ state }, allocation: NetworkAllocation) => {
+      state.network.allocation = allocation;
+    },
+  ],
+  [
+    TAGS.networkAgents,
+    ({ state }, agents: readonly NetworkAgent[]) => {
+      for (const agent of agents) state.network.agents.set(agent.id, agent);
+    },
+  ],
+  [
+    TAGS.virtualAddresses,
+    ({ state }, records: readonly VirtualAddressRecord[]) => {
+      for (const record of records) addVirtualAddress(state.network, record);
+    },
+  ],
+  [
+    TAGS.namedNetworks,
+    ({ state }, networks: readonly NamedNetwork[]) => {
+      for (const network of networks) state.network.networks.set(network.name, network);
+    },
+  ],
+];

@@ -1,0 +1,147 @@
+// Decides the ranges of the cluster network and the agents' subnets. The ranges are recorded when the first agent joins,
+// so a cluster whose agents cannot join logs nothing.
+import { cidrOf, numberToIpv4 } from "../../kernel/cidr.ts";
+import type { AgentId } from "../../kernel/ids.ts";
+import type { RegisterAgent, Settings } from "../commands.ts";
+import { rescissionEvents } from "../decide/agents/removal.ts";
+import { type Decision, dropped } from "../decide/decision.ts";
+import type { Effect } from "../effects.ts";
+import type { Event } from "../events.ts";
+import { NETWORK_SINCE } from "../format.ts";
+import { isConnected } from "../lookups.ts";
+import type { ClusterState } from "../model.ts";
+import { opaqueEqual } from "../opaque.ts";
+import { SUBNET_PREFIX } from "./limits.ts";
+import type { AgentNetworkReport, NetworkAgent, NetworkRanges, NetworkState } from "./model.ts";
+import { findAttachedTask } from "./usage.ts";
+
+const SUBNET_SIZE = 2 ** (32 - SUBNET_PREFIX);
+
+export const UNSUPPORTED_AGENT = "the agent does not support the cluster network";
+
+/** The recorded ranges take precedence over the leader's flags. Null if the network is off. */
+export function activeRanges(
+  { allocation }: NetworkState,
+  flags: NetworkRanges | null,
+): NetworkRanges | null {
+  return allocation === null ? flags : { range: allocation.range, virtualRange: allocation.virtualRange };
+}
+
+function differsFromFlags({ allocation }: NetworkState, flags: NetworkRanges | null): boolean {
+  return (
+    allocation !== null &&
+    (allocation.range !== flags?.range || allocation.virtualRange !== flags.virtualRange)
+  );
+}
+
+/** Explains why the leader ignores its flags. Null if they are in effect. */
+export function rangesProblem(network: NetworkState, flags: NetworkRanges | null): string | null {
+  if (network.allocation === null || !differsFromFlags(network, flags)) return null;
+  const format = ({ range, virtualRange }: NetworkRanges) =>
+    `--cluster-network ${range} --virtual-address-range ${virtualRange}`;
+  return (
+    `The leader has ${flags === null ? "--cluster-network off" : format(flags)}, but the cluster keeps ${format(network.allocation)} ` +
+    "because tasks were using these ranges. Restore the flags, or stop those tasks and restart the leader"
+  );
+}
+
+/** A new leader applies its flags only if no task uses the recorded ranges. */
+export function rangeEvents(state: ClusterState, settings: Settings): readonly Event[] {
+  const ranges = settings.network ?? null;
+  if (!differsFromFlags(state.network, ranges) || findAttachedTask(state, () => true) !== null) return [];
+  return [{ kind: "NetworkRangesSet", ranges }];
+}
+
+/** Adds the agent's subnet to its registration, so that its first offer already shows the network. */
+export function withNetworkReport(
+  state: ClusterState,
+  { network: report }: RegisterAgent,
+  settings: Settings,
+  decision: Decision,
+): Decision {
+  if (decision.kind === "rejected" || state.format < NETWORK_SINCE) return decision;
+  const registered = decision.events.find(
+    (event) => event.kind === "AgentRegistered" || event.kind === "AgentReregistered",
+  );
+  if (registered === undefined) return decision;
+  const { events, effects } = applyReport(state, registered.agentId, report, settings);
+  return { ...decision, events: [...decision.events, ...events], effects: [...decision.effects, ...effects] };
+}
+
+export function decideReportNetwork(
+  state: ClusterState,
+  agentId: AgentId,
+  report: AgentNetworkReport,
+  settings: Settings,
+): Decision {
+  const agent = state.agents.get(agentId);
+  if (agent === undefined || state.format < NETWORK_SINCE) return dropped();
+  const { events, effects } = applyReport(state, agentId, report, settings);
+  // Outstanding offers show the previous status.
+  const rescinded = events.length === 0 ? [] : rescissionEvents(state, agent, "agent-changed");
+  return { kind: "accepted", events: [...rescinded, ...events], reply: null, effects };
+}
+
+/** @param report undefined for an agent that does not support the network */
+function applyReport(
+  state: ClusterState,
+  agentId: AgentId,
+  report: AgentNetworkReport | undefined,
+  settings: Settings,
+): { readonly events: readonly Event[]; readonly effects: readonly Effect[] } {
+  const ranges = activeRanges(state.network, settings.network ?? null);
+  const agent = ranges === null ? undefined : recordAfter(state, agentId, report, ranges);
+  const config = ranges === null ? null : { ...ranges, subnet: agent?.subnet ?? null };
+  const effects: Effect[] =
+    report === undefined ? [] : [{ to: "agent", agentId, message: { kind: "network-config", config } }];
+  const before = state.network.agents.get(agentId);
+  if (agent === undefined || opaqueEqual({ ...agent }, { ...before })) return { events: [], effects };
+  const first: Event[] = state.network.allocation === null ? [{ kind: "NetworkRangesSet", ranges }] : [];
+  return { events: [...first, { kind: "AgentNetworkChanged", agent }], effects };
+}
+
+/** Returns undefined if the agent gets no subnet. */
+function recordAfter(
+  state: ClusterState,
+  id: AgentId,
+  report: AgentNetworkReport | undefined,
+  { range }: NetworkRanges,
+): NetworkAgent | undefined {
+  const before = state.network.agents.get(id);
+  if (report === undefined)
+    return before === undefined ? undefined : { ...before, problem: UNSUPPORTED_AGENT };
+  const { address, localNetworks } = report;
+  const problem = report.problem ?? addressProblem(state, id, address);
+  if (problem !== null || address === null)
+    return before === undefined ? undefined : { ...before, problem, localNetworks };
+  const subnet = before?.subnet ?? nextSubnet(state.network, range);
+  return subnet === null ? undefined : { id, subnet, address, problem, localNetworks };
+}
+
+/** A host has one VXLAN endpoint, so only one of its agents can join. */
+export function addressProblem(state: ClusterState, id: AgentId, address: string | null): string | null {
+  if (address === null) return "the agent has no IPv4 address";
+  for (const other of state.network.agents.values()) {
+    const isTaken = other.address === address && other.id !== id && other.problem === null;
+    if (isTaken && isConnected(state.agents.get(other.id)))
+      return `agent ${other.id} has already joined with the address ${address}`;
+  }
+  return null;
+}
+
+export function subnetCount(range: string): number {
+  return cidrOf(range).size / SUBNET_SIZE;
+}
+
+/** Returns null if the range is exhausted. */
+function nextSubnet({ allocation, agents }: NetworkState, range: string): string | null {
+  const { start, size } = cidrOf(range);
+  const taken = new Set([...agents.values()].map(({ subnet }) => subnet));
+  const first =
+    allocation?.lastSubnet == null ? 0 : cidrOf(allocation.lastSubnet).start - start + SUBNET_SIZE;
+  for (let offset = 0; offset < size; offset += SUBNET_SIZE) {
+    const subnet = `${numberToIpv4(start + ((first + offset) % size))}/${SUBNET_PREFIX}`;
+    if (!taken.has(subnet)) return subnet;
+  }
+  return null;
+}

@@ -1,0 +1,20 @@
+// Finds the tasks that use the cluster network. These scans serve rare requests only, so the state keeps no index.
+import type { ClusterState, Task } from "../model.ts";
+import { isTerminal } from "../statuses.ts";
+import type { TaskNetwork } from "./model.ts";
+
+/** Includes unreachable tasks, whose containers may still run. */
+export function* attachedTasks({ frameworks }: ClusterState): Generator<readonly [Task, TaskNetwork]> {
+  for (const { tasks, unreachableTasks } of frameworks.values())
+    for (const map of [tasks, unreachableTasks])
+      for (const task of map.values())
+        if (task.network !== undefined && !isTerminal(task.state)) yield [task, task.network];
+}
+
+export function findAttachedTask(
+  state: ClusterState,
+  matches: (network: TaskNetwork) => boolean,
+): Task | null {
+  for (const [task, network] of attachedTasks(state)) if (matches(network)) return task;
+  return null;
+}
