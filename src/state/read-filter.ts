@@ -80,7 +80,7 @@ export class ReadFilter {
     });
     return {
       ...visible,
-      namedVolumes: new Map(),
+      namedVolumes: this.#namedVolumes(state),
       frameworks,
       completedFrameworks: this.#frameworks(state.completedFrameworks),
       agents: new Map(agents),
@@ -146,6 +146,17 @@ export class ReadFilter {
     return visible;
   }
 
+  /** Only the volumes of services and jobs, which are visible by path. Their diagnoses need them. */
+  #namedVolumes({ namedVolumes, stores }: ClusterState): ClusterState["namedVolumes"] {
+    const builtIn = [...stores.all.values()].filter(({ name }) => workloadsOf(name).workloads !== undefined);
+    const owners = new Set(builtIn.map(({ owner }) => owner));
+    const visible = [...namedVolumes].filter(
+      ([, { owner, name }]) =>
+        owners.has(owner) && this.#canView("view_services", { path: name.includes("/") ? `/${name}` : "/" }),
+    );
+    return new Map(visible.map(([id, volume]) => [id, { ...volume, users: [] }]));
+  }
+
   #canViewWholeStore({ owner, name }: Pick<Store, "owner" | "name">): boolean {
     return this.#canView("use_stores", { principal: owner, ...workloadsOf(name) });
   }
@@ -178,6 +189,8 @@ function pathsIn(key: string, value: string): readonly string[] | null {
   if (kind === "spec") return [id.slice(0, id.lastIndexOf("@"))];
   if (kind === "instance") return [pathInId("services", id) ?? "/"];
   if (kind === "job") return [pathOfJob(id)];
+  // A config file can belong to any service.
+  if (kind === "config") return null;
   if (kind !== "deployment") return [];
   const ids = [...value.matchAll(/"specId":"([^"\\]+)"/g)].map(([, each = "/"]) => each);
   // A compressed deployment does not reveal its paths, so it stays hidden.

@@ -1,6 +1,7 @@
 // A simulated cluster and store in virtual time, with a jobs core that can crash at any point. It records the persisted
 // runs and the tasks that actually ran.
 
+import type { VolumeListing } from "../../../../src/contract/named-volumes.ts";
 import type { Offer, TaskStatus } from "../../../../src/contract/types.ts";
 import type { Run } from "../../../../src/frameworks/jobs/core/model.ts";
 import type { PlaceTask, RunningJobs, TaskToPlace } from "../../../../src/frameworks/jobs/core/ports.ts";
@@ -53,6 +54,7 @@ export class JobsWorld {
   readonly launches: string[] = [];
   /** The framework's roles. Offers rotate through them. */
   roles: readonly string[] = ["*"];
+  volumes: VolumeListing | undefined;
   wallOffsetMs = 0;
   jobs: RunningJobs | undefined;
 
@@ -257,7 +259,8 @@ export class JobsWorld {
   /** Sends offers and resends unacknowledged status updates. */
   private tick(incarnation: Incarnation, jobs: RunningJobs): void {
     for (const [id, task] of this.tasks) if (!task.isAcknowledged) this.sendStatus(id, task);
-    if (this.wantsOffers) void jobs.handle({ kind: "offers", offers: this.offers() }).catch(noop);
+    if (this.wantsOffers)
+      void jobs.handle({ kind: "offers", offers: this.offers(), volumes: this.volumes }).catch(noop);
     this.later(SECOND_MS, incarnation, () => this.tick(incarnation, jobs));
   }
 
