@@ -10,7 +10,7 @@ import {
   SANDBOX_RETENTION_MS,
 } from "./limits.ts";
 import type { MasterLinkStatus } from "./master-link.ts";
-import type { ClusterNetworkLink, Fetcher, Networks, Probes, Sandboxes, Volumes } from "./ports.ts";
+import type { ClusterNetworkLink, ContainerLogs, Fetcher, Networks, Probes, Sandboxes, Volumes } from "./ports.ts";
 import type { RunningWorkload } from "./running-workloads.ts";
 import type { ContainerStreams, Runtime, TerminalInput } from "./runtime.ts";
 import type { ContainerCall, ContainerPath } from "./supervisor/container-call-types.ts";
@@ -33,6 +33,8 @@ export interface AgentOptions {
   readonly disk: Disk;
   readonly runtime: Runtime;
   readonly sandboxes: Sandboxes;
+  /** If omitted, output is neither indexed nor rotated. */
+  readonly logs?: ContainerLogs;
   readonly volumes: Volumes;
   readonly fetcher: Fetcher;
   readonly networks: Networks;
@@ -75,6 +77,8 @@ export interface AgentSettings extends Pick<SupervisorSettings, "info" | "ip" | 
   readonly sandboxRetentionMs?: number;
   /** Interval between checks for containers that exceed their disk allocation. No checks if omitted. */
   readonly diskWatchMs?: number;
+  /** The fraction of the disk to keep free by removing the sandboxes of terminated containers. None if omitted. */
+  readonly gcDiskHeadroom?: number;
   readonly executorRegistrationMsMax?: number;
   readonly executorReregistrationMsMax?: number;
   readonly masterBackoffMsMax?: number;

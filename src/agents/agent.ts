@@ -25,6 +25,7 @@ import { MasterLink } from "./master-link.ts";
 import { recoverNetwork, removeOrphanedNetworks } from "./networks/recovery.ts";
 import { AgentRejected, listRunningWorkloads } from "./running-workloads.ts";
 import { watchDisks } from "./sandboxes/disk-watch.ts";
+import { collectOnLowDisk } from "./sandboxes/low-disk.ts";
 import { findContainer } from "./supervisor/container-calls.ts";
 import { type ClockReading, type Core, createCore, loadRecords } from "./supervisor/core.ts";
 import type { CallReply, Effect, Input, MasterFrame } from "./supervisor/effects.ts";
@@ -72,6 +73,7 @@ class AgentDriver implements Agent {
   /** Background jobs in progress. */
   readonly #backgroundJobs = new Set<Promise<void>>();
   #stopDiskWatch: () => void = () => undefined;
+  #stopLowDiskCollector: () => void = () => undefined;
   #finishBatchWait: () => void = () => undefined;
   #exitWaiters: (() => void)[] = [];
   #isRejected = false;
@@ -136,6 +138,7 @@ class AgentDriver implements Agent {
     replaceAll(this.#inputs, [...found, ...this.#inputs]);
     await this.#pump();
     this.#watchDisks();
+    this.#collectOnLowDisk();
     this.#link.start();
     // Runs in the background, so that registration is not delayed.
     this.#runInBackground("kill orphans", this.#killOrphans());
@@ -146,6 +149,17 @@ class AgentDriver implements Agent {
     if (intervalMs === undefined) return;
     const onExceeded = (id: ContainerId) => this.#enqueueInput({ kind: "disk-exceeded", id });
     this.#stopDiskWatch = watchDisks(this.#core, { ...this.#options, intervalMs, onExceeded });
+  }
+
+  #collectOnLowDisk(): void {
+    const headroom = this.#options.settings.gcDiskHeadroom ?? 0;
+    if (headroom === 0) return;
+    this.#stopLowDiskCollector = collectOnLowDisk(this.#core, {
+      ...this.#options,
+      headroom,
+      steadyMs: () => this.#readClocks().steadyMs,
+      onRemoved: (path) => this.#enqueueInput({ kind: "sandbox-removed", path }),
+    });
   }
 
   async stop(): Promise<void> {
@@ -209,6 +223,7 @@ class AgentDriver implements Agent {
     const { containerId: id } = container;
     // A pod has no process, so the runtime does not track it.
     const mayHaveProcess = container.phase !== "ended" && kindOf(container) !== "pod";
+    if (mayHaveProcess) this.#options.logs?.recovered(container.spec);
     const found = mayHaveProcess ? await this.#options.runtime.recover(id, container.spec.inside) : "gone";
     const network = found === "gone" ? [] : await recoverNetwork(this.#options.networks, container);
     const image = container.phase === "launching" ? await this.#options.runtime.imageOf?.(id) : undefined;
@@ -338,6 +353,8 @@ class AgentDriver implements Agent {
     this.#timer?.cancel();
     this.#purgeTimer?.cancel();
     this.#stopDiskWatch();
+    this.#stopLowDiskCollector();
+    this.#options.logs?.stop();
     this.#finishBatchWait();
     this.#link.stop();
     for (const reply of this.#replies.values()) reply({ status: 503, text: "Agent is stopping" });
@@ -436,6 +453,7 @@ class AgentDriver implements Agent {
         effect.do === "update-gpus" && (await runtime.updateGpus?.(effect.spec, effect.pid)),
       "remove-container": async () => {
         if (effect.do !== "remove-container") return;
+        this.#options.logs?.exited(effect.id);
         await runtime.remove(effect.id);
         if (effect.hasNetwork) await networks.leave(effect.id);
       },

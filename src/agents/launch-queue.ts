@@ -15,6 +15,7 @@ type Launch = Extract<Effect, { readonly do: "launch" }>;
 export interface LaunchQueueOptions {
   readonly runtime: Runtime;
   readonly sandboxes: Sandboxes;
+  readonly logs?: AgentOptions["logs"];
   readonly networks: Networks;
   readonly issueToken?: AgentOptions["issueToken"];
   /** Once the agent has stopped, queued launches are not started. */
@@ -98,6 +99,7 @@ export class LaunchQueue {
       const { pid } = await this.#options.runtime.launch(specWithToken, (work) =>
         this.#withoutSlot(launch, work),
       );
+      this.#options.logs?.launched(spec);
       if (spec.image === undefined) return { kind: "started", id, pid };
       return { kind: "started", id, pid, image: await this.#options.runtime.imageOf?.(id) };
     } catch (error) {

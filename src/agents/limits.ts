@@ -35,6 +35,10 @@ export const EXECUTOR_BACKOFF_MS_MAX = 2_000;
 export const SANDBOX_RETENTION_MS = 604_800_000;
 /** Maximum number of retained sandboxes. The oldest is removed first. */
 export const SANDBOXES_RETAINED_MAX = 10_000;
+/** Interval between checks of the free disk space against `--gc-disk-headroom`. */
+export const LOW_DISK_CHECK_MS = 10_000;
+/** Even on a nearly full disk, a sandbox is retained this long, so that clients can read the task's last output. */
+export const LOW_DISK_SANDBOX_AGE_MS_MIN = 60_000;
 /** Interval of sandbox garbage collection. */
 export const SANDBOX_SWEEP_MS = 3_600_000;
 

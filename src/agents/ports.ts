@@ -11,6 +11,7 @@ import type { ContainerId } from "../kernel/ids.ts";
 import type { CheckOutcome } from "./checks/outcome.ts";
 import type { ServerProbe } from "./checks/probe.ts";
 import type { JoinedNetwork, NetworkSpec } from "./networks/types.ts";
+import type { ContainerSpec } from "./runtime.ts";
 import type { VolumeLocation } from "./volumes/paths.ts";
 
 /** Sandboxes on the host's file system. Paths are relative to the work directory; see sandboxes/layout.ts. */
@@ -24,6 +25,20 @@ export interface Sandboxes {
   absolute(relativePath: string): string;
   /** Succeeds if the sandbox does not exist. */
   remove(relativePath: string): Promise<void>;
+  /** Returns the fraction of the sandboxes' disk that is available. */
+  freeFraction?(): Promise<number>;
+}
+
+/** Indexes and rotates the containers' `stdout` and `stderr`. Failures do not affect the container. */
+export interface ContainerLogs {
+  launched(spec: ContainerSpec): void;
+  /** Resumes for a container that an earlier agent process launched. */
+  recovered(spec: ContainerSpec): void;
+  /** Stops after a last rotation. The output stays readable. */
+  exited(id: ContainerId): void;
+  /** Removes the indexes of a sandbox and of the sandboxes in it. @param sandbox absolute */
+  remove(sandbox: string): Promise<void>;
+  stop(): void;
 }
 
 /** The directories of persistent volumes. Both operations are idempotent, and durable when they resolve. */

@@ -4,6 +4,7 @@
 import type { Readable, Writable } from "node:stream";
 import type { ResourceStatistics } from "../contract/types.ts";
 import type { ContainerId } from "../kernel/ids.ts";
+import type { LogRotation } from "./container-options/log-options.ts";
 import type { LinuxOptions, Mount } from "./container-options/types.ts";
 import type { JoinedNetwork, NetworkSpec } from "./networks/types.ts";
 
@@ -142,6 +143,8 @@ export interface ContainerSpec {
   readonly user?: string;
   /** Absolute host path of the sandbox: the working directory, which also holds the `stdout` and `stderr` files. */
   readonly sandbox: string;
+  /** Overrides the agent's limits for `stdout` and `stderr`. */
+  readonly logRotation?: Partial<LogRotation>;
   /** Where the sandbox appears inside a container with an image. */
   readonly sandboxMount: string;
   /** An image reference, or the host path of an OCI archive (`/…/image.tar`). */

@@ -14,6 +14,8 @@ export interface OpenedFile {
   readonly handle: FileHandle;
   /** Bytes. */
   readonly size: number;
+  /** Returns the offset of the first byte that log rotation has not discarded. */
+  firstOffset?(): Promise<number>;
 }
 
 export interface ListedFile {

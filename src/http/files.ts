@@ -54,19 +54,22 @@ export async function handleFilesRequest(
   else {
     const file = await source.open(filePath);
     if (!file.ok) sendText(response, toRejection(file.error, path === "/files/read" ? "read" : "download"));
-    else if (path === "/files/download") download(file.value, basename(filePath), request, response);
+    else if (path === "/files/download") await download(file.value, basename(filePath), request, response);
     else await read(file.value, query, response).finally(() => file.value.handle.close());
   }
 }
 
 function toRejection(error: FileError, action: "read" | "download"): TextResponse {
   if (error === "missing") return FILE_NOT_FOUND;
-  if (error === "forbidden") return { status: 403, text: FORBIDDEN };
+  if (error === "forbidden") return FILE_FORBIDDEN;
   const text = error === "is-directory" ? `Cannot ${action} a directory.\n` : "Cannot browse a file.\n";
   return { status: 400, text };
 }
 
-const FORBIDDEN = "No ACL or role grants you access to this file (access_sandboxes, access_mesos_logs).\n";
+export const FILE_FORBIDDEN: TextResponse = {
+  status: 403,
+  text: "No ACL or role grants you access to this file (access_sandboxes, access_mesos_logs).\n",
+};
 
 async function browse(source: FileSource, filePath: string, response: ServerResponse): Promise<void> {
   const files = await source.list(filePath);
@@ -99,9 +102,14 @@ function secondsOf(ms: number): number {
   return Math.floor(ms / MS_PER_SECOND);
 }
 
-function download(file: OpenedFile, name: string, request: IncomingMessage, response: ServerResponse): void {
+async function download(
+  file: OpenedFile,
+  name: string,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
   const match = /^bytes=(\d+)-$/.exec(request.headers.range ?? "");
-  const start = Math.min(Number(match?.[1] ?? 0), file.size);
+  const start = Math.min(Number(match?.[1] ?? (await file.firstOffset?.()) ?? 0), file.size);
   response.setHeader("Content-Length", file.size - start);
   writeResponseHead(response, match === null ? 200 : 206, {
     "Content-Disposition": contentDisposition(name),

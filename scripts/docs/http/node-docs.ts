@@ -52,5 +52,16 @@ export const AGENT_DOCS: RouteDocs<`GET ${AgentPath}`> = {
     "Test TCP connections from this agent to its masters",
     typed("Reachability"),
   ),
+  "GET /tepui/v1/agent/logs": ok("Read a task's output, with timestamps", content("application/x-ndjson"), {
+    ...FILE,
+    query: {
+      path: [STRING, "The sandbox's virtual path, as listed by `/files/debug`."],
+      stream: [STRING, "`stdout` or `stderr`. The default is both."],
+      stdout: [INTEGER, "The offset in `stdout` at which to continue."],
+      stderr: [INTEGER, "The offset in `stderr` at which to continue."],
+      since: [INTEGER, "Omit output from before this time, in milliseconds since the epoch."],
+      tail: [INTEGER, "Return only this many lines from the end of each stream."],
+    },
+  }),
   "GET /tepui/v1/agent/state": ok("Get the agent's connection, recovery and task status", UNSPECIFIED),
 };

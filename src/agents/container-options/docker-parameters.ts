@@ -11,6 +11,7 @@ import { parseBoolean, parseBytes } from "./docker-values.ts";
 import { parseTmpfsOption, parseVolumeOption } from "./docker-volume.ts";
 import type { OptionsDraft } from "./draft.ts";
 import { HOSTNAME } from "./hostname.ts";
+import { parseLogOption } from "./log-options.ts";
 import { parseRlimit } from "./rlimits.ts";
 import { parseSignal } from "./signals.ts";
 import { hasTerminal } from "./terminal.ts";
@@ -19,17 +20,7 @@ import { hasTerminal } from "./terminal.ts";
 type Parser = (value: string, draft: OptionsDraft) => string | undefined;
 
 /** Accepted and ignored: these matter only to the Docker daemon and its listings. */
-const IGNORED_PARAMETERS = [
-  "annotation",
-  "label",
-  "log-driver",
-  "log-opt",
-  "name",
-  "pull",
-  "quiet",
-  "rm",
-  "sig-proxy",
-];
+const IGNORED_PARAMETERS = ["annotation", "label", "log-driver", "name", "pull", "quiet", "rm", "sig-proxy"];
 
 const parsers: ReadonlyMap<string, Parser> = new Map<string, Parser>([
   ...IGNORED_PARAMETERS.map((key) => [key, () => undefined] as const),
@@ -48,6 +39,7 @@ const parsers: ReadonlyMap<string, Parser> = new Map<string, Parser>([
   ["hostname", parseHostname],
   ["init", flagParser("hasInit")],
   ["ipc", parseIpc],
+  ["log-opt", parseLogOption],
   ["memory", (value, { limits }) => parseSize(value, limits, "memoryBytes")],
   ["memory-reservation", (value, { limits }) => parseSize(value, limits, "softMemoryBytes")],
   ["mount", parseMountOption],

@@ -1,5 +1,6 @@
 // The container options while they are being parsed. Parsers describe unsupported requests in phrases that follow "This
 // agent does not support: ".
+import type { LogRotation } from "./log-options.ts";
 import type { LinuxOptions, Mount } from "./types.ts";
 
 type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
@@ -16,6 +17,7 @@ export interface OptionsDraft {
   stopSignal?: number;
   /** See ContainerSpec. */
   imageLogins?: string;
+  logRotation?: Partial<LogRotation>;
   readonly limits: Mutable<LimitOverrides>;
   readonly addedCapabilities: string[];
   readonly droppedCapabilities: string[];

@@ -209,13 +209,14 @@ function agentVariables(
 /** Omits empty options, to keep checkpoint records small. */
 function nonEmptyOptions(
   options: ContainerOptions,
-): Pick<ContainerSpec, "mounts" | "linux" | "workingFolder" | "imageLogins"> {
+): Pick<ContainerSpec, "mounts" | "linux" | "workingFolder" | "imageLogins" | "logRotation"> {
   const { mounts, linux, workingDir, imageLogins } = options;
   return {
     ...(mounts.length === 0 ? {} : { mounts }),
     ...(Object.keys(linux).length === 0 ? {} : { linux }),
     ...(workingDir === undefined ? {} : { workingFolder: workingDir }),
     ...(imageLogins === undefined ? {} : { imageLogins }),
+    ...(options.logRotation === undefined ? {} : { logRotation: options.logRotation }),
   };
 }
 

@@ -10,9 +10,11 @@ import type { TlsPort } from "../../http/server.ts";
 import { FIXED_VERBOSITY, type Verbosity } from "../../http/verbosity.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import type { Agent } from "../agent-types.ts";
+import type { TaskLogs } from "../logs/task-logs.ts";
 import type { ContainerPath } from "../supervisor/container-call-types.ts";
 import { type AgentAccess, type ApiClient, sandboxSubject } from "./auth.ts";
 import { createExitSignals } from "./exit-signals.ts";
+import { withLogStarts } from "./logs-endpoint.ts";
 import { type CanRead, sandboxFileSource } from "./sandbox-files.ts";
 
 export interface AgentHttpOptions {
@@ -27,6 +29,8 @@ export interface AgentHttpOptions {
   readonly tls?: TlsPort;
   /** The agent's work directory, from which sandbox files are served. */
   readonly workDirectory: string;
+  /** If omitted, task output is served without an index. */
+  readonly logs?: TaskLogs;
   /** Path of the agent's log file, if it has one. Served as AGENT_LOG_PATH. */
   readonly logFile?: string;
   /** The configured addresses of the agent and its masters, as `host` or `host:port`. */
@@ -93,10 +97,10 @@ export function apiForClient(api: AgentApi, client: ApiClient): AgentApi {
 }
 
 function filesFor(
-  { logFile, workDirectory }: AgentHttpOptions,
+  { logFile, workDirectory, logs }: AgentHttpOptions,
   canReadLog: boolean,
   canRead: CanRead,
 ): FileSource {
   const logFiles = logFile === undefined || !canReadLog ? [] : [singleFileSource(AGENT_LOG_PATH, logFile)];
-  return combineFileSources([...logFiles, sandboxFileSource(workDirectory, canRead)]);
+  return combineFileSources([...logFiles, withLogStarts(sandboxFileSource(workDirectory, canRead), logs)]);
 }

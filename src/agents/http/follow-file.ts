@@ -6,11 +6,13 @@ import { FOLLOW_CHUNK_BYTES, FOLLOW_POLL_MS } from "../limits.ts";
 /**
  * Yields data from the file's current end until the signal aborts and everything has been read. A truncated file is
  * read from the start again. Closes the file when done.
+ * @param firstOffset returns the offset before which the file's data has been discarded
  */
 export async function* followFile(
   { handle, size }: OpenedFile,
   signal: AbortSignal,
-): AsyncGenerator<Uint8Array> {
+  firstOffset: () => number,
+): AsyncGenerator<{ readonly bytes: Uint8Array; readonly offset: number }> {
   const change = watchChanges(handle.fd, signal);
   try {
     for (let offset = size; ; ) {
@@ -22,9 +24,11 @@ export async function* followFile(
         FOLLOW_CHUNK_BYTES,
         offset,
       );
-      offset += bytesRead;
-      if (bytesRead > 0) yield buffer.subarray(0, bytesRead);
-      else if (isLast) return;
+      if (offset < firstOffset() && bytesRead > 0) offset = firstOffset();
+      else if (bytesRead > 0) {
+        yield { bytes: buffer.subarray(0, bytesRead), offset };
+        offset += bytesRead;
+      } else if (isLast) return;
       else {
         await change.next();
         if ((await handle.stat()).size < offset) offset = 0;

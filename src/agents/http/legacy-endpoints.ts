@@ -11,6 +11,7 @@ import { legacyState } from "../views/legacy-state.ts";
 import type { Json } from "../views/resources.ts";
 import { AGENT_LOG_PATH, type AgentApi } from "./api.ts";
 import { sandboxSubject } from "./auth.ts";
+import { serveLogs } from "./logs-endpoint.ts";
 import { metricsSnapshot, metricsText } from "./metrics.ts";
 
 type PathHandler = (
@@ -38,6 +39,7 @@ export const PATH_HANDLERS: Readonly<Record<AgentPath, PathHandler>> = {
   "/files/read": files("/files/read"),
   "/files/download": files("/files/download"),
   "/files/debug": json(attachedFiles),
+  "/tepui/v1/agent/logs": serveLogs,
   "/tepui/v1/agent/reachability": json(({ prober, masters = [] }) => prober.probe(masters)),
   "/tepui/v1/agent/state": json(({ agent, version }) => ({ version, ...agent.status() })),
 };

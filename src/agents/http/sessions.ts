@@ -12,7 +12,7 @@ import type { ContainerLaunchRequest, ContainerPath } from "../supervisor/contai
 import type { AgentApi } from "./api.ts";
 import type { Exchange, HandlerResult, MessageStream } from "./call-endpoint.ts";
 import { toContainerPath } from "./container-calls.ts";
-import { followFile } from "./follow-file.ts";
+import { followOutput } from "./logs-endpoint.ts";
 import { sandboxFileSource } from "./sandbox-files.ts";
 
 const NANOSECONDS_PER_MS = 1_000_000n;
@@ -93,7 +93,7 @@ async function streamOutputFiles(
   const [stdout, stderr] = [await open("stdout"), attached.hasTerminal ? null : await open("stderr")];
   const offsetHeader = stdout.ok ? { [OUTPUT_OFFSET_HEADER]: stdout.value.size } : {};
   const follow = (file: typeof stderr, finished: AbortSignal) =>
-    file?.ok ? followFile(file.value, finished) : null;
+    file?.ok ? followOutput(api.logs, file.value, finished) : null;
   return await sendOutput(
     api,
     exchange,

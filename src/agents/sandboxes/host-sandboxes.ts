@@ -1,16 +1,17 @@
 // Sandboxes as host directories, owned by the task's user, with a `latest` symlink beside them.
 import { chownSync, mkdirSync, readFileSync, renameSync, symlinkSync } from "node:fs";
-import { rm } from "node:fs/promises";
+import { readFile, realpath, rm, statfs } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { assert } from "../../kernel/assert.ts";
-import type { Sandboxes } from "../ports.ts";
+import type { ContainerLogs, Sandboxes } from "../ports.ts";
 import { RuntimeFailure } from "../runtime.ts";
 import { currentUserName, findAccount } from "../runtimes/accounts.ts";
+import { mountPoints } from "../runtimes/mount-points.ts";
 
 const DIR_MODE = 0o755;
 
 /** @param workDir the agent's work directory; created if missing */
-export function createHostSandboxes(workDir: string): Sandboxes {
+export function createHostSandboxes(workDir: string, logs?: ContainerLogs): Sandboxes {
   const root = resolve(workDir);
   const agentUser = currentUserName();
   const absolute = (relativePath: string): string => {
@@ -18,11 +19,38 @@ export function createHostSandboxes(workDir: string): Sandboxes {
     assert(path.startsWith(`${root}/`), "a sandbox must be inside the work directory", { relativePath });
     return path;
   };
+  // Concurrent removals share one read, because a sweep can remove thousands of sandboxes.
+  let mounts: Promise<ReadonlySet<string>> | null = null;
+  const readMounts = () => {
+    mounts ??= readFile("/proc/self/mountinfo", "utf8")
+      .then(mountPoints)
+      .finally(() => {
+        mounts = null;
+      });
+    return mounts;
+  };
   return {
     absolute,
     create: async (relativePath, user) => create(absolute(relativePath), user === agentUser ? null : user),
-    remove: (relativePath) => rm(absolute(relativePath), { recursive: true, force: true }),
+    async remove(relativePath) {
+      const path = absolute(relativePath);
+      await rejectIfMounted(path, await readMounts());
+      await rm(path, { recursive: true, force: true });
+      await logs?.remove(path);
+    },
+    async freeFraction() {
+      // The sandboxes may be on a disk of their own.
+      const { bavail, blocks } = await statfs(join(root, "slaves")).catch(() => statfs(root));
+      return blocks === 0 ? 1 : bavail / blocks;
+    },
   };
+}
+
+/** rm does not follow symlinks, but it would descend into a mounted volume. */
+async function rejectIfMounted(sandbox: string, mounts: ReadonlySet<string>): Promise<void> {
+  const prefix = `${await realpath(sandbox).catch(() => sandbox)}/`;
+  const mount = [...mounts].find((path) => path.startsWith(prefix));
+  if (mount !== undefined) throw new Error(`cannot remove the sandbox while ${mount} is mounted`);
 }
 
 /** Uses synchronous calls: they do not wait for the disk, and the thread pool would cost ten times as much. */

@@ -45,6 +45,8 @@ export type Input =
   /** The container was terminated before the runtime was asked to launch it. */
   | { readonly kind: "launch-cancelled"; readonly id: ContainerId }
   | { readonly kind: "exited"; readonly exit: ContainerExit }
+  /** A retained sandbox was removed to free disk space. */
+  | { readonly kind: "sandbox-removed"; readonly path: string }
   /** The container uses more disk than it was allocated. */
   | { readonly kind: "disk-exceeded"; readonly id: ContainerId }
   /** Sent after an agent restart. `pid` is null if the runtime does not know the container. */

@@ -103,6 +103,9 @@ function dispatch(core: Core, input: Input): void {
     case "launch-cancelled":
       onLaunchCanceled(core, input.id);
       return;
+    case "sandbox-removed":
+      forgetSandbox(core, input.path);
+      return;
     case "disk-exceeded":
       onDiskExceeded(core, input.id);
       return;

@@ -11,7 +11,15 @@ const TAIL_BYTES_MIN = 64 * 1024;
 const NEWLINE = 0x0a;
 
 /** The agent responded, but the file does not exist yet or was removed. */
-export class FileNotFoundError extends Error {}
+export class FileNotFoundError extends Error {
+  /** The body of the agent's response. */
+  readonly body: string;
+
+  constructor(message: string, body: string) {
+    super(message);
+    this.body = body;
+  }
+}
 
 /**
  * Copies a file from an offset to its current end.
@@ -26,7 +34,7 @@ export async function copyFile(
   write: (bytes: Uint8Array) => Promise<void> | void,
 ): Promise<number> {
   const path = `/files/download?${new URLSearchParams({ path: `${sandbox.path}/${name}` })}`;
-  const response = await get(sandbox.agent, path, { Range: `bytes=${from}-` });
+  const response = await getFromAgent(sandbox.agent, path, { Range: `bytes=${from}-` });
   let copied = 0;
   for await (const chunk of response) {
     await write(chunk as Buffer);
@@ -71,15 +79,19 @@ export async function readRange(
 
 export async function fetchFileSize(sandbox: SandboxAddress, name: string): Promise<number> {
   const query = new URLSearchParams({ path: `${sandbox.path}/${name}`, offset: "-1" });
-  const body = await readBody(await get(sandbox.agent, `/files/read?${query}`));
+  const body = await readBody(await getFromAgent(sandbox.agent, `/files/read?${query}`));
   return (JSON.parse(body.toString("utf8")) as { readonly offset: number }).offset;
 }
 
-async function get(agent: string, path: string, headers: HttpHeaders = {}): Promise<IncomingMessage> {
+/** @throws the same errors as copyFile */
+export async function getFromAgent(
+  agent: string,
+  path: string,
+  headers: HttpHeaders = {},
+): Promise<IncomingMessage> {
   const response = await streamFromAgent(agent, path, { headers, timeoutMs: IDLE_TIMEOUT_MS });
   const { statusCode } = response;
   if (statusCode === 200 || statusCode === 206) return response;
   if (isAccessDenied(statusCode)) throw new AccessDeniedError(String(await readBody(response)).trim());
-  response.resume();
-  throw new FileNotFoundError(`http://${agent}${path}: ${statusCode}`);
+  throw new FileNotFoundError(`http://${agent}${path}: ${statusCode}`, String(await readBody(response)));
 }

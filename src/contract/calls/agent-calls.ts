@@ -102,6 +102,8 @@ export const AGENT_PATHS = [
   { path: "/files/read", needs: ["access_sandboxes", "access_mesos_logs"] },
   { path: "/files/download", needs: ["access_sandboxes", "access_mesos_logs"] },
   { path: "/files/debug", needs: ["get_endpoints"] },
+  /** A task's output, with timestamps. */
+  { path: "/tepui/v1/agent/logs", needs: ["access_sandboxes"] },
   /** Whether the agent can connect to its masters. */
   { path: "/tepui/v1/agent/reachability", needs: ["get_endpoints"] },
   /** The agent state that `tepui state` prints. */

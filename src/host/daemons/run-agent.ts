@@ -8,9 +8,11 @@ import type { AgentOptions, AgentStatus } from "../../agents/agent-types.ts";
 import type { MachineIdentity } from "../../agents/checkpoints/records.ts";
 import { networkProbes } from "../../agents/checks/network-probes.ts";
 import type { ClusterNetwork } from "../../agents/cluster-network/cluster-network.ts";
+import type { LogRotation } from "../../agents/container-options/log-options.ts";
 import { type DetectedMachine, detectMachine } from "../../agents/detect-machine.ts";
 import { createFetcher } from "../../agents/fetcher/fetcher.ts";
 import { type AgentHttp, startAgentHttp } from "../../agents/http/server.ts";
+import { TaskLogs } from "../../agents/logs/task-logs.ts";
 import { monitorFirewall } from "../../agents/networks/firewall-monitor.ts";
 import { HostResolver } from "../../agents/networks/host-resolver.ts";
 import { createNetworks, type NetworkSettings } from "../../agents/networks/networks.ts";
@@ -74,6 +76,10 @@ export interface AgentConfig {
   readonly attributes: readonly Attribute[];
   /** How often the containers' disk usage is checked; null if disk limits are not enforced. */
   readonly diskWatchMs?: number | null;
+  /** The limits for the output of tasks that set none. */
+  readonly logRotation?: LogRotation;
+  /** See `--gc-disk-headroom`; none if omitted. */
+  readonly gcDiskHeadroom?: number;
   /** The machine's fault domain, if any. */
   readonly domain?: FaultDomain | null;
   readonly tls: ApiTls;
@@ -143,7 +149,14 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
   const dnsRelay = await openContainerDnsRelay(join(workDirectory, "names.json"), config.logger);
   const hostResolver = new HostResolver(join(workDirectory, "resolv.conf"), dnsRelay);
   await hostResolver.resume();
+  const logs = new TaskLogs({
+    workDirectory,
+    rotation: config.logRotation,
+    clock: nodeClock,
+    logger: config.logger,
+  });
   const agent = buildAgent(config, {
+    logs,
     ...{
       machine,
       gpus,
@@ -162,6 +175,7 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
   });
   const http = await startAgentHttp({
     agent,
+    logs,
     version: packageVersion(),
     logger: config.logger,
     host: config.listenHost,
@@ -229,6 +243,7 @@ async function openAccess(
 interface AgentParts
   extends Pick<AgentOptions, "runtime" | "network" | "issueToken" | "onDnsConfig" | "onRevoked"> {
   readonly clusterNetwork: ClusterNetwork;
+  readonly logs: TaskLogs;
   readonly nameServers: DnsServers;
   readonly hostResolver: HostResolver;
   readonly machine: DetectedMachine;
@@ -267,7 +282,7 @@ function buildAgent(
     random: nodeRandom(),
     ...parts,
     disk: createNodeDisk(join(workDirectory, "meta")),
-    sandboxes: createHostSandboxes(workDirectory),
+    sandboxes: createHostSandboxes(workDirectory, parts.logs),
     volumes: createHostVolumes(workDirectory),
     fetcher: createFetcher({
       cacheDir: config.fetcherCache?.dir ?? join(workDirectory, "fetched"),
@@ -290,6 +305,7 @@ function buildAgent(
       port: config.port,
       machineIdentity: identity,
       sandboxMount: SANDBOX_MOUNT,
+      gcDiskHeadroom: config.gcDiskHeadroom ?? 0,
       gpus,
       ...(config.diskWatchMs == null ? {} : { diskWatchMs: config.diskWatchMs }),
     },

@@ -58,7 +58,7 @@ const ENTRY_POINT = new URL("../../../src/cli/main.ts", import.meta.url);
 const RAW_WRITERS = [
   new URL("../../../src/cli/commands/task/container-session.ts", import.meta.url),
   new URL("../../../src/cli/commands/task/attached-task.ts", import.meta.url),
-  new URL("../../../src/cli/commands/task/file-follower.ts", import.meta.url),
+  new URL("../../../src/cli/commands/task/log-printer.ts", import.meta.url),
   new URL("../../../src/cli/output/sanitize.ts", import.meta.url),
   new URL("../../../src/cli/commands/service/logs.ts", import.meta.url),
   new URL("../../../src/cli/commands/cluster/store.ts", import.meta.url),

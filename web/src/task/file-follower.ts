@@ -1,6 +1,7 @@
 // Loads a window of a file on an agent. It follows the end like `tail -f`, or pages backward and forward as the user scrolls.
 
 import { errorMessage, HttpError } from "../api/proxy.ts";
+import { concatBytes } from "./bytes.ts";
 import {
   append,
   emptyWindow,
@@ -21,6 +22,7 @@ export interface FileSnapshot {
   readonly error: string | null;
 }
 
+const NEWLINE = 0x0a;
 /** The read size when scrolling. */
 const CHUNK_BYTES = 64 * 1024;
 /** The read size when following or searching. Agents return no more per call. */
@@ -40,6 +42,8 @@ export class FileFollower {
   #isDenied = false;
   #snapshot: FileSnapshot = { window: null, isEnd: true, error: null };
   #timer: number | undefined;
+  /** Log rotation has discarded the data before this offset. */
+  #firstOffset = 0;
   /** Reads run one at a time, because each continues from the window that the previous one left. */
   #queue: Promise<void> = Promise.resolve();
 
@@ -64,10 +68,10 @@ export class FileFollower {
   loadPrevious(): Promise<void> {
     return this.#enqueue(async () => {
       const { window } = this.#snapshot;
-      if (window === null || window.start === 0) return;
-      const from = Math.max(0, window.start - CHUNK_BYTES);
-      const { size, bytes } = await this.#read(from, window.start - from);
-      if (bytes.length > 0) this.#setWindow(prepend(window, bytes, from), size);
+      if (window === null || window.start <= this.#firstOffset) return;
+      const { size, bytes, from } = await this.#readRetained(window.start - CHUNK_BYTES, window.start);
+      if (window.start > this.#firstOffset && bytes.length > 0)
+        this.#setWindow(prepend(window, bytes, from), size);
     });
   }
 
@@ -77,8 +81,9 @@ export class FileFollower {
       const { window } = this.#snapshot;
       if (window === null) return await this.#readEnd();
       const { size, bytes } = await this.#read(window.end, bytesMax);
-      // The file was truncated, or grows faster than it can be read.
-      if (size < window.end || (this.isFollowing && size > window.end + bytes.length)) await this.#readEnd();
+      // The file was truncated or rotated, or grows faster than it can be read.
+      const isBehind = this.isFollowing && size > window.end + bytes.length;
+      if (size < window.end || isBehind || this.#discardedBytes(bytes) > 0) await this.#readEnd();
       else this.#setWindow(append(window, bytes), size);
     });
   }
@@ -101,9 +106,8 @@ export class FileFollower {
       const { window } = this.#snapshot;
       if (window === null) return;
       match = findLastLine(window, term, above);
-      for (let end = window.start; match === null && end > 0 && isActive(); ) {
-        const from = Math.max(0, end - READ_BYTES_MAX);
-        const { size, bytes } = await this.#read(from, end - from);
+      for (let end = window.start; match === null && end > this.#firstOffset && isActive(); ) {
+        const { size, bytes, from } = await this.#readRetained(end - READ_BYTES_MAX, end);
         const start = from + firstLineStart(bytes, from);
         const chunk = parseChunk(bytes.subarray(start - from), start);
         match = findLastLine(chunk, term, null);
@@ -126,10 +130,29 @@ export class FileFollower {
 
   async #readEnd(): Promise<void> {
     const { size } = await this.#read(0, 0);
-    const from = Math.max(0, size - CHUNK_BYTES);
-    const { bytes } = await this.#read(from, size - from);
+    this.#firstOffset = 0;
+    const { bytes, from } = await this.#readRetained(size - CHUNK_BYTES, size);
     const start = firstLineStart(bytes, from);
     this.#setWindow(append(emptyWindow(from + start), bytes.subarray(start)), size);
+  }
+
+  /** Reads a range without the part that log rotation has discarded. */
+  async #readRetained(start: number, end: number): Promise<FileChunk & { readonly from: number }> {
+    const from = Math.max(0, start);
+    const { size, bytes } = await this.#read(from, end - from);
+    const discarded = this.#discardedBytes(bytes);
+    if (discarded === 0) return { size, bytes, from };
+    this.#firstOffset = from + discarded;
+    // The newline marks the first retained line as complete.
+    const retained = concatBytes(Uint8Array.of(NEWLINE), bytes.subarray(discarded));
+    return { size, bytes: retained, from: this.#firstOffset - 1 };
+  }
+
+  /** In `stdout` and `stderr`, discarded data reads as NUL bytes. */
+  #discardedBytes(bytes: Uint8Array): number {
+    if (!/\/std(out|err)$/.test(this.#path)) return 0;
+    const first = bytes.findIndex((byte) => byte !== 0);
+    return first < 0 ? bytes.length : first;
   }
 
   #read(offset: number, length: number): Promise<FileChunk> {

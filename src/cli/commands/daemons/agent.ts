@@ -37,6 +37,7 @@ import { type NetworkFlags, networkSettings, toNetworkSettings } from "./network
 import { reportedAgentFlags } from "./reported-flags.ts";
 import { type Shutdown, watchShutdown } from "./shutdown.ts";
 import { preferStateDirectory } from "./state-directory.ts";
+import { type TaskLogFlags, taskLogSettings, toLogRotation } from "./task-log-flags.ts";
 import { type TlsSettings, tlsSettings, toApiTls } from "./tls-settings.ts";
 
 export const settings: readonly Setting[] = [
@@ -124,6 +125,14 @@ export const settings: readonly Setting[] = [
   },
   ...networkSettings,
   ...fetcherSettings,
+  ...taskLogSettings,
+  {
+    flags: "--gc-disk-headroom <share>",
+    description:
+      "remove the sandboxes of finished tasks, oldest first, while the free fraction of the disk under --work-dir is below this; 0 disables it",
+    default: 0.1,
+    parse: (text) => (Number.parseFloat(text) === 0 ? 0 : parseFraction(text)),
+  },
   {
     flags: "--enforce-container-disk-quota",
     description: "kill tasks that exceed their disk allocation, counting both sandbox and image",
@@ -181,6 +190,7 @@ export interface AgentFlags
   extends NetworkFlags,
     IsolationFlags,
     FetcherFlags,
+    TaskLogFlags,
     AgentAccessFlags,
     TlsSettings {
   readonly master: readonly string[];
@@ -199,6 +209,7 @@ export interface AgentFlags
   readonly dockerConfig?: string;
   readonly imageDiskHeadroom?: number;
   readonly imageDir: string;
+  readonly gcDiskHeadroom: number;
   readonly enforceContainerDiskQuota?: boolean;
   readonly containerDiskWatchInterval: number;
   readonly resources?: string;
@@ -242,6 +253,8 @@ async function run(flags: AgentFlags): Promise<void> {
     switchUser: flags.switchUser,
     networks: toNetworkSettings(flags),
     fetcherCache,
+    logRotation: toLogRotation(flags),
+    gcDiskHeadroom: flags.gcDiskHeadroom,
     diskWatchMs: flags.enforceContainerDiskQuota === true ? flags.containerDiskWatchInterval * 1_000 : null,
     resources: flags.resources ?? null,
     ...(await toPlacement(flags, logger)),

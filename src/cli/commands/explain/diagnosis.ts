@@ -53,5 +53,10 @@ async function fetchStderrTail(taskId: string, masters: readonly string[]): Prom
   const size = await fetchFileSize(sandbox, "stderr");
   if (size === 0) return [];
   const bytes = await readRange(sandbox, "stderr", Math.max(0, size - STDERR_BYTES_MAX), STDERR_BYTES_MAX);
-  return Buffer.from(bytes).toString("utf8").trimEnd().split(/\r?\n/).slice(-STDERR_LINES_MAX);
+  // Output that rotation has discarded reads as NUL bytes.
+  return Buffer.from(bytes.subarray(bytes.lastIndexOf(0) + 1))
+    .toString("utf8")
+    .trimEnd()
+    .split(/\r?\n/)
+    .slice(-STDERR_LINES_MAX);
 }

@@ -5,6 +5,7 @@ import { fetchJob, JOBS_FRAMEWORK } from "../../client/jobs.ts";
 import { createServicesClient } from "../../client/services.ts";
 import type { ClusterTask } from "../../client/tasks.ts";
 import { serviceSettings } from "../../flags/client-settings.ts";
+import { timeSettings } from "../../flags/log-flags.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { copyLogs, type LogsFlags, tailSetting } from "../service/logs.ts";
 
@@ -23,6 +24,8 @@ export function addLogs(parent: Command): void {
       { flags: "--run <id>", description: "print this run instead (see tepui job runs)" },
       { flags: "-f, --follow", description: "keep printing new output until Ctrl-C" },
       tailSetting,
+      ...timeSettings,
+      { flags: "-p, --previous", description: "print the run before the latest one, or before --run" },
       ...serviceSettings,
     ],
   );
@@ -31,27 +34,30 @@ export function addLogs(parent: Command): void {
 async function logs(name: string, flags: RunLogsFlags): Promise<void> {
   const { run } = flags;
   await fetchJob(await createServicesClient(flags), name);
-  const notFoundMessage = `no tasks found for ${run ?? name}; see tepui job runs ${name}`;
-  await copyLogs((tasks) => tasksOfRun(name, run, tasks), notFoundMessage, flags);
+  const notFoundMessage = `no tasks found for ${flags.previous === true ? "the previous run of " : ""}${run ?? name}; see tepui job runs ${name}`;
+  await copyLogs((tasks) => tasksOfRun(name, run, tasks, flags.previous), notFoundMessage, flags);
 }
 
-/** All attempts of a run's tasks, sorted by index. Defaults to the latest run. */
+/**
+ * All attempts of a run's tasks, sorted by index. Defaults to the latest run.
+ * @param isPrevious select the run before that one
+ */
 export function tasksOfRun(
   job: string,
   run: string | undefined,
   tasks: readonly ClusterTask[],
+  isPrevious = false,
 ): readonly ClusterTask[] {
   const jobTasks = tasks.flatMap((task) => {
     const name =
       task.framework.name === JOBS_FRAMEWORK && task.name === job ? parseTaskId(task.id) : undefined;
     return name === undefined ? [] : [{ task, name }];
   });
-  const [newest] = jobTasks
-    .map(({ name }) => name.runId)
-    .sort()
-    .slice(-1);
+  const runIds = jobTasks.map(({ name }) => name.runId).sort();
+  const current = run ?? runIds.at(-1) ?? "";
+  const selected = isPrevious ? runIds.findLast((runId) => runId < current) : current;
   return jobTasks
-    .filter(({ name }) => name.runId === (run ?? newest))
+    .filter(({ name }) => name.runId === selected)
     .sort(({ name: a }, { name: b }) => a.index - b.index || a.attempt - b.attempt)
     .map(({ task }) => task);
 }

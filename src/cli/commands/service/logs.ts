@@ -2,35 +2,43 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Command } from "commander";
 import { absolutePath } from "../../../frameworks/services/definitions/index.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
+import { AccessDeniedError } from "../../client/http.ts";
 import { clusterTarget } from "../../client/masters.ts";
-import { copyFile, FileNotFoundError, startOfTail } from "../../client/sandbox-file.ts";
 import { SERVICES_FRAMEWORK } from "../../client/services.ts";
+import { AgentTooOldError, TaskLogReader } from "../../client/task-log.ts";
 import { type ClusterTask, fetchTasks } from "../../client/tasks.ts";
 import { type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
+import { type LogFlags, timeSettings } from "../../flags/log-flags.ts";
 import { type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
-import { OutputSanitizer } from "../../output/sanitize.ts";
-import { print } from "../../output/terminal.ts";
+import { print, printNotice } from "../../output/terminal.ts";
+import { LogPrinter } from "../task/log-printer.ts";
 
 const POLL_MS = 500;
 const TIMEOUT_SECONDS = 10;
+/** How long after a crash an instance is still printed along with the running ones. */
+const RECENT_CRASH_MS = 3_600_000;
+/** A container's last output can reach its file just after its exit, so a terminated task is read again. */
+const FINAL_READS = 2;
 
 export const tailSetting: Setting = {
   flags: "--tail <lines>",
-  description: "print only this many lines from the end of each task's output",
+  description: "print only this many lines from the end of each task's stdout and stderr",
   defaultText: "all lines",
   parse: wholeNumber(0, Number.MAX_SAFE_INTEGER),
 };
 
-export interface LogsFlags extends ServiceFlags {
+export interface LogsFlags extends ServiceFlags, LogFlags {
   readonly follow?: boolean;
-  readonly tail?: number;
 }
 
 export function addLogs(parent: Command): void {
   withSettings(
     parent
       .command("logs")
-      .description("print the output of a service's instances, or of the most recent one if none is running")
+      .description(
+        "print the output of a service's running instances and of the one that crashed most recently",
+      )
       .argument("<name>", "service name, such as shop/web")
       .action(logs),
     [
@@ -39,6 +47,11 @@ export function addLogs(parent: Command): void {
         description: "keep streaming output, including that of new instances, until Ctrl-C",
       },
       tailSetting,
+      ...timeSettings,
+      {
+        flags: "-p, --previous",
+        description: "print only the output of the most recent terminated instance",
+      },
       ...serviceSettings.filter(({ flags }) => !flags.startsWith("--services")),
     ],
   );
@@ -46,104 +59,123 @@ export function addLogs(parent: Command): void {
 
 async function logs(name: string, flags: LogsFlags): Promise<void> {
   const id = absolutePath(name);
-  await copyLogs(
-    (tasks) => instancesOf(id, tasks),
-    `no instances of ${id} found; see tepui service ls`,
-    flags,
-  );
+  const which = flags.previous === true ? "terminated instances" : "instances";
+  const select =
+    flags.previous === true
+      ? (tasks: readonly ClusterTask[]) => previousInstance(id, tasks)
+      : followInstances(id);
+  await copyLogs(select, `no ${which} of ${id} found; see tepui service ls`, flags);
 }
 
-export interface CopyFlags extends Pick<LogsFlags, "master" | "tail"> {
+export interface CopyFlags extends Pick<LogsFlags, "master">, LogFlags {
   /** Keeps streaming while this is, or returns, true. */
   readonly follow?: boolean | (() => boolean);
 }
 
+type SelectTasks = (tasks: readonly ClusterTask[]) => readonly ClusterTask[];
+
 /** @param notFoundMessage the error if no task matches */
 export async function copyLogs(
-  selectTasks: (tasks: readonly ClusterTask[]) => readonly ClusterTask[],
+  selectTasks: SelectTasks,
   notFoundMessage: string,
   flags: CopyFlags,
 ): Promise<void> {
-  const output = new InstancesOutput();
-  const files = new Map<string, InstanceFile>();
-  for (;;) {
+  const printHeader = headerPrinter();
+  const logs = new Map<string, InstanceLog>();
+  // A task that starts later is printed in full.
+  for (let selection = flags; ; selection = { ...flags, tail: undefined }) {
     const isFollowing = typeof flags.follow === "function" ? flags.follow() : flags.follow === true;
     const tasks = selectTasks(await fetchTasks(clusterTarget({ ...flags, timeout: TIMEOUT_SECONDS })));
-    if (tasks.length === 0 && files.size === 0 && !isFollowing) throw new Error(notFoundMessage);
+    if (tasks.length === 0 && logs.size === 0 && !isFollowing) throw new Error(notFoundMessage);
     for (const task of tasks) {
-      for (const file of ["stdout", "stderr"] as const) {
-        const key = `${task.id} ${file}`;
-        const instanceFile = files.get(key) ?? new InstanceFile(task, file, output);
-        if (!files.has(key) && flags.tail !== undefined) await instanceFile.skipTo(flags.tail);
-        files.set(key, instanceFile);
-        await instanceFile.copy();
-      }
+      const log = logs.get(task.id) ?? new InstanceLog(selection, () => printHeader(task.id));
+      logs.set(task.id, log);
+      // A crashed instance's agent may be gone, which must not hide the output of the others.
+      await log.copy(task, isFollowing || (task.isOver && tasks.some(({ isOver }) => !isOver)));
     }
     if (!isFollowing) return;
     await sleep(POLL_MS);
   }
 }
 
-/** Returns the active instances, or the most recent terminal one if there are none. */
-export function instancesOf(id: string, tasks: readonly ClusterTask[]): readonly ClusterTask[] {
+/** Running instances first, then newest first. */
+function allInstances(id: string, tasks: readonly ClusterTask[]): readonly ClusterTask[] {
   const prefix = `${id.slice(1).replaceAll("/", "_")}.instance-`;
-  const instances = tasks.filter(
+  return tasks.filter(
     ({ framework, id: taskId }) => framework.name === SERVICES_FRAMEWORK && taskId.startsWith(prefix),
   );
+}
+
+function previousInstance(id: string, tasks: readonly ClusterTask[]): readonly ClusterTask[] {
+  return allInstances(id, tasks)
+    .filter(({ isOver }) => isOver)
+    .slice(0, 1);
+}
+
+/**
+ * Returns the instance that crashed most recently, if that was recent, and the active instances. If there are none,
+ * returns the most recent terminal instance.
+ */
+export function instancesOf(
+  id: string,
+  tasks: readonly ClusterTask[],
+  nowMs = Date.now(),
+): readonly ClusterTask[] {
+  const instances = allInstances(id, tasks);
   const live = instances.filter(({ isOver }) => !isOver);
-  return live.length > 0 ? live : instances.slice(0, 1);
+  if (live.length === 0) return instances.slice(0, 1);
+  const crashed = instances.find(
+    ({ isOver, state, since }) =>
+      isOver && state !== "TASK_KILLED" && nowMs - Date.parse(since ?? "") < RECENT_CRASH_MS,
+  );
+  return crashed === undefined ? live : [crashed, ...live];
 }
 
-/** Prints a header with the task id whenever the output switches to another task. */
-class InstancesOutput {
-  #lastTaskId = "";
-
-  write(taskId: string, stream: NodeJS.WriteStream, chunk: string | Uint8Array): void {
-    if (chunk.length === 0) return;
-    if (this.#lastTaskId !== taskId) print(`==> ${taskId} <==`, process.stderr);
-    this.#lastTaskId = taskId;
-    stream.write(chunk);
-  }
+/** Selects `instancesOf` at first, and then also every later instance, even one that exits between two polls. */
+function followInstances(id: string): SelectTasks {
+  let omitted: ReadonlySet<string> | undefined;
+  return (tasks) => {
+    const instances = allInstances(id, tasks);
+    if (omitted === undefined) {
+      const selected = new Set(instancesOf(id, tasks));
+      omitted = new Set(instances.filter((task) => !selected.has(task)).map((task) => task.id));
+    }
+    return instances.filter((task) => !omitted?.has(task.id)).toReversed();
+  };
 }
 
-class InstanceFile {
-  readonly #task: ClusterTask;
-  readonly #name: "stdout" | "stderr";
-  readonly #output: InstancesOutput;
-  readonly #text = new OutputSanitizer();
-  #offset = 0;
+/** Returns a function that prints a header with the task ID whenever the output switches to another task. */
+function headerPrinter(): (taskId: string) => void {
+  let lastTaskId = "";
+  return (taskId) => {
+    if (lastTaskId !== taskId) print(`==> ${taskId} <==`, process.stderr);
+    lastTaskId = taskId;
+  };
+}
 
-  constructor(task: ClusterTask, name: "stdout" | "stderr", output: InstancesOutput) {
-    this.#task = task;
-    this.#name = name;
-    this.#output = output;
+class InstanceLog {
+  readonly #reader: TaskLogReader;
+  #finalReads = 0;
+  #isFailing = false;
+
+  constructor(flags: LogFlags, beforeWrite: () => void) {
+    this.#reader = new TaskLogReader(flags, new LogPrinter({ ...flags, beforeWrite }));
   }
 
-  async skipTo(lines: number): Promise<void> {
-    await this.#read(async (sandbox) => {
-      this.#offset = await startOfTail(sandbox, this.#name, lines);
-    });
-  }
-
-  /** Copies the output written since the last call. */
-  async copy(): Promise<void> {
-    const stream = process[this.#name];
-    await this.#read(async (sandbox) => {
-      await copyFile(sandbox, this.#name, this.#offset, (bytes) => {
-        this.#output.write(this.#task.id, stream, stream.isTTY ? this.#text.write(bytes) : bytes);
-        this.#offset += bytes.length;
-      });
-    });
-  }
-
-  /** Skips the files of removed agents, and files that do not exist. */
-  async #read(
-    work: (sandbox: { readonly agent: string; readonly path: string }) => Promise<void>,
-  ): Promise<void> {
-    const { agent, sandbox } = this.#task;
-    if (agent.address === null) return;
-    await work({ agent: agent.address, path: sandbox }).catch((error: unknown) => {
-      if (!(error instanceof FileNotFoundError)) throw error;
-    });
+  /**
+   * Copies the output written since the last call. Skips a task whose agent was removed.
+   * @param mayFail print a notice instead of throwing if the agent is unreachable
+   */
+  async copy({ id, agent, sandbox, isOver }: ClusterTask, mayFail: boolean): Promise<void> {
+    if (agent.address === null || this.#finalReads >= FINAL_READS) return;
+    try {
+      await this.#reader.copy({ agent: agent.address, path: sandbox });
+      this.#isFailing = false;
+      if (isOver) this.#finalReads += 1;
+    } catch (error) {
+      if (!mayFail || error instanceof AgentTooOldError || error instanceof AccessDeniedError) throw error;
+      if (!this.#isFailing) printNotice(`cannot read the output of ${id}: ${errorMessage(error)}`);
+      this.#isFailing = true;
+    }
   }
 }

@@ -6,19 +6,20 @@ import { errorMessage } from "../../../kernel/errors.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
 import { queryAgent } from "../../client/agents.ts";
 import { clusterTarget } from "../../client/masters.ts";
-import { fetchTasks, findTask } from "../../client/tasks.ts";
+import { AgentTooOldError, TaskLogReader } from "../../client/task-log.ts";
+import { type ClusterTask, fetchTasks, findTask } from "../../client/tasks.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
+import { type LogFlags, timeSettings } from "../../flags/log-flags.ts";
 import { wholeNumber, withSettings } from "../../flags/settings.ts";
 import { printNotice } from "../../output/terminal.ts";
-import { FileFollower } from "./file-follower.ts";
+import { LogPrinter } from "./log-printer.ts";
 
 const POLL_MS = 200;
 /** Interval between checks of whether the task is still running. */
 const STATE_POLL_MS = 1_000;
 
-interface LogsFlags extends OperatorFlags {
+interface LogsFlags extends OperatorFlags, LogFlags {
   readonly follow?: boolean;
-  readonly tail?: number;
   readonly stderr?: boolean;
   readonly raw?: boolean;
 }
@@ -31,9 +32,14 @@ export function logsCommand(): Command {
     { flags: "-f, --follow", description: "keep printing new output until the task exits" },
     {
       flags: "-n, --tail <lines>",
-      description: "print only this many lines from the end",
+      description: "print only this many lines from the end of each stream",
       defaultText: "all",
       parse: wholeNumber(0, Number.MAX_SAFE_INTEGER),
+    },
+    ...timeSettings,
+    {
+      flags: "-p, --previous",
+      description: "print the output of the most recent terminated task with the same name",
     },
     { flags: "--stderr", description: "print only standard error" },
     { flags: "--raw", description: "do not escape control characters on a terminal" },
@@ -42,32 +48,50 @@ export function logsCommand(): Command {
 }
 
 async function logs(taskName: string, flags: LogsFlags): Promise<void> {
-  const task = findTask(taskName, await fetchTasks(clusterTarget(flags)));
+  const tasks = await fetchTasks(clusterTarget(flags));
+  const task = flags.previous === true ? findPreviousTask(taskName, tasks) : findTask(taskName, tasks);
   const { address } = task.agent;
   if (address === null)
     throw new Error(`the output of task ${task.id} is unavailable because its agent has left the cluster`);
-  const isRaw = flags.raw === true;
-  const files = [
-    ...(flags.stderr === true ? [] : [new FileFollower("stdout", process.stdout, isRaw)]),
-    new FileFollower("stderr", process.stderr, isRaw),
-  ];
+  const printer = new LogPrinter(flags);
+  const reader = new TaskLogReader(
+    { ...flags, stream: flags.stderr === true ? "stderr" : undefined },
+    printer,
+  );
   const sandbox = { agent: address, path: task.sandbox };
-  if (flags.tail !== undefined) for (const file of files) await file.skipTo(sandbox, flags.tail);
-  if (flags.follow === true) await follow(sandbox, files, task.id);
-  else {
-    const found = await Promise.all(files.map((file) => file.copy(sandbox)));
-    if (!found.includes(true))
-      throw new Error(`the sandbox of task ${task.id} no longer exists on agent ${address}`);
+  if (flags.follow === true) await follow(sandbox, reader, task.id);
+  else if (!(await reader.copy(sandbox)))
+    throw new Error(`the sandbox of task ${task.id} no longer exists on agent ${address}`);
+  printer.end();
+}
+
+/**
+ * Returns the most recent terminated task with the same name and framework. For the ID of a terminated task, returns
+ * the one before it.
+ */
+export function findPreviousTask(query: string, tasks: readonly ClusterTask[]): ClusterTask {
+  const task = findNamesake(query, tasks);
+  const terminated = tasks.filter((other) => other.isOver && nameOf(other) === nameOf(task));
+  const previous = terminated[task.id === query ? terminated.indexOf(task) + 1 : 0];
+  if (previous === undefined) throw new Error(`no previous task named "${task.name}" found; see tepui ps -a`);
+  return previous;
+}
+
+/** Like findTask, but the query may match several tasks of one name. */
+function findNamesake(query: string, tasks: readonly ClusterTask[]): ClusterTask {
+  try {
+    return findTask(query, tasks);
+  } catch {
+    return findTask(query, [...new Map(tasks.map((task) => [nameOf(task), task])).values()]);
   }
-  for (const file of files) file.end();
+}
+
+function nameOf({ framework, name }: ClusterTask): string {
+  return `${framework.id}/${name}`;
 }
 
 /** Retries indefinitely while the agent is unreachable. */
-async function follow(
-  sandbox: SandboxAddress,
-  files: readonly FileFollower[],
-  taskId: string,
-): Promise<void> {
+async function follow(sandbox: SandboxAddress, reader: TaskLogReader, taskId: string): Promise<void> {
   let isDisconnected = false;
   let nextCheckMs = 0;
   for (;;) {
@@ -75,11 +99,12 @@ async function follow(
       const isDue = performance.now() >= nextCheckMs;
       const isRunning = !isDue || (await isTaskActive(sandbox, taskId));
       if (isDue) nextCheckMs = performance.now() + STATE_POLL_MS;
-      for (const file of files) await file.copy(sandbox);
+      await reader.copy(sandbox);
       if (isDisconnected) printNotice("reconnected to the agent");
       isDisconnected = false;
       if (!isRunning) return;
     } catch (error) {
+      if (error instanceof AgentTooOldError) throw error;
       if (!isDisconnected)
         printNotice(`lost the connection to the agent (${errorMessage(error)}), reconnecting`);
       isDisconnected = true;

@@ -1,8 +1,9 @@
 // Streams a task's output from its agent to this process' stdout and stderr.
 import type { Offer, SandboxAddress } from "../../../frameworks/sdk/index.ts";
 import { formatAddress } from "../../../kernel/address.ts";
+import { TaskLogReader } from "../../client/task-log.ts";
 import { printNotice } from "../../output/terminal.ts";
-import { FileFollower } from "./file-follower.ts";
+import { LogPrinter } from "./log-printer.ts";
 
 const OUTPUT_POLL_MS = 200;
 
@@ -13,15 +14,15 @@ export class TaskOutput {
   private following: Promise<void> | undefined;
   private wake: () => void = () => undefined;
   private isFinished = false;
-  private readonly files: readonly FileFollower[];
+  private readonly reader: TaskLogReader;
   /** The last connection error, or null if the agent responded. */
   private connectionError: string | null = null;
 
   /** @param hasTerminal if true, stdout is skipped because the attached terminal shows it */
   constructor(taskId: string, hasTerminal = false) {
     this.taskId = taskId;
-    const stderr = new FileFollower("stderr", process.stderr, true);
-    this.files = hasTerminal ? [stderr] : [new FileFollower("stdout", process.stdout, true), stderr];
+    const stream = hasTerminal ? "stderr" : undefined;
+    this.reader = new TaskLogReader({ stream, isFromStart: true }, new LogPrinter({ raw: true }));
   }
 
   start(frameworkId: string, offer: Offer): void {
@@ -70,7 +71,7 @@ export class TaskOutput {
   private async copy(): Promise<void> {
     if (this.sandbox === undefined) return;
     try {
-      for (const file of this.files) await file.copy(this.sandbox);
+      await this.reader.copy(this.sandbox);
       this.connectionError = null;
     } catch (error) {
       // The agent is unreachable. The next poll or `finish` copies the rest.

@@ -1,0 +1,76 @@
+// Operations on a task's `stdout` or `stderr`. The task can replace the file and, in a nested sandbox, its directory,
+// so the agent acts only on a descriptor whose location it has verified.
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import {
+  closeSync,
+  constants,
+  type FSWatcher,
+  fstatSync,
+  lstatSync,
+  openSync,
+  readlinkSync,
+  readSync,
+  type Stats,
+  watch,
+} from "node:fs";
+import { text } from "node:stream/consumers";
+import { LOG_LINE_BYTES_MAX } from "./limits.ts";
+
+const NEWLINE = 0x0a;
+
+/** Returns undefined unless the path is a regular file. */
+export function statOutput(path: string): Stats | undefined {
+  try {
+    const stats = lstatSync(path, { throwIfNoEntry: false });
+    return stats?.isFile() ? stats : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/**
+ * @param path absolute, without symlinks
+ * @throws Error unless the path is a regular file and its only name
+ */
+export function openOutput(path: string, access: number): number {
+  // Checked before opening, because opening a device can have side effects.
+  if (statOutput(path) === undefined) throw new Error(`${path} is not a regular file`);
+  const fd = openSync(path, access | constants.O_NOFOLLOW | constants.O_NONBLOCK);
+  const stats = fstatSync(fd);
+  if (stats.isFile() && stats.nlink === 1 && readlinkSync(`/proc/self/fd/${fd}`) === path) return fd;
+  closeSync(fd);
+  throw new Error(`${path} is a link`);
+}
+
+/** Returns null if the file cannot be watched, for example because inotify is out of watches. */
+export function watchOutput(path: string, onChange: () => void): FSWatcher | null {
+  try {
+    const fd = openOutput(path, constants.O_RDONLY);
+    try {
+      // The watch is on the inode, so it outlives the descriptor.
+      return watch(`/proc/self/fd/${fd}`, { persistent: false }, onChange).on("error", onChange);
+    } finally {
+      closeSync(fd);
+    }
+  } catch {
+    return null;
+  }
+}
+
+/** Returns the start of the line that contains the offset, or the offset itself within a very long line. */
+export function lineStart(fd: number, offset: number): number {
+  const from = Math.max(0, offset - LOG_LINE_BYTES_MAX);
+  const bytes = Buffer.alloc(offset - from);
+  const newline = bytes.subarray(0, readSync(fd, bytes, 0, bytes.length, from)).lastIndexOf(NEWLINE);
+  if (newline >= 0) return from + newline + 1;
+  return from === 0 ? 0 : offset;
+}
+
+/** Frees the disk space before an offset. The file keeps its size, and concurrent appends are unaffected. */
+export async function punchHole(fd: number, end: number): Promise<void> {
+  const args = ["--punch-hole", "--offset", "0", "--length", String(end), "/proc/self/fd/3"];
+  const child = spawn("fallocate", args, { stdio: ["ignore", "ignore", "pipe", fd] });
+  const [[code], message] = await Promise.all([once(child, "close"), child.stderr && text(child.stderr)]);
+  if (code !== 0) throw new Error(message?.trim() || `fallocate exited with ${code}`);
+}

@@ -1,0 +1,154 @@
+// The logs of all containers of an agent. Their indexes are in `logs` in the work directory, where tasks cannot write.
+import { realpathSync } from "node:fs";
+import { rm } from "node:fs/promises";
+import { join, relative } from "node:path";
+import type { LogOffsets } from "../../contract/task-logs.ts";
+import type { ContainerId } from "../../kernel/ids.ts";
+import type { Clock, Logger, Timer } from "../../kernel/ports.ts";
+import type { LogRotation } from "../container-options/log-options.ts";
+import type { ContainerLogs } from "../ports.ts";
+import type { ContainerSpec } from "../runtime.ts";
+import { LOG_FILES_DEFAULT, LOG_ROTATION_MS, LOG_SIZE_BYTES_DEFAULT } from "./limits.ts";
+import { createIndex, EMPTY_INDEX, type IndexSnapshot, readIndex } from "./log-index.ts";
+import { TaskLog } from "./task-log.ts";
+
+export interface TaskLogsOptions {
+  /** Absolute. Must exist. */
+  readonly workDirectory: string;
+  /** For containers that set no `log-opt`. */
+  readonly rotation?: LogRotation | undefined;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** A reader's view of a sandbox's output. */
+export interface LogView {
+  readonly index: IndexSnapshot;
+  /** The offsets of the oldest retained bytes. Rotation advances them. */
+  readonly start: Readonly<LogOffsets>;
+  /** See TaskLog. */
+  hold(offsets: Readonly<Partial<LogOffsets>>): () => void;
+}
+
+type LoggedSpec = Pick<ContainerSpec, "id" | "sandbox" | "logRotation" | "inside" | "io">;
+
+const DEFAULT_ROTATION: LogRotation = { maxBytes: LOG_SIZE_BYTES_DEFAULT, maxFiles: LOG_FILES_DEFAULT };
+const RUNS_DIRECTORY = /^slaves\/[^/]+\/frameworks\/[^/]+\/executors\/[^/]+\/runs\//;
+
+export class TaskLogs implements ContainerLogs {
+  readonly #options: TaskLogsOptions;
+  /** By sandbox, without symlinks. */
+  readonly #logs = new Map<string, TaskLog>();
+  readonly #sandboxes = new Map<ContainerId, string>();
+  readonly #closeTimers = new Map<string, Timer>();
+  /** The real paths of the top-level directories that contain sandboxes, which may be symlinks to another disk. */
+  readonly #roots = new Map<string, string>();
+
+  constructor(options: TaskLogsOptions) {
+    this.#options = options;
+  }
+
+  launched(spec: LoggedSpec): void {
+    if (!writesOwnFiles(spec)) return;
+    const path = this.#indexPath(this.#realPath(spec.sandbox));
+    createIndex(path);
+    this.#open(spec, readIndex(path) ?? EMPTY_INDEX);
+  }
+
+  /** A container that an earlier release launched has no index. Its output is not rotated. */
+  recovered(spec: LoggedSpec): void {
+    const index = writesOwnFiles(spec) ? readIndex(this.#indexPath(this.#realPath(spec.sandbox))) : null;
+    if (index !== null) this.#open(spec, index);
+  }
+
+  exited(id: ContainerId): void {
+    const sandbox = this.#sandboxes.get(id);
+    this.#sandboxes.delete(id);
+    if (sandbox !== undefined) this.#closeWhenRotated(sandbox);
+  }
+
+  async remove(sandbox: string): Promise<void> {
+    const realPath = this.#realPath(sandbox);
+    this.#close(realPath);
+    await rm(this.#indexPath(realPath), { force: true });
+    // The indexes of nested containers.
+    await rm(this.#indexBase(realPath), { recursive: true, force: true });
+  }
+
+  stop(): void {
+    for (const sandbox of [...this.#logs.keys()]) this.#close(sandbox);
+  }
+
+  /** @param sandbox absolute, without symlinks */
+  view(sandbox: string): LogView {
+    const log = this.#logs.get(sandbox);
+    log?.sample();
+    const index = readIndex(this.#indexPath(sandbox)) ?? EMPTY_INDEX;
+    return {
+      index,
+      start: log?.start ?? index.start,
+      hold: (offsets) => log?.hold(offsets) ?? (() => undefined),
+    };
+  }
+
+  #open(spec: LoggedSpec, index: IndexSnapshot): void {
+    const { clock, logger, rotation: defaults = DEFAULT_ROTATION } = this.#options;
+    const sandbox = this.#realPath(spec.sandbox);
+    const rotation = spec.logRotation === undefined ? defaults : { ...defaults, ...spec.logRotation };
+    // A standalone container may reuse the sandbox of an earlier one.
+    this.#close(sandbox);
+    this.#sandboxes.set(spec.id, sandbox);
+    const indexPath = this.#indexPath(sandbox);
+    this.#logs.set(sandbox, new TaskLog({ sandbox, indexPath, rotation, clock, logger }, index));
+  }
+
+  /** Waits at least once, because a container's last output may still be in its pipe. */
+  #closeWhenRotated(sandbox: string): void {
+    const timer = this.#options.clock.after(LOG_ROTATION_MS, () => {
+      const log = this.#logs.get(sandbox);
+      log?.sample();
+      if (log?.isRotating) this.#closeWhenRotated(sandbox);
+      else this.#close(sandbox);
+    });
+    this.#closeTimers.set(sandbox, timer);
+  }
+
+  #close(sandbox: string): void {
+    this.#closeTimers.get(sandbox)?.cancel();
+    this.#closeTimers.delete(sandbox);
+    this.#logs.get(sandbox)?.close();
+    this.#logs.delete(sandbox);
+  }
+
+  /** Resolves only the part of the path that no task can change. */
+  #realPath(sandbox: string): string {
+    const [root = "", ...rest] = relative(this.#options.workDirectory, sandbox).split("/");
+    return join(this.#root(root), rest.join("/"));
+  }
+
+  #root(name: string): string {
+    const path = join(this.#options.workDirectory, name);
+    try {
+      const realPath = this.#roots.get(name) ?? realpathSync(path);
+      this.#roots.set(name, realPath);
+      return realPath;
+    } catch {
+      return path;
+    }
+  }
+
+  #indexPath(sandbox: string): string {
+    return `${this.#indexBase(sandbox)}.index`;
+  }
+
+  /** Container IDs are unique on an agent, so the directories above an executor's sandbox are omitted. */
+  #indexBase(sandbox: string): string {
+    const root = sandbox.startsWith(`${this.#root("slaves")}/`) ? "slaves" : "containers";
+    const path = `${root}${sandbox.slice(this.#root(root).length)}`;
+    return join(this.#options.workDirectory, "logs", path.replace(RUNS_DIRECTORY, ""));
+  }
+}
+
+function writesOwnFiles({ inside, io }: LoggedSpec): boolean {
+  return inside === undefined && io === undefined;
+}

@@ -1,0 +1,136 @@
+// Reads a task's output incrementally from its agent's logs endpoint, or from the sandbox files of an older agent.
+import type { IncomingMessage } from "node:http";
+import {
+  LOG_STREAMS,
+  LOGS_NOT_FOUND,
+  LOGS_PATH,
+  type LogChunk,
+  type LogOffsets,
+  type LogStart,
+  type LogStream,
+} from "../../contract/task-logs.ts";
+import type { SandboxAddress } from "../../frameworks/sdk/index.ts";
+import { copyFile, FileNotFoundError, getFromAgent, startOfTail } from "./sandbox-file.ts";
+
+export interface LogSelection {
+  /** Both streams if omitted. */
+  readonly stream?: LogStream | undefined;
+  /** Lines per stream. */
+  readonly tail?: number | undefined;
+  /** Milliseconds since the epoch. */
+  readonly since?: number | undefined;
+  readonly timestamps?: boolean | undefined;
+  /** Report the output that rotation discarded before the first read. */
+  readonly isFromStart?: boolean;
+}
+
+export interface LogSink {
+  /** Is awaited, which provides backpressure. @param time null if the agent is too old to know it */
+  write(stream: LogStream, bytes: Uint8Array, time: number | null): Promise<void>;
+  /** Rotation discarded output before it was read. */
+  missed(stream: LogStream, bytes: number): void;
+}
+
+/** Retrying does not help. */
+export class AgentTooOldError extends Error {}
+
+export class TaskLogReader {
+  readonly #selection: LogSelection;
+  readonly #sink: LogSink;
+  /** Where the next read starts. Null until the agent has applied the selection. */
+  #cursor: LogOffsets | null;
+
+  constructor(selection: LogSelection, sink: LogSink) {
+    this.#selection = selection;
+    this.#sink = sink;
+    this.#cursor = selection.isFromStart === true ? { stdout: 0, stderr: 0 } : null;
+  }
+
+  /**
+   * Copies the output written since the last call. After a failure, the next call continues at the same byte.
+   * @returns whether the sandbox has output files
+   * @throws Error if the agent is unreachable
+   */
+  async copy(sandbox: SandboxAddress): Promise<boolean> {
+    let response: IncomingMessage;
+    try {
+      response = await getFromAgent(sandbox.agent, `${LOGS_PATH}?${this.#query(sandbox.path)}`);
+    } catch (error) {
+      if (!(error instanceof FileNotFoundError)) throw error;
+      return error.body !== LOGS_NOT_FOUND && (await this.#copyFiles(sandbox));
+    }
+    for await (const line of linesOf(response)) await this.#receive(JSON.parse(line) as LogStart | LogChunk);
+    return true;
+  }
+
+  #query(path: string): URLSearchParams {
+    const { stream, tail, since } = this.#selection;
+    const values = Object.entries({ path, stream, ...(this.#cursor ?? { tail, since }) });
+    return new URLSearchParams(
+      values.flatMap(([name, value]): [string, string][] =>
+        value === undefined ? [] : [[name, String(value)]],
+      ),
+    );
+  }
+
+  async #receive(message: LogStart | LogChunk): Promise<void> {
+    if ("start" in message) {
+      this.#cursor ??= message.start;
+      for (const stream of LOG_STREAMS) this.#moveTo(stream, message.start[stream], 0);
+      return;
+    }
+    const bytes = Buffer.from(message.data, "base64");
+    this.#moveTo(message.stream, message.offset, bytes.length);
+    await this.#sink.write(message.stream, bytes, message.time);
+  }
+
+  #moveTo(stream: LogStream, offset: number, length: number): void {
+    if (this.#cursor === null) return;
+    if (offset > this.#cursor[stream]) this.#sink.missed(stream, offset - this.#cursor[stream]);
+    this.#cursor[stream] = offset + length;
+  }
+
+  async #copyFiles(sandbox: SandboxAddress): Promise<boolean> {
+    const { stream: only, since, timestamps } = this.#selection;
+    if (since !== undefined || timestamps === true)
+      throw new AgentTooOldError(`--since and --timestamps need a newer release on agent ${sandbox.agent}`);
+    const streams = only === undefined ? LOG_STREAMS : [only];
+    const cursor = this.#cursor ?? (await this.#startOfFiles(sandbox, streams));
+    this.#cursor = cursor;
+    let isFound = false;
+    for (const stream of streams) {
+      const copied = copyFile(sandbox, stream, cursor[stream], (bytes) => {
+        cursor[stream] += bytes.length;
+        return this.#sink.write(stream, bytes, null);
+      });
+      if ((await orIfMissing(copied, null)) !== null) isFound = true;
+    }
+    return isFound;
+  }
+
+  async #startOfFiles(sandbox: SandboxAddress, streams: readonly LogStream[]): Promise<LogOffsets> {
+    const { tail } = this.#selection;
+    const start = { stdout: 0, stderr: 0 };
+    if (tail === undefined) return start;
+    for (const stream of streams) start[stream] = await orIfMissing(startOfTail(sandbox, stream, tail), 0);
+    return start;
+  }
+}
+
+/** Unlike readline, throws if the response is cut off, instead of yielding the partial line. */
+async function* linesOf(response: IncomingMessage): AsyncGenerator<string> {
+  let partial = "";
+  for await (const text of response.setEncoding("utf8")) {
+    const lines = (text as string).split("\n");
+    lines[0] = partial + lines[0];
+    partial = lines.pop() ?? "";
+    yield* lines;
+  }
+}
+
+function orIfMissing<T, Fallback>(promise: Promise<T>, fallback: Fallback): Promise<T | Fallback> {
+  return promise.catch((error: unknown) => {
+    if (error instanceof FileNotFoundError) return fallback;
+    throw error;
+  });
+}

@@ -1,0 +1,25 @@
+// The agent's logs endpoint. The response is newline-delimited JSON: one LogStart, then LogChunks in order of time.
+
+export const LOGS_PATH = "/tepui/v1/agent/logs";
+/** The body of a 404 response. It tells a missing sandbox from an agent that lacks the endpoint. */
+export const LOGS_NOT_FOUND = "The sandbox does not exist or contains no output.\n";
+
+export const LOG_STREAMS = ["stdout", "stderr"] as const;
+export type LogStream = (typeof LOG_STREAMS)[number];
+
+/** Byte offsets in the sandbox's `stdout` and `stderr`. Rotation does not change the offset of a byte. */
+export type LogOffsets = Record<LogStream, number>;
+
+export interface LogStart {
+  /** Where the response starts. */
+  readonly start: LogOffsets;
+}
+
+export interface LogChunk {
+  readonly stream: LogStream;
+  readonly offset: number;
+  /** When the bytes were written, in milliseconds since the epoch. */
+  readonly time: number;
+  /** Base64. */
+  readonly data: string;
+}
