@@ -26,7 +26,7 @@ export interface LogSelection {
 
 export interface LogSink {
   /** Is awaited, which provides backpressure. @param time null if the agent is too old to know it */
-  write(stream: LogStream, bytes: Uint8Array, time: number | null): Promise<void>;
+  print(stream: LogStream, bytes: Uint8Array, time: number | null): Promise<void>;
   /** Rotation discarded output before it was read. */
   missed(stream: LogStream, bytes: number): void;
 }
@@ -81,7 +81,7 @@ export class TaskLogReader {
     }
     const bytes = Buffer.from(message.data, "base64");
     this.#moveTo(message.stream, message.offset, bytes.length);
-    await this.#sink.write(message.stream, bytes, message.time);
+    await this.#sink.print(message.stream, bytes, message.time);
   }
 
   #moveTo(stream: LogStream, offset: number, length: number): void {
@@ -101,7 +101,7 @@ export class TaskLogReader {
     for (const stream of streams) {
       const copied = copyFile(sandbox, stream, cursor[stream], (bytes) => {
         cursor[stream] += bytes.length;
-        return this.#sink.write(stream, bytes, null);
+        return this.#sink.print(stream, bytes, null);
       });
       if ((await orIfMissing(copied, null)) !== null) isFound = true;
     }

@@ -45,6 +45,11 @@ export const containerSettings: readonly Setting[] = [
   repeatableSetting("cap-add", "--cap-add <capability>", "add a Linux capability"),
   repeatableSetting("cap-drop", "--cap-drop <capability>", "drop a Linux capability"),
   repeatableSetting("device", "--device <device>", "expose a host device to the container"),
+  repeatableSetting(
+    "log-opt",
+    "--log-opt <option>",
+    "limit the retained output with max-size=10m or max-file=5",
+  ),
   { flags: "--privileged", description: "give the container full privileges on the host" },
   {
     flags: "--memory-limit <size>",
@@ -66,6 +71,7 @@ export interface ContainerFlags {
   readonly capAdd?: readonly string[];
   readonly capDrop?: readonly string[];
   readonly device?: readonly string[];
+  readonly logOpt?: readonly string[];
   readonly privileged?: boolean;
   readonly memoryLimit?: number;
 }
@@ -139,6 +145,7 @@ function toDockerParameters(flags: ContainerFlags): readonly Parameter[] {
     ["cap-add", flags.capAdd],
     ["cap-drop", flags.capDrop],
     ["device", flags.device],
+    ["log-opt", flags.logOpt],
   ];
   return byKey.flatMap(([key, values = []]) =>
     values.flatMap((value) => (value === undefined ? [] : [{ key, value }])),

@@ -24,6 +24,7 @@ const unsupported = (overrides: Partial<TaskInfo>) =>
 test.each([
   ["label", "a=b"],
   ["log-driver", "json-file"],
+  ["log-opt", "compress=true"],
 ])("accepts and ignores the Docker parameter %s", (key, value) => {
   const options = parseOptions(docker(key, value));
   expect(options.unsupported).toEqual([]);
@@ -38,6 +39,8 @@ test.each([
   ["ulimit", "nofile=9:8", "nofile=1024:4096"],
   ["cap-add", "FLY", "NET_ADMIN"],
   ["memory", "lots", "512m"],
+  ["log-opt", "max-size=big", "max-size=10m"],
+  ["log-opt", "max-file=0", "max-file=3"],
   ["device", "fuse", "/dev/fuse"],
   ["security-opt", "seccomp=/etc/profile.json", "a profile of the agent"],
   ["privileged", "maybe", "true or false"],

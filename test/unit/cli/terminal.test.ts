@@ -60,7 +60,6 @@ const RAW_WRITERS = [
   new URL("../../../src/cli/commands/task/attached-task.ts", import.meta.url),
   new URL("../../../src/cli/commands/task/log-printer.ts", import.meta.url),
   new URL("../../../src/cli/output/sanitize.ts", import.meta.url),
-  new URL("../../../src/cli/commands/service/logs.ts", import.meta.url),
   new URL("../../../src/cli/commands/cluster/store.ts", import.meta.url),
 ];
 

@@ -20,7 +20,7 @@ export class LogPrinter implements LogSink {
     this.#options = options;
   }
 
-  async write(stream: LogStream, bytes: Uint8Array, time: number | null): Promise<void> {
+  async print(stream: LogStream, bytes: Uint8Array, time: number | null): Promise<void> {
     const { raw, timestamps, beforeWrite } = this.#options;
     const output = process[stream];
     const stamped = timestamps === true && time !== null ? this.#stamp(stream, bytes, time) : bytes;

@@ -56,6 +56,8 @@ export class Rig {
   readonly exits: { readonly reason: string; readonly failed: boolean }[] = [];
   readonly sandboxes: string[] = [];
   readonly removedSandboxes: string[] = [];
+  /** The available fraction of the sandboxes' disk. */
+  freeFraction: () => number = () => 1;
   /** The fetcher's behavior. */
   fetch: Fetcher["fetch"] = async () => undefined;
   /** The result of a probe: an HTTP status, or 0 for a refused connection. */
@@ -140,6 +142,7 @@ export class Rig {
         return `/var/lib/agent/${path}`;
       },
       remove: async (path) => void this.removedSandboxes.push(path),
+      freeFraction: async () => this.freeFraction(),
     };
   }
 }

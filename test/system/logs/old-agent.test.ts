@@ -1,0 +1,41 @@
+// The CLI reads logs from an agent of the previous release, whose tasks stay readable after an upgrade.
+import { mkdtemp, rm, symlink } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { eventually, startTestCluster } from "../../support/cluster.ts";
+import { ManualScheduler } from "../../support/manual-scheduler.ts";
+import { CHECKOUT, commandOf, unpackVersion } from "../../support/old-version.ts";
+import { tepui } from "../../support/tepui.ts";
+
+test("reads a task of the previous release before and after its agent is upgraded", async () => {
+  const directory = await mkdtemp(join(tmpdir(), "tepui-logs-"));
+  const installed = join(directory, "installed");
+  await symlink(await unpackVersion("dc2333f2", join(directory, "old")), installed);
+  const cluster = await startTestCluster({ masters: 1, agents: 1, command: commandOf(installed) });
+  onTestFinished(() => cluster.destroy().then(() => rm(directory, { recursive: true })));
+  await cluster.ready();
+  const scheduler = new ManualScheduler(cluster, { name: "logs" });
+  await scheduler.start();
+  await scheduler.launch({ id: "old", cpus: 0.1, mem: 32, command: "echo e >&2; seq 3; exec sleep 600" });
+  await scheduler.until("old", "TASK_RUNNING");
+  const logs = (...flags: readonly string[]) =>
+    tepui(["logs", "--master", cluster.apis[0] ?? "", ...flags, "old"]);
+
+  await eventually("the last lines", async () => (await logs("--tail", "2")).stdout === "2\n3\n");
+  expect(await logs("-f", "-t")).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining("need a newer release"),
+  });
+
+  await cluster.agents[0]?.stop("SIGTERM");
+  await rm(installed);
+  await symlink(CHECKOUT, installed);
+  cluster.agents[0]?.start();
+  const { stdout, stderr } = await eventually("the upgraded agent", async () => {
+    const result = await logs("-t");
+    return result.code === 0 && result;
+  });
+  expect(stdout + stderr).toMatch(/^\S+Z 1\n\S+Z 2\n\S+Z 3\n\S+Z e\n$/);
+  await scheduler.stop();
+});
