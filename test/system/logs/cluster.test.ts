@@ -76,6 +76,15 @@ test.concurrent.each(KINDS)("prints both streams of a %s in order, with timestam
   expect(await cli("logs", "--since", second, name)).toMatchObject({ stdout: "c\n", stderr: "b\n" });
 });
 
+test.concurrent("an attached terminal misses no line across rotations", async () => {
+  const task = run("terminal", ["-t"], `seq 1 100000; ${waitFor("more")}; seq 100001 200000`);
+  await eventually("the first lines", () => task.stdout().includes("\n100000\r"));
+  const sandbox = await sandboxOf(cluster, "terminal-*");
+  await eventually("a rotation", async () => (await diskBytes(join(sandbox, "stdout"))) < 220_000);
+  await writeFile(join(sandbox, "more"), "");
+  expect((await task.ended).stdout.replaceAll("\r", "") === numbers(1, 200_000)).toBe(true);
+});
+
 test.concurrent("service logs includes the crashed instance, and --previous selects it", async () => {
   const flag = join(directory, "crashed");
   const script = `[ -e ${flag} ] && { echo healthy; exec sleep 600; }; touch ${flag}; echo panic; exit 1`;

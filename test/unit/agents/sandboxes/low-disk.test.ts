@@ -8,7 +8,7 @@ test("removes the oldest sandboxes until the headroom is free, and spares recent
   const removed = () => rig.removedSandboxes.map((path) => /executors\/(\w+)/.exec(path)?.[1]);
   await rig.run(runCommand("running", "run"));
   for (const id of ["first", "second", "third"]) {
-    await rig.run(runCommand(id, "exit 0"));
+    await rig.run(runCommand(id, "exit:0"));
     await rig.clock.advance(1_000);
   }
   await rig.clock.advance(120_000);
@@ -19,7 +19,7 @@ test("removes the oldest sandboxes until the headroom is free, and spares recent
   expect(removed()).toEqual(["first", "second"]);
   expect(agent.status().sandboxesKept).toBe(1);
 
-  await rig.run(runCommand("recent", "exit 0"));
+  await rig.run(runCommand("recent", "exit:0"));
   rig.freeFraction = () => 0;
   await rig.clock.advance(20_000);
   expect(removed()).toEqual(["first", "second", "third"]);

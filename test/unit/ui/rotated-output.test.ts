@@ -1,0 +1,24 @@
+// The web UI pages back to the oldest line that log rotation has retained, and no further.
+import { afterEach, expect, it, vi } from "vitest";
+import { FileFollower } from "../../../web/src/task/file-follower.ts";
+
+afterEach(() => vi.unstubAllGlobals());
+
+it("shows all retained lines and none of the hole before them", async () => {
+  const lines = Array.from({ length: 1_000 }, (_, i) => `line ${i}`.padEnd(99, "."));
+  const file = Buffer.concat([Buffer.alloc(5_000_000), Buffer.from(`${lines.join("\n")}\n`)]);
+  const fetch = vi.fn(async (_url: unknown, { body }: { readonly body: string }) => {
+    const { offset, length } = JSON.parse(body).read_file as { offset: number; length: number };
+    const data = file.subarray(offset, offset + length).toString("base64");
+    return Response.json({ read_file: { size: file.length, data } });
+  });
+  vi.stubGlobal("fetch", fetch);
+  const follower = new FileFollower("a", "/sandbox/stdout", false);
+  await follower.loadEnd();
+  for (let page = 0; page < 3; page++) await follower.loadPrevious();
+  expect(await follower.find("absent", null, () => true)).toBeNull();
+  const { window, error } = follower.getSnapshot();
+  expect(error).toBeNull();
+  expect(window?.blocks.flatMap((block) => block.lines)).toEqual(lines);
+  expect(fetch).toHaveBeenCalledTimes(3);
+});
