@@ -10,7 +10,15 @@ import {
   SANDBOX_RETENTION_MS,
 } from "./limits.ts";
 import type { MasterLinkStatus } from "./master-link.ts";
-import type { ClusterNetworkLink, ContainerLogs, Fetcher, Networks, Probes, Sandboxes, Volumes } from "./ports.ts";
+import type {
+  ClusterNetworkLink,
+  ContainerLogs,
+  Fetcher,
+  Networks,
+  Probes,
+  Sandboxes,
+  Volumes,
+} from "./ports.ts";
 import type { RunningWorkload } from "./running-workloads.ts";
 import type { ContainerStreams, Runtime, TerminalInput } from "./runtime.ts";
 import type { ContainerCall, ContainerPath } from "./supervisor/container-call-types.ts";

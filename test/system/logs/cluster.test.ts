@@ -100,6 +100,16 @@ test.concurrent("service logs includes the crashed instance, and --previous sele
   expect(results.map(({ stdout }) => stdout)).toEqual(["panic\n", "panic\n"]);
 });
 
+test.concurrent("job logs --previous prints the run before the latest", async () => {
+  const [file, runs] = [join(directory, "job.json"), join(directory, "runs")];
+  const cmd = `echo >>${runs}; echo run $(wc -l <${runs})`;
+  await writeFile(file, JSON.stringify({ id: "twice", run: { cmd, cpus: 0.1, mem: 32 } }));
+  await eventually("the job to be created", async () => (await cli("job", "apply", file)).code === 0);
+  for (const number of [1, 2])
+    expect((await cli("job", "run", "--name", "twice")).stdout).toBe(`run ${number}\n`);
+  expect((await cli("job", "logs", "-p", "-t", "twice")).stdout).toMatch(/^\S+Z run 1\n$/);
+});
+
 test("followers miss and repeat no line across rotations and an agent crash", async () => {
   const script = `seq 1 100000; ${waitFor("down")}; seq 100001 200000; touch "$MESOS_SANDBOX/written"; ${waitFor("up")}; seq 200001 300000`;
   const tasks = await Promise.all(

@@ -13,9 +13,8 @@ import { createHostSandboxes } from "../../../src/agents/sandboxes/host-sandboxe
 import type { LogStream } from "../../../src/contract/task-logs.ts";
 import type { ContainerId } from "../../../src/kernel/ids.ts";
 import { silentLogger } from "../../../src/kernel/ports.ts";
-import { VirtualClock } from "../../unit/agents/rig/virtual-clock.ts";
-
 import { eventually } from "../../support/cluster.ts";
+import { VirtualClock } from "../../unit/agents/rig/virtual-clock.ts";
 
 const id = "c1" as ContainerId;
 const SANDBOX = "slaves/a/frameworks/f/executors/e/runs/c1";
@@ -76,7 +75,13 @@ const isDiscardedUpTo = (offset: number) =>
 
 test("orders the streams and selects by time, lines and offsets", async () => {
   const times: number[] = [];
-  for (const [stream, text] of [["stdout", "1\n"], ["stderr", "2\n"], ["stdout", "3\n4"], ["stdout", "4\n"], ["stderr", "5\n"]] as const) {
+  for (const [stream, text] of [
+    ["stdout", "1\n"],
+    ["stderr", "2\n"],
+    ["stdout", "3\n4"],
+    ["stdout", "4\n"],
+    ["stderr", "5\n"],
+  ] as const) {
     await clock.advance(10);
     times.push(clock.wallMs());
     write(stream, text);
@@ -133,7 +138,11 @@ test("does not rotate the output of a container that has no index", async () => 
 });
 
 test("compacts a full index without changing the output", async () => {
-  const records = Array.from({ length: LOG_INDEX_RECORDS_MAX }, (_, i) => ({ time: 0, stdout: i + 1, stderr: 0 }));
+  const records = Array.from({ length: LOG_INDEX_RECORDS_MAX }, (_, i) => ({
+    time: 0,
+    stdout: i + 1,
+    stderr: 0,
+  }));
   const text = LINES.slice(0, records.length);
   logs.stop();
   write("stdout", text);

@@ -1,6 +1,18 @@
 // The web UI pages back to the oldest line that log rotation has retained, and no further.
 import { afterEach, expect, it, vi } from "vitest";
-import { FileFollower } from "../../../web/src/task/file-follower.ts";
+import type { FileWindow } from "../../../web/src/task/file-window.ts";
+
+interface Follower {
+  loadEnd(): Promise<void>;
+  loadPrevious(): Promise<void>;
+  find(term: string, above: null, isActive: () => boolean): Promise<unknown>;
+  getSnapshot(): { readonly window: FileWindow | null; readonly error: string | null };
+}
+
+// A static import would need the DOM's types.
+const { FileFollower } = await vi.importActual<{
+  FileFollower: new (agentId: string, path: string, isLive: boolean) => Follower;
+}>("../../../web/src/task/file-follower.ts");
 
 afterEach(() => vi.unstubAllGlobals());
 
