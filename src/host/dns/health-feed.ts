@@ -8,7 +8,8 @@ import { type Store, type StoreName, type Stores, storeIdOf } from "../../state/
 
 /** The key prefix of instances in the store, and substrings that identify their states. */
 const INSTANCES = "instance/";
-const HEALTHY = '"isHealthy":true';
+/** The combined result. With several checks, it is absent until all have passed or one has failed. */
+const HAS_RESULT = '"health":{';
 const UNHEALTHY = '"isHealthy":false';
 const NOT_READY = '"isReady":false';
 const SCHEDULED = '"condition":"Scheduled"';
@@ -85,7 +86,7 @@ export class HealthFeed {
  * before the services framework does.
  */
 function awaitsFirstCheck(value: string, storeState: Store | undefined): boolean {
-  if (value === "" || value.includes(SCHEDULED) || value.includes(HEALTHY)) return false;
+  if (value === "" || value.includes(SCHEDULED) || value.includes(HAS_RESULT)) return false;
   if (value.includes(HAS_IMAGE_CHECK)) return true;
   const [id, version] = [/"specId":"([^"]+)"/, /"specVersion":"([^"]+)"/].map(
     (field) => field.exec(value)?.[1],

@@ -3,9 +3,10 @@
 import type { AppCheck, AppDefinition, AppHealthCheck, ReadinessCheck } from "../definitions/types.ts";
 import type { Place } from "../model.ts";
 import { hasClusterAddress } from "../placement/networks.ts";
-import { portsOfApp } from "../placement/spec-ports.ts";
+import { type AppPorts, portsOfApp } from "../placement/spec-ports.ts";
 import { isRunByAgent } from "../placement/task-info/checks.ts";
 
+type CheckedApp = AppPorts & Pick<AppDefinition, "healthChecks" | "readinessChecks" | "check">;
 type Agent = Pick<Place, "attributes">;
 
 /** Unlike the scheduler, an agent does not check more often during startup, and deployments wait for the first success. */
@@ -16,9 +17,7 @@ const DELAY_SECONDS = 1;
 export function withDelegatedChecks(app: AppDefinition, agent: Agent | undefined): AppDefinition {
   if (agent === undefined || !hasClusterAddress(app.networks, agent)) return app;
   const { healthChecks = [] } = app;
-  const delegated = healthChecks.some(isRunByAgent)
-    ? undefined
-    : healthChecks.find((check) => isUnpublished(app, check));
+  const delegated = delegableHealthCheck(app);
   const readiness = delegatedReadinessCheck(app, agent);
   return {
     ...app,
@@ -27,20 +26,44 @@ export function withDelegatedChecks(app: AppDefinition, agent: Agent | undefined
   };
 }
 
-/** The readiness check whose result arrives as the task's check status. General checks do not support HTTPS. */
+/** The readiness check whose result arrives as the task's check status. */
 export function delegatedReadinessCheck(app: AppDefinition, agent: Agent): ReadinessCheck | undefined {
-  const [check] = app.readinessChecks ?? [];
-  if (check === undefined || check.protocol === "HTTPS" || app.check !== undefined) return undefined;
-  const isUnreachable = isUnpublished(app, { portIndex: portIndexOf(app, check) });
-  return isUnreachable && hasClusterAddress(app.networks, agent) ? check : undefined;
+  return hasClusterAddress(app.networks, agent) ? delegableReadinessCheck(app) : undefined;
 }
 
-export function portIndexOf(app: AppDefinition, { portName = "http-api" }: ReadinessCheck): number {
+/** The fields with a check of an unpublished port that the agent cannot take over. */
+export function undelegableChecks(app: CheckedApp): readonly string[] {
+  const delegated = delegableHealthCheck(app);
+  const health = (app.healthChecks ?? []).some(
+    (check) => check !== delegated && !isRunByAgent(check) && isUnpublished(app, check),
+  );
+  const readiness = unpublishedReadinessCheck(app) !== delegableReadinessCheck(app);
+  return [...(health ? ["healthChecks"] : []), ...(readiness ? ["readinessChecks"] : [])];
+}
+
+function delegableHealthCheck(app: CheckedApp): AppHealthCheck | undefined {
+  const { healthChecks = [] } = app;
+  return healthChecks.some(isRunByAgent)
+    ? undefined
+    : healthChecks.find((check) => isUnpublished(app, check));
+}
+
+/** General checks do not support HTTPS. */
+function delegableReadinessCheck(app: CheckedApp): ReadinessCheck | undefined {
+  const check = unpublishedReadinessCheck(app);
+  return check?.protocol === "HTTPS" || app.check !== undefined ? undefined : check;
+}
+
+function unpublishedReadinessCheck(app: CheckedApp): ReadinessCheck | undefined {
+  return app.readinessChecks?.find((check) => isUnpublished(app, { portIndex: portIndexOf(app, check) }));
+}
+
+export function portIndexOf(app: AppPorts, { portName = "http-api" }: ReadinessCheck): number {
   return portsOfApp(app).findIndex(({ name }) => name === portName);
 }
 
 /** An explicit `port` is always a port of the container. */
-function isUnpublished(app: AppDefinition, { port = 0, portIndex = 0 }: AppHealthCheck): boolean {
+function isUnpublished(app: AppPorts, { port = 0, portIndex = 0 }: AppHealthCheck): boolean {
   const mapping = portsOfApp(app)[portIndex];
   return port > 0 || (mapping?.hostPort === undefined && (mapping?.containerPort ?? 0) > 0);
 }

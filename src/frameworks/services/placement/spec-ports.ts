@@ -37,7 +37,9 @@ export function portsOfPod({ containers, networks }: PodDefinition): readonly Sp
   return containers.flatMap((container) => portsOfContainer(container, networks));
 }
 
-export function portsOfApp(app: AppDefinition): readonly SpecPort[] {
+export type AppPorts = Pick<AppDefinition, "networks" | "container" | "portDefinitions" | "requirePorts">;
+
+export function portsOfApp(app: AppPorts): readonly SpecPort[] {
   if (isHostNetwork(app.networks))
     return (app.portDefinitions ?? []).map((port) => portOnHost(port, app.requirePorts));
   const isBridge = app.networks.some(({ mode }) => mode === "container/bridge");

@@ -1,11 +1,19 @@
 // Finds known app fields that have no effect. Marathon accepts them silently, so they cause warnings instead of errors.
+import { CLUSTER_NETWORK } from "../../../../contract/cluster-network.ts";
+import { undelegableChecks } from "../../checks/delegation.ts";
 import { isNonEmpty, migratePartialApp, usesHostNetwork } from "../normalization/legacy-fields.ts";
 import type { IgnoredField } from "../schema/combinators.ts";
 import type { DefinitionSettings } from "../settings.ts";
 import type { App } from "../types.ts";
 
+const UNREACHABLE_CHECK =
+  "has a check that fails unless tepui services runs on a machine with an agent; give its port a hostPort and refer to it by index or name";
+
 export function ineffectiveFields(app: Partial<App>, settings: DefinitionSettings): readonly IgnoredField[] {
-  const { container, networks, readinessChecks = [] } = migratePartialApp(app, settings);
+  const migrated = migratePartialApp(app, settings);
+  const { container, networks = [], readinessChecks = [] } = migrated;
+  const isOnCluster = networks.some(({ name }) => name === CLUSTER_NETWORK);
+  const checks = isOnCluster ? undelegableChecks({ ...migrated, networks, requirePorts: false }) : [];
   const hasMappings = isNonEmpty(container?.portMappings) && usesHostNetwork(networks);
   const isPrivileged = container?.type === "MESOS" && container.docker?.privileged === true;
   const preserves = readinessChecks.some((check) => check.preserveLastResponse === true);
@@ -14,6 +22,7 @@ export function ineffectiveFields(app: Partial<App>, settings: DefinitionSetting
     [isPrivileged, "/container/docker", "privileged", "needs the container type DOCKER"],
     [isNonEmpty(app.ipAddress?.groups), "/ipAddress", "groups", "is not supported"],
     [preserves, "/readinessChecks(0)", "preserveLastResponse", "is not supported"],
+    ...checks.map((name) => [true, "", name, UNREACHABLE_CHECK] as const),
   ] as const;
   return rows.flatMap(([applies, path, name, reason]) => (applies ? { path, name, known: [], reason } : []));
 }
