@@ -85,9 +85,12 @@ export interface Probes {
 export interface DnsServers {
   /**
    * Ensures that DNS is served for a container behind these gateways.
+   * @param isOnClusterNetwork such a container has names to resolve even if the masters serve no DNS
    * @returns the server addresses in order of preference; empty if the cluster has no DNS or no server is reachable
    */
-  serve(gateways: readonly string[]): Promise<readonly string[]>;
+  serve(gateways: readonly string[], isOnClusterNetwork?: boolean): Promise<readonly string[]>;
+  /** The search domains of a container on the cluster network. */
+  searchDomains?(scope: string | null): readonly string[];
   /** Resumes serving DNS on these gateways, which containers from an earlier agent process are configured to use. */
   resume(gateways: readonly string[]): Promise<void>;
 }

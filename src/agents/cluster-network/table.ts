@@ -159,7 +159,7 @@ function setOrDelete<Value>(map: Map<string, Value>, key: string, value: Value |
   else map.set(key, value);
 }
 
-function localMember(infos: readonly NetworkInfo[]): LocalMember {
+export function localMember(infos: readonly NetworkInfo[]): LocalMember {
   const values = ({ labels }: NetworkInfo, label: string) =>
     (labels?.labels ?? [])
       .filter(({ key }) => key === label)

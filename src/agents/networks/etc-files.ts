@@ -1,7 +1,7 @@
 // Writes hosts, hostname and resolv.conf for a container with its own network namespace.
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { overrideResolvConf } from "./resolv-conf.ts";
+import { overrideResolvConf, withSearchDomains } from "./resolv-conf.ts";
 import type { Dns } from "./results.ts";
 import type { JoinedNetwork } from "./types.ts";
 
@@ -9,12 +9,16 @@ const HOST_RESOLVER = "/etc/resolv.conf";
 /** Lists systemd-resolved's upstream servers. With systemd-resolved, /etc/resolv.conf lists only the local stub. */
 const RESOLVED_RESOLVER = "/run/systemd/resolve/resolv.conf";
 
-/** @param dns overrides the host's settings field by field */
+/**
+ * @param dns overrides the host's settings field by field
+ * @param search precedes all other search domains
+ */
 export async function writeEtcFiles(
   dir: string,
   hostname: string,
   addresses: readonly string[],
   dns: Dns,
+  search: readonly string[] = [],
 ): Promise<JoinedNetwork["files"]> {
   const [first] = addresses;
   const hosts = [
@@ -25,7 +29,7 @@ export async function writeEtcFiles(
   const texts = {
     hosts: hosts.join("\n"),
     hostname,
-    "resolv.conf": overrideResolvConf(await readHostResolvConf(dns), dns),
+    "resolv.conf": withSearchDomains(overrideResolvConf(await readHostResolvConf(dns), dns), search),
   };
   const names = Object.entries(texts);
   await Promise.all(names.map(([name, text]) => writeFile(join(dir, name), `${text.trimEnd()}\n`)));

@@ -1,5 +1,6 @@
 // Sets up and tears down container networks with CNI plugins. Each container has a directory under the agent's work
 // directory with its network namespace, its attachment record and its name resolution files.
+
 import { join, resolve } from "node:path";
 import { CLUSTER_NETWORK } from "../../contract/cluster-network.ts";
 import { asId, type ContainerId } from "../../kernel/ids.ts";
@@ -7,6 +8,7 @@ import type { Logger } from "../../kernel/ports.ts";
 import type { ClusterNetwork } from "../cluster-network/cluster-network.ts";
 import { CNI_NETWORK } from "../cluster-network/layout.ts";
 import { membershipOf, mergeRequests } from "../cluster-network/local-members.ts";
+import { localMember } from "../cluster-network/table.ts";
 import type { DnsServers, Networks } from "../ports.ts";
 import { Semaphore } from "../runtimes/semaphore.ts";
 import { type Attachment, type AttachTarget, attach, detach, planAttachment } from "./attachment.ts";
@@ -318,10 +320,14 @@ class CniNetworks implements HostNetworks {
     );
     const gateways = attachments.flatMap(({ result }) => gatewaysIn(result));
     const needsServers = dns.nameservers?.length === 0 && gateways.length > 0;
-    const nameservers = (needsServers ? await this.#nameServers?.serve(gateways) : undefined) ?? [];
+    const shared = planned.filter(({ attachment }) => attachment.network === CNI_NETWORK);
+    const isMember = shared.length > 0;
+    const nameservers = (needsServers ? await this.#nameServers?.serve(gateways, isMember) : undefined) ?? [];
+    const { scope } = localMember(shared.map(({ request }) => request.info));
+    const search = isMember ? this.#nameServers?.searchDomains?.(scope) : [];
     if (nameservers.length > 0) record.nameServers = nameservers;
     const settings = needsServers ? { ...dns, nameservers } : dns;
-    const files = await writeEtcFiles(this.#dirOf(owner), hostname, addresses, settings);
+    const files = await writeEtcFiles(this.#dirOf(owner), hostname, addresses, settings, search);
     return { namespace: this.#targetOf(owner).namespace, hostname, files, networks };
   }
 

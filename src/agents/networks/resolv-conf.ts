@@ -24,6 +24,14 @@ export function overrideResolvConf(
   return lines.map((line) => `${line}\n`).join("");
 }
 
+/** Puts search domains before those of the file. */
+export function withSearchDomains(file: string, first: readonly string[]): string {
+  if (first.length === 0) return file;
+  const lines = file.split("\n").map(fieldsOf);
+  const [, ...others] = lines.findLast(([keyword]) => keyword === "search" || keyword === "domain") ?? [];
+  return overrideResolvConf(file, { search: [...new Set([...first, ...others])] });
+}
+
 /** Merges repeated keywords, because the resolver would use only the last `search` line. */
 export function parseResolvConfLines(lines: readonly string[]): Dns {
   const values = (keyword: string) =>

@@ -2,7 +2,7 @@
 // allocate memory for all of them.
 import { type DecodedPacket, decode } from "dns-packet";
 
-export type DnsMessage = DecodedPacket & { readonly opcode?: string };
+export type DnsMessage = DecodedPacket & { readonly opcode?: string; readonly rcode?: string };
 
 export const HEADER_BYTES = 12;
 /** The root name, a type and a class. */

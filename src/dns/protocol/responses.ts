@@ -22,7 +22,7 @@ import type { LookupResult } from "../zone/zone.ts";
 import { type DnsMessage, decodeDnsMessage, HEADER_BYTES } from "./decode-message.ts";
 
 export interface ZoneAuthority {
-  /** Lower case, without a trailing dot. */
+  /** Lower case, without a trailing dot. Empty for the root. */
   readonly domain: string;
   /** Seconds. */
   readonly ttl: number;
@@ -112,6 +112,7 @@ function isResponse(message: Buffer): boolean {
 function relativeName(queried: string, domain: string): string | null {
   const name = queried.toLowerCase().replace(/\.$/, "");
   if (name === domain) return "";
+  if (domain === "") return name;
   return name.endsWith(`.${domain}`) ? name.slice(0, -domain.length - 1) : null;
 }
 

@@ -146,7 +146,11 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
   });
   const { tokenOf } = access;
   const clusterNetwork = await openClusterNetwork({ ...config, workDirectory, ip: config.ip ?? machine.ip });
-  const dnsRelay = await openContainerDnsRelay(join(workDirectory, "names.json"), config.logger);
+  const dnsRelay = await openContainerDnsRelay(
+    join(workDirectory, "names.json"),
+    clusterNetwork.table,
+    config.logger,
+  );
   const hostResolver = new HostResolver(join(workDirectory, "resolv.conf"), dnsRelay);
   await hostResolver.resume();
   const logs = new TaskLogs({

@@ -1,29 +1,27 @@
 // A DNS relay for containers that have their own network. They query port 53 of their gateway, which is an address of
-// this machine. The agent forwards queries for the cluster's domain to the masters, and all others to the machine's
-// resolvers. The masters therefore need not listen on port 53, and see no external queries.
+// this machine. The agent resolves the names of the cluster network itself. It forwards other queries for the cluster's
+// domain to the masters, and the rest to the machine's resolvers. The masters therefore need not listen on port 53, and
+// see no external queries.
 
 import { Resolver } from "node:dns/promises";
 import { readFile, rename, writeFile } from "node:fs/promises";
 import { networkInterfaces } from "node:os";
-import { encode } from "dns-packet";
+import type { NetworkTable } from "../../agents/cluster-network/table.ts";
 import type { DnsServers } from "../../agents/ports.ts";
 import type { DnsContact } from "../../contract/agent-protocol.ts";
-import { Forwarder, type Transport } from "../../dns/forwarding/forwarder.ts";
+import { searchDomains } from "../../contract/cluster-network.ts";
+import { Forwarder } from "../../dns/forwarding/forwarder.ts";
 import { LoopSafeForwarder } from "../../dns/forwarding/loop-safe-forwarder.ts";
 import { systemNameServers } from "../../dns/forwarding/system-servers.ts";
-import { type DnsMessage, decodeDnsMessage } from "../../dns/protocol/decode-message.ts";
 import { type DnsListener, startDnsListener } from "../../dns/protocol/listener.ts";
-import { serverFailureResponse } from "../../dns/protocol/responses.ts";
 import { type Address, ipVersionOf, parseAddress } from "../../kernel/address.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import { isLoopback } from "../net/host-ip.ts";
+import { relayResponder } from "./relay-responder.ts";
 
 const DNS_PORT = 53;
 /** The limit of resolv.conf(5). */
 const SERVERS_MAX = 3;
-/** How long a query to the masters is retried, to ride out a leader election. Milliseconds. */
-const RETRY_TIMEOUT_MS = 4_000;
-const RETRY_DELAY_MS = 200;
 /** How often to try to take over a gateway's port from another agent on this machine, which may exit. Milliseconds. */
 const TAKE_OVER_MS = 1_000;
 const PROBE_TIMEOUT_MS = 1_000;
@@ -35,16 +33,21 @@ export interface ContainerDnsRelay extends DnsServers {
 }
 
 /** @param file persists the DNS settings, so that they are available before the agent reregisters */
-export async function openContainerDnsRelay(file: string, logger: Logger): Promise<ContainerDnsRelay> {
+export async function openContainerDnsRelay(
+  file: string,
+  table: NetworkTable,
+  logger: Logger,
+): Promise<ContainerDnsRelay> {
   const saved = await readFile(file, "utf8").then(
     (text) => JSON.parse(text) as DnsContact,
     () => null,
   );
-  return new Relay(file, saved, logger);
+  return new Relay(file, saved, table, logger);
 }
 
 class Relay implements ContainerDnsRelay {
   readonly #file: string;
+  readonly #table: NetworkTable;
   readonly #logger: Logger;
   readonly #masters = new Forwarder(() => this.#servers());
   readonly #others = new LoopSafeForwarder(
@@ -60,7 +63,8 @@ class Relay implements ContainerDnsRelay {
   #isEnabled: boolean;
   #saved: Promise<void> = Promise.resolve();
 
-  constructor(file: string, contact: DnsContact | null, logger: Logger) {
+  constructor(file: string, contact: DnsContact | null, table: NetworkTable, logger: Logger) {
+    this.#table = table;
     this.#file = file;
     this.#contact = contact;
     this.#isEnabled = contact !== null;
@@ -75,13 +79,18 @@ class Relay implements ContainerDnsRelay {
     this.#saved = this.#saved.then(() => this.#save(contact));
   }
 
-  async serve(gateways: readonly string[]): Promise<readonly string[]> {
-    if (!this.#isEnabled) return [];
+  searchDomains(scope: string | null): readonly string[] {
+    const { config } = this.#table;
+    return config === null ? [] : searchDomains(scope, config.domain);
+  }
+
+  async serve(gateways: readonly string[], isOnClusterNetwork = false): Promise<readonly string[]> {
+    if (!this.#isEnabled && !isOnClusterNetwork) return [];
     const own = await Promise.all(
       gateways.map(async (gateway) => ((await this.#open(gateway)) ? [gateway] : [])),
     );
     // Fallbacks for when the agent is down.
-    const masters = this.#servers()
+    const masters = (this.#isEnabled ? this.#servers() : [])
       .filter(({ host, port }) => port === DNS_PORT && ipVersionOf(host) !== null && !isLoopback(host))
       .map(({ host }) => host);
     return [...new Set([...own.flat(), ...masters])].slice(0, SERVERS_MAX);
@@ -137,7 +146,11 @@ class Relay implements ContainerDnsRelay {
   /** @returns the reason why the port cannot be bound, or null */
   async #listen(gateway: string): Promise<string | null> {
     let reason: string | null = null;
-    const respond = (message: Buffer, transport: Transport) => this.#respond(message, transport, gateway);
+    const forwarders = { masters: this.#masters, others: this.#others };
+    const respond = relayResponder(
+      { ...forwarders, table: this.#table, domain: () => this.#contact?.domain },
+      gateway,
+    );
     const listener = await startDnsListener([gateway], DNS_PORT, respond, (_, error) => {
       reason = error;
     });
@@ -158,38 +171,8 @@ class Relay implements ContainerDnsRelay {
       () => false,
     );
   }
-
-  async #respond(message: Buffer, transport: Transport, gateway: string): Promise<Buffer | null> {
-    const query = decodeDnsMessage(message);
-    if (query === null) return null;
-    if (!this.#isClusterQuery(query))
-      return (await this.#others.forward(message, transport)) ?? serverFailureResponse(message);
-    const deadline = performance.now() + RETRY_TIMEOUT_MS;
-    do {
-      const response = await this.#masters.forward(message, transport);
-      if (response !== null) return isLoopback(gateway) ? response : rewriteLoopback(response, gateway);
-      await new Promise((resolve) => setTimeout(resolve, RETRY_DELAY_MS));
-    } while (performance.now() < deadline);
-    return serverFailureResponse(message);
-  }
-
-  #isClusterQuery({ questions = [] }: DnsMessage): boolean {
-    const domain = this.#contact?.domain;
-    const name = questions[0]?.name.toLowerCase() ?? "";
-    return domain !== undefined && (name === domain || name.endsWith(`.${domain}`));
-  }
 }
 
 function isOwnAddress(address: string): boolean {
   return Object.values(networkInterfaces()).some((all) => all?.some((each) => each.address === address));
-}
-
-/** Replaces loopback addresses with the gateway, because inside a container 127.0.0.1 is the container itself. */
-function rewriteLoopback(response: Buffer, gateway: string): Buffer {
-  const packet = decodeDnsMessage(response);
-  const records = [...(packet?.answers ?? []), ...(packet?.additionals ?? [])];
-  const loopbackRecords = records.filter((record) => record.type === "A" && isLoopback(record.data));
-  if (packet === null || loopbackRecords.length === 0 || ipVersionOf(gateway) !== 4) return response;
-  for (const record of loopbackRecords) Object.assign(record, { data: gateway });
-  return encode(packet);
 }

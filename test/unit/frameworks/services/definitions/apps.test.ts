@@ -147,3 +147,25 @@ test.each(["__proto__", "constructor"])("accepts a label named %s", (name) => {
   requests.post(JSON.parse(`{"id":"a","cmd":"sleep 9","labels":{"${name}":"x"}}`));
   expect(Object.entries(requests.app("/a")?.labels ?? {})).toEqual([[name, "x"]]);
 });
+
+describe("on the cluster network", () => {
+  const container = { docker: { image: "nginx" }, portMappings: [{ containerPort: 80 }] };
+  const app = { id: "web", container, networks: [{ name: "cluster" }] };
+
+  test("an app needs no type and no mode, and may join further networks", () => {
+    const requests = new Requests();
+    expect(requests.post({ ...app, networks: [{ name: "cluster" }, { name: "backend" }] })).toBeUndefined();
+    expect(requests.app("/web")?.networks).toEqual([
+      { name: "cluster", mode: "container" },
+      { name: "backend", mode: "container" },
+    ]);
+  });
+
+  test.each([
+    [[{}], []],
+    [[{}, { protocol: "TCP" }], ["/healthChecks"]],
+  ])("the health checks %j of an unpublished port cause the warnings %j", (healthChecks, paths) => {
+    const edit = createApp({ ...app, healthChecks }, defaultSettings);
+    expect(edit.ok && toFieldWarnings(edit.value.ignoredFields).map(({ path }) => path)).toEqual(paths);
+  });
+});

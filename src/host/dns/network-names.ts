@@ -1,0 +1,80 @@
+// Resolves service names, short names and aliases from the agent's table of the cluster network, without the masters.
+// The result depends on the container that asks, because some clients, such as nginx, ignore search domains.
+import type { NetworkTable } from "../../agents/cluster-network/table.ts";
+import {
+  CLUSTER_NETWORK,
+  SERVICE_SUBDOMAIN,
+  searchDomains,
+  VIP_DOMAIN,
+} from "../../contract/cluster-network.ts";
+
+export interface NameLookup {
+  /** Empty if the name does not exist. */
+  readonly addresses: readonly string[];
+  /**
+   * A public name with the same spelling takes precedence. Otherwise the owner of the service `/com/example` would
+   * receive every container's requests to example.com.
+   */
+  readonly isFallback?: true;
+}
+
+/**
+ * @param name in lower case, without a trailing dot
+ * @param client the address that the query came from
+ * @returns null if another server must resolve the name
+ */
+export function lookUpNetworkName(table: NetworkTable, name: string, client: string): NameLookup | null {
+  if (table.config === null) return null;
+  const { domain } = table.config;
+  const member = table.localMembers.get(client);
+  const isAbsolute = name.endsWith(`.${SERVICE_SUBDOMAIN}.${domain}`) || name.endsWith(`.${VIP_DOMAIN}`);
+  if (member === undefined) {
+    const addresses = isAbsolute ? virtualAddressOf(table, name, domain) : [];
+    return addresses.length === 0 ? null : { addresses };
+  }
+  const search = searchDomains(member.scope, domain);
+  if (!isAbsolute) return lookUpShortName(table, name, client, search, domain);
+  // The resolver tries search domains before the bare name, and an alias must not lose to an unrelated service.
+  const suffix = `.${search[0]}`;
+  const aliased = name.endsWith(suffix) ? aliasOf(table, name.slice(0, -suffix.length), client) : null;
+  // The table has every service, so a search domain never makes a lookup wait for the masters.
+  return { addresses: aliased?.addresses ?? virtualAddressOf(table, name, domain) };
+}
+
+function lookUpShortName(
+  table: NetworkTable,
+  name: string,
+  client: string,
+  search: readonly string[],
+  domain: string,
+): NameLookup | null {
+  const aliased = aliasOf(table, name, client);
+  if (aliased !== null) return aliased;
+  const ownGroup = search.at(-2);
+  for (const suffix of search) {
+    const fullName = `${name}.${suffix}`;
+    const addresses = virtualAddressOf(table, fullName, domain);
+    if (addresses.length === 0) continue;
+    const isTrusted = !name.includes(".") || (ownGroup !== undefined && fullName.endsWith(`.${ownGroup}`));
+    return isTrusted ? { addresses } : { addresses, isFallback: true };
+  }
+  return null;
+}
+
+function virtualAddressOf(table: NetworkTable, fullName: string, domain: string): readonly string[] {
+  const key = fullName.endsWith(`.${VIP_DOMAIN}`) ? fullName : fullName.slice(0, -domain.length - 1);
+  const address = table.virtualAddresses.get(key)?.address;
+  return address === undefined ? [] : [address];
+}
+
+/** Named networks come first, because every task may join `cluster`. Ready containers are preferred. */
+function aliasOf(table: NetworkTable, alias: string, client: string): NameLookup | null {
+  const networks = table.networksOf(client).map(({ name }) => name);
+  const named = networks.filter((name) => name !== CLUSTER_NETWORK);
+  const network = [...named, ...networks].find((name) => table.addressesIn(name, alias).size > 0);
+  if (network === undefined) return null;
+  const all = [...table.addressesIn(network, alias)];
+  const ready = all.filter((address) => table.members.get(address)?.isReady === true);
+  const addresses = ready.length > 0 ? ready : all;
+  return network === CLUSTER_NETWORK && alias.includes(".") ? { addresses, isFallback: true } : { addresses };
+}
