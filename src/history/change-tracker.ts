@@ -94,6 +94,7 @@ const PART_BY_EVENT: { readonly [Kind in Event["kind"]]: StatePart | null } = {
   VolumeCreated: null,
   VolumeMounted: null,
   VolumeInitialized: null,
+  VolumeAdopted: null,
   VolumeRemoved: null,
   WeightsUpdated: "roles",
   QuotasUpdated: "roles",

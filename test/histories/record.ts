@@ -19,7 +19,7 @@ import { evolve } from "../../src/state/evolve.ts";
 import { FORMAT_VERSION, OLDEST_FORMAT_WRITTEN } from "../../src/state/format.ts";
 import { pairsOf } from "../../src/state/pairs.ts";
 import { digest, digestOf, encodeSnapshot } from "../../src/state/snapshot.ts";
-import { Cluster } from "../unit/state/support/cluster.ts";
+import { Cluster, frameworkSpec, taskSpec } from "../unit/state/support/cluster.ts";
 import { populate, runStep } from "../unit/state/support/random-commands.ts";
 
 const [, , target = ""] = process.argv;
@@ -83,6 +83,7 @@ function simulate(seed: string): History {
     toggleAgentActivation,
     retryOperations,
     adoptStore,
+    useNamedVolume,
   ];
   for (let step = 0; step < STEPS; step++) {
     if (step === FORMAT_RAISED_AT) cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
@@ -160,6 +161,26 @@ function adoptStore(cluster: Cluster): boolean {
     const onBehalfOf = [{ principal: "kim", action: "changed service", about: ["/shop/web"] }];
     cluster.do({ kind: "change-store", store, expect: [], put, deleted: [], adopts: true, onBehalfOf });
   }
+  return true;
+}
+
+/** Takes a named volume through its whole life. */
+function useNamedVolume(cluster: Cluster): boolean {
+  cluster.allocate();
+  const [offer] = cluster.state.offers.values();
+  if (offer === undefined) return false;
+  const { frameworkId, agentId } = offer;
+  const name = `life-${cluster.log.length}`;
+  cluster.accept([offer], [taskSpec(name, agentId, { volumes: [{ name, sizeMb: 1 }] })]);
+  const framework = cluster.framework(frameworkId);
+  if (!framework.tasks.has(asId(name))) return false;
+  cluster.status(frameworkId, name, "TASK_FINISHED");
+  const spec = frameworkSpec({ ...framework.spec, principal: "web" });
+  const streamId = cluster.newStream();
+  cluster.do({ kind: "subscribe", frameworkId, spec, suppressedRoles: [], streamId, askedBy: "web" });
+  cluster.do({ kind: "remove-volume", owner: "web", name, askedBy: "ops" });
+  // The random commands resubscribe without a principal.
+  cluster.do({ kind: "teardown", frameworkId });
   return true;
 }
 

@@ -44,7 +44,11 @@ function labelNamedVolumes(core: Core, volumes: readonly AgentVolume[]): void {
   const labels = new Map(volumes.map(({ role, id, named }) => [`${role} ${id}`, named]));
   for (const record of core.volumes.values()) {
     const named = labels.get(`${record.identity.role} ${record.identity.id}`);
-    if (named === undefined || named.initialized === record.named?.initialized) continue;
+    if (
+      named === undefined ||
+      (named.initialized === record.named?.initialized && named.owner === record.named.owner)
+    )
+      continue;
     record.named = named;
     saveVolume(core, record);
   }

@@ -1,12 +1,14 @@
 // Framework lifecycle: subscribe, update, disconnect, teardown, revive and suppress.
+
 import type { FrameworkId, OfferId, RoleName } from "../../kernel/ids.ts";
 import type { Command, Context, Subscribe, UpdateFramework } from "../commands.ts";
 import type { Event } from "../events.ts";
 import { FRAMEWORKS_MAX, ID_CHARACTERS_MAX } from "../limits.ts";
 import { after } from "../lookups.ts";
 import type { ClusterState, Framework, FrameworkSpec, Offer } from "../model.ts";
+import { adoptVolumes } from "../named-volumes/decide.ts";
 import { unlistedRoles } from "../policy.ts";
-import { accepted, type Decision, dropped, rejected } from "./decision.ts";
+import { accepted, type Decision, dropped, partiallyAccepted, rejected } from "./decision.ts";
 import { decideFrameworkRemoval } from "./framework-removal.ts";
 
 type CommandOf<Kind extends Command["kind"]> = Extract<Command, { kind: Kind }>;
@@ -31,6 +33,8 @@ export function decideSubscribe(
   const known = frameworkId === null ? undefined : state.frameworks.get(frameworkId);
   const error = validateSubscription(state, command, known);
   if (error !== null) return error;
+  const adoptions = known === undefined ? [] : adoptVolumes(state, known, spec.principal);
+  if (adoptions.length > 0) return partiallyAccepted(adoptions, command);
   const id = frameworkId ?? newFrameworkId(state);
   const event: Event = {
     kind: "FrameworkSubscribed",

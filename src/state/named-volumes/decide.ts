@@ -1,4 +1,5 @@
 // Creates and removes named volumes on request.
+import { workloadsOf } from "../../access/workloads.ts";
 import { availableOn } from "../../allocator/index.ts";
 import type { AgentId } from "../../kernel/ids.ts";
 import { agentTotal } from "../agent-resources.ts";
@@ -7,7 +8,7 @@ import { accepted, type Decision, dropped, rejected } from "../decide/decision.t
 import { mastersTooOld } from "../decide/format.ts";
 import { convertOnAgent } from "../decide/resources/operator.ts";
 import type { Event } from "../events.ts";
-import type { Agent, ClusterState } from "../model.ts";
+import type { Agent, ClusterState, Framework } from "../model.ts";
 import {
   checkAgentSupport,
   checkVolumeLimits,
@@ -28,6 +29,7 @@ import {
 type CreateVolume = Extract<VolumeCommand, { kind: "create-volume" }>;
 
 const USERS_NAMED_MAX = 5;
+const ADOPTIONS_PER_ENTRY_MAX = 100;
 
 /** Succeeds without a change if the volume exists as requested, so that a client can retry. */
 export function decideCreateVolume(state: ClusterState, command: CreateVolume, { now }: Context): Decision {
@@ -73,6 +75,32 @@ export function decideRemoveVolume(state: ClusterState, { owner, name }: VolumeN
     { kind: "AgentResourcesConverted", agentId, operation: "DESTROY", ...disk, by: null },
     removed,
   ]);
+}
+
+/**
+ * When a framework first authenticates, the volumes that it used last follow it to its principal. Its tasks would
+ * otherwise get empty ones. Services and jobs share their volumes, so either one adopts those of both.
+ * @returns the next batch of events; none once all volumes are adopted
+ */
+export function adoptVolumes(
+  state: ClusterState,
+  framework: Framework,
+  owner: string | null,
+): readonly Event[] {
+  if (framework.spec.principal !== null || owner === null || owner === "") return [];
+  const isBuiltIn = (each: Framework | undefined) =>
+    workloadsOf(each?.spec.name ?? "").workloads !== undefined;
+  const events: Event[] = [];
+  for (const { owner: current, name, users } of state.namedVolumes.values()) {
+    if (current !== "" || findNamedVolume(state, { owner, name }) !== undefined) continue;
+    const isOwn = users.some(
+      ({ frameworkId }) =>
+        frameworkId === framework.id ||
+        (isBuiltIn(framework) && isBuiltIn(state.frameworks.get(frameworkId))),
+    );
+    if (isOwn && events.push({ kind: "VolumeAdopted", owner, name }) === ADOPTIONS_PER_ENTRY_MAX) break;
+  }
+  return events;
 }
 
 function selectAgent(state: ClusterState, agentId: AgentId | null): Agent | string {

@@ -44,6 +44,19 @@ export const VOLUME_EVENTS = {
     effects: (event, state) => volumesEffects(state, volumeOf(state, event).agentId),
     text: label,
   },
+  VolumeAdopted: {
+    since: NAMED_VOLUMES_SINCE,
+    evolve: volumeAdopted,
+    preserve: (cow, { name }) => {
+      cow.namedVolumes();
+      preserveAgentOf(cow, { owner: "", name });
+    },
+    effects: (event, state) => {
+      const { agentId } = volumeOf(state, event);
+      return state.agents.has(agentId) ? volumesEffects(state, agentId) : [];
+    },
+    text: label,
+  },
   VolumeRemoved: {
     since: NAMED_VOLUMES_SINCE,
     evolve: (state, event) => void state.namedVolumes.delete(namedVolumeId(event)),
@@ -67,6 +80,15 @@ function volumeMounted(state: ClusterState, event: EventOf<"VolumeMounted">): vo
   const added = new Set(event.users.map(({ frameworkId, taskId }) => `${frameworkId} ${taskId}`));
   const others = liveUsers(state, volume).filter((user) => !added.has(`${user.frameworkId} ${user.taskId}`));
   state.namedVolumes.set(volume.id, { ...volume, users: [...others, ...event.users] });
+}
+
+function volumeAdopted(state: ClusterState, { owner, name }: VolumeName): void {
+  const before = volumeOf(state, { owner: "", name });
+  const volume = { ...before, id: namedVolumeId({ owner, name }), owner };
+  state.namedVolumes.delete(before.id);
+  state.namedVolumes.set(volume.id, volume);
+  const named = persistentVolumeOf(state, volume)?.named;
+  if (named !== undefined) labelPersistentVolume(state, volume, named.initialized);
 }
 
 /** The agent finds a task's volume by this label. */

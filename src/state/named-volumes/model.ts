@@ -65,6 +65,8 @@ export type VolumeEvent =
   | ({ readonly kind: "VolumeMounted"; readonly users: readonly VolumeUser[] } & VolumeName)
   /** A task has run with the volume. From now on its agent must not create an empty one in its place. */
   | ({ readonly kind: "VolumeInitialized" } & VolumeName)
+  /** A volume without an owner now belongs to `owner`, because its framework has started to authenticate. */
+  | ({ readonly kind: "VolumeAdopted" } & VolumeName)
   | ({ readonly kind: "VolumeRemoved" } & VolumeName);
 
 export function namedVolumeId({ owner, name }: VolumeName): string {

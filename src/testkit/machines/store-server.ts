@@ -1,7 +1,10 @@
-// The key-value store API of a simulated master, over frames instead of HTTP. Parsing, applying and rendering changes
-// is shared with src/api/store; only requests and streams are replaced.
+// The key-value store and volume APIs of a simulated master, over frames instead of HTTP. Parsing, applying and
+// rendering changes is shared with src/api; only requests and streams are replaced.
+
 import { pack, unpack } from "msgpackr";
+import { ALLOW_ALL_GATE } from "../../api/auth/gate.ts";
 import type { BaseContext } from "../../api/base-context.ts";
+import { createVolume, listVolumes, removeVolume } from "../../api/endpoints/tepui/volumes.ts";
 import { HEARTBEAT_INTERVAL_MS } from "../../api/limits.ts";
 import { parseStoreChange, parseStoreName } from "../../api/store/request.ts";
 import { entryJson, matchingEntries, type StoreReader } from "../../api/store/views.ts";
@@ -15,6 +18,7 @@ import type { ResponseFrame } from "./scheduler-server.ts";
 export type StoreFrame = readonly [method: string, path: string, body: string];
 
 export const STORES_PATH = "/tepui/v1/stores";
+export const VOLUMES_PATH = "/tepui/v1/volumes";
 
 type StoreResponse = readonly [status: number, text: string];
 
@@ -59,11 +63,23 @@ export class StoreServer {
 
   async #receive(connection: Connection, [method, path, body]: StoreFrame): Promise<void> {
     const { pathname, searchParams } = new URL(path, "http://master");
+    if (pathname === VOLUMES_PATH) {
+      reply(connection, await this.#volumes([method, path, body], searchParams));
+      return;
+    }
     const name = parseStoreName(pathname.slice(STORES_PATH.length), "");
     if (!name.ok || name.value === null) reply(connection, [400, "Missing store name"]);
     else if (!this.#context.isLeading()) reply(connection, this.#redirect());
     else if (method === "POST") reply(connection, await this.#change(name.value, body));
     else await this.#read(connection, name.value, searchParams);
+  }
+
+  async #volumes([method, target, body]: StoreFrame, query: URLSearchParams): Promise<StoreResponse> {
+    if (!this.#context.isLeading()) return this.#redirect();
+    const handler = method === "GET" ? listVolumes : method === "POST" ? createVolume : removeVolume;
+    const request = { method, target, query, body, jsonp: null, principal: null, rest: "" };
+    const response = await handler({ ...this.#context, gate: ALLOW_ALL_GATE }, request);
+    return response.status === 307 ? this.#redirect() : [response.status, String(response.body)];
   }
 
   async #change(store: StoreName, body: string): Promise<StoreResponse> {

@@ -33,7 +33,7 @@ test.each([
 
 test.each([
   ["publish", "80:80", 'DockerInfo.parameters "publish"'],
-  ["volume", "named:/data", "/path/on/the/agent:/path/in/the/container"],
+  ["volume", "./relative:/data", "/path/on/the/agent:/path/in/the/container"],
   ["volume", "/data:/../etc", "/path/on/the/agent:/path/in/the/container"],
   ["env", "HOME", "NAME=value"],
   ["ulimit", "nofile=9:8", "nofile=1024:4096"],

@@ -1,5 +1,6 @@
 // /tepui/v1/volumes: lists, creates and removes named volumes. The volumes of the built-in services and jobs are
 // authorized by path, like the services themselves, and all others by their owner.
+
 import { firstDenial, serviceRulesOf } from "../../../access/authorizer.ts";
 import { workloadsOf } from "../../../access/workloads.ts";
 import type { Principal, RequiredPermission } from "../../../contract/auth/permissions.ts";
@@ -22,14 +23,22 @@ import {
   type VolumeName,
   volumeStatus,
 } from "../../../state/named-volumes/model.ts";
-import { type ApiContext, confirmReply, replyToOutcome } from "../../context.ts";
+import type { Gate } from "../../auth/gate.ts";
+import type { BaseContext } from "../../base-context.ts";
+import { confirmReply, replyToOutcome } from "../../context.ts";
 import { badRequest, empty, forbidden, legacyJson, type Reply, text } from "../../http/reply.ts";
 import { ID_CHARACTERS_MAX } from "../../limits.ts";
 import { resolveOwner } from "../../store/request.ts";
 import { isString, parseJsonFields } from "../json-body.ts";
 import type { PathRequest } from "../request.ts";
 
-export function listVolumes(context: ApiContext, { query, principal, target }: PathRequest): Promise<Reply> {
+/** The simulator serves these endpoints too. */
+type VolumesContext = BaseContext & { readonly gate: Gate };
+
+export function listVolumes(
+  context: VolumesContext,
+  { query, principal, target }: PathRequest,
+): Promise<Reply> {
   const state = context.master.state();
   const frameworkId = query.get("frameworkId");
   const framework = frameworkId === null ? null : state.frameworks.get(asId<FrameworkId>(frameworkId));
@@ -56,7 +65,7 @@ export function listVolumes(context: ApiContext, { query, principal, target }: P
   return confirmReply(context, legacyJson(JSON.stringify(listing), null), target);
 }
 
-export async function createVolume(context: ApiContext, request: PathRequest): Promise<Reply> {
+export async function createVolume(context: VolumesContext, request: PathRequest): Promise<Reply> {
   const { name, size, agent } = parseJsonFields(request.body);
   if (!isString(name)) return badRequest('"name" must be a string');
   const volume = parseName(name, request);
@@ -80,7 +89,7 @@ export async function createVolume(context: ApiContext, request: PathRequest): P
   return await replyToOutcome(context, outcome, done, request.target);
 }
 
-export async function removeVolume(context: ApiContext, request: PathRequest): Promise<Reply> {
+export async function removeVolume(context: VolumesContext, request: PathRequest): Promise<Reply> {
   const volume = parseName(request.query.get("name") ?? "", request);
   if ("status" in volume) return volume;
   const denial = authorize(context, request.principal, volume, "remove");
@@ -113,7 +122,7 @@ function findAgent({ agents }: ClusterState, given: unknown): AgentId | Reply {
 
 /** Returns the error response, or null. Creating a volume for another principal needs the right to remove its volumes. */
 function authorize(
-  { gate, master }: ApiContext,
+  { gate, master }: VolumesContext,
   principal: Principal | null,
   { owner, name }: VolumeName,
   action: "create" | "remove",

@@ -76,7 +76,7 @@ export function agentSpec(
   resources: Resources = scalars({ cpus: 2, mem: 4096 }),
   hostname = "host",
 ): AgentSpec {
-  const features = { drains: true, takesGroups: true } as const;
+  const features = { drains: true, takesGroups: true, takesNamedVolumes: true } as const;
   return { hostname, port: 5051, resources, attributes: {}, version: "1", ...features, wire: { hostname } };
 }
 
@@ -124,8 +124,9 @@ export function launchGroup(
     kind: "launch-group",
     operationId: null,
     executor: { ...executor, limitsEachTask: false },
-    tasks: tasks.map(({ taskId, agentId, resources }) => ({
+    tasks: tasks.map(({ taskId, agentId, resources, volumes }) => ({
       ...{ taskId, agentId, resources },
+      ...(volumes === undefined ? {} : { volumes }),
       wire: `\n${taskId}\u00ff` as EncodedMessage,
     })),
     invalid: null,

@@ -22,6 +22,7 @@ import type { Conversion, Operation, TaskSpec } from "../../../../src/state/comm
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
 import { isDown } from "../../../../src/state/machines.ts";
 import type { FaultDomain, TaskStateName } from "../../../../src/state/model.ts";
+import { NAMED_VOLUMES_ROLE } from "../../../../src/state/named-volumes/model.ts";
 import { uuidOf } from "../../../../src/state/operation-uuids.ts";
 import { pairsOf } from "../../../../src/state/pairs.ts";
 import { findStore } from "../../../../src/state/stores.ts";
@@ -103,7 +104,7 @@ const ACTIONS: readonly (readonly [number, Action])[] = [
   [26, (cluster) => void cluster.allocate()],
   [46, accept],
   [48, decline],
-  [49, operate],
+  [49, (cluster, a, b, c) => (b % 3 === 0 ? changeNamedVolumes(cluster, a, c) : operate(cluster, a, b, c))],
   [67, update],
   [77, acknowledge],
   [79, kill],
@@ -181,6 +182,7 @@ function accept(cluster: Cluster, a: number, b: number, c: number): void {
       cpus,
       executor,
       ...(made.ok ? { resources: made.value } : {}),
+      ...((a + b + i) % 5 === 0 ? { volumes: [{ name: `data-${c % 5}`, sizeMb: 8 }] } : {}),
     });
     tasks.push(executor === null && (b + c) % 4 > 0 ? { ...task, wire: encodedWire(task.taskId) } : task);
   }
@@ -258,8 +260,20 @@ function operate(cluster: Cluster, a: number, b: number, c: number): void {
   cluster.try({
     kind: "operate",
     agentId: agent.id,
-    operation: convertSome(roleName(a), agentTotal(agent), b, c),
+    operation: convertSome(roleName(a), withoutNamedVolumes(agentTotal(agent)), b, c),
   });
+}
+
+/** The API rejects operations that name the role of named volumes. */
+function withoutNamedVolumes(resources: Resources): Resources {
+  return resources.filter(({ meta }) => !meta.includes(NAMED_VOLUMES_ROLE));
+}
+
+/** Older formats do not support named volumes. */
+function changeNamedVolumes(cluster: Cluster, a: number, c: number): void {
+  const volume = { owner: "", name: `data-${a % 5}`, askedBy: "ops" };
+  if (c % 2 === 0) cluster.try({ kind: "remove-volume", ...volume });
+  else cluster.try({ kind: "create-volume", ...volume, sizeMb: 8, agentId: null });
 }
 
 /** Returns a stand-in for an encoded TaskInfo that covers the range of byte values. */

@@ -1,0 +1,168 @@
+// Named volumes in the cluster state: created once, bound to their agent, and never replaced by an empty one.
+import { expect, test } from "vitest";
+import type { AgentId, FrameworkId } from "../../../../src/kernel/ids.ts";
+import { agentTotal } from "../../../../src/state/agent-resources.ts";
+import type { TaskSpec } from "../../../../src/state/commands.ts";
+import { FORMAT_VERSION } from "../../../../src/state/format.ts";
+import { UNREACHABLE_AGENT_MS_MAX } from "../../../../src/state/limits.ts";
+import { agentOf } from "../../../../src/state/lookups.ts";
+import { decodeSnapshot, encodeSnapshot } from "../../../../src/state/snapshot.ts";
+import {
+  agentMessages,
+  agentSpec,
+  Cluster,
+  frameworkSpec,
+  launchGroup,
+  scalars,
+  statusFields,
+  taskSpec,
+} from "../support/cluster.ts";
+
+const RESOURCES = scalars({ cpus: 2, disk: 100, mem: 1024 });
+const DATA = { volumes: [{ name: "shop/data", sizeMb: 30 }] };
+const REMOVE = { kind: "remove-volume", owner: "", name: "shop/data" } as const;
+
+function setUp(format = FORMAT_VERSION) {
+  const cluster = new Cluster();
+  cluster.do({ kind: "raise-format", format });
+  const frameworkId = cluster.subscribe();
+  const agents = [cluster.agent(RESOURCES), cluster.agent(RESOURCES)] as const;
+  const offerOn = (agentId: AgentId, to: FrameworkId = frameworkId) => {
+    cluster.allocate();
+    return [...cluster.state.offers.values()].filter(
+      (each) => each.agentId === agentId && each.frameworkId === to,
+    );
+  };
+  const launch = (id: string, agentId: AgentId, more: Partial<TaskSpec> = DATA, by = frameworkId) =>
+    cluster.accept(offerOn(agentId, by), [taskSpec(id, agentId, more)]);
+  return { cluster, frameworkId, agents, offerOn, launch };
+}
+
+test("the first launch creates the volume once, and the agent learns of it before the tasks", () => {
+  const { cluster, agents, offerOn } = setUp();
+  const [a] = agents;
+  const effects = cluster.accept(offerOn(a), [taskSpec("one", a, DATA), taskSpec("two", a, DATA)]);
+  expect(agentMessages(effects).slice(-3)).toMatchObject([
+    { kind: "volumes", volumes: [{ named: { owner: "", name: "shop/data", initialized: false } }] },
+    { kind: "run" },
+    { kind: "run" },
+  ]);
+  expect([...cluster.state.namedVolumes.values()]).toMatchObject([
+    { agentId: a, users: [{ taskId: "one" }, { taskId: "two" }] },
+  ]);
+  const disks = offerOn(a).flatMap(({ resources }) => resources.filter(({ name }) => name === "disk"));
+  expect(disks).toEqual(scalars({ disk: 70 }));
+  const restored = decodeSnapshot(encodeSnapshot(cluster.state));
+  expect(restored.ok && restored.value.namedVolumes).toEqual(cluster.state.namedVolumes);
+});
+
+test("a launch on another agent is dropped with the volume's agent, also for a task group", () => {
+  const { cluster, agents, launch, offerOn } = setUp();
+  const [a, b] = agents;
+  launch("one", a);
+  const dropped = [{ state: "TASK_DROPPED", message: expect.stringContaining(`on agent host (${a})`) }];
+  expect(statusFields(launch("two", b))).toMatchObject(dropped);
+  const group = launchGroup([taskSpec("three", b, DATA)]);
+  expect(statusFields(cluster.acceptWith(offerOn(b), [group]))).toMatchObject(dropped);
+  expect(agentTotal(agentOf(cluster.state, b))).toEqual(RESOURCES);
+});
+
+test("a launch that fails creates no volume", () => {
+  const { cluster, agents, launch } = setUp();
+  const [a] = agents;
+  const tooLarge = launch("large", a, { volumes: [{ name: "large", sizeMb: 101 }] });
+  expect(statusFields(tooLarge)[0]?.message).toContain("need 101 MB of unreserved disk");
+  const greedy = launch("greedy", a, { ...DATA, resources: scalars({ cpus: 1, disk: 80 }) });
+  expect(statusFields(greedy)[0]?.message).toContain("new volumes take 30 MB");
+  expect(cluster.state.namedVolumes.size).toBe(0);
+});
+
+test("older masters and agents refuse named volumes by name", () => {
+  const old = setUp(7);
+  expect(statusFields(old.launch("one", old.agents[0]))[0]?.message).toContain("upgrade all masters");
+  const { cluster, agents, launch } = setUp();
+  const { takesNamedVolumes: _, ...spec } = agentSpec(RESOURCES);
+  cluster.do({
+    kind: "register-agent",
+    agentId: agents[0],
+    spec,
+    connectionId: "old",
+    tasks: [],
+    executors: [],
+  });
+  expect(statusFields(launch("one", agents[0]))[0]?.message).toContain("does not support named volumes");
+});
+
+test("a volume outlives its framework, and removing it returns its disk space", () => {
+  const { cluster, frameworkId, agents, launch } = setUp();
+  const [a] = agents;
+  launch("one", a);
+  const running = cluster.status(frameworkId, "one", "TASK_RUNNING").effects;
+  expect(agentMessages(running)).toMatchObject([{ volumes: [{ named: { initialized: true } }] }]);
+  expect(cluster.try(REMOVE).decision).toMatchObject({
+    rejection: { message: expect.stringContaining("in use by one") },
+  });
+  cluster.do({ kind: "teardown", frameworkId });
+  expect(cluster.state.namedVolumes.size).toBe(1);
+  expect(agentMessages(cluster.do({ ...REMOVE, askedBy: "kim" }))).toMatchObject([
+    { kind: "volumes", volumes: [] },
+  ]);
+  expect(agentTotal(agentOf(cluster.state, a))).toEqual(RESOURCES);
+  expect(cluster.state.orders.at(-1)).toMatchObject({
+    by: "kim",
+    kind: "VolumeRemoved",
+    about: ["shop/data"],
+  });
+});
+
+test("the volume of an unreachable, removed or newly registered agent is not replaced until it is removed", () => {
+  const { cluster, agents, launch } = setUp();
+  const [a, b] = agents;
+  launch("one", a);
+  cluster.disconnectAgent(a);
+  cluster.wait(80_000);
+  cluster.do({ kind: "expire" });
+  expect(statusFields(launch("two", b))[0]?.message).toContain("which is unreachable");
+  expect(cluster.try(REMOVE).decision.kind).toBe("rejected");
+  cluster.wait(UNREACHABLE_AGENT_MS_MAX + 1);
+  cluster.do({ kind: "expire" });
+  cluster.register(RESOURCES, [], a);
+  for (const agentId of agents) {
+    expect(statusFields(launch("two", agentId))[0]?.message).toMatch(
+      /was removed.*tepui volume rm shop\/data/,
+    );
+  }
+  cluster.do(REMOVE);
+  expect(agentMessages(launch("two", b)).at(-1)?.kind).toBe("run");
+});
+
+test("each principal has its own names, and a framework that starts to authenticate keeps its volumes", () => {
+  const { cluster, frameworkId, agents, launch } = setUp();
+  const [a, b] = agents;
+  launch("one", a);
+  const spec = frameworkSpec({ principal: "web" });
+  const streamId = cluster.newStream();
+  cluster.do({ kind: "subscribe", frameworkId, spec, suppressedRoles: [], streamId, askedBy: "web" });
+  expect(statusFields(launch("two", b))[0]?.message).toContain(a);
+  cluster.do({ kind: "teardown", frameworkId });
+  launch("three", b, DATA, cluster.subscribe({ principal: "other" }));
+  expect([...cluster.state.namedVolumes.values()]).toMatchObject([
+    { owner: "web", agentId: a },
+    { owner: "other", agentId: b },
+  ]);
+});
+
+test("create-volume rescinds offers, picks the agent with the most free disk, and can be repeated", () => {
+  const { cluster, agents } = setUp();
+  cluster.allocate();
+  const create = (name: string, sizeMb: number) =>
+    cluster.try({ kind: "create-volume", owner: "", name, sizeMb, agentId: null });
+  create("first", 60);
+  create("second", 60);
+  expect([...cluster.state.namedVolumes.values()].map(({ agentId }) => agentId)).toEqual(agents);
+  expect(create("first", 60)).toMatchObject({ decision: { kind: "accepted" }, events: [] });
+  expect(create("first", 10).decision.kind).toBe("rejected");
+  expect(create("third", 60).decision).toMatchObject({
+    rejection: { message: expect.stringContaining("40 MB free") },
+  });
+});

@@ -1,0 +1,34 @@
+// Named volumes through the SDK, with real masters and agents in the simulator.
+import { expect, test } from "vitest";
+import { Framework, runTasks, Volumes } from "../../../src/frameworks/sdk/index.ts";
+import { simulate } from "../../../src/testkit/index.ts";
+
+test("runTasks launches every task on the agent of its volume, also after that agent has lost power", async () => {
+  await simulate({ seed: 1, agents: 4 }, async (cluster) => {
+    const framework = new Framework({ ...cluster.connection(), name: "batch" });
+    const volumes = new Volumes(cluster.connection());
+    const hosts = new Set<string>();
+    const run = async (ids: readonly string[]): Promise<void> => {
+      const namedVolumes = [{ name: "cache", containerPath: "cache" }];
+      const requests = ids.map((id) => ({ id, cpus: 0.1, mem: 32, command: "sleep 1", namedVolumes }));
+      const onLaunch = (_: string, { hostname }: { hostname: string }) => void hosts.add(hostname);
+      const outcomes = await runTasks(framework, requests, { onLaunch, attemptsMax: 1 });
+      expect(outcomes.map(({ status }) => status.state)).toEqual(ids.map(() => "TASK_FINISHED"));
+    };
+    await framework.start();
+    await run(["a", "b", "c", "d"]);
+    const [host = ""] = hosts;
+    await cluster.run("5 minutes", { faults: [{ fault: "agent lost", on: host, at: 0, for: "3 minutes" }] });
+    await run(["e", "f"]);
+    expect([...hosts]).toEqual([host]);
+    expect((await volumes.list()).volumes).toMatchObject([
+      { name: "cache", hostname: host, status: "available", users: [] },
+    ]);
+    await volumes.remove("cache");
+    expect(await volumes.create("cache", { size: " 1 GiB", agent: "A3" })).toMatchObject({
+      sizeMb: 1_024,
+      hostname: "a3",
+    });
+    await expect(volumes.create("../cache")).rejects.toThrow("Invalid volume name");
+  });
+});
