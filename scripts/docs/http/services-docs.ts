@@ -26,14 +26,18 @@ const KILL: Parameters = {
   scale: [BOOLEAN, "Scales down instead of replacing the tasks."],
 };
 const DELETE: Parameters = { ...FORCE, keepVolumes: [BOOLEAN, "Retains the persistent volumes."] };
+const PULL: Parameters = {
+  pull: [BOOLEAN, "Restarts the app with the image that its tag points to in the registry."],
+};
 const PARTIAL: Parameters = {
+  ...PULL,
   partialUpdate: [BOOLEAN, "`false` replaces the whole definition. Default: `true`."],
 };
 const HEALTHY: Parameters = { healthy: [BOOLEAN, "Lists only the versions that became healthy."] };
 const EMBED_APPS: Parameters = {
   embed: [
     arrayOf(STRING),
-    "Adds `apps.tasks`, `apps.counts`, `apps.deployments`, `apps.readiness`, `apps.lastTaskFailure`, `apps.taskStats` or `apps.backends`.",
+    "Adds `apps.tasks`, `apps.counts`, `apps.deployments`, `apps.readiness`, `apps.lastTaskFailure`, `apps.taskStats`, `apps.imageDigests` or `apps.backends`.",
   ],
 };
 const EMBED_GROUP: Parameters = {
@@ -73,7 +77,10 @@ export const SERVICES_DOCS: RouteDocs = {
   "DELETE /v2/apps/{id}": ok("Delete an app", DEPLOYED, {
     query: { ...DELETE, force: [BOOLEAN, "Overrides a running deployment. Default: `true`."] },
   }),
-  "POST /v2/apps/{id}/restart": ok("Start a rolling restart", DEPLOYED, { query: FORCE, responses: LOCKED }),
+  "POST /v2/apps/{id}/restart": ok("Start a rolling restart", DEPLOYED, {
+    query: { ...FORCE, ...PULL },
+    responses: LOCKED,
+  }),
   "GET /v2/apps/{id}/tasks": ok("List an app's tasks", typed("AppTaskList")),
   "DELETE /v2/apps/{id}/tasks": ok("Kill an app's tasks", typed("KillResult"), {
     query: { ...KILL, host: [STRING, "Kills only the tasks on this host."] },

@@ -27,30 +27,32 @@ interface TarFile {
  * Writes the archive, creating its directory if necessary. The image has busybox's commands in /bin, and the users root
  * and nobody.
  * @param settings additional image configuration, such as `Entrypoint`
+ * @param upperLayers uncompressed tars to add on top
  */
 export async function buildBusyboxArchive(
   path: string,
   settings: Readonly<Record<string, unknown>> = {},
+  upperLayers: readonly Uint8Array[] = [],
 ): Promise<void> {
-  const layer = tar(await rootFiles());
+  const layers = [tar(await rootFiles()), ...upperLayers];
   const config = json({
     architecture: ARCHITECTURES[arch()] ?? arch(),
     os: "linux",
     config: { Env: ["PATH=/bin:/usr/bin"], Cmd: ["/bin/sh"], ...settings },
-    rootfs: { type: "layers", diff_ids: [digest(layer)] },
+    rootfs: { type: "layers", diff_ids: layers.map(digest) },
   });
   const manifest = json({
     schemaVersion: 2,
     mediaType: "application/vnd.oci.image.manifest.v1+json",
     config: describe("application/vnd.oci.image.config.v1+json", config),
-    layers: [describe("application/vnd.oci.image.layer.v1.tar", layer)],
+    layers: layers.map((layer) => describe("application/vnd.oci.image.layer.v1.tar", layer)),
   });
   const index = json({
     schemaVersion: 2,
     mediaType: "application/vnd.oci.image.index.v1+json",
     manifests: [describe("application/vnd.oci.image.manifest.v1+json", manifest)],
   });
-  const blobs = [config, layer, manifest].map((blob) => file(`blobs/sha256/${hex(blob)}`, 0o644, blob));
+  const blobs = [config, ...layers, manifest].map((blob) => file(`blobs/sha256/${hex(blob)}`, 0o644, blob));
   const layout = file("oci-layout", 0o644, json({ imageLayoutVersion: "1.0.0" }));
   const archive = tar([
     dir("blobs"),

@@ -2,7 +2,6 @@
 import type { AppDefinition, PathId } from "../../definitions/types.ts";
 import type { Instance, RunSpec, ServicesState } from "../../model.ts";
 
-/** Returns the instance's version of the run spec, or the current one if that version was pruned. */
 /** The digests that a version is pinned to, by image name; no field if there are none. */
 export function renderImageDigests(
   { versions }: ServicesState,
@@ -12,6 +11,7 @@ export function renderImageDigests(
   return imageDigests === undefined ? {} : { imageDigests };
 }
 
+/** Returns the instance's version of the run spec, or the current one if that version was pruned. */
 export function specOf({ versions, desired }: ServicesState, instance: Instance): RunSpec | undefined {
   const { specId, specVersion } = instance;
   return versions.get(specId)?.get(specVersion) ?? desired.specs.get(specId);
