@@ -1,7 +1,7 @@
 // Tests that containers follow their image's configuration, and that services follow its HEALTHCHECK and digest.
 import { execFileSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
-import { mkdir, mkdtemp, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { ContainerSpec } from "../../../src/agents/runtime.ts";
@@ -80,20 +80,17 @@ describe("stop signal", () => {
   const IDLE = "while :; do sleep 0.05; done";
   /** A server whose worker reports any signal. It lets the worker run for a while before it exits. */
   const server = (signal: string) =>
-    `(trap 'echo worker signaled' TERM ${signal}; echo ready; ${IDLE}) &
-     trap 'sleep 0.3; echo stopped; exit 0' ${signal}; wait`;
+    `trap 'sleep 0.3; echo stopped; exit 0' ${signal}
+     (trap 'echo worker signaled' TERM ${signal}; echo ready; ${IDLE}) & ${IDLE}`;
 
-  async function stopped(spec: ContainerSpec, before: () => Promise<void> = () => Promise.resolve()) {
+  async function stopped(spec: ContainerSpec) {
     await eventually("the container to be ready", async () =>
       (await readOutput(spec, "stdout")).includes("ready"),
     );
-    await before();
     await watched.runtime.signal(spec.id, "SIGTERM");
     const { waitStatus } = await watched.exitOf(spec.id);
     return { waitStatus, output: await readOutput(spec, "stdout") };
   }
-  /** Lets the shell reach the command after `echo ready`. */
-  const settle = () => new Promise<void>((resolve) => setTimeout(resolve, 300));
   const graceful = { waitStatus: 0, output: "ready\nstopped\n" };
 
   test("the image's signal goes to process 1 only, also after an agent restart", async () => {
@@ -101,13 +98,13 @@ describe("stop signal", () => {
     await watched.runtime.stop();
     watched = await startRuntime();
     await watched.runtime.recover(spec.id);
-    expect(await stopped(spec, settle)).toEqual(graceful);
+    expect(await stopped(spec)).toEqual(graceful);
   });
 
   test("the task's signal overrides the image's, and may be a real-time signal", async () => {
     const image = await buildImage({ StopSignal: "SIGUSR1" });
     const spec = await launch(image, server("37"), { stop: { ...stop, signal: 37 } });
-    expect(await stopped(spec, settle)).toEqual(graceful);
+    expect(await stopped(spec)).toEqual(graceful);
   });
 
   test("tini, which waits for signals without a handler, receives the signal and forwards it", async () => {
@@ -115,7 +112,7 @@ describe("stop signal", () => {
     await unpackDebianPackages(["tini"], root);
     const image = await buildImage({ StopSignal: "USR1" }, `cp ${root}/usr/bin/tini-static .`);
     const argv = ["/tini-static", "--", "sh", "-c", server("USR1")];
-    expect(await stopped(await launch(image, "", { argv, stop }), settle)).toEqual(graceful);
+    expect(await stopped(await launch(image, "", { argv, stop }))).toEqual(graceful);
   });
 
   test("the command behind a task's shell receives the signal, and its workers do not", async () => {
@@ -123,22 +120,25 @@ describe("stop signal", () => {
     // Only a process that is named like a shell counts as one.
     const script = "(exec -a /bin/busybox busybox sh /server); echo after";
     const spec = await launch(image, script, { stop: { isShellCommand: true, unhandledGraceMs: 0 } });
-    expect((await stopped(spec, settle)).output).toMatch(/^ready\nstopped\n/);
+    expect((await stopped(spec)).output).toMatch(/^ready\nstopped\n/);
   });
 
   test("a shell with a SIGTERM trap and a foreground command stops whatever the image's signal is", async () => {
-    const script = "trap 'echo stopped; exit 0' TERM; echo ready; sleep 1000; true";
+    const script = "trap 'echo stopped; exit 0' TERM; sh -c 'echo ready; exec sleep 1000'; true";
     const spec = await launch(await buildImage({ StopSignal: "SIGQUIT" }), script, {
       stop: { isShellCommand: true },
     });
-    expect(await stopped(spec, settle)).toEqual(graceful);
+    expect(await stopped(spec)).toEqual(graceful);
   });
 
   test("a process 1 without a handler is killed early, and one with a handler is not", async () => {
     const [image, more] = [await buildImage({}), { stop: { ...stop, unhandledGraceMs: 10 } }];
     const deaf = await launch(image, "echo ready; exec sleep 1000", more);
-    expect(await stopped(deaf, settle)).toMatchObject({ waitStatus: KILLED });
-    expect(await stopped(await launch(image, server("TERM"), more), settle)).toEqual(graceful);
+    const started = await watched.runtime.recover(deaf.id);
+    const wchan = `/proc/${started === "gone" ? 0 : started.pid}/wchan`;
+    await eventually("sleep to start", async () => (await readFile(wchan, "utf8")).includes("nanosleep"));
+    expect(await stopped(deaf)).toMatchObject({ waitStatus: KILLED });
+    expect(await stopped(await launch(image, server("TERM"), more))).toEqual(graceful);
   });
 });
 
@@ -213,7 +213,10 @@ describe("services", () => {
 
   beforeAll(async () => {
     const Healthcheck = { Test: ["CMD-SHELL", 'test -z "$BROKEN"'], Interval: 200_000_000, Retries: 2 };
-    archive = await buildImage({ Cmd: ["sh", "-c", "trap exit USR2; sleep 1000 & wait"], Healthcheck });
+    archive = await buildImage({
+      Cmd: ["sh", "-c", "trap 'touch by-usr2; exit' USR2; sleep 1000 & wait"],
+      Healthcheck,
+    });
     registry = await startRegistry(join(directory, "registry"));
     image = `${registry.address}/app:latest`;
     const auth = Buffer.from(`${LOGIN.user}:${LOGIN.password}`).toString("base64");
@@ -262,6 +265,9 @@ describe("services", () => {
     expect(await deploy("run", "--name", "web", "--image", image, "--stop-signal", "usr2")).toEqual([first]);
     const second = await push("VERSION=2");
     expect(await deploy("restart", "--pull", "web")).toEqual([second]);
+    const find = () =>
+      execFileSync("find", [cluster.dataDirectory, "-name", "by-usr2"], { encoding: "utf8" });
+    await eventually("the old instance to handle its stop signal", () => find() !== "");
     expect((await cli("service", "show", "web")).stdout).toContain(second);
     expect(await deploy("rollback", "web")).toEqual([first]);
 

@@ -18,6 +18,7 @@ export function stableInstances(
 ): readonly Instance[] {
   const ready = current.filter((each) => isReady(core, each));
   if (ready.length === 0 || hasHealthChecks(spec) || hasReadinessChecks(spec)) return ready;
+  if (ready.some(({ tasks }) => Object.values(tasks).some((task) => task.hasImageCheck))) return ready;
   const stableAt = minOf(ready.map(({ since }) => since)) + MIN_HEALTHY_MS;
   if (core.nowMs >= stableAt) return ready;
   core.timers.add(stableAt, spec.definition.id);
