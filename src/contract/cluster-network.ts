@@ -2,7 +2,7 @@
 // leader and the agents. All addresses are IPv4 in dotted form, and all ranges are in CIDR form.
 import { VIP_DOMAIN } from "../kernel/network-names.ts";
 
-export { CLUSTER_NETWORK, VIP_DOMAIN } from "../kernel/network-names.ts";
+export { CLUSTER_NETWORK, NETWORK_ATTRIBUTE, VIP_DOMAIN } from "../kernel/network-names.ts";
 
 /** NetworkInfo label, repeatable: the task is a backend of this name's virtual address, on all ports, while ready. */
 export const SERVICE_LABEL = "tepui.service";
@@ -12,12 +12,6 @@ export const ALIAS_LABEL = "tepui.alias";
 export const SCOPE_LABEL = "tepui.scope";
 /** Marathon's labels `VIP_0`, `VIP_1` and so on, on the ports of a DiscoveryInfo. */
 export const VIP_LABEL_PREFIX = "VIP_";
-
-/**
- * A text attribute with the value `cluster`, in offers of agents that can run tasks on the cluster network. The master
- * adds it to offers only; it is not part of the AgentInfo.
- */
-export const NETWORK_ATTRIBUTE = "tepui.network";
 
 export const DNS_DOMAIN_DEFAULT = "mesos";
 /** Service names are `NAME.svc.DOMAIN`, where the domain is the masters' DNS domain. */

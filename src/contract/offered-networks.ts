@@ -1,12 +1,7 @@
 // Tells from the attributes of an offer which networks a task can join on that agent.
-import { CLUSTER_NETWORK, NETWORK_ATTRIBUTE } from "./cluster-network.ts";
 
-/**
- * A text attribute with the comma-separated networks that the agent serves itself, such as its CNI configurations. The
- * master adds it to offers only while a name could be ambiguous: named networks exist, or the agent has a CNI network
- * called `cluster`.
- */
-export const LOCAL_NETWORKS_ATTRIBUTE = "tepui.local-networks";
+import { LOCAL_NETWORKS_ATTRIBUTE, UNAVAILABLE_NETWORKS_ATTRIBUTE } from "../kernel/network-names.ts";
+import { CLUSTER_NETWORK, NETWORK_ATTRIBUTE } from "./cluster-network.ts";
 
 type Attributes = readonly { readonly name: string; readonly text: string }[];
 
@@ -28,9 +23,10 @@ export function noAgentCanJoin(network: string): string {
 const BUILT_IN: ReadonlySet<string> = new Set(["host", "none", "bridge"]);
 
 function needsClusterNetwork(network: string, attributes: Attributes): boolean {
-  const local = attributes.find(({ name }) => name === LOCAL_NETWORKS_ATTRIBUTE);
-  if (local === undefined) return network === CLUSTER_NETWORK;
-  return !BUILT_IN.has(network) && !local.text.split(",").includes(network);
+  const listOf = (attribute: string) => attributes.find(({ name }) => name === attribute)?.text.split(",");
+  const local = listOf(LOCAL_NETWORKS_ATTRIBUTE);
+  if (local !== undefined) return !BUILT_IN.has(network) && !local.includes(network);
+  return network === CLUSTER_NETWORK || listOf(UNAVAILABLE_NETWORKS_ATTRIBUTE)?.includes(network) === true;
 }
 
 function hasClusterNetwork(attributes: Attributes): boolean {

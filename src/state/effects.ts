@@ -1,6 +1,7 @@
 // Effects describe, as data, the messages that the leader sends to frameworks, agents and operators after an entry is
 // committed. They hold copies, because the state changes before they are sent. Each is idempotent or carries an id, so
 // a new leader may resend it. The API layer defines the wire format.
+
 import type { StoredTaskInfo } from "../kernel/encoded-message.ts";
 import type {
   AgentId,
@@ -24,6 +25,7 @@ import type {
   Unavailability,
 } from "./model.ts";
 import type { NetworkRanges } from "./network/model.ts";
+import type { TextAttribute } from "./network/offer-attributes.ts";
 import type { RecentChange } from "./stores.ts";
 
 export type Effect =
@@ -100,8 +102,8 @@ export interface OfferView {
   readonly multiRole: boolean;
   /** The machine's scheduled maintenance, or null. */
   readonly unavailability: Unavailability | null;
-  /** The agent can run tasks on the cluster network. */
-  readonly hasNetwork?: true;
+  /** Absent if there are none. */
+  readonly networkAttributes?: readonly TextAttribute[];
 }
 
 export interface InverseOfferView {

@@ -1,6 +1,5 @@
 // Converts offers to the wire format for frameworks and operators.
 
-import { CLUSTER_NETWORK, NETWORK_ATTRIBUTE } from "../../contract/cluster-network.ts";
 import type {
   AgentInfo,
   Attribute,
@@ -12,6 +11,7 @@ import type {
 import type { ExecutorId } from "../../kernel/ids.ts";
 import type { InverseOfferView } from "../../state/effects.ts";
 import type { AgentSpec, Offer, Unavailability } from "../../state/model.ts";
+import type { TextAttribute } from "../../state/network/offer-attributes.ts";
 import { canonicalIp } from "./addresses.ts";
 import { unavailabilityToWire } from "./maintenance.ts";
 import { type ReservationFormat, resourcesToWire } from "./resources.ts";
@@ -22,11 +22,8 @@ export interface OfferOptions {
   /** Without MULTI_ROLE, the allocation role is omitted. */
   readonly multiRole: boolean;
   readonly unavailability: Unavailability | null;
-  /** The agent can run tasks on the cluster network. */
-  readonly hasNetwork?: boolean;
+  readonly networkAttributes?: readonly TextAttribute[];
 }
-
-const ON_NETWORK: Attribute = { name: NETWORK_ATTRIBUTE, type: "TEXT", text: { value: CLUSTER_NETWORK } };
 
 export function offerToWire(
   offer: Offer,
@@ -35,7 +32,10 @@ export function offerToWire(
   options: OfferOptions,
 ): WireOffer {
   const { attributes: own, domain } = passThroughAgentFields(agent);
-  const attributes = options.hasNetwork === true ? [...(own ?? []), ON_NETWORK] : own;
+  const added = (options.networkAttributes ?? []).map(
+    ({ name, text }): Attribute => ({ name, type: "TEXT", text: { value: text } }),
+  );
+  const attributes = added.length === 0 ? own : [...(own ?? []), ...added];
   const role = options.multiRole ? offer.role : null;
   return {
     id: { value: offer.id },

@@ -65,12 +65,12 @@ function offerOf(
   view: EventOf<"offers">["offers"][number],
   refined: boolean,
 ): ReturnType<typeof offerToWire> {
-  const { multiRole, unavailability, hasNetwork = false } = view;
+  const { multiRole, unavailability, networkAttributes = [] } = view;
   const options: OfferOptions = {
     format: refined ? "refined" : "plain",
     multiRole,
     unavailability,
-    hasNetwork,
+    networkAttributes,
   };
   return offerToWire(view.offer, view.agent, view.executorIds, options);
 }

@@ -11,6 +11,7 @@ import { asId } from "../../kernel/ids.ts";
 import { findMaintenance } from "../../state/machines.ts";
 import type { Agent, ClusterState, Offer } from "../../state/model.ts";
 import { findNamedVolume, volumeStatus } from "../../state/named-volumes/model.ts";
+import { networkAttributesOf } from "../../state/network/offer-attributes.ts";
 import { findStoreByName } from "./store-records.ts";
 
 const MILLIS = 1_000;
@@ -48,8 +49,9 @@ function agentView(state: ClusterState, agent: Agent): AgentView {
   const offers = [...agent.offers.keys()].flatMap((offerId) => state.offers.get(offerId) ?? []);
   // An AgentInfo has the attributes and the domain in the same form as an offer.
   const info = { ...spec.wire, hostname: spec.hostname, agent_id: { value: id } };
+  const place = placeOf(info as unknown as Parameters<typeof placeOf>[0]);
   return {
-    place: placeOf(info as unknown as Parameters<typeof placeOf>[0]),
+    place: { ...place, attributes: [...place.attributes, ...networkAttributesOf(state.network, id)] },
     total: toWireResources(entry?.total ?? NO_RESOURCES),
     free: toWireResources(sum([entry?.free ?? NO_RESOURCES, offeredResources(offers)])),
     exclusion: exclusionOf(state, agent),

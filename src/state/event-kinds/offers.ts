@@ -14,7 +14,7 @@ import {
 import { agentOf, frameworkOf } from "../lookups.ts";
 import { findMaintenance } from "../machines.ts";
 import type { ClusterState, Offer } from "../model.ts";
-import { hasJoined } from "../network/model.ts";
+import { networkAttributesOf } from "../network/offer-attributes.ts";
 import type { EventKinds } from "./event-kind.ts";
 import { noEffects, toFramework } from "./receivers.ts";
 import { refuseUntilOnWallClock, untilText } from "./texts.ts";
@@ -85,13 +85,14 @@ function offersMadeEffects(event: EventOf<"OffersMade">, state: ClusterState): r
   const views = new Map<FrameworkId, OfferView[]>();
   for (const offer of event.offers) {
     const framework = frameworkOf(state, offer.frameworkId);
+    const networkAttributes = networkAttributesOf(state.network, offer.agentId);
     const view: OfferView = {
       offer,
       agent: agentOf(state, offer.agentId).spec,
       executorIds: [...(framework.executors.get(offer.agentId)?.keys() ?? [])],
       multiRole: framework.spec.capabilities.includes("MULTI_ROLE"),
       unavailability: findMaintenance(state, agentOf(state, offer.agentId).spec)?.unavailability ?? null,
-      ...(hasJoined(state.network, offer.agentId) ? { hasNetwork: true } : {}),
+      ...(networkAttributes.length === 0 ? {} : { networkAttributes }),
     };
     const others = views.get(framework.id);
     if (others === undefined) views.set(framework.id, [view]);

@@ -1,4 +1,5 @@
 // Apps, pods and jobs on the cluster network: placement, labels, checks and web ports.
+
 import { expect, test } from "vitest";
 import type { Attribute, ContainerInfo } from "../../../../../src/contract/types.ts";
 import { describeDiagnosis } from "../../../../../src/frameworks/diagnosis/format.ts";
@@ -14,11 +15,13 @@ import {
   configuredResources,
   withInstalledPorts,
 } from "../../../../../src/host/config/agent-resources.ts";
+import { type AgentId, asId, type WallMillis } from "../../../../../src/kernel/ids.ts";
+import { createNetworkState, type NetworkAgent } from "../../../../../src/state/network/model.ts";
+import { networkAttributesOf } from "../../../../../src/state/network/offer-attributes.ts";
 import { job } from "../../jobs/world.ts";
 import { app, offered, PLAIN, place, placed, pod, scalar, taskOf, text } from "./samples.ts";
 
 const JOINED = text("tepui.network", "cluster");
-const local = (names: string) => text("tepui.local-networks", names);
 const offerWith = (...attributes: Attribute[]) => offered(PLAIN, { attributes });
 const on = (name: string) => ({ networks: [{ mode: "container", name }] }) as const;
 
@@ -50,18 +53,35 @@ test("a definition can add a service name and replace the scope", () => {
   ]);
 });
 
+/** The attributes that the master adds for an agent with this record, if any, while these named networks exist. */
+function attributesOf(agent: Partial<NetworkAgent> | null, named: readonly string[]): readonly Attribute[] {
+  const state = createNetworkState();
+  const id = asId<AgentId>("a1");
+  const joined = {
+    id,
+    subnet: "10.240.0.0/24",
+    address: "10.0.0.1",
+    problem: null,
+    localNetworks: ["bridge"],
+  };
+  if (agent !== null) state.agents.set(id, { ...joined, ...agent });
+  for (const name of named) state.networks.set(name, { name, owner: "", createdAt: 0 as WallMillis });
+  return networkAttributesOf(state, id).map((each) => text(each.name, each.text));
+}
+
 test.each([
-  ["cluster", [], "rejected"],
-  ["cluster", [JOINED], "labeled"],
-  ["cluster", [local("bridge,cluster")], "unlabeled"],
-  ["cluster", [JOINED, local("cluster")], "unlabeled"],
-  ["backend", [JOINED, local("bridge")], "labeled"],
-  ["backend", [local("bridge")], "rejected"],
-  ["calico", [JOINED, local("bridge,calico")], "unlabeled"],
-  ["calico", [JOINED], "unlabeled"],
-  ["calico", [], "unlabeled"],
-])("network %s with the attributes %j: %s", (name, attributes, expected) => {
-  const offer = offerWith(...attributes);
+  ["cluster", null, [], "rejected"],
+  ["cluster", { problem: "no VXLAN" }, [], "rejected"],
+  ["cluster", {}, [], "labeled"],
+  ["cluster", { localNetworks: ["cluster"] }, [], "unlabeled"],
+  ["backend", {}, ["backend"], "labeled"],
+  ["backend", { problem: "no VXLAN" }, ["backend"], "rejected"],
+  ["backend", null, ["backend"], "rejected"],
+  ["calico", { localNetworks: ["calico"] }, ["backend"], "unlabeled"],
+  ["calico", { localNetworks: ["calico"] }, [], "unlabeled"],
+  ["calico", null, ["backend"], "unlabeled"],
+])("network %s on the agent %j with the named networks %j: %s", (name, agent, named, expected) => {
+  const offer = offerWith(...attributesOf(agent, named));
   const outcomeOf = (container: ContainerInfo | undefined) =>
     container === undefined ? "rejected" : labelsOf(container).length > 0 ? "labeled" : "unlabeled";
   const service = place(app(on(name)), offer);
