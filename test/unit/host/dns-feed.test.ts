@@ -84,6 +84,13 @@ test("the zone follows state changes and state replacement", async () => {
   await expect.poll(() => zone.find("api.marathon").records[0]?.isHealthPending).toBeUndefined();
   expect(all()).toEqual([0, 1, 1, 1, 1]);
 
+  // This version has no health checks of its own, but its image has one.
+  const tasks = { _app: { id: "api", hostPorts: [], ipAddresses: [], hasImageCheck: true } };
+  const value = { id: "i", specId: "/api", specVersion: "2", condition: "Running", tasks } as never;
+  const put = [{ key: "instance/i", value: encodeValue({ kind: "instance", id: "i", value }) }];
+  emit({ kind: "StoreChanged", store, put, deleted: [] });
+  await expect.poll(() => zone.find("api.marathon").records[0]?.isHealthPending).toBe(true);
+
   state = stateOf("web");
   await expect.poll(all).toEqual([1, 0, 1, 1, 1]);
   feed.stop();
