@@ -19,7 +19,16 @@ const PACKAGES = [
   ...["linux-image-cloud-amd64", "systemd", "systemd-sysv", "udev", "dbus", "kmod", "e2fsprogs"],
   ...["cloud-init", "qemu-guest-agent", "ca-certificates", "curl", "procps", "zstd"],
   // The dynamically linked busybox is Debian's default.
-  ...["containerd", "runc", "containernetworking-plugins", "iptables", "nftables", "iproute2", "busybox"],
+  ...[
+    "containerd",
+    "runc",
+    "containernetworking-plugins",
+    "iptables",
+    "nftables",
+    "conntrack",
+    "iproute2",
+    "busybox",
+  ],
 ];
 
 const FILES: Readonly<Record<string, string>> = {

@@ -78,7 +78,7 @@ export class ClusterNetwork implements ClusterNetworkLink {
   private constructor(options: ClusterNetworkOptions) {
     this.#options = options;
     this.#problem = options.disabled;
-    this.#journal = new Journal(join(options.dir, "table.jsonl"), this.table);
+    this.#journal = new Journal(options.dir, this.table);
     this.#dataPath = new DataPath(options.dir, this.table, options.logger);
   }
 

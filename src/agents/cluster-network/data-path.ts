@@ -3,8 +3,7 @@
 import type { Logger } from "../../kernel/ports.ts";
 import { ADMIN_CHAIN, type Chain, ensureChains, removeChains } from "../networks/firewall.ts";
 import { runOrThrow, runProgram } from "../networks/programs.ts";
-import { Semaphore } from "../runtimes/semaphore.ts";
-import { Elements, type RemovedBackend } from "./elements.ts";
+import { Elements } from "./elements.ts";
 import { gatewayOf, type Layout } from "./layout.ts";
 import { NFT_TABLE, VXLAN_DEVICE } from "./limits.ts";
 import { DELETE_TABLE, ruleset } from "./ruleset.ts";
@@ -19,6 +18,7 @@ import {
   readUnderlay,
   updatePeers,
 } from "./tunnel.ts";
+import { UdpFlows } from "./udp-flows.ts";
 
 interface Installed {
   readonly alias: string;
@@ -35,7 +35,7 @@ export class DataPath {
   readonly #dir: string;
   readonly #table: NetworkTable;
   readonly #logger: Logger;
-  readonly #conntrack = new Semaphore(1);
+  readonly #udpFlows: UdpFlows;
   #installed: Installed | null = null;
 
   /** @param dir identifies the agent */
@@ -43,6 +43,7 @@ export class DataPath {
     this.#dir = dir;
     this.#table = table;
     this.#logger = logger;
+    this.#udpFlows = new UdpFlows(logger);
   }
 
   /** Applies the table's changes, or rebuilds everything if that is not possible. @returns the containers' MTU */
@@ -114,25 +115,7 @@ export class DataPath {
     }
     await updatePeers(layout, changedPeers);
     if (script !== "") await nft(script);
-    // In the background, because conntrack scans all connections of the host.
-    for (const backend of removedUdpBackends) void this.#conntrack.run(() => this.#forgetUdpFlows(backend));
-  }
-
-  /** A UDP flow has no end, so it would keep its NAT binding for as long as the client sends. */
-  async #forgetUdpFlows({ virtualAddress, backend, port }: RemovedBackend): Promise<void> {
-    const flows = ["--proto", "udp", "--orig-dst", virtualAddress];
-    // portmap translates a published port of this host once more, so the reply source is not the backend.
-    const isOwnPort =
-      port !== undefined && backend === this.#table.peers.get(this.#table.config?.subnet ?? "");
-    const source = [
-      "--reply-src",
-      backend,
-      ...(port === undefined ? [] : ["--reply-port-src", String(port)]),
-    ];
-    // The exit code is 1 if no flow matches.
-    await runProgram(["conntrack", "--delete", ...flows, ...(isOwnPort ? [] : source)], {}).catch(
-      (error: unknown) => this.#logger.warn("cluster-network.udp-flows-not-moved", { virtualAddress, error }),
-    );
+    this.#udpFlows.forget(removedUdpBackends, layout.address);
   }
 }
 

@@ -2,12 +2,23 @@
 // frame per line: the configuration, a snapshot, then the changes since. It is not synced, because the leader sends a
 // new snapshot at every registration.
 import { appendFile, mkdir, readFile, rename, writeFile } from "node:fs/promises";
-import { dirname } from "node:path";
-import type { NetworkChangesFrame, NetworkConfigFrame } from "../../contract/cluster-network.ts";
+import { dirname, join } from "node:path";
+import type {
+  NetworkChangesFrame,
+  NetworkConfig,
+  NetworkConfigFrame,
+} from "../../contract/cluster-network.ts";
 import { JOURNAL_APPENDED_BYTES_MIN } from "./limits.ts";
-import type { NetworkTable } from "./table.ts";
+import { NetworkTable } from "./table.ts";
 
 export type NetworkFrame = NetworkConfigFrame | NetworkChangesFrame;
+
+/** The configuration that an agent has last received, if it is readable. */
+export async function readSavedConfig(dir: string): Promise<NetworkConfig | null> {
+  const table = new NetworkTable();
+  await new Journal(dir, table).load();
+  return table.config;
+}
 
 export class Journal {
   readonly #file: string;
@@ -16,8 +27,8 @@ export class Journal {
   /** Bytes that may still be appended. If it is negative, the file is rewritten. */
   #room = -1;
 
-  constructor(file: string, table: NetworkTable) {
-    this.#file = file;
+  constructor(dir: string, table: NetworkTable) {
+    this.#file = join(dir, "table.jsonl");
     this.#table = table;
   }
 

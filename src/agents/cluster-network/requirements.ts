@@ -3,7 +3,7 @@ import type { NetworkConfig } from "../../contract/cluster-network.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import { formatSubnet, overlaps, parseSubnet, readRoutes } from "../networks/default-bridge.ts";
 import { findPlugin, runOrThrow } from "../networks/programs.ts";
-import { DEFAULT_PATH, findProgram } from "../runtimes/programs.ts";
+import { findInstalled } from "../runtimes/programs.ts";
 import { CNI_PLUGINS } from "./layout.ts";
 import { VXLAN_DEVICE } from "./limits.ts";
 import { ruleset } from "./ruleset.ts";
@@ -18,7 +18,7 @@ const ROUTE_PREFIX_MIN = 8;
 /** @returns what is missing, as a sentence for the operator, or null */
 export async function findMissingRequirement(pluginDirs: readonly string[]): Promise<string | null> {
   for (const [program, name] of Object.entries(PROGRAMS)) {
-    if ((await findProgram(program, process.env.PATH ?? DEFAULT_PATH, "/", undefined)) === undefined)
+    if ((await findInstalled(program)) === undefined)
       return `the program "${program}" was not found; install the package ${name}`;
   }
   return await Promise.all(CNI_PLUGINS.map((type) => findPlugin(type, pluginDirs))).then(

@@ -28,7 +28,9 @@ export function whyDisabled({ ip, masters, networks }: AgentAddresses): string |
     const address = parseAddress(master, 1);
     return address.ok && isLoopback(address.value.host);
   };
-  return masters.every(isLocal) ? `the agent reaches its masters on the loopback interface; ${hint}` : null;
+  return masters.length > 0 && masters.every(isLocal)
+    ? `the agent reaches its masters on the loopback interface; ${hint}`
+    : null;
 }
 
 export function openClusterNetwork(

@@ -2,6 +2,7 @@
 import { checkCertificates } from "./certificates.ts";
 import { checkCgroups } from "./cgroups.ts";
 import { checkTimeSync } from "./clock.ts";
+import { checkClusterNetwork } from "./cluster-network.ts";
 import { type Daemon, severityFor } from "./daemon.ts";
 import { checkDisk } from "./disk.ts";
 import { type Finding, finding } from "./finding.ts";
@@ -33,5 +34,10 @@ function checkAgent(daemon: Daemon): readonly Promise<readonly Finding[]>[] {
   const severity = severityFor(daemon);
   return runtime === null
     ? []
-    : [checkCgroups(severity), checkContainerd(runtime, severity), checkCni(runtime, severity)];
+    : [
+        checkCgroups(severity),
+        checkContainerd(runtime, severity),
+        checkCni(runtime, severity),
+        checkClusterNetwork(daemon, runtime),
+      ];
 }

@@ -31,7 +31,12 @@ export async function missingPrograms(names: readonly string[]): Promise<readonl
 }
 
 /** On RHEL, containerd comes from Docker's repository, in a package that includes runc. */
-const DNF_NAMES: Readonly<Record<string, string>> = { containerd: "containerd.io", runc: "containerd.io" };
+const DNF_NAMES: Readonly<Record<string, string>> = {
+  containerd: "containerd.io",
+  runc: "containerd.io",
+  iproute2: "iproute",
+  conntrack: "conntrack-tools",
+};
 
 /** @param packages Debian's names */
 export async function installCommand(packages: readonly string[]): Promise<string> {

@@ -158,6 +158,7 @@ function securityGroups({ masters, agents }: ClusterPlan): object {
       allow(cluster, "tcp", 8123),
     ]),
     agent_group: group([
+      // All protocols and ports, which includes the cluster network's VXLAN port.
       cluster,
       ...[...agentPorts, ...WEB_PORTS].map((port) => allow(clients, "tcp", port)),
       ...["tcp", "udp"].map((protocol) => allow(clients, protocol, 31_000, 32_000)),

@@ -39,7 +39,9 @@ test("a machine without settings passes, with a stub resolver on port 53", async
   await stub.stop();
   expect([problems, skipped]).toEqual([[], ["settings", "clock"]]);
   const passed = findings.filter(({ status }) => status === "ok").map(({ check }) => check);
-  expect(passed).toEqual(expect.arrayContaining(["cgroups", "containerd", "cni", "ports", "firewall"]));
+  expect(passed).toEqual(
+    expect.arrayContaining(["cgroups", "containerd", "cni", "network", "ports", "firewall"]),
+  );
 });
 
 test("the program that holds a port is named", async () => {
@@ -82,12 +84,35 @@ test("missing cgroups and CNI plugins, an unsynchronized clock and an nftables p
     expect.arrayContaining([
       expect.stringMatching(/^warning cgroups: the agent cannot enforce/),
       expect.stringMatching(/^warning cni: CNI plugins not found .*: loopback, bridge/),
+      expect.stringMatching(
+        /^warning network: the agent cannot join the cluster network: CNI plugin not found/,
+      ),
+      "warning firewall: nftables blocks port 4789/udp (the cluster network's VXLAN port)",
       "warning clock: the clock is not synchronized with a time server",
       "warning firewall: nftables blocks port 31000-32000/tcp (the ports of tasks)",
     ]),
   );
   const commands = findings.flatMap((each) => each.commands ?? []);
   expect(commands).toContain("sudo apt-get install --no-remove containernetworking-plugins");
+  await machine.run(commands.flatMap((line) => /^sudo (nft .*)/.exec(line)?.[1] ?? []).join(" && "));
+  expect((await doctor(machine)).problems).toEqual([]);
+});
+
+test("a route in the cluster network's range and a forward policy that drops its traffic are found", async () => {
+  const config = { range: "10.240.0.0/12", virtualRange: "198.18.0.0/15", subnet: null, domain: "mesos" };
+  const frame = JSON.stringify({ kind: "network-config", config });
+  await machine.write("/var/lib/tepui/agent/cluster-network/table.jsonl", `${frame}\n`);
+  await machine.run(`ip route add 10.250.0.0/16 dev eth0
+    nft 'add chain inet f routed { type filter hook forward priority 0; policy drop; }'`);
+  const { findings, problems } = await doctor(machine);
+  await machine.run("ip route del 10.250.0.0/16");
+  expect(problems).toEqual(
+    expect.arrayContaining([
+      "warning network: the cluster network's range 10.240.0.0/12 overlaps with the route 10.250.0.0/16 on eth0",
+      "warning firewall: the chain routed of inet f drops the traffic of the cluster network",
+    ]),
+  );
+  const commands = findings.flatMap((each) => each.commands ?? []);
   await machine.run(commands.flatMap((line) => /^sudo (nft .*)/.exec(line)?.[1] ?? []).join(" && "));
   expect((await doctor(machine)).problems).toEqual([]);
 });

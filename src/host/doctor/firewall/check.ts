@@ -2,13 +2,15 @@
 import { lookup } from "node:dns/promises";
 import { readFile } from "node:fs/promises";
 import { networkInterfaces } from "node:os";
+import { NFT_TABLE, VXLAN_PORT } from "../../../agents/cluster-network/limits.ts";
 import { isLoopback } from "../../net/host-ip.ts";
 import { parseAddressOrThrow } from "../../net/tcp-network.ts";
+import { clusterNetworkOf, whyNotJoining } from "../cluster-network.ts";
 import type { Daemon } from "../daemon.ts";
 import { type Finding, finding, needsRoot, orOk } from "../finding.ts";
 import { isRoot } from "../programs.ts";
 import { managerOf, type Opening, openPort } from "./fixes.ts";
-import { checkForwarding, findBridge } from "./forwarding.ts";
+import { checkClusterForwarding, checkForwarding, findBridge } from "./forwarding.ts";
 import { readBaseChains } from "./read.ts";
 import { type BaseChain, evaluate, type Packet } from "./rules.ts";
 
@@ -26,8 +28,11 @@ export async function checkFirewall(daemons: readonly Daemon[]): Promise<readonl
   if (!isRoot()) return [needsRoot("firewall", "reading the firewall rules")];
   const chains = await readBaseChains();
   if (!chains.ok) return [chains.error];
-  const findings = traffic.flatMap((each) => checkTraffic(chains.value, each));
-  const bridges = await Promise.all(daemons.map((daemon) => checkBridge(chains.value, daemon)));
+  const foreign = chains.value.filter(({ table }) => table !== NFT_TABLE);
+  const findings = traffic.flatMap((each) => checkTraffic(foreign, each));
+  const bridges = await Promise.all(
+    daemons.flatMap((daemon) => [checkBridge(foreign, daemon), checkCluster(foreign, daemon)]),
+  );
   return orOk([...findings, ...bridges.flat()], "firewall", "no rule blocks Tepui's ports");
 }
 
@@ -72,6 +77,11 @@ async function checkBridge(chains: readonly BaseChain[], { runtime }: Daemon): P
   return bridge === null ? [] : checkForwarding(chains, bridge, conf);
 }
 
+async function checkCluster(chains: readonly BaseChain[], daemon: Daemon): Promise<readonly Finding[]> {
+  const config = whyNotJoining(daemon) === null ? await clusterNetworkOf(daemon) : null;
+  return config === null ? [] : checkClusterForwarding(chains, config.range);
+}
+
 async function expectedTraffic(daemon: Daemon): Promise<readonly Traffic[]> {
   const local = Object.entries(networkInterfaces()).flatMap(([device, addresses = []]) =>
     addresses.map(({ address }) => ({ device, address })),
@@ -113,7 +123,11 @@ async function expectedTraffic(daemon: Daemon): Promise<readonly Traffic[]> {
       ...(end > begin ? { lastPort: end } : {}),
     }),
   );
-  return [...listeners, ...taskPorts];
+  const vxlan: readonly Traffic[] =
+    listeners.length === 0 || whyNotJoining(daemon) !== null
+      ? []
+      : [{ ...base, name: "the cluster network's VXLAN port", protocol: "udp", port: VXLAN_PORT }];
+  return [...listeners, ...taskPorts, ...vxlan];
 }
 
 async function resolve(host: string | null): Promise<string | null> {

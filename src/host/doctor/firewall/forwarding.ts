@@ -1,5 +1,6 @@
 // Checks that the firewall forwards the traffic of containers on the bridge network. The agent adds its own rules with
 // iptables, but an accept there does not override a drop in another table.
+import { VXLAN_DEVICE } from "../../../agents/cluster-network/limits.ts";
 import { defaultBridge, type Subnet } from "../../../agents/networks/default-bridge.ts";
 import { type Finding, finding } from "../finding.ts";
 import { managerOf } from "./fixes.ts";
@@ -67,4 +68,48 @@ export function checkForwarding(
       ),
     );
   return findings;
+}
+
+/** The same for the cluster network, whose traffic is recognized by its addresses. Tepui's own table filters it. */
+export function checkClusterForwarding(chains: readonly BaseChain[], range: string): readonly Finding[] {
+  const address = range.replace(/\/.*/, "");
+  const packet: Packet = {
+    family: 4,
+    protocol: "tcp",
+    port: 443,
+    source: address,
+    destination: address,
+    device: VXLAN_DEVICE,
+  };
+  return chains.flatMap((chain) => {
+    const { table, name, hook } = chain;
+    if (managerOf(chain) === "firewalld") {
+      if (hook !== "input" || evaluate(chain, packet).path.some((each) => each.endsWith("IN_trusted")))
+        return [];
+      return finding(
+        "firewall",
+        "warning",
+        `the cluster network ${range} is not in firewalld's trusted zone`,
+        {
+          fix: "Add it, or firewalld rejects connections from containers on other agents.",
+          commands: [`sudo firewall-cmd --permanent --zone=trusted --add-source=${range}`, RELOAD],
+        },
+      );
+    }
+    // A container's interface has no fixed name, so a rule for the VXLAN device alone is not enough.
+    const outgoing = { ...packet, device: "veth0" };
+    if (hook !== "forward" || table === "iptables" || evaluate(chain, outgoing).kind !== "blocked") return [];
+    const commands = table.includes(" ")
+      ? ["saddr", "daddr"].map((field) => `sudo nft insert rule ${table} ${name} ip ${field} ${range} accept`)
+      : ["-s", "-d"].map((option) => `sudo ${table} -I FORWARD ${option} ${range} -j ACCEPT`);
+    return finding(
+      "firewall",
+      "warning",
+      `the chain ${name} of ${table} drops the traffic of the cluster network`,
+      {
+        fix: "Insert these rules, and add them to the rules that are loaded at boot.",
+        commands,
+      },
+    );
+  });
 }

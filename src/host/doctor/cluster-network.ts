@@ -1,0 +1,54 @@
+// Checks that an agent can join the cluster network.
+import { join } from "node:path";
+import { readSavedConfig } from "../../agents/cluster-network/journal.ts";
+import {
+  findMissingRequirement,
+  findRouteCollision,
+  findUnsupportedRule,
+} from "../../agents/cluster-network/requirements.ts";
+import type { NetworkConfig } from "../../contract/cluster-network.ts";
+import { whyDisabled } from "../containers/cluster-network.ts";
+import { DEFAULT_PLUGINS } from "../containers/networks.ts";
+import type { AgentRuntime, Daemon } from "./daemon.ts";
+import { type Finding, finding, orOk } from "./finding.ts";
+import { installCommand, isRoot, missingPrograms } from "./programs.ts";
+
+const PACKAGES = ["nftables", "iproute2", "iptables", "containernetworking-plugins"];
+
+/** Why the daemon's settings rule out the cluster network, or null. */
+export function whyNotJoining({ runtime, advertisedHost, masterApis }: Daemon): string | null {
+  if (runtime === null) return "the daemon is not an agent";
+  return whyDisabled({ ip: advertisedHost ?? "", masters: masterApis, networks: runtime.networks });
+}
+
+/** The ranges that the masters last sent to the agent; null before its first registration. */
+export async function clusterNetworkOf({ dataDirectory }: Daemon): Promise<NetworkConfig | null> {
+  return dataDirectory === null ? null : await readSavedConfig(join(dataDirectory, "cluster-network"));
+}
+
+/** Finds only warnings, because the agent works without the network. */
+export async function checkClusterNetwork(
+  daemon: Daemon,
+  { networks }: AgentRuntime,
+): Promise<readonly Finding[]> {
+  const reason = whyNotJoining(daemon);
+  if (reason !== null) return [finding("network", "ok", `the cluster network is not used: ${reason}`)];
+  const findings: Finding[] = [];
+  const warn = (problem: string, remedy: Pick<Finding, "fix" | "commands">) =>
+    findings.push(finding("network", "warning", problem, remedy));
+  const missing =
+    (await findMissingRequirement([...new Set([...networks.plugins, ...DEFAULT_PLUGINS])])) ??
+    (isRoot() ? await findUnsupportedRule() : null);
+  if (missing !== null)
+    warn(`the agent cannot join the cluster network: ${missing}`, {
+      commands: [await installCommand(PACKAGES)],
+    });
+  if ((await missingPrograms(["conntrack"])).length > 0)
+    warn("conntrack is not installed, so UDP flows stay with a backend that has been removed", {
+      commands: [await installCommand(["conntrack"])],
+    });
+  const config = await clusterNetworkOf(daemon);
+  const collision = config === null ? null : await findRouteCollision(config);
+  if (collision !== null) warn(collision, { fix: "Remove the route, or give the masters another range." });
+  return orOk(findings, "network", "the host has what the cluster network needs");
+}
