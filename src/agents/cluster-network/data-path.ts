@@ -62,9 +62,10 @@ export class DataPath {
   /** Lets the next `sync` rebuild if something is missing, as after a firewall reload, or if the MTU has changed. */
   async verify(layout: Layout): Promise<void> {
     if (this.#installed === null) return;
-    const rules = await runProgram(["nft", "--terse", `list chain ${NFT_TABLE} source_nat`], {});
+    // A dry run, because every list command loads all set elements.
+    const rules = await runProgram(["nft", "--check", `flush chain ${NFT_TABLE} source_nat`], {});
     const [tunnel, { mtu }] = await Promise.all([readTunnel(), readUnderlay(layout.address)]);
-    const isIntact = rules.stdout.includes("masquerade") && tunnel?.isUp === true && tunnel.mtu === mtu;
+    const isIntact = rules.succeeded && tunnel?.isUp === true && tunnel.mtu === mtu;
     if (isIntact) await ensureChains(iptablesChains(layout));
     else this.#installed = null;
   }

@@ -93,7 +93,8 @@ function translation({ range, virtualRange, subnet }: Layout): readonly string[]
       `ip daddr ${virtualRange} goto any_backend`,
     ]),
     chain("select_prerouting", fromContainers, "nat hook prerouting priority -110"),
-    chain("select_output", ["goto select"], "nat hook output priority -110"),
+    // A framework chooses the addresses outside the range, and must not capture the agent's connections to a master.
+    chain("select_output", [`ip daddr ${virtualRange} goto select`], "nat hook output priority -110"),
     chain("bind_prerouting", bind, "nat hook prerouting priority -90"),
     chain("bind_output", bind, "nat hook output priority -90"),
     chain(

@@ -169,6 +169,13 @@ describe("virtual addresses", () => {
     expect(await tcp(a, "192.0.2.7", 1)).toBe(`c ${a.address}`);
   });
 
+  it("outside their range do not capture the host's own connections", async () => {
+    const ports = [{ protocol: "tcp", port: 31_000, backends: [{ address: c.address, port: 80 }] }] as const;
+    await send([portsRow(outsider.address, ports)]);
+    expect(nameIn(await tcp(a, outsider.address, 31_000))).toBe("c");
+    expect(nameIn(await tcp(one, outsider.address, 31_000))).toBe("host");
+  });
+
   it("set a backend aside after one reset, unless all have failed", async () => {
     await c.peer.call("listen", { name: "c", port: 81 });
     await send([serviceRow("198.18.0.5", [b.address, c.address])]);
