@@ -223,7 +223,9 @@ class AgentDriver implements Agent {
     const { containerId: id } = container;
     // A pod has no process, so the runtime does not track it.
     const mayHaveProcess = container.phase !== "ended" && kindOf(container) !== "pod";
-    if (mayHaveProcess) this.#options.logs?.recovered(container.spec);
+    // The previous agent process may have exited between the start of the container and that of its log.
+    if (mayHaveProcess && container.phase === "launching") this.#options.logs?.launched(container.spec);
+    else if (mayHaveProcess) this.#options.logs?.recovered(container.spec);
     const found = mayHaveProcess ? await this.#options.runtime.recover(id, container.spec.inside) : "gone";
     const network = found === "gone" ? [] : await recoverNetwork(this.#options.networks, container);
     const image = container.phase === "launching" ? await this.#options.runtime.imageOf?.(id) : undefined;

@@ -79,9 +79,9 @@ function attempt(write: () => void): boolean {
   }
 }
 
-/** Keeps an existing index. */
+/** Returns false if the index exists or cannot be created. */
 export function createIndex(path: string): boolean {
-  const create = () => closeSync(openSync(path, "a", 0o600));
+  const create = () => closeSync(openSync(path, "wx", 0o600));
   const createWithParents = () => {
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
     create();

@@ -16,6 +16,7 @@ import {
 } from "./limits.ts";
 import {
   compactRecords,
+  createIndex,
   EMPTY_INDEX,
   type IndexRecord,
   type IndexSnapshot,
@@ -138,7 +139,10 @@ export class TaskLog {
   #append(record: IndexRecord): void {
     this.#last = record;
     if (this.#records >= LOG_INDEX_RECORDS_MAX) this.#rewriteIndex((each) => each);
-    if (writeRecord(this.#options.indexPath, this.#records, record)) this.#records += 1;
+    const { indexPath } = this.#options;
+    const write = () => writeRecord(indexPath, this.#records, record);
+    // The index is missing if the disk was full at the launch.
+    if (write() || (createIndex(indexPath) && write())) this.#records += 1;
   }
 
   /** A plain process truncates its file with `echo >/dev/stdout`. */

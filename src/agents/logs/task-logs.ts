@@ -51,8 +51,7 @@ export class TaskLogs implements ContainerLogs {
   launched(spec: LoggedSpec): void {
     if (!writesOwnFiles(spec)) return;
     const path = this.#indexPath(this.#realPath(spec.sandbox));
-    createIndex(path);
-    this.#open(spec, readIndex(path) ?? EMPTY_INDEX);
+    this.#open(spec, (createIndex(path) ? null : readIndex(path)) ?? EMPTY_INDEX);
   }
 
   /** A container that an earlier release launched has no index. Its output is not rotated. */
