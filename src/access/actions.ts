@@ -60,6 +60,7 @@ export const ACTIONS = {
   change_members: "members",
   manage_tokens: "tokens",
   use_stores: "store_owners",
+  manage_networks: "network_owners",
   view_services: "services",
   change_services: "services",
 } as const satisfies Readonly<Record<string, string>>;
@@ -130,6 +131,7 @@ export function aclObjectName(action: Action, { user, role, principal, path }: A
     case "reserver_principals":
     case "creator_principals":
     case "store_owners":
+    case "network_owners":
       return principal ?? null;
     case "paths":
     case "services":

@@ -47,6 +47,7 @@ const PHRASES: readonly Phrase[] = [
   ["see view get", "endpoint", "get_endpoints", "path"],
   ["add remove change promote", "member", "change_members", "none"],
   ["use read see change", "store", "use_stores", "principal"],
+  ["create remove delete", "network", "manage_networks", "principal"],
   ["create list revoke", "token", "manage_tokens", "none"],
   ["see view get list", "service", "view_services", "path"],
   ["change run scale restart remove", "service", "change_services", "path"],

@@ -56,6 +56,7 @@ const OWNER_ACTIONS: ReadonlySet<Action> = new Set([
   "attach_containers_input",
   "attach_containers_output",
   "use_stores",
+  "manage_networks",
 ]);
 
 export function roleAllows(

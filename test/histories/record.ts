@@ -17,9 +17,11 @@ import { EVENT_KINDS } from "../../src/state/event-kinds/index.ts";
 import type { Event } from "../../src/state/events.ts";
 import { evolve } from "../../src/state/evolve.ts";
 import { FORMAT_VERSION, OLDEST_FORMAT_WRITTEN } from "../../src/state/format.ts";
+import { VIRTUAL_ADDRESS_RENEWAL_MS } from "../../src/state/network/limits.ts";
 import { pairsOf } from "../../src/state/pairs.ts";
 import { digest, digestOf, encodeSnapshot } from "../../src/state/snapshot.ts";
 import { Cluster, frameworkSpec, taskSpec } from "../unit/state/support/cluster.ts";
+import { joinNetwork, networkReport, networkRequest } from "../unit/state/support/network.ts";
 import { populate, runStep } from "../unit/state/support/random-commands.ts";
 
 const [, , target = ""] = process.argv;
@@ -83,6 +85,7 @@ function simulate(seed: string): History {
     toggleAgentActivation,
     retryOperations,
     adoptStore,
+    useNetwork,
     useNamedVolume,
   ];
   for (let step = 0; step < STEPS; step++) {
@@ -108,6 +111,29 @@ function refuseOperation(cluster: Cluster): boolean {
   const [offer] = cluster.state.offers.values();
   if (offer === undefined) return false;
   cluster.acceptWith([offer], [{ kind: "unsupported", type: "RESERVE", operationId: "op-1" }]);
+  return true;
+}
+
+function useNetwork(cluster: Cluster): boolean {
+  const agentId = [...cluster.state.offers.values()][0]?.agentId;
+  if (agentId === undefined) return false;
+  joinNetwork(cluster, agentId, networkReport("10.0.1.1"));
+  const offer = [...cluster.state.offers.values(), ...cluster.allocate()].find(
+    (each) => each.agentId === agentId,
+  );
+  if (offer === undefined) return false;
+  cluster.accept(
+    [offer],
+    [taskSpec("member", agentId, { network: networkRequest("cluster", ["member.svc"]) })],
+  );
+  if (!cluster.state.network.addresses.has("member.svc")) return false;
+  for (const kind of ["create-network", "delete-network"] as const)
+    cluster.do({ kind, name: "recorded", owner: "ops" });
+  cluster.wait(VIRTUAL_ADDRESS_RENEWAL_MS);
+  cluster.do({ kind: "collect-virtual-addresses" });
+  cluster.status(offer.frameworkId, "member", "TASK_FINISHED");
+  const owner = cluster.state.network.addresses.get("member.svc")?.owner ?? "";
+  cluster.do({ kind: "release-virtual-address", name: "member.svc", owner });
   return true;
 }
 

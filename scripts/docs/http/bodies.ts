@@ -4,6 +4,7 @@
 import type { ApiContext } from "../../../src/api/context.ts";
 import type { MasterStatusView } from "../../../src/api/endpoints/tepui/status.ts";
 import type { VolumeInfo, VolumeListing } from "../../../src/contract/named-volumes.ts";
+import type { NetworkListing, VirtualAddressInfo } from "../../../src/contract/network-listing.ts";
 import type { renderJob, renderRun, renderSchedule } from "../../../src/frameworks/jobs/api/render.ts";
 import type { renderChronosJob } from "../../../src/frameworks/jobs/definitions/chronos.ts";
 import type { ChronosJob } from "../../../src/frameworks/jobs/definitions/chronos-schema.ts";
@@ -87,6 +88,9 @@ export interface Bodies {
   NewToken: Pick<AccessToken, "id" | "principal" | "role"> & { token: string };
   TokenList: { tokens: (Omit<AccessToken, "hash" | "expiry" | "onlyAt"> & { expiresInMs: number | null })[] };
   CertificateRequest: { request: string; name: string; hosts: string[] };
+  NetworkList: NetworkListing;
+  NetworkRequest: { name: string };
+  VirtualAddressList: { addresses: VirtualAddressInfo[] };
   NamedVolume: VolumeInfo;
   NamedVolumeList: VolumeListing;
   NamedVolumeRequest: { name: string; size?: number | string; agent?: string };

@@ -247,3 +247,37 @@ export const VOLUME_DOCS: RouteDocs = {
     responses: { 404: ["No such volume.", TEXT], 409: ["A task uses the volume.", TEXT] },
   }),
 };
+
+export const NETWORK_DOCS: RouteDocs = {
+  "GET /tepui/v1/networks": ok(
+    "List the ranges, the named networks and the agents' subnets",
+    typed("NetworkList"),
+  ),
+  "POST /tepui/v1/networks": ok("Create a named network; needs `manage_networks` for its owner", undefined, {
+    query: { owner: [STRING, "The principal whose frameworks may use the network. Default: the client's."] },
+    body: typed("NetworkRequest"),
+    responses: { 409: ["The network has another owner, or the cluster network is off.", TEXT] },
+  }),
+  "DELETE /tepui/v1/networks": ok(
+    "Delete a named network; needs `manage_networks` for its owner",
+    undefined,
+    {
+      query: { name: [STRING, "The network's name."] },
+      required: ["name"],
+      responses: { 404: ["No such network.", TEXT], 409: ["A task is on the network.", TEXT] },
+    },
+  ),
+  "GET /tepui/v1/virtual-addresses": ok(
+    "List the virtual addresses that the client may view",
+    typed("VirtualAddressList"),
+  ),
+  "DELETE /tepui/v1/virtual-addresses": ok(
+    "Release a virtual address; needs `manage_networks` for its owner",
+    undefined,
+    {
+      query: { name: [STRING, "The service name, the DNS name or the address."] },
+      required: ["name"],
+      responses: { 404: ["No such address.", TEXT], 409: ["A task names the address.", TEXT] },
+    },
+  ),
+};

@@ -17,6 +17,7 @@ import {
   CLUSTER_DOCS,
   INTERNAL_DOCS,
   MESOS_DOCS,
+  NETWORK_DOCS,
   STORE_DOCS,
   VOLUME_DOCS,
 } from "./master-docs.ts";
@@ -95,6 +96,7 @@ export function servers(): readonly Server[] {
     ["Master: Mesos endpoints", "The Mesos endpoints that predate the v1 API, and metrics.", MESOS_DOCS],
     ["Master: cluster", "Raft membership and scheduling diagnostics.", CLUSTER_DOCS],
     ["Master: authentication", "Tokens, certificates and permission checks.", ACCESS_DOCS],
+    ["Master: cluster network", "Subnets, named networks and virtual addresses.", NETWORK_DOCS],
     ["Master: named volumes", "Storage that outlives tasks and frameworks.", VOLUME_DOCS],
     ["Master: key-value store", "Replicated storage for frameworks.", STORE_DOCS],
     [

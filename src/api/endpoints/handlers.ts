@@ -53,6 +53,13 @@ import {
 } from "./tepui/certificates.ts";
 import { historyReply } from "./tepui/history.ts";
 import { changeMembers, listMembers } from "./tepui/members.ts";
+import {
+  createNetwork,
+  deleteNetwork,
+  listNetworks,
+  listVirtualAddresses,
+  releaseVirtualAddress,
+} from "./tepui/networks.ts";
 import { reachabilityReply } from "./tepui/reachability.ts";
 import { statusReply } from "./tepui/status.ts";
 import { createVolume, listVolumes, removeVolume } from "./tepui/volumes.ts";
@@ -114,6 +121,11 @@ export const PATH_HANDLERS: Readonly<Record<Exclude<PathName, CallPath>, Endpoin
   "POST /tepui/v1/tokens": createToken,
   "DELETE /tepui/v1/tokens": revokeToken,
   "GET /tepui/v1/authority": getCaCertificate,
+  "GET /tepui/v1/networks": listNetworks,
+  "POST /tepui/v1/networks": createNetwork,
+  "DELETE /tepui/v1/networks": deleteNetwork,
+  "GET /tepui/v1/virtual-addresses": listVirtualAddresses,
+  "DELETE /tepui/v1/virtual-addresses": releaseVirtualAddress,
   "GET /tepui/v1/volumes": listVolumes,
   "POST /tepui/v1/volumes": createVolume,
   "DELETE /tepui/v1/volumes": removeVolume,

@@ -193,6 +193,13 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   ],
   "tokens list": [["List the valid tokens", "tepui tokens list"]],
   "tokens revoke": [["Revoke a token by its ID", "tepui tokens revoke 3f9a1c07"]],
+  "network ls": [["List the networks and see which agents have joined", "tepui network ls"]],
+  "network create": [["Create an isolated network for services and jobs", "tepui network create backend"]],
+  "network rm": [["Delete a named network", "tepui network rm backend"]],
+  "network addresses": [["List the virtual addresses", "tepui network addresses"]],
+  "network release": [
+    ["Release the address of the removed service /shop/db", "tepui network release db.shop"],
+  ],
   "volume ls": [["List the named volumes", "tepui volume ls"]],
   "volume create": [
     ["Reserve 20 GB on an agent for /shop", "tepui volume create shop/pgdata --size 20G --agent a2"],

@@ -53,6 +53,11 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
         load: async () => (await import("./job/job.ts")).jobCommand(),
       },
       {
+        name: "network",
+        summary: "manage the cluster network, named networks and virtual addresses",
+        load: async () => (await import("./cluster/network.ts")).networkCommand(),
+      },
+      {
         name: "volume",
         summary: "list, create and remove named volumes",
         load: async () => (await import("./cluster/volume.ts")).volumeCommand(),

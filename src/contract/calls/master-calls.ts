@@ -200,6 +200,12 @@ export const MASTER_PATHS = {
   "POST /tepui/v1/revoked-certificates": { servedBy: "leader", needs: ["manage_tokens"] },
   /** Unbinds an agent id from its certificate, so that the next agent with another certificate can claim it. */
   "DELETE /tepui/v1/agent-holder": { servedBy: "leader", needs: ["manage_tokens"] },
+  /** The cluster network. The handlers check `manage_networks` for the owner of the network or address. */
+  "GET /tepui/v1/networks": { servedBy: "leader", needs: [] },
+  "POST /tepui/v1/networks": { servedBy: "leader", needs: [] },
+  "DELETE /tepui/v1/networks": { servedBy: "leader", needs: [] },
+  "GET /tepui/v1/virtual-addresses": { servedBy: "leader", needs: [] },
+  "DELETE /tepui/v1/virtual-addresses": { servedBy: "leader", needs: [] },
   /** Named volumes. The handlers authorize each volume by its owner or its path. */
   "GET /tepui/v1/volumes": { servedBy: "leader", needs: [] },
   "POST /tepui/v1/volumes": { servedBy: "leader", needs: [] },

@@ -8,6 +8,12 @@ export {
   type VolumeRequest,
 } from "../../contract/named-volumes.ts";
 export type {
+  AgentNetworkInfo,
+  NamedNetworkInfo,
+  NetworkListing,
+  VirtualAddressInfo,
+} from "../../contract/network-listing.ts";
+export type {
   FrameworkInfo,
   KillPolicy,
   Offer,
@@ -21,6 +27,7 @@ export type {
 } from "../../contract/types.ts";
 export { FrameworkError, type FrameworkErrorCode, type FrameworkErrorReason } from "./errors.ts";
 export type { Identity } from "./identity.ts";
+export { Networks, type NetworksOptions } from "./networks.ts";
 export type {
   BodyReader,
   Platform,

@@ -9,7 +9,7 @@ import type { Event } from "../../state/events.ts";
 import { NETWORK_SINCE } from "../../state/format.ts";
 import { findTask } from "../../state/lookups.ts";
 import type { ClusterState } from "../../state/model.ts";
-import type { NetworkRanges } from "../../state/network/model.ts";
+import { hasJoined, type NetworkRanges } from "../../state/network/model.ts";
 import { rangesProblem } from "../../state/network/subnets.ts";
 import { DirtySet } from "../dns/feed.ts";
 import { HealthFeed } from "../dns/health-feed.ts";
@@ -37,7 +37,8 @@ export function startNetworkFeed(options: NetworkFeedOptions): () => void {
   let format = master.state().format;
   const poll = (): void => {
     const state = master.state();
-    if (format < NETWORK_SINCE && state.format >= NETWORK_SINCE) resubmitReports(options);
+    const hasFreedAgents = feed?.takeFreedAgents() === true;
+    if (hasFreedAgents || (format < NETWORK_SINCE && state.format >= NETWORK_SINCE)) resubmitReports(options);
     format = state.format;
     if (feed?.isCurrent() === true) return;
     feed?.stop();
@@ -55,10 +56,15 @@ export function startNetworkFeed(options: NetworkFeedOptions): () => void {
   };
 }
 
-/** Agents that registered during a rolling upgrade can join once all masters support the network. */
+/**
+ * Retries the agents that could join but were refused: during a rolling upgrade, while the range was exhausted, or while
+ * another agent had their address.
+ */
 function resubmitReports({ master, links }: NetworkFeedOptions): void {
+  const { network } = master.state();
   for (const [agentId, { status }] of links.all)
-    void master.submit({ kind: "report-network", agentId, report: status });
+    if (status.problem === null && !hasJoined(network, agentId))
+      void master.submit({ kind: "report-network", agentId, report: status });
 }
 
 /** The feed of one term of leadership. */
@@ -73,6 +79,7 @@ class TermFeed {
   readonly #collectionTimer: NodeJS.Timeout;
   #batchTimer: NodeJS.Timeout | undefined;
   #dirty = new DirtySet();
+  #hasFreedAgents = false;
   #phase: "loading" | "idle" | "busy" | "stopped" = "loading";
 
   constructor(options: NetworkFeedOptions) {
@@ -86,6 +93,8 @@ class TermFeed {
     const collect = () => void master.submit({ kind: "collect-virtual-addresses" });
     this.#collectionTimer = setInterval(collect, ADDRESS_COLLECTION_MS).unref();
     const problem = rangesProblem(this.#state.network, ranges);
+    // The timer alone would never fire if leaders changed more often than it does.
+    if (this.#state.network.addresses.size > 0) collect();
     if (problem !== null) logger.error("cluster network settings refused", { problem });
     void this.#run(this.#fullSync());
   }
@@ -95,6 +104,13 @@ class TermFeed {
     if (this.#phase === "stopped" || master.state() !== this.#state) return false;
     const { ready, term } = master.status();
     return ready && term === this.#term;
+  }
+
+  /** Whether an agent has given up its subnet or address since the last call. */
+  takeFreedAgents(): boolean {
+    const hasFreedAgents = this.#hasFreedAgents;
+    this.#hasFreedAgents = false;
+    return hasFreedAgents;
   }
 
   /** While the table is loading, agents keep the one that the previous leader sent. */
@@ -111,6 +127,7 @@ class TermFeed {
   }
 
   #record(event: Event): void {
+    if (event.kind === "AgentRemoved" || event.kind === "AgentDisconnected") this.#hasFreedAgents = true;
     if ("store" in event) {
       if (this.#health.apply(event, this.#state)) this.#schedule();
     } else if (!this.#isOtherTask(event) && this.#dirty.add(event)) this.#schedule();

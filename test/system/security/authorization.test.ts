@@ -289,3 +289,17 @@ test("creating a token without a role prints a warning, and a token signs in to 
     await browser.close();
   }
 }, 90_000);
+
+test("a framework manages only its own networks, and an operator all of them", async () => {
+  const networks = `${master}/tepui/v1/networks`;
+  expect((await request("kim", networks, "POST", { name: "kims" })).status).toBe(200);
+  expect((await request("nina", `${networks}?owner=kim`, "POST", { name: "forged" })).status).toBe(403);
+  expect((await request("nina", networks, "POST", { name: "kims" })).status).toBe(409);
+  expect((await request("nina", `${networks}?name=kims&owner=nina`, "DELETE")).status).toBe(403);
+  expect((await cli("olga", "network", "create", "shared")).code).toBe(0);
+  expect(JSON.parse((await request("nina", networks)).text).networks).toMatchObject([
+    { name: "kims", owner: "kim" },
+    { name: "shared", owner: "services" },
+  ]);
+  expect((await cli("olga", "network", "rm", "kims", "shared")).code).toBe(0);
+});

@@ -25,6 +25,7 @@ function stateOf(...tasks: readonly string[]) {
     agents: new Map([["S1", agent]]),
     frameworks: new Map([["F", framework]]),
     stores: { all: new Map<string, object>() },
+    network: { addresses: new Map() },
   };
 }
 

@@ -143,7 +143,7 @@ function authorize(
 }
 
 /** The stores identify the services' principal even while no services process is subscribed. */
-function servicesOwnersOf({ stores }: ClusterState): readonly string[] {
+export function servicesOwnersOf({ stores }: ClusterState): readonly string[] {
   const builtIn = [...stores.all.values()].filter(({ name }) => workloadsOf(name).workloads !== undefined);
   return [...new Set(builtIn.map(({ owner }) => owner))];
 }

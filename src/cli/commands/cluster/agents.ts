@@ -11,6 +11,7 @@ import { type Line, print, printJson, printNotice } from "../../output/terminal.
 import { watchSetting, withWatch } from "../../output/watch.ts";
 import { delayedRemovalsNotice } from "./delayed-removals.ts";
 import { invite, inviteSettings } from "./invite.ts";
+import { fetchNetworks } from "./network.ts";
 
 const LIST_COMMAND = "tepui agents list";
 const POLL_MS = 250;
@@ -137,11 +138,19 @@ export function parseSeconds(text: string): number {
 async function list(flags: OperatorFlags): Promise<void> {
   const state = await withUnreachable(await fetchAgentsState(flags), flags);
   if (flags.json === true) printJson(state.slaves);
-  else print(state.slaves.length === 0 ? "No agents are registered." : agentsTable(state, Date.now()));
+  else if (state.slaves.length === 0) print("No agents are registered.");
+  else print(agentsTable(state, Date.now(), await networkStatuses(flags)));
   if (state.slaves.every(({ active, unreachable }) => active || unreachable)) return;
   const metrics = await sendToLeader(clusterTarget(flags), "GET", "/metrics").catch(() => "");
   const notice = delayedRemovalsNotice(metrics);
   if (notice !== undefined) printNotice(notice);
+}
+
+/** By agent id. Empty unless an agent has a subnet, and with older masters, which do not serve the route. */
+async function networkStatuses(flags: OperatorFlags): Promise<ReadonlyMap<string, string>> {
+  const { agents } = await fetchNetworks(flags).catch(() => ({ agents: [] }));
+  if (agents.every(({ subnet }) => subnet === null)) return new Map();
+  return new Map(agents.map(({ id, subnet, problem }) => [id, problem ?? subnet ?? ""]));
 }
 
 async function withUnreachable(state: AgentsState, flags: OperatorFlags): Promise<AgentsState> {
@@ -166,15 +175,20 @@ async function withUnreachable(state: AgentsState, flags: OperatorFlags): Promis
 }
 
 /** @param now milliseconds since the epoch */
-export function agentsTable({ slaves, frameworks }: AgentsState, now: number): readonly Line[] {
+export function agentsTable(
+  { slaves, frameworks }: AgentsState,
+  now: number,
+  network: ReadonlyMap<string, string> = new Map(),
+): readonly Line[] {
   const tasks = frameworks.flatMap((framework) => framework.tasks);
   const rows = slaves.map((agent) => [
     agent.id,
     formatAddress({ host: agent.hostname, port: agent.port }),
     formatAgentState(agent, now),
     String(tasks.filter(({ slave_id }) => slave_id === agent.id).length),
+    ...(network.size === 0 ? [] : [network.get(agent.id) ?? ""]),
   ]);
-  return table(["ID", "ADDRESS", "STATE", "TASKS"], rows);
+  return table(["ID", "ADDRESS", "STATE", "TASKS", ...(network.size === 0 ? [] : ["NETWORK"])], rows);
 }
 
 export function formatAgentState(agent: AgentRow, now: number): string {

@@ -4,6 +4,7 @@ import { canJoinNetwork, noAgentCanJoin } from "../../../contract/offered-networ
 import type { Offer } from "../../../contract/types.ts";
 import { maxOf } from "../../../kernel/lists.ts";
 import { TASKS_PER_ACCEPT_MAX } from "../limits.ts";
+import { networksOf } from "./networks.ts";
 import { OfferedPorts } from "./ports.ts";
 import { type TaskRequest, volumesOf } from "./task-request.ts";
 
@@ -90,7 +91,7 @@ export function explainNoFit(
   const ports = request.ports?.flatMap(({ host }) => (host === undefined ? [] : ` and port ${host}`)) ?? [];
   const needs = `${request.cpus} CPUs and ${request.mem} MB${ports.join("")}`;
   if (offers.length === 0) return `it needs ${needs}; there are no offers`;
-  if (!offers.some((offer) => canJoin(request, offer))) return noAgentCanJoin(request.network ?? "");
+  if (!offers.some((offer) => canJoin(request, offer))) return noAgentCanJoin(networksOf(request).join(", "));
   const largest = (name: string): number => maxOf(offers.map((offer) => amountOf(offer, name)));
   return `it needs ${needs}; the largest offers have ${largest("cpus")} CPUs and ${largest("mem")} MB`;
 }
@@ -124,11 +125,12 @@ function fits(request: TaskRequest, remaining: Capacity): boolean {
   return hasCapacity && remaining.ports.has(request.ports);
 }
 
-function canJoin({ network }: TaskRequest, { attributes = [] }: Offer): boolean {
-  if (network === undefined) return true;
-  return canJoinNetwork(
-    network,
-    attributes.map(({ name, text }) => ({ name, text: text?.value ?? "" })),
+function canJoin(request: TaskRequest, { attributes = [] }: Offer): boolean {
+  return networksOf(request).every((network) =>
+    canJoinNetwork(
+      network,
+      attributes.map(({ name, text }) => ({ name, text: text?.value ?? "" })),
+    ),
   );
 }
 

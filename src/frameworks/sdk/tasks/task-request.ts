@@ -11,7 +11,8 @@ import type {
 } from "../../../contract/types.ts";
 import { formatAddress } from "../../../kernel/address.ts";
 import { type TaskHealthCheck, toCommandInfo, toHealthCheck } from "./health-check.ts";
-import { networkInfo, OfferedPorts, type PublishedPort, portsResource } from "./ports.ts";
+import { networkInfos } from "./networks.ts";
+import { OfferedPorts, type PublishedPort, portsResource } from "./ports.ts";
 
 /** A task to run, for `taskInfo` and `runTasks`. */
 export interface TaskRequest {
@@ -32,6 +33,17 @@ export interface TaskRequest {
    * agent. Default: `bridge` if the task publishes ports, otherwise `host`.
    */
   readonly network?: string;
+  /** Further networks to join with the same address: `cluster` or named networks. */
+  readonly networks?: readonly string[];
+  /** Names that resolve to the task for the other members of its networks. Implies `cluster` if no network is given. */
+  readonly aliases?: readonly string[];
+  /**
+   * Service names such as `db.shop`. While the task is ready, it receives connections to the virtual address of
+   * `db.shop.svc.mesos`. Implies `cluster` if no network is given.
+   */
+  readonly serviceNames?: readonly string[];
+  /** The suffix for short service names: with `shop`, `db` resolves to `db.shop`. Implies `cluster` if no network is given. */
+  readonly scope?: string;
   /** Container ports to publish on the agent. */
   readonly ports?: readonly PublishedPort[];
   /** Named volumes to mount. `runTasks` launches the task on their agent. */
@@ -115,16 +127,14 @@ export function killPolicyWithGrace(graceSeconds: number): KillPolicy {
   return { grace_period: { nanoseconds: BigInt(Math.round(graceSeconds * 1_000_000_000)) } };
 }
 
-function containerFields(
-  { image, network, ports, container, namedVolumes = [] }: TaskRequest,
-  hostPorts: readonly number[],
-): Pick<TaskInfo, "container"> {
-  const info = networkInfo(network, ports, hostPorts);
-  if (image === undefined && info === undefined && container === undefined && namedVolumes.length === 0)
+function containerFields(request: TaskRequest, hostPorts: readonly number[]): Pick<TaskInfo, "container"> {
+  const { image, container, namedVolumes = [] } = request;
+  const infos = networkInfos(request, hostPorts);
+  if (image === undefined && infos.length === 0 && container === undefined && namedVolumes.length === 0)
     return {};
   const mesos =
     image === undefined ? {} : { mesos: { image: { type: "DOCKER", docker: { name: image } } } as const };
-  const networks = info === undefined ? {} : { network_infos: [info] };
+  const networks = infos.length === 0 ? {} : { network_infos: infos };
   const volumes =
     namedVolumes.length === 0
       ? {}

@@ -54,7 +54,7 @@ export class FakeAgent {
   register(
     agentId?: string,
     info: AgentInfo = AGENT_INFO,
-    overrides: Pick<RegisterAgent, "takesVolumes" | "instance"> = {},
+    overrides: Partial<RegisterAgent> = {},
   ): void {
     this.send({
       kind: "register",

@@ -46,6 +46,7 @@ import { createClusterState } from "../../../../src/state/snapshot.ts";
 export const settings: Settings = {
   frameworkReconnectMs: 60_000,
   agentReconnectMs: 75_000,
+  network: { range: "10.240.0.0/12", virtualRange: "198.18.0.0/15" },
 };
 
 export function scalars(amounts: Readonly<Record<string, number>>): Resources {
@@ -124,9 +125,10 @@ export function launchGroup(
     kind: "launch-group",
     operationId: null,
     executor: { ...executor, limitsEachTask: false },
-    tasks: tasks.map(({ taskId, agentId, resources, volumes }) => ({
+    tasks: tasks.map(({ taskId, agentId, resources, volumes, network }) => ({
       ...{ taskId, agentId, resources },
       ...(volumes === undefined ? {} : { volumes }),
+      ...(network === undefined ? {} : { network }),
       wire: `\n${taskId}\u00ff` as EncodedMessage,
     })),
     invalid: null,

@@ -36,6 +36,7 @@ import {
   scalars,
   taskSpec,
 } from "./cluster.ts";
+import { changeNetwork, randomNetworkRequest } from "./network.ts";
 
 /** `action` selects the action. The other numbers select among the objects that exist at that point. */
 export interface Step {
@@ -101,6 +102,7 @@ type Action = (cluster: Cluster, a: number, b: number, c: number) => void;
 const ACTIONS: readonly (readonly [number, Action])[] = [
   [3, subscribe],
   [6, register],
+  [9, changeNetwork],
   [26, (cluster) => void cluster.allocate()],
   [46, accept],
   [48, decline],
@@ -182,6 +184,7 @@ function accept(cluster: Cluster, a: number, b: number, c: number): void {
       cpus,
       executor,
       ...(made.ok ? { resources: made.value } : {}),
+      ...randomNetworkRequest(a + c + i),
       ...((a + b + i) % 5 === 0 ? { volumes: [{ name: `data-${c % 5}`, sizeMb: 8 }] } : {}),
     });
     tasks.push(executor === null && (b + c) % 4 > 0 ? { ...task, wire: encodedWire(task.taskId) } : task);

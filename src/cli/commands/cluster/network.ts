@@ -1,0 +1,121 @@
+// `tepui network`: shows the cluster network, and manages named networks and virtual addresses.
+import { Command } from "commander";
+import { CLUSTER_NETWORK } from "../../../contract/cluster-network.ts";
+import type { NetworkListing, VirtualAddressInfo } from "../../../contract/network-listing.ts";
+import { clusterTarget, queryLeader, sendToLeader } from "../../client/masters.ts";
+import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
+import { withSettings } from "../../flags/settings.ts";
+import { table } from "../../output/table.ts";
+import { print, printJson, printNotice } from "../../output/terminal.ts";
+
+const NETWORKS = "/tepui/v1/networks";
+const ADDRESSES = "/tepui/v1/virtual-addresses";
+const NO_OWNER = "(anyone)";
+
+export function networkCommand(): Command {
+  const command = new Command("network").description(
+    "manage the cluster network, named networks and virtual addresses",
+  );
+  const subcommands = [
+    command
+      .command("ls")
+      .alias("list")
+      .description("list the networks, and each agent's subnet or the reason why it has not joined")
+      .action(list),
+    command
+      .command("create")
+      .description("create a network whose containers can reach only each other")
+      .argument("<name>", "the network's name")
+      .option(
+        "--owner <principal>",
+        "the principal whose frameworks may use it (default: the principal of the services)",
+      )
+      .action(create),
+    command
+      .command("rm")
+      .alias("remove")
+      .description("delete named networks; fails while a task is on them")
+      .argument("<name...>", "the networks' names")
+      .action((names: readonly string[], flags: OperatorFlags) =>
+        removeAll(NETWORKS, "Removed network", names, flags),
+      ),
+    command.command("addresses").description("list the virtual addresses").action(listAddresses),
+    command
+      .command("release")
+      .description("release virtual addresses; fails while a task names them")
+      .argument("<name...>", "service names, DNS names or addresses")
+      .action((names: readonly string[], flags: OperatorFlags) =>
+        removeAll(ADDRESSES, "Released", names, flags),
+      ),
+  ];
+  for (const subcommand of subcommands) withSettings(subcommand, operatorSettings);
+  return command;
+}
+
+export async function fetchNetworks(flags: OperatorFlags): Promise<NetworkListing> {
+  return (await queryLeader(NETWORKS, clusterTarget(flags))) as NetworkListing;
+}
+
+async function list(flags: OperatorFlags): Promise<void> {
+  const listing = await fetchNetworks(flags);
+  if (flags.json === true) printJson(listing);
+  else if (listing.range === null) print("The cluster network is turned off (--cluster-network off).");
+  else printListing(listing);
+}
+
+function printListing({ range, virtualRange, networks, agents, warnings }: NetworkListing): void {
+  print(`Containers have addresses in ${range}, and services in ${virtualRange}.`);
+  const named = networks.map(({ name, owner }) => [name, owner || NO_OWNER]);
+  print("");
+  print(table(["NETWORK", "OWNER"], [[CLUSTER_NETWORK, NO_OWNER], ...named]));
+  const rows = agents.map(({ id, hostname, subnet, problem }) => [
+    id,
+    hostname,
+    subnet ?? "-",
+    problem ?? "joined",
+  ]);
+  print("");
+  print(
+    rows.length === 0 ? "No agents are registered." : table(["AGENT", "HOSTNAME", "SUBNET", "STATUS"], rows),
+  );
+  for (const warning of warnings) printNotice(warning);
+}
+
+async function create(given: string, flags: OperatorFlags & { readonly owner?: string }): Promise<void> {
+  const name = given.trim();
+  const owners = flags.owner === undefined ? (await fetchNetworks(flags)).servicesOwners : [flags.owner];
+  if (owners.length > 1)
+    throw new Error(`several principals run services (${owners.join(", ")}): choose one with --owner`);
+  const query = new URLSearchParams(owners.map((owner): [string, string] => ["owner", owner]));
+  await sendToLeader(clusterTarget(flags), "POST", `${NETWORKS}?${query}`, { name });
+  if (flags.json === true) printJson({ created: name });
+  else print(`Created network ${name}.`);
+}
+
+async function removeAll(
+  path: string,
+  done: string,
+  names: readonly string[],
+  flags: OperatorFlags,
+): Promise<void> {
+  for (const name of names) {
+    await sendToLeader(clusterTarget(flags), "DELETE", `${path}?${new URLSearchParams({ name })}`);
+    if (flags.json !== true) print(`${done} ${name}.`);
+  }
+  if (flags.json === true) printJson({ removed: names });
+}
+
+async function listAddresses(flags: OperatorFlags): Promise<void> {
+  const { addresses } = (await queryLeader(ADDRESSES, clusterTarget(flags))) as {
+    readonly addresses: readonly VirtualAddressInfo[];
+  };
+  const rows = addresses.map((each) => [
+    each.dnsName ?? "-",
+    each.address,
+    each.owner || NO_OWNER,
+    `${each.tasks}`,
+  ]);
+  if (flags.json === true) printJson(addresses);
+  else
+    print(rows.length === 0 ? "No virtual addresses." : table(["NAME", "ADDRESS", "OWNER", "TASKS"], rows));
+}

@@ -1,0 +1,45 @@
+// The bodies of /tepui/v1/networks and /tepui/v1/virtual-addresses.
+
+/** The cluster network and its named networks. */
+export interface NetworkListing {
+  /** The range of container addresses; null if the cluster network is turned off. */
+  readonly range: string | null;
+  readonly virtualRange: string | null;
+  /** Conditions that need an operator, such as an exhausted range. */
+  readonly warnings: readonly string[];
+  readonly networks: readonly NamedNetworkInfo[];
+  readonly agents: readonly AgentNetworkInfo[];
+  /** The principals of the built-in services and jobs, which must own the networks that those use. */
+  readonly servicesOwners: readonly string[];
+}
+
+/** A network whose members can reach only each other. */
+export interface NamedNetworkInfo {
+  readonly name: string;
+  /** The principal whose frameworks may use the network; "" allows all. */
+  readonly owner: string;
+  /** Milliseconds since the epoch. */
+  readonly createdAt: number;
+}
+
+/** An agent's status on the cluster network. */
+export interface AgentNetworkInfo {
+  readonly id: string;
+  readonly hostname: string;
+  readonly subnet: string | null;
+  /** Why the agent cannot run tasks on the cluster network; null if it can. */
+  readonly problem: string | null;
+}
+
+/** A stable address that leads to the ready tasks that name it. */
+export interface VirtualAddressInfo {
+  /** `db.shop.svc`, `db.marathon.l4lb.thisdcos.directory`, or the address itself. */
+  readonly name: string;
+  /** Null if a VIP label chose the address instead of a name. */
+  readonly dnsName: string | null;
+  readonly address: string;
+  /** The principal whose tasks may name the address; "" allows all. */
+  readonly owner: string;
+  /** The live tasks that name the address, ready or not. */
+  readonly tasks: number;
+}

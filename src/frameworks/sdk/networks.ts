@@ -1,0 +1,95 @@
+// The client of the masters' named networks and virtual addresses. It does not need a subscribed framework.
+import type { NetworkListing, VirtualAddressInfo } from "../../contract/network-listing.ts";
+import { resolvePlatform } from "./default-platform.ts";
+import { FrameworkError } from "./errors.ts";
+import { type Identity, identityHeaders, identityTrust } from "./identity.ts";
+import { STORE_TIMEOUT_MS } from "./limits.ts";
+import type { Platform, Transport } from "./platform.ts";
+import { LeaderClient } from "./transport/leader-client.ts";
+import { parseMasters } from "./transport/master-addresses.ts";
+
+/** Options of a `Networks` client. */
+export interface NetworksOptions extends Identity {
+  /** `host:port` of one or more masters, as an array or comma-separated. The SDK follows redirects to the leader. */
+  readonly masters: string | readonly string[];
+  /** How long a call is retried until a leader responds, in milliseconds. Default: one minute. */
+  readonly timeoutMs?: number;
+  /** Replaces the clock, randomness or network, for tests. Omitted parts are real, or simulated inside a simulation. */
+  readonly platform?: Partial<Platform>;
+}
+
+/**
+ * Manages named networks and virtual addresses. Its methods throw a FrameworkError if the masters reject the request or
+ * no leader responds.
+ */
+export class Networks {
+  readonly #transport: Transport;
+  readonly #client: LeaderClient;
+
+  /** @throws Error if `masters` is empty or contains an invalid address */
+  constructor(options: NetworksOptions) {
+    const platform = resolvePlatform(options.platform);
+    const masters = parseMasters(options.masters);
+    this.#transport = platform.connect(identityTrust(options));
+    this.#client = new LeaderClient({
+      masters,
+      headers: identityHeaders(options),
+      transport: this.#transport,
+      platform,
+      timeoutMs: options.timeoutMs ?? STORE_TIMEOUT_MS,
+    });
+  }
+
+  /** Returns the ranges, the named networks and each agent's status. */
+  async list(): Promise<NetworkListing> {
+    return JSON.parse(await this.#request("GET", "networks")) as NetworkListing;
+  }
+
+  /**
+   * Creates a named network. Succeeds if it exists with the same owner, and fails with status 409 for another owner.
+   * @param owner the principal whose frameworks may use it; by default the authenticated principal
+   */
+  async create(name: string, owner?: string): Promise<void> {
+    await this.#request("POST", "networks", owner === undefined ? {} : { owner }, JSON.stringify({ name }));
+  }
+
+  /** Deletes a named network. Fails with status 409 while a task is on it, and 404 if it does not exist. */
+  async remove(name: string): Promise<void> {
+    await this.#request("DELETE", "networks", { name });
+  }
+
+  /** Lists the virtual addresses that the client may view. */
+  async addresses(): Promise<readonly VirtualAddressInfo[]> {
+    const text = await this.#request("GET", "virtual-addresses");
+    return (JSON.parse(text) as { readonly addresses: readonly VirtualAddressInfo[] }).addresses;
+  }
+
+  /**
+   * Releases a virtual address. Fails with status 409 while a task names it, and 404 if it does not exist.
+   * @param name the service name, the DNS name or the address
+   */
+  async release(name: string): Promise<void> {
+    await this.#request("DELETE", "virtual-addresses", { name });
+  }
+
+  /** Aborts the requests in flight. Optional: an idle client does not keep the process alive. */
+  close(): void {
+    this.#transport.close();
+  }
+
+  async #request(
+    method: "GET" | "POST" | "DELETE",
+    resource: string,
+    query: Record<string, string> = {},
+    body?: string,
+  ): Promise<string> {
+    const path = `/tepui/v1/${resource}?${new URLSearchParams(query)}`;
+    const { status, text } = await this.#client.requestText({
+      method,
+      path,
+      ...(body === undefined ? {} : { body }),
+    });
+    if (status !== 200) throw new FrameworkError("refused", text, status);
+    return text;
+  }
+}

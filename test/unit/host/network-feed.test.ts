@@ -1,0 +1,193 @@
+// The feed from the leader's state to the agents' tables.
+import { unpack } from "msgpackr";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { AgentLinks } from "../../../src/api/index.ts";
+import {
+  NETWORK_CHANGES_PER_FRAME_MAX,
+  type NetworkChange,
+  type NetworkChangesFrame,
+} from "../../../src/contract/cluster-network.ts";
+import { type NetworkFeedOptions, startNetworkFeed } from "../../../src/host/network/feed.ts";
+import { type AgentId, asId, asMillis } from "../../../src/kernel/ids.ts";
+import type { Event } from "../../../src/state/events.ts";
+import { evolve } from "../../../src/state/evolve.ts";
+import { FORMAT_VERSION } from "../../../src/state/format.ts";
+import type { NetworkRequest } from "../../../src/state/network/commands.ts";
+import { ReceivedTable } from "../../support/network-table.ts";
+import { Cluster, launchGroup, scalars, settings, taskSpec } from "../state/support/cluster.ts";
+import { joinNetwork, networkReport, networkRequest, vip } from "../state/support/network.ts";
+
+const POLL = { timeout: 20_000, interval: 10 };
+const DB = networkRequest("cluster", ["db.svc"]);
+
+function setUp() {
+  const cluster = new Cluster();
+  cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
+  const agentId = cluster.agent(scalars({ cpus: 10_000, mem: 1_000_000 }));
+  joinNetwork(cluster, agentId, networkReport("10.0.0.1"));
+  const frameworkId = cluster.subscribe({ name: "marathon" });
+  const launch = (id: string, network: NetworkRequest) => cluster.accept([cluster.offer()], [taskSpec(id, agentId, { network })]);
+  const run = (id: string, address: string, more: object = {}) => {
+    const wire = { container_status: { network_infos: [{ ip_addresses: [{ ip_address: address }] }] }, ...more };
+    cluster.acknowledge(frameworkId, id, cluster.status(frameworkId, id, "TASK_RUNNING", "TASK_RUNNING", agentId, wire).uuid);
+  };
+  return { cluster, agentId, frameworkId, launch, run };
+}
+
+/** Runs the feed on the cluster. `leader.isCommitted` decides when and whether reads are confirmed. */
+function startFeed(cluster: Cluster) {
+  const watchers = new Set<(event: Event) => void>();
+  cluster.onDecide = (_again, decision) => {
+    for (const event of decision.kind === "accepted" ? decision.events : []) for (const watcher of watchers) watcher(event);
+  };
+  const leader = { term: 1, isCommitted: Promise.resolve(true), reads: 0 };
+  const master = {
+    state: () => cluster.state,
+    status: () => ({ ready: true, term: leader.term }),
+    watch: (watcher: (event: Event) => void) => {
+      watchers.add(watcher);
+      return () => watchers.delete(watcher);
+    },
+    confirmRead: () => {
+      leader.reads += 1;
+      return leader.isCommitted;
+    },
+    submit: async () => ({ kind: "done" }),
+  };
+  const links = new AgentLinks();
+  onTestFinished(startNetworkFeed({ master, links, ranges: settings.network } as unknown as NetworkFeedOptions));
+  function subscribe(id: AgentId = asId("receiver")) {
+    const table = new ReceivedTable();
+    const frames: (readonly NetworkChange[])[] = [];
+    const send = (frame: Uint8Array) => {
+      const { changes } = unpack(frame) as NetworkChangesFrame;
+      frames.push(changes);
+      table.apply(changes);
+    };
+    const link = { status: networkReport("10.0.0.2"), send, bufferedBytes: () => 0 };
+    links.remove(id);
+    links.all.set(id, link);
+    links.setSubscribed(link, true);
+    const backends = (name = "db.svc") => table.current?.addresses.get(name)?.backends;
+    const until = (expected: readonly string[]) => expect.poll(backends, POLL).toEqual(expected);
+    return { table, frames, backends, until };
+  }
+  return { leader, subscribe };
+}
+
+test("a task is a member once it has an address, and a backend only while it is ready", async () => {
+  const { cluster, frameworkId, launch, run } = setUp();
+  const { table, backends, until } = startFeed(cluster).subscribe();
+  const member = () => table.current?.members.get("10.240.0.2");
+  launch("a", { ...DB, hasHealthCheck: true });
+  run("a", "10.240.0.2");
+  await expect.poll(member, POLL).toEqual({ networks: [{ name: "cluster", aliases: [] }], isReady: false });
+  expect(backends() ?? []).toEqual([]);
+  expect([...(table.current?.peers ?? [])]).toEqual([["10.240.0.0/24", "10.0.0.1"]]);
+  run("a", "10.240.0.2", { healthy: true });
+  await until(["10.240.0.2"]);
+  run("a", "10.240.0.2", { healthy: false });
+  await until([]);
+  launch("foreign", DB);
+  run("foreign", "10.240.9.9");
+  run("a", "10.240.0.2", { healthy: true });
+  await until(["10.240.0.2"]);
+  cluster.kill(frameworkId, "a");
+  await until([]);
+  expect(member()?.isReady).toBe(false);
+  cluster.do({ kind: "teardown", frameworkId });
+  await expect.poll(member, POLL).toBeUndefined();
+  expect(table.current?.addresses.get("db.svc")?.address).toBe("198.18.0.1");
+});
+
+test("the services' own checks and a pod's other tasks decide readiness too", async () => {
+  const { cluster, agentId, run } = setUp();
+  const { until } = startFeed(cluster).subscribe();
+  const network = { ...DB, sharesExecutorNetwork: true };
+  cluster.acceptWith([cluster.offer()], [launchGroup(["a", "b"].map((id) => taskSpec(id, agentId, { network })))]);
+  run("a", "10.240.0.2");
+  await until([]);
+  run("b", "10.240.0.2");
+  await until(["10.240.0.2"]);
+  const value = JSON.stringify({ tasks: { b: { id: "b", isReady: false } } });
+  const change = { store: { owner: "", name: "marathon" }, expect: [], deleted: [] };
+  cluster.do({ kind: "change-store", ...change, put: [{ key: "instance/pod", value }] });
+  await until([]);
+});
+
+test("a drain removes the backends without a handover, and an unreachable agent all of them", async () => {
+  const { cluster, agentId, launch, run } = setUp();
+  const { table, until } = startFeed(cluster).subscribe();
+  launch("a", DB);
+  launch("b", { ...DB, hasHandover: true });
+  launch("onHost", networkRequest(null, [], { vips: [vip("1.2.3.4")], hasHandover: true }));
+  for (const [id, address] of Object.entries({ a: "10.240.0.2", b: "10.240.0.3", onHost: "10.0.0.1" })) run(id, address);
+  await until(["10.240.0.2", "10.240.0.3"]);
+  const ports = () => table.current?.addresses.get("1.2.3.4")?.ports;
+  await expect.poll(ports, POLL).toEqual([{ protocol: "tcp", port: 80, backends: [{ address: "10.0.0.1", port: 31_000 }] }]);
+  cluster.do({ kind: "drain-agent", agentId, config: { maxGraceNanos: null, markGone: false } });
+  await until(["10.240.0.3"]);
+  cluster.disconnectAgent(agentId);
+  cluster.wait(settings.agentReconnectMs);
+  cluster.do({ kind: "expire" });
+  await until([]);
+  expect([ports(), table.current?.peers.size]).toEqual([[], 1]);
+  cluster.do({ kind: "mark-agent-gone", agentId });
+  await expect.poll(() => [table.current?.peers.size, table.current?.members.size], POLL).toEqual([0, 0]);
+});
+
+test("rows wait for their commit, and a new leader's first snapshot is complete", async () => {
+  const { cluster, launch, run } = setUp();
+  const { leader, subscribe } = startFeed(cluster);
+  const first = subscribe();
+  await expect.poll(() => first.table.current, POLL).not.toBeNull();
+  const [frames, reads] = [first.frames.length, leader.reads];
+  let settle: (isCommitted: boolean) => void = () => undefined;
+  leader.isCommitted = new Promise((resolve) => {
+    settle = resolve;
+  });
+  launch("a", DB);
+  run("a", "10.240.0.2");
+  await expect.poll(() => leader.reads, POLL).toBeGreaterThan(reads);
+  const during = subscribe(asId("other"));
+  await expect.poll(() => during.table.current?.addresses.size, POLL).toBe(0);
+  settle(false);
+  expect(first.frames.length).toBe(frames);
+
+  Object.assign(leader, { term: 2, isCommitted: Promise.resolve(true) });
+  const second = subscribe();
+  await expect.poll(() => second.table.current, POLL).not.toBeNull();
+  expect(second.frames.flat().at(-1)).toEqual({ kind: "complete" });
+  expect([second.backends(), first.frames.length]).toEqual([["10.240.0.2"], frames]);
+});
+
+/** Counts the state's lookups and the rows sent for one new instance. */
+async function workForOneInstance(services: number) {
+  const { cluster, agentId, frameworkId, launch, run } = setUp();
+  launch("new", DB);
+  // Applied directly, because the test cluster checks all invariants after each command.
+  const apply = (event: Event) => evolve(cluster.state, event, asMillis(cluster.now));
+  const { network, wire, role } = cluster.task(frameworkId, "new");
+  if (network === undefined) throw new Error("the task is not attached");
+  for (let i = 0; i < services; i++) {
+    const [name, task] = [`s${i}.svc`, { frameworkId, taskId: asId<never>(`t${i}`) }];
+    apply({ kind: "VirtualAddressAssigned", name, address: `198.19.${i >> 8}.${i & 255}`, owner: "" });
+    apply({ kind: "TaskLaunched", ...task, agentId, role, resources: scalars({ cpus: 0.1 }), wire, executor: null });
+    apply({ kind: "TaskNetworkAttached", ...task, network: { ...network, services: [name] } });
+  }
+  const { table, frames, until } = startFeed(cluster).subscribe();
+  await expect.poll(() => table.current?.addresses.size, POLL).toBe(services + 1);
+  expect(frames.every(({ length }) => length <= NETWORK_CHANGES_PER_FRAME_MAX)).toBe(true);
+  frames.length = 0;
+  run("new", "10.240.0.2");
+  const maps: Map<string, unknown>[] = [cluster.framework(frameworkId).tasks, cluster.state.network.addresses];
+  const spies = maps.flatMap((map) => (["get", "keys", "values"] as const).map((method) => vi.spyOn(map, method)));
+  await until(["10.240.0.2"]);
+  return { calls: spies.map(({ mock }) => mock.calls.length), rows: frames.flat().length };
+}
+
+test("the work for a change is the same with 10 and with 10,000 services", async () => {
+  const few = await workForOneInstance(10);
+  expect(few).toEqual({ calls: [expect.any(Number), 0, 0, 1, 0, 0], rows: 2 });
+  expect(await workForOneInstance(10_000)).toEqual(few);
+});

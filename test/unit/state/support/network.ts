@@ -1,0 +1,64 @@
+// Builders and random commands for the cluster network.
+import type { AgentId } from "../../../../src/kernel/ids.ts";
+import type { NetworkRequest, RequestedVip } from "../../../../src/state/network/commands.ts";
+import { VIRTUAL_ADDRESS_UNUSED_MS_MAX } from "../../../../src/state/network/limits.ts";
+import type { AgentNetworkReport } from "../../../../src/state/network/model.ts";
+import type { Cluster } from "./cluster.ts";
+
+export function networkReport(address: string, more: Partial<AgentNetworkReport> = {}): AgentNetworkReport {
+  return { problem: null, address, localNetworks: [], ...more };
+}
+
+export function joinNetwork(cluster: Cluster, agentId: AgentId, report: AgentNetworkReport) {
+  return cluster.do({ kind: "report-network", agentId, report });
+}
+
+/** @param services names of virtual addresses, such as `db.svc` */
+export function networkRequest(
+  name: string | null,
+  services: readonly string[] = [],
+  more: Partial<NetworkRequest> = {},
+): NetworkRequest {
+  return {
+    networks: name === null ? [] : [{ name, aliases: [], services, invalid: null }],
+    vips: [],
+    invalidVip: null,
+    sharesExecutorNetwork: false,
+    hasHealthCheck: false,
+    hasHandover: false,
+    ...more,
+  };
+}
+
+export function vip(host: string): RequestedVip {
+  return { host, protocol: "tcp", port: 80, containerPort: 8080, hostPort: 31_000 };
+}
+
+/** The `network` field of a random task. Some requests are refused. */
+export function randomNetworkRequest(n: number): { readonly network?: NetworkRequest } {
+  if (n % 3 > 0) return {};
+  const name = [null, "cluster", "cluster", "cluster", "net-0"][n % 5] ?? null;
+  const vips = n % 4 === 0 ? [vip(n % 8 === 0 ? "web" : `198.18.0.${n % 7}`)] : [];
+  return { network: networkRequest(name, [`s${n % 7}.svc`], { vips }) };
+}
+
+/** Some commands are rejected. */
+export function changeNetwork(cluster: Cluster, a: number, b: number): void {
+  const { agents, network } = cluster.state;
+  const agentId = [...agents.keys()][a % agents.size];
+  const address = [...network.addresses.values()][a % network.addresses.size];
+  const named = { name: `net-${a % 2}`, owner: "", askedBy: "ops" };
+  if (b % 8 < 4 && agentId !== undefined)
+    joinNetwork(
+      cluster,
+      agentId,
+      networkReport(`10.0.0.${a % 9}`, b % 32 === 0 ? { problem: "collision" } : {}),
+    );
+  else if (b % 8 === 4) cluster.try({ kind: "create-network", ...named });
+  else if (b % 8 === 5) cluster.try({ kind: "delete-network", ...named });
+  else if (b % 8 === 6 && address !== undefined) cluster.try({ kind: "release-virtual-address", ...address });
+  else if (address !== undefined) {
+    cluster.wait(b % 16 === 7 ? VIRTUAL_ADDRESS_UNUSED_MS_MAX : 0);
+    cluster.do({ kind: "collect-virtual-addresses" });
+  }
+}
