@@ -15,7 +15,8 @@ export class ReceivedTable {
   apply(changes: readonly NetworkChange[]): void {
     for (const change of changes) {
       const rows = this.#next ?? this.current;
-      if (change.kind === "begin") this.#next = { peers: new Map(), members: new Map(), addresses: new Map() };
+      if (change.kind === "begin")
+        this.#next = { peers: new Map(), members: new Map(), addresses: new Map() };
       else if (rows === null) throw new Error("a change arrived before the first snapshot");
       else if (change.kind === "complete") [this.current, this.#next] = [rows, null];
       else if (change.kind === "peer") put(rows.peers, change.subnet, change.address);

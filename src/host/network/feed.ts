@@ -3,6 +3,7 @@
 import { setImmediate } from "node:timers/promises";
 import type { AgentLink, AgentLinks } from "../../api/index.ts";
 import type { ZoneChange } from "../../dns/changes.ts";
+import { errorStack } from "../../kernel/errors.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import type { Master } from "../../master/types.ts";
 import type { Event } from "../../state/events.ts";
@@ -96,7 +97,7 @@ class TermFeed {
     // The timer alone would never fire if leaders changed more often than it does.
     if (this.#state.network.addresses.size > 0) collect();
     if (problem !== null) logger.error("cluster network settings refused", { problem });
-    void this.#run(this.#fullSync());
+    this.#start(this.#fullSync());
   }
 
   isCurrent(): boolean {
@@ -142,7 +143,15 @@ class TermFeed {
   #schedule(): void {
     if (this.#phase !== "idle") return;
     this.#phase = "busy";
-    this.#batchTimer = setTimeout(() => void this.#run(this.#dirtyObjects()), NETWORK_BATCH_MS).unref();
+    this.#batchTimer = setTimeout(() => this.#start(this.#dirtyObjects()), NETWORK_BATCH_MS).unref();
+  }
+
+  /** A failure must not stop the master: agents keep their tables, and the next poll starts a new feed. */
+  #start(steps: Iterable<unknown>): void {
+    this.#run(steps).catch((error: unknown) => {
+      this.#options.logger.error("network feed failed", { error: errorStack(error) });
+      this.stop();
+    });
   }
 
   async #run(steps: Iterable<unknown>): Promise<void> {

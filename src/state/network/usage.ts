@@ -3,12 +3,13 @@ import type { ClusterState, Task } from "../model.ts";
 import { isTerminal } from "../statuses.ts";
 import type { TaskNetwork } from "./model.ts";
 
-/** Includes unreachable tasks, whose containers may still run. */
+/** Includes unreachable tasks, even those reported as TASK_LOST, because they may return. */
 export function* attachedTasks({ frameworks }: ClusterState): Generator<readonly [Task, TaskNetwork]> {
-  for (const { tasks, unreachableTasks } of frameworks.values())
-    for (const map of [tasks, unreachableTasks])
-      for (const task of map.values())
-        if (task.network !== undefined && !isTerminal(task.state)) yield [task, task.network];
+  for (const { tasks, unreachableTasks } of frameworks.values()) {
+    for (const task of tasks.values())
+      if (task.network !== undefined && !isTerminal(task.state)) yield [task, task.network];
+    for (const task of unreachableTasks.values()) if (task.network !== undefined) yield [task, task.network];
+  }
 }
 
 export function findAttachedTask(

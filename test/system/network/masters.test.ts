@@ -23,7 +23,10 @@ async function connect(address: string, more: Parameters<FakeAgent["register"]>[
   connections.push(agent);
   const table = new ReceivedTable();
   agent.onFrame = (frame) => frame.kind === "network-changes" && table.apply(frame.changes);
-  agent.register(undefined, AGENT_INFO, { clusterNetwork: { problem: null, address, localNetworks: [] }, ...more });
+  agent.register(undefined, AGENT_INFO, {
+    clusterNetwork: { problem: null, address, localNetworks: [] },
+    ...more,
+  });
   const { agentId } = await agent.nextOf("registered");
   const { config } = await agent.nextOf("network-config");
   return { agent, agentId, config, table };
@@ -40,7 +43,12 @@ beforeAll(async () => {
   const dnsPorts = [0, 1, 2].map((at) => ({ dns: dnsPort + at, http: dnsPort + 10 + at }));
   cluster = await startTestCluster({ port, agents: 0, dnsPorts, masterFlags: ["--dns-forwarders", "none"] });
   networks = new Networks({ masters: cluster.apis });
-  await eventually("the newest log format", () => networks.create("back").then(() => true, () => undefined));
+  await eventually("the newest log format", () =>
+    networks.create("back").then(
+      () => true,
+      () => undefined,
+    ),
+  );
   scheduler = new ManualScheduler(cluster, { name: "shop" });
   await scheduler.start();
 }, 90_000);
@@ -55,18 +63,42 @@ test("a service reaches every agent and DNS, and survives a leader change", asyn
   const first = await connect("10.0.0.1");
   const second = await connect("10.0.0.2");
   const { agentId } = first;
-  expect(first.config).toEqual({ range: "10.240.0.0/12", virtualRange: "198.18.0.0/15", subnet: "10.240.0.0/24", domain: "mesos" });
+  expect(first.config).toEqual({
+    range: "10.240.0.0/12",
+    virtualRange: "198.18.0.0/15",
+    subnet: "10.240.0.0/24",
+    domain: "mesos",
+  });
 
   const ports = [{ number: 5432, labels: { labels: [{ key: "VIP_0", value: "/db:80" }] } }];
-  const request = { ...TASK, id: "db", networks: ["cluster", "back"], serviceNames: ["db.shop"], aliases: ["pg"] };
-  const offer = await scheduler.launch(request, { agentId, info: { discovery: { visibility: "FRAMEWORK", ports: { ports } } } });
-  expect(offer.attributes).toContainEqual({ name: "tepui.network", type: "TEXT", text: { value: "cluster" } });
+  const request = {
+    ...TASK,
+    id: "db",
+    networks: ["cluster", "back"],
+    serviceNames: ["db.shop"],
+    aliases: ["pg"],
+  };
+  const offer = await scheduler.launch(request, {
+    agentId,
+    info: { discovery: { visibility: "FRAMEWORK", ports: { ports } } },
+  });
+  expect(offer.attributes).toContainEqual({
+    name: "tepui.network",
+    type: "TEXT",
+    text: { value: "cluster" },
+  });
   await first.agent.nextOf("run");
   const frameworkId = offer.framework_id.value;
-  const container_status = { network_infos: [{ name: "cluster", ip_addresses: [{ ip_address: "10.240.0.2" }] }] };
+  const container_status = {
+    network_infos: [{ name: "cluster", ip_addresses: [{ ip_address: "10.240.0.2" }] }],
+  };
   const uuid = new Uint8Array(16).fill(1);
-  first.agent.status(frameworkId, "db", agentId, "TASK_RUNNING", uuid, undefined, undefined, undefined, { container_status });
-  await expect.poll(() => second.table.current?.addresses.get("db.shop.svc")?.backends, POLL).toEqual(["10.240.0.2"]);
+  first.agent.status(frameworkId, "db", agentId, "TASK_RUNNING", uuid, undefined, undefined, undefined, {
+    container_status,
+  });
+  await expect
+    .poll(() => second.table.current?.addresses.get("db.shop.svc")?.backends, POLL)
+    .toEqual(["10.240.0.2"]);
   expect(second.table.current?.addresses.get("db.shop.l4lb.thisdcos.directory")?.ports).toEqual([
     { protocol: "tcp", port: 80, backends: [{ address: "10.240.0.2", port: 5432 }] },
   ]);
@@ -95,7 +127,10 @@ test("a service reaches every agent and DNS, and survives a leader change", asyn
   expect(again.config).toEqual(second.config);
   expect(await eventually("a snapshot", () => again.table.current ?? undefined)).toEqual(before);
 
-  again.agent.send({ kind: "network-status", status: { problem: "the range collides with a route", address: null, localNetworks: [] } });
+  again.agent.send({
+    kind: "network-status",
+    status: { problem: "the range collides with a route", address: null, localNetworks: [] },
+  });
   await again.agent.nextOf("network-config");
   expect(await cli("network", "ls")).toMatch(/10\.240\.1\.0\/24 +the range collides with a route/);
   expect(await cli("agents", "list")).toContain("the range collides with a route");

@@ -12,7 +12,10 @@ function task(more: Partial<TaskInfo>): TaskInfo {
 }
 
 function vipsOf(value: string, number: number, container?: ContainerInfo) {
-  const discovery = { visibility: "FRAMEWORK", ports: { ports: [{ number, labels: labels({ VIP_0: value }) }] } } as const;
+  const discovery = {
+    visibility: "FRAMEWORK",
+    ports: { ports: [{ number, labels: labels({ VIP_0: value }) }] },
+  } as const;
   return networkRequestOf(task({ discovery, ...(container && { container }) }), undefined).network;
 }
 
@@ -21,15 +24,22 @@ test("names are trimmed and lower-cased, and a malformed one is quoted", () => {
     { name: "cluster", labels: labels({ "tepui.service": " DB.Shop ", "tepui.alias": "Primary" }) },
     { name: "back", labels: labels({ "tepui.alias": "no spaces" }) },
   ];
-  expect(networkRequestOf(task({ container: { type: "MESOS", network_infos } }), undefined).network?.networks).toMatchObject([
+  expect(
+    networkRequestOf(task({ container: { type: "MESOS", network_infos } }), undefined).network?.networks,
+  ).toMatchObject([
     { name: "cluster", services: ["db.shop.svc"], aliases: ["primary"], invalid: null },
     { name: "back", invalid: expect.stringContaining("tepui.alias=no spaces") },
   ]);
 });
 
 test("a network named in Docker's parameters or on the executor is checked like any other", () => {
-  const container: ContainerInfo = { type: "DOCKER", docker: { image: "i", parameters: [{ key: "net", value: "back" }] } };
-  expect(networkRequestOf(task({ container }), undefined).network?.networks).toMatchObject([{ name: "back" }]);
+  const container: ContainerInfo = {
+    type: "DOCKER",
+    docker: { image: "i", parameters: [{ key: "net", value: "back" }] },
+  };
+  expect(networkRequestOf(task({ container }), undefined).network?.networks).toMatchObject([
+    { name: "back" },
+  ]);
   expect(networkRequestOf(task({}), { executor_id: { value: "e" }, container }).network).toMatchObject({
     networks: [{ name: "back" }],
     sharesExecutorNetwork: true,
@@ -43,5 +53,6 @@ test("VIP labels lead to the host port or the container port", () => {
   expect(vipsOf("/shop/db:80", 31_000, bridge)?.vips).toEqual([mapped]);
   expect(vipsOf("ShopDb:80", 8080, bridge)?.vips).toEqual([mapped]);
   expect(vipsOf("1.2.3.4:80", 31_005)?.vips).toMatchObject([{ host: "1.2.3.4", hostPort: 31_005 }]);
-  for (const value of ["db", "db:0", "1.2.3.999:80"]) expect(vipsOf(value, 80)?.invalidVip).toContain(`VIP_0=${value}`);
+  for (const value of ["db", "db:0", "1.2.3.999:80"])
+    expect(vipsOf(value, 80)?.invalidVip).toContain(`VIP_0=${value}`);
 });

@@ -26,10 +26,18 @@ function setUp() {
   const agentId = cluster.agent(scalars({ cpus: 10_000, mem: 1_000_000 }));
   joinNetwork(cluster, agentId, networkReport("10.0.0.1"));
   const frameworkId = cluster.subscribe({ name: "marathon" });
-  const launch = (id: string, network: NetworkRequest) => cluster.accept([cluster.offer()], [taskSpec(id, agentId, { network })]);
+  const launch = (id: string, network: NetworkRequest) =>
+    cluster.accept([cluster.offer()], [taskSpec(id, agentId, { network })]);
   const run = (id: string, address: string, more: object = {}) => {
-    const wire = { container_status: { network_infos: [{ ip_addresses: [{ ip_address: address }] }] }, ...more };
-    cluster.acknowledge(frameworkId, id, cluster.status(frameworkId, id, "TASK_RUNNING", "TASK_RUNNING", agentId, wire).uuid);
+    const wire = {
+      container_status: { network_infos: [{ ip_addresses: [{ ip_address: address }] }] },
+      ...more,
+    };
+    cluster.acknowledge(
+      frameworkId,
+      id,
+      cluster.status(frameworkId, id, "TASK_RUNNING", "TASK_RUNNING", agentId, wire).uuid,
+    );
   };
   return { cluster, agentId, frameworkId, launch, run };
 }
@@ -38,7 +46,8 @@ function setUp() {
 function startFeed(cluster: Cluster) {
   const watchers = new Set<(event: Event) => void>();
   cluster.onDecide = (_again, decision) => {
-    for (const event of decision.kind === "accepted" ? decision.events : []) for (const watcher of watchers) watcher(event);
+    for (const event of decision.kind === "accepted" ? decision.events : [])
+      for (const watcher of watchers) watcher(event);
   };
   const leader = { term: 1, isCommitted: Promise.resolve(true), reads: 0 };
   const master = {
@@ -55,7 +64,9 @@ function startFeed(cluster: Cluster) {
     submit: async () => ({ kind: "done" }),
   };
   const links = new AgentLinks();
-  onTestFinished(startNetworkFeed({ master, links, ranges: settings.network } as unknown as NetworkFeedOptions));
+  onTestFinished(
+    startNetworkFeed({ master, links, ranges: settings.network } as unknown as NetworkFeedOptions),
+  );
   function subscribe(id: AgentId = asId("receiver")) {
     const table = new ReceivedTable();
     const frames: (readonly NetworkChange[])[] = [];
@@ -68,7 +79,7 @@ function startFeed(cluster: Cluster) {
     links.remove(id);
     links.all.set(id, link);
     links.setSubscribed(link, true);
-    const backends = (name = "db.svc") => table.current?.addresses.get(name)?.backends;
+    const backends = () => table.current?.addresses.get("db.svc")?.backends;
     const until = (expected: readonly string[]) => expect.poll(backends, POLL).toEqual(expected);
     return { table, frames, backends, until };
   }
@@ -104,7 +115,10 @@ test("the services' own checks and a pod's other tasks decide readiness too", as
   const { cluster, agentId, run } = setUp();
   const { until } = startFeed(cluster).subscribe();
   const network = { ...DB, sharesExecutorNetwork: true };
-  cluster.acceptWith([cluster.offer()], [launchGroup(["a", "b"].map((id) => taskSpec(id, agentId, { network })))]);
+  cluster.acceptWith(
+    [cluster.offer()],
+    [launchGroup(["a", "b"].map((id) => taskSpec(id, agentId, { network })))],
+  );
   run("a", "10.240.0.2");
   await until([]);
   run("b", "10.240.0.2");
@@ -121,10 +135,13 @@ test("a drain removes the backends without a handover, and an unreachable agent 
   launch("a", DB);
   launch("b", { ...DB, hasHandover: true });
   launch("onHost", networkRequest(null, [], { vips: [vip("1.2.3.4")], hasHandover: true }));
-  for (const [id, address] of Object.entries({ a: "10.240.0.2", b: "10.240.0.3", onHost: "10.0.0.1" })) run(id, address);
+  for (const [id, address] of Object.entries({ a: "10.240.0.2", b: "10.240.0.3", onHost: "10.0.0.1" }))
+    run(id, address);
   await until(["10.240.0.2", "10.240.0.3"]);
   const ports = () => table.current?.addresses.get("1.2.3.4")?.ports;
-  await expect.poll(ports, POLL).toEqual([{ protocol: "tcp", port: 80, backends: [{ address: "10.0.0.1", port: 31_000 }] }]);
+  await expect
+    .poll(ports, POLL)
+    .toEqual([{ protocol: "tcp", port: 80, backends: [{ address: "10.0.0.1", port: 31_000 }] }]);
   cluster.do({ kind: "drain-agent", agentId, config: { maxGraceNanos: null, markGone: false } });
   await until(["10.240.0.3"]);
   cluster.disconnectAgent(agentId);
@@ -172,7 +189,15 @@ async function workForOneInstance(services: number) {
   for (let i = 0; i < services; i++) {
     const [name, task] = [`s${i}.svc`, { frameworkId, taskId: asId<never>(`t${i}`) }];
     apply({ kind: "VirtualAddressAssigned", name, address: `198.19.${i >> 8}.${i & 255}`, owner: "" });
-    apply({ kind: "TaskLaunched", ...task, agentId, role, resources: scalars({ cpus: 0.1 }), wire, executor: null });
+    apply({
+      kind: "TaskLaunched",
+      ...task,
+      agentId,
+      role,
+      resources: scalars({ cpus: 0.1 }),
+      wire,
+      executor: null,
+    });
     apply({ kind: "TaskNetworkAttached", ...task, network: { ...network, services: [name] } });
   }
   const { table, frames, until } = startFeed(cluster).subscribe();
@@ -180,8 +205,13 @@ async function workForOneInstance(services: number) {
   expect(frames.every(({ length }) => length <= NETWORK_CHANGES_PER_FRAME_MAX)).toBe(true);
   frames.length = 0;
   run("new", "10.240.0.2");
-  const maps: Map<string, unknown>[] = [cluster.framework(frameworkId).tasks, cluster.state.network.addresses];
-  const spies = maps.flatMap((map) => (["get", "keys", "values"] as const).map((method) => vi.spyOn(map, method)));
+  const maps: Map<string, unknown>[] = [
+    cluster.framework(frameworkId).tasks,
+    cluster.state.network.addresses,
+  ];
+  const spies = maps.flatMap((map) =>
+    (["get", "keys", "values"] as const).map((method) => vi.spyOn(map, method)),
+  );
   await until(["10.240.0.2"]);
   return { calls: spies.map(({ mock }) => mock.calls.length), rows: frames.flat().length };
 }

@@ -51,11 +51,7 @@ export class FakeAgent {
     this.connection.send(bytes);
   }
 
-  register(
-    agentId?: string,
-    info: AgentInfo = AGENT_INFO,
-    overrides: Partial<RegisterAgent> = {},
-  ): void {
+  register(agentId?: string, info: AgentInfo = AGENT_INFO, overrides: Partial<RegisterAgent> = {}): void {
     this.send({
       kind: "register",
       protocolVersion: PROTOCOL_VERSION,
