@@ -4,6 +4,7 @@ import type { Command } from "commander";
 import { type DiagnosisReport, displayLabel } from "../../../frameworks/diagnosis/format.ts";
 import { hasEveryAgentLabel } from "../../../frameworks/services/core/run-spec.ts";
 import { absolutePath } from "../../../frameworks/services/definitions/index.ts";
+import type { App, Pod } from "../../../frameworks/services/definitions/types.ts";
 import type { LabelError } from "../../../frameworks/services/discovery/ports.ts";
 import { formatAddress } from "../../../kernel/address.ts";
 import type { AppView, PodStatusView, PodView, TaskView } from "../../client/service-types.ts";
@@ -15,6 +16,7 @@ import { type Line, print, printJson } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
 import { fetchDiagnoses, linesWithStderr } from "../explain/diagnosis.ts";
 import { configLines } from "./config-summary.ts";
+import { fetchVirtualAddresses, virtualAddressLines } from "./network.ts";
 import { isHealthy, undefinedIfNotFound } from "./progress.ts";
 
 export function addListAndShow(parent: Command): void {
@@ -134,7 +136,8 @@ async function show(name: string, flags: ServiceFlags): Promise<void> {
   const pod = await undefinedIfNotFound(client.get<PodStatusView>(`/v2/pods${id}::status`));
   if (pod === undefined) throw new NotFoundError(`service ${id} not found; see tepui service ls`);
   const [diagnosis] = await fetchDiagnoses(flags.master, { search: id });
-  if (flags.json === true) return printJson({ ...pod, diagnosis });
+  const virtualAddresses = await fetchVirtualAddresses(pod.spec as Pod, flags);
+  if (flags.json === true) return printJson({ ...pod, diagnosis, virtualAddresses });
   const lost = [...lostTasks(diagnosis)];
   const rows = (pod.instances ?? []).map((each) => [
     each.id,
@@ -145,6 +148,7 @@ async function show(name: string, flags: ServiceFlags): Promise<void> {
   print([
     ...servicesTable([], [pod], diagnosis && [diagnosis]),
     ...(await causeLines(diagnosis, flags)),
+    ...virtualAddressLines(virtualAddresses),
     "",
     ...table(["INSTANCE", "HOST", "STATE", "SINCE"], rows),
     ...digestLines(pod.imageDigests),
@@ -154,7 +158,8 @@ async function show(name: string, flags: ServiceFlags): Promise<void> {
 
 async function showApp(client: ServicesClient, app: AppView, flags: ServiceFlags): Promise<void> {
   const [diagnosis] = await fetchDiagnoses(flags.master, { search: app.id });
-  if (flags.json === true) return printJson({ ...app, diagnosis });
+  const virtualAddresses = await fetchVirtualAddresses(app as App, flags);
+  if (flags.json === true) return printJson({ ...app, diagnosis, virtualAddresses });
   const { versions } = await client.get<{ readonly versions: readonly string[] }>(
     `/v2/apps${app.id}/versions`,
   );
@@ -163,13 +168,18 @@ async function showApp(client: ServicesClient, app: AppView, flags: ServiceFlags
     .sort()
     .reverse();
   const lost = lostTasks(diagnosis);
+  const hasOwnAddress = (app as App).networks?.some(({ name }) => name !== undefined) === true;
   const rows = (app.tasks ?? []).map((task) =>
-    taskRow(lost.has(task.id) ? { ...task, state: "TASK_UNREACHABLE", healthCheckResults: [] } : task),
+    taskRow(
+      lost.has(task.id) ? { ...task, state: "TASK_UNREACHABLE", healthCheckResults: [] } : task,
+      hasOwnAddress,
+    ),
   );
   print([
     ...servicesTable([app], [], diagnosis && [diagnosis]),
     ...(await causeLines(diagnosis, flags)),
     ...(await labelErrorLines(client, app)),
+    ...virtualAddressLines(virtualAddresses),
     ...(rows.length === 0 ? [] : ["", ...table(["INSTANCE", "ADDRESS", "STATE", "SINCE"], rows)]),
     ...digestLines(app.imageDigests),
     ...configLines(app.configs),
@@ -207,10 +217,12 @@ async function causeLines(
 
 const VERSIONS_LISTED_MAX = 5;
 
-function taskRow(task: TaskView): readonly string[] {
+function taskRow(task: TaskView, hasOwnAddress: boolean): readonly string[] {
   const { host, id, ports, startedAt = "", state } = task;
   const health = isHealthy(task);
-  const addresses = ports.length === 0 ? host : ports.map((port) => formatAddress({ host, port })).join(", ");
+  const published = ports.length === 0 ? host : ports.map((port) => formatAddress({ host, port })).join(", ");
+  const own = hasOwnAddress ? task.ipAddresses?.[0]?.ipAddress : undefined;
+  const addresses = own === undefined ? published : `${published} (${own})`;
   const healthSuffix = health === undefined ? "" : health ? ", healthy" : ", unhealthy";
   return [id, addresses, `${state.replace(/^TASK_/, "").toLowerCase()}${healthSuffix}`, startedAt];
 }

@@ -4,7 +4,8 @@ import type { Command } from "commander";
 import { IMAGE_HEALTHCHECK_LABEL } from "../../../contract/image-labels.ts";
 import type { PublishedPort } from "../../../frameworks/sdk/index.ts";
 import { INGRESS_LABEL } from "../../../frameworks/services/core/run-spec.ts";
-import type { App, Container } from "../../../frameworks/services/definitions/types.ts";
+import type { App, Container, Network } from "../../../frameworks/services/definitions/types.ts";
+import { isHostNetwork } from "../../../frameworks/services/placement/spec-ports.ts";
 import { omitUndefined } from "../../../frameworks/services/placement/task-info/omit-undefined.ts";
 import { jsonSetting, serviceSettings } from "../../flags/client-settings.ts";
 import { containerSettings, validateContainerFlags } from "../../flags/container-flags.ts";
@@ -17,15 +18,10 @@ import {
 } from "../../flags/health-flags.ts";
 import { type PortFlags, portSettings } from "../../flags/port-flags.ts";
 import { positiveNumber, type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
-import {
-  toDockerSpec,
-  toMounts,
-  toNetwork,
-  toWorkloadFields,
-  type WorkloadFlags,
-} from "../../flags/workload-flags.ts";
+import { toDockerSpec, toMounts, toWorkloadFields, type WorkloadFlags } from "../../flags/workload-flags.ts";
 import { applyItems } from "./apply.ts";
 import { type FollowFlags, followSettings } from "./follow-deployment.ts";
+import { networksOfRun } from "./network.ts";
 
 const INSTANCES_MAX = 1_000_000;
 
@@ -47,6 +43,12 @@ const SERVICE_HEALTH: readonly Setting[] = [
   },
 ];
 
+const SERVICE_NETWORK = {
+  description: "network to join: host, bridge, cluster, a named network or a CNI network",
+  defaultText:
+    "the current network of an existing service; with --image and -p, cluster if every agent can join it, or else bridge; otherwise host",
+};
+
 const settings: readonly Setting[] = [
   { flags: "--name <name>", description: "service name or path, such as shop/web" },
   {
@@ -58,7 +60,9 @@ const settings: readonly Setting[] = [
   { flags: "--image <image>", description: "Docker image name, or the path of an OCI archive on the agent" },
   { flags: "--cpus <n>", description: "CPUs per instance", default: 0.1, parse: positiveNumber },
   { flags: "--mem <mb>", description: "memory per instance in MB", default: 128, parse: positiveNumber },
-  ...portSettings,
+  ...portSettings.map((setting) =>
+    setting.flags.startsWith("--network ") ? { ...setting, ...SERVICE_NETWORK } : setting,
+  ),
   {
     flags: "--ingress",
     description:
@@ -125,14 +129,22 @@ async function run(args: readonly string[], flags: RunFlags, command: Command): 
   const flagError = validateContainerFlags(flags);
   if (flagError !== null) return command.error(`error: ${flagError}`);
   if (flags.network === "none")
-    return command.error("error: services do not support --network none; use host, bridge or a CNI network");
+    return command.error(
+      "error: services do not support --network none; use host, bridge, cluster or another network",
+    );
+  const networks = await networksOfRun(name, flags);
   await applyItems(
-    [{ kind: "app", body: { ...toAppDefinition(name, args, flags) }, place: "--name" }],
+    [{ kind: "app", body: { ...toAppDefinition(name, args, flags, networks) }, place: "--name" }],
     flags,
   );
 }
 
-export function toAppDefinition(name: string, args: readonly string[], flags: RunFlags): Partial<App> {
+export function toAppDefinition(
+  name: string,
+  args: readonly string[],
+  flags: RunFlags,
+  networks: readonly Network[],
+): Partial<App> {
   const { instances, memoryLimit, role } = flags;
   return {
     id: name,
@@ -142,9 +154,9 @@ export function toAppDefinition(name: string, args: readonly string[], flags: Ru
     ...(role === undefined ? {} : { role }),
     ...toHealthChecks(flags),
     ...toLabels(flags),
-    ...(flags.image === undefined && (flags.network ?? "host") === "host"
+    ...(flags.image === undefined && isHostNetwork(networks)
       ? hostFields(flags)
-      : containerFields(flags)),
+      : containerFields(flags, networks)),
   };
 }
 
@@ -170,13 +182,15 @@ function hostFields(flags: RunFlags): Partial<App> {
   };
 }
 
-function containerFields(flags: RunFlags): Partial<App> {
-  const { image, network = flags.publish === undefined ? "host" : "bridge", publish = [] } = flags;
+function containerFields(flags: RunFlags, networks: readonly Network[]): Partial<App> {
+  const { image, publish = [] } = flags;
+  const [first, second] = networks;
   const mappings = publish.map(({ container, host, protocol }) => ({
     containerPort: container,
     ...(flags.ingress === true
       ? { hostPort: 0, ...omitUndefined({ servicePort: host }) }
       : { hostPort: host ?? 0 }),
+    ...(first?.name === undefined || second === undefined ? {} : { networkNames: [first.name] }),
     ...protocolOf(protocol),
   }));
   const volumes = toMounts(flags);
@@ -184,10 +198,10 @@ function containerFields(flags: RunFlags): Partial<App> {
     image === undefined
       ? { type: "MESOS", volumes }
       : { type: "DOCKER", docker: toDockerSpec(image, flags), ...(volumes.length === 0 ? {} : { volumes }) };
-  const isOnHost = network === "host";
+  const isOnHost = isHostNetwork(networks);
   return {
     container: isOnHost ? container : { ...container, portMappings: mappings },
-    networks: [toNetwork(network)],
+    networks,
     ...(isOnHost ? { portDefinitions: publish.map(({ container: port }) => ({ port })) } : {}),
   };
 }

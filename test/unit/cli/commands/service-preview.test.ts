@@ -72,7 +72,9 @@ const flags = {
 test("converts flags to a containerized app with a host port mapping", () => {
   const publish = [{ container: 80, protocol: "tcp" as const }];
   expect(
-    toAppDefinition("web", [], { ...flags, image: "nginx", instances: 3, publish, healthPath: "/" }),
+    toAppDefinition("web", [], { ...flags, image: "nginx", instances: 3, publish, healthPath: "/" }, [
+      { mode: "container/bridge" },
+    ]),
   ).toMatchObject({
     id: "web",
     instances: 3,
@@ -84,7 +86,12 @@ test("converts flags to a containerized app with a host port mapping", () => {
 
 test("without an image, runs on the host with dynamically assigned ports", () => {
   const publish = [{ container: 80, host: 8000, protocol: "tcp" as const }];
-  const app = toAppDefinition("web", ["python3", "-m", "http.server"], { ...flags, publish, env: ["A=b=c"] });
+  const app = toAppDefinition(
+    "web",
+    ["python3", "-m", "http.server"],
+    { ...flags, publish, env: ["A=b=c"] },
+    [{ mode: "host" }],
+  );
   expect(app).toMatchObject({
     args: ["python3", "-m", "http.server"],
     env: { A: "b=c" },

@@ -1,0 +1,104 @@
+// The network of `tepui service run`, and the names and virtual addresses that `tepui service show` prints.
+
+import {
+  CLUSTER_NETWORK,
+  SERVICE_LABEL,
+  SERVICE_SUBDOMAIN,
+  VIP_DOMAIN,
+  VIP_LABEL_PREFIX,
+} from "../../../contract/cluster-network.ts";
+import type { NetworkListing, VirtualAddressInfo } from "../../../contract/network-listing.ts";
+import { absolutePath } from "../../../frameworks/services/definitions/index.ts";
+import type { App, Network, Pod } from "../../../frameworks/services/definitions/types.ts";
+import { isHostNetwork } from "../../../frameworks/services/placement/spec-ports.ts";
+import { hostNameOf } from "../../../frameworks/services/placement/task-info/discovery.ts";
+import { ipVersionOf } from "../../../kernel/address.ts";
+import { queryLeader } from "../../client/masters.ts";
+import { createServicesClient } from "../../client/services.ts";
+import type { ServiceFlags } from "../../flags/client-settings.ts";
+import type { PortFlags } from "../../flags/port-flags.ts";
+import { toNetwork } from "../../flags/workload-flags.ts";
+import { table } from "../../output/table.ts";
+import type { Line } from "../../output/terminal.ts";
+import { fetchCurrentDefinitions } from "./preview.ts";
+
+interface NetworkFlags extends PortFlags {
+  readonly image?: string;
+}
+
+type Definition = Pick<App, "id" | "networks" | "portDefinitions" | "container"> &
+  Partial<Pick<Pod, "containers">>;
+
+export async function networksOfRun(
+  name: string,
+  flags: NetworkFlags & ServiceFlags,
+): Promise<readonly Network[]> {
+  const client = await createServicesClient(flags);
+  const { desired } = await fetchCurrentDefinitions(client);
+  const existing = desired.specs.get(absolutePath(name));
+  return await chooseNetworks(flags, existing?.kind === "app" ? existing.definition : undefined, async () => {
+    const agents = (await queryMasters<NetworkListing>("/tepui/v1/networks", flags))?.agents ?? [];
+    return agents.length > 0 && agents.every(({ problem }) => problem === null);
+  });
+}
+
+/**
+ * An existing service keeps its networks, unless it must leave the host network to publish a new port.
+ * @param canAllJoin whether every agent can join the cluster network; called only if the answer matters
+ */
+export async function chooseNetworks(
+  { network, image, publish }: NetworkFlags,
+  existing: Pick<App, "networks" | "portDefinitions"> | undefined,
+  canAllJoin: () => Promise<boolean>,
+): Promise<readonly Network[]> {
+  if (network !== undefined) return [toNetwork(network)];
+  if (existing?.networks !== undefined && !isHostNetwork(existing.networks)) return existing.networks;
+  const listens = (port: number) => existing?.portDefinitions?.some((each) => each.port === port) === true;
+  const hasNewPort = publish?.some(
+    ({ container, host = container }) => host !== container || !listens(container),
+  );
+  if (image === undefined || hasNewPort !== true) return [toNetwork("host")];
+  return [toNetwork((await canAllJoin()) ? CLUSTER_NETWORK : "bridge")];
+}
+
+/** @param definition an app or a pod as the services API returns it */
+export async function fetchVirtualAddresses(
+  definition: Definition,
+  flags: ServiceFlags,
+): Promise<readonly VirtualAddressInfo[]> {
+  const names = virtualAddressNamesOf(definition);
+  if (names.length === 0) return [];
+  const listing = await queryMasters<{ readonly addresses: readonly VirtualAddressInfo[] }>(
+    "/tepui/v1/virtual-addresses",
+    flags,
+  );
+  return (listing?.addresses ?? []).filter(({ name }) => names.includes(name));
+}
+
+export function virtualAddressLines(addresses: readonly VirtualAddressInfo[]): readonly Line[] {
+  const rows = addresses.map(({ dnsName, address }) => [dnsName ?? "", address]);
+  return rows.length === 0 ? [] : ["", ...table(["DNS NAME", "VIRTUAL ADDRESS"], rows)];
+}
+
+export function virtualAddressNamesOf(definition: Definition): readonly string[] {
+  const { id, networks = [], portDefinitions = [], container, containers = [] } = definition;
+  const services = networks.flatMap(({ name, labels }) =>
+    name === undefined ? [] : [hostNameOf(id), labels?.[SERVICE_LABEL] ?? []].flat(),
+  );
+  const endpoints = containers.flatMap((each) => each.endpoints ?? []);
+  const vips = [...portDefinitions, ...(container?.portMappings ?? []), ...endpoints]
+    .flatMap(({ labels = {} }) => Object.entries(labels))
+    .flatMap(([key, value]) => (key.toUpperCase().startsWith(VIP_LABEL_PREFIX) ? vipName(value) : []));
+  return [...services.map((name) => `${name.trim().toLowerCase()}.${SERVICE_SUBDOMAIN}`), ...vips];
+}
+
+function vipName(label: string): string {
+  const host = label.trim().toLowerCase().replace(/:\d+$/, "");
+  return ipVersionOf(host) === 4 ? host : `${host.replaceAll("/", "")}.marathon.${VIP_DOMAIN}`;
+}
+
+/** Undefined if the masters are too old or deny the request. */
+async function queryMasters<Body>(path: string, { master }: ServiceFlags): Promise<Body | undefined> {
+  const target = { masters: master, deadlineMs: performance.now() };
+  return (await queryLeader(path, target).catch(() => undefined)) as Body | undefined;
+}
