@@ -78,6 +78,12 @@ const CASES: readonly (readonly [string, object, string, RegExp])[] = [
     "port unavailable",
     /no agent offers port 81/,
   ],
+  [
+    "network",
+    { networks: [{ name: "cluster" }] },
+    "network unavailable",
+    /no agent can join the network cluster/,
+  ],
   ["huge", { cpus: 50 }, "insufficient resources", /no agent has 50 CPUs; the largest has 4/],
 ];
 

@@ -99,3 +99,15 @@ test("without an image, runs on the host with dynamically assigned ports", () =>
     requirePorts: true,
   });
 });
+
+test("accepts a group on the cluster network without container types or network modes", () => {
+  const networks = [{ name: "cluster" }];
+  const volumes = [{ name: "pgdata", containerPath: "/var/lib/postgresql/data" }];
+  const portMappings = [{ containerPort: 80, hostPort: 80 }];
+  const apps = [
+    { id: "db", container: { docker: { image: "postgres" }, volumes }, networks },
+    { id: "proxy", container: { docker: { image: "nginx" }, portMappings }, networks },
+  ];
+  const { changes, ignored } = previewChanges([item({ id: "/store", apps }, "group")], currentDefinitions());
+  expect([changes.map(({ id }) => id), ignored]).toEqual([["/store/db", "/store/proxy"], []]);
+});

@@ -104,11 +104,13 @@ describe("subnets", () => {
 
   it("a problem rescinds the offers and refuses launches, but keeps the subnet", () => {
     const { cluster, agentId, frameworkId } = withAgent();
-    expect(cluster.do({ kind: "allocate" })).toMatchObject([{ event: { offers: [{ hasNetwork: true }] } }]);
+    expect(cluster.do({ kind: "allocate" })).toMatchObject([
+      { event: { offers: [{ networkAttributes: [{ name: "tepui.network", text: "cluster" }] }] } },
+    ]);
     joinNetwork(cluster, agentId, networkReport("10.0.0.1", { problem: "route collision" }));
     expect(cluster.state.offers.size).toBe(0);
     expect(launch(cluster, frameworkId, { a: networkRequest("cluster") })[0]).toContain("route collision");
-    expect(JSON.stringify(cluster.do({ kind: "allocate" }))).toMatch(/^(?!.*hasNetwork).*"offers"/);
+    expect(JSON.stringify(cluster.do({ kind: "allocate" }))).toMatch(/^(?!.*tepui\.network").*"offers"/);
     expect(cluster.state.network.agents.get(agentId)?.subnet).toBe("10.240.0.0/24");
   });
 
