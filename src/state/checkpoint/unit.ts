@@ -74,7 +74,7 @@ export const TAGS = {
   virtualAddresses: 62,
   namedNetworks: 63,
   /** A list of named volumes. */
-  namedVolumes: 60,
+  namedVolumes: 70,
 } as const;
 
 /** Maximum number of list items per unit. */

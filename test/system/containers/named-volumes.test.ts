@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { Framework, runTasks, type TaskRequest, type VolumeInfo } from "../../../src/frameworks/sdk/index.ts";
 import { chooseRuntime, type PreparedRuntime } from "../../../src/host/containers/prepare-runtime.ts";
-import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
+import { eventually, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { tepui } from "../../support/tepui.ts";
 
 const ROLES = { services: "framework", batch: "framework", ops: "operator", kim: "operator", agent: "agent" };
@@ -154,8 +154,15 @@ test("the volumes of services are managed by path, and other frameworks' volumes
     as("batch", "volume", "rm", "bank/data"),
   ]);
   expect(inUse.stderr).toContain("in use by bank_db");
-  expect(foreign.stderr).toContain("change_services /bank/data");
+  expect(foreign.stderr).toContain("change_services on '/bank/data'");
   expect(unscoped.stderr).toContain("has no scope");
   expect(JSON.parse(own.stdout)).toMatchObject({ owner: "services", sizeMb: 2 });
   expect(byFramework.stderr).toContain("change_services");
+
+  vi.stubEnv("TEPUI_PRINCIPAL", "ops");
+  vi.stubEnv("TEPUI_SECRET", "ops-password");
+  const get = async (path: string) => JSON.stringify(await getJson(`http://${cluster.apis[0]}${path}`));
+  expect(await get("/slaves")).toContain('"id":"bank_data-');
+  expect(await get("/roles")).toContain("-volumes");
+  expect(await get("/tepui/v1/orders")).toContain('"by":"kim","kind":"VolumeCreated"');
 }, 120_000);
