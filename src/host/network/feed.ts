@@ -39,7 +39,8 @@ export function startNetworkFeed(options: NetworkFeedOptions): () => void {
   const poll = (): void => {
     const state = master.state();
     const hasFreedAgents = feed?.takeFreedAgents() === true;
-    if (hasFreedAgents || (format < NETWORK_SINCE && state.format >= NETWORK_SINCE)) resubmitReports(options);
+    if (hasFreedAgents || (format < NETWORK_SINCE && state.format >= NETWORK_SINCE))
+      void resubmitReports(options);
     format = state.format;
     if (feed?.isCurrent() === true) return;
     feed?.stop();
@@ -61,7 +62,9 @@ export function startNetworkFeed(options: NetworkFeedOptions): () => void {
  * Retries the agents that could join but were refused: during a rolling upgrade, while the range was exhausted, or while
  * another agent had their address.
  */
-function resubmitReports({ master, links }: NetworkFeedOptions): void {
+async function resubmitReports({ master, links }: NetworkFeedOptions): Promise<void> {
+  // An agent that was just refused has no link until its registration is committed.
+  if (!(await master.confirmRead())) return;
   const { network } = master.state();
   for (const [agentId, { status }] of links.all)
     if (status.problem === null && !hasJoined(network, agentId))

@@ -9,6 +9,7 @@ import {
 } from "../../../src/contract/cluster-network.ts";
 import { type NetworkFeedOptions, startNetworkFeed } from "../../../src/host/network/feed.ts";
 import { type AgentId, asId, asMillis } from "../../../src/kernel/ids.ts";
+import type { Command } from "../../../src/state/commands.ts";
 import type { Event } from "../../../src/state/events.ts";
 import { evolve } from "../../../src/state/evolve.ts";
 import { FORMAT_VERSION } from "../../../src/state/format.ts";
@@ -61,7 +62,7 @@ function startFeed(cluster: Cluster) {
       leader.reads += 1;
       return leader.isCommitted;
     },
-    submit: async () => ({ kind: "done" }),
+    submit: async (command: Command) => cluster.do(command),
   };
   const links = new AgentLinks();
   onTestFinished(
@@ -83,7 +84,7 @@ function startFeed(cluster: Cluster) {
     const until = (expected: readonly string[]) => expect.poll(backends, POLL).toEqual(expected);
     return { table, frames, backends, until };
   }
-  return { leader, subscribe };
+  return { leader, links, subscribe };
 }
 
 test("a task is a member once it has an address, and a backend only while it is ready", async () => {
@@ -176,6 +177,20 @@ test("rows wait for their commit, and a new leader's first snapshot is complete"
   await expect.poll(() => second.table.current, POLL).not.toBeNull();
   expect(second.frames.flat().at(-1)).toEqual({ kind: "complete" });
   expect([second.backends(), first.frames.length]).toEqual([["10.240.0.2"], frames]);
+});
+
+test("a refused agent joins when the masters are upgraded, and when its address becomes free", async () => {
+  const cluster = new Cluster();
+  const [first, second] = [cluster.agent(), cluster.agent()];
+  const { leader, links } = startFeed(cluster);
+  for (const id of [first, second])
+    links.all.set(id, { status: networkReport("10.0.0.1"), send: () => undefined, bufferedBytes: () => 0 });
+  const joined = () => [...cluster.state.network.agents.keys()];
+  cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
+  await expect.poll(joined, POLL).toEqual([first]);
+  await expect.poll(() => leader.reads, POLL).toBeGreaterThan(1);
+  cluster.do({ kind: "unregister-agent", agentId: first });
+  await expect.poll(joined, POLL).toEqual([second]);
 });
 
 /** Counts the state's lookups and the rows sent for one new instance. */

@@ -6,8 +6,18 @@ import {
   SERVICE_LABEL,
 } from "../../../contract/cluster-network.ts";
 import type { Label, NetworkInfo } from "../../../contract/types.ts";
-import { networkInfo } from "./ports.ts";
-import type { TaskRequest } from "./task-request.ts";
+import { networkInfo, type PublishedPort } from "./ports.ts";
+
+/** The fields of a TaskRequest that concern its networks. */
+interface NetworkFields {
+  readonly id: string;
+  readonly network?: string;
+  readonly networks?: readonly string[];
+  readonly ports?: readonly PublishedPort[];
+  readonly aliases?: readonly string[];
+  readonly serviceNames?: readonly string[];
+  readonly scope?: string;
+}
 
 /** Returns the names of the task's networks. The first carries its published ports; none means the default. */
 export function networksOf({
@@ -16,14 +26,14 @@ export function networksOf({
   aliases,
   serviceNames,
   scope,
-}: TaskRequest): readonly string[] {
+}: NetworkFields): readonly string[] {
   const names = [...new Set([...(network === undefined ? [] : [network]), ...networks])];
   const hasNames = (aliases?.length ?? 0) + (serviceNames?.length ?? 0) > 0 || scope !== undefined;
   return names.length === 0 && hasNames ? [CLUSTER_NETWORK] : names;
 }
 
 /** @throws Error if the task has names on a network that does not resolve them */
-export function networkInfos(request: TaskRequest, hostPorts: readonly number[]): readonly NetworkInfo[] {
+export function networkInfos(request: NetworkFields, hostPorts: readonly number[]): readonly NetworkInfo[] {
   const { ports, aliases = [], serviceNames = [], scope } = request;
   const [first, ...others] = networksOf(request);
   const aliasLabels = aliases.map((value) => ({ key: ALIAS_LABEL, value }));
