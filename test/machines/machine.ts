@@ -41,6 +41,8 @@ mount -t overlay overlay -o "lowerdir=/etc,upperdir=$1/etc,workdir=$1/etc-work" 
 mount -t overlay overlay -o "lowerdir=/usr/local/bin,upperdir=$1/bin,workdir=$1/bin-work" /usr/local/bin
 mount --bind "$1/var-lib" /var/lib
 mount -t tmpfs tmpfs /run
+cat /proc/sys/kernel/random/uuid > /run/boot_id
+mount --bind /run/boot_id /proc/sys/kernel/random/boot_id
 mount --make-rshared /
 hostname -F /etc/hostname
 echo booted
@@ -52,23 +54,17 @@ export class Machine {
   readonly address: string;
   readonly home: string;
   readonly #options: MachineOptions;
-  readonly #unshare: ChildProcess;
-  readonly #init: number;
+  #unshare: ChildProcess;
+  #init: number;
 
   static async boot(options: MachineOptions): Promise<Machine> {
-    const { directory, hostname, nameserver, network } = options;
+    const { directory, hostname, nameserver } = options;
     for (const name of ["etc", "etc-work", "bin", "bin-work", "var-lib", "home", "logs"])
       await mkdir(join(directory, name), { recursive: true });
     const etc = { hostname, hosts: "127.0.0.1 localhost", "resolv.conf": `nameserver ${nameserver}` };
     for (const [name, line] of Object.entries(etc))
       await writeFile(join(directory, "etc", name), `${line}\n`);
-    const unshare = ["unshare", "--uts", "--ipc", "--mount", "--pid", "--kill-child", "--mount-proc"];
-    const [program = "", ...args] = [...network, ...unshare, "sh", "-c", INIT, "init", directory];
-    // In a session of its own, so that Ctrl-C leaves the shutdown to the caller.
-    const child = spawn(program, args, { stdio: ["pipe", "pipe", "inherit"], detached: true });
-    await Promise.race([once(child.stdout, "data"), once(child, "exit")]);
-    const init = childOf(child);
-    if (init === undefined) throw new Error(`${hostname} did not boot`);
+    const { child, init } = await startInit(options);
     return new Machine(options, child, init);
   }
 
@@ -149,6 +145,22 @@ export class Machine {
     this.#unshare.stdin?.end();
     await exited;
   }
+
+  /** Boots again after `powerOff`, with the same files and a new boot ID. */
+  async powerOn(): Promise<void> {
+    ({ child: this.#unshare, init: this.#init } = await startInit(this.#options));
+  }
+}
+
+async function startInit({ directory, hostname, network }: MachineOptions) {
+    const unshare = ["unshare", "--uts", "--ipc", "--mount", "--pid", "--kill-child", "--mount-proc"];
+    const [program = "", ...args] = [...network, ...unshare, "sh", "-c", INIT, "init", directory];
+    // In a session of its own, so that Ctrl-C leaves the shutdown to the caller.
+    const child = spawn(program, args, { stdio: ["pipe", "pipe", "inherit"], detached: true });
+    await Promise.race([once(child.stdout, "data"), once(child, "exit")]);
+    const init = childOf(child);
+    if (init === undefined) throw new Error(`${hostname} did not boot`);
+  return { child, init };
 }
 
 function childOf({ pid, exitCode, signalCode }: ChildProcess): number | undefined {

@@ -10,6 +10,11 @@ import { serveImages } from "./images.ts";
 import { Machine } from "./machine.ts";
 
 const SYSTEM_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+/** A network namespace outlives its machine, so remove what a real machine would lose. */
+const RESET_NETWORK = `for type in bridge vxlan; do
+  for link in $(ip -o link show type $type | cut -d: -f2); do ip link delete $link; done
+done
+nft flush ruleset`;
 
 export interface Site {
   /** Unique on this machine. */
@@ -19,6 +24,8 @@ export interface Site {
   /** `host-1`, `host-2` and so on. Each runs containerd, which pulls from the workstation's registry. */
   readonly servers: readonly Machine[];
   readonly workstation: Machine;
+  /** Cuts the power of all servers at once, and boots them again with containerd. The page cache is not lost. */
+  powerCycle(): Promise<void>;
   /** Powers everything off and removes the directory, unless TEPUI_TEST_KEEP=1. */
   destroy(): Promise<void>;
 }
@@ -50,12 +57,20 @@ export async function createSite(label: string, serverCount: number, command = T
   const servers = await Promise.all(hostnames.map(boot));
   const registry = await serveImages(workstation, join(directory, "registry"));
   await Promise.all(servers.map((server) => startContainerd(server, registry)));
+  async function powerCycle(): Promise<void> {
+    await Promise.all(servers.map((server) => server.powerOff()));
+    for (const server of servers) {
+      await server.powerOn();
+      await server.run(RESET_NETWORK);
+      await startContainerd(server, registry);
+    }
+  }
   async function destroy(): Promise<void> {
     await Promise.all([workstation, ...servers].map((machine) => machine.powerOff()));
     await network.destroy();
     if (process.env.TEPUI_TEST_KEEP !== "1") await rm(directory, { recursive: true, force: true });
   }
-  return { name, directory, network, servers, workstation, destroy };
+  return { name, directory, network, servers, workstation, powerCycle, destroy };
 }
 
 /** A shell script that runs the command with the script's arguments. */
@@ -70,5 +85,6 @@ async function startContainerd(server: Machine, registry: string): Promise<void>
     'version = 2\ndisabled_plugins = ["io.containerd.grpc.v1.cri", "io.containerd.internal.v1.opt"]\n',
   );
   const containerd = server.start("containerd", ["containerd"]);
-  await eventually("containerd to start", () => containerd.log().includes("successfully booted"));
+  const earlier = containerd.log().length;
+  await eventually("containerd to start", () => containerd.log().includes("successfully booted", earlier));
 }
