@@ -22,6 +22,8 @@ const PROGRAMS = [
   "xz",
   "systemd-analyze",
   "prometheus",
+  "nginx",
+  "pg_ctlcluster",
   "/usr/bin/chromium",
   "/usr/lib/python3/dist-packages/marathon",
   "mvn",

@@ -153,13 +153,13 @@ export class Machine {
 }
 
 async function startInit({ directory, hostname, network }: MachineOptions) {
-    const unshare = ["unshare", "--uts", "--ipc", "--mount", "--pid", "--kill-child", "--mount-proc"];
-    const [program = "", ...args] = [...network, ...unshare, "sh", "-c", INIT, "init", directory];
-    // In a session of its own, so that Ctrl-C leaves the shutdown to the caller.
-    const child = spawn(program, args, { stdio: ["pipe", "pipe", "inherit"], detached: true });
-    await Promise.race([once(child.stdout, "data"), once(child, "exit")]);
-    const init = childOf(child);
-    if (init === undefined) throw new Error(`${hostname} did not boot`);
+  const unshare = ["unshare", "--uts", "--ipc", "--mount", "--pid", "--kill-child", "--mount-proc"];
+  const [program = "", ...args] = [...network, ...unshare, "sh", "-c", INIT, "init", directory];
+  // In a session of its own, so that Ctrl-C leaves the shutdown to the caller.
+  const child = spawn(program, args, { stdio: ["pipe", "pipe", "inherit"], detached: true });
+  await Promise.race([once(child.stdout, "data"), once(child, "exit")]);
+  const init = childOf(child);
+  if (init === undefined) throw new Error(`${hostname} did not boot`);
   return { child, init };
 }
 

@@ -34,7 +34,15 @@ export async function buildBusyboxArchive(
   settings: Readonly<Record<string, unknown>> = {},
   upperLayers: readonly Uint8Array[] = [],
 ): Promise<void> {
-  const layers = [tar(await rootFiles()), ...upperLayers];
+  await writeImageArchive(path, [tar(await rootFiles()), ...upperLayers], settings);
+}
+
+/** Writes an OCI archive. The layers are uncompressed tar files. */
+export async function writeImageArchive(
+  path: string,
+  layers: readonly Uint8Array[],
+  settings: Readonly<Record<string, unknown>>,
+): Promise<void> {
   const config = json({
     architecture: ARCHITECTURES[arch()] ?? arch(),
     os: "linux",
