@@ -212,7 +212,11 @@ describe("services", () => {
   const push = (...environment: readonly string[]) => registry.push(archive, "app", "latest", environment);
 
   beforeAll(async () => {
-    const Healthcheck = { Test: ["CMD-SHELL", 'test -z "$BROKEN"'], Interval: 200_000_000, Retries: 2 };
+    const Healthcheck = {
+      Test: ["CMD-SHELL", 'echo checking && test -z "$BROKEN"'],
+      Interval: 200_000_000,
+      Retries: 2,
+    };
     archive = await buildImage({
       Cmd: ["sh", "-c", "trap 'touch by-usr2; exit' USR2; sleep 1000 & wait"],
       Healthcheck,

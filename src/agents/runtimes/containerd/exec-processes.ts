@@ -32,7 +32,8 @@ import { mergeEnvironment, terminalOf } from "./spec/oci-spec.ts";
 
 const PROCESS_TYPE = "types.containerd.io/opencontainers/runtime-spec/1/Process";
 const SIGNAL_NUMBERS = { SIGTERM: 15, SIGKILL: 9 } as const;
-const NO_PIPES: NamedPipes = { stdin: "", stdout: "", stderr: "" };
+/** With empty paths, containerd opens /dev/null read-only, and a check that prints anything fails with EBADF. */
+const NO_PIPES: NamedPipes = { stdin: "", stdout: "/dev/null", stderr: "/dev/null" };
 
 interface ExecState {
   readonly containerId: ContainerId;
