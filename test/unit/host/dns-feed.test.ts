@@ -102,7 +102,7 @@ test("yields to the event loop while it scans a store without unhealthy instance
   const count = 10_000;
   let read = 0;
   function* healthy() {
-    for (; read < count; read++) yield { key: `instance/${read}`, value: '{"isHealthy":true}' };
+    for (; read < count; read++) yield { key: `instance/${read}`, value: '{"health":{"isHealthy":true}}' };
   }
   state.stores.all.set("/marathon", { owner: "", name: "marathon", entries: { values: healthy } });
   const feed = startDnsFeed(
