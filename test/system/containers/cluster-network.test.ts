@@ -1,6 +1,6 @@
 // The agent's side of the cluster network, on hosts in network namespaces whose FORWARD policy is DROP. The tests share
 // the hosts and run in order.
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import type { NetworkChange, VirtualPort } from "../../../src/contract/cluster-network.ts";
 import {
   type Endpoint,
@@ -152,6 +152,8 @@ describe("virtual addresses", () => {
   it("translate ports, for backends on the cluster network, the host network and the bridge", async () => {
     const port_mappings = [{ host_port: 31_081, container_port: 80 }];
     const bridged = await lab.launch(one, "bridged", [{ name: "bridge", port_mappings }]);
+    // The bridge's address leases are outside the lab's directory.
+    onTestFinished(() => one.agent.call("remove", "bridged"));
     const backends = [
       { address: c.address, port: 80 },
       { address: one.address, port: 31_000 },
