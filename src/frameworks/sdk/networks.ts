@@ -87,6 +87,7 @@ export class Networks {
     const { status, text } = await this.#client.requestText({
       method,
       path,
+      mayBeMissing: method === "DELETE",
       ...(body === undefined ? {} : { body }),
     });
     if (status !== 200) throw new FrameworkError("refused", text, status);

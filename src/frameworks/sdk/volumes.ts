@@ -78,6 +78,7 @@ export class Volumes {
     const { status, text } = await this.#client.requestText({
       method,
       path,
+      mayBeMissing: method === "DELETE",
       ...(body === undefined ? {} : { body }),
     });
     if (status !== 200) throw new FrameworkError("refused", text, status);

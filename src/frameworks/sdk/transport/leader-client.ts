@@ -44,6 +44,8 @@ export interface LeaderRequest
   extends Pick<TransportRequest, "method" | "path" | "body" | "isStream" | "signal"> {
   /** The master may need a long time to respond. */
   readonly isSlow?: boolean;
+  /** A 404 response means that the object does not exist, and is not retried. */
+  readonly mayBeMissing?: boolean;
 }
 
 interface Attempt {
@@ -108,7 +110,7 @@ export class LeaderClient {
     });
   }
 
-  async #attempt({ isSlow = false, ...request }: LeaderRequest): Promise<Attempt> {
+  async #attempt({ isSlow = false, mayBeMissing = false, ...request }: LeaderRequest): Promise<Attempt> {
     const { masters, headers, transport, platform } = this.#options;
     const master = this.#route.leader ?? masters[this.#route.next++ % masters.length] ?? "";
     const type = request.body === undefined ? {} : { "Content-Type": "application/json" };
@@ -119,7 +121,7 @@ export class LeaderClient {
         headers: { ...headers, ...type },
         ...timeoutFields(isSlow ? CALL_TIMEOUT_MS : REQUEST_TIMEOUT_MS),
       });
-      if (!RETRYABLE_STATUSES.has(response.status)) {
+      if (!RETRYABLE_STATUSES.has(response.status) || (mayBeMissing && response.status === 404)) {
         this.#route.leader = master;
         return { response };
       }

@@ -30,6 +30,7 @@ export async function startApi(
     Pick<
       ApiOptions,
       | "allowedHosts"
+      | "agentLinks"
       | "allowJsonp"
       | "flags"
       | "gate"

@@ -36,6 +36,7 @@ import type { Event } from "../../../../src/state/events.ts";
 import { evolve } from "../../../../src/state/evolve.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
 import type { ClusterState, FaultDomain } from "../../../../src/state/model.ts";
+import type { NetworkRanges } from "../../../../src/state/network/model.ts";
 import { createClusterState } from "../../../../src/state/snapshot.ts";
 
 export const SELF = asId<MemberId>("m1");
@@ -68,6 +69,8 @@ export class LocalMaster implements Master {
   allocates = true;
   /** The fault domain for the master's next term, if any. */
   domain: FaultDomain | undefined = DOMAIN;
+  /** The ranges of the cluster network, which is off by default. */
+  network: NetworkRanges | undefined;
   private readonly clock: Clock;
   private readonly cluster: ClusterState = createClusterState();
   private readonly counted = new ClusterCounts(asIndex(0));
@@ -251,6 +254,7 @@ export class LocalMaster implements Master {
       settings: {
         frameworkReconnectMs: 60_000,
         agentReconnectMs: 75_000,
+        ...(this.network === undefined ? {} : { network: this.network }),
         ...(this.domain === undefined ? {} : { domain: this.domain }),
       },
     };

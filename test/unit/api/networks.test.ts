@@ -1,0 +1,77 @@
+// The cluster network through the API: agent connections, the feed, and the SDK's client.
+import { expect, onTestFinished, test } from "vitest";
+import { AgentLinks } from "../../../src/api/index.ts";
+import { Networks } from "../../../src/frameworks/sdk/index.ts";
+import { startNetworkFeed } from "../../../src/host/network/feed.ts";
+import { ReceivedTable } from "../../support/network-table.ts";
+import { AGENT_INFO, FakeAgent } from "./support/fake-agent.ts";
+import { startApi } from "./support/fixture.ts";
+
+const RANGES = { range: "10.9.0.0/23", virtualRange: "198.18.0.0/15" };
+const POLL = { timeout: 20_000, interval: 10 };
+
+async function setUp() {
+  const links = new AgentLinks();
+  const { master, port } = await startApi({}, undefined, { agentLinks: links });
+  master.network = RANGES;
+  const ignore = () => undefined;
+  const logger = { debug: ignore, info: ignore, warn: ignore, error: ignore };
+  const networks = new Networks({ masters: `127.0.0.1:${port}` });
+  onTestFinished(startNetworkFeed({ master, links, ranges: RANGES, logger }));
+  onTestFinished(() => networks.close());
+  async function connect(address: string | null, problem: string | null = null) {
+    const agent = new FakeAgent(port);
+    const table = new ReceivedTable();
+    agent.onFrame = (frame) => frame.kind === "network-changes" && table.apply(frame.changes);
+    agent.register(
+      undefined,
+      AGENT_INFO,
+      address === null ? {} : { clusterNetwork: { problem, address, localNetworks: [] } },
+    );
+    await agent.nextOf("registered");
+    return { agent, peers: () => table.current?.peers.size };
+  }
+  return { networks, connect };
+}
+
+test("agents get their subnets and peers, and the listing says why the others have not joined", async () => {
+  const { networks, connect } = await setUp();
+  const first = await connect("10.0.0.1");
+  expect((await first.agent.nextOf("network-config")).config).toEqual({
+    ...RANGES,
+    subnet: "10.9.0.0/24",
+    domain: "mesos",
+  });
+  const [old, late] = [await connect(null), await connect("10.0.0.2", "nft is missing")];
+  await connect("10.0.0.1");
+  const problems = async () => (await networks.list()).agents.map(({ problem }) => problem);
+  expect(await problems()).toEqual([
+    null,
+    "the agent does not support the cluster network",
+    "nft is missing",
+    expect.stringContaining("has already joined with the address 10.0.0.1"),
+  ]);
+
+  late.agent.send({
+    kind: "network-status",
+    status: { problem: null, address: "10.0.0.2", localNetworks: [] },
+  });
+  await expect.poll(() => [first.peers(), late.peers()], POLL).toEqual([2, 2]);
+  await connect("10.0.0.3");
+  expect((await problems()).at(-1)).toContain("all 2 subnets of 10.9.0.0/23 are assigned");
+  expect(old.agent.frames.filter(({ kind }) => kind.startsWith("network"))).toEqual([]);
+});
+
+test("the SDK creates, lists and deletes named networks", async () => {
+  const { networks } = await setUp();
+  await networks.create(" back ", "ada");
+  await networks.create("back", "ada");
+  await expect(networks.create("back", "bob")).rejects.toMatchObject({ status: 409 });
+  for (const name of ["cluster", "bridge", "a/b"])
+    await expect(networks.create(name)).rejects.toMatchObject({ status: 400 });
+  expect((await networks.list()).networks).toMatchObject([{ name: "back", owner: "ada" }]);
+  await networks.remove("back");
+  await expect(networks.remove("back")).rejects.toMatchObject({ status: 404 });
+  await expect(networks.release("db")).rejects.toMatchObject({ status: 404 });
+  expect(await networks.addresses()).toEqual([]);
+});
