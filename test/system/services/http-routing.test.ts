@@ -121,14 +121,19 @@ test("Prometheus discovers the ready instances with a viewer token", async () =>
   await workstation.write("/etc/prometheus/tepui-token", token);
   await workstation.write("/etc/prometheus/tepui-ca.crt", await workstation.read(admin.TEPUI_CA ?? ""));
   await workstation.write("/etc/prometheus/services.yml", (await blocksOf("monitoring.md", "yaml"))[0] ?? "");
-  workstation.start("prometheus", [
+  const prometheus = workstation.start("prometheus", [
     ...["prometheus", "--config.file=/etc/prometheus/services.yml"],
     ...["--web.listen-address=127.0.0.1:9090", "--storage.tsdb.path=prometheus-data"],
   ]);
-  const targets: { scrapeUrl: string; labels: object }[] = await eventually("the targets", async () => {
-    const { activeTargets } = JSON.parse(await run("curl -sf 127.0.0.1:9090/api/v1/targets")).data;
-    return activeTargets.length > 0 && activeTargets;
-  });
+  const targets: { scrapeUrl: string; labels: object }[] = await eventually(
+    "the targets",
+    async () => {
+      const { activeTargets } = JSON.parse(await run("curl -sf 127.0.0.1:9090/api/v1/targets")).data;
+      return activeTargets.length > 0 && activeTargets;
+    },
+    undefined,
+    prometheus.log,
+  );
   const target = { labels: { job: "tepui-services", service: "/shop/web" } };
   expect(targets).toMatchObject([target, target]);
   for (const { scrapeUrl } of targets) expect(await run(`curl -sf ${scrapeUrl}`)).toBe("Welcome to nginx\n");
