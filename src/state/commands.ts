@@ -36,7 +36,7 @@ import type {
   TaskStateName,
   TaskStatus,
 } from "./model.ts";
-import type { VolumeCommand, VolumeSpec } from "./named-volumes/model.ts";
+import type { VolumeCommand, VolumeSpec } from "./named-volumes/types.ts";
 import type { NetworkCommand, NetworkRequest } from "./network/commands.ts";
 import type { AgentNetworkReport, NetworkRanges } from "./network/model.ts";
 import type { Policy } from "./policy.ts";

@@ -35,7 +35,7 @@ import type {
   TaskStateName,
   TaskStatus,
 } from "./model.ts";
-import type { VolumeEvent } from "./named-volumes/model.ts";
+import type { VolumeEvent } from "./named-volumes/types.ts";
 import type { NetworkEvent } from "./network/events.ts";
 import type { RecordedPolicy } from "./policy.ts";
 import type { StoreName, StoreValue } from "./stores.ts";

@@ -27,7 +27,7 @@ import type {
   Term,
   WallMillis,
 } from "../kernel/ids.ts";
-import type { NamedVolume } from "./named-volumes/model.ts";
+import type { NamedVolume } from "./named-volumes/types.ts";
 import type { NetworkState, TaskNetwork } from "./network/model.ts";
 import type { Policy } from "./policy.ts";
 import type { Stores } from "./stores.ts";

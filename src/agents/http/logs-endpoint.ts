@@ -18,7 +18,6 @@ import { err, ok, type Result } from "../../kernel/result.ts";
 import { EMPTY_INDEX } from "../logs/log-index.ts";
 import { findStart, type LogFile, type LogQuery, type OpenLog, readLog } from "../logs/read-log.ts";
 import type { LogView, TaskLogs } from "../logs/task-logs.ts";
-import type { AgentApi } from "./api.ts";
 import { followFile } from "./follow-file.ts";
 
 interface LogsRequest extends LogQuery {
@@ -29,7 +28,7 @@ interface LogsRequest extends LogQuery {
 const NO_INDEX: LogView = { index: EMPTY_INDEX, start: EMPTY_INDEX.start, hold: () => () => undefined };
 
 export async function serveLogs(
-  api: AgentApi,
+  api: { readonly files: FileSource; readonly logs?: TaskLogs | undefined },
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {

@@ -1,7 +1,7 @@
 // Converts the named volumes of a task's containers to the input of `decide`.
 import { VOLUME_SIZE_MB_DEFAULT, volumeRequests } from "../../contract/named-volumes.ts";
 import type { ContainerInfo } from "../../contract/types.ts";
-import type { VolumeSpec } from "../../state/named-volumes/model.ts";
+import type { VolumeSpec } from "../../state/named-volumes/types.ts";
 
 const VOLUMES_PER_TASK_MAX = 64;
 

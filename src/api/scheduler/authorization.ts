@@ -6,7 +6,8 @@ import type { RequiredPermission } from "../../contract/auth/permissions.ts";
 import type { ExecutorInfo, MasterCall, OfferOperation, TaskInfo } from "../../contract/types.ts";
 import type { Accept, Operation } from "../../state/commands.ts";
 import type { ClusterState, FrameworkSpec } from "../../state/model.ts";
-import { findNamedVolume, NAMED_VOLUMES_ROLE, type VolumeSpec } from "../../state/named-volumes/model.ts";
+import { findNamedVolume, NAMED_VOLUMES_ROLE } from "../../state/named-volumes/model.ts";
+import type { VolumeSpec } from "../../state/named-volumes/types.ts";
 import { CALL_AUTHORIZATIONS } from "../operator/authorization.ts";
 
 /** Returns the reason for the denial, or null if all requests are authorized. */

@@ -16,7 +16,7 @@ import type {
   RevokedCertificate,
   Task,
 } from "../model.ts";
-import type { NamedVolume } from "../named-volumes/model.ts";
+import type { NamedVolume } from "../named-volumes/types.ts";
 import { networkReaders } from "../network/snapshot.ts";
 import { setPair } from "../pairs.ts";
 import { type RecordedPolicy, withChanges } from "../policy.ts";

@@ -17,14 +17,8 @@ import {
   unreservedDisk,
   unreservedDiskMb,
 } from "./disk.ts";
-import {
-  findNamedVolume,
-  liveUsers,
-  NAMED_VOLUMES_SINCE,
-  persistentVolumeOf,
-  type VolumeCommand,
-  type VolumeName,
-} from "./model.ts";
+import { findNamedVolume, liveUsers, NAMED_VOLUMES_SINCE, persistentVolumeOf } from "./model.ts";
+import type { VolumeCommand, VolumeName } from "./types.ts";
 
 type CreateVolume = Extract<VolumeCommand, { kind: "create-volume" }>;
 

@@ -3,7 +3,8 @@ import type { Resources } from "../../allocator/index.ts";
 import { serializeMeta } from "../../allocator/resources/metadata.ts";
 import { AGENT_RESOURCES_MAX } from "../limits.ts";
 import type { Agent, ClusterState } from "../model.ts";
-import { NAMED_VOLUMES_MAX, NAMED_VOLUMES_ROLE, type VolumePlace, type VolumeSpec } from "./model.ts";
+import { NAMED_VOLUMES_MAX, NAMED_VOLUMES_ROLE } from "./model.ts";
+import type { VolumePlace, VolumeSpec } from "./types.ts";
 
 export function unreservedDisk(sizeMb: number): Resources {
   return [{ name: "disk", meta: "", value: { kind: "scalar", millis: sizeMb * 1_000 } }];

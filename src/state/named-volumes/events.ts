@@ -12,11 +12,10 @@ import {
   findNamedVolume,
   liveUsers,
   NAMED_VOLUMES_SINCE,
-  type NamedVolume,
   namedVolumeId,
   persistentVolumeOf,
-  type VolumeName,
 } from "./model.ts";
+import type { NamedVolume, VolumeName } from "./types.ts";
 
 export const VOLUME_EVENTS = {
   VolumeCreated: {

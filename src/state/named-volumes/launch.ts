@@ -14,7 +14,8 @@ import {
   unreservedDisk,
   unreservedDiskMb,
 } from "./disk.ts";
-import { findNamedVolume, NAMED_VOLUMES_SINCE, type VolumeSpec, volumeStatus } from "./model.ts";
+import { findNamedVolume, NAMED_VOLUMES_SINCE, volumeStatus } from "./model.ts";
+import type { VolumeSpec } from "./types.ts";
 
 export interface VolumeTask {
   readonly taskId: TaskId;

@@ -1,9 +1,9 @@
 // Named volumes: persistent volumes that the master reserves and creates for a principal. The record outlives the
 // volume's agent, so that a lost volume is never replaced by an empty one.
-import type { AgentId, ExecutorId, FrameworkId, TaskId, WallMillis } from "../../kernel/ids.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
 import { findExecutor, findTask } from "../lookups.ts";
 import type { AgentVolume, ClusterState } from "../model.ts";
+import type { NamedVolume, VolumeName, VolumePlace, VolumeUser } from "./types.ts";
 
 export const NAMED_VOLUMES_SINCE = 8;
 export const NAMED_VOLUMES_MAX = 100_000;
@@ -13,61 +13,6 @@ export const NAMED_VOLUMES_MAX = 100_000;
  * volumes and no Mesos operation can refer to them.
  */
 export const NAMED_VOLUMES_ROLE = "-volumes";
-
-export interface VolumeName {
-  /** A principal, or empty for frameworks without one. */
-  readonly owner: string;
-  readonly name: string;
-}
-
-/** A volume that a task requests. The size applies only if the volume is new. */
-export interface VolumeSpec {
-  readonly name: string;
-  readonly sizeMb: number;
-}
-
-export interface VolumeUser {
-  readonly frameworkId: FrameworkId;
-  readonly taskId: TaskId;
-  /** An executor may keep the volume mounted after the task has ended. */
-  readonly executorId?: ExecutorId;
-}
-
-export interface VolumePlace {
-  readonly agentId: AgentId;
-  readonly hostname: string;
-  readonly persistenceId: string;
-  readonly sizeMb: number;
-}
-
-/** Immutable. */
-export interface NamedVolume extends VolumeName, VolumePlace {
-  /** See `namedVolumeId`. */
-  readonly id: string;
-  readonly createdAt: WallMillis;
-  /** May include tasks that have ended since the last launch. See `liveUsers`. */
-  readonly users: readonly VolumeUser[];
-}
-
-export type VolumeCommand =
-  | ({
-      readonly kind: "create-volume";
-      readonly sizeMb: number;
-      /** Null selects the agent with the most free disk space. */
-      readonly agentId: AgentId | null;
-    } & VolumeName)
-  | ({ readonly kind: "remove-volume" } & VolumeName);
-
-export type VolumeEvent =
-  /** Follows the AgentResourcesConverted that creates the persistent volume. */
-  | ({ readonly kind: "VolumeCreated" } & VolumeName & VolumePlace)
-  /** Follows the launch of the tasks. */
-  | ({ readonly kind: "VolumeMounted"; readonly users: readonly VolumeUser[] } & VolumeName)
-  /** A task has run with the volume. From now on its agent must not create an empty one in its place. */
-  | ({ readonly kind: "VolumeInitialized" } & VolumeName)
-  /** A volume without an owner now belongs to `owner`, because its framework has started to authenticate. */
-  | ({ readonly kind: "VolumeAdopted" } & VolumeName)
-  | ({ readonly kind: "VolumeRemoved" } & VolumeName);
 
 export function namedVolumeId({ owner, name }: VolumeName): string {
   return `${name} ${owner}`;

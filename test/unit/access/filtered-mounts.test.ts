@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { parseAcls } from "../../../src/access/acls.ts";
 import { createClusterState } from "../../../src/state/initial-state.ts";
-import type { NamedVolume } from "../../../src/state/named-volumes/model.ts";
+import type { NamedVolume } from "../../../src/state/named-volumes/types.ts";
 import { visibleState } from "../../../src/state/read-filter.ts";
 import type { StoredEntry } from "../../../src/state/stores.ts";
 

@@ -19,10 +19,9 @@ import {
   findNamedVolume,
   liveUsers,
   NAMED_VOLUMES_ROLE,
-  type NamedVolume,
-  type VolumeName,
   volumeStatus,
 } from "../../../state/named-volumes/model.ts";
+import type { NamedVolume, VolumeName } from "../../../state/named-volumes/types.ts";
 import type { Gate } from "../../auth/gate.ts";
 import type { BaseContext } from "../../base-context.ts";
 import { confirmReply, replyToOutcome } from "../../context.ts";

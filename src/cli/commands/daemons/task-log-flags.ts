@@ -1,7 +1,11 @@
 // The agent's settings for the rotation of task output.
 import { InvalidArgumentError } from "commander";
-import { type LogRotation, parseMaxSize } from "../../../agents/container-options/log-options.ts";
-import { LOG_FILES_DEFAULT, LOG_SIZE_BYTES_DEFAULT } from "../../../agents/logs/limits.ts";
+import {
+  LOG_FILES_DEFAULT,
+  LOG_SIZE_BYTES_DEFAULT,
+  type LogRotation,
+  parseMaxSize,
+} from "../../../host/containers/task-logs.ts";
 import { type Setting, wholeNumber } from "../../flags/settings.ts";
 
 export const taskLogSettings: readonly Setting[] = [

@@ -1,0 +1,57 @@
+// The state, commands and events of named volumes.
+import type { AgentId, ExecutorId, FrameworkId, TaskId, WallMillis } from "../../kernel/ids.ts";
+
+export interface VolumeName {
+  /** A principal, or empty for frameworks without one. */
+  readonly owner: string;
+  readonly name: string;
+}
+
+/** A volume that a task requests. The size applies only if the volume is new. */
+export interface VolumeSpec {
+  readonly name: string;
+  readonly sizeMb: number;
+}
+
+export interface VolumeUser {
+  readonly frameworkId: FrameworkId;
+  readonly taskId: TaskId;
+  /** An executor may keep the volume mounted after the task has ended. */
+  readonly executorId?: ExecutorId;
+}
+
+export interface VolumePlace {
+  readonly agentId: AgentId;
+  readonly hostname: string;
+  readonly persistenceId: string;
+  readonly sizeMb: number;
+}
+
+/** Immutable. */
+export interface NamedVolume extends VolumeName, VolumePlace {
+  /** See `namedVolumeId`. */
+  readonly id: string;
+  readonly createdAt: WallMillis;
+  /** May include tasks that have ended since the last launch. See `liveUsers`. */
+  readonly users: readonly VolumeUser[];
+}
+
+export type VolumeCommand =
+  | ({
+      readonly kind: "create-volume";
+      readonly sizeMb: number;
+      /** Null selects the agent with the most free disk space. */
+      readonly agentId: AgentId | null;
+    } & VolumeName)
+  | ({ readonly kind: "remove-volume" } & VolumeName);
+
+export type VolumeEvent =
+  /** Follows the AgentResourcesConverted that creates the persistent volume. */
+  | ({ readonly kind: "VolumeCreated" } & VolumeName & VolumePlace)
+  /** Follows the launch of the tasks. */
+  | ({ readonly kind: "VolumeMounted"; readonly users: readonly VolumeUser[] } & VolumeName)
+  /** A task has run with the volume. From now on its agent must not create an empty one in its place. */
+  | ({ readonly kind: "VolumeInitialized" } & VolumeName)
+  /** A volume without an owner now belongs to `owner`, because its framework has started to authenticate. */
+  | ({ readonly kind: "VolumeAdopted" } & VolumeName)
+  | ({ readonly kind: "VolumeRemoved" } & VolumeName);
