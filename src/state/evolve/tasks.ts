@@ -54,6 +54,8 @@ export function taskUnreachable(state: ClusterState, event: EventOf<"TaskUnreach
   const framework = frameworkOf(state, event.frameworkId);
   const task = taskOf(state, event.frameworkId, event.taskId);
   releaseTask(state, framework, task);
+  // A task that had terminated no longer holds its virtual addresses and networks, which may be gone already.
+  if (task.network !== undefined && isTerminal(task.state)) delete task.network;
   task.state = event.status.state;
   recordStatus(task, event.status);
   framework.tasks.delete(task.id);

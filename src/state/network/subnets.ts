@@ -2,6 +2,7 @@
 // so a cluster whose agents cannot join logs nothing.
 import { cidrOf, numberToIpv4 } from "../../kernel/cidr.ts";
 import type { AgentId } from "../../kernel/ids.ts";
+import { CLUSTER_NETWORK } from "../../kernel/network-names.ts";
 import type { RegisterAgent, Settings } from "../commands.ts";
 import { rescissionEvents } from "../decide/agents/removal.ts";
 import { type Decision, dropped } from "../decide/decision.ts";
@@ -112,7 +113,9 @@ function recordAfter(
     return before === undefined ? undefined : { ...before, problem: UNSUPPORTED_AGENT };
   const { address, localNetworks } = report;
   const problem = report.problem ?? addressProblem(state, id, address);
-  if (problem !== null || address === null)
+  // Frameworks learn only from the record that the agent has a CNI network with the built-in network's name.
+  const needsRecord = problem === null || localNetworks.includes(CLUSTER_NETWORK);
+  if (!needsRecord || address === null)
     return before === undefined ? undefined : { ...before, problem, localNetworks };
   const subnet = before?.subnet ?? nextSubnet(state.network, range);
   return subnet === null ? undefined : { id, subnet, address, problem, localNetworks };

@@ -5,6 +5,7 @@ import type { Settings } from "../../../../src/state/commands.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
 import type { NetworkRequest } from "../../../../src/state/network/commands.ts";
 import { VIRTUAL_ADDRESS_UNUSED_MS_MAX } from "../../../../src/state/network/limits.ts";
+import { networkAttributesOf } from "../../../../src/state/network/offer-attributes.ts";
 import { rangesProblem } from "../../../../src/state/network/subnets.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../../../src/state/snapshot.ts";
 import { agentSpec, Cluster, launchGroup, taskSpec } from "../support/cluster.ts";
@@ -231,4 +232,12 @@ it("a task joins only its principal's named networks, and the agent's CNI networ
   });
   expect(cluster.try({ kind: "create-network", name: "own", owner: "bob" }).decision.kind).toBe("rejected");
   expect(cluster.state.orders).toMatchObject([{ by: "ops", kind: "NetworkCreated", about: ["own"] }]);
+});
+
+it("offers name an agent's own CNI network called cluster, even if the agent cannot join", () => {
+  const cluster = newCluster();
+  const network = networkReport("10.0.0.1", { problem: "nft is missing", localNetworks: ["cluster"] });
+  cluster.do({ kind: "register-agent", agentId: null, spec: agentSpec(), connectionId: "c", network, tasks: [], executors: [] });
+  const [agentId] = cluster.state.agents.keys();
+  expect(networkAttributesOf(cluster.state.network, agentId as AgentId)).toEqual([{ name: "tepui.local-networks", text: "cluster" }]);
 });
