@@ -7,7 +7,15 @@ import { join } from "node:path";
 import zlib from "node:zlib";
 import { decodeLogEntry, effectiveEntries, stateBefore } from "../../src/host/log-tools/log-dir.ts";
 import { createNodeDisk } from "../../src/host/node/disk.ts";
-import { asId, asIndex, asTerm, type GroupId, type MemberId, type TaskId } from "../../src/kernel/ids.ts";
+import {
+  asId,
+  asIndex,
+  asTerm,
+  asWallMillis,
+  type GroupId,
+  type MemberId,
+  type TaskId,
+} from "../../src/kernel/ids.ts";
 import { seededRandom } from "../../src/kernel/random.ts";
 import { openLog } from "../../src/log/index.ts";
 import { SEGMENT_FORMAT_VERSION } from "../../src/log/wal/format.ts";
@@ -85,6 +93,7 @@ function simulate(seed: string): History {
     toggleAgentActivation,
     retryOperations,
     adoptStore,
+    revokeCertificate,
     useNetwork,
     useNamedVolume,
   ];
@@ -112,6 +121,14 @@ function refuseOperation(cluster: Cluster): boolean {
   if (offer === undefined) return false;
   cluster.acceptWith([offer], [{ kind: "unsupported", type: "RESERVE", operationId: "op-1" }]);
   return true;
+}
+
+function revokeCertificate(cluster: Cluster): boolean {
+  const expiresAt = asWallMillis(cluster.now + 365 * 24 * 3_600_000);
+  const certificate = { id: "stolen", name: "agent:stolen", role: "agent", expiresAt };
+  return (
+    cluster.try({ kind: "revoke-certificate", certificate, askedBy: "ops" }).decision.kind === "accepted"
+  );
 }
 
 function useNetwork(cluster: Cluster): boolean {

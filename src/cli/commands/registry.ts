@@ -54,7 +54,7 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
       },
       {
         name: "network",
-        summary: "manage the cluster network, named networks and virtual addresses",
+        summary: "manage networks and virtual addresses",
         load: async () => (await import("./cluster/network.ts")).networkCommand(),
       },
       {

@@ -33,7 +33,7 @@ it("matches a full scan after each entry and after the state is replaced", () =>
       counts.reset(createClusterState());
       expect(fromCounts(counts)).toEqual(fromScan(createClusterState()));
     }),
-    { numRuns: 12, seed: 3, endOnFailure: true },
+    { numRuns: 24, seed: 3, endOnFailure: true },
   );
   for (const kind of [
     "TaskUnreachable",

@@ -13,9 +13,7 @@ const ADDRESSES = "/tepui/v1/virtual-addresses";
 const NO_OWNER = "(anyone)";
 
 export function networkCommand(): Command {
-  const command = new Command("network").description(
-    "manage the cluster network, named networks and virtual addresses",
-  );
+  const command = new Command("network").description("manage networks and virtual addresses");
   const subcommands = [
     command
       .command("ls")

@@ -53,7 +53,7 @@ test("a task without an image accepts only environment variables, limits and vol
 });
 
 test.each([
-  [["-v", "data:/b"], "/path/on/the/agent"],
+  [["-v", "./data:/b"], "/path/on/the/agent"],
   [["--cap-add", "FLY"], "NET_ADMIN"],
   [["-e", "NO_SUCH_VARIABLE_HERE"], "NO_SUCH_VARIABLE_HERE"],
   [["--memory-limit", "1k"], "512m"],

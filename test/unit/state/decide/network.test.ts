@@ -237,7 +237,17 @@ it("a task joins only its principal's named networks, and the agent's CNI networ
 it("offers name an agent's own CNI network called cluster, even if the agent cannot join", () => {
   const cluster = newCluster();
   const network = networkReport("10.0.0.1", { problem: "nft is missing", localNetworks: ["cluster"] });
-  cluster.do({ kind: "register-agent", agentId: null, spec: agentSpec(), connectionId: "c", network, tasks: [], executors: [] });
+  cluster.do({
+    kind: "register-agent",
+    agentId: null,
+    spec: agentSpec(),
+    connectionId: "c",
+    network,
+    tasks: [],
+    executors: [],
+  });
   const [agentId] = cluster.state.agents.keys();
-  expect(networkAttributesOf(cluster.state.network, agentId as AgentId)).toEqual([{ name: "tepui.local-networks", text: "cluster" }]);
+  expect(networkAttributesOf(cluster.state.network, agentId as AgentId)).toEqual([
+    { name: "tepui.local-networks", text: "cluster" },
+  ]);
 });
