@@ -21,6 +21,7 @@ const LABELS: Readonly<Record<Cause["kind"], string>> = {
   "volume-agent-absent": "volume unavailable",
   "named-volume": "volume",
   "run-failed": "last run failed",
+  dependency: "waiting for a dependency",
   starting: "starting",
   quota: "quota",
   constraint: "constraint",
@@ -88,6 +89,8 @@ function formatCause(cause: Cause): string {
       return cause.reason;
     case "run-failed":
       return `${cause.runId}: ${cause.message}`;
+    case "dependency":
+      return `the deployment waits for ${cause.services.join(", ")} before it deploys this service`;
     case "starting":
       return `${cause.count} launching: the agent pulls the image and fetches artifacts`;
     case "quota":

@@ -43,6 +43,8 @@ export type InstanceCause =
       readonly taskIds: readonly string[];
     }
   | { readonly kind: "run-failed"; readonly runId: string; readonly message: string }
+  /** The deployment has not reached this service, because it waits for the listed ones. */
+  | { readonly kind: "dependency"; readonly services: readonly string[] }
   | { readonly kind: "starting"; readonly count: number };
 
 export type PlacementCause =
@@ -76,7 +78,7 @@ export interface AbsentAgent {
 
 /** Whether the cause is a normal phase of a launch rather than a problem. */
 export function isTransient({ kind }: Cause): boolean {
-  return kind === "starting" || kind === "waiting-for-offer";
+  return kind === "dependency" || kind === "starting" || kind === "waiting-for-offer";
 }
 
 /** Drops duplicates. Also drops transient causes, unless all causes are transient. */

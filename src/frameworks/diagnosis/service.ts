@@ -32,6 +32,8 @@ export interface ServiceRecords {
 export interface Environment {
   readonly absence: ClusterView["absence"];
   readonly placement: (requirements: Requirements) => readonly Cause[];
+  /** The services that the current step of the deployment waits for, if the caller knows them. */
+  readonly awaited?: (deployment: NonNullable<ServiceRecords["deployment"]>) => readonly string[];
 }
 
 export function diagnoseService(service: ServiceRecords, environment: Environment): Diagnosis {
@@ -44,6 +46,7 @@ export function diagnoseService(service: ServiceRecords, environment: Environmen
   const failures = instanceCountOf(spec) === 0 ? [] : failureCauses(service, live);
   const starting = present.filter(({ condition }) => STARTING.has(condition)).length;
   const causes = relevantCauses([
+    ...dependencyCauses(service, environment),
     ...absenceCauses(spec, lost, environment),
     // A process that crashes also fails its checks.
     ...(failures.length > 0 ? failures : checkCauses(service, running)),
@@ -55,6 +58,18 @@ export function diagnoseService(service: ServiceRecords, environment: Environmen
 }
 
 const STARTING: ReadonlySet<string> = new Set(["Provisioned", "Staging", "Starting"]);
+
+/** Whether the service's deployment is still at an earlier step, such as that of its dependencies. */
+function isInLaterStep({ spec, deployment }: ServiceRecords): boolean {
+  const steps = deployment?.steps.slice(deployment.step) ?? [];
+  return steps.findIndex((step) => step.some(({ specId }) => specId === spec.definition.id)) > 0;
+}
+
+function dependencyCauses(service: ServiceRecords, { awaited }: Environment): readonly Cause[] {
+  if (service.deployment === undefined || !isInLaterStep(service)) return [];
+  const services = awaited?.(service.deployment) ?? [];
+  return services.length === 0 ? [] : [{ kind: "dependency", services }];
+}
 
 function absenceOf({ place }: Instance, { absence }: Environment) {
   return place === undefined ? null : absence(place);
@@ -94,7 +109,19 @@ function failureCauses(service: ServiceRecords, live: readonly Instance[]): read
     return [{ kind: "health-check", check: healthCheckText(spec), message, restarts: count }];
   const nextAttemptAt = isWaiting ? (delay?.until ?? null) : null;
   const restarts = count - Number(isWaiting);
-  return [failureCause(failure, { restarts, nextAttemptAt, task: { id, agentId, host } })];
+  const cause = failureCause(failure, { restarts, nextAttemptAt, task: { id, agentId, host } });
+  // A running instance may crash again, but it proves that the launch works now.
+  return cause.kind !== "crash-loop" && hasLaunched(service, live) ? [] : [cause];
+}
+
+/** Whether the current version is running, and none of its instances still has to be launched. */
+function hasLaunched(service: ServiceRecords, live: readonly Instance[]): boolean {
+  const conditions = live
+    .filter(({ specVersion }) => isCurrent(service, specVersion))
+    .map(({ condition }) => condition);
+  return (
+    conditions.includes("Running") && !conditions.some((each) => each === "Scheduled" || STARTING.has(each))
+  );
 }
 
 function checkCauses(service: ServiceRecords, running: readonly Instance[]): readonly Cause[] {
@@ -137,13 +164,9 @@ function pendingRequirements(service: ServiceRecords, live: readonly Instance[])
 function isUnplaced(service: ServiceRecords, live: readonly Instance[]): boolean {
   const { spec, deployment, instances } = service;
   const count = instanceCountOf(spec);
+  if (isInLaterStep(service)) return false;
   if (isOnEveryAgent(spec)) return count > 0 && live.length === 0;
-  const actions = (deployment?.steps.slice(deployment.step) ?? []).map((step) =>
-    step.find(({ specId }) => specId === spec.definition.id),
-  );
-  const [action] = actions;
-  // Its dependencies are deployed first.
-  if (action === undefined && actions.some((each) => each !== undefined)) return false;
+  const action = deployment?.steps[deployment.step]?.find(({ specId }) => specId === spec.definition.id);
   const active = live.filter(({ condition }) => condition !== "UnreachableInactive");
   if (action?.action.startsWith("Restart") !== true) return active.length < count;
   const current = active.filter(({ specVersion }) => isCurrent(service, specVersion));

@@ -2,13 +2,16 @@
 
 import { type DiagnosisReport, describeDiagnosis } from "../../frameworks/diagnosis/format.ts";
 import { diagnoseJob } from "../../frameworks/diagnosis/job.ts";
-import { diagnoseService } from "../../frameworks/diagnosis/service.ts";
+import { diagnoseService, type Environment } from "../../frameworks/diagnosis/service.ts";
 import type { Run, Task } from "../../frameworks/jobs/core/model.ts";
 import type { Delay, Deployment, Instance, RunSpec, TaskFailure } from "../../frameworks/services/model.ts";
 import { groupBy } from "../../kernel/group-by.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { createDiagnosisEnvironment } from "./cluster-view.ts";
 import { type Inflate, readRecords } from "./store-records.ts";
+
+/** One step of a deployment can have thousands of services. */
+const AWAITED_LISTED_MAX = 10;
 
 /**
  * Reads the store once. @returns a function that diagnoses a service by ID, or returns undefined for an unknown service
@@ -21,8 +24,8 @@ export function serviceDiagnoser(state: ClusterState, inflate: Inflate) {
   const deployments = new Map<string, Deployment>();
   for (const deployment of read<Deployment>("deployment/").values())
     for (const { specId } of deployment.steps.flat()) deployments.set(specId, deployment);
-  const environment = createDiagnosisEnvironment(state, "marathon");
-  return (id: string): DiagnosisReport | undefined => {
+  const cluster = createDiagnosisEnvironment(state, "marathon");
+  const diagnose = (id: string, environment: Environment): DiagnosisReport | undefined => {
     const specAt = (version: string | undefined) => specs.get(`${id}@${version}`);
     const spec = specAt(desiredVersions.get(id));
     if (spec === undefined) return undefined;
@@ -31,6 +34,22 @@ export function serviceDiagnoser(state: ClusterState, inflate: Inflate) {
       diagnoseService({ spec, specAt, instances: instances.get(id) ?? [], ...records }, environment),
     );
   };
+  const awaitedBy = new Map<object, readonly string[]>();
+  // The store does not record which services have completed the current step, so their diagnoses decide.
+  const awaited: Environment["awaited"] = (deployment) => {
+    const cached = awaitedBy.get(deployment);
+    if (cached !== undefined) return cached;
+    const step = (deployment.steps[deployment.step] ?? []).flatMap(
+      ({ specId }) => diagnose(specId, cluster) ?? [],
+    );
+    const unfinished = step.filter(({ causes }) => causes.length > 0);
+    const names = (unfinished.length > 0 ? unfinished : step)
+      .slice(0, AWAITED_LISTED_MAX)
+      .map(({ name }) => name);
+    awaitedBy.set(deployment, names);
+    return names;
+  };
+  return (id: string) => diagnose(id, { ...cluster, awaited });
 }
 
 export function jobDiagnosis(state: ClusterState, id: string, inflate: Inflate): DiagnosisReport | undefined {
@@ -47,7 +66,7 @@ export function jobDiagnosis(state: ClusterState, id: string, inflate: Inflate):
 
 /**
  * Diagnoses the service and the job with this name. With an empty name, returns all services whose diagnosis has a
- * cause.
+ * cause. A name that ends in a slash is a group, and returns all of its services.
  */
 export function diagnoseByName(
   state: ClusterState,
@@ -55,10 +74,12 @@ export function diagnoseByName(
   inflate: Inflate,
 ): readonly DiagnosisReport[] {
   const diagnose = serviceDiagnoser(state, inflate);
-  if (name === "") {
-    const all = [...readRecords(state, "marathon", "wanted/", inflate)].flatMap(([id]) => diagnose(id) ?? []);
-    return all.filter(({ causes }) => causes.length > 0);
+  const path = name.startsWith("/") ? name : `/${name}`;
+  if (path.endsWith("/")) {
+    const ids = [...readRecords(state, "marathon", "wanted/", inflate)].map(([id]) => id);
+    const all = ids.filter((id) => id.startsWith(path)).flatMap((id) => diagnose(id) ?? []);
+    return name === "" ? all.filter(({ causes }) => causes.length > 0) : all;
   }
-  const both = [diagnose(name.startsWith("/") ? name : `/${name}`), jobDiagnosis(state, name, inflate)];
+  const both = [diagnose(path), jobDiagnosis(state, name, inflate)];
   return both.filter((each) => each !== undefined);
 }

@@ -18,7 +18,7 @@ import type { ClusterState } from "../../../state/model.ts";
 import { isTerminal } from "../../../state/statuses.ts";
 import { findSubjects, type Readable, type WhyReport, why, whyJson } from "../../../state/why.ts";
 import { RejectedError } from "../../client/http.ts";
-import { queryLeader } from "../../client/masters.ts";
+import { queryLeader, sendToLeader } from "../../client/masters.ts";
 import { mastersSetting } from "../../flags/common-settings.ts";
 import {
   type LogPosition,
@@ -29,7 +29,8 @@ import {
 import { parseRequirements } from "../../flags/resource-amounts.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";
 import { promptLine } from "../../output/confirm.ts";
-import { print, printJson } from "../../output/terminal.ts";
+import { print, printJson, printNotice } from "../../output/terminal.ts";
+import { delayedRemovalsNotice } from "../cluster/delayed-removals.ts";
 import { fetchDiagnoses, linesWithStderr } from "./diagnosis.ts";
 
 const LEADER_TIMEOUT_MS = 10_000;
@@ -69,19 +70,27 @@ type Report = Readable<WhyReport>;
 export function whyCommand(): Command {
   const command = new Command("why")
     .description("explain why a service, a job or a task is not running, or why a framework gets no offers")
-    .argument("<framework-or-task>", "id or name of a framework, a task, a service or a job, or a role");
+    .argument(
+      "<framework-or-task>",
+      "id or name of a framework, a task, a service or a job, or a group or a role",
+    );
   return withSettings(command, settings).action(explain);
 }
 
 async function explain(subject: string, flags: WhyFlags): Promise<void> {
   if (subject.trim() === "") throw new Error("specify a framework, task or role; tepui state lists them");
   const source = flags.dataDir === undefined ? leaderSource(flags) : await logSource(flags.dataDir, flags.at);
-  const diagnoses = await source.diagnoses(subject);
-  const reports = await fetchReports(subject, flags.needs, source, diagnoses[0]).catch((error: unknown) => {
-    // The user may see a service without seeing its scheduler.
-    if (error instanceof SubjectNotFoundError && diagnoses.length > 0) return [];
-    throw error;
-  });
+  let diagnoses = await source.diagnoses(subject);
+  const reports = await fetchReports(subject, flags.needs, source, diagnoses[0]).catch(
+    async (error: unknown) => {
+      if (!(error instanceof SubjectNotFoundError)) throw error;
+      // The subject may be a group.
+      if (diagnoses.length === 0) diagnoses = await source.diagnoses(`${subject}/`);
+      // The user may see a service without seeing its scheduler.
+      if (diagnoses.length > 0) return [];
+      throw error;
+    },
+  );
   if (diagnoses.length === 0) {
     if (flags.json === true) return printJson(reports);
     return print(joinReports((await promptForMatch(subject, preferActive(reports))).map(formatWhyReport)));
@@ -99,6 +108,18 @@ async function explain(subject: string, flags: WhyFlags): Promise<void> {
     ({ framework }) => showsOffers || !BUILT_IN_FRAMEWORK_NAMES.includes(framework.name),
   );
   if (relevant.length > 0) print(["", ...joinReports(relevant.map(formatWhyReport))]);
+  await reportDelayedRemovals(diagnoses, flags);
+}
+
+/** Instances on a disconnected agent are not replaced until the leader marks the agent unreachable. */
+async function reportDelayedRemovals(diagnoses: readonly DiagnosisReport[], flags: WhyFlags): Promise<void> {
+  if (flags.at !== undefined || flags.dataDir !== undefined) return;
+  const causes = diagnoses.flatMap((each) => each.causes);
+  if (!causes.some((cause) => "agent" in cause && cause.agent.state === "disconnected")) return;
+  const target = { masters: flags.master, deadlineMs: performance.now() };
+  const metrics = await sendToLeader(target, "GET", "/metrics").catch(() => "");
+  const notice = delayedRemovalsNotice(metrics);
+  if (notice !== undefined) printNotice(notice);
 }
 
 /** The cluster's state at one point in time. */
