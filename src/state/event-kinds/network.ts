@@ -33,6 +33,7 @@ export const NETWORK_EVENTS = {
     preserve: (cow, { agent }) => {
       cow.network();
       preserveAgent(cow, agent.id);
+      cow.allocator.filtersOnAgent(agent.id);
     },
     text: ({ agent: { id, subnet, address, problem } }) =>
       `${id}: ${subnet} via ${address}${problem === null ? "" : `: ${problem}`}`,

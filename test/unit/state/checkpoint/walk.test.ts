@@ -112,7 +112,7 @@ describe("a walk", () => {
           expect(walk.digest()).toBe(digestOf(bytes));
         },
       ),
-      { numRuns: 80 },
+      { numRuns: 80, endOnFailure: true },
     );
   });
 
