@@ -19,12 +19,24 @@ export const portSettings: readonly Setting[] = [
     flags: "--network <name>",
     description: "network to join: host, bridge, none, cluster, a named network or a CNI network",
     defaultText: "host; bridge with -p",
+    parse: parseNetwork,
   },
 ];
 
 export interface PortFlags {
   readonly publish?: readonly PublishedPort[];
   readonly network?: string;
+}
+
+/** The last `--network` wins, as in earlier releases, but Docker's users expect to join all of them. */
+export function parseNetwork(text: string, previous: unknown): string {
+  const name = text.trim();
+  if (typeof previous === "string" && previous !== name) {
+    printNotice(
+      `ignoring --network ${previous} because only the last --network applies; to join several networks, list them under "networks" in a definition file`,
+    );
+  }
+  return name;
 }
 
 /** `[[ADDRESS:]HOST:]CONTAINER[/PROTOCOL]` */

@@ -9,6 +9,7 @@ import { createServicesClient, type ServicesClient } from "../../client/services
 import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
 import { containerSettings, validateContainerFlags } from "../../flags/container-flags.ts";
 import { parseSeconds } from "../../flags/health-flags.ts";
+import { parseNetwork } from "../../flags/port-flags.ts";
 import { toOption } from "../../flags/setting-values.ts";
 import { positiveNumber, type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
 import {
@@ -82,6 +83,7 @@ const definitionSettings: readonly Setting[] = [
     flags: "--network <name>",
     description: "network to join: host, bridge, cluster, a named network or a CNI network",
     defaultText: "host",
+    parse: parseNetwork,
   },
   // Job definitions have no fields for these two.
   ...containerSettings.filter(({ flags }) => !/^--(hostname|memory-limit) /.test(flags)),

@@ -2,14 +2,16 @@
 // before anything is sent.
 import type { Command } from "commander";
 import { absolutePath } from "../../../frameworks/services/definitions/index.ts";
-import type { DesiredState } from "../../../frameworks/services/model.ts";
+import type { DesiredState, RunSpec } from "../../../frameworks/services/model.ts";
 import type { DeploymentResult, DeploymentView } from "../../client/service-types.ts";
 import { createServicesClient, type ServicesClient } from "../../client/services.ts";
 import { jsonSetting, serviceSettings } from "../../flags/client-settings.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
+import { fetchDiagnoses } from "../explain/diagnosis.ts";
 import { type DefinitionItem, readDefinitions } from "./definition-files.ts";
 import { type FollowFlags, followDeployment, followSettings } from "./follow-deployment.ts";
+import { healthNotices } from "./health-notices.ts";
 import {
   fetchCurrentDefinitions,
   formatIgnored,
@@ -17,7 +19,7 @@ import {
   previewChanges,
   previewLines,
 } from "./preview.ts";
-import { reportRetainedVolumes, requireVolumeRetention } from "./volumes.ts";
+import { covers, namedVolumeNotices, reportRetainedVolumes, requireVolumeRetention } from "./volumes.ts";
 
 interface ApplyFlags extends FollowFlags {
   readonly dryRun?: boolean;
@@ -59,9 +61,28 @@ export async function applyItems(items: readonly DefinitionItem[], flags: ApplyF
   if (items.some(({ place }) => place === "--name")) reportDropped(preview);
   for (const deployed of deployments) await followDeployment(client, deployed, flags);
   await reportRetainedVolumes(client, deleted);
+  for (const notice of namedVolumeNotices(current.desired, deleted)) printNotice(notice);
+  const unchanged = flags.pull === true ? [] : unchangedSpecs(items, current.desired, preview);
+  if (unchanged.length > 0) {
+    const diagnoses = await fetchDiagnoses(flags.master);
+    for (const notice of await healthNotices(client, unchanged, diagnoses)) printNotice(notice);
+  }
   if (flags.json === true) printJson({ ...preview, deployments });
   else if (flags.detach === true) print(deployments.map(({ deploymentId }) => deploymentId));
   else print(resultLines(preview, deployments.length > 0));
+}
+
+/** Returns the services that the items define and do not change. */
+export function unchangedSpecs(
+  items: readonly DefinitionItem[],
+  { specs }: DesiredState,
+  { changes }: Preview,
+): readonly RunSpec[] {
+  const roots = items.map(({ body }) => absolutePath(typeof body.id === "string" ? body.id : "/"));
+  const changed = new Set(changes.map(({ id }) => id));
+  return [...specs].flatMap(([id, spec]) =>
+    !changed.has(id) && roots.some((root) => covers(root, id)) ? [spec] : [],
+  );
 }
 
 /** `run` replaces the whole definition. Values are not printed: a variable may hold a password. */

@@ -31,8 +31,12 @@ export async function readDefinitions(path: string): Promise<readonly Definition
     const place = bodies.length === 1 ? name : `${name}, item ${index + 1}`;
     if (!isObject(body)) throw new Error(`${place}: expected an app, pod or group definition`);
     const format = detectForeignFormat(body);
-    if (format !== undefined)
-      throw new Error(`${place} is ${format}; Tepui reads the formats of Marathon, Metronome and Chronos`);
+    if (format !== undefined) {
+      throw new Error(
+        `${place} is ${format}; Tepui reads the formats of Marathon, Metronome and Chronos. ` +
+          "To convert it, see docs/guides/deploying-an-application.md",
+      );
+    }
     return {
       kind: kindOf(body),
       body: readConfigs(stringifyMaps(body), path === "-" ? "." : dirname(name), place),

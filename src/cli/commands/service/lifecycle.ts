@@ -9,8 +9,9 @@ import { type Setting, wholeNumber, withSettings } from "../../flags/settings.ts
 import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { sendPod } from "./apply.ts";
 import { type FollowFlags, followDeployment, followSettings, waitUntilStopped } from "./follow-deployment.ts";
+import { fetchCurrentDefinitions } from "./preview.ts";
 import { undefinedIfNotFound } from "./progress.ts";
-import { reportRetainedVolumes, requireVolumeRetention } from "./volumes.ts";
+import { namedVolumeNotices, reportRetainedVolumes, requireVolumeRetention } from "./volumes.ts";
 
 const INSTANCES_MAX = 1_000_000;
 const NAME_HELP = "service name, such as shop/web";
@@ -55,8 +56,11 @@ export function addLifecycleCommands(parent: Command): void {
   withSettings(
     parent
       .command("rm")
-      .description("delete services, or a group with all its services; persistent volumes are kept")
-      .option("--volumes", "also delete their persistent volumes and the data on them")
+      .description("delete services, or a group with all its services; persistent and named volumes are kept")
+      .option(
+        "--volumes",
+        "also delete their persistent volumes and the data on them; only tepui volume rm deletes named volumes",
+      )
       .argument("<name...>", NAME_HELP)
       .action(removeAll),
     settings.filter(({ flags }) => !flags.startsWith("--rollback")),
@@ -174,6 +178,8 @@ async function removeAll(
   const keepVolumes = flags.volumes !== true;
   const ids = names.map((name) => absolutePath(name));
   if (keepVolumes) await requireVolumeRetention(client, ids);
+  // Only the notices need the definitions, so a failed read must not prevent the deletion.
+  const before = await fetchCurrentDefinitions(client).catch(() => undefined);
   for (const id of ids) {
     const query = `force=${flags.force === true}&keepVolumes=${keepVolumes}`;
     const deployed =
@@ -185,6 +191,7 @@ async function removeAll(
     report(deployed, flags, `${id} is deleted`);
     if (keepVolumes) await reportRetainedVolumes(client, [id]);
   }
+  if (before !== undefined) for (const notice of namedVolumeNotices(before.desired, ids)) printNotice(notice);
 }
 
 /** The response is empty, so there is no deployment id to wait for. */

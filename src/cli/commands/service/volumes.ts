@@ -1,9 +1,10 @@
 // `tepui service volumes`, and the reports on retained volumes that other commands print when they delete a service.
 import type { Command } from "commander";
 import type { VolumeView } from "../../../frameworks/services/api/handlers/volumes.ts";
-import { isResident } from "../../../frameworks/services/core/run-spec.ts";
+import { isResident, volumeRequestsOf } from "../../../frameworks/services/core/run-spec.ts";
 import { absolutePath } from "../../../frameworks/services/definitions/index.ts";
 import { isWithin } from "../../../frameworks/services/definitions/paths.ts";
+import type { DesiredState } from "../../../frameworks/services/model.ts";
 import { RejectedError } from "../../client/http.ts";
 import { createServicesClient, type ServicesClient } from "../../client/services.ts";
 import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
@@ -51,7 +52,7 @@ function describe({ service, containerPath, host }: VolumeView): string {
   return `volume ${containerPath} of ${service} on ${host}`;
 }
 
-function covers(id: string, service: string): boolean {
+export function covers(id: string, service: string): boolean {
   return service === id || isWithin(service, id);
 }
 
@@ -69,6 +70,22 @@ export async function requireVolumeRetention(client: ServicesClient, ids: readon
         `upgrade it, or delete the data with: tepui service rm --volumes ${id}`,
     );
   }
+}
+
+/**
+ * Names the named volumes of deleted services, except those that a remaining service mounts.
+ * @param before the desired state before the deletion
+ * @param ids deleted services or groups
+ */
+export function namedVolumeNotices(before: DesiredState, ids: readonly string[]): readonly string[] {
+  const [ofDeleted, ofRemaining] = [new Set<string>(), new Set<string>()];
+  for (const [id, spec] of before.specs) {
+    const names = ids.some((each) => covers(each, id)) ? ofDeleted : ofRemaining;
+    for (const { name } of volumeRequestsOf(spec)) names.add(name);
+  }
+  return [...ofDeleted]
+    .filter((name) => !ofRemaining.has(name))
+    .map((name) => `retained named volume ${name}; to delete it and its data, run: tepui volume rm ${name}`);
 }
 
 /** @param ids deleted services or groups */

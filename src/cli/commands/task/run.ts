@@ -42,6 +42,7 @@ import { type SessionFlags, sessionSettings } from "./exec.ts";
 import { assertTerminal, windowSize } from "./local-terminal.ts";
 import { RunSession } from "./run-session.ts";
 import { TaskOutput } from "./task-output.ts";
+import { requireOwnVolumes } from "./volume-owners.ts";
 
 /** How long to wait for a master before printing a notice. */
 const NO_MASTER_NOTICE_MS = 3_000;
@@ -164,6 +165,8 @@ async function run(args: readonly string[], flags: RunFlags, command: Command): 
   const session = isSession ? new RunSession(args, flags) : null;
   const task = toTaskRequest(taskId, session?.taskArgs ?? args, flags);
   try {
+    const volumeNames = toNamedVolumes(flags).map(({ name }) => name);
+    await requireOwnVolumes(framework, volumeNames, flags.master);
     const [outcome] = await runTasks(
       framework,
       [{ ...task, ...toContainerFields(flags, terminalWindow(flags)) }],

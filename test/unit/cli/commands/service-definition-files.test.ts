@@ -64,3 +64,9 @@ test.each([
 ])("rejects %s and reports the location", async (name, text, message) => {
   await expect(itemsIn(name, text)).rejects.toThrow(message);
 });
+
+test("points from a Compose file to the guide that converts it", async () => {
+  await expect(itemsIn("compose.yaml", "services:\n  web:\n    image: nginx\n")).rejects.toThrow(
+    /is a Docker Compose file.*deploying-an-application\.md/,
+  );
+});
