@@ -2,6 +2,7 @@
 import * as firstBoot from "./first-boot.ts";
 import type { Guest } from "./guest.ts";
 import * as lifecycle from "./lifecycle.ts";
+import { checkVirtualAddress } from "./network.ts";
 import * as resources from "./resources.ts";
 
 /** A check may return a measurement, which is printed. */
@@ -17,6 +18,7 @@ export const CHECKS: Readonly<Record<string, Check>> = {
   "the cluster is secured and its units are hardened": firstBoot.checkSecured,
   "a container service and a process service run": firstBoot.deployServices,
   "tepui doctor finds no failure": firstBoot.checkDoctor,
+  "a container reaches a service by its short name and virtual address": checkVirtualAddress,
   "processes, containers and a pod start": resources.deployWorkloads,
   "they are siblings in one delegated cgroup": resources.checkHierarchy,
   "the kernel kills tasks before the agent": resources.checkOomOrder,
