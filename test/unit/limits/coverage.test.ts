@@ -10,15 +10,19 @@ const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
   BODY_DEPTH_MAX: "frameworks/services/api/server.test.ts",
   COMPLETED_FRAMEWORKS_MAX: "state/decide/frameworks.test.ts",
   COMPLETED_TASKS_MAX: "state/decide/tasks.test.ts",
+  CONFIG_FILES_MAX: "frameworks/services/definitions/mounts.test.ts",
   CONTAINER_PIDS_MAX: "agents/runtimes/system-files.test.ts",
   CONVERSIONS_PER_ACCEPT_MAX: "state/decide/operations.test.ts",
   DEFINITION_CHARACTERS_MAX: "frameworks/services/api/server.test.ts",
   MEMBERS_MAX: "raft/membership/changes.test.ts",
+  NAMED_NETWORKS_MAX: "state/decide/network.test.ts",
   NESTED_DEPTH_MAX: "agents/supervisor/container-calls.test.ts",
+  NETWORK_NAMES_PER_TASK_MAX: "state/decide/network.test.ts",
   OPERATIONS_PER_FRAMEWORK_MAX: "state/decide/operation-feedback.test.ts",
   PROTOBUF_DEPTH_MAX: "contract/codec/codec.test.ts",
   REGEXES_CHARACTERS_MAX: "api/scheduler/offer-policy.test.ts",
   STORE_OWNER_CHARACTERS_MAX: "state/decide/stores.test.ts",
+  VIRTUAL_ADDRESSES_MAX: "state/decide/network.test.ts",
 };
 
 function read(path: string): string {

@@ -4,7 +4,13 @@ import { type AgentId, asId, asTerm, type FrameworkId } from "../../../../src/ke
 import type { Settings } from "../../../../src/state/commands.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
 import type { NetworkRequest } from "../../../../src/state/network/commands.ts";
-import { VIRTUAL_ADDRESS_UNUSED_MS_MAX } from "../../../../src/state/network/limits.ts";
+import { addVirtualAddress, networkCreated } from "../../../../src/state/network/evolve.ts";
+import {
+  NAMED_NETWORKS_MAX,
+  NETWORK_NAMES_PER_TASK_MAX,
+  VIRTUAL_ADDRESS_UNUSED_MS_MAX,
+  VIRTUAL_ADDRESSES_MAX,
+} from "../../../../src/state/network/limits.ts";
 import { networkAttributesOf } from "../../../../src/state/network/offer-attributes.ts";
 import { rangesProblem } from "../../../../src/state/network/subnets.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../../../src/state/snapshot.ts";
@@ -250,4 +256,58 @@ it("offers name an agent's own CNI network called cluster, even if the agent can
   expect(networkAttributesOf(cluster.state.network, agentId as AgentId)).toEqual([
     { name: "tepui.local-networks", text: "cluster" },
   ]);
+});
+
+describe("limits", () => {
+  it("refuses a network above NAMED_NETWORKS_MAX", () => {
+    const { cluster } = withAgent();
+    const create = (name: string) => cluster.try({ kind: "create-network", name, owner: "ada" }).decision;
+    for (let i = 1; i < NAMED_NETWORKS_MAX; i++)
+      networkCreated(
+        cluster.state,
+        { kind: "NetworkCreated", name: `n${i}`, owner: "ada" },
+        cluster.state.wall,
+      );
+    expect(create("last").kind).toBe("accepted");
+    expect(JSON.stringify(create("more"))).toContain("NAMED_NETWORKS_MAX");
+  });
+
+  it("refuses a task that needs a virtual address above VIRTUAL_ADDRESSES_MAX", () => {
+    const { cluster, frameworkId } = withAgent();
+    for (let i = 1; i < VIRTUAL_ADDRESSES_MAX; i++) {
+      const address = `172.${16 + (i >> 16)}.${(i >> 8) & 255}.${i & 255}`;
+      addVirtualAddress(cluster.state.network, {
+        name: address,
+        address,
+        owner: "ada",
+        usedAt: cluster.state.time,
+      });
+    }
+    const tasks = {
+      last: networkRequest("cluster", ["last.svc"]),
+      more: networkRequest("cluster", ["more.svc"]),
+    };
+    expect(launch(cluster, frameworkId, tasks)).toEqual([
+      null,
+      expect.stringContaining("VIRTUAL_ADDRESSES_MAX"),
+    ]);
+  });
+
+  it("refuses a task with more names than NETWORK_NAMES_PER_TASK_MAX", () => {
+    const { cluster, frameworkId } = withAgent();
+    // The network counts as one name.
+    const withNames = (count: number) =>
+      networkRequest(
+        "cluster",
+        Array.from({ length: count - 1 }, (_, i) => `s${i}.svc`),
+      );
+    const tasks = {
+      at: withNames(NETWORK_NAMES_PER_TASK_MAX),
+      above: withNames(NETWORK_NAMES_PER_TASK_MAX + 1),
+    };
+    expect(launch(cluster, frameworkId, tasks)).toEqual([
+      null,
+      expect.stringContaining("NETWORK_NAMES_PER_TASK_MAX"),
+    ]);
+  });
 });

@@ -7,7 +7,10 @@ import {
   requirementsOfSpec,
 } from "../../../../../src/frameworks/services/api/auth/launch-requirements.ts";
 import { type Grant, Rights } from "../../../../../src/frameworks/services/api/auth/rights.ts";
-import { CONFIG_BYTES_MAX } from "../../../../../src/frameworks/services/definitions/limits.ts";
+import {
+  CONFIG_BYTES_MAX,
+  CONFIG_FILES_MAX,
+} from "../../../../../src/frameworks/services/definitions/limits.ts";
 import { job } from "../../jobs/world.ts";
 import { app, pod, taskOf } from "../placement/samples.ts";
 import { Requests } from "./samples.ts";
@@ -114,4 +117,13 @@ test("a volume needs permission for its group, and one outside any group for all
   ]);
   expect(allowed({ rules: [{ isAllowed: false, paths: ["/bank/%"] }], denial: null })).toEqual(["shop/a"]);
   expect(allowed({ rules: [], denial: null })).toEqual(["shop/a", "bank/a", "a"]);
+});
+
+test("an app has at most CONFIG_FILES_MAX config files", () => {
+  const post = (length: number) => {
+    const configs = Array.from({ length }, (_, i) => ({ ...file, containerPath: `/etc/${i}` }));
+    return new Requests().post({ id: "/shop/a", container: { docker }, configs });
+  };
+  expect(JSON.stringify(post(CONFIG_FILES_MAX))).not.toContain("CONFIG_FILES_MAX");
+  expect(JSON.stringify(post(CONFIG_FILES_MAX + 1))).toContain("CONFIG_FILES_MAX");
 });
