@@ -124,6 +124,6 @@ test("an app has at most CONFIG_FILES_MAX config files", () => {
     const configs = Array.from({ length }, (_, i) => ({ ...file, containerPath: `/etc/${i}` }));
     return new Requests().post({ id: "/shop/a", container: { docker }, configs });
   };
-  expect(JSON.stringify(post(CONFIG_FILES_MAX))).not.toContain("CONFIG_FILES_MAX");
+  expect(post(CONFIG_FILES_MAX)).toBeUndefined();
   expect(JSON.stringify(post(CONFIG_FILES_MAX + 1))).toContain("CONFIG_FILES_MAX");
 });
