@@ -170,7 +170,10 @@ function filter({ range, virtualRange, subnet }: Layout): readonly string[] {
       // A container's packet to a peer would be masqueraded, and the peer would then trust it.
       'iifname "veth*" drop',
       'iifname "tepui-*" drop',
+      "fib daddr type local notrack",
     ]),
+    // The inner packet is tracked. Tracking the outer one too would cost throughput and a second table entry.
+    chain("tunnel_output", [`${IS_VXLAN} notrack`], "filter hook output priority -300"),
     chain("filter_output", reject, "filter hook output priority -10"),
     chain(
       "filter_forward",
