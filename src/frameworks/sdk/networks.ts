@@ -1,12 +1,12 @@
 // The client of the masters' named networks and virtual addresses. It does not need a subscribed framework.
 import type { NetworkListing, VirtualAddressInfo } from "../../contract/network-listing.ts";
 import { resolvePlatform } from "./default-platform.ts";
-import { FrameworkError } from "./errors.ts";
 import { type Identity, identityHeaders, identityTrust } from "./identity.ts";
 import { STORE_TIMEOUT_MS } from "./limits.ts";
 import type { Platform, Transport } from "./platform.ts";
 import { LeaderClient } from "./transport/leader-client.ts";
 import { parseMasters } from "./transport/master-addresses.ts";
+import { requestResource } from "./transport/resource-request.ts";
 
 /** Options of a `Networks` client. */
 export interface NetworksOptions extends Identity {
@@ -77,20 +77,12 @@ export class Networks {
     this.#transport.close();
   }
 
-  async #request(
+  #request(
     method: "GET" | "POST" | "DELETE",
     resource: string,
     query: Record<string, string> = {},
     body?: string,
   ): Promise<string> {
-    const path = `/tepui/v1/${resource}?${new URLSearchParams(query)}`;
-    const { status, text } = await this.#client.requestText({
-      method,
-      path,
-      mayBeMissing: method === "DELETE",
-      ...(body === undefined ? {} : { body }),
-    });
-    if (status !== 200) throw new FrameworkError("refused", text, status);
-    return text;
+    return requestResource(this.#client, { method, resource, query, body });
   }
 }

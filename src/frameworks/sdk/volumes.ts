@@ -1,12 +1,12 @@
 // The client of the masters' named volumes. It does not need a subscribed framework.
 import type { VolumeInfo, VolumeListing } from "../../contract/named-volumes.ts";
 import { resolvePlatform } from "./default-platform.ts";
-import { FrameworkError } from "./errors.ts";
 import { type Identity, identityHeaders, identityTrust } from "./identity.ts";
 import { STORE_TIMEOUT_MS } from "./limits.ts";
 import type { Platform, Transport } from "./platform.ts";
 import { LeaderClient } from "./transport/leader-client.ts";
 import { parseMasters } from "./transport/master-addresses.ts";
+import { requestResource } from "./transport/resource-request.ts";
 
 /** Options of a `Volumes` client. */
 export interface VolumesOptions extends Identity {
@@ -69,19 +69,12 @@ export class Volumes {
     this.#transport.close();
   }
 
-  async #request(
-    method: "GET" | "POST" | "DELETE",
-    query: Record<string, string>,
-    body?: string,
-  ): Promise<string> {
-    const path = `/tepui/v1/volumes?${new URLSearchParams({ ...query, ...this.#owner })}`;
-    const { status, text } = await this.#client.requestText({
+  #request(method: "GET" | "POST" | "DELETE", query: Record<string, string>, body?: string): Promise<string> {
+    return requestResource(this.#client, {
       method,
-      path,
-      mayBeMissing: method === "DELETE",
-      ...(body === undefined ? {} : { body }),
+      resource: "volumes",
+      query: { ...query, ...this.#owner },
+      body,
     });
-    if (status !== 200) throw new FrameworkError("refused", text, status);
-    return text;
   }
 }

@@ -1,0 +1,25 @@
+// Requests to the masters' resources below /tepui/v1, such as networks and volumes.
+import { FrameworkError } from "../errors.ts";
+import type { LeaderClient } from "./leader-client.ts";
+
+export interface ResourceRequest {
+  readonly method: "GET" | "POST" | "DELETE";
+  readonly resource: string;
+  readonly query: Record<string, string>;
+  readonly body: string | undefined;
+}
+
+/** @returns the response's body @throws FrameworkError unless the status is 200 */
+export async function requestResource(
+  client: LeaderClient,
+  { method, resource, query, body }: ResourceRequest,
+): Promise<string> {
+  const { status, text } = await client.requestText({
+    method,
+    path: `/tepui/v1/${resource}?${new URLSearchParams(query)}`,
+    mayBeMissing: method === "DELETE",
+    ...(body === undefined ? {} : { body }),
+  });
+  if (status !== 200) throw new FrameworkError("refused", text, status);
+  return text;
+}
