@@ -106,6 +106,8 @@ export interface AclObject {
   /** The Unix user that the object's processes run as. */
   readonly user?: string;
   readonly role?: string;
+  /** The top-level role of a framework, task or other object that has no `role` or `path` to derive it from. */
+  readonly namespace?: string;
   /** The principal that owns the framework, reservation or volume. */
   readonly principal?: string;
   /** The path of an endpoint, or of the service or job that the object is or belongs to. */

@@ -1,4 +1,5 @@
 // The authenticated principal of a request.
+import type { Membership } from "./namespaces.ts";
 import type { ServiceRules } from "./service-rules.ts";
 
 /** Built-in roles, an alternative to writing an ACL file. See principal-roles.ts for what each allows. */
@@ -24,6 +25,8 @@ export interface Principal {
   readonly onlyAt?: string;
   /** On an agent: the masters' rules by path for this principal. They are checked after the agent's own. */
   readonly serviceRules?: ServiceRules;
+  /** The namespaces that the principal belongs to. Masters look them up for each request. */
+  readonly memberships?: readonly Membership[];
   /** Set if the client presented the token that the agent issued to an executor. */
   readonly executor?: ExecutorClaims;
 }

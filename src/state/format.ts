@@ -3,7 +3,7 @@
 // Each format only adds to the previous one, so no migration is needed.
 
 /** The newest format. The cluster switches to it once all masters can read it. */
-export const FORMAT_VERSION = 8;
+export const FORMAT_VERSION = 9;
 
 /** The oldest supported format. Formats 1 and 2 were never released. */
 export const OLDEST_FORMAT_WRITTEN = 3;
@@ -25,3 +25,9 @@ export const TASK_SECRETS_SINCE = 7;
 
 /** The first format with the cluster network. */
 export const NETWORK_SINCE = 8;
+
+/** The first format with namespaces. */
+export const NAMESPACES_SINCE = 9;
+
+/** The first format with stated demand and preemption. */
+export const PREEMPTION_SINCE = 9;

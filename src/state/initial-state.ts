@@ -35,6 +35,7 @@ export function createClusterState(): ClusterState {
     stores: createStores(),
     network: createNetworkState(),
     namedVolumes: new Map(),
+    namespaces: new Map(),
     orders: [],
     digests: [],
   };

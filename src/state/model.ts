@@ -3,6 +3,7 @@
 // timestamps use wall-clock time.
 // Property names are part of the snapshot format and cannot be renamed.
 
+import type { Namespace } from "../access/namespaces.ts";
 import type {
   AgentProperties,
   AllocatorState,
@@ -83,6 +84,8 @@ export interface ClusterState {
   certificates: Map<string, KnownCertificate>;
   /** By id, oldest first, at most CERTIFICATES_REVOKED_MAX. */
   revokedCertificates: Map<string, RevokedCertificate>;
+  /** By name, oldest first. */
+  namespaces: Map<string, Namespace>;
   stores: Stores;
   network: NetworkState;
   /** By id, oldest first, at most NAMED_VOLUMES_MAX. */

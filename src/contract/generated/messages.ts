@@ -1280,6 +1280,7 @@ export interface InverseOffer {
   readonly agent_id?: AgentID;
   readonly unavailability: Unavailability;
   readonly resources?: readonly Resource[];
+  readonly preempted_task_ids?: readonly TaskID[];
 }
 
 export interface InverseOfferStatus {
@@ -1960,6 +1961,13 @@ export interface RLimitInfoRLimit {
 export interface Request {
   readonly agent_id?: AgentID;
   readonly resources?: readonly Resource[];
+  readonly name?: string;
+  readonly count?: number;
+  readonly priority?: number;
+  readonly preemptible?: boolean;
+  readonly one_per_agent?: boolean;
+  readonly excluded_agent_ids?: readonly AgentID[];
+  readonly constraints?: SchedulerOfferConstraintsRoleConstraints;
 }
 
 export interface Resource {
@@ -2264,6 +2272,14 @@ export interface SchedulerCallReconcileTask {
 
 export interface SchedulerCallRequest {
   readonly requests?: readonly Request[];
+  readonly budgets?: readonly SchedulerCallRequestDisruptionBudget[];
+  readonly protect_other_tasks?: boolean;
+}
+
+export interface SchedulerCallRequestDisruptionBudget {
+  readonly name: string;
+  readonly task_id_prefixes?: readonly string[];
+  readonly min_healthy: number;
 }
 
 export interface SchedulerCallRevive {
@@ -2904,6 +2920,7 @@ export interface MessageShapes {
   readonly SchedulerCallReconcileOperationsOperation: SchedulerCallReconcileOperationsOperation;
   readonly SchedulerCallReconcileTask: SchedulerCallReconcileTask;
   readonly SchedulerCallRequest: SchedulerCallRequest;
+  readonly SchedulerCallRequestDisruptionBudget: SchedulerCallRequestDisruptionBudget;
   readonly SchedulerCallRevive: SchedulerCallRevive;
   readonly SchedulerCallShutdown: SchedulerCallShutdown;
   readonly SchedulerCallSubscribe: SchedulerCallSubscribe;

@@ -1161,6 +1161,7 @@ export const messageRows: Readonly<Record<string, MessageRow>> = {
     ["agent_id", 4, "optional", "AgentID"],
     ["unavailability", 5, "required", "Unavailability"],
     ["resources", 6, "repeated", "Resource"],
+    ["preempted_task_ids", 1001, "repeated", "TaskID"],
   ]],
   InverseOfferStatus: ["mesos.v1.allocator.InverseOfferStatus", [
     ["status", 1, "required", "InverseOfferStatusStatus"],
@@ -1736,6 +1737,13 @@ export const messageRows: Readonly<Record<string, MessageRow>> = {
   Request: ["mesos.v1.Request", [
     ["agent_id", 1, "optional", "AgentID"],
     ["resources", 2, "repeated", "Resource"],
+    ["name", 1001, "optional", "string"],
+    ["count", 1002, "optional", "uint32"],
+    ["priority", 1003, "optional", "int32"],
+    ["preemptible", 1004, "optional", "bool"],
+    ["one_per_agent", 1005, "optional", "bool"],
+    ["excluded_agent_ids", 1006, "repeated", "AgentID"],
+    ["constraints", 1007, "optional", "SchedulerOfferConstraintsRoleConstraints"],
   ]],
   Resource: ["mesos.v1.Resource", [
     ["name", 1, "required", "string"],
@@ -1999,6 +2007,13 @@ export const messageRows: Readonly<Record<string, MessageRow>> = {
   ]],
   SchedulerCallRequest: ["mesos.v1.scheduler.Call.Request", [
     ["requests", 1, "repeated", "Request"],
+    ["budgets", 1001, "repeated", "SchedulerCallRequestDisruptionBudget"],
+    ["protect_other_tasks", 1002, "optional", "bool"],
+  ]],
+  SchedulerCallRequestDisruptionBudget: ["mesos.v1.scheduler.Call.Request.DisruptionBudget", [
+    ["name", 1, "required", "string"],
+    ["task_id_prefixes", 2, "repeated", "string"],
+    ["min_healthy", 3, "required", "uint32"],
   ]],
   SchedulerCallRevive: ["mesos.v1.scheduler.Call.Revive", [
     ["roles", 1, "repeated", "string"],
