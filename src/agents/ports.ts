@@ -6,11 +6,11 @@ import type {
   NetworkConfigFrame,
   NetworkStatusFrame,
 } from "../contract/cluster-network.ts";
+import type { JoinedNetwork, NetworkSpec } from "../contract/container-options/network-types.ts";
 import type { CommandInfoURI } from "../contract/types.ts";
 import type { ContainerId } from "../kernel/ids.ts";
 import type { CheckOutcome } from "./checks/outcome.ts";
 import type { ServerProbe } from "./checks/probe.ts";
-import type { JoinedNetwork, NetworkSpec } from "./networks/types.ts";
 import type { ContainerSpec } from "./runtime.ts";
 import type { VolumeLocation } from "./volumes/paths.ts";
 

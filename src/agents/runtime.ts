@@ -2,11 +2,11 @@
 // state, so that containers outlive the agent process. The supervisor maps containers to tasks and interprets their
 // exits.
 import type { Readable, Writable } from "node:stream";
+import type { LogRotation } from "../contract/container-options/log-options.ts";
+import type { JoinedNetwork, NetworkSpec } from "../contract/container-options/network-types.ts";
+import type { LinuxOptions, Mount } from "../contract/container-options/types.ts";
 import type { ResourceStatistics } from "../contract/types.ts";
 import type { ContainerId } from "../kernel/ids.ts";
-import type { LogRotation } from "./container-options/log-options.ts";
-import type { LinuxOptions, Mount } from "./container-options/types.ts";
-import type { JoinedNetwork, NetworkSpec } from "./networks/types.ts";
 
 export type RuntimeName = "containerd" | "process";
 

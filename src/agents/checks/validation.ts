@@ -1,6 +1,6 @@
 // Validates a task's check and health check. Uses Mesos' messages for the errors that Mesos also rejects.
 import type { CheckInfo, CommandInfo, HealthCheck, TaskInfo } from "../../contract/types.ts";
-import { toCommandLine } from "../container-options/command.ts";
+import { toCommandLine } from "../container-spec/command.ts";
 import type { ContainerSpec } from "../runtime.ts";
 import { validateCommand } from "../runtimes/validate-spec.ts";
 

@@ -1,9 +1,9 @@
 // Relates a container's NetworkInfos to its single interface on the cluster network.
 import { join } from "node:path";
+import type { NetworkRequest } from "../../contract/container-options/network-types.ts";
 import type { NetworkInfo } from "../../contract/types.ts";
 import { type NetworkRecord, readRecord, recordedOwners } from "../networks/records.ts";
 import { addressesIn } from "../networks/results.ts";
-import type { NetworkRequest } from "../networks/types.ts";
 import { CNI_NETWORK } from "./layout.ts";
 
 type LocalMembership = readonly [address: string, infos: readonly NetworkInfo[]];

@@ -1,6 +1,15 @@
 // Builds a ContainerSpec (command, environment, user, image, limits) from a TaskInfo or an ExecutorInfo. Unlike Mesos,
 // the agent adds no resources to a command task, because it runs no executor process for it.
 
+import {
+  type ContainerOptions,
+  imageOf,
+  parseContainerOptions,
+} from "../../contract/container-options/container-options.ts";
+import { parseNetworkSpec } from "../../contract/container-options/network-spec.ts";
+import { mountsInSandbox } from "../../contract/container-options/sandbox-mounts.ts";
+import type { LinuxOptions } from "../../contract/container-options/types.ts";
+import type { SandboxPaths } from "../../contract/container-options/volumes.ts";
 import { durationMs, formatMesosDuration } from "../../contract/durations.ts";
 import { labelValue, UNHANDLED_SIGNAL_LABEL } from "../../contract/image-labels.ts";
 import type {
@@ -14,20 +23,15 @@ import type {
 import { formatAddress } from "../../kernel/address.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import { type ContainerRecord, kindOf } from "../checkpoints/records.ts";
-import { toCommandLine } from "../container-options/command.ts";
-import { type ContainerOptions, parseContainerOptions } from "../container-options/container-options.ts";
-import { requestedTerminal, TERMINAL_VARIABLES } from "../container-options/terminal.ts";
-import type { LinuxOptions } from "../container-options/types.ts";
-import type { SandboxPaths } from "../container-options/volumes.ts";
 import { EXECUTOR_BACKOFF_MS_MAX, EXECUTOR_RECOVERY_MS, EXECUTOR_SHUTDOWN_GRACE_MS } from "../limits.ts";
 import { sharedNetwork } from "../networks/joined-spec.ts";
-import { parseNetworkSpec } from "../networks/network-spec.ts";
 import type { ContainerLimits, ContainerSpec, StopOptions } from "../runtime.ts";
 import type { SupervisorSettings } from "../supervisor/core.ts";
 import { hasLimits } from "../supervisor/resizing.ts";
-import { mountsInSandbox } from "../volumes/sandbox-mounts.ts";
+import { toCommandLine } from "./command.ts";
 import { executorLimits, taskLimits } from "./resource-limits.ts";
-import { forcesPull, imageOf } from "./unsupported.ts";
+import { requestedTerminal, TERMINAL_VARIABLES } from "./terminal.ts";
+import { forcesPull } from "./unsupported.ts";
 
 export const DEFAULT_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 

@@ -1,15 +1,16 @@
 // Builds the ContainerSpec of a container that has no task: a nested, debug or standalone container.
+
+import { commandEnvironment } from "../../contract/container-options/secrets.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import type { ContainerRecord } from "../checkpoints/records.ts";
-import { toCommandLine } from "../container-options/command.ts";
-import { commandEnvironment } from "../container-options/secrets.ts";
-import { TERMINAL_VARIABLES } from "../container-options/terminal.ts";
 import { sharedNetwork } from "../networks/joined-spec.ts";
 import type { ContainerSpec } from "../runtime.ts";
 import type { ContainerLaunchRequest } from "../supervisor/container-call-types.ts";
 import type { SupervisorSettings } from "../supervisor/core.ts";
+import { toCommandLine } from "./command.ts";
 import { buildSpec, DEFAULT_PATH } from "./container-spec.ts";
 import { taskLimits } from "./resource-limits.ts";
+import { TERMINAL_VARIABLES } from "./terminal.ts";
 
 /** The container's resource usage counts against its parent's limits. */
 const NO_LIMITS = { cpuMillis: 0, cpuHard: false, memoryBytes: 0 } as const;

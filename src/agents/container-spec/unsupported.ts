@@ -1,13 +1,14 @@
 // The task and executor features that this agent does not support. A task that requests one gets TASK_ERROR rather than
 // running without it. docs/reference/mesos-compatibility.md lists the same features.
+
+import { imageOf, parseContainerOptions } from "../../contract/container-options/container-options.ts";
+import { parseNetworkSpec } from "../../contract/container-options/network-spec.ts";
+import type { SandboxPaths } from "../../contract/container-options/volumes.ts";
 import { isLocalDriver } from "../../contract/named-volumes.ts";
 import type { CommandInfo, ContainerInfo, ExecutorInfo, Resource, TaskInfo } from "../../contract/types.ts";
-import { validateCommandInfo } from "../container-options/command.ts";
-import { parseContainerOptions } from "../container-options/container-options.ts";
-import type { SandboxPaths } from "../container-options/volumes.ts";
-import { parseNetworkSpec } from "../networks/network-spec.ts";
 import type { RuntimeName } from "../runtime.ts";
 import { countGpus, FRACTIONAL_GPUS, validateGpus } from "../supervisor/gpus.ts";
+import { validateCommandInfo } from "./command.ts";
 
 type FeatureRule<Subject> = readonly [what: string, asks: (subject: Subject) => boolean];
 
@@ -109,11 +110,6 @@ function unsupportedContainer(
 
 /** The sandbox's real path is irrelevant for validation. */
 const NO_PARENT = { own: "/" };
-
-/** Returns the container's image reference, from either MesosInfo or DockerInfo. */
-export function imageOf(container: ContainerInfo | undefined): string | undefined {
-  return container?.mesos?.image?.docker?.name ?? container?.docker?.image;
-}
 
 /** Whether the image must be pulled even if it is cached. */
 export function forcesPull(container: ContainerInfo | undefined): boolean {

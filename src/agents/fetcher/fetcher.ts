@@ -3,6 +3,7 @@
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
 import { basename, dirname } from "node:path";
+import { isArchive, outputPath, parseSource, redactQuery } from "../../contract/container-options/uris.ts";
 import { redactUri } from "../../contract/redact-uri.ts";
 import type { CommandInfoURI } from "../../contract/types.ts";
 import { errorMessage } from "../../kernel/errors.ts";
@@ -15,7 +16,6 @@ import { FETCH_CACHE_BYTES_MAX, FETCH_STALL_MS } from "./limits.ts";
 import { chownContents, logToSandbox, removeFetched } from "./sandbox-files.ts";
 import { SandboxWriter } from "./sandbox-writer.ts";
 import { withProgress, withStallTimeout } from "./stall.ts";
-import { isArchive, outputPath, parseSource, redactQuery } from "./uris.ts";
 import { WriteBudget, type WriteBudgetOptions } from "./write-budget.ts";
 
 export interface FetcherOptions extends WriteBudgetOptions {

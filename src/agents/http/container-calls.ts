@@ -5,7 +5,7 @@ import type {
   AgentResponseWaitContainer,
   ContainerID,
 } from "../../contract/types.ts";
-import { requestedTerminal } from "../container-options/terminal.ts";
+import { requestedTerminal } from "../container-spec/terminal.ts";
 import type { ContainerLaunchRequest, ContainerPath } from "../supervisor/container-call-types.ts";
 import type { CallReply } from "../supervisor/effects.ts";
 import type { AgentApi } from "./api.ts";

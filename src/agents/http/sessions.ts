@@ -5,7 +5,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { messageTypes } from "../../contract/message-types.ts";
 import type { AgentCall, AgentProcessIO, AgentResponse } from "../../contract/types.ts";
 import { EMPTY_OK, type TextResponse } from "../../http/responses.ts";
-import { requestedTerminal, terminalSize } from "../container-options/terminal.ts";
+import { requestedTerminal, terminalSize } from "../container-spec/terminal.ts";
 import { PROCESS_IO_HEARTBEAT_MS, SESSION_OUTPUT_MS_MAX, SESSION_RETENTION_MS } from "../limits.ts";
 import type { ContainerStreams } from "../runtime.ts";
 import type { ContainerLaunchRequest, ContainerPath } from "../supervisor/container-call-types.ts";

@@ -2,10 +2,10 @@
 // cannot rename them. It instead punches a hole over the oldest output, which loses no concurrent write and changes
 // no reader's offset.
 import { closeSync, constants, type FSWatcher, fstatSync } from "node:fs";
+import type { LogRotation } from "../../contract/container-options/log-options.ts";
 import { LOG_STREAMS, type LogOffsets, type LogStream } from "../../contract/task-logs.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import type { Clock, Logger, Timer } from "../../kernel/ports.ts";
-import type { LogRotation } from "../container-options/log-options.ts";
 import {
   LOG_EVENTS_PER_SECOND_MAX,
   LOG_HOLD_BYTES_MAX,

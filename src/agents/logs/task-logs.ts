@@ -2,10 +2,10 @@
 import { realpathSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join, relative } from "node:path";
+import type { LogRotation } from "../../contract/container-options/log-options.ts";
 import type { LogOffsets } from "../../contract/task-logs.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import type { Clock, Logger, Timer } from "../../kernel/ports.ts";
-import type { LogRotation } from "../container-options/log-options.ts";
 import type { ContainerLogs } from "../ports.ts";
 import type { ContainerSpec } from "../runtime.ts";
 import { LOG_FILES_DEFAULT, LOG_ROTATION_MS, LOG_SIZE_BYTES_DEFAULT } from "./limits.ts";

@@ -1,5 +1,8 @@
 // Attaches one container interface to one network by running the network's CNI plugins in order, and detaches it in
 // reverse.
+
+import { protocolsOf } from "../../contract/container-options/network-spec.ts";
+import type { NetworkRequest } from "../../contract/container-options/network-types.ts";
 import { hostAddressLabel } from "../../contract/host-address-label.ts";
 import { isObject } from "../../kernel/is-object.ts";
 import {
@@ -9,9 +12,7 @@ import {
   type NetworkConfiguration,
   type PluginConfiguration,
 } from "./configurations.ts";
-import { protocolsOf } from "./network-spec.ts";
 import { findPlugin, runProgram } from "./programs.ts";
-import type { NetworkRequest } from "./types.ts";
 
 /** Persisted before any plugin runs, because DEL needs the same input as ADD. */
 export interface Attachment {

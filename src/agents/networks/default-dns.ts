@@ -1,8 +1,8 @@
 // Parses `--default-container-dns` in Mesos' format: DNS settings per network, used unless the CNI result has its own.
 
+import type { NetworkRequest } from "../../contract/container-options/network-types.ts";
 import { isObject } from "../../kernel/is-object.ts";
 import { type Dns, readDns } from "./results.ts";
-import type { NetworkRequest } from "./types.ts";
 
 interface DnsEntry {
   readonly list: "mesos" | "docker";

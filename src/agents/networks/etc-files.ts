@@ -1,9 +1,9 @@
 // Writes hosts, hostname and resolv.conf for a container with its own network namespace.
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import type { JoinedNetwork } from "../../contract/container-options/network-types.ts";
 import { overrideResolvConf, withSearchDomains } from "./resolv-conf.ts";
 import type { Dns } from "./results.ts";
-import type { JoinedNetwork } from "./types.ts";
 
 const HOST_RESOLVER = "/etc/resolv.conf";
 /** Lists systemd-resolved's upstream servers. With systemd-resolved, /etc/resolv.conf lists only the local stub. */

@@ -1,6 +1,7 @@
 // Adds a joined network to a container spec, and lets a nested container share its parent's network.
+
+import type { JoinedNetwork, NetworkSpec } from "../../contract/container-options/network-types.ts";
 import type { ContainerSpec } from "../runtime.ts";
-import type { JoinedNetwork, NetworkSpec } from "./types.ts";
 
 export function withNetwork(spec: ContainerSpec, joined: JoinedNetwork): ContainerSpec {
   const address = joined.networks[0]?.ip_addresses?.[0]?.ip_address;

@@ -3,6 +3,12 @@
 
 import { join, resolve } from "node:path";
 import { CLUSTER_NETWORK } from "../../contract/cluster-network.ts";
+import { BRIDGE, hasPorts } from "../../contract/container-options/network-spec.ts";
+import type {
+  JoinedNetwork,
+  NetworkRequest,
+  NetworkSpec,
+} from "../../contract/container-options/network-types.ts";
 import { asId, type ContainerId } from "../../kernel/ids.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import type { ClusterNetwork } from "../cluster-network/cluster-network.ts";
@@ -24,11 +30,9 @@ import { containersWithPortMappings, ensureBridgeRules } from "./firewall.ts";
 import type { HostResolver } from "./host-resolver.ts";
 import { NETWORK_CHANGES_IN_FLIGHT_MAX } from "./limits.ts";
 import { createNamespace, isNamespace, releaseNamespace } from "./namespace.ts";
-import { BRIDGE, hasPorts } from "./network-spec.ts";
 import { MARKER_VARIABLE, stopOrphanedPlugins } from "./orphaned-plugins.ts";
 import { type NetworkRecord, readRecord, recordedOwners, removeRecord, writeRecord } from "./records.ts";
 import { addressesIn, type Dns, dnsIn, gatewaysIn } from "./results.ts";
-import type { JoinedNetwork, NetworkRequest, NetworkSpec } from "./types.ts";
 
 export interface NetworksOptions {
   /** Under the work directory. Must survive restarts and must not be shared with another agent. */

@@ -1,9 +1,9 @@
 // The on-disk record of a container's network, one directory per container. It is written before setup starts.
 import { mkdir, open, readdir, readFile, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
+import type { JoinedNetwork } from "../../contract/container-options/network-types.ts";
 import { hasCode } from "../../kernel/errors.ts";
 import type { Attachment } from "./attachment.ts";
-import type { JoinedNetwork } from "./types.ts";
 
 export interface NetworkRecord {
   readonly version: 1;

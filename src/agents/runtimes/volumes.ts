@@ -3,8 +3,8 @@
 
 import { constants } from "node:fs";
 import { type FileHandle, lstat, mkdir, open, readlink, rm, stat, symlink, unlink } from "node:fs/promises";
+import type { SandboxMount, SecretMount } from "../../contract/container-options/types.ts";
 import { errorMessage } from "../../kernel/errors.ts";
-import type { SandboxMount, SecretMount } from "../container-options/types.ts";
 import { type ContainerSpec, RuntimeFailure, type VolumeMount } from "../runtime.ts";
 import { ensureVolumeData, type FillVolume } from "../volumes/named-data.ts";
 import type { Account } from "./accounts.ts";

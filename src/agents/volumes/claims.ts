@@ -1,13 +1,15 @@
 // Resolves the persistent volumes that a task requests: checks that the agent has them and can mount them, and builds
 // the mounts.
+
+import { imageOf } from "../../contract/container-options/container-options.ts";
+import { normalizeTarget } from "../../contract/container-options/paths.ts";
+import { mountsInSandbox, resolveSandboxMount } from "../../contract/container-options/sandbox-mounts.ts";
 import { type VolumeRequest, volumeRequests } from "../../contract/named-volumes.ts";
 import type { TaskInfo } from "../../contract/types.ts";
 import { type ContainerRecord, isTerminal, type TaskRecord } from "../checkpoints/records.ts";
-import { imageOf } from "../container-spec/unsupported.ts";
 import type { ContainerSpec, VolumeMount } from "../runtime.ts";
 import { type Core, tasksIn } from "../supervisor/core.ts";
-import { normalizeTarget, type VolumeUse, validateVolumeUses, volumeUses } from "./paths.ts";
-import { mountsInSandbox, resolveSandboxMount } from "./sandbox-mounts.ts";
+import { type VolumeUse, validateVolumeUses, volumeUses } from "./paths.ts";
 import { findNamedVolume, findVolumes, isVolumeInUse } from "./volumes.ts";
 
 /** A volume that the agent knows. Its directory may not exist yet. */

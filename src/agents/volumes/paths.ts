@@ -1,6 +1,7 @@
 // The host paths and container paths of persistent volumes. Roles and ids are validated again here before they become
 // paths, even though the master has validated them.
 import type { AgentVolume } from "../../contract/agent-protocol.ts";
+import { normalizeTarget } from "../../contract/container-options/paths.ts";
 import type { Resource } from "../../contract/types.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { VOLUME_NAME_CHARACTERS_MAX } from "../limits.ts";
@@ -98,14 +99,6 @@ export function validateVolumeUses(
     targets.add(target);
   }
   return null;
-}
-
-/** Removes empty and `.` components. Returns null if the path is empty, or contains `..` or control characters. */
-export function normalizeTarget(containerPath: string): string | null {
-  if (/\p{Cc}/u.test(containerPath)) return null;
-  const parts = containerPath.split("/").filter((part) => part !== "" && part !== ".");
-  if (parts.length === 0 || parts.includes("..")) return null;
-  return (containerPath.startsWith("/") ? "/" : "") + parts.join("/");
 }
 
 function isWithin(path: string, ancestor: string): boolean {

@@ -1,9 +1,9 @@
 // Exposes the agent's parser of Docker options to clients, so that invalid options are reported before a launch.
-import { parseDockerParameters } from "../../agents/container-options/docker-parameters.ts";
-import { newDraft, type OptionsDraft } from "../../agents/container-options/draft.ts";
+import { parseDockerParameters } from "../../contract/container-options/docker-parameters.ts";
+import { newDraft, type OptionsDraft } from "../../contract/container-options/draft.ts";
 import type { Parameter, Volume } from "../../contract/types.ts";
 
-export { parseBytes } from "../../agents/container-options/docker-values.ts";
+export { parseBytes } from "../../contract/container-options/docker-values.ts";
 
 /** Returns what the agent expects instead of an invalid value, or null if the value is valid. */
 export function expectedOptionValue(option: Parameter): string | null {

@@ -8,7 +8,6 @@ import type { AgentOptions, AgentStatus } from "../../agents/agent-types.ts";
 import type { MachineIdentity } from "../../agents/checkpoints/records.ts";
 import { networkProbes } from "../../agents/checks/network-probes.ts";
 import type { ClusterNetwork } from "../../agents/cluster-network/cluster-network.ts";
-import type { LogRotation } from "../../agents/container-options/log-options.ts";
 import { type DetectedMachine, detectMachine } from "../../agents/detect-machine.ts";
 import { createFetcher } from "../../agents/fetcher/fetcher.ts";
 import { type AgentHttp, startAgentHttp } from "../../agents/http/server.ts";
@@ -25,6 +24,7 @@ import type { Isolation } from "../../agents/runtimes/containerd/spec/isolation.
 import { createProcessRuntime } from "../../agents/runtimes/process/process-runtime.ts";
 import { createHostSandboxes } from "../../agents/sandboxes/host-sandboxes.ts";
 import { createHostVolumes } from "../../agents/volumes/host-volumes.ts";
+import type { LogRotation } from "../../contract/container-options/log-options.ts";
 import type { Attribute } from "../../contract/types.ts";
 import type { AllowedHost } from "../../http/origin-guard.ts";
 import type { Verbosity } from "../../http/verbosity.ts";

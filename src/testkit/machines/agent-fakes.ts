@@ -1,7 +1,7 @@
 // Fakes for an agent's fetcher, container networks and probes: downloads succeed, networks assign addresses, and every
 // task is healthy.
 import type { AgentOptions } from "../../agents/agent-types.ts";
-import type { JoinedNetwork, NetworkSpec } from "../../agents/networks/types.ts";
+import type { JoinedNetwork, NetworkSpec } from "../../contract/container-options/network-types.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 
 const HTTP_OK = 200;

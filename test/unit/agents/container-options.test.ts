@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
+import { requestedTerminal } from "../../../src/agents/container-spec/terminal.ts";
+import { unsupportedFeatures } from "../../../src/agents/container-spec/unsupported.ts";
 import {
   applyCapabilityChanges,
   withAllCapabilities,
-} from "../../../src/agents/container-options/capabilities.ts";
-import { parseContainerOptions } from "../../../src/agents/container-options/container-options.ts";
-import { parseBytes } from "../../../src/agents/container-options/docker-values.ts";
-import { requestedTerminal } from "../../../src/agents/container-options/terminal.ts";
-import { unsupportedFeatures } from "../../../src/agents/container-spec/unsupported.ts";
+} from "../../../src/contract/container-options/capabilities.ts";
+import { parseContainerOptions } from "../../../src/contract/container-options/container-options.ts";
+import { parseBytes } from "../../../src/contract/container-options/docker-values.ts";
 import type { ContainerInfo, TaskInfo } from "../../../src/contract/types.ts";
 import { commandTask } from "./rig/rig.ts";
 

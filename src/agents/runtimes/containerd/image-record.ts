@@ -2,10 +2,10 @@
 // when the tag may point to another image.
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { parseSignal } from "../../container-options/signals.ts";
+import { isArchivePath } from "../../../contract/container-options/image-reference.ts";
+import { parseSignal } from "../../../contract/container-options/signals.ts";
 import type { ContainerImage, ContainerSpec, StopOptions } from "../../runtime.ts";
 import type { ReadyImage } from "./images/image-store.ts";
-import { isArchivePath } from "./images/reference.ts";
 import type { Session } from "./session.ts";
 import { ensureFilesDir, filesDirOf } from "./spec/mounts.ts";
 

@@ -1,6 +1,6 @@
 // Builds the command prefix that moves a plain process into its network namespace, sets its hostname and bind-mounts
 // its name resolution files. Each program execs the next, so the PID does not change.
-import type { JoinedNetwork } from "../../networks/types.ts";
+import type { JoinedNetwork } from "../../../contract/container-options/network-types.ts";
 import { RuntimeFailure } from "../../runtime.ts";
 import { findProgram } from "../programs.ts";
 

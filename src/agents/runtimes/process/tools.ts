@@ -1,7 +1,7 @@
 // Locates the system programs that the shim uses, once at startup.
 
 import { readFileSync } from "node:fs";
-import type { LinuxOptions } from "../../container-options/types.ts";
+import type { LinuxOptions } from "../../../contract/container-options/types.ts";
 import { RuntimeFailure } from "../../runtime.ts";
 import { type Account, currentUserName, findAccount } from "../accounts.ts";
 import { findProgram } from "../programs.ts";

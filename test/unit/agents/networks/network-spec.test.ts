@@ -1,6 +1,6 @@
 // Conversion of MESOS and DOCKER ContainerInfo to a network spec.
 import { describe, expect, test } from "vitest";
-import { parseNetworkSpec } from "../../../../src/agents/networks/network-spec.ts";
+import { parseNetworkSpec } from "../../../../src/contract/container-options/network-spec.ts";
 import type { ContainerInfo, ContainerInfoDockerInfo, Resource } from "../../../../src/contract/types.ts";
 
 const ports: readonly Resource[] = [

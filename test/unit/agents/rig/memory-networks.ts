@@ -1,6 +1,7 @@
 // In-memory networks.
-import type { JoinedNetwork, NetworkSpec } from "../../../../src/agents/networks/types.ts";
+
 import type { Networks } from "../../../../src/agents/ports.ts";
+import type { JoinedNetwork, NetworkSpec } from "../../../../src/contract/container-options/network-types.ts";
 import type { ContainerId } from "../../../../src/kernel/ids.ts";
 
 export class MemoryNetworks implements Networks {

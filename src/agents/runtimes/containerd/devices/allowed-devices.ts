@@ -1,6 +1,6 @@
 // Parses `--allowed-devices` in Mesos' format:
 // `{"allowed_devices":[{"device":{"path":"/dev/fuse"},"access":{"read":true}}]}`.
-import type { DeviceMapping } from "../../../container-options/types.ts";
+import type { DeviceMapping } from "../../../../contract/container-options/types.ts";
 
 interface AllowedDeviceEntry {
   readonly device?: { readonly path?: unknown };

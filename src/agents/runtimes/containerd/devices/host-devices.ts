@@ -2,7 +2,7 @@
 import type { BigIntStats } from "node:fs";
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
-import type { DeviceMapping } from "../../../container-options/types.ts";
+import type { DeviceMapping } from "../../../../contract/container-options/types.ts";
 import { RuntimeFailure } from "../../../runtime.ts";
 
 export interface OciDevice {

@@ -2,6 +2,7 @@
 import { stat } from "node:fs/promises";
 import { arch } from "node:os";
 import { type ServiceError, status } from "@grpc/grpc-js";
+import { isArchivePath, normalizeReference } from "../../../../contract/container-options/image-reference.ts";
 import { OutgoingClient } from "../../../../http/outgoing/client.ts";
 import { IMAGE_NOT_FOUND, IMAGE_UNUSABLE } from "../../../../kernel/task-messages.ts";
 import { RuntimeFailure, type WithoutSlot } from "../../../runtime.ts";
@@ -15,7 +16,6 @@ import { type ImageArchive, openArchive } from "./oci-archive.ts";
 import { pruneImages } from "./prune.ts";
 import { pullImage } from "./pull.ts";
 import { type ProgressListener, PullProgress } from "./pull-progress.ts";
-import { isArchivePath, normalizeReference } from "./reference.ts";
 import type { RegistrySettings } from "./registry/repository.ts";
 import { type OpenBlob, storeImage } from "./store-image.ts";
 import { unpack, withLease } from "./unpack.ts";

@@ -1,8 +1,9 @@
 // Removes unused images. containerd's garbage collector then frees their content and snapshots.
+
+import { isArchivePath, normalizeReference } from "../../../../contract/container-options/image-reference.ts";
 import type { Connection } from "../client/connection.ts";
 import { ignoreNotFound } from "../client/connection.ts";
 import { deleteImage, type ListedContainer, listImages, streamContainers } from "../client/methods.ts";
-import { isArchivePath, normalizeReference } from "./reference.ts";
 
 export interface PruneOptions {
   readonly connection: Connection;

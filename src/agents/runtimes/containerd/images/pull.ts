@@ -1,12 +1,13 @@
 // Pulls an image from a registry into containerd, unpacks it and tags it. Blobs that containerd already has are not
 // downloaded.
+
+import { parseReference } from "../../../../contract/container-options/image-reference.ts";
 import { PULL_LEASE_MS } from "../../limits.ts";
 import { type Connection, isAlreadyExists, isNotFound } from "../client/connection.ts";
 import { createImage, type Descriptor, updateImage } from "../client/methods.ts";
 import { readWholeBlob } from "./content-store.ts";
 import { type Platform, readImage } from "./documents.ts";
 import type { PullReporter } from "./pull-progress.ts";
-import { parseReference } from "./reference.ts";
 import { openRepository, type PullContext, type RegistrySettings } from "./registry/repository.ts";
 import { type OpenBlob, storeImage } from "./store-image.ts";
 import { labelSnapshotRef, unpackLayers, withLease } from "./unpack.ts";

@@ -2,7 +2,7 @@
 
 import { constants } from "node:fs";
 import { open, readFile } from "node:fs/promises";
-import { withAllCapabilities } from "../../../container-options/capabilities.ts";
+import { withAllCapabilities } from "../../../../contract/container-options/capabilities.ts";
 import type { ContainerSpec } from "../../../runtime.ts";
 import type { Account } from "../../accounts.ts";
 import type { Mount } from "../client/methods.ts";

@@ -2,8 +2,8 @@
 import { readFile } from "node:fs/promises";
 import { arch } from "node:os";
 import { join } from "node:path";
-import { capabilitiesOf } from "../../../container-options/capabilities.ts";
-import type { DeviceMapping, LinuxOptions } from "../../../container-options/types.ts";
+import { capabilitiesOf } from "../../../../contract/container-options/capabilities.ts";
+import type { DeviceMapping, LinuxOptions } from "../../../../contract/container-options/types.ts";
 import { RuntimeFailure } from "../../../runtime.ts";
 import type { ContainerEdits } from "../devices/cdi.ts";
 import { allDevices, devicesAt, type OciDevice } from "../devices/host-devices.ts";

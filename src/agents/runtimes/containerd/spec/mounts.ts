@@ -2,14 +2,14 @@
 // with the container.
 import { mkdir, open, readdir, rm, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { pushAll } from "../../../../kernel/lists.ts";
 import type {
   HostMount,
   ImageMount,
   Mount,
   SandboxMount,
   SecretMount,
-} from "../../../container-options/types.ts";
+} from "../../../../contract/container-options/types.ts";
+import { pushAll } from "../../../../kernel/lists.ts";
 import { type ContainerSpec, RuntimeFailure } from "../../../runtime.ts";
 import type { Account } from "../../accounts.ts";
 import { openMount } from "../../volumes.ts";

@@ -2,9 +2,9 @@
 // capabilities of container runtimes, and the sandbox bind-mounted from the host. The container's options override
 // them.
 
-import { capabilitiesOf } from "../../../container-options/capabilities.ts";
-import type { LinuxOptions } from "../../../container-options/types.ts";
-import type { JoinedNetwork } from "../../../networks/types.ts";
+import { capabilitiesOf } from "../../../../contract/container-options/capabilities.ts";
+import type { JoinedNetwork } from "../../../../contract/container-options/network-types.ts";
+import type { LinuxOptions } from "../../../../contract/container-options/types.ts";
 import type { ContainerLimits, TerminalSize, VolumeMount } from "../../../runtime.ts";
 import type { Account } from "../../accounts.ts";
 import { cpuQuotaUs, cpuShares, cpuWeight } from "../../cgroups/settings.ts";

@@ -4,8 +4,8 @@ import { execFile } from "node:child_process";
 import { access, mkdir, rm, rmdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import type { PodIpcOptions } from "../../../../contract/container-options/types.ts";
 import type { ContainerId } from "../../../../kernel/ids.ts";
-import type { PodIpcOptions } from "../../../container-options/types.ts";
 import { isMountPoint } from "../../mount-points.ts";
 import type { PodIpc, Session } from "../session.ts";
 

@@ -1,7 +1,7 @@
 // Parsing of the signals, health checks and platforms in image configs.
 import { expect, test } from "vitest";
-import { parseSignal } from "../../../../../src/agents/container-options/signals.ts";
 import { readImage } from "../../../../../src/agents/runtimes/containerd/images/documents.ts";
+import { parseSignal } from "../../../../../src/contract/container-options/signals.ts";
 
 test("parses signal names, numbers and real-time signals", () => {
   const valid = ["SIGQUIT", " int\n", "9", "SIGWINCH", "sys", "SIGRTMIN+3", "RTMAX-1", "RTMIN", "SIGCLD"];

@@ -8,10 +8,10 @@ import {
   indexEntries,
   selectPlatformEntry,
 } from "../../../../../src/agents/runtimes/containerd/images/documents.ts";
-import { normalizeReference } from "../../../../../src/agents/runtimes/containerd/images/reference.ts";
 import { indexTar } from "../../../../../src/agents/runtimes/containerd/images/tar-index.ts";
 import { layersOf } from "../../../../../src/agents/runtimes/containerd/spec/image-paths.ts";
 import { mergeEnvironment } from "../../../../../src/agents/runtimes/containerd/spec/oci-spec.ts";
+import { normalizeReference } from "../../../../../src/contract/container-options/image-reference.ts";
 
 const dir = await mkdtemp(join(tmpdir(), "tepui-images-"));
 afterAll(() => rm(dir, { recursive: true }));

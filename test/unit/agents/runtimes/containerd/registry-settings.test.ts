@@ -3,13 +3,13 @@ import { chmod, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { afterAll, describe, expect, test, vi } from "vitest";
-import {
-  normalizeReference,
-  parseReference,
-} from "../../../../../src/agents/runtimes/containerd/images/reference.ts";
 import { parseChallenge } from "../../../../../src/agents/runtimes/containerd/images/registry/authorization.ts";
 import { credentialsFor } from "../../../../../src/agents/runtimes/containerd/images/registry/docker-config.ts";
 import { endpointsOf } from "../../../../../src/agents/runtimes/containerd/images/registry/endpoints.ts";
+import {
+  normalizeReference,
+  parseReference,
+} from "../../../../../src/contract/container-options/image-reference.ts";
 
 const dir = await mkdtemp(join(tmpdir(), "tepui-registries-"));
 afterAll(() => rm(dir, { recursive: true }));

@@ -1,7 +1,8 @@
 // The client for one registry endpoint. It authenticates requests and converts error responses to RegistryFailures.
+
+import type { Reference } from "../../../../../contract/container-options/image-reference.ts";
 import type { OutgoingClient } from "../../../../../http/outgoing/client.ts";
 import { REGISTRY_TEXT_BYTES_MAX } from "../../../limits.ts";
-import type { Reference } from "../reference.ts";
 import { authorize, parseChallenge } from "./authorization.ts";
 import { type Credentials, credentialsFor } from "./docker-config.ts";
 import type { Endpoint } from "./endpoints.ts";

@@ -1,11 +1,11 @@
 // Fetches an image's manifests and blobs. Tries the mirrors and the registry in order, and verifies digests and sizes.
 import { createHash } from "node:crypto";
+import type { Reference } from "../../../../../contract/container-options/image-reference.ts";
 import type { OutgoingClient } from "../../../../../http/outgoing/client.ts";
 import { MAX_IMAGE_DOCUMENT_BYTES } from "../../../limits.ts";
 import type { Descriptor } from "../../client/methods.ts";
 import type { BlobSource } from "../content-store.ts";
 import { parseDocument } from "../documents.ts";
-import type { Reference } from "../reference.ts";
 import { EndpointClient } from "./endpoint-client.ts";
 import { endpointsOf } from "./endpoints.ts";
 import { RegistryFailure } from "./failure.ts";

@@ -1,6 +1,6 @@
 // Interprets a CommandInfo.URI: its source, and its file name in the sandbox.
-import { splitUri } from "../../contract/redact-uri.ts";
-import type { CommandInfoURI } from "../../contract/types.ts";
+import { splitUri } from "../redact-uri.ts";
+import type { CommandInfoURI } from "../types.ts";
 
 export type Source =
   | { readonly kind: "web"; readonly url: URL }
@@ -20,6 +20,16 @@ export function parseSource(value: string): Source {
   const path = value.replace(/^file:\/\/(?:localhost(?=\/))?/i, "");
   if (!path.startsWith("/")) throw new Error("a path on the agent must be absolute");
   return { kind: "file", path };
+}
+
+/** Returns the host path that the URI names; undefined for a download, and for a URI that the fetcher rejects. */
+export function localPath(value: string): string | undefined {
+  try {
+    const source = parseSource(value.trim());
+    return source.kind === "file" ? source.path : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 /**

@@ -1,6 +1,6 @@
 // Reads a task's secret values. The master resolves references; any that remain, as in an operator's call, are
 // rejected.
-import type { CommandInfo, Image, Secret } from "../../contract/types.ts";
+import type { CommandInfo, Image, Secret } from "../types.ts";
 
 /** @returns the value, or a description of the unsupported request */
 export function secretBytes(secret: Secret | undefined): Buffer | string {

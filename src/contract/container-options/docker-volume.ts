@@ -1,7 +1,8 @@
 // Parses Docker's `--volume` and `--tmpfs` options.
-import { normalizeTarget } from "../volumes/paths.ts";
+
 import { parseBytes } from "./docker-values.ts";
 import type { OptionsDraft } from "./draft.ts";
+import { normalizeTarget } from "./paths.ts";
 import type { HostMount } from "./types.ts";
 
 /** Flags that have no effect here, such as SELinux labels and Docker Desktop's cache modes. */

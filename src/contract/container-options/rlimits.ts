@@ -1,5 +1,5 @@
 // Parses resource limits (setrlimit(2)) by Docker's and Mesos' names.
-import type { RLimitInfo } from "../../contract/types.ts";
+import type { RLimitInfo } from "../types.ts";
 import type { OptionsDraft } from "./draft.ts";
 import type { ResourceLimit } from "./types.ts";
 

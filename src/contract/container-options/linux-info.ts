@@ -1,5 +1,5 @@
 // ContainerInfo.linux_info: capabilities, seccomp, namespaces, shared memory.
-import type { CapabilityInfo, LinuxInfo } from "../../contract/types.ts";
+import type { CapabilityInfo, LinuxInfo } from "../types.ts";
 import type { OptionsDraft } from "./draft.ts";
 
 const BYTES_PER_MB = 1024 * 1024;

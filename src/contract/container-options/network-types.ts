@@ -1,7 +1,8 @@
 // The network that a container requests and the network that it gets. Both are checkpointed with the container. A
 // container without a network spec uses the host network.
-import type { NetworkInfo } from "../../contract/types.ts";
+
 import type { ContainerId } from "../../kernel/ids.ts";
+import type { NetworkInfo } from "../types.ts";
 
 /** Requests a separate network namespace. */
 export interface NetworkSpec {

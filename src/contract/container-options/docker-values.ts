@@ -1,4 +1,5 @@
 // Parses sizes and booleans in Docker's formats.
+import type { Parameter } from "../types.ts";
 
 const UNITS: Readonly<Record<string, number>> = { "": 0, k: 1, m: 2, g: 3, t: 4, p: 5 };
 
@@ -16,4 +17,9 @@ export function parseBoolean(text: string): boolean | undefined {
   const normalized = text.trim().toLowerCase();
   if (["", "true", "1", "t"].includes(normalized)) return true;
   return ["false", "0", "f"].includes(normalized) ? false : undefined;
+}
+
+/** The option `--tty` of `docker run`. */
+export function hasTerminal(parameters: readonly Parameter[] = []): boolean {
+  return parameters.some(({ key, value }) => key.trim() === "tty" && parseBoolean(value) === true);
 }

@@ -1,12 +1,12 @@
 // Parses ContainerInfo.volumes: host paths, sandbox paths, secrets and images.
 
-import { CONFIG_DRIVER } from "../../contract/config-file.ts";
-import { containerVolume, volumeDriver } from "../../contract/named-volumes.ts";
-import type { ContainerInfo, Volume } from "../../contract/types.ts";
-import { normalizeTarget } from "../volumes/paths.ts";
-import { resolveSandboxMount } from "../volumes/sandbox-mounts.ts";
+import { CONFIG_DRIVER } from "../config-file.ts";
+import { containerVolume, volumeDriver } from "../named-volumes.ts";
+import type { ContainerInfo, Volume } from "../types.ts";
 import { configFileMount } from "./config-file.ts";
 import type { OptionsDraft } from "./draft.ts";
+import { normalizeTarget } from "./paths.ts";
+import { resolveSandboxMount } from "./sandbox-mounts.ts";
 import { registryCredentials, secretBytes } from "./secrets.ts";
 import type { Mount, SandboxMount } from "./types.ts";
 

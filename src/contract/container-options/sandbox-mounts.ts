@@ -1,13 +1,15 @@
 // Resolves a mount of a sandbox path that is, or lies within, another volume to that volume's real source.
 
-import type { HostMount, Mount, SandboxMount } from "../container-options/types.ts";
-import type { ContainerSpec } from "../runtime.ts";
+import type { HostMount, Mount, SandboxMount } from "./types.ts";
 
 /** Returns the mounts and volumes whose targets are inside the container's sandbox. */
 export function mountsInSandbox({
   mounts = [],
   volumes = [],
-}: Pick<ContainerSpec, "mounts" | "volumes">): readonly Mount[] {
+}: {
+  readonly mounts?: readonly Mount[];
+  readonly volumes?: readonly Pick<HostMount, "source" | "target" | "readOnly">[];
+}): readonly Mount[] {
   const persistent = volumes.map(
     ({ source, target, readOnly }): HostMount => ({ kind: "host", source, target, readOnly, isMade: false }),
   );

@@ -1,6 +1,6 @@
 // Parses a config file: a volume of the driver `config` (see contract/config-file.ts).
-import { CONFIG_MODE, CONFIG_MODE_DEFAULT } from "../../contract/config-file.ts";
-import type { Volume } from "../../contract/types.ts";
+import { CONFIG_MODE, CONFIG_MODE_DEFAULT } from "../config-file.ts";
+import type { Volume } from "../types.ts";
 import { secretBytes } from "./secrets.ts";
 import type { SecretMount } from "./types.ts";
 

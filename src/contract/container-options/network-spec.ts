@@ -5,8 +5,8 @@ import type {
   NetworkInfo,
   NetworkInfoPortMapping,
   Resource,
-} from "../../contract/types.ts";
-import type { NetworkRequest, NetworkSpec } from "./types.ts";
+} from "../types.ts";
+import type { NetworkRequest, NetworkSpec } from "./network-types.ts";
 
 /** Reserved names that do not refer to a configured CNI network. */
 export const HOST = "host";

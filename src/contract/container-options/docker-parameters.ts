@@ -1,20 +1,19 @@
 // Parses DockerInfo.parameters, the options of `docker run`, into the same container options as Mesos' own messages.
 // docs/guides/containers.md lists them.
 
-import { isLocalDriver, parameterVolume } from "../../contract/named-volumes.ts";
-import type { Parameter } from "../../contract/types.ts";
 import { pushAll } from "../../kernel/lists.ts";
-import { isNetworkParameter } from "../networks/network-spec.ts";
+import { isLocalDriver, parameterVolume } from "../named-volumes.ts";
+import type { Parameter } from "../types.ts";
 import { parseCapability } from "./capabilities.ts";
 import { parseMountOption } from "./docker-mount.ts";
-import { parseBoolean, parseBytes } from "./docker-values.ts";
+import { hasTerminal, parseBoolean, parseBytes } from "./docker-values.ts";
 import { parseTmpfsOption, parseVolumeOption } from "./docker-volume.ts";
 import type { OptionsDraft } from "./draft.ts";
 import { HOSTNAME } from "./hostname.ts";
 import { parseLogOption } from "./log-options.ts";
+import { isNetworkParameter } from "./network-spec.ts";
 import { parseRlimit } from "./rlimits.ts";
 import { parseSignal } from "./signals.ts";
-import { hasTerminal } from "./terminal.ts";
 
 /** @returns a description of the expected format if the value is invalid */
 type Parser = (value: string, draft: OptionsDraft) => string | undefined;
@@ -60,6 +59,9 @@ const parsers: ReadonlyMap<string, Parser> = new Map<string, Parser>([
   ["volume-driver", (value) => (isLocalDriver(value) ? undefined : '"local"')],
   ["workdir", parseWorkdir],
 ]);
+
+/** Every parameter that the agent accepts. */
+export const DOCKER_PARAMETERS: readonly string[] = [...parsers.keys(), "interactive", "net", "network"];
 
 export function parseDockerParameters(parameters: readonly Parameter[], draft: OptionsDraft): void {
   for (const { key, value } of parameters.filter((parameter) => !isNetworkParameter(parameter.key))) {

@@ -1,7 +1,8 @@
 // Parses Docker's `--mount` option: `type=bind,source=/data,target=/srv,readonly`.
-import { normalizeTarget } from "../volumes/paths.ts";
+
 import { parseTmpfsOption, parseVolumeOption } from "./docker-volume.ts";
 import type { OptionsDraft } from "./draft.ts";
+import { normalizeTarget } from "./paths.ts";
 
 const KEYS: ReadonlySet<string> = new Set(
   "type source src target destination dst readonly ro bind-propagation tmpfs-size tmpfs-mode".split(" "),

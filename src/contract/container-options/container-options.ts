@@ -1,13 +1,14 @@
 // Parses all container options from a task's or executor's CommandInfo and ContainerInfo, and collects the unsupported
 // ones.
-import type { CommandInfo, ContainerInfo } from "../../contract/types.ts";
+
 import { pushAll } from "../../kernel/lists.ts";
-import { parseNetworkSpec } from "../networks/network-spec.ts";
+import type { CommandInfo, ContainerInfo } from "../types.ts";
 import { applyCapabilityChanges } from "./capabilities.ts";
 import { parseDockerParameters } from "./docker-parameters.ts";
 import { newDraft, type OptionsDraft } from "./draft.ts";
 import { HOSTNAME } from "./hostname.ts";
 import { parseLinuxInfo } from "./linux-info.ts";
+import { parseNetworkSpec } from "./network-spec.ts";
 import { forPlainProcess } from "./plain-process.ts";
 import { parseRlimitInfo } from "./rlimits.ts";
 import { commandEnvironment, registryCredentials } from "./secrets.ts";
@@ -54,4 +55,9 @@ function parseContainerInfo(container: ContainerInfo, sandboxes: SandboxPaths, d
 function findDuplicateTarget({ mounts }: OptionsDraft): string | undefined {
   const targets = mounts.map(({ target }) => target);
   return targets.find((target, index) => targets.indexOf(target) < index);
+}
+
+/** Returns the container's image reference, from either MesosInfo or DockerInfo. */
+export function imageOf(container: ContainerInfo | undefined): string | undefined {
+  return container?.mesos?.image?.docker?.name ?? container?.docker?.image;
 }
