@@ -1,0 +1,86 @@
+// Checks one container against a workload policy. The master passes what it parsed from a task, and the agent passes
+// the spec that it is about to launch.
+import type { WorkloadPolicy } from "../../access/workload-policy.ts";
+import type { NetworkSpec } from "../container-options/network-types.ts";
+import type { LinuxOptions, Mount } from "../container-options/types.ts";
+import { localPath } from "../container-options/uris.ts";
+import type { CommandInfoURI } from "../types.ts";
+import { checkHostPath } from "./host-paths.ts";
+import { checkImage } from "./images.ts";
+import { checkLinuxOptions, needsPrivileged } from "./linux-options.ts";
+import type { Denial } from "./violation.ts";
+
+export interface Workload {
+  /** Undefined for a plain process. */
+  readonly image?: string | undefined;
+  /** Undefined for the image's user or the agent's, which only the agent can check. */
+  readonly user?: string | undefined;
+  /** Undefined for the host network. */
+  readonly network?: NetworkSpec | undefined;
+  readonly mounts?: readonly Mount[];
+  readonly linux?: LinuxOptions;
+}
+
+export function checkContainer(policy: WorkloadPolicy, workload: Workload): Denial | null {
+  const { image, user, network, mounts = [], linux = {} } = workload;
+  return (
+    (image === undefined ? checkPlainProcess(policy) : checkImage(policy, image)) ??
+    // These options have no effect on a plain process.
+    (image === undefined ? null : checkLinuxOptions(linux, policy, network === undefined)) ??
+    checkMounts(policy, mounts) ??
+    (isRoot(user) ? checkRoot(policy, image !== undefined) : null) ??
+    (network === undefined && !policy.hostNetwork ? HOST_NETWORK : null)
+  );
+}
+
+const HOST_NETWORK: Denial = {
+  rule: "host-network",
+  what: "the host network",
+  remedy: "Give the task a network",
+};
+
+function checkPlainProcess({ plainProcesses }: WorkloadPolicy): Denial | null {
+  return plainProcesses
+    ? null
+    : { rule: "plain-processes", what: "tasks without an image", remedy: "Give the task an image" };
+}
+
+/** Matches `root`, `0`, `00` and `0:1000`. Only the agent can tell whether another name has the id 0. */
+function isRoot(user: string | undefined): boolean {
+  return user !== undefined && /^(?:root|0+)(?::|$)/.test(user.trim());
+}
+
+/** Checks a process that runs as user id 0. */
+export function checkRoot({ root }: WorkloadPolicy, hasImage: boolean): Denial | null {
+  if (root === "all" || (root === "containers" && hasImage)) return null;
+  const denial = { rule: "root", remedy: "Set another user" } as const;
+  return hasImage
+    ? { ...denial, what: "containers that run as root", value: "containers" }
+    : { ...denial, what: "plain processes that run as root", value: "all" };
+}
+
+export function checkMounts(policy: WorkloadPolicy, mounts: readonly Mount[]): Denial | null {
+  return firstDenial(mounts, (mount) => {
+    if (mount.kind === "image") return checkImage(policy, mount.image);
+    if (mount.kind !== "host") return null;
+    return (
+      checkHostPath(policy, "mounting the host path", mount.source) ??
+      needsPrivileged(policy, mount.propagation === "shared", "mount propagation to the host")
+    );
+  });
+}
+
+export function checkUris(policy: WorkloadPolicy, uris: readonly CommandInfoURI[] = []): Denial | null {
+  return firstDenial(uris, ({ value }) => {
+    const path = localPath(value);
+    return path === undefined ? null : checkHostPath(policy, "fetching the host path", path);
+  });
+}
+
+export function firstDenial<T>(items: readonly T[], check: (item: T) => Denial | null): Denial | null {
+  for (const item of items) {
+    const denial = check(item);
+    if (denial !== null) return denial;
+  }
+  return null;
+}

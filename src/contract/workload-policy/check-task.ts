@@ -1,0 +1,90 @@
+// Checks a task against its namespace's workload policy, with the parsers that the agent uses to launch it.
+import type { WorkloadPolicy } from "../../access/workload-policy.ts";
+import { imageOf, parseContainerOptions } from "../container-options/container-options.ts";
+import { DOCKER_PARAMETERS } from "../container-options/docker-parameters.ts";
+import { parseNetworkSpec } from "../container-options/network-spec.ts";
+import type { NetworkSpec } from "../container-options/network-types.ts";
+import type { ContainerInfo, ExecutorInfo, TaskInfo } from "../types.ts";
+import { checkContainer, checkMounts, checkUris, firstDenial } from "./check-container.ts";
+import { checkImage } from "./images.ts";
+import { needsPrivileged } from "./linux-options.ts";
+import { type Denial, type NamespacePolicy, type PolicyViolation, violation } from "./violation.ts";
+
+type Launch = Pick<TaskInfo, "command" | "container">;
+
+/** The policy does not depend on where the sandboxes are. */
+const SANDBOXES = { own: "/", parent: "/" };
+
+/**
+ * Returns the first violation, or null. The agent also checks what depends on its machine: an image's user, and
+ * symlinks.
+ * @param executor the executor of the task's group, if it has one
+ */
+export function checkTaskPolicy(
+  { name, policy }: NamespacePolicy,
+  task: Launch & Pick<TaskInfo, "executor">,
+  executor: ExecutorInfo | undefined,
+  frameworkUser: string,
+): PolicyViolation | null {
+  const runner = executor ?? task.executor;
+  // A custom executor interprets its tasks itself, and the agent checks the containers that it launches for them.
+  const denial =
+    runner?.type === "DEFAULT"
+      ? (checkPod(policy, runner.container) ?? checkLaunch(policy, task, frameworkUser, runner))
+      : checkLaunch(policy, runner ?? task, frameworkUser);
+  return denial === null ? null : violation(name, denial);
+}
+
+/** A pod has no process. Its tasks use its mounts, and are checked for its network and IPC namespace. */
+function checkPod(policy: WorkloadPolicy, container: ContainerInfo | undefined): Denial | null {
+  const { mounts } = parseContainerOptions({}, container, true, SANDBOXES);
+  return checkMounts(policy, mounts) ?? checkUnparsed(policy, container);
+}
+
+function checkLaunch(
+  policy: WorkloadPolicy,
+  { command = {}, container }: Launch,
+  frameworkUser: string,
+  pod?: ExecutorInfo,
+): Denial | null {
+  const image = imageOf(container);
+  // The command is omitted because only its environment would be parsed.
+  const { mounts, linux, user: parameter } = parseContainerOptions({}, container, true, SANDBOXES);
+  const user = parameter ?? command.user ?? (container?.type === "DOCKER" ? undefined : frameworkUser);
+  const sharesIpc = linux.sharesIpc === true && (pod === undefined || sharesHostIpc(pod));
+  const network = networkOf(container) ?? networkOf(pod?.container);
+  return (
+    checkContainer(policy, { image, user, network, mounts, linux: { ...linux, sharesIpc } }) ??
+    checkUris(policy, command.uris) ??
+    checkUnparsed(policy, container)
+  );
+}
+
+function sharesHostIpc({ container }: ExecutorInfo): boolean {
+  return parseContainerOptions({}, container, true, SANDBOXES).linux.sharesIpc === true;
+}
+
+/** An invalid request does not count as the host network, so that the agent reports what is wrong with it. */
+function networkOf(container: ContainerInfo | undefined): NetworkSpec | undefined {
+  const { network, unsupported } = parseNetworkSpec(container, null);
+  return unsupported.length > 0 ? { networks: [] } : network;
+}
+
+/**
+ * Checks what the parsers leave out: an image volume whose credential is not resolved yet, and unknown Docker
+ * parameters, which a newer agent may support.
+ */
+function checkUnparsed(policy: WorkloadPolicy, container: ContainerInfo | undefined): Denial | null {
+  return (
+    firstDenial(container?.volumes ?? [], ({ image }) =>
+      image?.docker === undefined ? null : checkImage(policy, image.docker.name),
+    ) ??
+    firstDenial(container?.docker?.parameters ?? [], ({ key }) =>
+      needsPrivileged(
+        policy,
+        !DOCKER_PARAMETERS.includes(key.trim()),
+        `the unknown Docker parameter '${key}'`,
+      ),
+    )
+  );
+}
