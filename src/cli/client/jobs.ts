@@ -45,6 +45,7 @@ interface FinishedRunView {
   readonly createdAt: string;
   readonly finishedAt: string;
   readonly tasks: readonly string[];
+  readonly preemptions?: number;
   readonly message?: string;
 }
 
@@ -59,6 +60,7 @@ export interface RunView {
     readonly host: string;
     readonly message?: string;
   }[];
+  readonly preemptions?: number;
   readonly message?: string;
 }
 

@@ -24,6 +24,7 @@ export async function keepRunning(masters: string, copies: number, command: stri
     if (running.size > 0) await framework.reconcile([...running]); // recent launches may have been lost
     await framework.reconcile(); // finds the tasks of an earlier run
     await framework.revive();
+    framework.setDemand(() => [{ resources: { cpus: 0.1, mem: 32 }, count: copies - running.size }]);
   });
   await framework.start();
   return framework;

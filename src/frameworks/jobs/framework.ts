@@ -6,7 +6,7 @@ import type { SecretCache } from "../services/store/secret-cache.ts";
 import type { RunningJobs } from "./core/ports.ts";
 import { startJobs } from "./core/start.ts";
 import { type JobsStoreEntry, parseStoreEntry, storeKeyOf } from "./core/store-entries.ts";
-import { newTaskPlacement } from "./place-task.ts";
+import { constraintsOfJob, newTaskPlacement } from "./place-task.ts";
 import { createCalendar } from "./schedule/calendar.ts";
 
 const FRAMEWORK_NAME = "jobs";
@@ -33,7 +33,12 @@ export function jobsFramework({
     async recover(stored, ports) {
       await secrets.ready;
       const jobs = startJobs(
-        { ...ports, calendar: createCalendar(), place: newTaskPlacement(secrets.find) },
+        {
+          ...ports,
+          calendar: createCalendar(),
+          place: newTaskPlacement(secrets.find),
+          constraintsOf: constraintsOfJob,
+        },
         stored.flatMap(({ key, value }) => parseStoreEntry(key, JSON.parse(value)) ?? []),
       );
       return {
@@ -44,6 +49,7 @@ export function jobsFramework({
             await jobs.handle(input);
         },
         needsVolumes: () => jobs.needsVolumes(),
+        demand: () => jobs.demand(),
         stop: (cause) => jobs.stop(cause),
       };
     },

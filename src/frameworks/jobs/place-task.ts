@@ -2,11 +2,14 @@
 // that jobs and services share the code that builds tasks.
 
 import { pathOfJob } from "../../contract/auth/service-rules.ts";
+import { PRIORITY_LABEL } from "../../contract/priority-label.ts";
 import type { TaskInfo } from "../../contract/types.ts";
+import type { OfferConstraint } from "../sdk/index.ts";
 import type { AppDefinition } from "../services/definitions/types.ts";
 import { formatDouble } from "../services/definitions/validation/common.ts";
 import type { Place } from "../services/model.ts";
 import { Constraints } from "../services/placement/constraints.ts";
+import { agentConstraintsOf } from "../services/placement/demand.ts";
 import { canJoinNetworks, identityOfJob, withNetworkIdentity } from "../services/placement/networks.ts";
 import { placeOf } from "../services/placement/place-of.ts";
 import { takeScalars } from "../services/placement/resources/requests.ts";
@@ -16,6 +19,7 @@ import { type FindSecret, type SecretOf, secretsOf } from "../services/placement
 import { killPolicyOf } from "../services/placement/task-info/app-task.ts";
 import { commandOfApp } from "../services/placement/task-info/command.ts";
 import { containerOfApp } from "../services/placement/task-info/container.ts";
+import { labelsOf } from "../services/placement/task-info/labels.ts";
 import { omitUndefined } from "../services/placement/task-info/omit-undefined.ts";
 import type { PlaceTask, TaskToPlace } from "./core/ports.ts";
 import type { RunSpec } from "./definitions/types.ts";
@@ -59,6 +63,10 @@ export function newTaskPlacement(secret: FindSecret): PlaceTask {
   };
 }
 
+export function constraintsOfJob(runSpec: RunSpec): readonly OfferConstraint[] {
+  return agentConstraintsOf({ kind: "app", definition: toApp(runSpec) });
+}
+
 /**
  * Jobs do not use reservations of service instances, special disks, or shared or revocable resources. They prefer the
  * role's reserved resources to unreserved ones.
@@ -76,7 +84,7 @@ function taskOf(
   secretOf: SecretOf,
 ): Omit<TaskInfo, "agent_id"> {
   const { taskId, jobId, work: runSpec } = request;
-  const { timeLimitSeconds, taskKillGracePeriodSeconds } = runSpec;
+  const { timeLimitSeconds, taskKillGracePeriodSeconds, priority } = runSpec;
   // The job's own variables take precedence.
   const variables = Object.entries({ ...variablesOf(request, place.host), ...runSpec.env }).map(
     ([name, value]) =>
@@ -90,6 +98,7 @@ function taskOf(
     task_id: { value: taskId },
     command: commandOfApp(app, { variables }),
     ...omitUndefined({ container: withNetworkIdentity(container, identityOfJob(jobId), place) }),
+    ...labelsOf(priority === 0 ? {} : { [PRIORITY_LABEL]: String(priority) }),
     ...killPolicyOf(taskKillGracePeriodSeconds),
     ...(timeLimitSeconds === undefined
       ? {}

@@ -3,6 +3,7 @@ import type { VolumeListing } from "../../contract/named-volumes.ts";
 import type { InverseOffer, Offer, OfferOperation, TaskStatus } from "../../contract/types.ts";
 import type { Clock, Random } from "../../kernel/ports.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
+import type { Demand, DisruptionBudgets, PreemptionNotice } from "../sdk/scheduler/demand.ts";
 
 /** The runtime's services to a core. An `Entry` is the new value of one store key, or its deletion. */
 export interface RuntimePorts<Entry> {
@@ -15,6 +16,8 @@ export interface RuntimePorts<Entry> {
   persist(groups: readonly (readonly Entry[])[], onBehalfOf?: readonly UserRequest[]): Promise<void>;
   /** Sends a call without waiting for the response. The call is dropped if the scheduler is disconnected. */
   send(action: SchedulerAction): void;
+  /** Makes the runtime read `demand` and `budgets` again soon. Cheap enough to call after every step. */
+  refreshDemand?(): void;
 }
 
 /** A core during one leadership term. */
@@ -23,6 +26,10 @@ export interface RunningCore {
   handle(input: SchedulerInput): Promise<void>;
   /** Whether a task that waits for an offer has named volumes. Offers then come with the list of volumes. */
   needsVolumes?(): boolean;
+  /** The tasks that wait for an offer. The master may preempt other tasks for them. */
+  demand?(): readonly Demand[];
+  /** Without budgets, any of the framework's tasks can be preempted. */
+  budgets?(): DisruptionBudgets;
   /** Cancels timers, stops sending actions and rejects pending requests, with `cause` if a write failed. Tasks keep running. */
   stop(cause?: Error): void;
 }
@@ -36,6 +43,7 @@ export type SchedulerInput =
   | { readonly kind: "rescinded"; readonly offerId: string }
   /** Agents that are scheduled for maintenance. */
   | { readonly kind: "inverse-offers"; readonly offers: readonly InverseOffer[] }
+  | { readonly kind: "preemption"; readonly notice: PreemptionNotice }
   | { readonly kind: "status"; readonly status: TaskStatus };
 
 /** Calls of the scheduler API. A call can be lost with the connection, so a core reconciles after every subscription. */

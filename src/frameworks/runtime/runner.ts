@@ -97,6 +97,7 @@ export class FrameworkRunner<Entry, Core> {
           throw error;
         }),
       send: (action) => scheduler?.send(action),
+      refreshDemand: () => scheduler?.refreshDemand(),
     });
     const onFatal = (error: FrameworkError): void => void this.#onFatal(error, writer, leaseVersion);
     scheduler = new Scheduler({

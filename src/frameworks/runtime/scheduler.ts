@@ -60,11 +60,19 @@ export class Scheduler {
         return core.handle({ kind: "rescinded", offerId });
       })
       .on("inverseOffers", (offers) => core.handle({ kind: "inverse-offers", offers }))
+      .on("preemption", (notice) => core.handle({ kind: "preemption", notice }))
       .on("update", (status) => core.handle({ kind: "status", status }))
       .on("fatal", onFatal)
       .on("error", (error) => logger.debug("failed to handle a scheduler event", { error: error.message }));
+    this.refreshDemand();
     // The `fatal` event reports the same error.
     this.#framework.start().catch(() => undefined);
+  }
+
+  refreshDemand(): void {
+    const { core } = this.#options;
+    if (core.demand !== undefined) this.#framework.setDemand(core.demand.bind(core));
+    if (core.budgets !== undefined) this.#framework.setBudgets(core.budgets.bind(core));
   }
 
   /** Does not retry: the core reconciles after the next subscription. */

@@ -38,6 +38,7 @@ export type {
   TransportRequest,
   TransportResponse,
 } from "./platform.ts";
+export type { Demand, DisruptionBudget, DisruptionBudgets, PreemptionNotice } from "./scheduler/demand.ts";
 export { Framework, type FrameworkEvents, type FrameworkOptions } from "./scheduler/framework.ts";
 export type {
   OfferConstraint,

@@ -61,3 +61,12 @@ export const TASKS_PER_ACCEPT_MAX = 1_000;
 export const VOLUMES_TIMEOUT_MS = 5_000;
 /** The filter duration while a task waits for a named volume, whose state can change without new resources. */
 export const VOLUME_DECLINE_SECONDS = 5;
+
+/** How long work waits for an offer before it is stated as demand, and the least time between statements. Milliseconds. */
+export const DEMAND_DELAY_MS = 200;
+/** Interval at which an unchanged statement of demand is repeated. Milliseconds. */
+export const DEMAND_REPEAT_MS = 30_000;
+/** Kinds of waiting tasks in one statement. Those with the lowest priority are left out. */
+export const DEMANDS_MAX = 1_000;
+/** Disruption budgets in one statement. */
+export const BUDGETS_MAX = 1_000;

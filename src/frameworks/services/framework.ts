@@ -52,6 +52,8 @@ export function servicesFramework(options: ServicesFrameworkOptions): BuiltInFra
         roles: [...new Set(["*", ...roles])],
         handle: (input) => services.handle(input),
         needsVolumes: () => services.needsVolumes(),
+        demand: () => services.demand(),
+        budgets: () => services.budgets(),
         stop(cause) {
           checker.stop();
           services.stop(cause);

@@ -124,7 +124,7 @@ function runsTable({ activeRuns = [], history }: JobView): readonly Line[] {
     run.state,
     formatTimestamp(run.createdAt),
     formatTimestamp(run.finishedAt),
-    run.message ?? "",
+    formatNotes(run),
   ]);
   const rows = [...activeRuns.map(activeRow), ...finished].sort(([, , a = ""], [, , b = ""]) =>
     a < b ? 1 : -1,
@@ -133,7 +133,13 @@ function runsTable({ activeRuns = [], history }: JobView): readonly Line[] {
 }
 
 function activeRow(run: RunView): readonly string[] {
-  return [run.id, formatRunState(run), formatTimestamp(run.createdAt), "", run.message ?? ""];
+  return [run.id, formatRunState(run), formatTimestamp(run.createdAt), "", formatNotes(run)];
+}
+
+function formatNotes({ message, preemptions = 0 }: Pick<RunView, "message" | "preemptions">): string {
+  const preempted =
+    preemptions === 0 ? [] : [`${preemptions} ${preemptions === 1 ? "preemption" : "preemptions"}`];
+  return [...(message === undefined ? [] : [message]), ...preempted].join("; ");
 }
 
 export function formatRunState({ status, tasks }: Pick<RunView, "status" | "tasks">): string {

@@ -1,4 +1,5 @@
 // `tepui job run`: defines a job from flags or selects an existing one, starts a run and follows it until it finishes.
+
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Command, InvalidArgumentError } from "commander";
 import type { RunSpec } from "../../../frameworks/jobs/definitions/types.ts";
@@ -10,6 +11,7 @@ import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/cli
 import { containerSettings, validateContainerFlags } from "../../flags/container-flags.ts";
 import { parseSeconds } from "../../flags/health-flags.ts";
 import { parseNetwork } from "../../flags/port-flags.ts";
+import { prioritySetting } from "../../flags/priority-flags.ts";
 import { toOption } from "../../flags/setting-values.ts";
 import { positiveNumber, type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
 import {
@@ -60,12 +62,7 @@ const definitionSettings: readonly Setting[] = [
     description: "kill a task and count it as failed after this long, such as 10m",
     parse: parseSeconds,
   },
-  {
-    flags: "--priority <n>",
-    description: "waiting jobs with a higher priority start first",
-    default: 0,
-    parse: wholeNumber(-COUNT_MAX, COUNT_MAX),
-  },
+  { ...prioritySetting, default: 0 },
   { flags: "--role <role>", description: "role to use resources from", defaultText: "*" },
   {
     flags: "--cron <expression>",

@@ -4,6 +4,7 @@ import type { Command } from "commander";
 import { IMAGE_HEALTHCHECK_LABEL } from "../../../contract/image-labels.ts";
 import type { PublishedPort } from "../../../frameworks/sdk/index.ts";
 import { INGRESS_LABEL } from "../../../frameworks/services/core/run-spec.ts";
+import { withMinHealthy } from "../../../frameworks/services/definitions/normalization/defaults.ts";
 import type { App, Container, Network } from "../../../frameworks/services/definitions/types.ts";
 import { isHostNetwork } from "../../../frameworks/services/placement/spec-ports.ts";
 import { omitUndefined } from "../../../frameworks/services/placement/task-info/omit-undefined.ts";
@@ -17,6 +18,7 @@ import {
   validateHealthFlags,
 } from "../../flags/health-flags.ts";
 import { type PortFlags, portSettings } from "../../flags/port-flags.ts";
+import { minHealthySetting, prioritySetting } from "../../flags/priority-flags.ts";
 import { positiveNumber, type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
 import { toDockerSpec, toMounts, toWorkloadFields, type WorkloadFlags } from "../../flags/workload-flags.ts";
 import { applyItems } from "./apply.ts";
@@ -85,6 +87,8 @@ const settings: readonly Setting[] = [
     description: "role to receive offers for",
     defaultText: "the --mesos-role of tepui services",
   },
+  { ...prioritySetting, defaultText: "0" },
+  { ...minHealthySetting, defaultText: "1, or 0.5 with a writable named volume" },
   { flags: "--dry-run", description: "show the changes without applying them" },
   ...followSettings,
   ...serviceSettings,
@@ -101,6 +105,8 @@ interface RunFlags extends FollowFlags, PortFlags, WorkloadFlags, HealthFlags {
   readonly healthcheck?: boolean;
   readonly ingress?: boolean;
   readonly role?: string;
+  readonly priority?: number;
+  readonly minHealthy?: number;
   readonly dryRun?: boolean;
 }
 
@@ -145,19 +151,21 @@ export function toAppDefinition(
   flags: RunFlags,
   networks: readonly Network[],
 ): Partial<App> {
-  const { instances, memoryLimit, role } = flags;
-  return {
+  const { instances, memoryLimit, role, priority, minHealthy } = flags;
+  const app = {
     id: name,
     ...toWorkloadFields(args, flags),
     ...(instances === undefined ? {} : { instances }),
     ...(memoryLimit === undefined ? {} : { resourceLimits: { mem: memoryLimit } }),
     ...(role === undefined ? {} : { role }),
+    ...(priority === undefined ? {} : { priority }),
     ...toHealthChecks(flags),
     ...toLabels(flags),
     ...(flags.image === undefined && isHostNetwork(networks)
       ? hostFields(flags)
       : containerFields(flags, networks)),
   };
+  return withMinHealthy(app, minHealthy);
 }
 
 function toLabels({ ingress, healthcheck }: RunFlags): Partial<App> {

@@ -2,7 +2,10 @@
 
 import { type Command, InvalidArgumentError } from "commander";
 import { absolutePath } from "../../../frameworks/services/definitions/index.ts";
-import { withoutOutdatedDefaults } from "../../../frameworks/services/definitions/normalization/defaults.ts";
+import {
+  withMinHealthy,
+  withoutOutdatedDefaults,
+} from "../../../frameworks/services/definitions/normalization/defaults.ts";
 import type {
   App,
   AppDefinition,
@@ -16,6 +19,7 @@ import { createServicesClient, NotFoundError } from "../../client/services.ts";
 import { jsonSetting, serviceSettings } from "../../flags/client-settings.ts";
 import { configFileSetting } from "../../flags/config-files.ts";
 import { addVolume } from "../../flags/container-flags.ts";
+import { minHealthySetting, prioritySetting } from "../../flags/priority-flags.ts";
 import { positiveNumber, withSettings } from "../../flags/settings.ts";
 import { toMounts } from "../../flags/workload-flags.ts";
 import { print, printJson } from "../../output/terminal.ts";
@@ -29,6 +33,8 @@ interface UpdateFlags extends FollowFlags {
   readonly pull?: boolean;
   readonly cpus?: number;
   readonly mem?: number;
+  readonly priority?: number;
+  readonly minHealthy?: number;
   readonly env?: readonly Pair[];
   readonly envRm?: readonly string[];
   readonly label?: readonly Pair[];
@@ -50,6 +56,8 @@ export function addUpdate(parent: Command): void {
     .option("--pull", "use the image that the tag points to in the registry now")
     .option("--cpus <n>", "CPUs per instance", positiveNumber)
     .option("--mem <mb>", "memory per instance in MB", positiveNumber)
+    .option(prioritySetting.flags, prioritySetting.description, prioritySetting.parse)
+    .option(minHealthySetting.flags, minHealthySetting.description, minHealthySetting.parse)
     .option("-e, --env <name=value>", "set an environment variable; can be repeated", addPair)
     .option("--env-rm <name>", "remove an environment variable; can be repeated", addName)
     .option(
@@ -99,7 +107,7 @@ async function update(
   if (spec === undefined) throw new NotFoundError(`service ${id} not found; see tepui service ls`);
   if (spec.kind === "pod") throw new RejectedError(`${id} is a pod; change it with tepui service apply`);
   const changes = changedFields(spec.definition, argv, flags);
-  if (Object.keys(changes).length === 0 && flags.pull !== true)
+  if (Object.keys(changes).length === 0 && flags.pull !== true && flags.minHealthy === undefined)
     return command.error("error: specify a field to change, such as --image");
   const {
     version: _version,
@@ -111,18 +119,19 @@ async function update(
   // A partial update cannot replace `cmd` by `args` or the reverse, so the whole definition is sent.
   const body = { ...others, ...(argv.length === 0 ? omitUndefined({ cmd, args }) : {}), ...changes };
   const path = `/v2/apps${id}?partialUpdate=false&force=${flags.force === true}${flags.pull === true ? "&pull=true" : ""}`;
-  const deployed = await client.send<DeploymentResult>("PUT", path, body);
+  const deployed = await client.send<DeploymentResult>("PUT", path, withMinHealthy(body, flags.minHealthy));
   await followDeployment(client, deployed, flags);
   if (flags.json === true) printJson(deployed);
   else print(flags.detach === true ? deployed.deploymentId : `${id} is updated`);
 }
 
 function changedFields(app: AppDefinition, argv: readonly string[], flags: UpdateFlags): Partial<App> {
-  const { cpus, mem, image } = flags;
+  const { cpus, mem, image, priority } = flags;
   const container = image === undefined ? undefined : withImage(app, image);
   return omitUndefined({
     cpus,
     mem,
+    priority,
     cmd: argv.length === 1 ? argv[0] : undefined,
     args: argv.length > 1 ? argv : undefined,
     container: withVolumes(app.id, container ?? app.container, flags) ?? container,

@@ -34,6 +34,7 @@ import {
   portSettings,
   toPortFields,
 } from "../../flags/port-flags.ts";
+import { prioritySetting } from "../../flags/priority-flags.ts";
 import { positiveNumber, type Setting, withSettings } from "../../flags/settings.ts";
 import { printNotice } from "../../output/terminal.ts";
 import { PendingNotices } from "../explain/pending-notices.ts";
@@ -87,6 +88,7 @@ const settings: readonly Setting[] = [
   },
   ...portSettings,
   { flags: "--role <role>", description: "role to receive offers for", default: "*" },
+  { ...prioritySetting, default: 0 },
   {
     flags: "-u, --user <user>",
     description: "user to run as; looked up in the image, or on the agent if there is no image",
@@ -109,6 +111,7 @@ interface RunFlags extends PortFlags, ContainerFlags, SessionFlags, HealthFlags 
   readonly cpus: number;
   readonly mem: number;
   readonly role: string;
+  readonly priority: number;
   readonly user?: string;
   readonly uri?: readonly string[];
 }
@@ -172,6 +175,7 @@ async function run(args: readonly string[], flags: RunFlags, command: Command): 
       [{ ...task, ...toContainerFields(flags, terminalWindow(flags)) }],
       {
         attemptsMax: 1,
+        relaunchPreempted: false,
         onLaunch: (_id, offer) => {
           interruption.launched();
           ports.launched(offer);
@@ -196,6 +200,9 @@ async function run(args: readonly string[], flags: RunFlags, command: Command): 
     if (outcome !== undefined && session?.hasStarted !== true && EXIT_STATES.has(outcome.status.state))
       onUpdate(outcome.status, output);
     const code = (await session?.code()) ?? null;
+    // A session prints no status updates, and would otherwise end without a reason.
+    if (session?.hasStarted === true && outcome?.status.reason === "REASON_CONTAINER_PREEMPTED")
+      onUpdate(outcome.status, output);
     process.exitCode = code ?? (outcome === undefined ? EXIT.failed : exitCode(outcome.status));
   } catch (error) {
     if (!(error instanceof FrameworkError && error.code === "stopped")) throw error;
@@ -269,7 +276,8 @@ function onUpdate(update: TaskStatus, output: TaskOutput): void {
  */
 function exitCode(status: TaskStatus): number {
   if (status.state === "TASK_FINISHED") return EXIT.done;
-  // A task killed by its health check counts as failed, not interrupted.
+  // A task that was preempted or killed by its health check counts as failed, not interrupted.
+  if (status.reason === "REASON_CONTAINER_PREEMPTED") return EXIT.failed;
   if (status.state === "TASK_KILLED" && status.healthy !== false) return EXIT.interrupted;
   // A task can fail with exit code 0, for example after exceeding its time limit.
   return parseShellExitCode(status.message ?? "") || EXIT.failed;
@@ -282,6 +290,7 @@ function toTaskRequest(id: string, args: readonly string[], flags: RunFlags): Ta
     name: flags.name,
     cpus: flags.cpus,
     mem: flags.mem,
+    priority: flags.priority,
     command: args.length === 1 && only !== undefined && flags.entrypoint === undefined ? only : args,
     ...(flags.image === undefined ? {} : { image: flags.image }),
     ...toPortFields(flags),

@@ -102,6 +102,7 @@ function renderFinishedRun(runState: RunState): object {
     createdAt: formatTime(createdAt),
     finishedAt: timeOrNull(end?.at),
     tasks: tasksOf(runState).map((task) => taskIdOf(runState.run, task.index, task.attempt)),
+    ...preemptionsOf(runState),
     ...(end?.message === undefined ? {} : { message: end.message }),
   };
 }
@@ -116,8 +117,14 @@ export function renderRun(runState: RunState): object {
     createdAt: formatTime(createdAt),
     completedAt: timeOrNull(end?.at),
     tasks: tasksOf(runState).map((task) => renderTask(runState.run, task)),
+    ...preemptionsOf(runState),
     ...(result?.message === undefined ? {} : { message: result.message }),
   };
+}
+
+function preemptionsOf({ tasks }: RunState): object {
+  const preemptions = [...tasks.values()].reduce((sum, task) => sum + (task.preemptions ?? 0), 0);
+  return preemptions === 0 ? {} : { preemptions };
 }
 
 function tasksOf({ tasks }: RunState): readonly Task[] {

@@ -93,6 +93,8 @@ export interface Task {
   readonly failures: number;
   /** The consecutive launches that never reached an agent. */
   readonly lost: number;
+  /** The attempts that were preempted. Absent if there were none. */
+  readonly preemptions?: number;
   readonly phase: TaskPhase;
   /** The Mesos task state of the latest attempt. */
   readonly state: string;

@@ -49,7 +49,7 @@ export function handleOffers(step: Step, offers: readonly Offer[], listing?: Vol
 /** @returns true if the launch limit per step was reached, so the offers may still fit more tasks */
 function launchAll(step: Step, available: readonly OfferPlan[], volumes: VolumePlacement): boolean {
   let launches = 0;
-  for (const runState of sortedWaitingRuns(step)) {
+  for (const runState of sortedWaitingRuns(step.state)) {
     let next = 0;
     followLaunches(runState, volumes);
     while (canLaunch(step.state, runState)) {
@@ -71,7 +71,7 @@ function followLaunches({ run, tasks }: RunState, volumes: VolumePlacement): voi
   if (live !== undefined) volumes.claim(requests, { agent_id: { value: live.agentId }, hostname: live.host });
 }
 
-function sortedWaitingRuns({ state }: Step): readonly RunState[] {
+export function sortedWaitingRuns(state: JobsState): readonly RunState[] {
   const runStates = [...state.waiting].flatMap((id) => state.runs.get(id) ?? []);
   return runStates.sort(({ run: a }, { run: b }) => {
     return b.work.priority - a.work.priority || a.createdAt - b.createdAt || (a.id < b.id ? -1 : 1);
@@ -131,6 +131,7 @@ function newLaunchedTask(
     attempt,
     failures: previous?.failures ?? 0,
     lost: previous?.lost ?? 0,
+    ...(previous?.preemptions === undefined ? {} : { preemptions: previous.preemptions }),
     phase: "live",
     state: "TASK_STAGING",
     agentId: agent_id.value,

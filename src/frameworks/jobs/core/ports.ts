@@ -6,6 +6,8 @@ import type { Offer, TaskStatus } from "../../../contract/types.ts";
 import type { Result } from "../../../kernel/result.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
 import type { RuntimePorts, SchedulerAction } from "../../runtime/core.ts";
+import type { Demand } from "../../sdk/scheduler/demand.ts";
+import type { OfferConstraint } from "../../sdk/scheduler/offer-preferences.ts";
 import type { RemainingOffer } from "../../services/interfaces.ts";
 import type { JobDefinition, RunSpec, Schedule } from "../definitions/types.ts";
 import type { Job, JobsState, Run } from "./model.ts";
@@ -14,6 +16,8 @@ import type { JobsStoreEntry } from "./store-entries.ts";
 export interface JobsPorts extends RuntimePorts<JobsStoreEntry> {
   readonly calendar: Calendar;
   readonly place: PlaceTask;
+  /** The conditions that `place` sets for an agent, apart from its resources. */
+  readonly constraintsOf: (work: RunSpec) => readonly OfferConstraint[];
 }
 
 export interface Calendar {
@@ -69,6 +73,7 @@ export interface RunningJobs {
   handle(input: JobsInput): Promise<void>;
   /** Whether the next offers need the list of named volumes. */
   needsVolumes(): boolean;
+  demand(): readonly Demand[];
   /** @param mode "create" fails if the job exists, "replace" fails if it does not, and "upsert" allows both */
   define(
     definition: JobDefinition,

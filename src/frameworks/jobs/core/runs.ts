@@ -1,7 +1,6 @@
 // The run lifecycle: create, stop, finish and delete. A run's result and its effect on dependent jobs are persisted
 // atomically, so dependents are triggered exactly once.
 import { below } from "../../../kernel/random.ts";
-import type { RunSpec } from "../definitions/types.ts";
 import { FINISHED_RUNS_MAX, REVIVE_INTERVAL_MS } from "./limits.ts";
 import type { Job, JobsState, Run, RunCause, RunResult, RunState, Task } from "./model.ts";
 import { roleOf, type Step, saveProgress, saveRun, saveTask, setAlarm, taskIdOf } from "./step.ts";
@@ -86,14 +85,16 @@ export function reviveOffers({ state, actions, nowMs }: Step): void {
   setAlarm(state, { at: nowMs + REVIVE_INTERVAL_MS, kind: "revive" });
 }
 
-export function canLaunch(state: JobsState, { run, live, ready, tasks }: RunState): boolean {
-  if (run.end !== undefined || run.stopping !== undefined || live >= parallelOf(run.work)) return false;
-  if (ready.size === 0 && tasks.size >= run.work.instances) return false;
+export function canLaunch(state: JobsState, runState: RunState): boolean {
+  const { run } = runState;
+  if (run.end !== undefined || run.stopping !== undefined || launchableCount(runState) <= 0) return false;
   return !(run.replaces ?? []).some((id) => isActive(state, id));
 }
 
-function parallelOf({ parallel, instances }: RunSpec): number {
-  return parallel ?? instances;
+/** The number of tasks that are due and within the run's limit of concurrent tasks. */
+export function launchableCount({ run, live, ready, tasks }: RunState): number {
+  const { instances, parallel = instances } = run.work;
+  return Math.min(parallel - live, ready.size + instances - tasks.size);
 }
 
 function isActive({ runs }: JobsState, runId: string): boolean {

@@ -4,6 +4,7 @@ import type { Timer } from "../../../kernel/ports.ts";
 import type { SchedulerAction } from "../../runtime/core.ts";
 import { Outbox } from "../../runtime/outbox.ts";
 import { handleAlarms } from "./alarms.ts";
+import { demandOf } from "./demand.ts";
 import { SLEEP_MS_MAX } from "./limits.ts";
 import { handleOffers, needsVolumes } from "./offers.ts";
 import { defineJob, markSucceeded, removeJob, startJob, stopJobRun } from "./operations.ts";
@@ -23,6 +24,7 @@ export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): 
     persist: (groups, onBehalfOf) => ports.persist(groups, onBehalfOf),
     send: (actions) => {
       for (const action of coalesce(actions)) ports.send(action);
+      ports.refreshDemand?.();
     },
   });
   let timer: Timer | undefined;
@@ -53,6 +55,7 @@ export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): 
     state: () => state,
     handle: (input) => runStep((step) => handleInput(step, input)),
     needsVolumes: () => needsVolumes(state),
+    demand: () => demandOf(state, ports),
     define: (definition, mode) => runStep((step) => defineJob(step, definition, mode)),
     remove: (id, { stopRuns = false } = {}) => runStep((step) => removeJob(step, id, stopRuns)),
     start: (id, args) => runStep((step) => startJob(step, id, args)),

@@ -109,6 +109,8 @@ function messageOf({ message, reason }: TaskStatus, { timeLimitSeconds }: RunSpe
 
 function afterFailure({ nowMs }: Step, { run }: RunState, task: Task, status: TaskStatus): Task {
   const { restart } = run.work;
+  if (status.reason === "REASON_CONTAINER_PREEMPTED")
+    return { ...task, preemptions: (task.preemptions ?? 0) + 1, lost: 0, phase: "waiting" };
   if (neverStarted(task, status)) {
     const lost = task.lost + 1;
     return { ...task, lost, phase: lost < LOST_LAUNCHES_MAX ? "waiting" : "failed" };

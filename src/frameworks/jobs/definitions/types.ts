@@ -75,14 +75,14 @@ export interface RunSpec {
   readonly parallel?: number;
   /** A task that runs longer is killed and counts as failed. */
   readonly timeLimitSeconds?: number;
-  /** Waiting runs with a higher priority are launched first. */
+  /** Higher priorities are launched first, are preempted last, and may preempt lower ones in their role. */
   readonly priority: number;
   /** The role whose offers the tasks use. Default: `*`. */
   readonly role?: string;
 }
 
 export interface RestartSpec {
-  /** `NEVER`: a task that has started is not restarted, even if its agent is lost. */
+  /** `NEVER`: a task that has started is not restarted, even if its agent is lost, unless it was preempted. */
   readonly policy: "NEVER" | "ON_FAILURE";
   /** Failures later than this after the run's creation are not retried. */
   readonly activeDeadlineSeconds?: number;

@@ -3,7 +3,7 @@
 import { Semaphore } from "../semaphore.ts";
 
 export class CallOrder {
-  /** Serializes SUPPRESS, REVIVE and UPDATE_FRAMEWORK. */
+  /** Serializes SUPPRESS, REVIVE, REQUEST and UPDATE_FRAMEWORK. */
   readonly #mutex = new Semaphore(1);
   /** In-flight calls that install offer filters. */
   readonly #filterCalls = new Set<Promise<void>>();
@@ -20,8 +20,11 @@ export class CallOrder {
     return this.#mutex.run(call);
   }
 
-  /** REVIVE clears offer filters, so it waits for the in-flight calls that install them. */
-  revive(call: () => Promise<void>): Promise<void> {
+  /**
+   * Waits for the ACCEPT and DECLINE calls in flight. REVIVE clears the filters that they install, and REQUEST replaces
+   * the demand that their launches reduce.
+   */
+  afterFilterCalls(call: () => Promise<void>): Promise<void> {
     return this.#mutex.run(async () => {
       await Promise.allSettled(this.#filterCalls);
       await call();

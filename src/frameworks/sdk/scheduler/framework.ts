@@ -26,6 +26,8 @@ import { killPolicyWithGrace } from "../tasks/task-request.ts";
 import { parseMasters } from "../transport/master-addresses.ts";
 import { Volumes } from "../volumes.ts";
 import { CallOrder } from "./call-order.ts";
+import type { Demand, DisruptionBudgets, PreemptionNotice } from "./demand.ts";
+import { DemandReporter } from "./demand-reporter.ts";
 import { HeldOffers } from "./held-offers.ts";
 import { readFrameworkId, writeFrameworkId } from "./id-file.ts";
 import { type OfferPreferences, toOfferConstraints, toOfferFilters } from "./offer-preferences.ts";
@@ -75,6 +77,11 @@ export interface FrameworkEvents {
    * them.
    */
   inverseOffers: readonly InverseOffer[];
+  /**
+   * The master is about to preempt tasks. No response is needed. Each task then ends as TASK_KILLED with
+   * REASON_CONTAINER_PREEMPTED.
+   */
+  preemption: PreemptionNotice;
   /** A task status update. The SDK acknowledges it after all handlers have resolved. */
   update: TaskStatus;
   /** A message from an executor. Delivery is not guaranteed. */
@@ -110,6 +117,7 @@ export class Framework {
   private isTearingDown = false;
   private readonly heldOffers: HeldOffers;
   private readonly unreachableWarning: UnreachableWarning;
+  private readonly demandReporter: DemandReporter;
   private volumesClient: Volumes | undefined;
   private callOrder: CallOrder = new CallOrder();
 
@@ -122,6 +130,14 @@ export class Framework {
     this.files = platform.files;
     this.heldOffers = new HeldOffers(this.clock);
     this.unreachableWarning = new UnreachableWarning(this.clock);
+    this.demandReporter = new DemandReporter({
+      clock: this.clock,
+      roles: () => frameworkInfo(this.options).roles ?? [],
+      volumes: () => this.volumes(),
+      inOrder: (work) => this.callOrder.afterFilterCalls(work),
+      send: (request) => this.call({ type: "REQUEST", request }),
+      onError: (error) => void this.reportError(error),
+    });
     this.subscription = new Subscription({
       masters: parseMasters(options.masters),
       headers: identityHeaders(options),
@@ -132,6 +148,7 @@ export class Framework {
       onAttemptFailed: (master, reason) => this.onAttemptFailed(master, reason),
       onBroken: (reason) => {
         this.heldOffers.clear();
+        this.demandReporter.onDisconnected();
         void this.emit("disconnected", { reason });
       },
       onFatal: (error) => void this.onFatal(error),
@@ -221,6 +238,7 @@ export class Framework {
       }
     } finally {
       this.subscription.stop();
+      this.demandReporter.onDisconnected();
       this.volumesClient?.close();
       this.heldOffers.clear();
       await this.emit("stopped", undefined);
@@ -229,6 +247,7 @@ export class Framework {
 
   private async teardown(): Promise<void> {
     this.isTearingDown = true;
+    this.demandReporter.onDisconnected();
     const deadline = this.clock.monotonicMs() + TEARDOWN_MS_MAX;
     for (;;) {
       try {
@@ -262,6 +281,7 @@ export class Framework {
    */
   call(call: MessageInit<Omit<SchedulerCall, "framework_id">>): Promise<void> {
     this.heldOffers.onCall(call);
+    if (call.accept !== undefined) this.demandReporter.onAccept();
     const sent = this.subscription.call(call);
     return call.accept === undefined && call.decline === undefined
       ? sent
@@ -299,9 +319,27 @@ export class Framework {
     return this.call({ type: "KILL", kill: { task_id: { value: taskId }, ...policy } });
   }
 
+  /**
+   * States all tasks that wait for resources, so that the master can preempt other tasks for them and `tepui why` can
+   * explain the wait. The SDK sends the statement after a short delay and repeats it after a master failover.
+   * @param demand replaces the previous demand; a function is called again after each ACCEPT and status update
+   */
+  setDemand(demand: readonly Demand[] | (() => readonly Demand[])): void {
+    this.demandReporter.setDemand(typeof demand === "function" ? demand : () => demand);
+  }
+
+  /**
+   * Limits the preemption of this framework's tasks. Use `setDemand` too: the master assumes that a framework with
+   * budgets and no demand needs no resources.
+   * @param budgets replaces the previous budgets; a function is called again after each ACCEPT and status update
+   */
+  setBudgets(budgets: DisruptionBudgets | (() => DisruptionBudgets)): void {
+    this.demandReporter.setBudgets(typeof budgets === "function" ? budgets : () => budgets);
+  }
+
   /** Resumes offers and clears the offer filters for the given roles, or for all roles by default. */
   revive(roles: readonly string[] = []): Promise<void> {
-    return this.callOrder.revive(() => this.reviveNow(roles));
+    return this.callOrder.afterFilterCalls(() => this.reviveNow(roles));
   }
 
   private async reviveNow(roles: readonly string[]): Promise<void> {
@@ -368,7 +406,7 @@ export class Framework {
       this.heldOffers.onRescind(event.rescind.offer_id.value);
       await this.emit("rescind", event.rescind.offer_id.value);
     } else if (event.inverse_offers !== undefined)
-      await this.emit("inverseOffers", event.inverse_offers.inverse_offers ?? []);
+      await this.onInverseOffers(event.inverse_offers.inverse_offers ?? []);
     else if (event.update !== undefined) await this.onUpdate(event.update.status);
     else if (event.message !== undefined) await this.emit("message", event.message);
     else if (event.failure !== undefined) await this.emit("failure", event.failure);
@@ -383,6 +421,7 @@ export class Framework {
     // Calls still in flight to the previous leader must not block new ones.
     this.callOrder = new CallOrder();
     this.unreachableWarning.succeeded();
+    if (!this.isTearingDown) this.demandReporter.onSubscribed();
     try {
       if (idFile !== undefined && isNew) await writeFrameworkId(this.files, idFile, id);
     } catch (error) {
@@ -398,6 +437,7 @@ export class Framework {
 
   private async onFatal(error: FrameworkError): Promise<void> {
     this.heldOffers.clear();
+    this.demandReporter.onDisconnected();
     const isHandled = this.hasHandler("fatal");
     await this.emit("fatal", error);
     if (!this.isTearingDown && (this.hasHandler("error") || !isHandled)) await this.reportError(error);
@@ -411,8 +451,20 @@ export class Framework {
     } else await this.ignoreCallError(this.decline(offers, DECLINE_SECONDS));
   }
 
+  /** Handlers of `inverseOffers` vacate the agent, so they must not receive preemptions. */
+  private async onInverseOffers(offers: readonly InverseOffer[]): Promise<void> {
+    const maintenance = offers.filter(({ preempted_task_ids = [] }) => preempted_task_ids.length === 0);
+    if (maintenance.length > 0) await this.emit("inverseOffers", maintenance);
+    for (const { id, unavailability, preempted_task_ids = [] } of offers) {
+      const taskIds = preempted_task_ids.map(({ value }) => value);
+      const killAtMs = Number(unavailability.start.nanoseconds / 1_000_000n);
+      if (taskIds.length > 0) await this.emit("preemption", { inverseOfferId: id.value, taskIds, killAtMs });
+    }
+  }
+
   private async onUpdate(status: TaskStatus): Promise<void> {
     const handled = await this.emit("update", status);
+    this.demandReporter.refresh();
     if (handled && status.uuid !== undefined && status.agent_id !== undefined) await this.acknowledge(status);
   }
 

@@ -1,9 +1,11 @@
 // A framework's offer preferences, and their conversion to Mesos' offer constraints and offer filters.
+import { CLUSTER_NETWORK, NETWORK_ATTRIBUTE } from "../../../contract/cluster-network.ts";
 import type {
   FrameworkInfo,
   SchedulerAttributeConstraint,
   SchedulerAttributeConstraintPredicate,
   SchedulerOfferConstraints,
+  SchedulerOfferConstraintsRoleConstraints,
 } from "../../../contract/types.ts";
 
 /** Which offers a framework wants to receive. */
@@ -56,11 +58,23 @@ export type OfferConstraintTest =
 export function toOfferConstraints({ offerConstraints = {} }: OfferPreferences): {
   readonly offer_constraints?: SchedulerOfferConstraints;
 } {
-  const roles = Object.entries(offerConstraints).map(([role, groups]) => {
-    const lists = groups.map((group) => ({ attribute_constraints: group.map(toConstraint) }));
-    return [role, { groups: lists }] as const;
-  });
+  const roles = Object.entries(offerConstraints).map(
+    ([role, groups]) => [role, toRoleConstraints(groups)] as const,
+  );
   return roles.length === 0 ? {} : { offer_constraints: { role_constraints: Object.fromEntries(roles) } };
+}
+
+export function toRoleConstraints(
+  groups: readonly (readonly OfferConstraint[])[],
+): SchedulerOfferConstraintsRoleConstraints {
+  return { groups: groups.map((group) => ({ attribute_constraints: group.map(toConstraint) })) };
+}
+
+/** Selects the agents that can join the cluster network, if it is one of the networks. */
+export function clusterNetworkConstraints(networks: readonly string[]): readonly OfferConstraint[] {
+  return networks.includes(CLUSTER_NETWORK)
+    ? [{ attribute: NETWORK_ATTRIBUTE, equals: CLUSTER_NETWORK }]
+    : [];
 }
 
 export function toOfferFilters({

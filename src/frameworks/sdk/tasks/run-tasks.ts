@@ -18,6 +18,7 @@ import type { Framework } from "../scheduler/framework.ts";
 import { PendingWarning } from "./pending-warning.ts";
 import { type Placement, place } from "./placement.ts";
 import { OfferedPorts } from "./ports.ts";
+import { demandOfTasks } from "./task-demand.ts";
 import {
   type SandboxAddress,
   sandboxAddress,
@@ -36,7 +37,7 @@ export interface TaskOutcome {
   readonly status: TaskStatus;
   /** The sandbox of the last attempt, for `readSandboxFile`. Undefined if the offer had no agent address. */
   readonly sandbox: SandboxAddress | undefined;
-  /** The number of attempts. A launch that never reached an agent does not count. */
+  /** The number of attempts. A launch that never reached an agent, or was preempted and relaunched, does not count. */
   readonly attempts: number;
 }
 
@@ -44,6 +45,8 @@ export interface TaskOutcome {
 export interface RunTasksOptions {
   /** The maximum number of attempts for a task that fails or is lost. Default: 3. */
   readonly attemptsMax?: number;
+  /** Whether a preempted task is relaunched without using an attempt. If false, it counts as failed. Default: true. */
+  readonly relaunchPreempted?: boolean;
   /**
    * Filter duration for offers that fit no task, in seconds. An agent is offered again earlier if more of its resources
    * become free. Default: 300.
@@ -63,6 +66,8 @@ interface PendingTask {
   readonly attempts: number;
   /** All launches so far. Each has its own task id. */
   readonly launches: number;
+  /** Launches so far that were lost before they reached an agent. */
+  readonly lost: number;
 }
 
 interface LaunchedTask extends PendingTask {
@@ -91,7 +96,8 @@ function isLostLaunch({ state, reason }: TaskStatus): boolean {
 
 /**
  * Runs the tasks until each has finished or used up its attempts, and returns the outcomes in request order. It
- * consumes all of the framework's offers, so run only one list at a time. It waits for tasks on unreachable agents.
+ * consumes all of the framework's offers, so run only one list at a time. It states the pending tasks
+ * as the framework's demand, and waits for tasks on unreachable agents.
  * @throws Error if two requests have the same id or a callback throws
  * @throws FrameworkError if the framework stops or fails first
  */
@@ -133,7 +139,7 @@ class TaskRun {
     this.hasVolumes = requests.some((request) => volumesOf(request).length > 0);
     this.resolve = resolve;
     this.reject = reject;
-    this.pending = requests.map((request) => ({ request, attempts: 0, launches: 0 }));
+    this.pending = requests.map((request) => ({ request, attempts: 0, launches: 0, lost: 0 }));
     this.pendingWarning = new PendingWarning(
       framework.clock,
       () => this.running.size === 0,
@@ -155,6 +161,7 @@ class TaskRun {
     this.finishIfDone();
     if (this.isDone) return;
     this.pendingWarning.update(this.pending[0]?.request, []);
+    this.framework.setDemand(() => demandOfTasks(this.pending));
     this.failIfRejected(this.framework.revive());
   }
 
@@ -204,6 +211,7 @@ class TaskRun {
   }
 
   private placeOn(offers: readonly Offer[], volumes?: VolumePlacement): void {
+    this.pending.sort((a, b) => (b.request.priority ?? 0) - (a.request.priority ?? 0));
     const placements = place(this.pending, offers, volumes);
     const used = new Set(placements.map(({ offer }) => offer));
     const unused = offers.filter((offer) => !used.has(offer));
@@ -226,9 +234,15 @@ class TaskRun {
   private async launch(placement: Placement<PendingTask>): Promise<void> {
     const infos: TaskInfo[] = [];
     const ports = new OfferedPorts(placement.offer);
-    for (const { request, attempts, launches } of placement.tasks) {
+    for (const { request, attempts, launches, lost } of placement.tasks) {
       const taskId = launches === 0 ? request.id : `${request.id}.${launches + 1}`;
-      const running = { request, attempts: attempts + 1, launches: launches + 1, offer: placement.offer };
+      const running = {
+        request,
+        attempts: attempts + 1,
+        launches: launches + 1,
+        lost,
+        offer: placement.offer,
+      };
       this.running.set(taskId, { ...running, isReconciling: false });
       this.options.onLaunch?.(taskId, placement.offer);
       infos.push(taskInfo(taskId, request, placement.offer, ports));
@@ -262,8 +276,8 @@ class TaskRun {
         continue;
       }
       this.running.delete(info.task_id.value);
-      const { request, attempts, launches } = task;
-      this.pending.unshift({ request, attempts: attempts - 1, launches: launches - 1 });
+      const { request, attempts, launches, lost } = task;
+      this.pending.unshift({ request, attempts: attempts - 1, launches: launches - 1, lost });
     }
     this.reconcile();
     if (hadNoEffect) this.revive();
@@ -282,10 +296,17 @@ class TaskRun {
     }
     if (!hasEnded(status)) return;
     this.running.delete(taskId);
-    const wasStarted = !isLostLaunch(status) || task.launches - task.attempts >= LOST_LAUNCHES_MAX;
-    const attempts = wasStarted ? task.attempts : task.attempts - 1;
+    const isLost = isLostLaunch(status) && task.lost < LOST_LAUNCHES_MAX;
+    const isPreempted =
+      status.reason === "REASON_CONTAINER_PREEMPTED" && this.options.relaunchPreempted !== false;
+    const attempts = isLost || isPreempted ? task.attempts - 1 : task.attempts;
     if (status.state !== "TASK_FINISHED" && attempts < (this.options.attemptsMax ?? 3)) {
-      this.pending.push({ request: task.request, attempts, launches: task.launches });
+      this.pending.push({
+        request: task.request,
+        attempts,
+        launches: task.launches,
+        lost: task.lost + Number(isLost),
+      });
       this.revive();
       return;
     }
@@ -318,6 +339,7 @@ class TaskRun {
     this.reconcileTimer?.cancel();
     this.reviveTimer?.cancel();
     this.pendingWarning.stop();
+    if (this.requests.length > 0) this.framework.setDemand([]);
     this.framework
       .off("offers", this.onOffers)
       .off("update", this.onUpdate)

@@ -1,5 +1,6 @@
 // A task description for framework authors, and its conversion to a Mesos TaskInfo.
 import { namedVolume, type VolumeRequest, volumeRequests } from "../../../contract/named-volumes.ts";
+import { PRIORITY_LABEL } from "../../../contract/priority-label.ts";
 import type {
   CommandInfo,
   CommandInfoURI,
@@ -65,6 +66,8 @@ export interface TaskRequest {
   readonly killGraceSeconds?: number;
   /** A health check that the agent runs. Without one, a running task counts as healthy. */
   readonly healthCheck?: TaskHealthCheck;
+  /** An integer. Higher priorities are launched first, are preempted last, and may preempt lower ones in their role. Default: 0. */
+  readonly priority?: number;
 }
 
 /** The location of a task's sandbox. */
@@ -107,6 +110,9 @@ export function taskInfo(
     ],
     command: commandInfo(request),
     ...containerFields(request, hostPorts),
+    ...((request.priority ?? 0) === 0
+      ? {}
+      : { labels: { labels: [{ key: PRIORITY_LABEL, value: String(request.priority) }] } }),
     ...(request.limits === undefined ? {} : { limits: request.limits }),
     ...(request.killGraceSeconds === undefined
       ? {}

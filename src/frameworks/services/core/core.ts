@@ -48,7 +48,7 @@ export interface Core {
   readonly deploymentOf: Map<PathId, string>;
   readonly servicePorts: ServicePorts;
   readonly offerTallies: OfferTallies;
-  readonly demand: Demand;
+  readonly revival: Revival;
   /**
    * Removed instances whose volumes must be destroyed when they are offered, by instance id. Offers in `role` are
    * requested until `untilMs`.
@@ -79,7 +79,7 @@ export interface StepOutput {
 }
 
 /** Revive and suppress state, by role. */
-export interface Demand {
+export interface Revival {
   /** The framework's roles. A role is never removed while the process runs. */
   readonly roles: Set<string>;
   /** Roles in which an instance was queued since the last REVIVE. */
@@ -92,7 +92,7 @@ export interface Demand {
   lastActivityAt: number;
 }
 
-export function newDemand(): Demand {
+export function newRevival(): Revival {
   return {
     roles: new Set(["*"]),
     newlyQueued: new Set(),
@@ -136,7 +136,7 @@ export function newCore(random: Random, placement: Core["placement"]): Core {
     deploymentOf: new Map(),
     servicePorts: new ServicePorts(),
     offerTallies: new OfferTallies(),
-    demand: newDemand(),
+    revival: newRevival(),
     orphanedVolumes: new Map(),
     tasksToReconcile: [],
     lastCallAt: new Map(),

@@ -6,6 +6,7 @@ import type { Timer } from "../../../kernel/ports.ts";
 import { ok, type Result } from "../../../kernel/result.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
 import { Outbox } from "../../runtime/outbox.ts";
+import type { Demand, DisruptionBudgets } from "../../sdk/scheduler/demand.ts";
 import type { PathId } from "../definitions/types.ts";
 import type {
   ChangeOptions,
@@ -24,6 +25,8 @@ import { clearDelay } from "./instances/backoff.ts";
 import { ENTRIES_PER_WRITE_MAX, TIMER_MS_MAX } from "./limits.ts";
 import { needsVolumes } from "./offers/volume-offers.ts";
 import type { CorePorts, RunningServices, StartServices } from "./ports.ts";
+import { budgetsOf } from "./preemption/budgets.ts";
+import { demandOf } from "./preemption/demand.ts";
 import { keyOf, type StateEntry } from "./state/entries.ts";
 import { load } from "./state/load.ts";
 import { finishStep, handleInputs } from "./step.ts";
@@ -47,6 +50,7 @@ class CoreServices implements RunningServices {
       persist: (groups, onBehalfOf) => this.persist(groups.flat(), [...onBehalfOf]),
       send: (actions) => {
         for (const action of actions) this.send(action);
+        ports.refreshDemand?.();
       },
       batchEntriesMax: ENTRIES_PER_WRITE_MAX,
     });
@@ -127,6 +131,14 @@ class CoreServices implements RunningServices {
 
   needsVolumes(): boolean {
     return needsVolumes(this.core);
+  }
+
+  demand(): readonly Demand[] {
+    return demandOf(this.core);
+  }
+
+  budgets(): DisruptionBudgets {
+    return budgetsOf(this.core);
   }
 
   stop(cause?: Error): void {

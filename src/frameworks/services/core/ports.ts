@@ -1,6 +1,7 @@
 // The core's injected dependencies: clock, randomness, placement, the scheduler connection and the store.
 
 import type { RuntimePorts } from "../../runtime/core.ts";
+import type { Demand, DisruptionBudgets } from "../../sdk/scheduler/demand.ts";
 import type { PlaceInstance, Services } from "../interfaces.ts";
 import type { FindSecret } from "../placement/secrets.ts";
 import type { Input } from "./inputs.ts";
@@ -18,6 +19,8 @@ export interface RunningServices extends Services {
   handle(input: Input): Promise<void>;
   /** Whether the next offers need the list of named volumes. */
   needsVolumes(): boolean;
+  demand(): readonly Demand[];
+  budgets(): DisruptionBudgets;
   /** Cancels the timer, stops running actions and rejects pending requests. */
   stop(cause?: Error): void;
 }

@@ -1,6 +1,7 @@
 // Accessors that hide the differences between app and pod definitions.
 
 import type { VolumeRequest } from "../../../contract/named-volumes.ts";
+import { PRIORITY_LABEL } from "../../../contract/priority-label.ts";
 import { maxOf } from "../../../kernel/lists.ts";
 import { namedVolumesOf } from "../definitions/named-volumes.ts";
 import type { AppHealthCheck, PathId, UnreachableStrategy } from "../definitions/types.ts";
@@ -106,6 +107,17 @@ export function upgradeStrategyOf(spec: RunSpec): Upgrade {
     minimumHealthCapacity: strategy?.minimumHealthCapacity ?? 1,
     maximumOverCapacity: strategy?.maximumOverCapacity ?? 1,
   };
+}
+
+/** How many of `count` instances must stay ready in a rolling update or a preemption. */
+export function healthyMinOf(spec: RunSpec, count: number): number {
+  // The epsilon absorbs floating-point error in products such as 100 × 0.07.
+  return Math.max(0, Math.ceil(count * upgradeStrategyOf(spec).minimumHealthCapacity - 1e-6));
+}
+
+/** Labels are passed on to the tasks, so the master's priority label in a definition counts too. */
+export function priorityOf(spec: RunSpec): number {
+  return spec.definition.priority ?? Number(labelsOf(spec)[PRIORITY_LABEL]) | 0;
 }
 
 export function backoffOf(spec: RunSpec): Backoff {

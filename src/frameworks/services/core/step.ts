@@ -12,8 +12,9 @@ import {
   releaseVacatedAgents,
   restoreLeavingAgents,
 } from "./instances/leaving-agents.ts";
-import { requestOffers, resetDemand, reviveOrSuppress } from "./offers/demand.ts";
 import { handleOffers } from "./offers/offers.ts";
+import { requestOffers, resetRevival, reviveOrSuppress } from "./offers/revive.ts";
+import { handlePreemptionNotice } from "./preemption/notice.ts";
 import { instanceIdOf } from "./tasks/find-task.ts";
 import { handleHealthResult, handleReadinessResult } from "./tasks/health.ts";
 import { flushReconciliation, reconcileAll } from "./tasks/reconcile.ts";
@@ -68,6 +69,9 @@ function handleInput(core: Core, input: Input): void {
     case "inverse-offers":
       handleInverseOffers(core, input.offers);
       break;
+    case "preemption":
+      handlePreemptionNotice(core, input.notice);
+      break;
     case "status":
       handleStatusUpdate(core, input.status);
       break;
@@ -95,7 +99,7 @@ function onSubscribed(core: Core, frameworkId: string): void {
   // Makes pending kills be sent again.
   core.lastCallAt.clear();
   for (const specId of core.state.instancesOf.keys()) core.dirty.add(specId);
-  resetDemand(core);
+  resetRevival(core);
   reconcileAll(core);
 }
 

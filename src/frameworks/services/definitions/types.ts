@@ -69,6 +69,8 @@ export interface App {
   readonly unreachableStrategy?: UnreachableStrategy;
   readonly tty?: boolean;
   readonly role?: string;
+  /** Higher priorities are launched first, are preempted last, and may preempt lower ones in their role. Default: 0. */
+  readonly priority?: number;
 }
 
 export interface Pod {
@@ -80,6 +82,8 @@ export interface Pod {
   /** For every container. */
   readonly configs?: readonly ConfigFile[];
   readonly containers: readonly PodContainer[];
+  /** As in an app. */
+  readonly priority?: number;
   readonly secrets?: Secrets;
   readonly volumes?: readonly PodVolume[];
   readonly networks?: readonly Network[];

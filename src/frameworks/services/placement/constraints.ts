@@ -12,7 +12,7 @@ export class Constraints {
   readonly #counter = new PeerCounter();
 
   areMet(spec: RunSpec, place: Place, peers: Peers): boolean {
-    return constraintsOf(spec).every((constraint) => this.#isMet(constraint, place, peers));
+    return constraintsOf(spec).every((constraint) => this.isMet(constraint, place, peers));
   }
 
   /** Evaluates a volume constraint. Only LIKE and UNLIKE on the disk's `path` are supported. */
@@ -22,7 +22,7 @@ export class Constraints {
     return field === "path" && isLike === (operator === "LIKE");
   }
 
-  #isMet(constraint: Constraint | AppConstraint, place: Place, peers: Peers): boolean {
+  isMet(constraint: Constraint | AppConstraint, place: Place, peers: Peers): boolean {
     const [field = "", operator, value = ""] = partsOf(constraint);
     const agentValue = fieldValueOf(place, field);
     if (agentValue === undefined) return operator === "UNLIKE";
@@ -71,12 +71,12 @@ export function fieldsWith(spec: RunSpec, operators: readonly string[]): readonl
     .flatMap(([field = "", operator = ""]) => (operators.includes(operator) ? field : []));
 }
 
-function constraintsOf({ kind, definition }: RunSpec): readonly (Constraint | AppConstraint)[] {
+export function constraintsOf({ kind, definition }: RunSpec): readonly (Constraint | AppConstraint)[] {
   const constraints = kind === "app" ? definition.constraints : definition.scheduling?.placement?.constraints;
   return constraints ?? [];
 }
 
-function partsOf(constraint: Constraint | AppConstraint): readonly (string | undefined)[] {
+export function partsOf(constraint: Constraint | AppConstraint): readonly (string | undefined)[] {
   return "fieldName" in constraint
     ? [constraint.fieldName, constraint.operator, constraint.value]
     : constraint;

@@ -77,6 +77,7 @@ class Harness {
         clock: this.clock,
         random: this.random,
         calendar: createCalendar(),
+        constraintsOf: () => [],
         place: (rest, request) => {
           this.placed.push(request);
           return { kind: "placed", operations: [{ type: "LAUNCH" }], remaining: rest };

@@ -12,6 +12,7 @@ import {
   storeKeyOf,
 } from "../../../../src/frameworks/jobs/core/store-entries.ts";
 import type { JobDefinition, RunSpec, Schedule } from "../../../../src/frameworks/jobs/definitions/types.ts";
+import { constraintsOfJob } from "../../../../src/frameworks/jobs/place-task.ts";
 import { createCalendar } from "../../../../src/frameworks/jobs/schedule/calendar.ts";
 import type { SchedulerAction } from "../../../../src/frameworks/runtime/core.ts";
 import { asMillis } from "../../../../src/kernel/ids.ts";
@@ -111,6 +112,7 @@ export class JobsWorld {
       random: this.random,
       calendar: createCalendar(),
       place,
+      constraintsOf: constraintsOfJob,
       persist: (batches: readonly (readonly JobsStoreEntry[])[]) => this.persist(batches, incarnation),
       send: (action: SchedulerAction) => this.receive(action, incarnation),
     };

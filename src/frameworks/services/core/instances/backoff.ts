@@ -5,7 +5,7 @@ import type { PathId } from "../../definitions/types.ts";
 import type { Instance, RunSpec } from "../../model.ts";
 import { type Core, persist, specOf } from "../core.ts";
 import { type Target, targetOf } from "../deployments/deployments.ts";
-import { requestOffers } from "../offers/demand.ts";
+import { requestOffers } from "../offers/revive.ts";
 import { backoffOf, configVersionOf } from "../run-spec.ts";
 import { recordRecovery } from "./failures.ts";
 

@@ -10,9 +10,10 @@ import {
   targetOf,
   vacatedAgents,
 } from "../deployments/deployments.ts";
-import { requestOffers } from "../offers/demand.ts";
+import { requestOffers } from "../offers/revive.ts";
 import {
   configVersionOf,
+  healthyMinOf,
   instanceCountOf,
   isOnEveryAgent,
   isPinned,
@@ -139,9 +140,9 @@ interface Bounds {
  * progress.
  */
 function boundsOf(spec: RunSpec, count: number): Bounds {
-  const { minimumHealthCapacity, maximumOverCapacity } = upgradeStrategyOf(spec);
+  const { maximumOverCapacity } = upgradeStrategyOf(spec);
+  const healthyMin = healthyMinOf(spec, count);
   // The epsilon absorbs floating-point error in products such as 10 × 1.1.
-  const healthyMin = Math.ceil(count * minimumHealthCapacity - 1e-6);
   const max = isResident(spec) ? count : Math.floor(count * (1 + maximumOverCapacity) + 1e-6);
   if (healthyMin < max) return { healthyMin, max };
   return isResident(spec) || stopsFirst(spec)

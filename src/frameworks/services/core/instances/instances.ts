@@ -7,7 +7,7 @@ import type { Condition, Goal, Instance, InstanceTask, RunSpec } from "../../mod
 import { addTo, type Core, emitEvent, persist, removeFrom, sendCall, specOf } from "../core.ts";
 import { isAwaited, targetOf } from "../deployments/deployments.ts";
 import { LAUNCH_CONFIRM_TIMEOUT_MS, ORPHANED_VOLUMES_MS_MAX } from "../limits.ts";
-import { requestOffers } from "../offers/demand.ts";
+import { requestOffers } from "../offers/revive.ts";
 import { graceSecondsOf, instanceCountOf, isOnEveryAgent, roleOf, versionOf } from "../run-spec.ts";
 import { isServing } from "./serving.ts";
 import { shutdownDelayMs } from "./shutdown-delay.ts";
@@ -22,7 +22,7 @@ export function createInstance(core: Core, spec: RunSpec): void {
 export function newInstance(core: Core, spec: RunSpec): Instance {
   const { id } = spec.definition;
   return {
-    id: `${id.slice(1).replaceAll("/", "_")}.instance-${randomUuid(core.random)}`,
+    id: instanceIdPrefix(id) + randomUuid(core.random),
     specId: id,
     specVersion: versionOf(spec),
     incarnation: 0,
@@ -31,6 +31,11 @@ export function newInstance(core: Core, spec: RunSpec): Instance {
     since: core.nowMs,
     tasks: {},
   };
+}
+
+/** The start of the ids of a run spec's instances and tasks. */
+export function instanceIdPrefix(specId: string): string {
+  return `${specId.slice(1).replaceAll("/", "_")}.instance-`;
 }
 
 export function putInstance(core: Core, next: Instance): void {

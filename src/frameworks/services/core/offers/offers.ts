@@ -1,4 +1,4 @@
-// Matches queued instances to offers, oldest first, and spreads each run spec over the available offers. A placement is
+// Matches queued instances to offers, by priority and then oldest first, and spreads each run spec over the available offers. A placement is
 // persisted before the offer is accepted, so the next leader knows every launched task.
 import type { VolumeListing } from "../../../../contract/named-volumes.ts";
 import type { Offer, OfferOperation } from "../../../../contract/types.ts";
@@ -22,8 +22,8 @@ import { vacanciesOf } from "../instances/converge.ts";
 import { hasVolumes, isIdle, newInstance, putInstance, updateAgentAddress } from "../instances/instances.ts";
 import { isAgentLeaving, isOnLeavingAgent } from "../instances/leaving-agents.ts";
 import { REFUSE_IDLE_SECONDS, REFUSE_LEAVING_SECONDS, REFUSE_WAITING_SECONDS } from "../limits.ts";
-import { configVersionOf, hasConstraints, isResident, roleOf } from "../run-spec.ts";
-import { isDelayed } from "./demand.ts";
+import { configVersionOf, hasConstraints, isResident, priorityOf, roleOf } from "../run-spec.ts";
+import { isDelayed } from "./revive.ts";
 import { VolumeOffers } from "./volume-offers.ts";
 
 /** An offer and the operations planned on it so far. */
@@ -51,7 +51,7 @@ interface Batch {
 
 export function handleOffers(core: Core, offers: readonly Offer[], listing?: VolumeListing): void {
   const volumes = new VolumeOffers(core, listing);
-  core.demand.lastActivityAt = core.nowMs;
+  core.revival.lastActivityAt = core.nowMs;
   for (const { agent_id, url } of offers) {
     if (url?.address.ip !== undefined) updateAgentAddress(core, agent_id.value, url.address.ip);
   }
@@ -68,10 +68,10 @@ export function handleOffers(core: Core, offers: readonly Offer[], listing?: Vol
     isAgentLeaving(core, remaining.offer.agent_id.value);
   const staying = plans.filter((offer) => !isFromLeavingAgent(offer));
   const batch = { plans, staying, leaving: plans.filter(isFromLeavingAgent), volumes };
-  for (const [specId, ids] of [...core.launchQueue]) {
-    if (isDelayed(core, specId)) continue;
-    for (const [spec, instances] of groupByConfig(core, ids)) placeQueued(core, spec, instances, batch);
-  }
+  const queued = [...core.launchQueue]
+    .flatMap(([specId, ids]) => (isDelayed(core, specId) ? [] : [...groupByConfig(core, ids)]))
+    .sort(([a], [b]) => priorityOf(b) - priorityOf(a));
+  for (const [spec, instances] of queued) placeQueued(core, spec, instances, batch);
   for (const [specId, spec] of core.everyAgentSpecs) {
     if (!isDelayed(core, specId)) placeOnEveryAgent(core, spec, staying);
   }
@@ -98,7 +98,7 @@ function acceptOrDecline(core: Core, plans: readonly OfferPlan[], refuseSecondsM
   const unused = new Map<number, Set<string>>();
   for (const { remaining, operations, launched } of plans) {
     const { id, allocation_info, unavailability } = remaining.offer;
-    core.demand.filtered.add(allocation_info?.role ?? "*");
+    core.revival.filtered.add(allocation_info?.role ?? "*");
     const isUnavailable = core.launchQueue.size > 0 && unavailability !== undefined;
     if (operations.length === 0) {
       addTo(
@@ -120,7 +120,10 @@ function acceptOrDecline(core: Core, plans: readonly OfferPlan[], refuseSecondsM
 }
 
 /** Groups instances by configuration, so that an old configuration that does not fit cannot block a new one. */
-function groupByConfig(core: Core, ids: Iterable<string>): Iterable<readonly [RunSpec, readonly Instance[]]> {
+export function groupByConfig(
+  core: Core,
+  ids: Iterable<string>,
+): Iterable<readonly [RunSpec, readonly Instance[]]> {
   const groups = new Map<string, readonly [RunSpec, Instance[]]>();
   for (const id of ids) {
     const instance = core.state.instances.get(id);
@@ -207,7 +210,7 @@ function placeOnEveryAgent(core: Core, spec: RunSpec, plans: readonly OfferPlan[
 }
 
 /** Returns the instances that the run spec's constraints are evaluated against. */
-function peersOf(core: Core, spec: RunSpec): Instance[] {
+export function peersOf(core: Core, spec: RunSpec): Instance[] {
   if (!hasConstraints(spec)) return [];
   // GROUP_BY balances the instances that remain after a drain. Hard limits also count those that are leaving.
   const countsLeaving = isResident(spec) || fieldsWith(spec, ["UNIQUE", "MAX_PER", "CLUSTER"]).length > 0;

@@ -195,7 +195,8 @@ function handleTermination(core: Core, instance: Instance, condition: Condition,
 }
 
 function recordIfFailed(core: Core, instance: Instance, condition: Condition, status: TaskStatus): void {
-  const { task_id, state, message = "", healthy } = status;
+  const { task_id, state, message = "", healthy, reason } = status;
+  if (reason === "REASON_CONTAINER_PREEMPTED") return;
   const wasKilled = instance.condition === "Killing";
   const isUnhealthy = state === "TASK_KILLED" && healthy === false;
   const isCleanExit = condition === "Finished" || condition === "Killed";

@@ -38,3 +38,11 @@ export function withoutOutdatedDefaults(current: App, changes: Partial<App>): Ap
       : { unreachableStrategy }),
   };
 }
+
+/** Sets `minimumHealthCapacity`, and keeps the surge that the app has or would get by default. */
+export function withMinHealthy(app: App, minimumHealthCapacity: number | undefined): App {
+  if (minimumHealthCapacity === undefined) return app;
+  const strategy =
+    app.upgradeStrategy ?? (hasWritableVolume(app) ? residentUpgradeStrategy : defaultUpgradeStrategy);
+  return { ...app, upgradeStrategy: { ...strategy, minimumHealthCapacity } };
+}

@@ -314,6 +314,7 @@ const fields: Fields<App> = {
   unreachableStrategy: optional(unreachableStrategy),
   tty: optional(bool),
   role: optional(nonEmptyText),
+  priority: optional(integer()),
 };
 
 export const appSchema = object<App>(fields);

@@ -225,6 +225,7 @@ const fields: Fields<Pod> = {
   ),
   executorResources: optional(executorResources),
   role: optional(nonEmptyText),
+  priority: optional(integer()),
   linuxInfo: optional(linuxInfo),
   legacySharedCgroups: optional(bool),
 };

@@ -1,7 +1,8 @@
-// Builds task and executor labels: the definition's own, and the handover time for agent drains.
+// Builds task and executor labels: the definition's own, the priority, and the handover time for agent drains.
 import { HANDOVER_LABEL } from "../../../../contract/handover-label.ts";
+import { PRIORITY_LABEL } from "../../../../contract/priority-label.ts";
 import type { Labels } from "../../../../contract/types.ts";
-import { isOnEveryAgent, isPinned } from "../../core/run-spec.ts";
+import { isOnEveryAgent, isPinned, priorityOf } from "../../core/run-spec.ts";
 import type { KVLabels } from "../../definitions/types.ts";
 import type { RunSpec } from "../../model.ts";
 
@@ -15,7 +16,11 @@ export function labelsOf(labels: KVLabels | undefined): { readonly labels?: Labe
 }
 
 /** Instances that are pinned to their agent get no handover time, because they cannot be replaced elsewhere. */
-export function taskLabelsOf(spec: RunSpec, labels: KVLabels | undefined): { readonly labels?: Labels } {
+export function taskLabelsOf(spec: RunSpec, own: KVLabels | undefined): { readonly labels?: Labels } {
+  const priority = priorityOf(spec);
+  // A task with a lower priority than its demand would be preempted by its own service.
+  const isLabeled = priority !== 0 || own?.[PRIORITY_LABEL] !== undefined;
+  const labels = isLabeled ? { ...own, [PRIORITY_LABEL]: String(priority) } : own;
   if (isPinned(spec) || isOnEveryAgent(spec)) return labelsOf(labels);
   const seconds = labels?.[HANDOVER_LABEL] ?? spec.definition.labels?.[HANDOVER_LABEL] ?? HANDOVER_SECONDS;
   return labelsOf({ ...labels, [HANDOVER_LABEL]: seconds });

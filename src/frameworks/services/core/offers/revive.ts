@@ -8,58 +8,60 @@ import { roleOf } from "../run-spec.ts";
 
 /** Records that an instance of the run spec needs an offer. */
 export function requestOffers(core: Core, spec: RunSpec): void {
-  core.demand.newlyQueued.add(roleOf(spec));
+  core.revival.newlyQueued.add(roleOf(spec));
 }
 
 /** Call after subscribing: the master's filters and suppressed roles are then unknown. */
-export function resetDemand(core: Core): void {
-  const { demand } = core;
-  sendCall(core, { kind: "roles", roles: [...demand.roles] });
-  for (const role of demand.roles) {
-    demand.filtered.add(role);
-    demand.newlyQueued.add(role);
-    demand.suppressed.delete(role);
+export function resetRevival(core: Core): void {
+  const { revival } = core;
+  sendCall(core, { kind: "roles", roles: [...revival.roles] });
+  for (const role of revival.roles) {
+    revival.filtered.add(role);
+    revival.newlyQueued.add(role);
+    revival.suppressed.delete(role);
   }
-  demand.revivedAt = Number.NEGATIVE_INFINITY;
+  revival.revivedAt = Number.NEGATIVE_INFINITY;
 }
 
 /** Sends the REVIVE and SUPPRESS calls that are due at the end of a core step. */
 export function reviveOrSuppress(core: Core): void {
   if (!core.isSubscribed) return;
-  const { demand } = core;
+  const { revival } = core;
   const needed = rolesNeedingOffers(core);
   addRoles(core, needed);
-  const idle = [...demand.roles].filter((role) => !needed.has(role) && !demand.suppressed.has(role));
+  const idle = [...revival.roles].filter((role) => !needed.has(role) && !revival.suppressed.has(role));
   if (idle.length > 0) sendCall(core, { kind: "suppress", roles: idle });
-  for (const role of idle) demand.suppressed.add(role);
+  for (const role of idle) revival.suppressed.add(role);
   const isOverdue = isReviveOverdue(core, needed);
   const isDue = (role: string): boolean =>
-    isOverdue || demand.suppressed.has(role) || (demand.newlyQueued.has(role) && demand.filtered.has(role));
+    isOverdue ||
+    revival.suppressed.has(role) ||
+    (revival.newlyQueued.has(role) && revival.filtered.has(role));
   revive(core, [...needed].filter(isDue));
 }
 
 /** True if all filters should have expired and still no offer arrived, so the last REVIVE may have been lost. */
 function isReviveOverdue(core: Core, needed: ReadonlySet<string>): boolean {
   if (core.launchQueue.size === 0 || needed.size === 0) return false;
-  const at = core.demand.lastActivityAt + OFFER_TIMEOUT_MS;
+  const at = core.revival.lastActivityAt + OFFER_TIMEOUT_MS;
   core.timers.add(Math.max(at, core.nowMs + 1));
   return core.nowMs >= at;
 }
 
 function revive(core: Core, roles: readonly string[]): void {
-  const { demand } = core;
+  const { revival } = core;
   if (roles.length === 0) return;
-  const at = demand.revivedAt + REVIVE_INTERVAL_MS_MIN;
+  const at = revival.revivedAt + REVIVE_INTERVAL_MS_MIN;
   if (core.nowMs < at) {
     core.timers.add(at);
     return;
   }
-  demand.revivedAt = core.nowMs;
-  demand.lastActivityAt = core.nowMs;
+  revival.revivedAt = core.nowMs;
+  revival.lastActivityAt = core.nowMs;
   for (const role of roles) {
-    demand.newlyQueued.delete(role);
-    demand.filtered.delete(role);
-    demand.suppressed.delete(role);
+    revival.newlyQueued.delete(role);
+    revival.filtered.delete(role);
+    revival.suppressed.delete(role);
   }
   core.offerTallies.newRound(core.launchQueue.keys());
   sendCall(core, { kind: "revive", roles });
@@ -81,7 +83,7 @@ export function isDelayed(core: Core, specId: PathId): boolean {
 }
 
 function addRoles(core: Core, needed: ReadonlySet<string>): void {
-  const { roles } = core.demand;
+  const { roles } = core.revival;
   const before = roles.size;
   for (const role of needed) roles.add(role);
   if (roles.size > before) sendCall(core, { kind: "roles", roles: [...roles] });

@@ -1,0 +1,59 @@
+// What a framework tells the master about the tasks that it cannot launch yet, and about the tasks that must keep running.
+import type { VolumeRequest } from "../../../contract/named-volumes.ts";
+import type { OfferConstraint } from "./offer-preferences.ts";
+
+/** Tasks of one kind that wait for resources. The master may preempt other tasks to make room for them. */
+export interface Demand {
+  /** The name that `tepui why` and the victims' status updates show. */
+  readonly name?: string;
+  /** The role whose offers the tasks use. Default: the framework's first role. */
+  readonly role?: string;
+  /** The number of waiting tasks. Default: 1. */
+  readonly count?: number;
+  /** The scalar resources of one task and its executor, such as `{ cpus: 1, mem: 512 }` (`mem` and `disk` in MB). */
+  readonly resources: Readonly<Record<string, number>>;
+  /** The specific host ports that each task needs. */
+  readonly ports?: readonly number[];
+  /** Within a role, the tasks may preempt tasks with a lower priority. Launch them with the same priority. Default: 0. */
+  readonly priority?: number;
+  /** Only agents that satisfy all constraints of at least one group can run the tasks. Default: all agents. */
+  readonly constraints?: readonly (readonly OfferConstraint[])[];
+  /** The only agent that can run the tasks. */
+  readonly agentId?: string;
+  /** Agents that cannot run the tasks. */
+  readonly excludedAgentIds?: readonly string[];
+  /** The named volumes that the tasks mount. The SDK looks up their agent. */
+  readonly namedVolumes?: readonly VolumeRequest[];
+  /** Whether each task needs a different agent. Default: false. */
+  readonly onePerAgent?: boolean;
+  /** With `protectOtherTasks`: whether a budget allows preempting these tasks, so that they may use lent resources. */
+  readonly preemptible?: boolean;
+}
+
+/** Limits on the preemption of a framework's tasks. */
+export interface DisruptionBudgets {
+  /** Groups of tasks that keep a minimum number of healthy members. */
+  readonly budgets: readonly DisruptionBudget[];
+  /** Whether tasks outside all budgets are never preempted. Default: false. */
+  readonly protectOtherTasks?: boolean;
+}
+
+/** A group of tasks, and how many of them must stay healthy. */
+export interface DisruptionBudget {
+  /** The name that `tepui why` shows. */
+  readonly name: string;
+  /** The group consists of the tasks whose ids start with one of these prefixes. */
+  readonly taskIdPrefixes: readonly string[];
+  /** Preemption leaves at least this many tasks that are running, not unhealthy and not being killed. */
+  readonly minHealthy: number;
+}
+
+/** The master's notice that it will kill tasks to make room for others. */
+export interface PreemptionNotice {
+  /** Accept this inverse offer (ACCEPT_INVERSE_OFFERS) to have the tasks killed at once. */
+  readonly inverseOfferId: string;
+  /** The tasks that will be killed. Other tasks on their agent keep running. */
+  readonly taskIds: readonly string[];
+  /** When the master kills the tasks, in milliseconds since the epoch. Their grace period starts then. */
+  readonly killAtMs: number;
+}

@@ -1,0 +1,85 @@
+// Builds the body of a REQUEST call from a framework's demand and budgets.
+import { VOLUME_SIZE_MB_DEFAULT, type VolumeListing } from "../../../contract/named-volumes.ts";
+import type { Request, Resource, SchedulerCallRequest } from "../../../contract/types.ts";
+import { BUDGETS_MAX, DEMANDS_MAX } from "../limits.ts";
+import { portsResource } from "../tasks/ports.ts";
+import type { Demand, DisruptionBudgets } from "./demand.ts";
+import { toRoleConstraints } from "./offer-preferences.ts";
+
+/**
+ * Leaves out demand that no preemption could satisfy now, and the lowest priorities beyond the master's limit.
+ * @param roles the framework's roles
+ * @param volumes undefined if they have not been read yet
+ */
+export function toRequestCall(
+  demands: readonly Demand[],
+  { budgets, protectOtherTasks = false }: DisruptionBudgets,
+  roles: readonly string[],
+  volumes: VolumeListing | undefined,
+): SchedulerCallRequest {
+  const [firstRole = "*"] = roles;
+  const requests = demands
+    .filter(({ count = 1, role = firstRole }) => count > 0 && roles.includes(role))
+    .flatMap((demand) => withVolumes(demand, volumes) ?? [])
+    .sort((a, b) => (b.priority ?? 0) - (a.priority ?? 0))
+    .slice(0, DEMANDS_MAX)
+    .map((demand) => toRequest(demand, demand.role ?? firstRole));
+  // Tasks whose budget is left out are safe only if they are protected. Otherwise the master reports the excess.
+  const stated = protectOtherTasks ? budgets.slice(0, BUDGETS_MAX) : budgets;
+  return {
+    requests,
+    budgets: stated.map(({ name, taskIdPrefixes, minHealthy }) => ({
+      name,
+      task_id_prefixes: taskIdPrefixes,
+      min_healthy: minHealthy,
+    })),
+    protect_other_tasks: protectOtherTasks,
+  };
+}
+
+/** Pins the demand to the agent of its volumes and adds the disk of new ones. Undefined if no agent can mount them. */
+function withVolumes(demand: Demand, listing: VolumeListing | undefined): Demand | undefined {
+  const { namedVolumes = [], resources, excludedAgentIds = [] } = demand;
+  if (namedVolumes.length === 0) return demand;
+  if (listing === undefined) return undefined;
+  let { agentId } = demand;
+  let disk = resources.disk ?? 0;
+  for (const [name, { sizeMb }] of new Map(namedVolumes.map((each) => [each.name, each]))) {
+    const volume = listing.volumes.find((each) => each.name === name);
+    if (volume === undefined) disk += sizeMb ?? VOLUME_SIZE_MB_DEFAULT;
+    else if (volume.reason !== undefined || (agentId ?? volume.agentId) !== volume.agentId) return undefined;
+    else agentId = volume.agentId;
+  }
+  return {
+    ...demand,
+    resources: { ...resources, disk },
+    // The first task decides where new volumes are, and the others follow it.
+    ...(agentId === undefined ? { count: 1 } : { agentId }),
+    excludedAgentIds: [...excludedAgentIds, ...listing.unsupportedAgents],
+  };
+}
+
+function toRequest(demand: Demand, role: string): Request {
+  const { name, count = 1, priority = 0, agentId, excludedAgentIds = [], constraints = [] } = demand;
+  const isUnconstrained = constraints.length === 0 || constraints.some((group) => group.length === 0);
+  return {
+    resources: resourcesOf(demand).map((resource) => ({ ...resource, allocation_info: { role } })),
+    count,
+    ...(name === undefined ? {} : { name }),
+    ...(priority === 0 ? {} : { priority }),
+    ...(demand.preemptible === true ? { preemptible: true } : {}),
+    ...(demand.onePerAgent === true ? { one_per_agent: true } : {}),
+    ...(agentId === undefined ? {} : { agent_id: { value: agentId } }),
+    ...(excludedAgentIds.length === 0
+      ? {}
+      : { excluded_agent_ids: [...new Set(excludedAgentIds)].sort().map((value) => ({ value })) }),
+    ...(isUnconstrained ? {} : { constraints: toRoleConstraints(constraints) }),
+  };
+}
+
+function resourcesOf({ resources, ports = [] }: Demand): readonly Resource[] {
+  const scalars = Object.entries(resources)
+    .filter(([, value]) => value > 0)
+    .map(([name, value]): Resource => ({ name, type: "SCALAR", scalar: { value } }));
+  return ports.length === 0 ? scalars : [...scalars, portsResource(ports)];
+}

@@ -1,0 +1,51 @@
+// Disruption budgets: how many instances of each service preemption must leave. Services without one are never preempted.
+import type { DisruptionBudget, DisruptionBudgets } from "../../../sdk/scheduler/demand.ts";
+import type { PathId } from "../../definitions/types.ts";
+import type { Instance, RunSpec } from "../../model.ts";
+import { isRunByAgent } from "../../placement/task-info/checks.ts";
+import { type Core, instancesOf, specOf } from "../core.ts";
+import { targetOf } from "../deployments/deployments.ts";
+import { instanceIdPrefix, isReady } from "../instances/instances.ts";
+import { healthChecksOf, healthyMinOf, instanceCountOf, isOnEveryAgent, isResident } from "../run-spec.ts";
+
+export function budgetsOf(core: Core): DisruptionBudgets {
+  const budgets = [...core.state.specs.keys()].flatMap((id) => budgetOf(core, id) ?? []);
+  return { budgets, protectOtherTasks: true };
+}
+
+/** Returns how many instances preemption must leave, or undefined if it may take none. */
+export function protectedCountOf(core: Core, specId: PathId): number | undefined {
+  const { spec } = targetOf(core, specId);
+  // Killing a resident instance frees nothing, because its resources are reserved for it.
+  if (spec === undefined || isResident(spec) || isOnEveryAgent(spec)) return undefined;
+  const count = instanceCountOf(spec);
+  const healthyMin = healthyMinOf(spec, count);
+  return healthyMin < count ? healthyMin : undefined;
+}
+
+/** The master counts tasks, of which a pod's instance has several. */
+function budgetOf(core: Core, specId: PathId): DisruptionBudget | undefined {
+  const healthyMin = protectedCountOf(core, specId);
+  if (healthyMin === undefined) return undefined;
+  let tasksPerInstance = taskCountOf(core.state.specs.get(specId));
+  let miscounted = 0;
+  for (const instance of instancesOf(core, specId)) {
+    const spec = specOf(core, instance);
+    tasksPerInstance = Math.max(tasksPerInstance, taskCountOf(spec));
+    if (!isReady(core, instance)) miscounted += countHealthyAtMaster(spec, instance);
+  }
+  const minHealthy = healthyMin === 0 ? 0 : healthyMin * tasksPerInstance + miscounted;
+  return { name: specId, taskIdPrefixes: [instanceIdPrefix(specId)], minHealthy };
+}
+
+function taskCountOf(spec: RunSpec | undefined): number {
+  return spec?.kind === "pod" ? spec.definition.containers.length : 1;
+}
+
+/** The master does not see readiness, the scheduler's health checks, or a check that has no result yet. */
+function countHealthyAtMaster(spec: RunSpec | undefined, { tasks }: Instance): number {
+  const seesFailures = healthChecksOf(spec).every(isRunByAgent);
+  return Object.values(tasks).filter(
+    ({ state, health }) => state === "TASK_RUNNING" && !(seesFailures && health?.isHealthy === false),
+  ).length;
+}

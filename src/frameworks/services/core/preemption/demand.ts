@@ -1,0 +1,66 @@
+// States the launch queue as demand, for which the master may preempt other tasks.
+import type { Demand } from "../../../sdk/scheduler/demand.ts";
+import type { RejectReason, RunSpec } from "../../model.ts";
+import { placementDemandOf, scalarsOf } from "../../placement/demand.ts";
+import { volumesOf } from "../../placement/resources/volumes.ts";
+import { portsOf } from "../../placement/spec-ports.ts";
+import { type Core, instancesOf } from "../core.ts";
+import { hasVolumes, isIdle } from "../instances/instances.ts";
+import { groupByConfig, peersOf } from "../offers/offers.ts";
+import { isDelayed } from "../offers/revive.ts";
+import { priorityOf, roleOf, volumeRequestsOf } from "../run-spec.ts";
+import { protectedCountOf } from "./budgets.ts";
+
+/** Rejections that more free resources would not change. They reveal what offer constraints cannot express. */
+const UNSUITABLE_AGENT: ReadonlySet<RejectReason> = new Set([
+  "UnfulfilledConstraint",
+  "AgentMaintenance",
+  "DeclinedScarceResources",
+]);
+
+export function demandOf(core: Core): readonly Demand[] {
+  return [...core.launchQueue].flatMap(([specId, ids]) => {
+    if (isDelayed(core, specId)) return [];
+    // An instance that returns to its persistent volumes has its resources reserved there.
+    return [...groupByConfig(core, ids)].flatMap(([spec, queued]) =>
+      demandOfSpec(core, spec, queued.filter((each) => !hasVolumes(each)).length),
+    );
+  });
+}
+
+/** Instances up to the healthy minimum and those above it are separate demands, because only the latter can borrow. */
+function demandOfSpec(core: Core, spec: RunSpec, queued: number): readonly Demand[] {
+  // Preemption cannot free a MOUNT or PATH disk.
+  if (queued === 0 || volumesOf(spec).some(({ info }) => (info.type ?? "root") !== "root")) return [];
+  const { countMax, ...placement } = placementDemandOf(spec, peersOf(core, spec), core.homeRegion);
+  const demand: Demand = {
+    name: spec.definition.id,
+    role: roleOf(spec),
+    priority: priorityOf(spec),
+    resources: scalarsOf(spec),
+    ports: portsOf(spec).flatMap(({ hostPort = 0 }) => (hostPort > 0 ? hostPort : [])),
+    namedVolumes: volumeRequestsOf(spec),
+    ...placement,
+    excludedAgentIds: [...placement.excludedAgentIds, ...unsuitableAgents(core, spec)],
+  };
+  const count = Math.min(queued, countMax);
+  const belowMinimum = Math.min(count, shortfallOf(core, spec));
+  return [
+    { ...demand, count: belowMinimum },
+    { ...demand, count: count - belowMinimum, preemptible: true },
+  ].filter((each) => each.count > 0);
+}
+
+/** How many further instances would be protected from preemption. */
+function shortfallOf(core: Core, { definition: { id } }: RunSpec): number {
+  const protectedCount = protectedCountOf(core, id);
+  if (protectedCount === undefined) return Number.POSITIVE_INFINITY;
+  const launched = instancesOf(core, id).filter((each) => !isIdle(each) && each.condition !== "Killing");
+  return Math.max(0, protectedCount - launched.length);
+}
+
+function unsuitableAgents(core: Core, spec: RunSpec): readonly string[] {
+  const { unusedOffers = [] } = core.offerTallies.statistics().get(spec.definition.id) ?? {};
+  const rejected = unusedOffers.filter(({ reason }) => UNSUITABLE_AGENT.has(reason));
+  return [...core.maintenance.keys(), ...core.draining, ...rejected.map(({ offer }) => offer.agent_id.value)];
+}

@@ -1,0 +1,112 @@
+// Translates what an instance needs from an agent into demand, so that the master preempts only where it would fit.
+import type { Demand } from "../../sdk/scheduler/demand.ts";
+import {
+  clusterNetworkConstraints,
+  type OfferConstraint,
+  type OfferConstraintSubject,
+} from "../../sdk/scheduler/offer-preferences.ts";
+import { configVersionOf } from "../core/run-spec.ts";
+import type { Instance, Place, RunSpec } from "../model.ts";
+import { Constraints, constraintsOf, fieldsWith, hasRegionConstraint, partsOf } from "./constraints.ts";
+import { networkNamesOf } from "./networks.ts";
+import { fieldValueOf } from "./peer-counts.ts";
+import { resourceRequestsOf } from "./resources/requests.ts";
+import { volumesOf } from "./resources/volumes.ts";
+
+/** The master evaluates each excluded value on each agent. Further values are excluded by agent id only. */
+const EXCLUDED_VALUES_MAX = 100;
+
+const PEER_OPERATORS = ["UNIQUE", "MAX_PER", "GROUP_BY", "CLUSTER"];
+
+/** The scalar resources of one new instance, with its executor and persistent volumes. */
+export function scalarsOf(spec: RunSpec): Demand["resources"] {
+  const total = { cpus: 0, mem: 0, disk: 0, gpus: 0 };
+  for (const request of resourceRequestsOf(spec))
+    for (const name of ["cpus", "mem", "disk", "gpus"] as const) total[name] += request[name] ?? 0;
+  for (const { info } of volumesOf(spec)) total.disk += info.size;
+  return total;
+}
+
+/** The constraints on an agent that do not depend on other instances. */
+export function agentConstraintsOf(spec: RunSpec): readonly OfferConstraint[] {
+  const own = constraintsOf(spec)
+    .map(partsOf)
+    .map(([field = "", operator, value = ""]): OfferConstraint => {
+      const subject = subjectOf(field);
+      if (operator === "LIKE") return { ...subject, matches: value };
+      if (operator === "UNLIKE") return { ...subject, notMatches: value };
+      const isEquality = operator === "IS" || (operator === "CLUSTER" && value !== "");
+      return isEquality ? { ...subject, equals: value } : { ...subject, exists: true };
+    });
+  return [...own, ...clusterNetworkConstraints(networkNamesOf(spec.definition.networks))];
+}
+
+/**
+ * Describes the agents that can run the next instances.
+ * @param peers the instances that the constraints are evaluated against
+ * @returns `countMax`, the number of instances for which the description holds
+ */
+export function placementDemandOf(
+  spec: RunSpec,
+  peers: readonly Instance[],
+  homeRegion: string | undefined,
+): Required<Pick<Demand, "constraints" | "excludedAgentIds" | "onePerAgent">> & {
+  readonly countMax: number;
+} {
+  const places = peers.flatMap(({ place }) => place ?? []);
+  const evaluator = new Constraints();
+  const others = { instances: peers, since: configVersionOf(spec) };
+  const group = [...agentConstraintsOf(spec)];
+  const excludedAgentIds: string[] = [];
+  for (const constraint of constraintsOf(spec)) {
+    const [field = "", operator = ""] = partsOf(constraint);
+    if (!PEER_OPERATORS.includes(operator)) continue;
+    const full = places.filter((place) => !evaluator.isMet(constraint, place, others));
+    for (const { agentId } of full) excludedAgentIds.push(agentId);
+    const subject = subjectOf(field);
+    for (const notEquals of valuesOf(full, field).slice(0, EXCLUDED_VALUES_MAX))
+      group.push({ ...subject, notEquals });
+    const [equals] = operator === "CLUSTER" ? valuesOf(places, field) : [];
+    if (equals !== undefined) group.push({ ...subject, equals });
+  }
+  const onePerAgent = fieldsWith(spec, ["UNIQUE"]).length > 0;
+  // Apart from one instance per host, the next placement changes which agents qualify.
+  const isSequential =
+    fieldsWith(spec, ["MAX_PER", "GROUP_BY", "CLUSTER"]).length > 0 ||
+    fieldsWith(spec, ["UNIQUE"]).some((field) => PSEUDOATTRIBUTES.get(field) !== "hostname");
+  const constraints =
+    homeRegion === undefined || hasRegionConstraint(spec) ? [group] : inRegion(group, homeRegion);
+  return {
+    constraints,
+    excludedAgentIds,
+    onePerAgent,
+    countMax: isSequential ? 1 : Number.POSITIVE_INFINITY,
+  };
+}
+
+/** An agent without a region counts as being in the masters' region. */
+function inRegion(
+  group: readonly OfferConstraint[],
+  region: string,
+): readonly (readonly OfferConstraint[])[] {
+  return [
+    [...group, { agent: "region", equals: region }],
+    [...group, { agent: "region", exists: false }],
+  ];
+}
+
+function valuesOf(places: readonly Place[], field: string): readonly string[] {
+  return [...new Set(places.flatMap((place) => fieldValueOf(place, field) ?? []))];
+}
+
+const PSEUDOATTRIBUTES: ReadonlyMap<string, "hostname" | "region" | "zone"> = new Map([
+  ["hostname", "hostname"],
+  ["@hostname", "hostname"],
+  ["@region", "region"],
+  ["@zone", "zone"],
+] as const);
+
+function subjectOf(field: string): OfferConstraintSubject {
+  const agent = PSEUDOATTRIBUTES.get(field);
+  return agent === undefined ? { attribute: field } : { agent };
+}
