@@ -59,6 +59,8 @@ export const ACTIONS = {
   /** The remaining actions do not exist in Mesos. */
   change_members: "members",
   manage_tokens: "tokens",
+  manage_namespaces: "namespaces",
+  manage_namespace_members: "namespaces",
   use_stores: "store_owners",
   manage_networks: "network_owners",
   view_services: "services",
@@ -86,17 +88,21 @@ const COMPOSITE_PERMISSIONS = {
   ],
 } as const satisfies Readonly<Record<string, readonly Action[]>>;
 
-/** The permission that an API call requires: one action, or a composite of two. */
-export type Permission = Action | keyof typeof COMPOSITE_PERMISSIONS;
+/**
+ * The permission that an API call requires: one action, or a composite of two. `view_environment` covers the
+ * environment values and configuration files of an object that the client may view. It has no ACL of its own.
+ */
+export type Permission = Action | keyof typeof COMPOSITE_PERMISSIONS | "view_environment";
 
 export function actionsOf(permission: Permission): readonly Action[] {
+  if (permission === "view_environment") return ["view_tasks"];
   return permission === "launch_nested_containers" || permission === "launch_nested_container_sessions"
     ? COMPOSITE_PERMISSIONS[permission]
     : [permission];
 }
 
 export function isPermission(name: string): name is Permission {
-  return isAction(name) || Object.hasOwn(COMPOSITE_PERMISSIONS, name);
+  return isAction(name) || name === "view_environment" || Object.hasOwn(COMPOSITE_PERMISSIONS, name);
 }
 
 /** The object of an action. An empty object stands for all objects. */
@@ -123,10 +129,12 @@ export interface AclObject {
  * Returns the value that the action's ACLs match against. Null means all objects, and is also used for objects that
  * ACLs cannot name.
  */
-export function aclObjectName(action: Action, { user, role, principal, path }: AclObject): string | null {
+export function aclObjectName(action: Action, { user, role, principal, path, namespace }: AclObject): string | null {
   switch (ACTIONS[action]) {
     case "roles":
       return role ?? null;
+    case "namespaces":
+      return namespace ?? null;
     case "users":
       return user ?? null;
     case "framework_principals":

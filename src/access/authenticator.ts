@@ -35,6 +35,8 @@ export interface Authenticator {
   verifyJwt(token: string): Promise<Principal | null>;
   /** An optional fallback for credentials that are not known locally. */
   authenticateRemotely?(credential: HeaderCredential): Promise<Principal | null>;
+  /** Adds the memberships to a principal that was authenticated locally. */
+  withMemberships?(principal: Principal): Principal | Promise<Principal>;
 }
 
 /**
@@ -45,11 +47,14 @@ export function authenticate(
   authenticator: Authenticator,
   credential: PresentedCredential,
 ): Principal | null | Promise<Principal | null> {
+  const complete = (principal: Principal | null) =>
+    principal === null ? null : (authenticator.withMemberships?.(principal) ?? principal);
   if (credential.kind === "certificate")
     return authenticator.isCertificateValid(credential)
-      ? parsePrincipal(credential.name, credential.role)
+      ? complete(parsePrincipal(credential.name, credential.role))
       : null;
-  const found = authenticateLocally(authenticator, credential);
+  const local = authenticateLocally(authenticator, credential);
+  const found = local instanceof Promise ? local.then(complete) : complete(local);
   if (authenticator.authenticateRemotely === undefined) return found;
   return Promise.resolve(found).then(
     (principal) => principal ?? authenticator.authenticateRemotely?.(credential) ?? null,

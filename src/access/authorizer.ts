@@ -1,6 +1,6 @@
 // The authorizer: decides whether a principal may perform an action, and names the deciding rule. As in Mesos, the
-// first matching ACL decides. Without a match the principal's role decides, and without a role the `permissive`
-// setting.
+// first matching ACL decides. Without a match, a membership of the object's namespace may allow the action.
+// Otherwise the principal's role decides, and without a role the `permissive` setting.
 import { type Acls, type Entity, formatEntity, type Rule } from "./acls.ts";
 import {
   ACTIONS,
@@ -10,6 +10,7 @@ import {
   actionsOf,
   type Permission,
 } from "./actions.ts";
+import { describeGrant, describeMemberDenial, describeMembership, findGrant, membershipRules, membershipsFor } from "./member-rights.ts";
 import type { Principal } from "./principal.ts";
 import { roleAllows } from "./principal-roles.ts";
 import { covers, findRule, findViewRule, type ServiceRule, type ServiceRules } from "./service-rules.ts";
@@ -38,12 +39,32 @@ export function authorize(
     const isAllowed = object.id === principal.executor.containerId;
     return { isAllowed, reason: "an executor has access only to its own container" };
   }
+  if (permission === "view_environment") return authorizeEnvironment(acls, principal, object);
   const decisions = actionsOf(permission).map((action) => authorizeAction(acls, principal, action, object));
   const decision = decisions.find(({ isAllowed }) => !isAllowed) ?? (decisions[0] as Decision);
   const isForAllServices = object.path === undefined && SERVICE_PERMISSIONS.has(permission);
   return isForAllServices
-    ? { ...decision, services: serviceRulesFor(acls, principal, permission) }
+    ? { ...decision, services: [...serviceRulesFor(acls, principal, permission), ...actionsOf(permission).flatMap((action) => membershipRules(principal, action))] }
     : decision;
+}
+
+/** Whoever may view an object sees its environment, unless only the role viewer in its namespace shows the object. */
+function authorizeEnvironment(acls: Acls | null, principal: Principal | null, object: AclObject): Decision {
+  if (principal === null || !hasMemberRestrictions(principal))
+    return { isAllowed: true, reason: "whoever may view an object may view its environment" };
+  const memberships = membershipsFor(principal, object);
+  const grant = memberships.find(({ role }) => role !== "viewer");
+  if (grant !== undefined) return { isAllowed: true, reason: describeGrant(grant, "view_environment") };
+  const { memberships: _memberships, ...withoutMemberships } = principal;
+  const actions: readonly Action[] = object.path === undefined ? ["view_tasks"] : ["view_tasks", "view_services"];
+  const decisions = actions.map((action) => authorizeAction(acls, withoutMemberships, action, object));
+  const [viewer] = memberships;
+  const reason = viewer === undefined ? describeMemberDenial(principal, "view_tasks", object) : `${describeMembership(viewer)} does not have view_environment, which requires the role developer`;
+  return decisions.find(({ isAllowed }) => isAllowed) ?? { isAllowed: false, reason };
+}
+
+function hasMemberRestrictions({ role, memberships }: Principal): boolean {
+  return role === "member" || memberships !== undefined;
 }
 
 const SERVICE_PERMISSIONS: ReadonlySet<Permission> = new Set(["view_services", "change_services"]);
@@ -66,7 +87,16 @@ function serviceRulesFor(
   );
 }
 
+/** Returns the rules by path from the ACLs, followed by those that express the principal's memberships. */
 export function serviceRulesOf(acls: Acls | null, principal: Principal | null): ServiceRules {
+  const { view, change } = aclRulesOf(acls, principal);
+  return {
+    view: [...view, ...membershipRules(principal, "view_services")],
+    change: [...change, ...membershipRules(principal, "change_services")],
+  };
+}
+
+function aclRulesOf(acls: Acls | null, principal: Principal | null): ServiceRules {
   const { view = [], change = [] } = principal?.serviceRules ?? {};
   return {
     view: [...serviceRulesFor(acls, principal, "view_services"), ...view],
@@ -103,9 +133,9 @@ function findPathRule(
   { workloads, path, principal: owner }: AclObject,
 ): ServiceRule | undefined {
   if (action === "view_services")
-    return path === undefined ? undefined : findViewRule(serviceRulesOf(acls, principal), path);
+    return path === undefined ? undefined : findViewRule(aclRulesOf(acls, principal), path);
   if (workloads === undefined || (principal !== null && owner === principal.name)) return undefined;
-  const rules = serviceRulesOf(acls, principal);
+  const rules = aclRulesOf(acls, principal);
   // These stores hold the definitions of all paths.
   if (action === "use_stores") return firstDenial(rules.view) ?? firstDenial(rules.change);
   if (path === undefined) return undefined;
@@ -141,6 +171,13 @@ function authorizeAction(
     const isAllowed = allows(rule.principals, name) && allows(rule.objects, objectName);
     return { isAllowed, reason: describeRule(action, rule, index) };
   }
+  return authorizeWithoutAcl(acls, principal, action, object);
+}
+
+function authorizeWithoutAcl(acls: Acls | null, principal: Principal | null, action: Action, object: AclObject): Decision {
+  const grant = principal === null ? undefined : findGrant(principal, action, object);
+  if (grant !== undefined) return { isAllowed: true, reason: describeGrant(grant, action) };
+  if (principal?.role === "member") return { isAllowed: false, reason: describeMemberDenial(principal, action, object) };
   if (principal?.role !== undefined) {
     const isAllowed = roleAllows(principal.role, principal, action, object);
     return {
@@ -161,10 +198,11 @@ export function isAllowedForAll(
   permission: Permission,
 ): boolean {
   if (principal?.executor !== undefined) return false;
+  if (permission === "view_environment" && (principal === null || !hasMemberRestrictions(principal))) return true;
   const name = principal?.name ?? null;
   return actionsOf(permission).every((action) => {
     const isByPath = TASK_VIEWS.has(action) || action === "use_stores";
-    if (isByPath && firstDenial(serviceRulesOf(acls, principal).view) !== undefined) return false;
+    if (isByPath && firstDenial(aclRulesOf(acls, principal).view) !== undefined) return false;
     for (const { principals, objects } of acls?.rules.get(action) ?? []) {
       if (!matches(principals, name)) continue;
       if (!allows(principals, name) || objects.type === "NONE") return false;

@@ -31,3 +31,28 @@ export interface Membership {
 export function namespaceNameOf(roleOrPath: string): string {
   return roleOrPath.split("/", 2).find((segment) => segment !== "") ?? "";
 }
+
+export type MemberRef = Pick<NamespaceMember, "kind" | "name">;
+
+/** Returns `kim`, `token:ID` or `group:NAME`. */
+export function formatMember({ kind, name }: MemberRef): string {
+  return kind === "principal" ? name : `${kind}:${name}`;
+}
+
+/** The inverse of `formatMember`. Returns null if the text names no member. */
+export function parseMember(text: string): MemberRef | null {
+  const [, prefix = "principal", name = ""] = /^(?:(token|group):\s*)?(.*)$/i.exec(text.trim()) ?? [];
+  const kind = prefix.toLowerCase();
+  if (kind === "group") return name === "" ? null : { kind, name };
+  if (kind !== "token") return /^[^\s:]+$/.test(name) ? { kind: "principal", name } : null;
+  return /^[0-9a-f]{8}$/i.test(name) ? { kind, name: name.toLowerCase() } : null;
+}
+
+export function isMemberRole(value: unknown): value is MemberRole {
+  return MEMBER_ROLES.some((role) => role === value);
+}
+
+/** Whether `role` has all the rights of `needed`. */
+export function isAtLeast(role: MemberRole, needed: MemberRole): boolean {
+  return MEMBER_ROLES.indexOf(role) <= MEMBER_ROLES.indexOf(needed);
+}

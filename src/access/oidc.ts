@@ -6,6 +6,8 @@ import { isPrincipalRole, type Principal, type PrincipalRole, parsePrincipal } f
 export interface OidcRules {
   /** The claim that holds the principal's name. */
   readonly principal: string;
+  /** The claim that lists the user's groups. Default: `groups`. */
+  readonly groups?: string;
   /** The first matching rule applies. */
   readonly roles: readonly RoleRule[];
 }
@@ -18,7 +20,7 @@ export interface RoleRule {
   readonly role: PrincipalRole;
 }
 
-/** Users that match no rule get read-only access. */
+/** Users that match no rule get read-only access, until the cluster has a namespace. */
 const DEFAULT_ROLE: PrincipalRole = "viewer";
 
 /** Parses `groups:admins=admin` or `*=operator`. Returns null for anything else. */
@@ -34,7 +36,7 @@ export function parseRoleRule(text: string): RoleRule | null {
 /** Returns null if the token has no usable name, or if the name is an unverified email address. */
 export function principalFromIdToken(
   claims: Claims,
-  { principal: nameClaim, roles }: OidcRules,
+  { principal: nameClaim, roles, groups: groupsClaim = "groups" }: OidcRules,
 ): Principal | null {
   const name = claims[nameClaim];
   if (typeof name !== "string" || !/^[^\s:]+$/.test(name)) return null;
@@ -43,7 +45,14 @@ export function principalFromIdToken(
     ({ claim, value }) => claim === null || claimValues(claims, claim).includes(value),
   );
   const principal = parsePrincipal(name, found?.role ?? DEFAULT_ROLE);
-  return principal === null ? null : { ...principal, isBySecret: true };
+  if (principal === null) return null;
+  const groups = claimValues(claims, groupsClaim).filter((group) => typeof group === "string");
+  return {
+    ...principal,
+    isBySecret: true,
+    ...(found === undefined ? { hasDefaultRole: true } : {}),
+    ...(groups.length === 0 ? {} : { groups }),
+  };
 }
 
 /** Looks up a claim by name, or by a dotted path such as `realm_access.roles`. */

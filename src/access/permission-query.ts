@@ -5,7 +5,7 @@ import { isPermission, type Permission } from "./actions.ts";
  * The kind of object that a query names. Frameworks and tasks are looked up by id or name; a task is checked against
  * its framework.
  */
-export type ObjectKind = "task" | "framework" | "role" | "user" | "principal" | "path" | "none";
+export type ObjectKind = "task" | "framework" | "role" | "user" | "principal" | "path" | "namespace" | "none";
 
 export interface PermissionQuery {
   readonly permission: Permission;
@@ -48,7 +48,10 @@ const PHRASES: readonly Phrase[] = [
   ["add remove change promote", "member", "change_members", "none"],
   ["use read see change", "store", "use_stores", "principal"],
   ["create remove delete", "network", "manage_networks", "principal"],
-  ["create list revoke", "token", "manage_tokens", "none"],
+  ["create list revoke", "token", "manage_tokens", "namespace"],
+  ["create update change remove delete", "namespace", "manage_namespaces", "namespace"],
+  ["add remove change", "namespace-member", "manage_namespace_members", "namespace"],
+  ["see view get read", "environment", "view_environment", "path"],
   ["see view get list", "service", "view_services", "path"],
   ["change run scale restart remove", "service", "change_services", "path"],
   ["list revoke", "certificate", "manage_tokens", "none"],

@@ -72,6 +72,8 @@ export function roleAllows(
       return !ADMIN_ONLY_ACTIONS.has(action);
     case "viewer":
       return VIEWER_ACTIONS.has(action);
+    case "member":
+      return false;
     case "agent":
       return action === "register_agents";
     case "framework":

@@ -3,7 +3,7 @@ import type { Membership } from "./namespaces.ts";
 import type { ServiceRules } from "./service-rules.ts";
 
 /** Built-in roles, an alternative to writing an ACL file. See principal-roles.ts for what each allows. */
-export const PRINCIPAL_ROLES = ["admin", "operator", "viewer", "framework", "agent"] as const;
+export const PRINCIPAL_ROLES = ["admin", "operator", "viewer", "framework", "agent", "member"] as const;
 export type PrincipalRole = (typeof PRINCIPAL_ROLES)[number];
 
 /** The principal of every invitation. */
@@ -27,6 +27,14 @@ export interface Principal {
   readonly serviceRules?: ServiceRules;
   /** The namespaces that the principal belongs to. Masters look them up for each request. */
   readonly memberships?: readonly Membership[];
+  /** The user's groups at the OpenID Connect provider. */
+  readonly groups?: readonly string[];
+  /** No `--oidc-roles` rule matched. The role is `viewer` until the cluster has a namespace, and then `member`. */
+  readonly hasDefaultRole?: true;
+  /** Set if the token is valid only in this namespace. Other memberships of the principal's name do not apply. */
+  readonly tokenNamespace?: string;
+  /** For a ticket: the token that requested it, whose memberships it has. */
+  readonly parentTokenId?: string;
   /** Set if the client presented the token that the agent issued to an executor. */
   readonly executor?: ExecutorClaims;
 }
@@ -53,3 +61,6 @@ export function parsePrincipal(name: string, role: unknown): Principal | null {
 export function createPrincipal(name: string, role: string | null): Principal {
   return isPrincipalRole(role) ? { name, role } : { name };
 }
+
+/** What a token records, besides the name and the role, so that masters can look up its memberships. */
+export type MemberClaims = Pick<Principal, "groups" | "hasDefaultRole" | "tokenNamespace" | "parentTokenId">;

@@ -7,6 +7,8 @@ export interface ServiceRule {
   readonly paths?: readonly string[];
   /** Names the rule in an error response. Older masters do not send it. */
   readonly reason?: string;
+  /** Set if the rule expresses a membership of this namespace rather than an ACL. */
+  readonly namespace?: string;
 }
 
 export interface ServiceRules {

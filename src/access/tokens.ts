@@ -2,7 +2,7 @@
 // only the hash of the secret.
 import type { Random } from "../kernel/ports.ts";
 import { constantTimeEqual, type Digest } from "./digests.ts";
-import { type Principal, parsePrincipal } from "./principal.ts";
+import { type MemberClaims, type Principal, parsePrincipal } from "./principal.ts";
 
 const TOKEN_PATTERN = /^tepui_([0-9a-f]{8})_([0-9a-f]{64})$/;
 
@@ -17,6 +17,7 @@ export interface TokenRecord {
   readonly hash: string;
   /** The only agent that accepts the token, or `*` for all agents. Absent for tokens that masters accept. */
   readonly onlyAt?: string;
+  readonly claims?: MemberClaims;
 }
 
 export interface NewToken {
@@ -45,5 +46,5 @@ export function authenticateToken(
   if (record === null || !constantTimeEqual(record.hash, digest(secret))) return null;
   const principal = parsePrincipal(record.principal, record.role);
   if (principal === null) return null;
-  return { ...principal, tokenId: id, ...(record.onlyAt === undefined ? {} : { onlyAt: record.onlyAt }) };
+  return { ...principal, ...record.claims, tokenId: id, ...(record.onlyAt === undefined ? {} : { onlyAt: record.onlyAt }) };
 }

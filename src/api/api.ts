@@ -27,7 +27,7 @@ import type { ApiContext } from "./context.ts";
 import { EndpointDispatcher, type PathExchange } from "./endpoints/dispatcher.ts";
 import { findRoute, isPublicRoute, type Route } from "./endpoints/routes.ts";
 import { MASTER_LOG_PATH } from "./endpoints/system.ts";
-import { issueProxyToken } from "./endpoints/tepui/auth.ts";
+import { issueProxyToken } from "./endpoints/tepui/tokens.ts";
 import { LiveUpdates } from "./endpoints/ui/live-updates.ts";
 import { ResponseCache } from "./endpoints/ui/response-cache.ts";
 import { Backlog } from "./http/backlog.ts";

@@ -142,12 +142,14 @@ function replyToRejection({ code, message }: Rejection): Reply {
     case "masters-too-old":
       return text(503, message);
     case "operation-conflict":
+    case "namespace-conflict":
     case "network-conflict":
     case "store-conflict":
       return text(409, message);
     case "store-full":
       return text(413, message);
     case "agent-not-found":
+    case "namespace-unknown":
     case "network-unknown":
     case "store-unknown":
     case "volume-unknown":

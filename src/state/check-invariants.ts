@@ -44,6 +44,7 @@ import { frameworkOf, isConnected } from "./lookups.ts";
 import { findMaintenance, isDown, machineKey } from "./machines.ts";
 import type { Agent, ClusterState, Framework, Task } from "./model.ts";
 import { checkNamedVolumes } from "./named-volumes/invariants.ts";
+import { checkNamespaces } from "./namespaces/invariants.ts";
 import { checkNetwork } from "./network/invariants.ts";
 import { countPairs, pairsOf } from "./pairs.ts";
 import { DEFAULT_POLICY, policyChanges, withChanges } from "./policy.ts";
@@ -65,6 +66,7 @@ export function checkInvariants(state: ClusterState): void {
   checkPolicy(state);
   checkMaintenance(state);
   checkStores(state);
+  checkNamespaces(state);
   checkNetwork(state);
   checkNamedVolumes(state);
   assert(

@@ -37,6 +37,8 @@ import type {
   TaskStatus,
 } from "./model.ts";
 import type { VolumeCommand, VolumeSpec } from "./named-volumes/types.ts";
+import type { MemberRole } from "../access/namespaces.ts";
+import type { NamespaceCommand } from "./namespaces/types.ts";
 import type { NetworkCommand, NetworkRequest } from "./network/commands.ts";
 import type { AgentNetworkReport, NetworkRanges } from "./network/model.ts";
 import type { Policy } from "./policy.ts";
@@ -96,6 +98,7 @@ type CommandBody =
   | { readonly kind: "lead"; readonly memberId: MemberId; readonly term: Term; readonly policy?: Policy }
   /** The leader's offer policy was reconfigured. */
   | { readonly kind: "set-policy"; readonly policy: Policy }
+  | NamespaceCommand
   | NetworkCommand
   | Subscribe
   | UpdateFramework
@@ -258,6 +261,8 @@ export interface CreateToken {
   readonly token: Omit<AccessToken, "createdAt" | "expiry">;
   /** Null means valid until revoked. */
   readonly lifeMs: number | null;
+  /** The token's role in the namespace that `token.claims` binds it to. */
+  readonly memberRole?: MemberRole;
 }
 
 /** Weights and role names are already validated. */
@@ -467,6 +472,9 @@ export interface Rejection {
     | "quota-refused"
     /** The guarantees exceed the cluster's capacity. */
     | "quota-beyond-capacity"
+    | "namespace-conflict"
+    /** The namespace or the member does not exist. */
+    | "namespace-unknown"
     | "token-refused"
     | "token-unknown"
     | "certificate-refused"

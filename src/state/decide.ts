@@ -57,6 +57,7 @@ import { decideUpdateWeights } from "./decide/weights.ts";
 import { OFFERS_BYTES_MAX, OFFERS_PER_CYCLE_MAX } from "./limits.ts";
 import type { ClusterState, Offer } from "./model.ts";
 import { decideCreateVolume, decideRemoveVolume } from "./named-volumes/decide.ts";
+import { decideNamespace } from "./namespaces/decide.ts";
 import { decideNetwork } from "./network/decide.ts";
 import { withNetworkReport } from "./network/subnets.ts";
 import { allocateOptions } from "./requirements.ts";
@@ -164,6 +165,13 @@ function dispatch(state: ClusterState, command: Command, context: Context): Deci
     case "release-virtual-address":
     case "collect-virtual-addresses":
       return decideNetwork(state, command, context);
+    case "create-namespace":
+    case "update-namespace":
+    case "delete-namespace":
+    case "set-namespace-member":
+    case "remove-namespace-member":
+    case "release-principal":
+      return decideNamespace(state, command);
     case "record-digest":
       return accepted([{ kind: "DigestRecorded", index: command.index, digest: command.digest }]);
     default:

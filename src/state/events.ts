@@ -36,6 +36,7 @@ import type {
   TaskStatus,
 } from "./model.ts";
 import type { VolumeEvent } from "./named-volumes/types.ts";
+import type { NamespaceEvent } from "./namespaces/types.ts";
 import type { NetworkEvent } from "./network/events.ts";
 import type { RecordedPolicy } from "./policy.ts";
 import type { StoreName, StoreValue } from "./stores.ts";
@@ -60,6 +61,7 @@ type EventBody =
   | TokenEvent
   | CertificateEvent
   | StoreEvent
+  | NamespaceEvent
   | NetworkEvent
   /** If a role appears twice, the last entry wins. */
   | { readonly kind: "WeightsUpdated"; readonly weights: readonly RoleWeight[] }

@@ -36,6 +36,7 @@ export function createClusterState(): ClusterState {
     network: createNetworkState(),
     namedVolumes: new Map(),
     namespaces: new Map(),
+    confined: new Map(),
     orders: [],
     digests: [],
   };

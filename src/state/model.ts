@@ -3,6 +3,7 @@
 // timestamps use wall-clock time.
 // Property names are part of the snapshot format and cannot be renamed.
 
+import type { MemberClaims } from "../access/principal.ts";
 import type { Namespace } from "../access/namespaces.ts";
 import type {
   AgentProperties,
@@ -84,8 +85,10 @@ export interface ClusterState {
   certificates: Map<string, KnownCertificate>;
   /** By id, oldest first, at most CERTIFICATES_REVOKED_MAX. */
   revokedCertificates: Map<string, RevokedCertificate>;
-  /** By name, oldest first. */
+  /** By name, oldest first, at most NAMESPACES_MAX. Events replace this map and `confined` instead of changing them. */
   namespaces: Map<string, Namespace>;
+  /** Present and former members that have no rights outside their namespaces. At most CONFINED_PRINCIPALS_MAX. */
+  confined: Map<string, true>;
   stores: Stores;
   network: NetworkState;
   /** By id, oldest first, at most NAMED_VOLUMES_MAX. */
@@ -112,6 +115,8 @@ export interface AccessToken {
    * tokens that are valid at masters. Since format 6.
    */
   readonly onlyAt?: string;
+  /** Omitted if empty. Since format 9. */
+  readonly claims?: MemberClaims;
 }
 
 /** The contents of a certificate signed by the cluster's CA. */

@@ -22,6 +22,8 @@ export interface SetupCluster extends Site {
   readonly units: ReadonlyMap<string, Daemon>;
   /** Creates a token and returns the environment of a user with that token and no certificate. */
   user(principal: string, role: string): Promise<Environment>;
+  /** Like `user`, with a token that is valid only in the namespace, which must exist. */
+  member(principal: string, namespace: string, role: "admin" | "developer" | "viewer"): Promise<Environment>;
 }
 
 export interface SetupClusterOptions {
@@ -46,14 +48,15 @@ export async function startSetupCluster({ command, ports }: SetupClusterOptions 
   const exports = (await workstation.read(join(production, "admin/env"))).matchAll(/^export (\w+)='(.*)'$/gm);
   const admin: Environment = Object.fromEntries([...exports].map(([, name, value]) => [name, value]));
   const asAdmin = (script: string) => workstation.run(script, { env: admin });
+  const withToken = async (args: string): Promise<Environment> => {
+    const { TEPUI_CERT: _cert, TEPUI_KEY: _key, ...shared } = admin;
+    return { ...shared, TEPUI_TOKEN: (await asAdmin(`tepui tokens create ${args}`)).trim() };
+  };
   const cluster: SetupCluster = {
     ...site,
     ...{ production, admin, units },
-    async user(principal, role) {
-      const { TEPUI_CERT: _cert, TEPUI_KEY: _key, ...shared } = admin;
-      const token = await asAdmin(`tepui tokens create ${principal} --role ${role}`);
-      return { ...shared, TEPUI_TOKEN: token.trim() };
-    },
+    user: (principal, role) => withToken(`${principal} --role ${role}`),
+    member: (principal, namespace, role) => withToken(`${principal} --namespace ${namespace} --role ${role}`),
     async destroy() {
       await site.destroy();
       for (const server of servers) await removeCgroups(workDirectory(site, server));

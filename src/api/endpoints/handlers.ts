@@ -32,18 +32,9 @@ import { parseTeardown } from "./legacy/teardown.ts";
 import { getWeights, parseUpdateWeights } from "./legacy/weights.ts";
 import type { CallParser, EndpointHandler, PathRequest } from "./request.ts";
 import { filesHandler, listServedFiles, systemStats, toggleLogging } from "./system.ts";
-import {
-  canI,
-  createTicket,
-  createToken,
-  getSignInProvider,
-  listOperatorActions,
-  listTokens,
-  login,
-  logout,
-  revokeToken,
-  whoAmI,
-} from "./tepui/auth.ts";
+import { canI, getSignInProvider, listOperatorActions, whoAmI } from "./tepui/auth.ts";
+import { createTicket, createToken, listTokens, login, logout, revokeToken } from "./tepui/tokens.ts";
+import { createNamespace, deleteNamespace, getNamespaces, putNamespace, releasePrincipal } from "./tepui/namespaces/handlers.ts";
 import {
   getCaCertificate,
   issueCertificate,
@@ -120,6 +111,11 @@ export const PATH_HANDLERS: Readonly<Record<Exclude<PathName, CallPath>, Endpoin
   "GET /tepui/v1/tokens": listTokens,
   "POST /tepui/v1/tokens": createToken,
   "DELETE /tepui/v1/tokens": revokeToken,
+  "GET /tepui/v1/namespaces": getNamespaces,
+  "POST /tepui/v1/namespaces": createNamespace,
+  "PUT /tepui/v1/namespaces": putNamespace,
+  "DELETE /tepui/v1/namespaces": deleteNamespace,
+  "DELETE /tepui/v1/confined-principals": releasePrincipal,
   "GET /tepui/v1/authority": getCaCertificate,
   "GET /tepui/v1/networks": listNetworks,
   "POST /tepui/v1/networks": createNetwork,

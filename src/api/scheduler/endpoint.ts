@@ -1,5 +1,6 @@
 // The scheduler API, POST /api/v1/scheduler: validates a call in Mesos' order, submits its command and responds with
 // the outcome.
+import { workloadsOf } from "../../access/workloads.ts";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Principal } from "../../contract/auth/permissions.ts";
 import { SCHEDULER_CALLS } from "../../contract/calls/master-calls.ts";
@@ -233,9 +234,11 @@ export class SchedulerEndpoint {
   private authorizeRoles({ principal }: Exchange, info: FrameworkInfo): Reply | null {
     const { roles, principal: frameworkPrincipal } = frameworkSpec(info);
     const owner = frameworkPrincipal === null ? {} : { principal: frameworkPrincipal };
-    const requests = roles.map((role) => ({
+    // A member's framework must be in a namespace, so it needs at least one role.
+    const checked = roles.length === 0 && principal?.role === "member" ? ["*"] : roles;
+    const requests = checked.map((role) => ({
       permission: "register_frameworks" as const,
-      object: { role, ...owner },
+      object: { role, ...owner, ...(principal?.role === "member" ? workloadsOf(info.name) : {}) },
     }));
     return this.context.gate.authorize(principal, requests);
   }

@@ -175,6 +175,11 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
         load: async () => (await import("./auth/can-i.ts")).canICommand(),
       },
       {
+        name: "namespace",
+        summary: "separate teams, with their members, quota and workload policy",
+        load: async () => (await import("./namespace/namespace.ts")).namespaceCommand(),
+      },
+      {
         name: "tokens",
         summary: "create, list and revoke API tokens",
         load: async () => (await import("./auth/tokens.ts")).tokensCommand(),

@@ -189,9 +189,16 @@ export const MASTER_PATHS = {
   "DELETE /tepui/v1/login": { servedBy: "leader", needs: [] },
   /** Issues a ticket that the client presents to agents instead of its secret or token. */
   "POST /tepui/v1/tickets": { servedBy: "leader", needs: [] },
-  "GET /tepui/v1/tokens": { servedBy: "leader", needs: ["manage_tokens"] },
-  "POST /tepui/v1/tokens": { servedBy: "leader", needs: ["manage_tokens"] },
-  "DELETE /tepui/v1/tokens": { servedBy: "leader", needs: ["manage_tokens"] },
+  /** The handlers check `manage_tokens`, which a namespace's admins have for its tokens. */
+  "GET /tepui/v1/tokens": { servedBy: "leader", needs: [] },
+  "POST /tepui/v1/tokens": { servedBy: "leader", needs: [] },
+  "DELETE /tepui/v1/tokens": { servedBy: "leader", needs: [] },
+  /** Also `…/NAME` and `…/NAME/members/MEMBER`. The handlers authorize each request for its namespace. */
+  "GET /tepui/v1/namespaces": { servedBy: "leader", needs: [] },
+  "POST /tepui/v1/namespaces": { servedBy: "leader", needs: [] },
+  "PUT /tepui/v1/namespaces": { servedBy: "leader", needs: [] },
+  "DELETE /tepui/v1/namespaces": { servedBy: "leader", needs: [] },
+  "DELETE /tepui/v1/confined-principals": { servedBy: "leader", needs: ["manage_namespaces"] },
   /** The cluster's CA certificate. A joining node verifies it against the digest in its invitation. */
   "GET /tepui/v1/authority": { servedBy: "each", isPublic: true, needs: [] },
   /** Issues or renews an agent's certificate. */

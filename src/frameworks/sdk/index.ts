@@ -27,6 +27,8 @@ export type {
 } from "../../contract/types.ts";
 export { FrameworkError, type FrameworkErrorCode, type FrameworkErrorReason } from "./errors.ts";
 export type { Identity } from "./identity.ts";
+export type { MemberRole, NamespaceChanges, NamespaceInfo, NamespaceMember, NamespaceMemberInfo, NewNamespace, ResourceAmounts, WorkloadPolicy } from "../../contract/namespace-listing.ts";
+export { Namespaces, type NamespacesOptions } from "./namespaces.ts";
 export { Networks, type NetworksOptions } from "./networks.ts";
 export type {
   BodyReader,

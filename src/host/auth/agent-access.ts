@@ -8,6 +8,7 @@ import type { Authenticator } from "../../access/authenticator.ts";
 import { executorClaims, principalFromClaims } from "../../access/claims.ts";
 import { authenticateRequest } from "../../access/gate.ts";
 import { type Principal, parsePrincipal } from "../../access/principal.ts";
+import type { ServiceRule, ServiceRules } from "../../access/service-rules.ts";
 import type { AgentOptions } from "../../agents/agent-types.ts";
 import type { AgentAccess } from "../../agents/http/auth.ts";
 import { formatAuthorization } from "../../contract/auth/authorization-header.ts";
@@ -174,7 +175,18 @@ function authenticateWithMaster(
 
 /** Parses the response from WHOAMI_PATH. */
 function principalFromResponse(text: string): Principal | null {
-  const { name, role, serviceRules } = JSON.parse(text) as Partial<Principal>;
+  const { name, role, serviceRules, memberships } = JSON.parse(text) as Partial<Principal>;
   const principal = typeof name === "string" ? parsePrincipal(name, role) : null;
-  return principal === null || serviceRules === undefined ? principal : { ...principal, serviceRules };
+  if (principal === null) return null;
+  return {
+    ...principal,
+    ...(serviceRules === undefined ? {} : { serviceRules: withoutMembershipRules(serviceRules) }),
+    ...(memberships === undefined ? {} : { memberships }),
+  };
+}
+
+/** The authorizer applies memberships itself, and more exactly than rules by path can. */
+function withoutMembershipRules({ view, change }: ServiceRules): ServiceRules {
+  const isFromAcls = ({ namespace }: ServiceRule): boolean => namespace === undefined;
+  return { view: view.filter(isFromAcls), change: change.filter(isFromAcls) };
 }

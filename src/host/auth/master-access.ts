@@ -3,6 +3,7 @@
 
 import type { Authenticator } from "../../access/authenticator.ts";
 import { principalFromClaims } from "../../access/claims.ts";
+import { createMembershipLookup } from "../../access/memberships.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import type { Master } from "../../master/types.ts";
 import { type AccessFiles, type AccessPaths, digest, watchAccessFiles } from "./access-files.ts";
@@ -48,6 +49,7 @@ export function createMasterAuthenticator(
       const token = master.state().tokens.get(id);
       return token === undefined || (token.expiry !== null && token.expiry <= master.now()) ? null : token;
     },
+    withMemberships: createMembershipLookup(() => master.state()),
     isCertificateValid: createCertificateCheck(master),
     verifyJwt: withPrincipalCache(async (token) => {
       const key = files.jwtKey();

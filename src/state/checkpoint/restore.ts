@@ -17,6 +17,7 @@ import type {
   Task,
 } from "../model.ts";
 import type { NamedVolume } from "../named-volumes/types.ts";
+import { namespaceReaders } from "../namespaces/snapshot.ts";
 import { networkReaders } from "../network/snapshot.ts";
 import { setPair } from "../pairs.ts";
 import { type RecordedPolicy, withChanges } from "../policy.ts";
@@ -78,6 +79,7 @@ const readers: ReadonlyMap<number, UnitReader> = new Map<number, UnitReader>([
   [TAGS.completedTask, addCompletedTask],
   ...allocatorReaders,
   ...storeReaders,
+  ...namespaceReaders,
   ...networkReaders,
 ]);
 

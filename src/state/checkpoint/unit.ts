@@ -75,6 +75,9 @@ export const TAGS = {
   namedNetworks: 63,
   /** A list of named volumes. */
   namedVolumes: 70,
+  namespace: 80,
+  /** A list of confined principals and tokens. */
+  confined: 81,
 } as const;
 
 /** Maximum number of list items per unit. */

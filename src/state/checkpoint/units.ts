@@ -5,6 +5,7 @@
 import { compactStatuses, withCompactStatuses } from "../compact-statuses.ts";
 import { WALL_TIME_SINCE } from "../format.ts";
 import type { Agent, ClusterState, Framework, Task, TaskStatus } from "../model.ts";
+import { namespaceUnits } from "../namespaces/snapshot.ts";
 import { networkUnits } from "../network/snapshot.ts";
 import { DEFAULT_POLICY, type Policy, policyChanges } from "../policy.ts";
 import { allocatorAgentUnits, allocatorUnits, liveValue } from "./allocator-units.ts";
@@ -15,11 +16,12 @@ import { TAGS, type Unit, unit, unitsOfList } from "./unit.ts";
 
 /** Reads through the before-images, so the state may change between units. */
 export function* unitsOf(state: ClusterState, images: BeforeImages): Generator<Unit, void> {
-  const { policy } = state;
+  const { policy, namespaces, confined } = state;
   const { forgotten } = state.stores;
   const { allocation } = state.network;
   yield unit(TAGS.head, headOf(state));
   yield* policyUnits(policy);
+  yield* namespaceUnits({ namespaces, confined });
   images.enter(SECTIONS.lists);
   yield* unitsOfList(TAGS.absentFrameworks, images.list(state.absentFrameworks, entriesOf));
   yield* unitsOfList(TAGS.absentAgents, images.list(state.absentAgents, entriesOf));

@@ -1,18 +1,21 @@
 // Creates and revokes the access tokens that API clients authenticate with.
 import type { Context, CreateToken } from "../commands.ts";
 import { isExpired } from "../evolve/tokens.ts";
-import { CERTIFICATES_SINCE } from "../format.ts";
+import { CERTIFICATES_SINCE, NAMESPACES_SINCE } from "../format.ts";
 import { TOKENS_MAX, TOKENS_PER_PRINCIPAL_MAX } from "../limits.ts";
 import { after } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
+import { withTokenMember } from "../namespaces/members.ts";
 import { accepted, type Decision, rejected } from "./decision.ts";
 import { mastersTooOld } from "./format.ts";
 
 export function decideCreateToken(
-  { tokens, format }: ClusterState,
-  { token, lifeMs }: CreateToken,
+  state: ClusterState,
+  { token, lifeMs, memberRole }: CreateToken,
   { now, wall }: Context,
 ): Decision {
+  const { tokens, format } = state;
+  if ((token.claims !== undefined || token.role === "member") && format < NAMESPACES_SINCE) return mastersTooOld();
   if (tokens.has(token.id)) return rejected("token-refused", `Token ${token.id} already exists`);
   if (token.onlyAt !== undefined && format < CERTIFICATES_SINCE) return mastersTooOld();
   const inUse = [...tokens.values()].filter((each) => !isExpired(each, now));
@@ -39,7 +42,10 @@ export function decideCreateToken(
     );
   }
   const expiry = lifeMs === null ? null : after(now, lifeMs);
-  return accepted([{ kind: "TokenCreated", token: { ...token, createdAt: wall, expiry } }]);
+  const created = { kind: "TokenCreated", token: { ...token, createdAt: wall, expiry } } as const;
+  const namespace = token.claims?.tokenNamespace;
+  if (memberRole === undefined || namespace === undefined) return accepted([created]);
+  return withTokenMember(state, created, namespace, { kind: "token", name: token.id, role: memberRole }, now);
 }
 
 export function decideRevokeToken({ tokens }: ClusterState, tokenId: string): Decision {

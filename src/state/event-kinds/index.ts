@@ -1,5 +1,6 @@
 // The registry of all event kinds.
 import { VOLUME_EVENTS } from "../named-volumes/events.ts";
+import { NAMESPACE_EVENTS } from "../namespaces/events.ts";
 import { AGENT_EVENTS } from "./agents.ts";
 import { CERTIFICATE_EVENTS } from "./certificates.ts";
 import { CLUSTER_EVENTS } from "./cluster.ts";
@@ -18,6 +19,7 @@ export const EVENT_KINDS: EventKinds = {
   ...AGENT_EVENTS,
   ...CERTIFICATE_EVENTS,
   ...MAINTENANCE_EVENTS,
+  ...NAMESPACE_EVENTS,
   ...NETWORK_EVENTS,
   ...OFFER_EVENTS,
   ...OPERATION_EVENTS,

@@ -23,12 +23,15 @@ interface TokenView {
   readonly id: string;
   readonly principal: string;
   readonly role: string | null;
+  readonly namespace?: string;
+  readonly memberRole?: string;
   readonly createdAt: number;
   readonly expiresInMs: number | null;
 }
 
 interface CreateFlags extends OperatorFlags {
   readonly role?: string;
+  readonly namespace?: string;
   readonly days?: number;
   readonly hours?: number;
 }
@@ -45,9 +48,15 @@ export function tokensCommand(): Command {
       {
         flags: "--role <role>",
         description:
-          "access role that applies where no ACL matches; without one, the token may do everything that the ACLs do not deny",
+          "access role that applies where no ACL matches; without one, the token may do everything that the ACLs do not deny, " +
+          "or has the role member once a namespace exists. With --namespace: admin, developer (the default) or viewer",
         variable: "TEPUI_TOKEN_ROLE",
-        choices: PRINCIPAL_ROLES,
+        choices: [...PRINCIPAL_ROLES, "developer"],
+      },
+      {
+        flags: "--namespace <name>",
+        description: "make the token a member of this namespace, and valid only there",
+        variable: "TEPUI_NAMESPACE",
       },
       {
         flags: "--days <number>",
@@ -82,13 +91,20 @@ export function tokensCommand(): Command {
 async function create(principal: string, flags: CreateFlags): Promise<void> {
   const { days = 0, hours = 0 } = flags;
   const seconds = days * DAY_SECONDS + hours * HOUR_SECONDS || null;
-  const body = { principal, role: flags.role ?? null, seconds };
+  const { role = null, namespace } = flags;
+  if (role === "developer" && namespace === undefined) throw new Error("the role developer needs --namespace");
+  // Older masters ignore `namespace` and would create a cluster-wide token. They have no such route, so this fails first.
+  if (namespace !== undefined) await queryLeader("/tepui/v1/namespaces", clusterTarget(flags));
+  const body = { principal, role, seconds, namespace };
   const created = JSON.parse(await sendToLeader(clusterTarget(flags), "POST", PATH, body)) as {
     readonly token: string;
+    readonly role: string | null;
   };
   if (flags.json === true) printJson(created);
   else print(created.token);
-  if (flags.role === undefined) print(NO_ROLE_WARNING, process.stderr);
+  if (created.role === null) print(NO_ROLE_WARNING, process.stderr);
+  else if (role === null && namespace === undefined)
+    print(`This token has the role member: it has rights only in the namespaces that ${principal} is a member of.`, process.stderr);
 }
 
 async function list(flags: OperatorFlags): Promise<void> {
@@ -101,7 +117,7 @@ async function list(flags: OperatorFlags): Promise<void> {
     const rows = tokens.map((token) => [
       token.id,
       token.principal,
-      token.role ?? "",
+      token.namespace === undefined ? (token.role ?? "") : `${token.memberRole} of ${token.namespace}`,
       new Date(token.createdAt).toISOString(),
       formatExpiry(token),
     ]);

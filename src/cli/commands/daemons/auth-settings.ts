@@ -59,9 +59,14 @@ export const masterAccessSettings: readonly Setting[] = [
     flags: "--oidc-roles <claim:value=role,...>",
     description:
       `rules that map claims to roles, such as groups:admins=admin,*=operator. Roles: ${PRINCIPAL_ROLES.join(", ")}. ` +
-      "The first match wins; users without a match are viewers",
+      "The first match wins; users without a match are viewers, or have the role member once a namespace exists",
     separator: ",",
     parse: (text) => validated(text, parseRoleRuleFlag),
+  },
+  {
+    flags: "--oidc-groups <claim>",
+    description: "claim that lists a user's groups, which can be members of namespaces",
+    default: "groups",
   },
   authenticationSetting("frameworks", "frameworks"),
   {
@@ -124,6 +129,7 @@ export interface MasterAccessFlags extends SharedFlags {
   readonly oidcPublicClientSecret?: string;
   readonly oidcRedirectPort?: number;
   readonly oidcPrincipal?: string;
+  readonly oidcGroups?: string;
   readonly oidcRoles?: readonly string[];
   readonly rateLimits?: string;
   readonly credentials?: string;
@@ -164,6 +170,7 @@ function toOidcSettings({
   oidcPublicClientSecret,
   oidcRedirectPort,
   oidcPrincipal = "email",
+  oidcGroups = "groups",
   oidcRoles = [],
 }: MasterAccessFlags): OidcSettings | null {
   if (oidcIssuer === undefined && oidcClientId === undefined) return null;
@@ -176,6 +183,7 @@ function toOidcSettings({
     clientSecret: oidcPublicClientSecret?.trim() || undefined,
     redirectPort: oidcRedirectPort,
     principal: oidcPrincipal.trim(),
+    groups: oidcGroups.trim(),
     roles,
   };
 }

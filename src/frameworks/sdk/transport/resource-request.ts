@@ -3,7 +3,7 @@ import { FrameworkError } from "../errors.ts";
 import type { LeaderClient } from "./leader-client.ts";
 
 export interface ResourceRequest {
-  readonly method: "GET" | "POST" | "DELETE";
+  readonly method: "GET" | "POST" | "PUT" | "DELETE";
   readonly resource: string;
   readonly query: Record<string, string>;
   readonly body: string | undefined;

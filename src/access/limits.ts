@@ -1,0 +1,8 @@
+// The limits of workload policies and of the groups in tokens.
+
+/** Capabilities, host directories or registries in one rule of a workload policy. */
+export const POLICY_VALUES_MAX = 64;
+/** The length of one such value. */
+export const POLICY_VALUE_CHARACTERS_MAX = 256;
+/** OpenID Connect groups that a login token records. Groups that are members of a namespace are kept first. */
+export const TOKEN_GROUPS_MAX = 100;

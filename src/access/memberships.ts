@@ -1,0 +1,82 @@
+// Looks up the namespaces that an authenticated principal belongs to.
+import {
+  formatMember,
+  isAtLeast,
+  type MemberRef,
+  type MemberRole,
+  type Membership,
+  type Namespace,
+} from "./namespaces.ts";
+import type { Principal } from "./principal.ts";
+
+/** The part of the cluster state that decides memberships. Both maps are replaced when they change. */
+export interface NamespaceTables {
+  readonly namespaces: ReadonlyMap<string, Namespace>;
+  /** The principals and tokens, as `formatMember` writes them, that have no rights outside their namespaces. */
+  readonly confined: ReadonlyMap<string, true>;
+}
+
+type MemberIndex = ReadonlyMap<string, readonly Membership[]>;
+
+/** Returns a function that adds the memberships to a principal, and gives it the role `member` if it is confined. */
+export function createMembershipLookup(tables: () => NamespaceTables): (principal: Principal) => Principal {
+  let indexed: NamespaceTables["namespaces"] | null = null;
+  let index: MemberIndex = new Map();
+  return (principal) => {
+    const { namespaces, confined } = tables();
+    if (namespaces.size + confined.size === 0) return principal;
+    if (namespaces !== indexed) [indexed, index] = [namespaces, indexMembers(namespaces)];
+    const keys = memberRefsOf(principal).map(memberKey);
+    const memberships = highestRoles(keys.flatMap((key) => index.get(key) ?? []));
+    const isConfined = canBeConfined(principal) && ownRefsOf(principal).some((ref) => confined.has(formatMember(ref)));
+    const losesDefaultRole = principal.hasDefaultRole === true && namespaces.size > 0;
+    return {
+      ...principal,
+      ...(isConfined || losesDefaultRole ? { role: "member" } : {}),
+      ...(memberships.length === 0 ? {} : { memberships }),
+    };
+  };
+}
+
+/** The other roles were chosen as cluster-wide roles, so membership only adds to them. */
+export function canBeConfined({ role }: Pick<Principal, "role">): boolean {
+  return role === undefined || role === "framework";
+}
+
+/** The member entries that name this principal or its token. A namespace's token matches only its own entry. */
+export function ownRefsOf({ name, tokenId, parentTokenId, tokenNamespace }: Principal): readonly MemberRef[] {
+  const id = parentTokenId ?? tokenId;
+  return [
+    ...(id === undefined ? [] : [{ kind: "token", name: id } as const]),
+    ...(tokenNamespace === undefined ? [{ kind: "principal", name } as const] : []),
+  ];
+}
+
+function memberRefsOf(principal: Principal): readonly MemberRef[] {
+  const groups = (principal.groups ?? []).map((name): MemberRef => ({ kind: "group", name }));
+  return [...ownRefsOf(principal), ...groups];
+}
+
+/** Unlike `formatMember`, keeps a principal that is called `group:x` apart from that group. */
+function memberKey({ kind, name }: MemberRef): string {
+  return `${kind}:${name}`;
+}
+
+function indexMembers(namespaces: NamespaceTables["namespaces"]): MemberIndex {
+  const index = new Map<string, Membership[]>();
+  for (const { name: namespace, members } of namespaces.values()) {
+    for (const member of members) {
+      const memberships = index.get(memberKey(member)) ?? [];
+      memberships.push({ namespace, role: member.role });
+      index.set(memberKey(member), memberships);
+    }
+  }
+  return index;
+}
+
+function highestRoles(memberships: readonly Membership[]): readonly Membership[] {
+  const roles = new Map<string, MemberRole>();
+  for (const { namespace, role } of memberships)
+    if (isAtLeast(role, roles.get(namespace) ?? role)) roles.set(namespace, role);
+  return [...roles].map(([namespace, role]) => ({ namespace, role }));
+}

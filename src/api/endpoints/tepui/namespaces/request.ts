@@ -1,0 +1,95 @@
+// Parses and validates the bodies of namespace requests. Checks that need the cluster's state are left to `decide`.
+import {
+  formatMember,
+  isMemberRole,
+  MEMBER_ROLES,
+  type NamespaceMember,
+  parseMember,
+} from "../../../../access/namespaces.ts";
+import { parsePolicyChanges } from "../../../../access/policy-rules.ts";
+import type { ResourceAmounts } from "../../../../contract/namespace-listing.ts";
+import { isObject } from "../../../../kernel/is-object.ts";
+import { CLUSTER_NETWORK } from "../../../../kernel/network-names.ts";
+import { err, ok, type Result } from "../../../../kernel/result.ts";
+import type { NamespaceSettings } from "../../../../state/namespaces/types.ts";
+import { ID_CHARACTERS_MAX } from "../../../limits.ts";
+import { BUILT_IN_NETWORKS } from "../../../network/task-request.ts";
+import { parseConfig } from "../../../operator/quotas.ts";
+import { isString } from "../../json-body.ts";
+
+type Fields = Readonly<Record<string, unknown>>;
+
+export const SETTINGS_FIELDS = ["policy", "guarantees", "limits", "force"];
+
+/** A DNS label, which is also valid as a role, a service group and the first part of a job's id. */
+const NAME = /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/;
+
+/** The built-in networks, the keywords that a service group cannot have, and the prefixes of members. */
+const RESERVED_NAMES = new Set([CLUSTER_NETWORK, ...BUILT_IN_NETWORKS, "restart", "tasks", "versions", "token", "group"]);
+
+export function normalizeName(name: unknown): string {
+  return isString(name) ? name.trim().toLowerCase().replace(/^\//, "") : "";
+}
+
+export function validateName(name: string): string | null {
+  if (!NAME.test(name))
+    return "A namespace's name must have 1 to 63 letters, digits and dashes, and start and end with a letter or digit";
+  return RESERVED_NAMES.has(name) ? `'${name}' is reserved: choose another name for the namespace` : null;
+}
+
+export function parseBody(body: string, known: readonly string[]): Result<Fields, string> {
+  let json: unknown;
+  try {
+    json = JSON.parse(body);
+  } catch {
+    json = null;
+  }
+  if (!isObject(json)) return err("The body must be a JSON object");
+  const unknown = Object.keys(json).find((name) => !known.includes(name));
+  return unknown === undefined ? ok(json) : err(`Unknown field "${unknown}"; expecting ${known.join(", ")}`);
+}
+
+/** @param current the role's quota, of which the request may replace the guarantees, the limits or both */
+export function parseSettings(
+  name: string,
+  { policy = {}, guarantees, limits, force = false }: Fields,
+  current: { readonly guarantees: ResourceAmounts; readonly limits: ResourceAmounts },
+): Result<NamespaceSettings, string> {
+  const changes = parsePolicyChanges(policy);
+  if (!changes.ok) return changes;
+  if (typeof force !== "boolean") return err('"force" must be true or false');
+  const settings = { name, policy: changes.value, force };
+  if (guarantees === undefined && limits === undefined) return ok({ ...settings, quota: null });
+  const [guaranteed, limited] = [scalarsOf(guarantees ?? current.guarantees), scalarsOf(limits ?? current.limits)];
+  if (guaranteed === null || limited === null)
+    return err('"guarantees" and "limits" must map resource names to numbers, as in {"cpus": 2}');
+  const quota = parseConfig({ role: name, guarantees: guaranteed, limits: limited });
+  return quota.ok ? ok({ ...settings, quota: quota.value }) : quota;
+}
+
+function scalarsOf(amounts: unknown): Readonly<Record<string, { readonly value: number }>> | null {
+  if (!isObject(amounts) || !Object.values(amounts).every((value) => typeof value === "number")) return null;
+  return Object.fromEntries(Object.entries(amounts).map(([name, value]) => [name, { value: Number(value) }]));
+}
+
+/** @param text `kim`, `token:ID` or `group:NAME` */
+export function parseMemberWithRole(text: string, role: unknown): Result<NamespaceMember, string> {
+  const member = parseMember(text);
+  if (member === null || member.name.length > ID_CHARACTERS_MAX)
+    return err(`A member must be a principal without spaces or colons, token:ID or group:NAME, of at most ${ID_CHARACTERS_MAX} characters`);
+  return isMemberRole(role) ? ok({ ...member, role }) : err(`A member's role must be one of ${MEMBER_ROLES.join(", ")}`);
+}
+
+export function parseMembers(json: unknown): Result<readonly NamespaceMember[], string> {
+  if (!Array.isArray(json)) return err('"members" must be a list');
+  const members = new Map<string, NamespaceMember>();
+  for (const item of json) {
+    const { kind = "principal", name, role } = isObject(item) ? item : ({} as Fields);
+    const member = parseMemberWithRole(isString(name) ? (kind === "principal" ? name : `${kind}:${name}`) : "", role);
+    if (!member.ok) return member;
+    const text = formatMember(member.value);
+    if (members.has(text)) return err(`The member '${text}' is listed twice`);
+    members.set(text, member.value);
+  }
+  return ok([...members.values()]);
+}

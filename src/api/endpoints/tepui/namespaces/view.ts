@@ -1,0 +1,55 @@
+// A namespace as one client may see it.
+import type { Namespace } from "../../../../access/namespaces.ts";
+import { consumedQuota } from "../../../../allocator/quota/quota.ts";
+import type { Permission, Principal } from "../../../../contract/auth/permissions.ts";
+import type { NamespaceInfo, ResourceAmounts } from "../../../../contract/namespace-listing.ts";
+import { asId, type RoleName } from "../../../../kernel/ids.ts";
+import { sortedAmounts } from "../../../../kernel/sorted-amounts.ts";
+import { offeredAmounts } from "../../../../state/decide/quota-rescinds.ts";
+import type { ClusterState } from "../../../../state/model.ts";
+import type { ApiContext } from "../../../context.ts";
+
+type Millis = ReadonlyMap<string, number>;
+
+/** Omits the namespaces that the client may not view. */
+export function viewNamespaces(
+  { master, gate }: ApiContext,
+  principal: Principal | null,
+  namespaces: readonly Namespace[],
+): readonly NamespaceInfo[] {
+  const state = master.state();
+  const can = (permission: Permission, role: string): boolean => gate.canView(principal, { permission, object: { role } });
+  const visible = namespaces.filter(({ name }) => can("view_roles", name));
+  const offered = offeredAmounts(state, new Set(visible.map(({ name }) => asId<RoleName>(name))));
+  return visible.map(({ name, policy, members }) => {
+    const role = asId<RoleName>(name);
+    const details = can("get_quotas", name)
+      ? { members: withPrincipals(state, members), ...quotaOf(state, name), allocated: allocatedTo(state, role, offered.get(role)) }
+      : { members: [], guarantees: {}, limits: {}, allocated: {} };
+    const yourRole = principal?.memberships?.find(({ namespace }) => namespace === name)?.role ?? null;
+    return { name, policy, ...details, yourRole };
+  });
+}
+
+export function quotaOf({ allocator }: ClusterState, name: string): Pick<NamespaceInfo, "guarantees" | "limits"> {
+  const quota = allocator.roles.get(asId<RoleName>(name))?.quota;
+  return { guarantees: toAmounts(quota?.guarantees), limits: toAmounts(quota?.limits) };
+}
+
+function withPrincipals({ tokens }: ClusterState, members: Namespace["members"]): NamespaceInfo["members"] {
+  return members.map((member) => {
+    const token = member.kind === "token" ? tokens.get(member.name) : undefined;
+    return token === undefined ? member : { ...member, principal: token.principal };
+  });
+}
+
+function allocatedTo({ allocator }: ClusterState, role: RoleName, offered: Millis | undefined): ResourceAmounts {
+  const entry = allocator.roles.get(role);
+  const consumed = [...(entry === undefined ? [] : consumedQuota(entry))];
+  const used = consumed.map(([name, millis]) => [name, millis - (offered?.get(name) ?? 0)] as const);
+  return toAmounts(new Map(used.filter(([, millis]) => millis > 0)));
+}
+
+function toAmounts(amounts: Millis = new Map()): ResourceAmounts {
+  return Object.fromEntries(sortedAmounts(amounts).map(([name, millis]) => [name, millis / 1_000]));
+}

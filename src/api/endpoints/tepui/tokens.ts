@@ -1,0 +1,191 @@
+// /tepui/v1/login, /tokens and /tickets: issues, lists and revokes tokens. Used by `tepui login` and `tepui tokens`.
+import { createHash } from "node:crypto";
+import { TOKEN_GROUPS_MAX } from "../../../access/limits.ts";
+import { isMemberRole, MEMBER_ROLES } from "../../../access/namespaces.ts";
+import { isPrincipalRole, type MemberClaims, PRINCIPAL_ROLES, type Principal } from "../../../access/principal.ts";
+import { generateToken } from "../../../access/tokens.ts";
+import { DEFAULT_PORTS, parseAddress } from "../../../kernel/address.ts";
+import type { CreateToken } from "../../../state/commands.ts";
+import { CERTIFICATES_SINCE, NAMESPACES_SINCE } from "../../../state/format.ts";
+import type { AccessToken, ClusterState } from "../../../state/model.ts";
+import type { BaseContext } from "../../base-context.ts";
+import { type ApiContext, confirmReply, replyToOutcome } from "../../context.ts";
+import { badRequest, empty, legacyJson, type Reply, text } from "../../http/reply.ts";
+import { ID_CHARACTERS_MAX, LOGIN_TTL_MS, TICKET_TTL_MS, TOKEN_SECONDS_MAX } from "../../limits.ts";
+import { isString, parseJsonFields } from "../json-body.ts";
+import type { PathRequest } from "../request.ts";
+import { normalizeName } from "./namespaces/request.ts";
+
+type TokenIdentity = Pick<AccessToken, "principal" | "role" | "claims">;
+type TokenRequest = TokenIdentity & Pick<AccessToken, "onlyAt"> & Pick<CreateToken, "lifeMs" | "memberRole">;
+
+/** Exchanges a secret for a token, so that the client need not store the secret. */
+export async function login(context: ApiContext, { principal, target }: PathRequest): Promise<Reply> {
+  if (principal === null || principal.isBySecret !== true)
+    return badRequest("Log in with a principal and its secret, not with a token");
+  return await issueToken(context, { ...identityOf(context.master.state(), principal), lifeMs: LOGIN_TTL_MS }, target);
+}
+
+export async function logout(context: ApiContext, { principal, target }: PathRequest): Promise<Reply> {
+  if (principal?.tokenId === undefined)
+    return badRequest("The request has no token from this cluster to revoke");
+  const outcome = await context.master.submit({ kind: "revoke-token", tokenId: principal.tokenId });
+  return await replyToOutcome(context, outcome, empty(200), target);
+}
+
+/** A namespace's admins see the tokens that are valid only in it. */
+export async function listTokens(context: ApiContext, { principal, target }: PathRequest): Promise<Reply> {
+  const { master } = context;
+  const denial = authorizeAny(context, principal);
+  if (denial !== null) return denial;
+  const state = master.state();
+  const visible = [...state.tokens.values()].filter(
+    ({ onlyAt, claims }) => onlyAt === undefined && authorize(context, principal, claims?.tokenNamespace) === null,
+  );
+  const all = visible.map(({ hash: _hash, claims, expiry, ...token }) => ({
+    ...token,
+    ...describeMembership(state, token.id, claims?.tokenNamespace),
+    expiresInMs: expiry === null ? null : expiry - master.now(),
+  }));
+  const unexpired = all.filter(({ expiresInMs }) => expiresInMs === null || expiresInMs > 0);
+  return await confirmReply(context, json({ tokens: unexpired }), target);
+}
+
+function describeMembership({ namespaces }: ClusterState, id: string, namespace: string | undefined): object {
+  if (namespace === undefined) return {};
+  const member = namespaces.get(namespace)?.members.find(({ kind, name }) => kind === "token" && name === id);
+  return { namespace, memberRole: member?.role };
+}
+
+export async function createToken(context: ApiContext, { body, target, principal: client }: PathRequest): Promise<Reply> {
+  const { principal, role = null, seconds = null, namespace: given = null } = parseJsonFields(body);
+  const namespace = given === null ? undefined : normalizeName(given);
+  const denial = authorize(context, client, namespace);
+  if (denial !== null) return denial;
+  if (!isString(principal) || !/^[^\s:]+$/.test(principal) || principal.length > ID_CHARACTERS_MAX)
+    return badRequest(`"principal" must have 1 to ${ID_CHARACTERS_MAX} characters, without spaces or colons`);
+  if (seconds !== null && !isValidLifetime(seconds))
+    return badRequest(`"seconds" must be a whole number from 1 to ${TOKEN_SECONDS_MAX}`);
+  const lifeMs = seconds === null ? null : seconds * 1_000;
+  if (namespace === undefined) {
+    if (role !== null && !isPrincipalRole(role))
+      return badRequest(`"role" must be one of ${PRINCIPAL_ROLES.join(", ")}`);
+    const defaultRole = context.master.state().namespaces.size === 0 ? null : "member";
+    return await issueToken(context, { principal, role: role ?? defaultRole, lifeMs }, target);
+  }
+  const memberRole = role ?? "developer";
+  if (!isMemberRole(memberRole)) return badRequest(`In a namespace, "role" must be one of ${MEMBER_ROLES.join(", ")}`);
+  // No credential has a colon in its name, so a namespace's admin cannot obtain anyone's stores or ACL rules.
+  const name = authorize(context, client, undefined) === null ? principal : `${namespace}:${principal}`;
+  const claims = { tokenNamespace: namespace };
+  return await issueToken(context, { principal: name, role: "member", claims, memberRole, lifeMs }, target);
+}
+
+/**
+ * Issues a ticket for the agent at the given address, or for all agents. Older agents accept it too, because they ask
+ * the masters to identify it.
+ */
+export async function createTicket(
+  context: ApiContext,
+  { body, principal: client, target }: PathRequest,
+): Promise<Reply> {
+  // The principal may be known only to the agent. The 404 makes the client present its original credential there.
+  if (client === null) return text(404, "The request is not authenticated");
+  const { format, agents } = context.master.state();
+  if (format < CERTIFICATES_SINCE) return text(404, "The cluster has a master of an older version");
+  const { agent } = parseJsonFields(body);
+  const onlyAt = agent === undefined ? "*" : isString(agent) ? findAgentId(agents, agent) : null;
+  if (onlyAt === null) return confirmReply(context, badRequest(`There is no agent at ${agent}`), target);
+  return await issueToken(context, { ...identityOf(context.master.state(), client), lifeMs: TICKET_TTL_MS, onlyAt }, target);
+}
+
+/**
+ * Issues a short-lived token with which a master proxies requests for a client that authenticated with a certificate.
+ * @param context must not record the principal on commands: the client did not request this token, so it is not an
+ * operator action
+ */
+export async function issueProxyToken(
+  context: BaseContext,
+  { name: principal, role }: Principal,
+): Promise<Reply> {
+  return await issueToken(context, { principal, role: role ?? null, lifeMs: TICKET_TTL_MS }, "/");
+}
+
+/** Returns the id of the agent at `host:port`. */
+function findAgentId(agents: ClusterState["agents"], text: string): string | null {
+  const address = parseAddress(text, DEFAULT_PORTS.agent);
+  if (!address.ok) return null;
+  const { host, port } = address.value;
+  for (const { id, spec } of agents.values())
+    if (spec.port === port && (spec.ip === host || spec.hostname.toLowerCase() === host)) return id;
+  return null;
+}
+
+export async function revokeToken(context: ApiContext, { query, target, principal }: PathRequest): Promise<Reply> {
+  const denial = authorizeAny(context, principal);
+  if (denial !== null) return denial;
+  const tokenId = query.get("id") ?? "";
+  const namespace = context.master.state().tokens.get(tokenId)?.claims?.tokenNamespace;
+  if (authorize(context, principal, namespace) !== null)
+    return await confirmReply(context, text(404, `Token ${tokenId} not found`), target);
+  const outcome = await context.master.submit({ kind: "revoke-token", tokenId });
+  return await replyToOutcome(context, outcome, empty(200), target);
+}
+
+/** @param namespace undefined for all tokens */
+function authorize({ gate }: ApiContext, principal: Principal | null, namespace: string | undefined): Reply | null {
+  return gate.authorize(principal, [{ permission: "manage_tokens", object: namespace === undefined ? {} : { namespace } }]);
+}
+
+/** Returns null if the client may manage all tokens, or those of a namespace. */
+function authorizeAny(context: ApiContext, principal: Principal | null): Reply | null {
+  return authorize(context, principal, principal?.memberships?.find(({ role }) => role === "admin")?.namespace);
+}
+
+/** The identity of a token that has the same rights as the client, and no more. */
+function identityOf(state: ClusterState, client: Principal): TokenIdentity {
+  const { name: principal, role = null, hasDefaultRole, tokenNamespace, tokenId } = client;
+  if (state.format < NAMESPACES_SINCE) return { principal, role };
+  const groups = groupsToRecord(state, client.groups ?? []);
+  const claims: MemberClaims = {
+    ...(groups.length === 0 ? {} : { groups }),
+    ...(hasDefaultRole === undefined ? {} : { hasDefaultRole }),
+    ...(tokenNamespace === undefined ? {} : { tokenNamespace }),
+    ...(tokenId === undefined || state.namespaces.size === 0 ? {} : { parentTokenId: tokenId }),
+  };
+  return { principal, role, ...(Object.keys(claims).length === 0 ? {} : { claims }) };
+}
+
+function groupsToRecord({ namespaces }: ClusterState, groups: readonly string[]): readonly string[] {
+  const usable = groups.filter(({ length }) => length <= ID_CHARACTERS_MAX);
+  if (usable.length <= TOKEN_GROUPS_MAX) return usable;
+  const members = [...namespaces.values()].flatMap((namespace) => namespace.members);
+  const inUse = new Set(members.filter(({ kind }) => kind === "group").map(({ name }) => name));
+  return usable.toSorted((a, b) => Number(inUse.has(b)) - Number(inUse.has(a))).slice(0, TOKEN_GROUPS_MAX);
+}
+
+async function issueToken(context: BaseContext, request: TokenRequest, target: string): Promise<Reply> {
+  const { principal, role, lifeMs, memberRole, ...scope } = request;
+  const { id, hash, text: token } = generateToken(context.random, sha256);
+  const membership = memberRole === undefined ? {} : { memberRole };
+  const outcome = await context.master.submit({
+    kind: "create-token",
+    token: { id, principal, role, hash, ...scope },
+    lifeMs,
+    ...membership,
+  });
+  const namespace = memberRole === undefined ? undefined : scope.claims?.tokenNamespace;
+  return await replyToOutcome(context, outcome, json({ id, principal, role, token, namespace, ...membership }), target);
+}
+
+function sha256(secret: string): string {
+  return createHash("sha256").update(secret).digest("hex");
+}
+
+function json(value: object): Reply {
+  return legacyJson(JSON.stringify(value), null);
+}
+
+function isValidLifetime(seconds: unknown): seconds is number {
+  return Number.isSafeInteger(seconds) && Number(seconds) >= 1 && Number(seconds) <= TOKEN_SECONDS_MAX;
+}

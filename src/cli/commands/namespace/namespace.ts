@@ -1,0 +1,200 @@
+// `tepui namespace`: manages namespaces, with their quota, workload policy and members.
+import { Command, InvalidArgumentError } from "commander";
+import { MEMBER_ROLES, type MemberRef, type MemberRole, parseMember } from "../../../access/namespaces.ts";
+import { DEFAULT_WORKLOAD_POLICY, type WorkloadPolicy } from "../../../access/workload-policy.ts";
+import type { NamespaceChanges, NamespaceInfo, NewNamespace } from "../../../contract/namespace-listing.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
+import { clusterTarget, queryLeader, sendToLeader } from "../../client/masters.ts";
+import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
+import { type Amounts, parseAmounts } from "../../flags/resource-amounts.ts";
+import { type Setting, validated, withSettings } from "../../flags/settings.ts";
+import { print, printJson } from "../../output/terminal.ts";
+import { watchSetting, withWatch } from "../../output/watch.ts";
+import { formatQuotaError } from "../cluster/quota.ts";
+import { printNamespace, printNamespaces } from "./output.ts";
+import { parseRuleFlag, policyChanges, RULE_LIST } from "./policy-flags.ts";
+
+const PATH = "/tepui/v1/namespaces";
+const NAME_HELP = "name of the namespace";
+const MEMBER_HELP = "a principal, token:ID or group:NAME";
+
+const NOT_ENFORCED_WARNING =
+  "Warning: this cluster does not authenticate you, so membership does not restrict anyone. " +
+  "The quota and the workload policy still apply.";
+
+const changeSettings: readonly Setting[] = [
+  {
+    flags: "--guarantee <amounts>",
+    description: 'resources guaranteed to the namespace, such as "cpus:10;mem:4096", or none; mem and disk are in MB',
+    parse: parseAmountsOrNone,
+  },
+  {
+    flags: "--limit <amounts>",
+    description: "maximum resources of the namespace, or none; omitted resources are unlimited",
+    parse: parseAmountsOrNone,
+  },
+  {
+    flags: "--force",
+    description: "set the quota even if the guarantees exceed the cluster's capacity or the usage exceeds the limit",
+  },
+  ruleSetting("allow", `allow a rule of the workload policy, or add values to it; the rules are ${RULE_LIST}`),
+  ruleSetting("deny", "deny a rule of the workload policy, or remove values from it"),
+  ...operatorSettings,
+];
+
+const memberSettings = MEMBER_ROLES.map(
+  (role): Setting => ({
+    flags: `--${role} <member>`,
+    description: `add a member with the role ${role}: ${MEMBER_HELP}; can be repeated`,
+    variable: `TEPUI_NAMESPACE_${role.toUpperCase()}S`,
+    separator: ";",
+    parse: (text) => validated(text, parseMemberFlag),
+  }),
+);
+
+const roleSetting: Setting = {
+  flags: "--role <role>",
+  description: "the member's role in the namespace",
+  variable: "TEPUI_MEMBER_ROLE",
+  choices: MEMBER_ROLES,
+  default: "developer",
+};
+
+interface ChangeFlags extends OperatorFlags {
+  readonly guarantee?: Amounts;
+  readonly limit?: Amounts;
+  readonly force?: boolean;
+  readonly allow?: readonly string[];
+  readonly deny?: readonly string[];
+}
+
+type CreateFlags = ChangeFlags & { readonly [Role in MemberRole]?: readonly string[] };
+
+export function namespaceCommand(): Command {
+  const command = new Command("namespace").description("manage namespaces, which separate the teams of a cluster");
+  const add = (name: string, description: string, settings: readonly Setting[] = operatorSettings): Command =>
+    withSettings(command.command(name).description(description), settings);
+  add("create", "create a namespace with its quota, policy and members", [...memberSettings, ...changeSettings])
+    .argument("<name>", "name of the namespace, of its role and of its service group")
+    .action(create);
+  add("ls", "list the namespaces that you may see", [watchSetting, ...operatorSettings]).alias("list").action(withWatch(list));
+  add("show", "show a namespace's quota, usage, members and policy").argument("<name>", NAME_HELP).action(show);
+  add("update", "change a namespace's quota or workload policy; running tasks are not stopped", changeSettings)
+    .argument("<name>", NAME_HELP)
+    .action(update);
+  add("add-member", "add a member or change its role", [roleSetting, ...operatorSettings])
+    .argument("<name>", NAME_HELP)
+    .argument("<member>", MEMBER_HELP)
+    .action(addMember);
+  add("remove-member", "remove a member; a token that is valid only in the namespace is revoked")
+    .argument("<name>", NAME_HELP)
+    .argument("<member>", MEMBER_HELP)
+    .action(removeMember);
+  add("release", "restore the cluster-wide rights that a principal lost when it became a member")
+    .argument("<member>", "a principal or token:ID")
+    .action(release);
+  add("rm", "delete an empty namespace with its quotas and tokens").alias("remove").argument("<name>", NAME_HELP).action(remove);
+  return command;
+}
+
+function ruleSetting(name: "allow" | "deny", description: string): Setting {
+  return {
+    flags: `--${name} <rule[=value,...]>`,
+    description: `${description}; can be repeated`,
+    variable: `TEPUI_NAMESPACE_${name.toUpperCase()}`,
+    separator: ";",
+    parse: (text) => validated(text, parseRuleFlag),
+  };
+}
+
+function parseAmountsOrNone(text: string): Amounts {
+  return text.trim().toLowerCase() === "none" ? {} : parseAmounts(text);
+}
+
+function parseMemberFlag(text: string): MemberRef {
+  const member = parseMember(text);
+  if (member === null) throw new InvalidArgumentError(`"${text}" is not ${MEMBER_HELP}.`);
+  return member;
+}
+
+async function create(name: string, flags: CreateFlags): Promise<void> {
+  const members = MEMBER_ROLES.flatMap((role) => (flags[role] ?? []).map((text) => ({ ...parseMemberFlag(text), role })));
+  const namespace: NewNamespace = { name, members, ...changesOf(DEFAULT_WORKLOAD_POLICY, flags) };
+  await sendChanges(flags, "POST", PATH, namespace);
+  await show(name, flags);
+  const client = (await queryLeader("/tepui/v1/whoami", clusterTarget(flags))) as { readonly name: string | null };
+  if (client.name === null) print(NOT_ENFORCED_WARNING, process.stderr);
+}
+
+async function update(name: string, flags: ChangeFlags): Promise<void> {
+  if ([flags.guarantee, flags.limit, flags.allow, flags.deny].every((flag) => flag === undefined))
+    throw new Error("specify --guarantee, --limit, --allow or --deny");
+  const { policy } = await fetchNamespace(name, flags);
+  await sendChanges(flags, "PUT", pathOf(name), changesOf(policy, flags));
+  await show(name, flags);
+}
+
+function changesOf(policy: WorkloadPolicy, flags: ChangeFlags): NamespaceChanges {
+  const { guarantee, limit, force = false, allow = [], deny = [] } = flags;
+  return {
+    policy: policyChanges(policy, allow, deny),
+    force,
+    ...(guarantee === undefined ? {} : { guarantees: guarantee }),
+    ...(limit === undefined ? {} : { limits: limit }),
+  };
+}
+
+async function sendChanges(flags: OperatorFlags, method: string, path: string, body: object): Promise<void> {
+  await sendToLeader(clusterTarget(flags), method, path, body).catch((error: unknown) => {
+    // The error keeps its class, which decides the exit code.
+    if (error instanceof Error) error.message = formatQuotaError(errorMessage(error));
+    throw error;
+  });
+}
+
+async function list(flags: OperatorFlags): Promise<void> {
+  const { namespaces } = (await queryLeader(PATH, clusterTarget(flags))) as { readonly namespaces: readonly NamespaceInfo[] };
+  if (flags.json === true) printJson(namespaces);
+  else if (namespaces.length === 0) print("No namespaces. An administrator creates one with: tepui namespace create NAME");
+  else printNamespaces(namespaces);
+}
+
+async function show(name: string, flags: OperatorFlags): Promise<void> {
+  const namespace = await fetchNamespace(name, flags);
+  if (flags.json === true) printJson(namespace);
+  else printNamespace(namespace);
+}
+
+async function addMember(name: string, member: string, flags: OperatorFlags & { readonly role: MemberRole }): Promise<void> {
+  const { role } = flags;
+  await sendToLeader(clusterTarget(flags), "PUT", pathOf(name, "members", member), { role });
+  report(flags, { namespace: name, member, role }, `${member} has the role ${role} in namespace ${name}.`);
+}
+
+async function removeMember(name: string, member: string, flags: OperatorFlags): Promise<void> {
+  await sendToLeader(clusterTarget(flags), "DELETE", pathOf(name, "members", member));
+  report(flags, { namespace: name, removed: member }, `Removed ${member} from namespace ${name}.`);
+}
+
+async function release(member: string, flags: OperatorFlags): Promise<void> {
+  await sendToLeader(clusterTarget(flags), "DELETE", `/tepui/v1/confined-principals?${new URLSearchParams({ name: member })}`);
+  report(flags, { released: member }, `${member} is no longer confined to its namespaces.`);
+}
+
+async function remove(name: string, flags: OperatorFlags): Promise<void> {
+  await sendToLeader(clusterTarget(flags), "DELETE", pathOf(name));
+  report(flags, { removed: name }, `Deleted namespace ${name}.`);
+}
+
+function report({ json }: OperatorFlags, result: object, message: string): void {
+  if (json === true) printJson(result);
+  else print(message);
+}
+
+async function fetchNamespace(name: string, flags: OperatorFlags): Promise<NamespaceInfo> {
+  return (await queryLeader(pathOf(name), clusterTarget(flags))) as NamespaceInfo;
+}
+
+function pathOf(...segments: readonly string[]): string {
+  return [PATH, ...segments.map(encodeURIComponent)].join("/");
+}

@@ -1,0 +1,29 @@
+// The tables of `tepui namespace`.
+import { formatMember } from "../../../access/namespaces.ts";
+import { formatRuleValue, POLICY_FIELDS } from "../../../access/policy-rules.ts";
+import { RULE_NAMES } from "../../../access/workload-policy.ts";
+import type { NamespaceInfo } from "../../../contract/namespace-listing.ts";
+import { formatAmounts } from "../../flags/resource-amounts.ts";
+import { table } from "../../output/table.ts";
+import { print } from "../../output/terminal.ts";
+
+export function printNamespaces(namespaces: readonly NamespaceInfo[]): void {
+  const rows = namespaces.map(({ name, guarantees, limits, allocated, members, yourRole }) => [
+    name,
+    ...[guarantees, limits, allocated].map(formatAmounts),
+    String(members.length),
+    yourRole ?? "-",
+  ]);
+  print(table(["NAMESPACE", "GUARANTEED", "LIMIT", "ALLOCATED", "MEMBERS", "YOUR ROLE"], rows));
+}
+
+export function printNamespace(namespace: NamespaceInfo): void {
+  const { name, members, policy } = namespace;
+  printNamespaces([namespace]);
+  print("");
+  const memberRows = members.map((member) => [formatMember(member), member.role, member.principal ?? ""]);
+  if (members.length === 0) print(`No members. Create a token for one with: tepui tokens create NAME --namespace ${name}`);
+  else print(table(["MEMBER", "ROLE", "TOKEN OF"], memberRows));
+  print("");
+  print(table(["POLICY RULE", "SETTING"], POLICY_FIELDS.map((field) => [RULE_NAMES[field], formatRuleValue(policy[field])])));
+}

@@ -1,0 +1,64 @@
+// The event kinds of namespaces.
+import { formatMember } from "../../access/namespaces.ts";
+import { describePolicy } from "../../access/policy-rules.ts";
+import { type EventKinds, preserveNothing } from "../event-kinds/event-kind.ts";
+import { noEffects } from "../event-kinds/receivers.ts";
+import { NAMESPACES_SINCE } from "../format.ts";
+import {
+  changeNamespace,
+  confine,
+  deleteNamespace,
+  isSameMember,
+  putNamespace,
+  release,
+  removeMember,
+} from "./evolve.ts";
+
+const COMMON = { since: NAMESPACES_SINCE, preserve: preserveNothing, effects: noEffects };
+
+export const NAMESPACE_EVENTS = {
+  NamespaceCreated: {
+    ...COMMON,
+    evolve: (state, { namespace }) => putNamespace(state, namespace),
+    text: ({ namespace }) => `${namespace.name}: ${describePolicy(namespace.policy)}`,
+    subjects: ({ namespace }) => [namespace.name, ...namespace.members.map(formatMember)],
+  },
+  NamespacePolicyChanged: {
+    ...COMMON,
+    evolve: (state, { name, policy }) => changeNamespace(state, name, () => ({ policy })),
+    text: ({ name, policy }) => `${name}: ${describePolicy(policy)}`,
+    subjects: ({ name }) => [name],
+  },
+  NamespaceDeleted: {
+    ...COMMON,
+    evolve: (state, { name }) => deleteNamespace(state, name),
+    text: ({ name }) => name,
+    subjects: ({ name }) => [name],
+  },
+  NamespaceMemberSet: {
+    ...COMMON,
+    evolve: (state, { name, member }) =>
+      changeNamespace(state, name, ({ members }) => ({
+        members: [...members.filter((each) => !isSameMember(each, member)), member],
+      })),
+    text: ({ name, member }) => `${formatMember(member)} as ${member.role} of ${name}`,
+    subjects: ({ name, member }) => [name, formatMember(member), member.role],
+  },
+  NamespaceMemberRemoved: {
+    ...COMMON,
+    evolve: (state, { name, member }) => removeMember(state, name, member),
+    text: ({ name, member }) => `${formatMember(member)} from ${name}`,
+    subjects: ({ name, member }) => [name, formatMember(member)],
+  },
+  PrincipalsConfined: {
+    ...COMMON,
+    evolve: (state, { members }) => confine(state, members),
+    text: ({ members }) => members.join(", "),
+  },
+  PrincipalReleased: {
+    ...COMMON,
+    evolve: (state, { member }) => release(state, member),
+    text: ({ member }) => member,
+    subjects: ({ member }) => [member],
+  },
+} satisfies Partial<EventKinds>;
