@@ -129,7 +129,10 @@ export interface AclObject {
  * Returns the value that the action's ACLs match against. Null means all objects, and is also used for objects that
  * ACLs cannot name.
  */
-export function aclObjectName(action: Action, { user, role, principal, path, namespace }: AclObject): string | null {
+export function aclObjectName(
+  action: Action,
+  { user, role, principal, path, namespace }: AclObject,
+): string | null {
   switch (ACTIONS[action]) {
     case "roles":
       return role ?? null;

@@ -10,7 +10,14 @@ import {
   actionsOf,
   type Permission,
 } from "./actions.ts";
-import { describeGrant, describeMemberDenial, describeMembership, findGrant, membershipRules, membershipsFor } from "./member-rights.ts";
+import {
+  describeGrant,
+  describeMemberDenial,
+  describeMembership,
+  findGrant,
+  membershipRules,
+  membershipsFor,
+} from "./member-rights.ts";
 import type { Principal } from "./principal.ts";
 import { roleAllows } from "./principal-roles.ts";
 import { covers, findRule, findViewRule, type ServiceRule, type ServiceRules } from "./service-rules.ts";
@@ -44,7 +51,13 @@ export function authorize(
   const decision = decisions.find(({ isAllowed }) => !isAllowed) ?? (decisions[0] as Decision);
   const isForAllServices = object.path === undefined && SERVICE_PERMISSIONS.has(permission);
   return isForAllServices
-    ? { ...decision, services: [...serviceRulesFor(acls, principal, permission), ...actionsOf(permission).flatMap((action) => membershipRules(principal, action))] }
+    ? {
+        ...decision,
+        services: [
+          ...serviceRulesFor(acls, principal, permission),
+          ...actionsOf(permission).flatMap((action) => membershipRules(principal, action)),
+        ],
+      }
     : decision;
 }
 
@@ -56,10 +69,14 @@ function authorizeEnvironment(acls: Acls | null, principal: Principal | null, ob
   const grant = memberships.find(({ role }) => role !== "viewer");
   if (grant !== undefined) return { isAllowed: true, reason: describeGrant(grant, "view_environment") };
   const { memberships: _memberships, ...withoutMemberships } = principal;
-  const actions: readonly Action[] = object.path === undefined ? ["view_tasks"] : ["view_tasks", "view_services"];
+  const actions: readonly Action[] =
+    object.path === undefined ? ["view_tasks"] : ["view_tasks", "view_services"];
   const decisions = actions.map((action) => authorizeAction(acls, withoutMemberships, action, object));
   const [viewer] = memberships;
-  const reason = viewer === undefined ? describeMemberDenial(principal, "view_tasks", object) : `${describeMembership(viewer)} does not have view_environment, which requires the role developer`;
+  const reason =
+    viewer === undefined
+      ? describeMemberDenial(principal, "view_tasks", object)
+      : `${describeMembership(viewer)} does not have view_environment, which requires the role developer`;
   return decisions.find(({ isAllowed }) => isAllowed) ?? { isAllowed: false, reason };
 }
 
@@ -174,10 +191,16 @@ function authorizeAction(
   return authorizeWithoutAcl(acls, principal, action, object);
 }
 
-function authorizeWithoutAcl(acls: Acls | null, principal: Principal | null, action: Action, object: AclObject): Decision {
+function authorizeWithoutAcl(
+  acls: Acls | null,
+  principal: Principal | null,
+  action: Action,
+  object: AclObject,
+): Decision {
   const grant = principal === null ? undefined : findGrant(principal, action, object);
   if (grant !== undefined) return { isAllowed: true, reason: describeGrant(grant, action) };
-  if (principal?.role === "member") return { isAllowed: false, reason: describeMemberDenial(principal, action, object) };
+  if (principal?.role === "member")
+    return { isAllowed: false, reason: describeMemberDenial(principal, action, object) };
   if (principal?.role !== undefined) {
     const isAllowed = roleAllows(principal.role, principal, action, object);
     return {
@@ -198,7 +221,8 @@ export function isAllowedForAll(
   permission: Permission,
 ): boolean {
   if (principal?.executor !== undefined) return false;
-  if (permission === "view_environment" && (principal === null || !hasMemberRestrictions(principal))) return true;
+  if (permission === "view_environment" && (principal === null || !hasMemberRestrictions(principal)))
+    return true;
   const name = principal?.name ?? null;
   return actionsOf(permission).every((action) => {
     const isByPath = TASK_VIEWS.has(action) || action === "use_stores";

@@ -7,6 +7,7 @@ import type { ServiceRule } from "./service-rules.ts";
 /** The lowest role that has each action on the objects of its namespace. */
 const REQUIRED_ROLES: ReadonlyMap<Action, MemberRole> = new Map([
   ...requiring("viewer", [
+    "get_endpoints",
     "get_quotas",
     "view_roles",
     "view_frameworks",
@@ -44,10 +45,11 @@ const REQUIRED_ROLES: ReadonlyMap<Action, MemberRole> = new Map([
 ]);
 
 /**
- * Allowed by any membership if the object is in no namespace. Maintenance concerns only agents, and a framework can run
- * tasks only in the roles that it was allowed to register.
+ * Allowed by any membership if the object is in no namespace. Endpoints filter their responses, maintenance concerns only
+ * agents, and a framework can run tasks only in the roles that it was allowed to register.
  */
 const UNSCOPED_ACTIONS: ReadonlySet<Action> = new Set([
+  "get_endpoints",
   "get_maintenance_schedules",
   "get_maintenance_statuses",
   "run_tasks",
@@ -72,7 +74,9 @@ export function findGrant(principal: Principal, action: Action, object: AclObjec
   if (object.workloads !== undefined && FRAMEWORK_ACTIONS.has(action)) return undefined;
   if (CHILD_ROLE_ACTIONS.has(action) && object.role?.includes("/") !== true) return undefined;
   const isOwn = OWNER_ACTIONS.has(action) && object.principal === principal.name;
-  const acceptsAny = namespacesOf(object).length === 0 && (isOwn || UNSCOPED_ACTIONS.has(action));
+  // The path of an endpoint names no namespace.
+  const isUnscoped = action === "get_endpoints" || namespacesOf(object).length === 0;
+  const acceptsAny = isUnscoped && (isOwn || UNSCOPED_ACTIONS.has(action));
   const candidates = acceptsAny ? principal.memberships : membershipsFor(principal, object);
   return candidates.find(({ role }) => isAtLeast(role, needed));
 }

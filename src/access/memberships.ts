@@ -28,7 +28,8 @@ export function createMembershipLookup(tables: () => NamespaceTables): (principa
     if (namespaces !== indexed) [indexed, index] = [namespaces, indexMembers(namespaces)];
     const keys = memberRefsOf(principal).map(memberKey);
     const memberships = highestRoles(keys.flatMap((key) => index.get(key) ?? []));
-    const isConfined = canBeConfined(principal) && ownRefsOf(principal).some((ref) => confined.has(formatMember(ref)));
+    const isConfined =
+      canBeConfined(principal) && ownRefsOf(principal).some((ref) => confined.has(formatMember(ref)));
     const losesDefaultRole = principal.hasDefaultRole === true && namespaces.size > 0;
     return {
       ...principal,

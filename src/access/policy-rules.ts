@@ -29,7 +29,11 @@ const LISTS: Readonly<Record<ListField, ListSyntax>> = {
     expected: "an absolute path without . or .. segments",
   },
   registries: {
-    normalize: (text) => text.toLowerCase().replace(/^https?:\/\//, "").replace(/\/+$/, ""),
+    normalize: (text) =>
+      text
+        .toLowerCase()
+        .replace(/^https?:\/\//, "")
+        .replace(/\/+$/, ""),
     pattern: /^(?:\*|[a-z0-9[][a-z0-9._:/[\]-]*)$/,
     expected: "a registry or repository prefix such as docker.io/library, or *",
   },
@@ -50,7 +54,8 @@ export function parsePolicyChanges(json: unknown): Result<Partial<WorkloadPolicy
   const changes: Record<string, unknown> = {};
   for (const [name, value] of Object.entries(json)) {
     const field = POLICY_FIELDS.find((each) => each === name);
-    if (field === undefined) return err(`Unknown policy rule "${name}"; expecting ${POLICY_FIELDS.join(", ")}`);
+    if (field === undefined)
+      return err(`Unknown policy rule "${name}"; expecting ${POLICY_FIELDS.join(", ")}`);
     const parsed = parseRule(field, value);
     if (!parsed.ok) return err(`The rule ${RULE_NAMES[field]} ${parsed.error}`);
     changes[field] = parsed.value;
@@ -66,11 +71,15 @@ function parseRule(field: PolicyField, value: unknown): Result<unknown, string> 
 }
 
 function parseList(field: ListField, json: unknown): Result<readonly string[], string> {
-  if (!Array.isArray(json) || !json.every((each) => typeof each === "string")) return err("must be a list of strings");
+  if (!Array.isArray(json) || !json.every((each) => typeof each === "string"))
+    return err("must be a list of strings");
   const values = [...new Set(json.map((text) => normalizeRuleValue(field, text)))];
-  if (values.length > POLICY_VALUES_MAX) return err(`has more than ${POLICY_VALUES_MAX} values (POLICY_VALUES_MAX)`);
+  if (values.length > POLICY_VALUES_MAX)
+    return err(`has more than ${POLICY_VALUES_MAX} values (POLICY_VALUES_MAX)`);
   if (values.some(({ length }) => length > POLICY_VALUE_CHARACTERS_MAX))
-    return err(`has a value of more than ${POLICY_VALUE_CHARACTERS_MAX} characters (POLICY_VALUE_CHARACTERS_MAX)`);
+    return err(
+      `has a value of more than ${POLICY_VALUE_CHARACTERS_MAX} characters (POLICY_VALUE_CHARACTERS_MAX)`,
+    );
   const { pattern, expected } = LISTS[field];
   const invalid = values.find((value) => !pattern.test(value));
   return invalid === undefined ? ok(values) : err(`has the value '${invalid}'; expecting ${expected}`);

@@ -46,5 +46,10 @@ export function authenticateToken(
   if (record === null || !constantTimeEqual(record.hash, digest(secret))) return null;
   const principal = parsePrincipal(record.principal, record.role);
   if (principal === null) return null;
-  return { ...principal, ...record.claims, tokenId: id, ...(record.onlyAt === undefined ? {} : { onlyAt: record.onlyAt }) };
+  return {
+    ...principal,
+    ...record.claims,
+    tokenId: id,
+    ...(record.onlyAt === undefined ? {} : { onlyAt: record.onlyAt }),
+  };
 }

@@ -1,6 +1,7 @@
 // Commands are the state machine's input: API calls, agent messages and timers, already parsed and syntactically
 // validated. `decide` accepts or rejects them. Time and ids come from the context, so `decide` is deterministic.
 
+import type { MemberRole } from "../access/namespaces.ts";
 import type { ConstraintCache, ConversionType, SlicedCycles } from "../allocator/index.ts";
 import type { Resources } from "../allocator/resources/resources.ts";
 import type { EncodedMessage, StoredTaskInfo } from "../kernel/encoded-message.ts";
@@ -37,7 +38,6 @@ import type {
   TaskStatus,
 } from "./model.ts";
 import type { VolumeCommand, VolumeSpec } from "./named-volumes/types.ts";
-import type { MemberRole } from "../access/namespaces.ts";
 import type { NamespaceCommand } from "./namespaces/types.ts";
 import type { NetworkCommand, NetworkRequest } from "./network/commands.ts";
 import type { AgentNetworkReport, NetworkRanges } from "./network/model.ts";

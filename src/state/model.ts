@@ -3,8 +3,8 @@
 // timestamps use wall-clock time.
 // Property names are part of the snapshot format and cannot be renamed.
 
-import type { MemberClaims } from "../access/principal.ts";
 import type { Namespace } from "../access/namespaces.ts";
+import type { MemberClaims } from "../access/principal.ts";
 import type {
   AgentProperties,
   AllocatorState,

@@ -1,6 +1,8 @@
 // The types of JSON bodies. Each property of `Bodies` becomes a schema in the OpenAPI document. Where a handler builds
 // its response inline, the fields are repeated here, and the compiler does not compare them with the handler.
 
+import type { MemberRole, Membership } from "../../../src/access/namespaces.ts";
+import type { NamespaceChanges, NamespaceInfo, NewNamespace } from "../../../src/contract/namespace-listing.ts";
 import type { ApiContext } from "../../../src/api/context.ts";
 import type { MasterStatusView } from "../../../src/api/endpoints/tepui/status.ts";
 import type { VolumeInfo, VolumeListing } from "../../../src/contract/named-volumes.ts";
@@ -77,17 +79,22 @@ export interface Bodies {
   CommitIndex: { index: number };
   WhyReports: Readable<WhyReport>[];
   AuditLog: { orders: OperatorAction[] };
-  Identity: { name: string | null; role: string | null; serviceRules?: object };
+  Identity: { name: string | null; role: string | null; serviceRules?: object; memberships?: Membership[] };
   PermissionQuery: { words: string[] };
-  PermissionResult: { name: string | null; permission: string; subject: object } & Returned<
+  PermissionResult: { name: string | null; permission: string; subject: object; role: string | null; memberships?: Membership[] } & Returned<
     ApiContext["gate"]["decide"]
   >;
   SingleSignOn: { issuer: string; client_id: string; client_secret?: string; redirect_port?: number };
-  TokenRequest: { principal: string; role?: AccessToken["role"]; seconds?: number };
+  TokenRequest: { principal: string; role?: AccessToken["role"]; seconds?: number; namespace?: string };
   TicketRequest: { agent?: string };
-  NewToken: Pick<AccessToken, "id" | "principal" | "role"> & { token: string };
-  TokenList: { tokens: (Omit<AccessToken, "hash" | "expiry" | "onlyAt"> & { expiresInMs: number | null })[] };
+  NewToken: Pick<AccessToken, "id" | "principal" | "role"> & { token: string; namespace?: string; memberRole?: MemberRole };
+  TokenList: { tokens: (Omit<AccessToken, "hash" | "expiry" | "onlyAt" | "claims"> & { expiresInMs: number | null; namespace?: string; memberRole?: MemberRole })[] };
   CertificateRequest: { request: string; name: string; hosts: string[] };
+  Namespace: NamespaceInfo;
+  NamespaceList: { namespaces: NamespaceInfo[] };
+  NewNamespace: NewNamespace;
+  NamespaceChanges: NamespaceChanges;
+  MemberRequest: { role: MemberRole };
   NetworkList: NetworkListing;
   NetworkRequest: { name: string };
   VirtualAddressList: { addresses: VirtualAddressInfo[] };

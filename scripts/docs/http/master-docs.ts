@@ -119,8 +119,8 @@ export const ACCESS_DOCS: RouteDocs = {
     responses: { 404: ["The request is not authenticated.", TEXT] },
   }),
   "GET /tepui/v1/tokens": ok("List tokens", typed("TokenList")),
-  "POST /tepui/v1/tokens": ok("Create a token", typed("NewToken"), { body: typed("TokenRequest") }),
-  "DELETE /tepui/v1/tokens": ok("Revoke a token", undefined, {
+  "POST /tepui/v1/tokens": ok("Create a token; needs `manage_tokens`, for its `namespace` if it has one", typed("NewToken"), { body: typed("TokenRequest") }),
+  "DELETE /tepui/v1/tokens": ok("Revoke a token; needs `manage_tokens`", undefined, {
     query: { id: [STRING, "The token's ID."] },
     required: ["id"],
   }),
@@ -245,6 +245,47 @@ export const VOLUME_DOCS: RouteDocs = {
     query: { name: [STRING, "`NAME` or `SCOPE/NAME`."], owner: VOLUME_OWNER },
     required: ["name"],
     responses: { 404: ["No such volume.", TEXT], 409: ["A task uses the volume.", TEXT] },
+  }),
+};
+
+const NO_SUCH_NAMESPACE = { 404: ["No such namespace.", TEXT] } as const;
+
+export const NAMESPACE_DOCS: RouteDocs = {
+  "GET /tepui/v1/namespaces": [
+    ok("List the namespaces that the client may view", typed("NamespaceList")),
+    ok("Get a namespace", typed("Namespace"), { suffix: "/{name}", responses: NO_SUCH_NAMESPACE }),
+  ],
+  "POST /tepui/v1/namespaces": ok("Create a namespace; needs `manage_namespaces`", undefined, {
+    body: typed("NewNamespace"),
+    responses: { 409: ["The namespace exists, or a limit is reached.", TEXT] },
+  }),
+  "PUT /tepui/v1/namespaces": [
+    ok("Change a namespace's quota or policy; needs `manage_namespaces`", undefined, {
+      suffix: "/{name}",
+      body: typed("NamespaceChanges"),
+      responses: NO_SUCH_NAMESPACE,
+    }),
+    ok("Add a member or change its role; needs `manage_namespace_members`", undefined, {
+      description: "The member is a principal, `token:ID` or `group:NAME`.",
+      suffix: "/{name}/members/{member}",
+      body: typed("MemberRequest"),
+      responses: NO_SUCH_NAMESPACE,
+    }),
+  ],
+  "DELETE /tepui/v1/namespaces": [
+    ok("Delete a namespace with its quotas and tokens; needs `manage_namespaces`", undefined, {
+      suffix: "/{name}",
+      responses: { ...NO_SUCH_NAMESPACE, 409: ["The namespace is not empty.", TEXT] },
+    }),
+    ok("Remove a member; needs `manage_namespace_members`", undefined, {
+      suffix: "/{name}/members/{member}",
+      responses: { 404: ["No such namespace or member.", TEXT] },
+    }),
+  ],
+  "DELETE /tepui/v1/confined-principals": ok("Restore a confined principal's cluster-wide rights", undefined, {
+    query: { name: [STRING, "A principal or `token:ID`."] },
+    required: ["name"],
+    responses: { 404: ["The principal is not confined.", TEXT] },
   }),
 };
 

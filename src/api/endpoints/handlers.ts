@@ -33,8 +33,6 @@ import { getWeights, parseUpdateWeights } from "./legacy/weights.ts";
 import type { CallParser, EndpointHandler, PathRequest } from "./request.ts";
 import { filesHandler, listServedFiles, systemStats, toggleLogging } from "./system.ts";
 import { canI, getSignInProvider, listOperatorActions, whoAmI } from "./tepui/auth.ts";
-import { createTicket, createToken, listTokens, login, logout, revokeToken } from "./tepui/tokens.ts";
-import { createNamespace, deleteNamespace, getNamespaces, putNamespace, releasePrincipal } from "./tepui/namespaces/handlers.ts";
 import {
   getCaCertificate,
   issueCertificate,
@@ -45,6 +43,13 @@ import {
 import { historyReply } from "./tepui/history.ts";
 import { changeMembers, listMembers } from "./tepui/members.ts";
 import {
+  createNamespace,
+  deleteNamespace,
+  getNamespaces,
+  putNamespace,
+  releasePrincipal,
+} from "./tepui/namespaces/handlers.ts";
+import {
   createNetwork,
   deleteNetwork,
   listNetworks,
@@ -53,6 +58,7 @@ import {
 } from "./tepui/networks.ts";
 import { reachabilityReply } from "./tepui/reachability.ts";
 import { statusReply } from "./tepui/status.ts";
+import { createTicket, createToken, listTokens, login, logout, revokeToken } from "./tepui/tokens.ts";
 import { createVolume, listVolumes, removeVolume } from "./tepui/volumes.ts";
 import { whyReply } from "./tepui/why.ts";
 import { uiReply } from "./ui/files.ts";

@@ -135,7 +135,11 @@ function parseConfigs(
 }
 
 /** A guarantee of zero is dropped, but a limit of zero is a real limit. */
-export function parseConfig({ role, guarantees = {}, limits = {} }: QuotaConfig): Result<QuotaAmounts, string> {
+export function parseConfig({
+  role,
+  guarantees = {},
+  limits = {},
+}: QuotaConfig): Result<QuotaAmounts, string> {
   const error = validateRole(role);
   if (error !== null) return err(`Invalid 'QuotaConfig.role': ${error}`);
   const guaranteed = parseAmounts(guarantees);

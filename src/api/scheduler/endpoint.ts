@@ -1,7 +1,8 @@
 // The scheduler API, POST /api/v1/scheduler: validates a call in Mesos' order, submits its command and responds with
 // the outcome.
-import { workloadsOf } from "../../access/workloads.ts";
+
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { workloadsOf } from "../../access/workloads.ts";
 import type { Principal } from "../../contract/auth/permissions.ts";
 import { SCHEDULER_CALLS } from "../../contract/calls/master-calls.ts";
 import type { EncodedBytesCollector } from "../../contract/codec/codec.ts";

@@ -193,12 +193,22 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ["Create a token for a developer of one namespace", "tepui tokens create kim --namespace shop"],
   ],
   "namespace create": [
-    ["Create a namespace with a quota and an admin", 'tepui namespace create shop --guarantee "cpus:8" --limit "cpus:16" --admin kim'],
+    [
+      "Create a namespace with a quota and an admin",
+      'tepui namespace create shop --guarantee "cpus:8" --limit "cpus:16" --admin kim',
+    ],
   ],
   "namespace ls": [["List the namespaces with their quota and usage", "tepui namespace ls"]],
   "namespace show": [["Show the members and the workload policy", "tepui namespace show shop"]],
-  "namespace update": [["Allow tasks to mount a host directory", "tepui namespace update shop --allow host-mounts=/data"]],
-  "namespace add-member": [["Let an OpenID Connect group view the namespace", "tepui namespace add-member shop group:support --role viewer"]],
+  "namespace update": [
+    ["Allow tasks to mount a host directory", "tepui namespace update shop --allow host-mounts=/data"],
+  ],
+  "namespace add-member": [
+    [
+      "Let an OpenID Connect group view the namespace",
+      "tepui namespace add-member shop group:support --role viewer",
+    ],
+  ],
   "namespace remove-member": [["Remove a member", "tepui namespace remove-member shop kim"]],
   "namespace release": [["Undo the confinement of a framework's principal", "tepui namespace release spark"]],
   "namespace rm": [["Delete an empty namespace", "tepui namespace rm shop"]],

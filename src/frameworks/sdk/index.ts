@@ -8,6 +8,16 @@ export {
   type VolumeRequest,
 } from "../../contract/named-volumes.ts";
 export type {
+  MemberRole,
+  NamespaceChanges,
+  NamespaceInfo,
+  NamespaceMember,
+  NamespaceMemberInfo,
+  NewNamespace,
+  ResourceAmounts,
+  WorkloadPolicy,
+} from "../../contract/namespace-listing.ts";
+export type {
   AgentNetworkInfo,
   NamedNetworkInfo,
   NetworkListing,
@@ -27,7 +37,6 @@ export type {
 } from "../../contract/types.ts";
 export { FrameworkError, type FrameworkErrorCode, type FrameworkErrorReason } from "./errors.ts";
 export type { Identity } from "./identity.ts";
-export type { MemberRole, NamespaceChanges, NamespaceInfo, NamespaceMember, NamespaceMemberInfo, NewNamespace, ResourceAmounts, WorkloadPolicy } from "../../contract/namespace-listing.ts";
 export { Namespaces, type NamespacesOptions } from "./namespaces.ts";
 export { Networks, type NetworksOptions } from "./networks.ts";
 export type {

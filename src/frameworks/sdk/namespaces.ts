@@ -1,5 +1,10 @@
 // The client of the masters' namespaces. It does not need a subscribed framework.
-import type { MemberRole, NamespaceChanges, NamespaceInfo, NewNamespace } from "../../contract/namespace-listing.ts";
+import type {
+  MemberRole,
+  NamespaceChanges,
+  NamespaceInfo,
+  NewNamespace,
+} from "../../contract/namespace-listing.ts";
 import { resolvePlatform } from "./default-platform.ts";
 import { type Identity, identityHeaders, identityTrust } from "./identity.ts";
 import { STORE_TIMEOUT_MS } from "./limits.ts";
@@ -42,7 +47,8 @@ export class Namespaces {
 
   /** Lists the namespaces that the client may view. */
   async list(): Promise<readonly NamespaceInfo[]> {
-    return (JSON.parse(await this.#request("GET", [])) as { readonly namespaces: readonly NamespaceInfo[] }).namespaces;
+    return (JSON.parse(await this.#request("GET", [])) as { readonly namespaces: readonly NamespaceInfo[] })
+      .namespaces;
   }
 
   /** Returns one namespace. Fails with status 404 if it does not exist or the client may not view it. */

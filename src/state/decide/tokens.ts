@@ -15,7 +15,8 @@ export function decideCreateToken(
   { now, wall }: Context,
 ): Decision {
   const { tokens, format } = state;
-  if ((token.claims !== undefined || token.role === "member") && format < NAMESPACES_SINCE) return mastersTooOld();
+  if ((token.claims !== undefined || token.role === "member") && format < NAMESPACES_SINCE)
+    return mastersTooOld();
   if (tokens.has(token.id)) return rejected("token-refused", `Token ${token.id} already exists`);
   if (token.onlyAt !== undefined && format < CERTIFICATES_SINCE) return mastersTooOld();
   const inUse = [...tokens.values()].filter((each) => !isExpired(each, now));

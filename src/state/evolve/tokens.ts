@@ -5,8 +5,7 @@ import type { AccessToken, ClusterState } from "../model.ts";
 import { forgetToken } from "../namespaces/evolve.ts";
 
 export function tokenCreated(state: ClusterState, { token }: EventOf<"TokenCreated">): void {
-  for (const each of [...state.tokens.values()])
-    if (isExpired(each, state.time)) removeToken(state, each.id);
+  for (const each of [...state.tokens.values()]) if (isExpired(each, state.time)) removeToken(state, each.id);
   state.tokens.set(token.id, token);
 }
 

@@ -39,11 +39,17 @@ export function decideNamespace(state: ClusterState, command: NamespaceCommand):
   }
 }
 
-function decideCreate(state: ClusterState, command: NamespaceCommand & { kind: "create-namespace" }): Decision {
+function decideCreate(
+  state: ClusterState,
+  command: NamespaceCommand & { kind: "create-namespace" },
+): Decision {
   const { name, members } = command;
   if (state.namespaces.has(name)) return rejected("namespace-conflict", `Namespace '${name}' already exists`);
   if (state.namespaces.size >= NAMESPACES_MAX)
-    return rejected("namespace-conflict", `A cluster can have at most ${NAMESPACES_MAX} namespaces (NAMESPACES_MAX)`);
+    return rejected(
+      "namespace-conflict",
+      `A cluster can have at most ${NAMESPACES_MAX} namespaces (NAMESPACES_MAX)`,
+    );
   if (unlistedRoles(state.policy, [name]).length > 0)
     return rejected("namespace-conflict", `The masters' --roles setting does not list the role '${name}'`);
   if (members.length > NAMESPACE_MEMBERS_MAX) return tooManyMembers();
@@ -62,7 +68,11 @@ function decideUpdate(state: ClusterState, settings: NamespaceSettings): Decisio
   return withQuota(state, settings, isUnchanged ? [] : [{ kind: "NamespacePolicyChanged", name, policy }]);
 }
 
-function withQuota(state: ClusterState, { name, quota, force }: NamespaceSettings, events: readonly Event[]): Decision {
+function withQuota(
+  state: ClusterState,
+  { name, quota, force }: NamespaceSettings,
+  events: readonly Event[],
+): Decision {
   if (quota === null) return accepted(events);
   const quotas = [{ role: asId<RoleName>(name), quota }];
   const decision = decideUpdateQuotas(state, { kind: "update-quotas", quotas, force });
@@ -74,7 +84,10 @@ function decideDelete(state: ClusterState, name: string): Decision {
   if (!state.namespaces.has(name)) return unknownNamespace(name);
   const contents = describeContents(state, name);
   if (contents.length > 0)
-    return rejected("namespace-conflict", `Namespace '${name}' is not empty. Remove its ${contents.join("; ")}`);
+    return rejected(
+      "namespace-conflict",
+      `Namespace '${name}' is not empty. Remove its ${contents.join("; ")}`,
+    );
   const quotas = [...state.allocator.quotas.keys()]
     .filter((role) => namespaceNameOf(role) === name)
     .map((role) => ({ role, quota: null }));
@@ -95,7 +108,9 @@ function describeContents(state: ClusterState, namespace: string): readonly stri
   const frameworks = [...state.frameworks.values()];
   const tasks = frameworks.flatMap((each) => [...each.tasks.values(), ...each.unreachableTasks.values()]);
   // The built-in frameworks take the role of every namespace that has work for them.
-  const own = frameworks.filter(({ spec }) => spec.roles.some(isInside) && workloadsOf(spec.name).workloads === undefined);
+  const own = frameworks.filter(
+    ({ spec }) => spec.roles.some(isInside) && workloadsOf(spec.name).workloads === undefined,
+  );
   const contents = {
     tasks: tasks.filter(({ role }) => isInside(role)).map(({ id }) => id),
     frameworks: own.map(({ spec }) => spec.name),

@@ -13,7 +13,9 @@ export function checkNamespaces({ namespaces, confined, tokens }: ClusterState):
     for (const member of members.filter(({ kind }) => kind === "token")) {
       const token = tokens.get(member.name);
       assert(token !== undefined, "a member's token does not exist", { name });
-      assert((token.claims?.tokenNamespace ?? name) === name, "a token is a member of another namespace", { name });
+      assert((token.claims?.tokenNamespace ?? name) === name, "a token is a member of another namespace", {
+        name,
+      });
     }
   }
 }

@@ -26,9 +26,14 @@ export function admitMembers(
   members: readonly MemberRef[],
   confines: boolean,
 ): Decision {
-  const invalid = members.find(({ kind, name }) => kind === "token" && !canJoin(state.tokens.get(name), namespace));
+  const invalid = members.find(
+    ({ kind, name }) => kind === "token" && !canJoin(state.tokens.get(name), namespace),
+  );
   if (invalid !== undefined)
-    return rejected("token-unknown", `Token ${invalid.name} does not exist, or is valid only in another namespace`);
+    return rejected(
+      "token-unknown",
+      `Token ${invalid.name} does not exist, or is valid only in another namespace`,
+    );
   const added = members
     .filter((member) => confines && needsConfinement(state, member))
     .map(formatMember)
@@ -42,7 +47,11 @@ export function admitMembers(
 }
 
 function canJoin(token: AccessToken | undefined, namespace: string): boolean {
-  return token !== undefined && token.onlyAt === undefined && (token.claims?.tokenNamespace ?? namespace) === namespace;
+  return (
+    token !== undefined &&
+    token.onlyAt === undefined &&
+    (token.claims?.tokenNamespace ?? namespace) === namespace
+  );
 }
 
 /** The log does not know a principal's role, which comes with its credential. */
@@ -52,7 +61,12 @@ function needsConfinement({ tokens }: ClusterState, { kind, name }: MemberRef): 
   return role === null || role === "framework";
 }
 
-export function decideSetMember(state: ClusterState, name: string, member: NamespaceMember, confines: boolean): Decision {
+export function decideSetMember(
+  state: ClusterState,
+  name: string,
+  member: NamespaceMember,
+  confines: boolean,
+): Decision {
   const members = state.namespaces.get(name)?.members;
   if (members === undefined) return unknownNamespace(name);
   const current = members.find((each) => isSameMember(each, member));

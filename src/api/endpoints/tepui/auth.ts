@@ -3,7 +3,11 @@
 import type { AclObject } from "../../../access/actions.ts";
 import { serviceRulesOf } from "../../../access/authorizer.ts";
 import { createMembershipLookup } from "../../../access/memberships.ts";
-import { type PermissionQuery, parsePermissionQuery, QUERY_EXAMPLES } from "../../../access/permission-query.ts";
+import {
+  type PermissionQuery,
+  parsePermissionQuery,
+  QUERY_EXAMPLES,
+} from "../../../access/permission-query.ts";
 import { type Principal, parsePrincipal } from "../../../access/principal.ts";
 import { taskNameMatcher } from "../../../contract/codec/task-name.ts";
 import type { ClusterState } from "../../../state/model.ts";
@@ -19,7 +23,12 @@ export function whoAmI({ gate }: ApiContext, { principal }: PathRequest): Reply 
   const serviceRules = serviceRulesOf(gate.acls(), principal);
   // Agents apply these rules to the tasks of services and jobs.
   const rules = serviceRules.view.length + serviceRules.change.length === 0 ? {} : { serviceRules };
-  return json({ name: principal?.name ?? null, role: principal?.role ?? null, ...rules, ...membershipsOf(principal) });
+  return json({
+    name: principal?.name ?? null,
+    role: principal?.role ?? null,
+    ...rules,
+    ...membershipsOf(principal),
+  });
 }
 
 function membershipsOf(principal: Principal | null): Pick<Principal, "memberships"> {
@@ -57,7 +66,18 @@ export async function canI(
     as === undefined && context.gate.canView(principal, { permission: "view_frameworks", object });
   const isHidden = isOwned && !canView;
   const { workloads: _workloads, ...visibleObject } = isHidden ? ({} as AclObject) : object;
-  return await confirmReply(context, json({ name, permission, subject: visibleObject, ...decision, role: principal?.role ?? null, ...membershipsOf(principal) }), target);
+  return await confirmReply(
+    context,
+    json({
+      name,
+      permission,
+      subject: visibleObject,
+      ...decision,
+      role: principal?.role ?? null,
+      ...membershipsOf(principal),
+    }),
+    target,
+  );
 }
 
 /**
@@ -90,4 +110,3 @@ export function listOperatorActions(context: ApiContext, { target, principal }: 
 function json(value: object): Reply {
   return legacyJson(JSON.stringify(value), null);
 }
-

@@ -2,7 +2,12 @@
 import { createHash } from "node:crypto";
 import { TOKEN_GROUPS_MAX } from "../../../access/limits.ts";
 import { isMemberRole, MEMBER_ROLES } from "../../../access/namespaces.ts";
-import { isPrincipalRole, type MemberClaims, PRINCIPAL_ROLES, type Principal } from "../../../access/principal.ts";
+import {
+  isPrincipalRole,
+  type MemberClaims,
+  PRINCIPAL_ROLES,
+  type Principal,
+} from "../../../access/principal.ts";
 import { generateToken } from "../../../access/tokens.ts";
 import { DEFAULT_PORTS, parseAddress } from "../../../kernel/address.ts";
 import type { CreateToken } from "../../../state/commands.ts";
@@ -23,7 +28,11 @@ type TokenRequest = TokenIdentity & Pick<AccessToken, "onlyAt"> & Pick<CreateTok
 export async function login(context: ApiContext, { principal, target }: PathRequest): Promise<Reply> {
   if (principal === null || principal.isBySecret !== true)
     return badRequest("Log in with a principal and its secret, not with a token");
-  return await issueToken(context, { ...identityOf(context.master.state(), principal), lifeMs: LOGIN_TTL_MS }, target);
+  return await issueToken(
+    context,
+    { ...identityOf(context.master.state(), principal), lifeMs: LOGIN_TTL_MS },
+    target,
+  );
 }
 
 export async function logout(context: ApiContext, { principal, target }: PathRequest): Promise<Reply> {
@@ -40,7 +49,8 @@ export async function listTokens(context: ApiContext, { principal, target }: Pat
   if (denial !== null) return denial;
   const state = master.state();
   const visible = [...state.tokens.values()].filter(
-    ({ onlyAt, claims }) => onlyAt === undefined && authorize(context, principal, claims?.tokenNamespace) === null,
+    ({ onlyAt, claims }) =>
+      onlyAt === undefined && authorize(context, principal, claims?.tokenNamespace) === null,
   );
   const all = visible.map(({ hash: _hash, claims, expiry, ...token }) => ({
     ...token,
@@ -57,7 +67,10 @@ function describeMembership({ namespaces }: ClusterState, id: string, namespace:
   return { namespace, memberRole: member?.role };
 }
 
-export async function createToken(context: ApiContext, { body, target, principal: client }: PathRequest): Promise<Reply> {
+export async function createToken(
+  context: ApiContext,
+  { body, target, principal: client }: PathRequest,
+): Promise<Reply> {
   const { principal, role = null, seconds = null, namespace: given = null } = parseJsonFields(body);
   const namespace = given === null ? undefined : normalizeName(given);
   const denial = authorize(context, client, namespace);
@@ -74,7 +87,8 @@ export async function createToken(context: ApiContext, { body, target, principal
     return await issueToken(context, { principal, role: role ?? defaultRole, lifeMs }, target);
   }
   const memberRole = role ?? "developer";
-  if (!isMemberRole(memberRole)) return badRequest(`In a namespace, "role" must be one of ${MEMBER_ROLES.join(", ")}`);
+  if (!isMemberRole(memberRole))
+    return badRequest(`In a namespace, "role" must be one of ${MEMBER_ROLES.join(", ")}`);
   // No credential has a colon in its name, so a namespace's admin cannot obtain anyone's stores or ACL rules.
   const name = authorize(context, client, undefined) === null ? principal : `${namespace}:${principal}`;
   const claims = { tokenNamespace: namespace };
@@ -96,7 +110,11 @@ export async function createTicket(
   const { agent } = parseJsonFields(body);
   const onlyAt = agent === undefined ? "*" : isString(agent) ? findAgentId(agents, agent) : null;
   if (onlyAt === null) return confirmReply(context, badRequest(`There is no agent at ${agent}`), target);
-  return await issueToken(context, { ...identityOf(context.master.state(), client), lifeMs: TICKET_TTL_MS, onlyAt }, target);
+  return await issueToken(
+    context,
+    { ...identityOf(context.master.state(), client), lifeMs: TICKET_TTL_MS, onlyAt },
+    target,
+  );
 }
 
 /**
@@ -121,7 +139,10 @@ function findAgentId(agents: ClusterState["agents"], text: string): string | nul
   return null;
 }
 
-export async function revokeToken(context: ApiContext, { query, target, principal }: PathRequest): Promise<Reply> {
+export async function revokeToken(
+  context: ApiContext,
+  { query, target, principal }: PathRequest,
+): Promise<Reply> {
   const denial = authorizeAny(context, principal);
   if (denial !== null) return denial;
   const tokenId = query.get("id") ?? "";
@@ -133,13 +154,23 @@ export async function revokeToken(context: ApiContext, { query, target, principa
 }
 
 /** @param namespace undefined for all tokens */
-function authorize({ gate }: ApiContext, principal: Principal | null, namespace: string | undefined): Reply | null {
-  return gate.authorize(principal, [{ permission: "manage_tokens", object: namespace === undefined ? {} : { namespace } }]);
+function authorize(
+  { gate }: ApiContext,
+  principal: Principal | null,
+  namespace: string | undefined,
+): Reply | null {
+  return gate.authorize(principal, [
+    { permission: "manage_tokens", object: namespace === undefined ? {} : { namespace } },
+  ]);
 }
 
 /** Returns null if the client may manage all tokens, or those of a namespace. */
 function authorizeAny(context: ApiContext, principal: Principal | null): Reply | null {
-  return authorize(context, principal, principal?.memberships?.find(({ role }) => role === "admin")?.namespace);
+  return authorize(
+    context,
+    principal,
+    principal?.memberships?.find(({ role }) => role === "admin")?.namespace,
+  );
 }
 
 /** The identity of a token that has the same rights as the client, and no more. */
@@ -175,7 +206,12 @@ async function issueToken(context: BaseContext, request: TokenRequest, target: s
     ...membership,
   });
   const namespace = memberRole === undefined ? undefined : scope.claims?.tokenNamespace;
-  return await replyToOutcome(context, outcome, json({ id, principal, role, token, namespace, ...membership }), target);
+  return await replyToOutcome(
+    context,
+    outcome,
+    json({ id, principal, role, token, namespace, ...membership }),
+    target,
+  );
 }
 
 function sha256(secret: string): string {

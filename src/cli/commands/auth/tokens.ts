@@ -92,7 +92,8 @@ async function create(principal: string, flags: CreateFlags): Promise<void> {
   const { days = 0, hours = 0 } = flags;
   const seconds = days * DAY_SECONDS + hours * HOUR_SECONDS || null;
   const { role = null, namespace } = flags;
-  if (role === "developer" && namespace === undefined) throw new Error("the role developer needs --namespace");
+  if (role === "developer" && namespace === undefined)
+    throw new Error("the role developer needs --namespace");
   // Older masters ignore `namespace` and would create a cluster-wide token. They have no such route, so this fails first.
   if (namespace !== undefined) await queryLeader("/tepui/v1/namespaces", clusterTarget(flags));
   const body = { principal, role, seconds, namespace };
@@ -104,7 +105,10 @@ async function create(principal: string, flags: CreateFlags): Promise<void> {
   else print(created.token);
   if (created.role === null) print(NO_ROLE_WARNING, process.stderr);
   else if (role === null && namespace === undefined)
-    print(`This token has the role member: it has rights only in the namespaces that ${principal} is a member of.`, process.stderr);
+    print(
+      `This token has the role member: it has rights only in the namespaces that ${principal} is a member of.`,
+      process.stderr,
+    );
 }
 
 async function list(flags: OperatorFlags): Promise<void> {

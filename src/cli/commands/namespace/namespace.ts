@@ -25,7 +25,8 @@ const NOT_ENFORCED_WARNING =
 const changeSettings: readonly Setting[] = [
   {
     flags: "--guarantee <amounts>",
-    description: 'resources guaranteed to the namespace, such as "cpus:10;mem:4096", or none; mem and disk are in MB',
+    description:
+      'resources guaranteed to the namespace, such as "cpus:10;mem:4096", or none; mem and disk are in MB',
     parse: parseAmountsOrNone,
   },
   {
@@ -35,9 +36,13 @@ const changeSettings: readonly Setting[] = [
   },
   {
     flags: "--force",
-    description: "set the quota even if the guarantees exceed the cluster's capacity or the usage exceeds the limit",
+    description:
+      "set the quota even if the guarantees exceed the cluster's capacity or the usage exceeds the limit",
   },
-  ruleSetting("allow", `allow a rule of the workload policy, or add values to it; the rules are ${RULE_LIST}`),
+  ruleSetting(
+    "allow",
+    `allow a rule of the workload policy, or add values to it; the rules are ${RULE_LIST}`,
+  ),
   ruleSetting("deny", "deny a rule of the workload policy, or remove values from it"),
   ...operatorSettings,
 ];
@@ -71,15 +76,28 @@ interface ChangeFlags extends OperatorFlags {
 type CreateFlags = ChangeFlags & { readonly [Role in MemberRole]?: readonly string[] };
 
 export function namespaceCommand(): Command {
-  const command = new Command("namespace").description("manage namespaces, which separate the teams of a cluster");
+  const command = new Command("namespace").description(
+    "manage namespaces, which separate the teams of a cluster",
+  );
   const add = (name: string, description: string, settings: readonly Setting[] = operatorSettings): Command =>
     withSettings(command.command(name).description(description), settings);
-  add("create", "create a namespace with its quota, policy and members", [...memberSettings, ...changeSettings])
+  add("create", "create a namespace with its quota, policy and members", [
+    ...memberSettings,
+    ...changeSettings,
+  ])
     .argument("<name>", "name of the namespace, of its role and of its service group")
     .action(create);
-  add("ls", "list the namespaces that you may see", [watchSetting, ...operatorSettings]).alias("list").action(withWatch(list));
-  add("show", "show a namespace's quota, usage, members and policy").argument("<name>", NAME_HELP).action(show);
-  add("update", "change a namespace's quota or workload policy; running tasks are not stopped", changeSettings)
+  add("ls", "list the namespaces that you may see", [watchSetting, ...operatorSettings])
+    .alias("list")
+    .action(withWatch(list));
+  add("show", "show a namespace's quota, usage, members and policy")
+    .argument("<name>", NAME_HELP)
+    .action(show);
+  add(
+    "update",
+    "change a namespace's quota or workload policy; running tasks are not stopped",
+    changeSettings,
+  )
     .argument("<name>", NAME_HELP)
     .action(update);
   add("add-member", "add a member or change its role", [roleSetting, ...operatorSettings])
@@ -93,7 +111,10 @@ export function namespaceCommand(): Command {
   add("release", "restore the cluster-wide rights that a principal lost when it became a member")
     .argument("<member>", "a principal or token:ID")
     .action(release);
-  add("rm", "delete an empty namespace with its quotas and tokens").alias("remove").argument("<name>", NAME_HELP).action(remove);
+  add("rm", "delete an empty namespace with its quotas and tokens")
+    .alias("remove")
+    .argument("<name>", NAME_HELP)
+    .action(remove);
   return command;
 }
 
@@ -118,11 +139,15 @@ function parseMemberFlag(text: string): MemberRef {
 }
 
 async function create(name: string, flags: CreateFlags): Promise<void> {
-  const members = MEMBER_ROLES.flatMap((role) => (flags[role] ?? []).map((text) => ({ ...parseMemberFlag(text), role })));
+  const members = MEMBER_ROLES.flatMap((role) =>
+    (flags[role] ?? []).map((text) => ({ ...parseMemberFlag(text), role })),
+  );
   const namespace: NewNamespace = { name, members, ...changesOf(DEFAULT_WORKLOAD_POLICY, flags) };
   await sendChanges(flags, "POST", PATH, namespace);
   await show(name, flags);
-  const client = (await queryLeader("/tepui/v1/whoami", clusterTarget(flags))) as { readonly name: string | null };
+  const client = (await queryLeader("/tepui/v1/whoami", clusterTarget(flags))) as {
+    readonly name: string | null;
+  };
   if (client.name === null) print(NOT_ENFORCED_WARNING, process.stderr);
 }
 
@@ -153,9 +178,12 @@ async function sendChanges(flags: OperatorFlags, method: string, path: string, b
 }
 
 async function list(flags: OperatorFlags): Promise<void> {
-  const { namespaces } = (await queryLeader(PATH, clusterTarget(flags))) as { readonly namespaces: readonly NamespaceInfo[] };
+  const { namespaces } = (await queryLeader(PATH, clusterTarget(flags))) as {
+    readonly namespaces: readonly NamespaceInfo[];
+  };
   if (flags.json === true) printJson(namespaces);
-  else if (namespaces.length === 0) print("No namespaces. An administrator creates one with: tepui namespace create NAME");
+  else if (namespaces.length === 0)
+    print("No namespaces. An administrator creates one with: tepui namespace create NAME");
   else printNamespaces(namespaces);
 }
 
@@ -165,7 +193,11 @@ async function show(name: string, flags: OperatorFlags): Promise<void> {
   else printNamespace(namespace);
 }
 
-async function addMember(name: string, member: string, flags: OperatorFlags & { readonly role: MemberRole }): Promise<void> {
+async function addMember(
+  name: string,
+  member: string,
+  flags: OperatorFlags & { readonly role: MemberRole },
+): Promise<void> {
   const { role } = flags;
   await sendToLeader(clusterTarget(flags), "PUT", pathOf(name, "members", member), { role });
   report(flags, { namespace: name, member, role }, `${member} has the role ${role} in namespace ${name}.`);
@@ -177,7 +209,11 @@ async function removeMember(name: string, member: string, flags: OperatorFlags):
 }
 
 async function release(member: string, flags: OperatorFlags): Promise<void> {
-  await sendToLeader(clusterTarget(flags), "DELETE", `/tepui/v1/confined-principals?${new URLSearchParams({ name: member })}`);
+  await sendToLeader(
+    clusterTarget(flags),
+    "DELETE",
+    `/tepui/v1/confined-principals?${new URLSearchParams({ name: member })}`,
+  );
   report(flags, { released: member }, `${member} is no longer confined to its namespaces.`);
 }
 

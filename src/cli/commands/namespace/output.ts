@@ -22,8 +22,14 @@ export function printNamespace(namespace: NamespaceInfo): void {
   printNamespaces([namespace]);
   print("");
   const memberRows = members.map((member) => [formatMember(member), member.role, member.principal ?? ""]);
-  if (members.length === 0) print(`No members. Create a token for one with: tepui tokens create NAME --namespace ${name}`);
+  if (members.length === 0)
+    print(`No members. Create a token for one with: tepui tokens create NAME --namespace ${name}`);
   else print(table(["MEMBER", "ROLE", "TOKEN OF"], memberRows));
   print("");
-  print(table(["POLICY RULE", "SETTING"], POLICY_FIELDS.map((field) => [RULE_NAMES[field], formatRuleValue(policy[field])])));
+  print(
+    table(
+      ["POLICY RULE", "SETTING"],
+      POLICY_FIELDS.map((field) => [RULE_NAMES[field], formatRuleValue(policy[field])]),
+    ),
+  );
 }

@@ -27,8 +27,13 @@ export function parseRuleFlag(text: string): RuleFlag {
   const [given = "", ...rest] = text.split("=");
   const name = given.trim().toLowerCase().replaceAll("_", "-");
   const field = POLICY_FIELDS.find((each) => RULE_NAMES[each] === name || each.toLowerCase() === name);
-  if (field === undefined) throw new InvalidArgumentError(`"${given}" is not a rule. The rules are ${RULE_LIST}.`);
-  const values = rest.join("=").split(",").map((value) => value.trim()).filter((value) => value !== "");
+  if (field === undefined)
+    throw new InvalidArgumentError(`"${given}" is not a rule. The rules are ${RULE_LIST}.`);
+  const values = rest
+    .join("=")
+    .split(",")
+    .map((value) => value.trim())
+    .filter((value) => value !== "");
   if (values.length > 0 && field !== "root" && !isListField(field))
     throw new InvalidArgumentError(`The rule ${name} takes no value: use --allow ${name} or --deny ${name}.`);
   return { field, values };
@@ -41,7 +46,10 @@ export function policyChanges(
   denied: readonly string[],
 ): Partial<WorkloadPolicy> {
   let changes: Partial<WorkloadPolicy> = {};
-  for (const [flags, apply] of [[denied, deny], [allowed, allow]] as const)
+  for (const [flags, apply] of [
+    [denied, deny],
+    [allowed, allow],
+  ] as const)
     for (const rule of flags.map(parseRuleFlag))
       changes = { ...changes, [rule.field]: apply({ ...current, ...changes }, rule) };
   return changes;
@@ -52,19 +60,26 @@ function allow(policy: WorkloadPolicy, { field, values }: RuleFlag): unknown {
   if (field === "root") return values.join(",") || "all";
   if (!isListField(field)) return true;
   if (values.length === 0)
-    throw new Error(`--allow ${RULE_NAMES[field]} needs a value, as in --allow ${RULE_NAMES[field]}=${EXAMPLE_VALUES[field]}`);
+    throw new Error(
+      `--allow ${RULE_NAMES[field]} needs a value, as in --allow ${RULE_NAMES[field]}=${EXAMPLE_VALUES[field]}`,
+    );
   return [...policy[field].filter((value) => value !== "*"), ...values];
 }
 
 function deny(policy: WorkloadPolicy, { field, values }: RuleFlag): unknown {
   if (field === "root") {
-    if (values.length > 0) throw new Error("--deny root takes no value; to allow root only in containers, use --allow root=containers");
+    if (values.length > 0)
+      throw new Error(
+        "--deny root takes no value; to allow root only in containers, use --allow root=containers",
+      );
     return "none";
   }
   if (!isListField(field)) return false;
   const removed = values.map((value) => normalizeRuleValue(field, value));
   const missing = removed.find((value) => !policy[field].includes(value));
   if (missing !== undefined)
-    throw new Error(`the rule ${RULE_NAMES[field]} does not list ${missing}; it lists ${policy[field].join(", ") || "nothing"}`);
+    throw new Error(
+      `the rule ${RULE_NAMES[field]} does not list ${missing}; it lists ${policy[field].join(", ") || "nothing"}`,
+    );
   return removed.length === 0 ? [] : policy[field].filter((value) => !removed.includes(value));
 }

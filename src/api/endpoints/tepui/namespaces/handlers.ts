@@ -20,9 +20,15 @@ import {
 } from "./request.ts";
 import { quotaOf, viewNamespaces } from "./view.ts";
 
-const UNKNOWN_PATH = text(404, "Expecting /tepui/v1/namespaces/NAME or /tepui/v1/namespaces/NAME/members/MEMBER");
+const UNKNOWN_PATH = text(
+  404,
+  "Expecting /tepui/v1/namespaces/NAME or /tepui/v1/namespaces/NAME/members/MEMBER",
+);
 
-export async function getNamespaces(context: ApiContext, { principal, rest, target }: PathRequest): Promise<Reply> {
+export async function getNamespaces(
+  context: ApiContext,
+  { principal, rest, target }: PathRequest,
+): Promise<Reply> {
   const { namespaces } = context.master.state();
   if (rest === "" || rest === "/") {
     const listing = { namespaces: viewNamespaces(context, principal, [...namespaces.values()]) };
@@ -32,7 +38,10 @@ export async function getNamespaces(context: ApiContext, { principal, rest, targ
   if (path === null || path.member !== null) return UNKNOWN_PATH;
   const namespace = namespaces.get(path.name);
   const [view] = viewNamespaces(context, principal, namespace === undefined ? [] : [namespace]);
-  const reply = view === undefined ? text(404, `Namespace '${path.name}' does not exist`) : legacyJson(JSON.stringify(view), null);
+  const reply =
+    view === undefined
+      ? text(404, `Namespace '${path.name}' does not exist`)
+      : legacyJson(JSON.stringify(view), null);
   return await confirmReply(context, reply, target);
 }
 
@@ -69,7 +78,12 @@ export async function putNamespace(context: ApiContext, request: PathRequest): P
   return await submit(context, request, { kind: "update-namespace", ...settings.value });
 }
 
-async function setMember(context: ApiContext, request: PathRequest, name: string, given: string): Promise<Reply> {
+async function setMember(
+  context: ApiContext,
+  request: PathRequest,
+  name: string,
+  given: string,
+): Promise<Reply> {
   const fields = parseBody(request.body, ["role"]);
   const member = fields.ok ? parseMemberWithRole(given, fields.value.role) : fields;
   if (!member.ok) return badRequest(member.error);
@@ -116,9 +130,17 @@ function permissionsFor(changesQuota: boolean): readonly Permission[] {
   return changesQuota ? ["manage_namespaces", "update_quotas"] : ["manage_namespaces"];
 }
 
-function authorize({ gate }: ApiContext, { principal }: PathRequest, name: string, permissions: readonly Permission[]): Reply | null {
+function authorize(
+  { gate }: ApiContext,
+  { principal }: PathRequest,
+  name: string,
+  permissions: readonly Permission[],
+): Reply | null {
   const object = { namespace: name, role: name };
-  return gate.authorize(principal, permissions.map((permission) => ({ permission, object })));
+  return gate.authorize(
+    principal,
+    permissions.map((permission) => ({ permission, object })),
+  );
 }
 
 /** An administrator without a role would lose the right to undo the change. */
@@ -126,10 +148,17 @@ function rejectSelfConfinement(principal: Principal | null, members: readonly Me
   if (principal === null || !canBeConfined(principal)) return null;
   const isListed = ownRefsOf(principal).some((own) => members.some((member) => isSameMember(own, member)));
   return isListed
-    ? text(409, `As a member, '${principal.name}' would lose its cluster-wide rights: give it the role admin or operator first`)
+    ? text(
+        409,
+        `As a member, '${principal.name}' would lose its cluster-wide rights: give it the role admin or operator first`,
+      )
     : null;
 }
 
-async function submit(context: ApiContext, { target }: PathRequest, command: NamespaceCommand): Promise<Reply> {
+async function submit(
+  context: ApiContext,
+  { target }: PathRequest,
+  command: NamespaceCommand,
+): Promise<Reply> {
   return await replyToOutcome(context, await context.master.submit(command), empty(200), target);
 }

@@ -24,8 +24,16 @@ export const SETTINGS_FIELDS = ["policy", "guarantees", "limits", "force"];
 /** A DNS label, which is also valid as a role, a service group and the first part of a job's id. */
 const NAME = /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/;
 
-/** The built-in networks, the keywords that a service group cannot have, and the prefixes of members. */
-const RESERVED_NAMES = new Set([CLUSTER_NETWORK, ...BUILT_IN_NETWORKS, "restart", "tasks", "versions", "token", "group"]);
+/** The built-in networks, the keywords that a service group cannot have, and the prefixes of owners and members. */
+const RESERVED_NAMES = new Set([
+  CLUSTER_NETWORK,
+  ...BUILT_IN_NETWORKS,
+  "restart",
+  "tasks",
+  "versions",
+  "namespace", "token",
+  "group",
+]);
 
 export function normalizeName(name: unknown): string {
   return isString(name) ? name.trim().toLowerCase().replace(/^\//, "") : "";
@@ -60,7 +68,10 @@ export function parseSettings(
   if (typeof force !== "boolean") return err('"force" must be true or false');
   const settings = { name, policy: changes.value, force };
   if (guarantees === undefined && limits === undefined) return ok({ ...settings, quota: null });
-  const [guaranteed, limited] = [scalarsOf(guarantees ?? current.guarantees), scalarsOf(limits ?? current.limits)];
+  const [guaranteed, limited] = [
+    scalarsOf(guarantees ?? current.guarantees),
+    scalarsOf(limits ?? current.limits),
+  ];
   if (guaranteed === null || limited === null)
     return err('"guarantees" and "limits" must map resource names to numbers, as in {"cpus": 2}');
   const quota = parseConfig({ role: name, guarantees: guaranteed, limits: limited });
@@ -76,8 +87,12 @@ function scalarsOf(amounts: unknown): Readonly<Record<string, { readonly value: 
 export function parseMemberWithRole(text: string, role: unknown): Result<NamespaceMember, string> {
   const member = parseMember(text);
   if (member === null || member.name.length > ID_CHARACTERS_MAX)
-    return err(`A member must be a principal without spaces or colons, token:ID or group:NAME, of at most ${ID_CHARACTERS_MAX} characters`);
-  return isMemberRole(role) ? ok({ ...member, role }) : err(`A member's role must be one of ${MEMBER_ROLES.join(", ")}`);
+    return err(
+      `A member must be a principal without spaces or colons, token:ID or group:NAME, of at most ${ID_CHARACTERS_MAX} characters`,
+    );
+  return isMemberRole(role)
+    ? ok({ ...member, role })
+    : err(`A member's role must be one of ${MEMBER_ROLES.join(", ")}`);
 }
 
 export function parseMembers(json: unknown): Result<readonly NamespaceMember[], string> {
@@ -85,7 +100,10 @@ export function parseMembers(json: unknown): Result<readonly NamespaceMember[], 
   const members = new Map<string, NamespaceMember>();
   for (const item of json) {
     const { kind = "principal", name, role } = isObject(item) ? item : ({} as Fields);
-    const member = parseMemberWithRole(isString(name) ? (kind === "principal" ? name : `${kind}:${name}`) : "", role);
+    const member = parseMemberWithRole(
+      isString(name) ? (kind === "principal" ? name : `${kind}:${name}`) : "",
+      role,
+    );
     if (!member.ok) return member;
     const text = formatMember(member.value);
     if (members.has(text)) return err(`The member '${text}' is listed twice`);

@@ -18,20 +18,28 @@ export function viewNamespaces(
   namespaces: readonly Namespace[],
 ): readonly NamespaceInfo[] {
   const state = master.state();
-  const can = (permission: Permission, role: string): boolean => gate.canView(principal, { permission, object: { role } });
+  const can = (permission: Permission, role: string): boolean =>
+    gate.canView(principal, { permission, object: { role } });
   const visible = namespaces.filter(({ name }) => can("view_roles", name));
   const offered = offeredAmounts(state, new Set(visible.map(({ name }) => asId<RoleName>(name))));
   return visible.map(({ name, policy, members }) => {
     const role = asId<RoleName>(name);
     const details = can("get_quotas", name)
-      ? { members: withPrincipals(state, members), ...quotaOf(state, name), allocated: allocatedTo(state, role, offered.get(role)) }
+      ? {
+          members: withPrincipals(state, members),
+          ...quotaOf(state, name),
+          allocated: allocatedTo(state, role, offered.get(role)),
+        }
       : { members: [], guarantees: {}, limits: {}, allocated: {} };
     const yourRole = principal?.memberships?.find(({ namespace }) => namespace === name)?.role ?? null;
     return { name, policy, ...details, yourRole };
   });
 }
 
-export function quotaOf({ allocator }: ClusterState, name: string): Pick<NamespaceInfo, "guarantees" | "limits"> {
+export function quotaOf(
+  { allocator }: ClusterState,
+  name: string,
+): Pick<NamespaceInfo, "guarantees" | "limits"> {
   const quota = allocator.roles.get(asId<RoleName>(name))?.quota;
   return { guarantees: toAmounts(quota?.guarantees), limits: toAmounts(quota?.limits) };
 }
@@ -43,7 +51,11 @@ function withPrincipals({ tokens }: ClusterState, members: Namespace["members"])
   });
 }
 
-function allocatedTo({ allocator }: ClusterState, role: RoleName, offered: Millis | undefined): ResourceAmounts {
+function allocatedTo(
+  { allocator }: ClusterState,
+  role: RoleName,
+  offered: Millis | undefined,
+): ResourceAmounts {
   const entry = allocator.roles.get(role);
   const consumed = [...(entry === undefined ? [] : consumedQuota(entry))];
   const used = consumed.map(([name, millis]) => [name, millis - (offered?.get(name) ?? 0)] as const);
