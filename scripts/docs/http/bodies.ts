@@ -2,10 +2,14 @@
 // its response inline, the fields are repeated here, and the compiler does not compare them with the handler.
 
 import type { MemberRole, Membership } from "../../../src/access/namespaces.ts";
-import type { NamespaceChanges, NamespaceInfo, NewNamespace } from "../../../src/contract/namespace-listing.ts";
 import type { ApiContext } from "../../../src/api/context.ts";
 import type { MasterStatusView } from "../../../src/api/endpoints/tepui/status.ts";
 import type { VolumeInfo, VolumeListing } from "../../../src/contract/named-volumes.ts";
+import type {
+  NamespaceChanges,
+  NamespaceInfo,
+  NewNamespace,
+} from "../../../src/contract/namespace-listing.ts";
 import type { NetworkListing, VirtualAddressInfo } from "../../../src/contract/network-listing.ts";
 import type { renderJob, renderRun, renderSchedule } from "../../../src/frameworks/jobs/api/render.ts";
 import type { renderChronosJob } from "../../../src/frameworks/jobs/definitions/chronos.ts";
@@ -81,14 +85,28 @@ export interface Bodies {
   AuditLog: { orders: OperatorAction[] };
   Identity: { name: string | null; role: string | null; serviceRules?: object; memberships?: Membership[] };
   PermissionQuery: { words: string[] };
-  PermissionResult: { name: string | null; permission: string; subject: object; role: string | null; memberships?: Membership[] } & Returned<
-    ApiContext["gate"]["decide"]
-  >;
+  PermissionResult: {
+    name: string | null;
+    permission: string;
+    subject: object;
+    role: string | null;
+    memberships?: Membership[];
+  } & Returned<ApiContext["gate"]["decide"]>;
   SingleSignOn: { issuer: string; client_id: string; client_secret?: string; redirect_port?: number };
   TokenRequest: { principal: string; role?: AccessToken["role"]; seconds?: number; namespace?: string };
   TicketRequest: { agent?: string };
-  NewToken: Pick<AccessToken, "id" | "principal" | "role"> & { token: string; namespace?: string; memberRole?: MemberRole };
-  TokenList: { tokens: (Omit<AccessToken, "hash" | "expiry" | "onlyAt" | "claims"> & { expiresInMs: number | null; namespace?: string; memberRole?: MemberRole })[] };
+  NewToken: Pick<AccessToken, "id" | "principal" | "role"> & {
+    token: string;
+    namespace?: string;
+    memberRole?: MemberRole;
+  };
+  TokenList: {
+    tokens: (Omit<AccessToken, "hash" | "expiry" | "onlyAt" | "claims"> & {
+      expiresInMs: number | null;
+      namespace?: string;
+      memberRole?: MemberRole;
+    })[];
+  };
   CertificateRequest: { request: string; name: string; hosts: string[] };
   Namespace: NamespaceInfo;
   NamespaceList: { namespaces: NamespaceInfo[] };

@@ -119,7 +119,11 @@ export const ACCESS_DOCS: RouteDocs = {
     responses: { 404: ["The request is not authenticated.", TEXT] },
   }),
   "GET /tepui/v1/tokens": ok("List tokens", typed("TokenList")),
-  "POST /tepui/v1/tokens": ok("Create a token; needs `manage_tokens`, for its `namespace` if it has one", typed("NewToken"), { body: typed("TokenRequest") }),
+  "POST /tepui/v1/tokens": ok(
+    "Create a token; needs `manage_tokens`, for its `namespace` if it has one",
+    typed("NewToken"),
+    { body: typed("TokenRequest") },
+  ),
   "DELETE /tepui/v1/tokens": ok("Revoke a token; needs `manage_tokens`", undefined, {
     query: { id: [STRING, "The token's ID."] },
     required: ["id"],
@@ -282,11 +286,15 @@ export const NAMESPACE_DOCS: RouteDocs = {
       responses: { 404: ["No such namespace or member.", TEXT] },
     }),
   ],
-  "DELETE /tepui/v1/confined-principals": ok("Restore a confined principal's cluster-wide rights", undefined, {
-    query: { name: [STRING, "A principal or `token:ID`."] },
-    required: ["name"],
-    responses: { 404: ["The principal is not confined.", TEXT] },
-  }),
+  "DELETE /tepui/v1/confined-principals": ok(
+    "Restore a confined principal's cluster-wide rights",
+    undefined,
+    {
+      query: { name: [STRING, "A principal or `token:ID`."] },
+      required: ["name"],
+      responses: { 404: ["The principal is not confined.", TEXT] },
+    },
+  ),
 };
 
 export const NETWORK_DOCS: RouteDocs = {

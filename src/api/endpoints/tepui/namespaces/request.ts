@@ -31,7 +31,8 @@ const RESERVED_NAMES = new Set([
   "restart",
   "tasks",
   "versions",
-  "namespace", "token",
+  "namespace",
+  "token",
   "group",
 ]);
 
