@@ -520,3 +520,28 @@ it("runs each schedule of a job at its own times", async () => {
   await core.clock.advance(MINUTE);
   expect(core.runs()).toEqual([]);
 });
+
+describe("preemption", () => {
+  it("states the tasks that could launch now as demand", async () => {
+    const run = { instances: 10, parallel: 4, priority: 3, role: "batch" };
+    const core = await harnessWith(job("a", { run }));
+    await core.jobs.start("a");
+    const needs = { name: "a", role: "batch", priority: 3, resources: { cpus: 1, mem: 32 } };
+    expect(core.jobs.demand()).toMatchObject([{ ...needs, count: 4 }]);
+    const [first] = await core.launch();
+    expect(core.jobs.demand()).toEqual([]);
+    await core.status(first, "TASK_FINISHED");
+    expect(core.jobs.demand()).toMatchObject([{ count: 1 }]);
+  });
+
+  it("queues the task again at once and counts no failure, even if the job allows no restart", async () => {
+    const { core, taskId, runId } = await startRun();
+    await core.status(taskId, "TASK_RUNNING");
+    await core.status(taskId, "TASK_KILLED", { reason: "REASON_CONTAINER_PREEMPTED" });
+    core.failOver();
+    const [again] = await core.launch();
+    await core.status(again, "TASK_FINISHED");
+    expect(core.runs()[0]?.end?.outcome).toBe("succeeded");
+    expect(core.jobs.state().runs.get(runId)?.tasks.get(0)).toMatchObject({ failures: 0, preemptions: 1 });
+  });
+});

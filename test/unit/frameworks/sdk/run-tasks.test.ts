@@ -233,3 +233,22 @@ test("declines offers that fit no task with a long filter, and reports the reaso
   expect(master.ofType("DECLINE")[0]?.decline?.filters?.refuse_seconds).toBeGreaterThanOrEqual(60);
   expect(await warning).toBe("big: it needs 64 CPUs and 32 MB; the largest offers have 2 CPUs and 1024 MB");
 });
+
+test("states pending tasks as demand, launches by priority, and uses no attempt for a preemption", async () => {
+  await setUp();
+  const outcome = runTasks(framework, [task("a"), task("b"), { ...task("urgent"), priority: 5 }], { attemptsMax: 1 });
+  await master.until(() => master.ofType("REQUEST").length === 1);
+  expect(master.ofType("REQUEST")[0]?.request?.requests).toMatchObject([
+    { name: "urgent", count: 1, priority: 5 },
+    { name: "a", count: 2 },
+  ]);
+  offer(3);
+  await master.until(() => accepts().length === 1);
+  const preempted = { task_id: { value: "b" }, state: "TASK_KILLED", reason: "REASON_CONTAINER_PREEMPTED" } as const;
+  master.sendEvent({ type: "UPDATE", update: { status: preempted } });
+  offer(1);
+  await master.until(() => accepts().length === 2);
+  expect(accepts()).toEqual([["urgent", "a", "b"], ["b.2"]]);
+  for (const id of ["a", "b.2", "urgent"]) sendUpdate(id, "TASK_FINISHED");
+  expect((await outcome).map(({ attempts }) => attempts)).toEqual([1, 1, 1]);
+});
