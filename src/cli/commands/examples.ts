@@ -46,6 +46,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ],
   ],
   "service update": [
+    ["Let preemption take up to half of the instances", "tepui service update web --min-healthy 50%"],
     [
       "Roll out a new image and environment variable",
       "tepui service update shop/db --image postgres:17 -e TZ=UTC",

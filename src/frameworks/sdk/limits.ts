@@ -69,4 +69,6 @@ export const DEMAND_REPEAT_MS = 30_000;
 /** Kinds of waiting tasks in one statement. Those with the lowest priority are left out. */
 export const DEMANDS_MAX = 1_000;
 /** Disruption budgets in one statement. */
-export const BUDGETS_MAX = 1_000;
+export const BUDGETS_MAX = 10_000;
+/** A longer name of a demand is truncated. Characters. */
+export const DEMAND_NAME_CHARACTERS_MAX = 1_024;

@@ -7,7 +7,7 @@ import { DEMAND_DELAY_MS, DEMAND_REPEAT_MS, VOLUMES_TIMEOUT_MS } from "../limits
 import type { PlatformClock, PlatformTimer } from "../platform.ts";
 import { warn } from "../warnings.ts";
 import type { Demand, DisruptionBudgets } from "./demand.ts";
-import { toRequestCall } from "./request-call.ts";
+import { reductionsOf, toRequestCall } from "./request-call.ts";
 
 interface DemandReporterOptions {
   readonly clock: PlatformClock;
@@ -95,17 +95,10 @@ export class DemandReporter {
     const json = JSON.stringify(request);
     if (json === this.#stated) return;
     this.#stated = json;
-    const { requests = [] } = request;
-    this.#hasStatedDemand = requests.length > 0;
+    this.#hasStatedDemand = (request.requests ?? []).length > 0;
     this.#repeatLater();
-    if ((await this.#send(request)) !== "rejected" || !this.#hasStatedDemand) return;
-    // The likely cause is a constraint beyond the master's limits. It must not block the budgets and the other demand.
-    const plain = requests.filter((each) => (each.constraints ?? each.excluded_agent_ids) === undefined);
-    if (
-      plain.length === requests.length ||
-      (await this.#send({ ...request, requests: plain })) === "rejected"
-    )
-      await this.#send({ ...request, requests: [] });
+    if ((await this.#send(request)) !== "rejected") return;
+    for (const reduced of reductionsOf(request)) if ((await this.#send(reduced)) !== "rejected") return;
   }
 
   async #send(request: SchedulerCallRequest): Promise<"sent" | "lost" | "rejected"> {

@@ -1,7 +1,7 @@
 // Builds the body of a REQUEST call from a framework's demand and budgets.
 import { VOLUME_SIZE_MB_DEFAULT, type VolumeListing } from "../../../contract/named-volumes.ts";
 import type { Request, Resource, SchedulerCallRequest } from "../../../contract/types.ts";
-import { BUDGETS_MAX, DEMANDS_MAX } from "../limits.ts";
+import { BUDGETS_MAX, DEMAND_NAME_CHARACTERS_MAX, DEMANDS_MAX } from "../limits.ts";
 import { portsResource } from "../tasks/ports.ts";
 import type { Demand, DisruptionBudgets } from "./demand.ts";
 import { toRoleConstraints } from "./offer-preferences.ts";
@@ -37,6 +37,18 @@ export function toRequestCall(
   };
 }
 
+/**
+ * Yields ever smaller versions of a statement, to try while the master rejects it. One constraint beyond the master's
+ * limits must not block the budgets and the other demand.
+ */
+export function* reductionsOf(request: SchedulerCallRequest): Iterable<SchedulerCallRequest> {
+  const { requests = [], budgets = [], protect_other_tasks } = request;
+  const plain = requests.filter((each) => (each.constraints ?? each.excluded_agent_ids) === undefined);
+  if (plain.length < requests.length) yield { ...request, requests: plain };
+  if (plain.length > 0) yield { ...request, requests: [] };
+  if (budgets.length > 0 && protect_other_tasks === true) yield { requests: plain, protect_other_tasks };
+}
+
 /** Pins the demand to the agent of its volumes and adds the disk of new ones. Undefined if no agent can mount them. */
 function withVolumes(demand: Demand, listing: VolumeListing | undefined): Demand | undefined {
   const { namedVolumes = [], resources, excludedAgentIds = [] } = demand;
@@ -65,7 +77,7 @@ function toRequest(demand: Demand, role: string): Request {
   return {
     resources: resourcesOf(demand).map((resource) => ({ ...resource, allocation_info: { role } })),
     count,
-    ...(name === undefined ? {} : { name }),
+    ...(name === undefined ? {} : { name: name.slice(0, DEMAND_NAME_CHARACTERS_MAX) }),
     ...(priority === 0 ? {} : { priority }),
     ...(demand.preemptible === true ? { preemptible: true } : {}),
     ...(demand.onePerAgent === true ? { one_per_agent: true } : {}),

@@ -61,12 +61,13 @@ export function placementDemandOf(
   for (const constraint of constraintsOf(spec)) {
     const [field = "", operator = ""] = partsOf(constraint);
     if (!PEER_OPERATORS.includes(operator)) continue;
-    const full = places.filter((place) => !evaluator.isMet(constraint, place, others));
-    for (const { agentId } of full) excludedAgentIds.push(agentId);
+    const full = failingValues(places, field, (place) => evaluator.isMet(constraint, place, others));
+    for (const place of places)
+      if (full.has(fieldValueOf(place, field))) excludedAgentIds.push(place.agentId);
     const subject = subjectOf(field);
-    for (const notEquals of valuesOf(full, field).slice(0, EXCLUDED_VALUES_MAX))
-      group.push({ ...subject, notEquals });
-    const [equals] = operator === "CLUSTER" ? valuesOf(places, field) : [];
+    for (const notEquals of [...full].slice(0, EXCLUDED_VALUES_MAX))
+      if (notEquals !== undefined) group.push({ ...subject, notEquals });
+    const equals = operator === "CLUSTER" && places[0] ? fieldValueOf(places[0], field) : undefined;
     if (equals !== undefined) group.push({ ...subject, equals });
   }
   const onePerAgent = fieldsWith(spec, ["UNIQUE"]).length > 0;
@@ -95,8 +96,14 @@ function inRegion(
   ];
 }
 
-function valuesOf(places: readonly Place[], field: string): readonly string[] {
-  return [...new Set(places.flatMap((place) => fieldValueOf(place, field) ?? []))];
+/** Evaluates one place for each value of the field. */
+function failingValues(
+  places: readonly Place[],
+  field: string,
+  isMet: (place: Place) => boolean,
+): ReadonlySet<string | undefined> {
+  const byValue = new Map(places.map((place) => [fieldValueOf(place, field), place]));
+  return new Set([...byValue].filter(([, place]) => !isMet(place)).map(([value]) => value));
 }
 
 const PSEUDOATTRIBUTES: ReadonlyMap<string, "hostname" | "region" | "zone"> = new Map([

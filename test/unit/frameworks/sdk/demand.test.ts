@@ -68,7 +68,12 @@ test("keeps the highest priorities within the master's limit, and only the frame
   reporter.setDemand(() => [...many, { resources, role: "other", priority: 1_000_000 }]);
   await clock.advance(DEMAND_DELAY_MS);
   const priorities = sent[0]?.requests?.map(({ priority }) => priority);
-  expect(priorities).toEqual(many.slice(1).map(({ priority }) => priority).reverse());
+  expect(priorities).toEqual(
+    many
+      .slice(1)
+      .map(({ priority }) => priority)
+      .reverse(),
+  );
 });
 
 test("pins demand to the agent of its named volume", async () => {

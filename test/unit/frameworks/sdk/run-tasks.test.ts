@@ -236,7 +236,9 @@ test("declines offers that fit no task with a long filter, and reports the reaso
 
 test("states pending tasks as demand, launches by priority, and uses no attempt for a preemption", async () => {
   await setUp();
-  const outcome = runTasks(framework, [task("a"), task("b"), { ...task("urgent"), priority: 5 }], { attemptsMax: 1 });
+  const outcome = runTasks(framework, [task("a"), task("b"), { ...task("urgent"), priority: 5 }], {
+    attemptsMax: 1,
+  });
   await master.until(() => master.ofType("REQUEST").length === 1);
   expect(master.ofType("REQUEST")[0]?.request?.requests).toMatchObject([
     { name: "urgent", count: 1, priority: 5 },
@@ -244,7 +246,11 @@ test("states pending tasks as demand, launches by priority, and uses no attempt 
   ]);
   offer(3);
   await master.until(() => accepts().length === 1);
-  const preempted = { task_id: { value: "b" }, state: "TASK_KILLED", reason: "REASON_CONTAINER_PREEMPTED" } as const;
+  const preempted = {
+    task_id: { value: "b" },
+    state: "TASK_KILLED",
+    reason: "REASON_CONTAINER_PREEMPTED",
+  } as const;
   master.sendEvent({ type: "UPDATE", update: { status: preempted } });
   offer(1);
   await master.until(() => accepts().length === 2);

@@ -62,5 +62,7 @@ function shortfallOf(core: Core, { definition: { id } }: RunSpec): number {
 function unsuitableAgents(core: Core, spec: RunSpec): readonly string[] {
   const { unusedOffers = [] } = core.offerTallies.statistics().get(spec.definition.id) ?? {};
   const rejected = unusedOffers.filter(({ reason }) => UNSUITABLE_AGENT.has(reason));
-  return [...core.maintenance.keys(), ...core.draining, ...rejected.map(({ offer }) => offer.agent_id.value)];
+  // A named volume cannot move, so its agent is used until the maintenance begins.
+  const leaving = volumeRequestsOf(spec).length > 0 ? [] : core.maintenance.keys();
+  return [...leaving, ...rejected.map(({ offer }) => offer.agent_id.value)];
 }
