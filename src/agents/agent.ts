@@ -403,7 +403,7 @@ class AgentDriver implements Agent {
         this.#register(effect.attempt);
         break;
       case "fetch":
-        this.#fetches.add(effect.container);
+        this.#fetches.add(effect.container, effect.policy);
         break;
       case "cancel-fetch":
         this.#fetches.cancel(effect.id);

@@ -101,6 +101,12 @@ const isDrainConfig: Check = (value) =>
   typeof value.markGone === "boolean" &&
   (value.maxGracePeriod === undefined || isDuration(value.maxGracePeriod));
 
+const isPolicy: Check = (value) =>
+  isObject(value) &&
+  isString(value.root) &&
+  [value.capabilities, value.hostMounts, value.registries].every(isStrings);
+const isNamespacePolicy: Check = (value) => isObject(value) && isString(value.name) && isPolicy(value.policy);
+
 const taskFields = { frameworkId: isString, taskId: isString };
 const executorFields = { frameworkId: isString, executorId: isString };
 
@@ -112,6 +118,7 @@ const toAgentFields: Readonly<Record<string, Readonly<Record<string, Check>>>> =
     drain: (value) => value === undefined || isDrainConfig(value),
     names: (value) =>
       value === undefined || (isObject(value) && isString(value.domain) && isStrings(value.servers)),
+    policies: (value) => value === undefined || (Array.isArray(value) && value.every(isNamespacePolicy)),
   },
   redirect: {
     leader: isStringOrNull,
@@ -136,6 +143,7 @@ const toAgentFields: Readonly<Record<string, Readonly<Record<string, Check>>>> =
   "shutdown-executor": executorFields,
   "shutdown-framework": { frameworkId: isString },
   volumes: { registration: isString, asOf: isNumber, volumes: isVolumes },
+  policy: { namespace: isString, policy: (value) => value === null || isPolicy(value) },
   revoked: { certificates: isStrings },
   "network-config": {
     config: (value) =>

@@ -84,13 +84,15 @@ export class LaunchQueue {
   }
 
   async #launch(launch: Launch): Promise<Input> {
-    const { container, user } = launch;
+    const { container, user, policy } = launch;
     const { sandbox, containerId: id } = container;
     if (!this.#shouldLaunch(launch)) return { kind: "launch-cancelled", id };
     try {
+      if (policy?.violation != null) throw new Error(policy.violation);
       // A command that runs inside another container uses that container's sandbox.
       if (container.spec.inside === undefined) await this.#options.sandboxes.create(sandbox, user);
-      const spec = await this.#joinNetwork(launch);
+      const joined = await this.#joinNetwork(launch);
+      const spec = policy === undefined ? joined : { ...joined, policy };
       if (kindOf(container) === "pod") {
         await this.#options.runtime.preparePod?.(spec);
         return { kind: "started", id, pid: 0 };

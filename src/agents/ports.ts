@@ -1,5 +1,6 @@
 // The interfaces through which the agent uses the machine, besides Runtime and the kernel module's: sandboxes, volumes,
 // fetcher, probes, DNS and networks.
+
 import type {
   AgentNetworkStatus,
   NetworkChangesFrame,
@@ -11,7 +12,7 @@ import type { CommandInfoURI } from "../contract/types.ts";
 import type { ContainerId } from "../kernel/ids.ts";
 import type { CheckOutcome } from "./checks/outcome.ts";
 import type { ServerProbe } from "./checks/probe.ts";
-import type { ContainerSpec } from "./runtime.ts";
+import type { ContainerSpec, LaunchPolicy } from "./runtime.ts";
 import type { VolumeLocation } from "./volumes/paths.ts";
 
 /** Sandboxes on the host's file system. Paths are relative to the work directory; see sandboxes/layout.ts. */
@@ -56,6 +57,7 @@ export interface FetchRequest {
   /** The user who reads local files and owns the fetched ones; null for the agent's user. */
   readonly user: string | null;
   readonly uris: readonly CommandInfoURI[];
+  readonly policy?: LaunchPolicy;
 }
 
 /** Fetches the files that a command needs before it starts. */

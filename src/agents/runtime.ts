@@ -1,11 +1,13 @@
 // The container runtime interface, implemented for containerd and for plain processes. A runtime persists its own
 // state, so that containers outlive the agent process. The supervisor maps containers to tasks and interprets their
 // exits.
+
 import type { Readable, Writable } from "node:stream";
 import type { LogRotation } from "../contract/container-options/log-options.ts";
 import type { JoinedNetwork, NetworkSpec } from "../contract/container-options/network-types.ts";
 import type { LinuxOptions, Mount } from "../contract/container-options/types.ts";
 import type { ResourceStatistics } from "../contract/types.ts";
+import type { NamespacePolicy } from "../contract/workload-policy/violation.ts";
 import type { ContainerId } from "../kernel/ids.ts";
 
 export type RuntimeName = "containerd" | "process";
@@ -163,6 +165,8 @@ export interface ContainerSpec {
   readonly joined?: JoinedNetwork;
   /** On the host's network: the file to mount in place of the host's resolv.conf. Set at launch, like `joined`. */
   readonly resolvConf?: string;
+  /** For a container in a namespace. Set at launch, like `joined`. */
+  readonly policy?: LaunchPolicy;
   /** Other mounts. */
   readonly mounts?: readonly Mount[];
   readonly linux?: LinuxOptions;
@@ -185,6 +189,17 @@ export interface ContainerSpec {
   readonly terminal?: TerminalSize;
   /** Connect the standard streams to the agent instead of the sandbox's files. */
   readonly io?: { readonly terminal: TerminalSize | null };
+}
+
+/** How a namespace's workload policy applies to one launch. */
+export interface LaunchPolicy {
+  readonly namespace: NamespacePolicy;
+  /** Set if the launch must fail, with this message. */
+  readonly violation: string | null;
+  /** The mounts and image archives whose symlinks must not lead out of the allowed directories. */
+  readonly hostPaths: readonly string[];
+  /** The address ranges of the cluster network. */
+  readonly clusterRanges: readonly string[];
 }
 
 export interface StopOptions {

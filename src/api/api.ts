@@ -77,7 +77,7 @@ class HttpApi implements Api {
     this.frameworks = new FrameworkSessions(this.context);
     this.operators = new OperatorStreams(this.context);
     this.agents = new AgentSessions(this.context);
-    this.scheduler = new SchedulerEndpoint(this.context, this.frameworks);
+    this.scheduler = new SchedulerEndpoint(this.context, this.frameworks, this.agents);
     this.operator = new OperatorEndpoint(this.context, this.operators);
     this.endpoints = new EndpointDispatcher(this.context, this.operator, options.allowJsonp === true);
     this.originGuard = createOriginGuard({
@@ -133,6 +133,9 @@ class HttpApi implements Api {
         break;
       case "agents":
         this.agents.deliverRevoked(effect.revoked);
+        break;
+      case "policy":
+        this.agents.deliverPolicy(effect.namespace);
         break;
       case "connection":
         this.agents.deliverToConnection(effect.connectionId, effect.message);

@@ -2,6 +2,8 @@
 // msgpack map with a `kind`, except for status frames (status-reports.ts). Mesos has no public protocol here, so this
 // one is specific to Tepui and versioned by PROTOCOL_VERSION. Embedded Mesos messages (snake_case) pass through
 // unchanged.
+
+import type { WorkloadPolicy } from "../access/workload-policy.ts";
 import type { EncodedMessage } from "../kernel/encoded-message.ts";
 import type {
   AgentNetworkStatus,
@@ -19,6 +21,7 @@ import type {
   TaskState,
   TaskStatus,
 } from "./types.ts";
+import type { NamespacePolicy } from "./workload-policy/violation.ts";
 
 export const PROTOCOL_VERSION = 2;
 /** HTTP path of the leading master on which an agent upgrades its connection. */
@@ -100,6 +103,8 @@ export interface RegisterAgent {
   readonly takesNamedVolumes?: boolean;
   /** The agent supports `revoked` frames. Older agents close the connection on one. */
   readonly takesRevoked?: boolean;
+  /** The agent enforces workload policies, and supports `policy` frames. */
+  readonly takesPolicies?: boolean;
   /** Present if the agent supports `network-config` and `network-changes` frames, even if it cannot join. */
   readonly clusterNetwork?: AgentNetworkStatus;
   /** Tasks without an acknowledged terminal update, each with the latest state that was sent or is queued. */
@@ -126,6 +131,8 @@ export type ToAgent =
       readonly drain?: DrainRequest;
       /** Absent if the master serves no DNS or is an older release. */
       readonly names?: DnsContact;
+      /** The workload policies of all namespaces. Absent if there are none. */
+      readonly policies?: readonly NamespacePolicy[];
     }
   /**
    * The master does not admit the agent and closes the connection. Either it is not the leader (`leader` is the
@@ -174,6 +181,8 @@ export type ToAgent =
   | NetworkChangesFrame
   /** Ids of revoked certificates, in addition to those sent earlier. Requires `takesRevoked`. */
   | { readonly kind: "revoked"; readonly certificates: readonly string[] }
+  /** A namespace's workload policy has changed; null if the namespace was deleted. Requires `takesPolicies`. */
+  | { readonly kind: "policy"; readonly namespace: string; readonly policy: WorkloadPolicy | null }
   | { readonly kind: "ping" };
 
 /**

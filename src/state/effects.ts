@@ -38,6 +38,8 @@ export type Effect =
   | { readonly to: "agent"; readonly agentId: AgentId; readonly message: AgentMessage }
   /** Notifies all connected agents of a revoked certificate. */
   | { readonly to: "agents"; readonly revoked: string }
+  /** Sends a namespace's current workload policy to all connected agents. */
+  | { readonly to: "policy"; readonly namespace: string }
   /** Addressed by connection id, so it can close an agent's replaced connection. */
   | { readonly to: "connection"; readonly connectionId: string; readonly message: ConnectionMessage }
   | { readonly to: "operators"; readonly event: OperatorEvent }

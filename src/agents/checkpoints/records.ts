@@ -1,6 +1,7 @@
 // The agent's checkpoint records: one per framework, container, task, volume and retained sandbox. The supervisor
 // changes records in place and marks their keys; the driver writes them before it performs any effect. Property names
 // are part of the disk format.
+
 import type { AgentVolume, DrainRequest } from "../../contract/agent-protocol.ts";
 import type {
   CommandInfoURI,
@@ -14,6 +15,7 @@ import type {
   TaskStatus,
   TaskStatusReason,
 } from "../../contract/types.ts";
+import type { NamespacePolicy } from "../../contract/workload-policy/violation.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import type { TaskChecks } from "../checks/health.ts";
 
@@ -126,6 +128,8 @@ export interface ContainerRecord {
   readonly executorId: string;
   /** Null except for executors and pods. */
   readonly executor: ExecutorInfo | null;
+  /** The role of a custom executor's first task, because the executor may have no resources and outlive its tasks. */
+  readonly role?: string;
   /** Sandbox path, relative to the work directory. */
   readonly sandbox: string;
   readonly spec: ContainerSpec;
@@ -243,11 +247,13 @@ export type StoredRecord =
   | VolumeRecord
   | RegistrationRecord
   | MachineIdentity
+  | NamespacePolicy
   | CompletedRecord;
 
 export const AGENT_KEY = "agent";
 export const REGISTRATION_KEY = "registration";
 export const MACHINE_IDENTITY_KEY = "place";
+export const policyKey = (namespace: string): string => `policy/${namespace}`;
 export const volumeKey = (path: string): string => `volume/${path}`;
 export const frameworkKey = (frameworkId: string): string => `framework/${frameworkId}`;
 export const containerKey = (containerId: string): string => `container/${containerId}`;

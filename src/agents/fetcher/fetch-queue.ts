@@ -5,6 +5,7 @@ import { errorMessage } from "../../kernel/errors.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import type { ContainerRecord } from "../checkpoints/records.ts";
 import type { Fetcher, Sandboxes } from "../ports.ts";
+import type { LaunchPolicy } from "../runtime.ts";
 import type { Input } from "../supervisor/effects.ts";
 import { FETCHES_IN_FLIGHT_MAX } from "./limits.ts";
 
@@ -16,6 +17,7 @@ export interface FetchQueueOptions {
 
 interface Fetch {
   readonly container: ContainerRecord;
+  readonly policy: LaunchPolicy | undefined;
   readonly abortController: AbortController;
 }
 
@@ -29,10 +31,10 @@ export class FetchQueue {
     this.#options = options;
   }
 
-  add(container: ContainerRecord): void {
+  add(container: ContainerRecord, policy?: LaunchPolicy): void {
     const abortController = new AbortController();
     this.#abortControllers.set(container.containerId, abortController);
-    this.#waiting.push({ container, abortController });
+    this.#waiting.push({ container, policy, abortController });
     this.#startNext();
   }
 
@@ -67,14 +69,18 @@ export class FetchQueue {
     }
   }
 
-  async #fetch({ container, abortController: { signal } }: Fetch): Promise<Input> {
+  async #fetch({ container, policy, abortController: { signal } }: Fetch): Promise<Input> {
     const { containerId: id, sandbox: path, spec, uris = [] } = container;
     const { fetcher, sandboxes } = this.#options;
     try {
       signal.throwIfAborted();
+      if (policy?.violation != null) throw new Error(policy.violation);
       await sandboxes.remove(path);
       const sandbox = await sandboxes.create(path, null);
-      await fetcher.fetch({ sandbox, user: spec.user ?? null, uris }, signal);
+      await fetcher.fetch(
+        { sandbox, user: spec.user ?? null, uris, ...(policy === undefined ? {} : { policy }) },
+        signal,
+      );
       return { kind: "fetched", id };
     } catch (error) {
       return { kind: "fetch-failed", id, message: errorMessage(error) };

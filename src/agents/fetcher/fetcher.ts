@@ -1,5 +1,6 @@
 // Fetches a command's URIs into its sandbox, one at a time, and logs progress to the sandbox's `stderr`. The agent owns
 // the sandbox until the fetch is complete, so no other user can plant symlinks in it.
+
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
 import { basename, dirname } from "node:path";
@@ -7,6 +8,7 @@ import { isArchive, outputPath, parseSource, redactQuery } from "../../contract/
 import { redactUri } from "../../contract/redact-uri.ts";
 import type { CommandInfoURI } from "../../contract/types.ts";
 import { errorMessage } from "../../kernel/errors.ts";
+import { addressCheck, assertHostPaths } from "../policy/host-checks.ts";
 import type { Fetcher, FetchRequest } from "../ports.ts";
 import { CacheFullError, type Download, DownloadCache } from "./download-cache.ts";
 import { extract } from "./extract.ts";
@@ -35,6 +37,7 @@ export function createFetcher(options: FetcherOptions): Fetcher {
 interface FetchItem {
   readonly uri: CommandInfoURI;
   readonly user: string | null;
+  readonly policy: FetchRequest["policy"];
   /** Relative to the sandbox. */
   readonly name: string;
   readonly writer: SandboxWriter;
@@ -57,7 +60,7 @@ class SandboxFetcher implements Fetcher {
     this.#http = createHttpSource(options.environment ?? process.env);
   }
 
-  async fetch({ sandbox, user, uris }: FetchRequest, signal: AbortSignal): Promise<void> {
+  async fetch({ sandbox, user, uris, policy }: FetchRequest, signal: AbortSignal): Promise<void> {
     // Wait for the cache to be emptied: an earlier process's files may fill the disk. A failure affects only cached
     // URIs.
     await this.#cache.emptied.catch(() => undefined);
@@ -66,7 +69,7 @@ class SandboxFetcher implements Fetcher {
       for (const uri of uris) {
         const displayUri = redactUri(uri.value);
         await logToSandbox(sandbox, `Fetching URI '${displayUri}'`);
-        const result = await this.#fetchOne({ uri, user, writer, signal }).catch((error: unknown) => {
+        const result = await this.#fetchOne({ uri, user, policy, writer, signal }).catch((error: unknown) => {
           const text = errorMessage(error);
           throw new Error(`Failed to fetch '${displayUri}': ${redactQuery(text, uri.value)}`);
         });
@@ -99,13 +102,13 @@ class SandboxFetcher implements Fetcher {
    * @returns false if the file does not fit in the cache
    */
   async #fromCache(item: FetchItem, shouldExtract: boolean): Promise<boolean> {
-    const { uri, user, name, writer, signal } = item;
+    const { uri, user, policy, name, writer, signal } = item;
     const download: Download = async (path, stop, reserve) => {
       const toCache = { writer: this.#writerTo(dirname(path)), name: basename(path), signal: stop, reserve };
       await this.#download({ ...item, ...toCache });
     };
-    // Entries are per user, because users have different read permissions.
-    const key = `${user ?? ""}@${uri.value.trim()}`;
+    // Entries are per user and namespace, because they have different read permissions.
+    const key = JSON.stringify([policy?.namespace.name, user, uri.value.trim()]);
     const lease = await this.#cache.lease(key, download, signal).catch((error: unknown) => {
       if (error instanceof CacheFullError) return null;
       throw error;
@@ -124,12 +127,13 @@ class SandboxFetcher implements Fetcher {
   }
 
   /** @returns the absolute path of the file */
-  #download({ uri, user, name, writer, signal, reserve }: FetchItem): Promise<string> {
+  #download(item: FetchItem): Promise<string> {
+    const { uri, name, writer, signal, reserve } = item;
     return withStallTimeout(
       this.#options.stallMs ?? FETCH_STALL_MS,
       signal,
       async (abortSignal, progress) => {
-        const { content, mode, bytes } = await this.#open(uri.value.trim(), user, abortSignal);
+        const { content, mode, bytes } = await this.#open(item, abortSignal);
         const attributes = { mode: uri.executable === true ? EXECUTABLE_MODE : mode };
         const chunks = withProgress(content, progress);
         return writer.file(
@@ -141,10 +145,13 @@ class SandboxFetcher implements Fetcher {
     );
   }
 
-  async #open(value: string, user: string | null, signal: AbortSignal): Promise<FileSource> {
-    const source = parseSource(value);
-    if (source.kind === "file") return fileSource(source.path, user, signal);
-    const content = await this.#http(source.url, signal);
+  async #open({ uri, user, policy }: FetchItem, signal: AbortSignal): Promise<FileSource> {
+    const source = parseSource(uri.value.trim());
+    if (source.kind === "file") {
+      await assertHostPaths(policy, [source.path]);
+      return fileSource(source.path, user, signal);
+    }
+    const content = await this.#http(source.url, signal, addressCheck(policy));
     return { content, mode: FILE_MODE, bytes: Number(content.headers["content-length"] ?? 0) };
   }
 

@@ -22,7 +22,7 @@ export function toContainerPath({ value, parent }: ContainerID): ContainerPath {
 }
 
 export async function launchContainer(
-  { agent }: AgentApi,
+  { agent, client }: AgentApi,
   { call }: Exchange<AgentCall>,
 ): ContainerCallResult {
   const params = call.launch_container ?? call.launch_nested_container;
@@ -34,6 +34,7 @@ export async function launchContainer(
     path: toContainerPath(id),
     kind: id.parent === undefined ? "standalone" : "nested",
     command,
+    byMember: client?.principal?.role === "member",
     ...(container === undefined ? {} : { container }),
     ...(resources === undefined ? {} : { resources }),
     ...(terminal === null ? {} : { io: { terminal } }),

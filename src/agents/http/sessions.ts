@@ -33,6 +33,7 @@ export async function launchSession(
   const request: ContainerLaunchRequest = {
     path,
     kind: "debug",
+    byMember: api.client?.principal?.role === "member",
     command: params.command ?? {},
     io: { terminal: requestedTerminal(params.container) },
   };

@@ -14,6 +14,8 @@ export interface ContainerLaunchRequest {
   readonly container?: ContainerInfo;
   readonly resources?: readonly Resource[];
   readonly io?: ContainerSpec["io"];
+  /** The client's rights come from its membership of a namespace. */
+  readonly byMember?: boolean;
   /** The container is not checkpointed, and is forgotten once its exit has been reported to the waiting clients. */
   readonly isEphemeral?: true;
 }

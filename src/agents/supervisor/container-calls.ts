@@ -1,5 +1,6 @@
 // Launches, waits for, signals and removes containers on behalf of executors, operators, sessions and checks. As in the
 // agent API, a container is addressed by the names of its ancestors and itself, starting at the root.
+
 import { volumeRequests } from "../../contract/named-volumes.ts";
 import { randomUuid } from "../../kernel/random.ts";
 import { type ContainerRecord, kindOf } from "../checkpoints/records.ts";
@@ -7,6 +8,7 @@ import { parentSandbox } from "../container-spec/container-spec.ts";
 import { execSpec, tasklessSpec } from "../container-spec/taskless-spec.ts";
 import { unsupportedFeatures } from "../container-spec/unsupported.ts";
 import { KILL_GRACE_MS, NESTED_DEPTH_MAX } from "../limits.ts";
+import { denyMemberLaunch } from "../policy/launch-policy.ts";
 import { validateCommand } from "../runtimes/validate-spec.ts";
 import { nestedSandboxPath, standaloneSandboxPath } from "../sandboxes/layout.ts";
 import type { ContainerCall, ContainerLaunchRequest, ContainerPath } from "./container-call-types.ts";
@@ -70,10 +72,14 @@ function launch(core: Core, request: ContainerLaunchRequest, requestId: number):
   const error = validateLaunch(request, parent);
   if (error !== null) return { status: 400, text: error };
   const record = newRecord(core, request, parent);
+  const denial = request.byMember === true ? denyMemberLaunch(core, record) : null;
+  if (denial !== null) return { status: 403, text: denial };
   const commandError = validateCommand(record.spec);
   if (commandError !== null) return { status: 400, text: `The container cannot be started: ${commandError}` };
   const unsupported =
-    record.spec.inside === undefined ? unsupportedLaunchFeatures(core, request, parent) : [];
+    record.spec.inside === undefined
+      ? unsupportedLaunchFeatures(core, request, parent)
+      : unsupportedExecFeatures(record);
   if (unsupported.length > 0) {
     return { status: 400, text: `This agent does not support: ${unsupported.join("; ")}` };
   }
@@ -97,6 +103,11 @@ function validateLaunch(
   return kindOf(parent) === "pod" && kind === "debug"
     ? "A pod has no process of its own: specify one of its containers"
     : null;
+}
+
+/** A fetch starts with an empty sandbox, and this command uses its parent's. */
+function unsupportedExecFeatures({ uris }: ContainerRecord): readonly string[] {
+  return uris === undefined ? [] : ["URIs for a command that runs inside another container"];
 }
 
 function unsupportedLaunchFeatures(

@@ -1,7 +1,9 @@
 // The supervisor's state and the operations that all its parts share: marking records for checkpointing, queuing
 // effects and lookups. It performs no I/O: time and randomness are passed in.
+
 import type { DrainRequest } from "../../contract/agent-protocol.ts";
 import type { AgentInfo, ExecutorEvent, FrameworkInfo } from "../../contract/types.ts";
+import type { NamespacePolicy } from "../../contract/workload-policy/violation.ts";
 import { assertDefined } from "../../kernel/assert.ts";
 import { asId, type ContainerId } from "../../kernel/ids.ts";
 import type { Logger, Random } from "../../kernel/ports.ts";
@@ -88,6 +90,10 @@ export interface Core {
   drainSinceMs: number;
   /** Why the agent is shutting down, and whether the master requested it; null while it accepts tasks. */
   shutdown: { readonly reason: string; readonly byMaster: boolean } | null;
+  /** By namespace. */
+  readonly policies: Map<string, NamespacePolicy>;
+  /** The address ranges of the cluster network, once a master has sent them. */
+  clusterRanges: readonly string[];
   readonly frameworks: Map<string, FrameworkInfo>;
   readonly containers: Map<ContainerId, ContainerRecord>;
   readonly tasks: Map<string, TaskRecord>;
@@ -139,6 +145,8 @@ export function createCore(settings: SupervisorSettings, random: Random, logger:
     drain: null,
     drainSinceMs: 0,
     shutdown: null,
+    policies: new Map(),
+    clusterRanges: [],
     frameworks: new Map(),
     containers: new Map(),
     tasks: new Map(),
@@ -178,6 +186,7 @@ function loadRecord(core: Core, key: string, record: unknown): void {
   if (key === AGENT_KEY) loadAgent(core, record as AgentRecord);
   else if (kind === "framework") core.frameworks.set(key.slice(kind.length + 1), record as FrameworkInfo);
   else if (kind === "container") indexContainer(core, record as ContainerRecord);
+  else if (kind === "policy") core.policies.set(key.slice(kind.length + 1), record as NamespacePolicy);
   else if (kind === "task") indexTask(core, record as TaskRecord);
   else if (key === MACHINE_IDENTITY_KEY) core.registeredMachine = record as MachineIdentity;
   else if (key === REGISTRATION_KEY) core.registration = (record as RegistrationRecord).registration;

@@ -12,6 +12,7 @@ import type {
   ContainerImage,
   ContainerLimits,
   ContainerSpec,
+  LaunchPolicy,
   RuntimeFailureCode,
   VolumeMount,
 } from "../runtime.ts";
@@ -87,10 +88,15 @@ export type Effect =
   | { readonly do: "send"; readonly frame: FromAgent }
   /** Register with the master on this connection, reporting all tasks and executors. */
   | { readonly do: "register"; readonly attempt: number }
-  | { readonly do: "fetch"; readonly container: ContainerRecord }
+  | { readonly do: "fetch"; readonly container: ContainerRecord; readonly policy?: LaunchPolicy }
   /** The canceled fetch still reports `fetch-failed`. */
   | { readonly do: "cancel-fetch"; readonly id: ContainerId }
-  | { readonly do: "launch"; readonly container: ContainerRecord; readonly user: string | null }
+  | {
+      readonly do: "launch";
+      readonly container: ContainerRecord;
+      readonly user: string | null;
+      readonly policy?: LaunchPolicy;
+    }
   | { readonly do: "signal"; readonly id: ContainerId; readonly signal: "SIGTERM" | "SIGKILL" }
   /** `hasNetwork`: the container may have its own network to tear down. */
   | { readonly do: "remove-container"; readonly id: ContainerId; readonly hasNetwork: boolean }

@@ -1,5 +1,6 @@
 // Accepts tasks: validates them, assigns each a container or an executor, and starts the launch. Everything is
 // checkpointed before the runtime is called, so that tasks survive a crash of the agent.
+
 import type { RunTask } from "../../contract/agent-protocol.ts";
 import { durationMs } from "../../contract/durations.ts";
 import type { ExecutorInfo, TaskInfo } from "../../contract/types.ts";
@@ -9,6 +10,7 @@ import { commandSpec, executorSpec } from "../container-spec/container-spec.ts";
 import { unsupportedFeatures } from "../container-spec/unsupported.ts";
 import type { LaunchTasks } from "../frames.ts";
 import { EXECUTOR_SHUTDOWN_GRACE_MS, KILL_GRACE_MS } from "../limits.ts";
+import { allocatedRole } from "../policy/launch-policy.ts";
 import { validateCommand } from "../runtimes/validate-spec.ts";
 import {
   claimVolumes,
@@ -156,7 +158,13 @@ function startExecutor(
     return;
   }
   const container = newContainer(placement, executorId, executor, spec, graceMs);
-  const record = { ...container, ...volumePaths(claim.executor), ...urisToFetch(executor.command) };
+  const role = allocatedRole(info.resources);
+  const record = {
+    ...container,
+    ...(role === undefined ? {} : { role }),
+    ...volumePaths(claim.executor),
+    ...urisToFetch(executor.command),
+  };
   addContainer(core, record);
   const task = newTask(frameworkId, info, container.containerId);
   addTask(core, { ...task, ...taskVolumeFields(claim.task), ...inGroup(group) });

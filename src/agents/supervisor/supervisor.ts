@@ -1,5 +1,6 @@
 // The agent's state machine: `handle` takes an input, updates the records and queues effects. It is deterministic: the
 // same inputs, times and random numbers produce the same effects.
+
 import type { RegisterAgent } from "../../contract/agent-protocol.ts";
 import { PROTOCOL_VERSION, TASKS_PER_RUN_MAX } from "../../contract/agent-protocol.ts";
 import { assertNever } from "../../kernel/assert.ts";
@@ -10,6 +11,7 @@ import { isTerminal } from "../checkpoints/records.ts";
 import { onCheckCompleted, onCheckDue } from "../checks/checks.ts";
 import { SANDBOX_SWEEP_MS, SANDBOXES_RETAINED_MAX } from "../limits.ts";
 import { networkJoined } from "../networks/recovery.ts";
+import { replacePolicies, setPolicy } from "../policy/policies.ts";
 import {
   applyVolumeList,
   onVolumeCreated,
@@ -187,6 +189,7 @@ function handleFrame(core: Core, frame: MasterFrame): void {
         saveAgent(core, frame.agentId);
       }
       saveMachineIdentity(core);
+      replacePolicies(core, frame.policies ?? []);
       resendAll(core);
       setDrain(core, frame.drain ?? null);
       return;
@@ -223,7 +226,12 @@ function handleFrame(core: Core, frame: MasterFrame): void {
     case "volumes":
       applyVolumeList(core, frame);
       return;
+    case "policy":
+      setPolicy(core, frame.namespace, frame.policy);
+      return;
     case "network-config":
+      core.clusterRanges = frame.config === null ? [] : [frame.config.range, frame.config.virtualRange];
+      return;
     case "network-changes":
       return;
     default:
@@ -311,6 +319,7 @@ export function buildRegistration(core: Core, version: string): RegisterAgent {
     takesGroups: true,
     takesNamedVolumes: true,
     takesRevoked: true,
+    takesPolicies: true,
     tasks: [...core.tasks.values()].map(({ frameworkId, taskId, state }) => ({ frameworkId, taskId, state })),
     executors: liveExecutors(core),
   };

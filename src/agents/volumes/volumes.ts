@@ -1,12 +1,14 @@
 // Converges the agent's persistent volumes to the list that the master sends. Each volume's record is checkpointed
 // before its directory is created or removed, so that an interrupted operation resumes after a restart. A volume in use
 // is never removed, and a container starts only after its volumes exist.
+
 import type { AgentVolume, AgentVolumes } from "../../contract/agent-protocol.ts";
 import { assertNever } from "../../kernel/assert.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import { ok, type Result } from "../../kernel/result.ts";
 import { isSameVolume, isTerminal, type VolumeIdentity, type VolumeRecord } from "../checkpoints/records.ts";
 import { VOLUME_RETRY_MS } from "../limits.ts";
+import { launchPolicy } from "../policy/launch-policy.ts";
 import {
   type Core,
   emitEffect,
@@ -278,7 +280,12 @@ export function launchNow(core: Core, id: ContainerId): void {
   const user = core.awaitingVolumes.get(id);
   const container = core.containers.get(id);
   if (user === undefined || !core.awaitingVolumes.delete(id) || container === undefined) return;
-  emitEffect(core, { do: "launch", container: assignGpus(core, container), user });
+  emitEffect(core, {
+    do: "launch",
+    container: assignGpus(core, container),
+    user,
+    ...launchPolicy(core, container),
+  });
 }
 
 /** Called when a user of the volumes terminates, so that pending removals can proceed. */

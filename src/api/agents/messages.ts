@@ -174,6 +174,7 @@ function isRegister(value: PlainObject): boolean {
     typeof value.version === "string" &&
     (value.takesVolumes === undefined || typeof value.takesVolumes === "boolean") &&
     (value.takesRevoked === undefined || typeof value.takesRevoked === "boolean") &&
+    (value.takesPolicies === undefined || typeof value.takesPolicies === "boolean") &&
     (value.drains === undefined || typeof value.drains === "boolean") &&
     (value.takesGroups === undefined || typeof value.takesGroups === "boolean") &&
     (value.tasksPerRunMax === undefined || Number.isSafeInteger(value.tasksPerRunMax)) &&

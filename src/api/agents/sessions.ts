@@ -64,6 +64,7 @@ interface Session {
   takesVolumes: boolean;
   /** Whether the agent accepts notifications of revoked certificates. */
   takesRevoked: boolean;
+  takesPolicies: boolean;
   /** Null if the agent does not support the cluster network. */
   network: AgentLink | null;
 }
@@ -107,6 +108,7 @@ export class AgentSessions {
       launches: null,
       takesVolumes: false,
       takesRevoked: false,
+      takesPolicies: false,
       network: null,
     };
     this.byConnection.set(session.id, session);
@@ -167,6 +169,17 @@ export class AgentSessions {
     for (const session of this.byAgent.values()) this.sendRevoked(session, [certificate]);
   }
 
+  deliverPolicy(namespace: string): void {
+    const policy = this.context.master.state().namespaces.get(namespace)?.policy ?? null;
+    for (const session of this.byAgent.values())
+      if (session.takesPolicies) this.sendTo(session, { kind: "policy", namespace, policy });
+  }
+
+  /** An agent that is not connected counts as enforcing them, because its offers are rescinded anyway. */
+  enforcesPolicies(agentId: AgentId): boolean {
+    return this.byAgent.get(agentId)?.takesPolicies !== false;
+  }
+
   /** Redirects all agents to the new leader after this master loses leadership. */
   redirectAll(leader: MemberId | null): void {
     for (const session of [...this.byConnection.values()]) this.redirectTo(session, leader);
@@ -219,6 +232,7 @@ export class AgentSessions {
       session.instance = frame.instance ?? null;
       session.takesVolumes = frame.takesVolumes === true;
       session.takesRevoked = frame.takesRevoked === true;
+      session.takesPolicies = frame.takesPolicies === true;
       session.network =
         frame.clusterNetwork === undefined ? null : this.linkOf(session, frame.clusterNetwork);
       session.launches = new LaunchBatcher(Math.min(frame.tasksPerRunMax ?? 0, TASKS_PER_RUN_MAX), (runs) =>
@@ -333,6 +347,8 @@ export class AgentSessions {
     this.byAgent.set(agentId, session);
     if (session.network !== null) this.links.all.set(agentId, session.network);
     const { dns: names } = this.context.advertised();
+    const { namespaces } = this.context.master.state();
+    const policies = [...namespaces.values()].map(({ name, policy }) => ({ name, policy }));
     this.sendTo(session, {
       kind: "registered",
       agentId,
@@ -340,6 +356,7 @@ export class AgentSessions {
       statusesMax: STATUSES_PER_FRAME_MAX,
       ...(drain === undefined ? {} : { drain: toDrainRequest(drain) }),
       ...(names === undefined ? {} : { names: names() }),
+      ...(session.takesPolicies && policies.length > 0 ? { policies } : {}),
     });
     this.sendRevoked(session, [...this.context.master.state().revokedCertificates.keys()]);
     this.context.logger.info("agent connected", { agentId, connectionId: session.id });

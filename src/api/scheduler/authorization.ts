@@ -9,12 +9,14 @@ import type { ClusterState, FrameworkSpec } from "../../state/model.ts";
 import { findNamedVolume, NAMED_VOLUMES_ROLE } from "../../state/named-volumes/model.ts";
 import type { VolumeSpec } from "../../state/named-volumes/types.ts";
 import { CALL_AUTHORIZATIONS } from "../operator/authorization.ts";
+import type { CheckPolicy } from "./workload-policy.ts";
 
 /** Returns the reason for the denial, or null if all requests are authorized. */
 export type Authorize = (requests: readonly RequiredPermission[]) => string | null;
 
 export interface AcceptAuthorizer {
   readonly checkPermissions: Authorize;
+  readonly checkPolicy: CheckPolicy;
   /** Returns why the secrets that these messages refer to may not be used, or null if they may. */
   readonly checkSecrets: (launched: readonly unknown[]) => string | null;
 }
@@ -61,7 +63,11 @@ function authorizeOperation(
       const infos = wireOperation.launch?.task_infos ?? [];
       const tasks = operation.tasks.map((task, i) => {
         const denial =
-          task.invalid === null ? (authorizeTask(infos[i]) ?? authorizeVolumes(task.volumes)) : null;
+          task.invalid === null
+            ? (authorizeTask(infos[i]) ??
+              authorizeVolumes(task.volumes) ??
+              authorizer.checkPolicy(infos.slice(i, i + 1), infos[i]?.executor))
+            : null;
         return denial === null ? task : { ...task, invalid: denial, isForbidden: true as const };
       });
       return { ...operation, tasks };
@@ -71,7 +77,10 @@ function authorizeOperation(
       const denials = (task_group?.tasks ?? []).map(
         (task, i) => authorizeTask(task, executor) ?? authorizeVolumes(operation.tasks[i]?.volumes),
       );
-      const denial = operation.invalid ?? denials.find((each) => each !== null) ?? null;
+      const denial =
+        operation.invalid ??
+        denials.find((each) => each !== null) ??
+        authorizer.checkPolicy(task_group?.tasks ?? [], executor);
       return {
         ...operation,
         invalid: denial,

@@ -15,6 +15,7 @@ import { maxPackedBytes } from "../../state/codec/packed-size.ts";
 import { packValue } from "../../state/codec/packing.ts";
 import type { Command } from "../../state/commands.ts";
 import type { Framework } from "../../state/model.ts";
+import type { AgentSessions } from "../agents/sessions.ts";
 import {
   type ApiContext,
   confirmReply,
@@ -36,6 +37,7 @@ import { type EncodedTasks, toCommand } from "./commands.ts";
 import type { FrameworkSessions, Subscription } from "./sessions.ts";
 import { updateCommand } from "./update-framework.ts";
 import { validateSchedulerCall } from "./validate.ts";
+import { policyCheckFor } from "./workload-policy.ts";
 
 const STREAM_ID_HEADER = "mesos-stream-id";
 
@@ -54,8 +56,10 @@ const UPDATED = empty(200);
 export class SchedulerEndpoint {
   private readonly context: ApiContext;
   private readonly sessions: FrameworkSessions;
+  private readonly agents: AgentSessions;
 
-  constructor(context: ApiContext, sessions: FrameworkSessions) {
+  constructor(context: ApiContext, sessions: FrameworkSessions, agents: AgentSessions) {
+    this.agents = agents;
     this.context = context;
     this.sessions = sessions;
   }
@@ -151,8 +155,10 @@ export class SchedulerEndpoint {
     const { gate, master } = this.context;
     const { needs } = SCHEDULER_CALLS.ACCEPT;
     if (command.kind !== "accept") return command;
-    if (!hasSecrets && needs.every((permission) => gate.canViewAll(principal, permission))) return command;
     const state = master.state();
+    const checkPolicy = policyCheckFor(command, state, (id) => this.agents.enforcesPolicies(id));
+    const isUnrestricted = checkPolicy === null && !hasSecrets;
+    if (isUnrestricted && needs.every((permission) => gate.canViewAll(principal, permission))) return command;
     const framework = state.frameworks.get(command.frameworkId);
     if (framework === undefined) return command;
     const authorize: Authorize = (requests) => {
@@ -162,6 +168,7 @@ export class SchedulerEndpoint {
     const { spec } = framework;
     return authorizeAccept(command, accept?.operations ?? [], spec, state, {
       checkPermissions: authorize,
+      checkPolicy: checkPolicy ?? (() => null),
       checkSecrets: (launched) =>
         hasSecrets ? authorizeSecrets(launched, { principal, framework: spec, state }, authorize) : null,
     });

@@ -104,7 +104,7 @@ export function isNetworkParameter(key: string): boolean {
   return key.trim() === "net" || key.trim() === "network";
 }
 
-function isPortInResources(port: number, resources: readonly Resource[]): boolean {
+export function isPortInResources(port: number, resources: readonly Resource[]): boolean {
   return resources.some(
     ({ name, ranges }) =>
       name === "ports" &&

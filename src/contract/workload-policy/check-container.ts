@@ -25,10 +25,12 @@ export function checkContainer(policy: WorkloadPolicy, workload: Workload): Deni
   const { image, user, network, mounts = [], linux = {} } = workload;
   return (
     (image === undefined ? checkPlainProcess(policy) : checkImage(policy, image)) ??
-    // These options have no effect on a plain process.
+    // A plain process already shares the host's namespaces and devices.
     (image === undefined ? null : checkLinuxOptions(linux, policy, network === undefined)) ??
     checkMounts(policy, mounts) ??
-    (isRoot(user) ? checkRoot(policy, image !== undefined) : null) ??
+    (isRoot(user) || (image === undefined && namesGroup(user))
+      ? checkRoot(policy, image !== undefined)
+      : null) ??
     (network === undefined && !policy.hostNetwork ? HOST_NETWORK : null)
   );
 }
@@ -48,6 +50,11 @@ function checkPlainProcess({ plainProcesses }: WorkloadPolicy): Denial | null {
 /** Matches `root`, `0`, `00` and `0:1000`. Only the agent can tell whether another name has the id 0. */
 function isRoot(user: string | undefined): boolean {
   return user !== undefined && /^(?:root|0+)(?::|$)/.test(user.trim());
+}
+
+/** A group of the host, such as `disk` or `docker`, can be as powerful as root. */
+function namesGroup(user: string | undefined): boolean {
+  return user?.includes(":") === true;
 }
 
 /** Checks a process that runs as user id 0. */

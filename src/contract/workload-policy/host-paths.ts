@@ -2,22 +2,20 @@
 import type { WorkloadPolicy } from "../../access/workload-policy.ts";
 import type { Denial } from "./violation.ts";
 
-/**
- * Returns the deepest allowed directory that contains the path. A path with `..` is allowed only by `/`, because its
- * meaning depends on symlinks.
- */
-export function allowedDirectory(directories: readonly string[], path: string): string | undefined {
+/** A path with `..` is only within `/`, because its meaning depends on symlinks. */
+export function isWithinAny(directories: readonly string[], path: string): boolean {
   const parts = components(path);
-  const contains = (directory: string) => {
-    const prefix = components(directory);
-    return prefix.length === 0 || (!parts.includes("..") && prefix.every((part, i) => part === parts[i]));
-  };
-  return directories.filter(contains).sort((a, b) => components(b).length - components(a).length)[0];
+  return directories
+    .map(components)
+    .some(
+      (prefix) =>
+        prefix.length === 0 || (!parts.includes("..") && prefix.every((part, i) => part === parts[i])),
+    );
 }
 
 /** @param use phrased to precede the path, such as "mounting the host path" */
 export function checkHostPath({ hostMounts }: WorkloadPolicy, use: string, path: string): Denial | null {
-  if (allowedDirectory(hostMounts, path) !== undefined) return null;
+  if (isWithinAny(hostMounts, path)) return null;
   const denial = { rule: "host-mounts", what: `${use} '${path}'` } as const;
   return components(path).includes("..")
     ? { ...denial, value: "/", remedy: "Write the path without '..'" }

@@ -1,7 +1,9 @@
 // Sends one request, directly or through a proxy. HTTPS uses a CONNECT tunnel; plain HTTP is forwarded by the proxy.
+
+import { lookup } from "node:dns";
 import type { ClientRequest, IncomingMessage, OutgoingHttpHeaders } from "node:http";
 import { type Agent as HttpsAgent, request as requestHttps } from "node:https";
-import { isIP } from "node:net";
+import { isIP, type LookupFunction } from "node:net";
 import { checkServerIdentity, type SecureContext } from "node:tls";
 import { type Agent, request as requestHttp } from "../node-http.ts";
 import { proxyRefusal } from "./errors.ts";
@@ -29,6 +31,11 @@ export interface Message {
   readonly signal?: AbortSignal | undefined;
   /** Time limit for the response headers. */
   readonly timeoutMs?: number | undefined;
+  /**
+   * Throws to refuse a new connection to the server's IP address. A proxy resolves names itself, so only an address in
+   * the URL is checked then.
+   */
+  readonly checkAddress?: ((address: string) => void) | undefined;
 }
 
 export async function send(url: URL, message: Message, route: Route): Promise<IncomingMessage> {
@@ -75,12 +82,14 @@ function responseTo(
 
 async function createRequest(
   url: URL,
-  { method, headers, signal }: Message,
+  { method, headers, signal, checkAddress }: Message,
   route: Route,
   tunnelSignal: AbortSignal,
 ): Promise<ClientRequest> {
   const { proxy } = route;
-  const options = { method, headers, signal };
+  if (isIP(hostnameOf(url)) !== 0) checkAddress?.(hostnameOf(url));
+  const checked = checkAddress === undefined || proxy !== null ? {} : { lookup: checkedLookup(checkAddress) };
+  const options = { method, headers, signal, ...checked };
   if (url.protocol === "https:") {
     const tls = await route.serverTls();
     if (proxy === null) return requestHttps(url, { ...options, ...tls });
@@ -103,6 +112,22 @@ async function createRequest(
   if (proxy.url.protocol === "http:") return requestHttp(url, { ...forwarded, agent: route.plain });
   const servername = isIP(hostname) === 0 ? hostname : "";
   return requestHttps(url, { ...forwarded, ...(await route.proxyTls()), servername });
+}
+
+/** Checks the addresses that the connection uses, because a second lookup could return others. */
+function checkedLookup(checkAddress: (address: string) => void): LookupFunction {
+  return (hostname, options, done) =>
+    lookup(hostname, options, (error, found, family) => {
+      try {
+        if (error === null)
+          for (const { address } of typeof found === "string" ? [{ address: found }] : found)
+            checkAddress(address);
+      } catch (denial) {
+        done(denial as Error, found, family);
+        return;
+      }
+      done(error, found, family);
+    });
 }
 
 async function tunnelAgent(proxy: ProxyServer, route: Route, signal: AbortSignal): Promise<Agent> {

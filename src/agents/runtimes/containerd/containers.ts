@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { status } from "@grpc/grpc-js";
 import { asId, type ContainerId } from "../../../kernel/ids.ts";
 import type { Clock } from "../../../kernel/ports.ts";
+import { assertHostPaths, assertUser } from "../../policy/host-checks.ts";
 import { type ContainerSpec, RuntimeFailure, type TerminalSize, type WithoutSlot } from "../../runtime.ts";
 import { cgroupPids, outOfMemoryKills, removeCgroups } from "../cgroups/cgroups.ts";
 import { SETTLE_POLL_MS, SETTLE_ROUNDS } from "../limits.ts";
@@ -65,12 +66,15 @@ export async function startContainer(
   // A full disk must not fail the launch here.
   const report = (line: string) =>
     appendFile(join(spec.sandbox, "stderr"), `${line}\n`).catch(() => undefined);
+  // Checked here for image archives, and again before mounting, because a pull can be slow.
+  await assertHostPaths(spec.policy);
   const image = await session.images.ensure(
     spec.image,
     spec.pullAlways === true ? "always" : "if-missing",
     withoutSlot,
     (line) => void report(line),
     spec.imageLogins,
+    spec.policy?.namespace.name,
   );
   if (image.settings.warning !== undefined) await report(`Warning: ${image.settings.warning}`);
   await session.cgroups.prepare(group);
@@ -116,6 +120,8 @@ async function createContainerObject(
   mounts: readonly Mount[],
 ): Promise<void> {
   const account = await resolveUser(spec.user ?? image.settings.user, image.name, mounts);
+  assertUser(spec.policy, account, true);
+  await assertHostPaths(spec.policy);
   await prepareOutput(join(spec.sandbox, "stdout"), account);
   await prepareOutput(join(spec.sandbox, "stderr"), account);
   await prepareVolumes(

@@ -1,9 +1,11 @@
 // Runs additional processes in a container through containerd's Exec: interactive sessions and checks. They stop with
 // the container, and also with the agent, which holds their streams.
+
 import { mkdir, readdir, readFile, rm, unlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { ContainerId } from "../../../kernel/ids.ts";
 import type { Clock, Logger } from "../../../kernel/ports.ts";
+import { assertUser } from "../../policy/host-checks.ts";
 import {
   type ContainerExit,
   type ContainerSpec,
@@ -47,7 +49,7 @@ interface ExecState {
 interface ProcessTemplate {
   readonly init: Promise<InitProcess>;
   /** By user name. */
-  readonly users: Map<string, Promise<object>>;
+  readonly users: Map<string, Promise<OciUser>>;
 }
 
 export interface ExecProcessesOptions {
@@ -226,7 +228,7 @@ export class ExecProcesses {
     return init;
   }
 
-  async #userOf(user: string, containerId: ContainerId): Promise<object> {
+  async #userOf(user: string, containerId: ContainerId): Promise<OciUser> {
     const { connection, snapshotter } = this.#options.session;
     const { mounts } = await connection.call(snapshotMounts, { snapshotter, key: containerId });
     const { uid, gid, groups } = await resolveUser(user, "of the container", mounts);
@@ -243,17 +245,27 @@ export class ExecProcesses {
       users.set(user, found);
       found.catch(() => users.delete(user));
     }
+    const account = user === undefined ? undefined : await users.get(user);
+    // The container may have changed its /etc/passwd since it started.
+    if (account !== undefined && init.user?.uid !== 0) assertUser(spec.policy, account, true);
     return {
       ...init,
       args: spec.argv,
       env: mergeEnvironment(init.env, spec.environment, spec.agentVariables),
-      ...(user === undefined ? {} : { user: await users.get(user) }),
+      ...(account === undefined ? {} : { user: account }),
       ...terminalOf(spec.io?.terminal ?? null),
     };
   }
 }
 
+interface OciUser {
+  readonly uid: number;
+  readonly gid: number;
+  readonly additionalGids: readonly number[];
+}
+
 interface InitProcess {
+  readonly user?: OciUser;
   readonly env: readonly string[];
 }
 

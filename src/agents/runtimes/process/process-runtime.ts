@@ -1,10 +1,12 @@
 // The runtime that runs containers as plain processes, with a session per task, cgroups where permitted, and a shim
 // that outlives the agent. It does not isolate file systems or PIDs; the containerd runtime does.
+
 import { ChildProcess } from "node:child_process";
 import { mkdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { asId, type ContainerId } from "../../../kernel/ids.ts";
 import type { Clock, Logger } from "../../../kernel/ports.ts";
+import { assertHostPaths, assertUser } from "../../policy/host-checks.ts";
 import {
   type ContainerExit,
   type ContainerLimits,
@@ -165,6 +167,8 @@ class ProcessRuntime implements Runtime {
       );
     }
     const identity = await this.#identityFor(spec.user);
+    assertUser(spec.policy, identity?.account ?? agentIds(), false);
+    await assertHostPaths(spec.policy);
     const program = await findCommand(spec, identity);
     const network = spec.joined === undefined ? undefined : await networkPrefix(spec.joined);
     if (spec.inside !== undefined && spec.io === undefined) {
@@ -193,6 +197,7 @@ class ProcessRuntime implements Runtime {
   /** Links the pod's volumes into its sandbox, as for tasks. */
   async preparePod(spec: ContainerSpec): Promise<void> {
     assertEnoughGpus(spec);
+    await assertHostPaths(spec.policy);
     const { records, bootId } = this.#started();
     // Create the record first, so that orphan cleanup can find the pod's resources.
     await records.create(spec.id, { version: 1, bootId, cgroups: this.#cgroups.podDirs(spec.id) }, "");
@@ -551,4 +556,8 @@ async function readTask(id: ContainerId, state: RuntimeState): Promise<Task | un
 /** Whether the task's shim or command is still running. */
 async function isRunning({ launch, started }: Task, { bootId }: RuntimeState): Promise<boolean> {
   return launch.bootId === bootId && ((await isAlive(started.shim)) || (await isAlive(started.command)));
+}
+
+function agentIds(): { readonly uid: number; readonly gid: number } {
+  return { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
 }

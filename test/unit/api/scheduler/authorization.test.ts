@@ -15,7 +15,7 @@ function requestsFor(kind: string, operation: OfferOperation): readonly Required
   };
   authorizeAccept(accept, [operation], framework, {} as never, {
     checkPermissions,
-    checkSecrets: () => null,
+    checkSecrets: () => null, checkPolicy: () => null,
   });
   return requests;
 }

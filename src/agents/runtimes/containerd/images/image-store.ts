@@ -1,4 +1,5 @@
 // Makes a task's image available in containerd: uses a cached image, imports a local archive or pulls from a registry.
+
 import { stat } from "node:fs/promises";
 import { arch } from "node:os";
 import { type ServiceError, status } from "@grpc/grpc-js";
@@ -13,6 +14,7 @@ import { createImage, type Descriptor, getImage } from "../client/methods.ts";
 import { readWholeBlob } from "./content-store.ts";
 import { type ImageSettings, type Platform, readImage } from "./documents.ts";
 import { type ImageArchive, openArchive } from "./oci-archive.ts";
+import { privateName, publicName } from "./private-names.ts";
 import { pruneImages } from "./prune.ts";
 import { pullImage } from "./pull.ts";
 import { type ProgressListener, PullProgress } from "./pull-progress.ts";
@@ -36,6 +38,7 @@ export interface ImageStore {
    * @param withoutSlot wraps the work that waits for a registry
    * @param report receives pull progress messages
    * @param dockerConfig contents of a Docker config.json that replaces the agent's
+   * @param namespace the only namespace that may use an image that is pulled with `dockerConfig`
    */
   ensure(
     image: string,
@@ -43,6 +46,7 @@ export interface ImageStore {
     withoutSlot: WithoutSlot,
     report?: ProgressListener,
     dockerConfig?: string,
+    namespace?: string,
   ): Promise<ReadyImage>;
   /**
    * Removes unused images.
@@ -100,10 +104,15 @@ export function createImageStore(
     return image;
   });
   return {
-    ensure: async (image, pull, withoutSlot, report = () => undefined, dockerConfig) => {
+    ensure: async (image, pull, withoutSlot, report = () => undefined, dockerConfig, namespace) => {
       if (isArchivePath(image)) return await archiveOnce(image);
-      const name = normalizeReference(image);
-      const found = pull === "always" ? undefined : await findCached(name);
+      const shared = normalizeReference(image);
+      if (publicName(shared) !== shared) throw notFound(image, "the name is reserved");
+      const name =
+        namespace === undefined || dockerConfig === undefined ? shared : privateName(namespace, shared);
+      const cached = async () =>
+        (await findCached(name)) ?? (name === shared ? undefined : await findCached(shared));
+      const found = pull === "always" ? undefined : await cached();
       const pullKey = JSON.stringify(dockerConfig === undefined ? [name] : [name, dockerConfig]);
       return found ?? (await withoutSlot(() => progress.during(name, report, () => pullOnce(pullKey))));
     },
@@ -230,10 +239,10 @@ async function findImage(connection: Connection, name: string): Promise<Descript
  */
 function unusable(name: string, error: unknown): unknown {
   if (!(error instanceof Error) || "details" in error) return error;
-  const text = `${IMAGE_UNUSABLE} ${name}: ${error.message}`;
+  const text = `${IMAGE_UNUSABLE} ${publicName(name)}: ${error.message}`;
   return new RuntimeFailure("launch-failed", text, { cause: error });
 }
 
 function notFound(name: string, reason: string, cause?: unknown): RuntimeFailure {
-  return new RuntimeFailure(IMAGE_NOT_FOUND, `no image ${name}: ${reason}`, { cause });
+  return new RuntimeFailure(IMAGE_NOT_FOUND, `no image ${publicName(name)}: ${reason}`, { cause });
 }

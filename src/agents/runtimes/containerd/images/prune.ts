@@ -4,6 +4,7 @@ import { isArchivePath, normalizeReference } from "../../../../contract/containe
 import type { Connection } from "../client/connection.ts";
 import { ignoreNotFound } from "../client/connection.ts";
 import { deleteImage, type ListedContainer, listImages, streamContainers } from "../client/methods.ts";
+import { publicName } from "./private-names.ts";
 
 export interface PruneOptions {
   readonly connection: Connection;
@@ -28,7 +29,9 @@ export async function pruneImages({
   for await (const message of connection.readStream(streamContainers, { filters: [] })) {
     inUse.add((message as ListedContainer).container?.image ?? "");
   }
-  const unused = images.map(({ name }) => name).filter((name) => !inUse.has(name) && !isRecent(name));
+  const unused = images
+    .map(({ name }) => name)
+    .filter((name) => !inUse.has(name) && !inUse.has(publicName(name)) && !isRecent(name));
   for (const [i, name] of unused.entries()) {
     // The last deletion waits for garbage collection.
     await ignoreNotFound(connection.call(deleteImage, { name, sync: i === unused.length - 1 }));

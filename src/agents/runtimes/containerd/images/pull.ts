@@ -7,6 +7,7 @@ import { type Connection, isAlreadyExists, isNotFound } from "../client/connecti
 import { createImage, type Descriptor, updateImage } from "../client/methods.ts";
 import { readWholeBlob } from "./content-store.ts";
 import { type Platform, readImage } from "./documents.ts";
+import { publicName } from "./private-names.ts";
 import type { PullReporter } from "./pull-progress.ts";
 import { openRepository, type PullContext, type RegistrySettings } from "./registry/repository.ts";
 import { type OpenBlob, storeImage } from "./store-image.ts";
@@ -14,7 +15,7 @@ import { labelSnapshotRef, unpackLayers, withLease } from "./unpack.ts";
 
 /**
  * Rejects with an Error that states the cause, or with a ServiceError from containerd.
- * @param name a result of `normalizeReference`
+ * @param name a result of `normalizeReference`, or of `privateName`
  */
 export async function pullImage(
   connection: Connection,
@@ -27,7 +28,7 @@ export async function pullImage(
 ): Promise<void> {
   const stored = (document: Descriptor) => readStored(connection, document);
   const context = { http, signal, stored, report: progress.report };
-  const repository = await openRepository(parseReference(name), settings, context);
+  const repository = await openRepository(parseReference(publicName(name)), settings, context);
   const { target, bytes } = await repository.resolve();
   const documents = new Map([[target.digest, bytes]]);
   const content = await readImage(target, platform, async (blob) => {

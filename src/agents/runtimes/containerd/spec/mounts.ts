@@ -120,11 +120,18 @@ async function prepareSecretMount(
 
 async function prepareImageMount(
   session: Session,
-  { id }: ContainerSpec,
+  { id, policy }: ContainerSpec,
   { image: name, logins, readOnly }: ImageMount,
   index: number,
 ): Promise<readonly Prepared[]> {
-  const image = await session.images.ensure(name, "if-missing", (work) => work(), undefined, logins);
+  const image = await session.images.ensure(
+    name,
+    "if-missing",
+    (work) => work(),
+    undefined,
+    logins,
+    policy?.namespace.name,
+  );
   const key = `${id}.${index}`;
   // Write the marker first, because cleanup finds snapshots by their markers.
   await writeFile(join(await ensureFilesDir(session, id), `image-${index}`), "");

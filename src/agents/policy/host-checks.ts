@@ -1,0 +1,70 @@
+// The policy checks that depend on this machine: symlinks, user ids and download addresses. Each throws an Error with
+// the violation's message.
+import { lstat, realpath } from "node:fs/promises";
+import { BlockList, isIPv6 } from "node:net";
+import { basename, dirname, join } from "node:path";
+import { checkRoot } from "../../contract/workload-policy/check-container.ts";
+import { isWithinAny } from "../../contract/workload-policy/host-paths.ts";
+import { type Denial, violation } from "../../contract/workload-policy/violation.ts";
+import type { LaunchPolicy } from "../runtime.ts";
+
+function deny({ namespace }: LaunchPolicy, denial: Denial): never {
+  throw new Error(violation(namespace.name, denial).message);
+}
+
+/** Checks that no symlink leads out of the allowed directories. */
+export async function assertHostPaths(
+  launch: LaunchPolicy | undefined,
+  paths: readonly string[] = launch?.hostPaths ?? [],
+): Promise<void> {
+  if (launch === undefined || paths.length === 0) return;
+  const allowed = await Promise.all(launch.namespace.policy.hostMounts.map(resolvePath));
+  const directories = allowed.filter((directory) => directory !== null);
+  for (const path of paths) {
+    const resolved = await resolvePath(path);
+    if (resolved !== null && isWithinAny(directories, resolved)) continue;
+    // The message omits the link's target, which the user may not be allowed to know.
+    const what = `the host path '${path}', which has a symlink out of the allowed directories`;
+    deny(launch, { rule: "host-mounts", what, value: "DIRECTORY" });
+  }
+}
+
+/** Like realpath, but the end of the path may be missing. Returns null for a dangling symlink. */
+async function resolvePath(path: string): Promise<string | null> {
+  const resolved = await realpath(path).catch(() => null);
+  if (resolved !== null || (await lstat(path).catch(() => null)) !== null) return resolved;
+  const parent = dirname(path) === path ? null : await resolvePath(dirname(path));
+  return parent === null ? null : join(parent, basename(path));
+}
+
+/** Checks the ids that a process is about to get. On the host, the group root counts as root too. */
+export function assertUser(
+  launch: LaunchPolicy | undefined,
+  { uid, gid }: { readonly uid: number; readonly gid: number },
+  hasImage: boolean,
+): void {
+  if (launch === undefined || (uid !== 0 && (hasImage || gid !== 0))) return;
+  const denial = checkRoot(launch.namespace.policy, hasImage);
+  if (denial !== null) deny(launch, denial);
+}
+
+/** Loopback and link-local addresses, which include the clouds' metadata services, and Amazon's IPv6 one. */
+const HOST_RANGES = [
+  ...["0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16"],
+  ...["::/127", "fe80::/10", "fd00:ec2::/32"],
+];
+
+/** The fetcher downloads from the host's network, which reaches addresses that the task's own network does not. */
+export function addressCheck(launch: LaunchPolicy | undefined): ((address: string) => void) | undefined {
+  if (launch === undefined || launch.namespace.policy.hostNetwork) return undefined;
+  const familyOf = (address: string) => (isIPv6(address) ? "ipv6" : "ipv4");
+  const denied = new BlockList();
+  for (const range of [...HOST_RANGES, ...launch.clusterRanges]) {
+    const [address = "", bits] = range.split("/");
+    denied.addSubnet(address, Number(bits), familyOf(address));
+  }
+  return (address) => {
+    if (!denied.check(address, familyOf(address))) return;
+    deny(launch, { rule: "host-network", what: `downloading from the address ${address}` });
+  };
+}

@@ -1,0 +1,113 @@
+// Decides how a namespace's workload policy applies to a container on this agent. Policies are checked at launch only,
+// so a running container is not affected by a change.
+import { namespaceNameOf } from "../../access/namespaces.ts";
+import { DEFAULT_WORKLOAD_POLICY } from "../../access/workload-policy.ts";
+import { isArchivePath } from "../../contract/container-options/image-reference.ts";
+import type { Mount } from "../../contract/container-options/types.ts";
+import type { Resource } from "../../contract/types.ts";
+import { checkContainer, checkMounts, checkUris } from "../../contract/workload-policy/check-container.ts";
+import { type Denial, type NamespacePolicy, violation } from "../../contract/workload-policy/violation.ts";
+import { type ContainerRecord, kindOf } from "../checkpoints/records.ts";
+import type { LaunchPolicy } from "../runtime.ts";
+import type { Core } from "../supervisor/core.ts";
+import { tasksWithin } from "../views/agent-state.ts";
+
+export function allocatedRole(resources: readonly Resource[] = []): string | undefined {
+  return resources.find(({ allocation_info }) => allocation_info?.role !== undefined)?.allocation_info?.role;
+}
+
+/** Returns undefined for a container outside every namespace. */
+function policyOf(core: Core, container: ContainerRecord): NamespacePolicy | undefined {
+  if (core.policies.size === 0) return undefined;
+  const root = lineage(core, container).at(-1) ?? container;
+  const role =
+    root.role ??
+    allocatedRole(tasksWithin(core, root.containerId)[0]?.info.resources) ??
+    allocatedRole(root.executor?.resources);
+  return role === undefined ? undefined : core.policies.get(namespaceNameOf(role));
+}
+
+/** The container and its ancestors, innermost first. */
+function lineage(core: Core, container: ContainerRecord): readonly ContainerRecord[] {
+  const parent = container.parent === undefined ? undefined : core.containers.get(container.parent);
+  return parent === undefined ? [container] : [container, ...lineage(core, parent)];
+}
+
+/** Returns the property to add to a fetch or launch effect. */
+export function launchPolicy(core: Core, container: ContainerRecord): { readonly policy?: LaunchPolicy } {
+  const namespace = policyOf(core, container);
+  if (namespace === undefined) return {};
+  const { spec, uris } = container;
+  const [, parent] = lineage(core, container);
+  // A command inside a plain process that keeps the user has no access that the process lacks.
+  if (spec.inside !== undefined && spec.image === undefined && spec.user === parent?.spec.user) return {};
+  const mounts = requestedMounts(core, container);
+  const denial =
+    checkUris(namespace.policy, uris) ??
+    (spec.inside === undefined ? checkRecord(core, namespace, container) : null);
+  const paths = [spec.image, ...mounts.map(hostPathOf)];
+  return {
+    policy: {
+      namespace,
+      violation: denial === null ? null : violation(namespace.name, denial).message,
+      hostPaths: paths.filter((path) => path !== undefined).filter(isArchivePath),
+      clusterRanges: core.clusterRanges,
+    },
+  };
+}
+
+function hostPathOf(mount: Mount): string | undefined {
+  if (mount.kind === "host") return mount.source;
+  return mount.kind === "image" ? mount.image : undefined;
+}
+
+function checkRecord(core: Core, { policy }: NamespacePolicy, container: ContainerRecord): Denial | null {
+  const { spec } = container;
+  const mounts = requestedMounts(core, container);
+  if (kindOf(container) === "pod") return checkMounts(policy, mounts);
+  // The master decides which networks and host ports a task may use, and it does not see this container.
+  const hasOwnNetwork = spec.network?.owner === undefined && (spec.network?.networks.length ?? 0) > 0;
+  if (kindOf(container) === "nested" && hasOwnNetwork && !policy.hostNetwork) {
+    return { rule: "host-network", what: "a nested container with its own network" };
+  }
+  return checkContainer(policy, { ...spec, mounts });
+}
+
+/**
+ * A path in the parent's sandbox is resolved to the parent's volume, if there is one. A persistent volume is not subject
+ * to the policy, and a part of a host mount counts as that host mount.
+ */
+function requestedMounts(core: Core, container: ContainerRecord): readonly Mount[] {
+  const owned = lineage(core, container).flatMap(({ spec }) => [
+    spec.sandbox,
+    ...(spec.volumes ?? []).map(({ source }) => source),
+  ]);
+  return (container.spec.mounts ?? []).flatMap((mount): readonly Mount[] => {
+    if (mount.kind !== "host" && mount.kind !== "sandbox") return [mount];
+    const source = mount.kind === "host" ? mount.source : mount.sandbox;
+    return owned.includes(source) ? [] : [{ ...mount, kind: "host", source, isMade: false }];
+  });
+}
+
+/**
+ * Returns why a member of a namespace may not launch the container, or null. A member gets no more than the policy allows
+ * now, even in a task that started before the policy applied.
+ */
+export function denyMemberLaunch(core: Core, container: ContainerRecord): string | null {
+  const [, parent] = lineage(core, container);
+  if (parent === undefined) return "A member of a namespace cannot launch standalone containers";
+  const namespace = policyOf(core, parent);
+  if (container.spec.inside === undefined) {
+    return namespace === undefined ? "The parent container's role belongs to no namespace" : null;
+  }
+  if (container.spec.user !== parent.spec.user) {
+    return "A member of a namespace can run commands only as the task's own user";
+  }
+  const applied = namespace ?? { name: "", policy: DEFAULT_WORKLOAD_POLICY };
+  const entered = lineage(core, parent).find(({ spec }) => spec.inside === undefined) ?? parent;
+  const denial = checkRecord(core, applied, entered);
+  if (denial === null) return null;
+  return namespace === undefined
+    ? `The task's role belongs to no namespace, and the task has access to the host (rule ${denial.rule})`
+    : violation(namespace.name, denial).message;
+}

@@ -1,0 +1,45 @@
+// Enforces the workload policy of the offers' namespace on the launches of an ACCEPT, whoever sends it.
+import { namespaceNameOf } from "../../access/namespaces.ts";
+import type { ExecutorInfo, TaskInfo } from "../../contract/types.ts";
+import { checkTaskPolicy } from "../../contract/workload-policy/check-task.ts";
+import { checkHostPorts } from "../../contract/workload-policy/host-ports.ts";
+import type { AgentId } from "../../kernel/ids.ts";
+import type { Accept } from "../../state/commands.ts";
+import { agentOf } from "../../state/lookups.ts";
+import type { ClusterState } from "../../state/model.ts";
+
+/**
+ * Returns the reason for the denial, or null.
+ * @param tasks one task, or the tasks of a group
+ */
+export type CheckPolicy = (tasks: readonly TaskInfo[], executor: ExecutorInfo | undefined) => string | null;
+
+/**
+ * Returns null if the offers' role belongs to no namespace.
+ * @param enforcesPolicies false for an agent of a release without workload policies
+ */
+export function policyCheckFor(
+  { offerIds, frameworkId }: Accept,
+  state: ClusterState,
+  enforcesPolicies: (agentId: AgentId) => boolean,
+): CheckPolicy | null {
+  if (state.namespaces.size === 0) return null;
+  // `decide` rejects offers that differ in role or agent.
+  const offer = offerIds.map((id) => state.offers.get(id)).find((each) => each !== undefined);
+  const namespace = offer === undefined ? undefined : state.namespaces.get(namespaceNameOf(offer.role));
+  if (offer === undefined || namespace === undefined) return null;
+  if (!enforcesPolicies(offer.agentId)) {
+    const { hostname, version } = agentOf(state, offer.agentId).spec;
+    return () =>
+      `Agent ${offer.agentId} (${hostname}, version ${version}) cannot enforce the workload policy of namespace ` +
+      `'${namespace.name}': upgrade the agent`;
+  }
+  const user = state.frameworks.get(frameworkId)?.spec.user ?? "";
+  return (tasks, executor) => {
+    for (const task of tasks) {
+      const violation = checkTaskPolicy(namespace, task, executor, user);
+      if (violation !== null) return violation.message;
+    }
+    return checkHostPorts(namespace, tasks, executor)?.message ?? null;
+  };
+}
