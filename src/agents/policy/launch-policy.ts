@@ -1,7 +1,9 @@
 // Decides how a namespace's workload policy applies to a container on this agent. Policies are checked at launch only,
 // so a running container is not affected by a change.
+import { NESTED_SANDBOXES } from "../sandboxes/layout.ts";
+import { needsPrivileged } from "../../contract/workload-policy/linux-options.ts";
 import { namespaceNameOf } from "../../access/namespaces.ts";
-import { DEFAULT_WORKLOAD_POLICY } from "../../access/workload-policy.ts";
+import { DEFAULT_WORKLOAD_POLICY, type WorkloadPolicy } from "../../access/workload-policy.ts";
 import { isArchivePath } from "../../contract/container-options/image-reference.ts";
 import type { Mount } from "../../contract/container-options/types.ts";
 import type { Resource } from "../../contract/types.ts";
@@ -64,13 +66,32 @@ function hostPathOf(mount: Mount): string | undefined {
 function checkRecord(core: Core, { policy }: NamespacePolicy, container: ContainerRecord): Denial | null {
   const { spec } = container;
   const mounts = requestedMounts(core, container);
-  if (kindOf(container) === "pod") return checkMounts(policy, mounts);
+  if (kindOf(container) === "pod") return checkMounts(policy, mounts) ?? checkSandboxAccess(core, policy, container);
   // The master decides which networks and host ports a task may use, and it does not see this container.
   const hasOwnNetwork = spec.network?.owner === undefined && (spec.network?.networks.length ?? 0) > 0;
   if (kindOf(container) === "nested" && hasOwnNetwork && !policy.hostNetwork) {
     return { rule: "host-network", what: "a nested container with its own network" };
   }
-  return checkContainer(policy, { ...spec, mounts });
+  return checkContainer(policy, { ...spec, mounts }) ?? checkSandboxAccess(core, policy, container);
+}
+
+/**
+ * A nested container's sandbox is in its parent's. A process that can write there could replace it with a symlink, and
+ * the agent would mount the link's target. A pod has no process, so only its mounts matter.
+ */
+function checkSandboxAccess(core: Core, policy: WorkloadPolicy, container: ContainerRecord): Denial | null {
+  const { image, mounts = [], volumes = [] } = container.spec;
+  const [, parent] = lineage(core, container);
+  if (parent !== undefined && kindOf(parent) !== "pod")
+    return needsPrivileged(policy, image !== undefined, "nested containers with their own image");
+  const pod = parent ?? container;
+  if (kindOf(pod) !== "pod") return null;
+  const paths = [
+    ...mounts.flatMap((mount) => (mount.kind === "sandbox" && mount.sandbox === pod.spec.sandbox ? [mount.path] : [])),
+    ...(pod === container ? [...mounts, ...volumes].map(({ target }) => target) : []),
+  ];
+  const isExposed = paths.some((path) => path.split("/")[0] === NESTED_SANDBOXES);
+  return needsPrivileged(policy, isExposed, `a volume at the pod's directory '${NESTED_SANDBOXES}'`);
 }
 
 /**

@@ -16,6 +16,9 @@ export function standaloneSandboxPath(containerId: string): string {
   return `containers/${containerId}`;
 }
 
+/** The directory in a sandbox that holds the sandboxes of nested containers. */
+export const NESTED_SANDBOXES = "containers";
+
 export function nestedSandboxPath(parent: string, containerId: string): string {
-  return `${parent}/containers/${containerId}`;
+  return `${parent}/${NESTED_SANDBOXES}/${containerId}`;
 }

@@ -1,12 +1,13 @@
 // The fetcher against a local web server: the resulting sandbox contents and the error messages.
 import { once } from "node:events";
-import { chmod, lstat, mkdir, mkdtemp, readdir, readFile, readlink, rm, writeFile } from "node:fs/promises";
+import { chmod, lstat, mkdir, mkdtemp, readdir, readFile, readlink, rm, symlink, writeFile } from "node:fs/promises";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { DEFAULT_WORKLOAD_POLICY, type WorkloadPolicy } from "../../../../src/access/workload-policy.ts";
 import { createFetcher, type FetcherOptions } from "../../../../src/agents/fetcher/fetcher.ts";
 import type { CommandInfoURI } from "../../../../src/contract/types.ts";
 import { type Entry, tarOf, zipOf } from "./archives.ts";
@@ -344,5 +345,34 @@ describe("the cache", () => {
     await second;
     expect(await readFile(join(two, "a"), "utf8")).toBe("ab");
     expect(started).toHaveLength(1);
+  });
+});
+
+describe("in a namespace", () => {
+  function fetchUnder(changes: Partial<WorkloadPolicy>, value: string): Promise<void> {
+    const namespace = { name: "shop", policy: { ...DEFAULT_WORKLOAD_POLICY, ...changes } };
+    const policy = { namespace, violation: null, hostPaths: [], clusterRanges: [] };
+    return fetcher().fetch({ sandbox, user: null, uris: [{ value }], policy }, new AbortController().signal);
+  }
+
+  test.each(["127.0.0.1", "localhost", "[::ffff:127.0.0.1]", "2130706433"])(
+    "a download from %s needs the rule host-network",
+    async (host) => {
+      replies["/a"] = "text";
+      await expect(fetchUnder({}, `${base.replace("127.0.0.1", host)}/a`)).rejects.toThrow("(rule host-network)");
+      expect(requests).toEqual([]);
+      await fetchUnder({ hostNetwork: true }, `${base}/a`);
+      expect(await readText("a")).toBe("text");
+    },
+  );
+
+  test("a symlink must stay within the allowed directories", async () => {
+    await mkdir(join(dir, "allowed"));
+    await writeFile(join(dir, "outside"), "text");
+    await symlink("../outside", join(dir, "allowed/a"));
+    const path = join(dir, "allowed/a");
+    await expect(fetchUnder({ hostMounts: [join(dir, "allowed")] }, path)).rejects.toThrow("(rule host-mounts)");
+    await fetchUnder({ hostMounts: [dir] }, path);
+    expect(await readText("a")).toBe("text");
   });
 });
