@@ -1,16 +1,17 @@
 // Decides how a namespace's workload policy applies to a container on this agent. Policies are checked at launch only,
 // so a running container is not affected by a change.
-import { NESTED_SANDBOXES } from "../sandboxes/layout.ts";
-import { needsPrivileged } from "../../contract/workload-policy/linux-options.ts";
+
 import { namespaceNameOf } from "../../access/namespaces.ts";
 import { DEFAULT_WORKLOAD_POLICY, type WorkloadPolicy } from "../../access/workload-policy.ts";
 import { isArchivePath } from "../../contract/container-options/image-reference.ts";
 import type { Mount } from "../../contract/container-options/types.ts";
 import type { Resource } from "../../contract/types.ts";
 import { checkContainer, checkMounts, checkUris } from "../../contract/workload-policy/check-container.ts";
+import { needsPrivileged } from "../../contract/workload-policy/linux-options.ts";
 import { type Denial, type NamespacePolicy, violation } from "../../contract/workload-policy/violation.ts";
 import { type ContainerRecord, kindOf } from "../checkpoints/records.ts";
 import type { LaunchPolicy } from "../runtime.ts";
+import { NESTED_SANDBOXES } from "../sandboxes/layout.ts";
 import type { Core } from "../supervisor/core.ts";
 import { tasksWithin } from "../views/agent-state.ts";
 
@@ -66,7 +67,8 @@ function hostPathOf(mount: Mount): string | undefined {
 function checkRecord(core: Core, { policy }: NamespacePolicy, container: ContainerRecord): Denial | null {
   const { spec } = container;
   const mounts = requestedMounts(core, container);
-  if (kindOf(container) === "pod") return checkMounts(policy, mounts) ?? checkSandboxAccess(core, policy, container);
+  if (kindOf(container) === "pod")
+    return checkMounts(policy, mounts) ?? checkSandboxAccess(core, policy, container);
   // The master decides which networks and host ports a task may use, and it does not see this container.
   const hasOwnNetwork = spec.network?.owner === undefined && (spec.network?.networks.length ?? 0) > 0;
   if (kindOf(container) === "nested" && hasOwnNetwork && !policy.hostNetwork) {
@@ -87,7 +89,9 @@ function checkSandboxAccess(core: Core, policy: WorkloadPolicy, container: Conta
   const pod = parent ?? container;
   if (kindOf(pod) !== "pod") return null;
   const paths = [
-    ...mounts.flatMap((mount) => (mount.kind === "sandbox" && mount.sandbox === pod.spec.sandbox ? [mount.path] : [])),
+    ...mounts.flatMap((mount) =>
+      mount.kind === "sandbox" && mount.sandbox === pod.spec.sandbox ? [mount.path] : [],
+    ),
     ...(pod === container ? [...mounts, ...volumes].map(({ target }) => target) : []),
   ];
   const isExposed = paths.some((path) => path.split("/")[0] === NESTED_SANDBOXES);

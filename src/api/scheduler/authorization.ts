@@ -9,14 +9,15 @@ import type { ClusterState, FrameworkSpec } from "../../state/model.ts";
 import { findNamedVolume, NAMED_VOLUMES_ROLE } from "../../state/named-volumes/model.ts";
 import type { VolumeSpec } from "../../state/named-volumes/types.ts";
 import { CALL_AUTHORIZATIONS } from "../operator/authorization.ts";
-import type { CheckPolicy } from "./workload-policy.ts";
+import type { PolicyCheck } from "./workload-policy.ts";
 
 /** Returns the reason for the denial, or null if all requests are authorized. */
 export type Authorize = (requests: readonly RequiredPermission[]) => string | null;
 
 export interface AcceptAuthorizer {
   readonly checkPermissions: Authorize;
-  readonly checkPolicy: CheckPolicy;
+  /** Null if the offers' role belongs to no namespace. */
+  readonly policy: PolicyCheck | null;
   /** Returns why the secrets that these messages refer to may not be used, or null if they may. */
   readonly checkSecrets: (launched: readonly unknown[]) => string | null;
 }
@@ -50,8 +51,9 @@ function authorizeOperation(
   state: ClusterState,
   authorizer: AcceptAuthorizer,
 ): Operation {
+  const { policy } = authorizer;
   const authorizeTask = (task: TaskInfo | undefined, executor = task?.executor): string | null =>
-    authorizer.checkPermissions([runTaskRequest(task, executor, framework)]) ??
+    authorizer.checkPermissions([runTaskRequest(task, executor, framework, policy?.namespace)]) ??
     authorizer.checkSecrets([task, executor]);
   const owner = framework.principal ?? "";
   const authorizeVolumes = (volumes: readonly VolumeSpec[] = []): string | null =>
@@ -66,7 +68,8 @@ function authorizeOperation(
           task.invalid === null
             ? (authorizeTask(infos[i]) ??
               authorizeVolumes(task.volumes) ??
-              authorizer.checkPolicy(infos.slice(i, i + 1), infos[i]?.executor))
+              policy?.check(infos.slice(i, i + 1), infos[i]?.executor) ??
+              null)
             : null;
         return denial === null ? task : { ...task, invalid: denial, isForbidden: true as const };
       });
@@ -80,7 +83,8 @@ function authorizeOperation(
       const denial =
         operation.invalid ??
         denials.find((each) => each !== null) ??
-        authorizer.checkPolicy(task_group?.tasks ?? [], executor);
+        policy?.check(task_group?.tasks ?? [], executor) ??
+        null;
       return {
         ...operation,
         invalid: denial,
@@ -100,12 +104,17 @@ function runTaskRequest(
   task: TaskInfo | undefined,
   executor: ExecutorInfo | undefined,
   { user, principal }: FrameworkSpec,
+  namespace: string | undefined,
 ): RequiredPermission {
   const { parameters } = (task?.container ?? executor?.container)?.docker ?? {};
   const effectiveUser = taskUser(task?.command?.user ?? executor?.command?.user ?? user, parameters);
   return {
     permission: "run_tasks",
-    object: { user: effectiveUser, ...(principal === null ? {} : { principal }) },
+    object: {
+      user: effectiveUser,
+      ...(principal === null ? {} : { principal }),
+      ...(namespace === undefined ? {} : { namespace }),
+    },
   };
 }
 

@@ -156,8 +156,8 @@ export class SchedulerEndpoint {
     const { needs } = SCHEDULER_CALLS.ACCEPT;
     if (command.kind !== "accept") return command;
     const state = master.state();
-    const checkPolicy = policyCheckFor(command, state, (id) => this.agents.enforcesPolicies(id));
-    const isUnrestricted = checkPolicy === null && !hasSecrets;
+    const policy = policyCheckFor(command, state, (id) => this.agents.enforcesPolicies(id));
+    const isUnrestricted = policy === null && !hasSecrets;
     if (isUnrestricted && needs.every((permission) => gate.canViewAll(principal, permission))) return command;
     const framework = state.frameworks.get(command.frameworkId);
     if (framework === undefined) return command;
@@ -168,7 +168,7 @@ export class SchedulerEndpoint {
     const { spec } = framework;
     return authorizeAccept(command, accept?.operations ?? [], spec, state, {
       checkPermissions: authorize,
-      checkPolicy: checkPolicy ?? (() => null),
+      policy,
       checkSecrets: (launched) =>
         hasSecrets ? authorizeSecrets(launched, { principal, framework: spec, state }, authorize) : null,
     });

@@ -8,11 +8,14 @@ import type { Accept } from "../../state/commands.ts";
 import { agentOf } from "../../state/lookups.ts";
 import type { ClusterState } from "../../state/model.ts";
 
-/**
- * Returns the reason for the denial, or null.
- * @param tasks one task, or the tasks of a group
- */
-export type CheckPolicy = (tasks: readonly TaskInfo[], executor: ExecutorInfo | undefined) => string | null;
+export interface PolicyCheck {
+  readonly namespace: string;
+  /**
+   * Returns the reason for the denial, or null.
+   * @param tasks one task, or the tasks of a group
+   */
+  check(tasks: readonly TaskInfo[], executor: ExecutorInfo | undefined): string | null;
+}
 
 /**
  * Returns null if the offers' role belongs to no namespace.
@@ -22,24 +25,28 @@ export function policyCheckFor(
   { offerIds, frameworkId }: Accept,
   state: ClusterState,
   enforcesPolicies: (agentId: AgentId) => boolean,
-): CheckPolicy | null {
+): PolicyCheck | null {
   if (state.namespaces.size === 0) return null;
   // `decide` rejects offers that differ in role or agent.
   const offer = offerIds.map((id) => state.offers.get(id)).find((each) => each !== undefined);
   const namespace = offer === undefined ? undefined : state.namespaces.get(namespaceNameOf(offer.role));
   if (offer === undefined || namespace === undefined) return null;
+  const { name } = namespace;
   if (!enforcesPolicies(offer.agentId)) {
     const { hostname, version } = agentOf(state, offer.agentId).spec;
-    return () =>
-      `Agent ${offer.agentId} (${hostname}, version ${version}) cannot enforce the workload policy of namespace ` +
-      `'${namespace.name}': upgrade the agent`;
+    const agent = `Agent ${offer.agentId} (${hostname}, version ${version})`;
+    const message = `${agent} cannot enforce the workload policy of namespace '${name}': upgrade the agent`;
+    return { namespace: name, check: () => message };
   }
   const user = state.frameworks.get(frameworkId)?.spec.user ?? "";
-  return (tasks, executor) => {
-    for (const task of tasks) {
-      const violation = checkTaskPolicy(namespace, task, executor, user);
-      if (violation !== null) return violation.message;
-    }
-    return checkHostPorts(namespace, tasks, executor)?.message ?? null;
+  return {
+    namespace: name,
+    check(tasks, executor) {
+      for (const task of tasks) {
+        const violation = checkTaskPolicy(namespace, task, executor, user);
+        if (violation !== null) return violation.message;
+      }
+      return checkHostPorts(namespace, tasks, executor)?.message ?? null;
+    },
   };
 }

@@ -20,18 +20,21 @@ export const NAMESPACE_EVENTS = {
   NamespaceCreated: {
     ...COMMON,
     evolve: (state, { namespace }) => putNamespace(state, namespace),
+    effects: ({ namespace }) => [{ to: "policy", namespace: namespace.name }],
     text: ({ namespace }) => `${namespace.name}: ${describePolicy(namespace.policy)}`,
     subjects: ({ namespace }) => [namespace.name, ...namespace.members.map(formatMember)],
   },
   NamespacePolicyChanged: {
     ...COMMON,
     evolve: (state, { name, policy }) => changeNamespace(state, name, () => ({ policy })),
+    effects: ({ name }) => [{ to: "policy", namespace: name }],
     text: ({ name, policy }) => `${name}: ${describePolicy(policy)}`,
     subjects: ({ name }) => [name],
   },
   NamespaceDeleted: {
     ...COMMON,
     evolve: (state, { name }) => deleteNamespace(state, name),
+    effects: ({ name }) => [{ to: "policy", namespace: name }],
     text: ({ name }) => name,
     subjects: ({ name }) => [name],
   },

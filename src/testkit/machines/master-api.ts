@@ -37,6 +37,7 @@ export class SimMasterApi implements EffectSink {
     else if (effect.to === "stream") this.frameworks.endStream(effect.streamId, effect.error);
     else if (effect.to === "watchers") this.stores.deliver(effect.storeId, effect.change);
     else if (effect.to === "agent") this.agents.deliverToAgent(effect.agentId, effect.message);
+    else if (effect.to === "policy") this.agents.deliverPolicy(effect.namespace);
     else if (effect.to === "connection") this.agents.deliverToConnection(effect.connectionId, effect.message);
   }
 

@@ -9,13 +9,21 @@ import { checkHostPorts } from "../../../src/contract/workload-policy/host-ports
 type Task = Pick<TaskInfo, "command" | "container" | "executor">;
 type Changes = Partial<WorkloadPolicy>;
 
-const shop = (changes: Changes = {}) => ({ name: "shop", policy: { ...DEFAULT_WORKLOAD_POLICY, ...changes } });
+const shop = (changes: Changes = {}) => ({
+  name: "shop",
+  policy: { ...DEFAULT_WORKLOAD_POLICY, ...changes },
+});
 const ruleOf = (task: Task, changes?: Changes, pod?: ExecutorInfo) =>
   checkTaskPolicy(shop(changes), task, pod, "app")?.rule ?? null;
 
 const image = (name: string) => ({ type: "DOCKER", docker: { name } }) as const;
 const mesos = (fields: Partial<ContainerInfo> = {}, name = "nginx"): Task => ({
-  container: { type: "MESOS", mesos: { image: image(name) }, network_infos: [{ name: "cluster" }], ...fields },
+  container: {
+    type: "MESOS",
+    mesos: { image: image(name) },
+    network_infos: [{ name: "cluster" }],
+    ...fields,
+  },
 });
 const docker = (key: string, value: string): Task => ({
   container: {
@@ -24,9 +32,13 @@ const docker = (key: string, value: string): Task => ({
     network_infos: [{ name: "cluster" }],
   },
 });
-const volume = (fields: Partial<Volume>) => mesos({ volumes: [{ container_path: "v", mode: "RW", ...fields }] });
+const volume = (fields: Partial<Volume>) =>
+  mesos({ volumes: [{ container_path: "v", mode: "RW", ...fields }] });
 const fetching = (value: string): Task => ({ ...mesos(), command: { uris: [{ value }] } });
-const plain = (user: string): Task => ({ command: { user }, container: { type: "MESOS", network_infos: [{ name: "none" }] } });
+const plain = (user: string): Task => ({
+  command: { user },
+  container: { type: "MESOS", network_infos: [{ name: "none" }] },
+});
 const pod = (fields: Partial<ContainerInfo>): ExecutorInfo => ({
   type: "DEFAULT",
   executor_id: { value: "pod" },
@@ -91,24 +103,60 @@ test("every Docker parameter of the agent is classified", () => {
 const DATA = { hostMounts: ["/data/"] };
 const PRIVILEGED = { privileged: true };
 const HOST_NETWORK = { hostNetwork: true };
-const shared = { type: "HOST_PATH", host_path: { path: "/data", mount_propagation: { mode: "BIDIRECTIONAL" } } } as const;
-const unresolved = { type: "DOCKER", docker: { name: "/data/a.tar", config: { reference: { name: "login" } } } } as const;
+const shared = {
+  type: "HOST_PATH",
+  host_path: { path: "/data", mount_propagation: { mode: "BIDIRECTIONAL" } },
+} as const;
+const unresolved = {
+  type: "DOCKER",
+  docker: { name: "/data/a.tar", config: { reference: { name: "login" } } },
+} as const;
 
 test.each<[string, Task, string, Changes]>([
-  ["no container", { command: { value: "true" } }, "plain-processes", { plainProcesses: true, ...HOST_NETWORK }],
-  ["a custom executor without an image", { ...mesos(), executor: { executor_id: { value: "e" }, ...plain("app") } }, "plain-processes", { plainProcesses: true }],
+  [
+    "no container",
+    { command: { value: "true" } },
+    "plain-processes",
+    { plainProcesses: true, ...HOST_NETWORK },
+  ],
+  [
+    "a custom executor without an image",
+    { ...mesos(), executor: { executor_id: { value: "e" }, ...plain("app") } },
+    "plain-processes",
+    { plainProcesses: true },
+  ],
   ["no network", mesos({ network_infos: [] }), "host-network", HOST_NETWORK],
   ["a network without a name", mesos({ network_infos: [{}] }), "host-network", HOST_NETWORK],
-  ["Docker's default network", { container: { type: "DOCKER", docker: { image: "nginx" } } }, "host-network", HOST_NETWORK],
-  ["DockerInfo in a Mesos container", mesos({ docker: { image: "x", privileged: true } }), "privileged", PRIVILEGED],
+  [
+    "Docker's default network",
+    { container: { type: "DOCKER", docker: { image: "nginx" } } },
+    "host-network",
+    HOST_NETWORK,
+  ],
+  [
+    "DockerInfo in a Mesos container",
+    mesos({ docker: { image: "x", privileged: true } }),
+    "privileged",
+    PRIVILEGED,
+  ],
   ["the host's PIDs", mesos({ linux_info: { share_pid_namespace: true } }), "privileged", PRIVILEGED],
   ["the host's IPC", mesos({ linux_info: { ipc_mode: "SHARE_PARENT" } }), "privileged", PRIVILEGED],
-  ["another seccomp profile", mesos({ linux_info: { seccomp: { profile_name: "lax" } } }), "privileged", PRIVILEGED],
+  [
+    "another seccomp profile",
+    mesos({ linux_info: { seccomp: { profile_name: "lax" } } }),
+    "privileged",
+    PRIVILEGED,
+  ],
   ["an unknown parameter", docker("userns", "host"), "privileged", PRIVILEGED],
   ["a sysctl that leaves net", docker("sysctl", "net/../kernel/panic=1"), "privileged", PRIVILEGED],
   ["one capability", docker("cap-add", "cap_net_admin"), "capabilities", { capabilities: ["NET_ADMIN"] }],
   ["all capabilities", docker("cap-add", "all"), "capabilities", { capabilities: ["ALL"] }],
-  ["Mesos' capabilities", mesos({ linux_info: { capability_info: { capabilities: ["BPF"] } } }), "capabilities", { capabilities: ["BPF"] }],
+  [
+    "Mesos' capabilities",
+    mesos({ linux_info: { capability_info: { capabilities: ["BPF"] } } }),
+    "capabilities",
+    { capabilities: ["BPF"] },
+  ],
   ["a CDI device", docker("device", "nvidia.com/gpu=all"), "devices", { devices: true }],
   ["host_path", volume({ host_path: "//data/./db" }), "host-mounts", DATA],
   ["mount propagation", volume({ source: shared }), "host-mounts", { ...DATA, ...PRIVILEGED }],
@@ -132,14 +180,29 @@ test.each<[string, Task, Changes, string | null]>([
   ["a download", fetching("https://example.com/a"), {}, null],
   ["a default capability", docker("cap-add", "CHOWN"), {}, null],
   ["a sysctl of the container's network", docker("sysctl", "net.core.somaxconn=1024"), {}, null],
-  ["a sysctl of the host's network", mesos({ network_infos: [], docker: { image: "x", parameters: [{ key: "sysctl", value: "net.a=1" }] } }), HOST_NETWORK, "privileged"],
+  [
+    "a sysctl of the host's network",
+    mesos({ network_infos: [], docker: { image: "x", parameters: [{ key: "sysctl", value: "net.a=1" }] } }),
+    HOST_NETWORK,
+    "privileged",
+  ],
   ["a sibling directory", volume({ host_path: "/database" }), DATA, "host-mounts"],
   ["a parent directory", volume({ host_path: "/data/../etc" }), DATA, "host-mounts"],
   ["propagation from an allowed directory", volume({ source: shared }), DATA, "privileged"],
-  ...["root", "0", "00", " 0:5", "root:staff"].map((user): [string, Task, Changes, string] => [`the user "${user}"`, docker("user", user), NO_ROOT, "root"]),
+  ...["root", "0", "00", " 0:5", "root:staff"].map((user): [string, Task, Changes, string] => [
+    `the user "${user}"`,
+    docker("user", user),
+    NO_ROOT,
+    "root",
+  ]),
   ["the user 10", docker("user", "10:0"), NO_ROOT, null],
   ["setuid programs", docker("security-opt", "no-new-privileges=false"), NO_ROOT, "root"],
-  ["an ambient SETUID", mesos({ linux_info: { effective_capabilities: { capabilities: ["SETUID"] } } }), NO_ROOT, "root"],
+  [
+    "an ambient SETUID",
+    mesos({ linux_info: { effective_capabilities: { capabilities: ["SETUID"] } } }),
+    NO_ROOT,
+    "root",
+  ],
   ["a plain process as root", plain("root"), PLAIN, "root"],
   ["a plain process with a group", plain("app:disk"), PLAIN, "root"],
   ["a plain process as root, if allowed", plain("root"), { ...PLAIN, root: "all" }, null],
@@ -157,11 +220,15 @@ test("a task in a pod has the pod's network, IPC namespace and mounts", () => {
   expect(ruleOf(member, {}, pod({}))).toBeNull();
   expect(ruleOf(member, {}, pod({ network_infos: [] }))).toBe("host-network");
   expect(ruleOf(member, {}, pod({ linux_info: { ipc_mode: "SHARE_PARENT" } }))).toBe("privileged");
-  expect(ruleOf(member, {}, pod({ volumes: [{ container_path: "v", host_path: "/", mode: "RO" }] }))).toBe("host-mounts");
+  expect(ruleOf(member, {}, pod({ volumes: [{ container_path: "v", host_path: "/", mode: "RO" }] }))).toBe(
+    "host-mounts",
+  );
 });
 
 test("a mapped host port must be one of the task's resources", () => {
-  const task = mesos({ network_infos: [{ name: "cluster", port_mappings: [{ host_port: 22, container_port: 22 }] }] });
+  const task = mesos({
+    network_infos: [{ name: "cluster", port_mappings: [{ host_port: 22, container_port: 22 }] }],
+  });
   const ports = { name: "ports", type: "RANGES", ranges: { range: [{ begin: 22, end: 22 }] } } as const;
   expect(checkHostPorts(shop(), [task], undefined)?.rule).toBe("host-network");
   expect(checkHostPorts(shop(), [{ ...task, resources: [ports] }], undefined)).toBeNull();

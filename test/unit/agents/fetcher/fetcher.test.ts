@@ -1,6 +1,17 @@
 // The fetcher against a local web server: the resulting sandbox contents and the error messages.
 import { once } from "node:events";
-import { chmod, lstat, mkdir, mkdtemp, readdir, readFile, readlink, rm, symlink, writeFile } from "node:fs/promises";
+import {
+  chmod,
+  lstat,
+  mkdir,
+  mkdtemp,
+  readdir,
+  readFile,
+  readlink,
+  rm,
+  symlink,
+  writeFile,
+} from "node:fs/promises";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
@@ -359,7 +370,9 @@ describe("in a namespace", () => {
     "a download from %s needs the rule host-network",
     async (host) => {
       replies["/a"] = "text";
-      await expect(fetchUnder({}, `${base.replace("127.0.0.1", host)}/a`)).rejects.toThrow("(rule host-network)");
+      await expect(fetchUnder({}, `${base.replace("127.0.0.1", host)}/a`)).rejects.toThrow(
+        "(rule host-network)",
+      );
       expect(requests).toEqual([]);
       await fetchUnder({ hostNetwork: true }, `${base}/a`);
       expect(await readText("a")).toBe("text");
@@ -371,7 +384,9 @@ describe("in a namespace", () => {
     await writeFile(join(dir, "outside"), "text");
     await symlink("../outside", join(dir, "allowed/a"));
     const path = join(dir, "allowed/a");
-    await expect(fetchUnder({ hostMounts: [join(dir, "allowed")] }, path)).rejects.toThrow("(rule host-mounts)");
+    await expect(fetchUnder({ hostMounts: [join(dir, "allowed")] }, path)).rejects.toThrow(
+      "(rule host-mounts)",
+    );
     await fetchUnder({ hostMounts: [dir] }, path);
     expect(await readText("a")).toBe("text");
   });

@@ -7,15 +7,22 @@ import { commandTask, framework, Rig, runCommand } from "../rig/rig.ts";
 
 const IMAGE = { type: "MESOS", mesos: { image: { type: "DOCKER", docker: { name: "nginx" } } } } as const;
 const ORDINARY = { ...IMAGE, network_infos: [{ name: "none" }] };
-const HOST_ROOT: ContainerInfo = { ...ORDINARY, volumes: [{ container_path: "/host", host_path: "/", mode: "RW" }] };
+const HOST_ROOT: ContainerInfo = {
+  ...ORDINARY,
+  volumes: [{ container_path: "/host", host_path: "/", mode: "RW" }],
+};
 
 /** Starts a task under a policy that allows host mounts, then changes to the default policy. */
 async function rigWithTask(container: ContainerInfo, role = "shop/web") {
   const rig = new Rig({ runtime: "containerd" });
   let agent = await rig.startAgent();
-  const setPolicy = (policy: WorkloadPolicy | null) => rig.master.send({ kind: "policy", namespace: "shop", policy });
-  const resources = [{ name: "cpus", type: "SCALAR", scalar: { value: 1 }, allocation_info: { role } }] as const;
-  const run = (id: string, info: ContainerInfo) => rig.run(runCommand(id, "run", { container: info, resources }));
+  const setPolicy = (policy: WorkloadPolicy | null) =>
+    rig.master.send({ kind: "policy", namespace: "shop", policy });
+  const resources = [
+    { name: "cpus", type: "SCALAR", scalar: { value: 1 }, allocation_info: { role } },
+  ] as const;
+  const run = (id: string, info: ContainerInfo) =>
+    rig.run(runCommand(id, "run", { container: info, resources }));
   setPolicy({ ...DEFAULT_WORKLOAD_POLICY, hostMounts: ["/"] });
   await run("a", container);
   setPolicy(DEFAULT_WORKLOAD_POLICY);
@@ -23,7 +30,12 @@ async function rigWithTask(container: ContainerInfo, role = "shop/web") {
   const parent = agent.status().tasks[0]?.containerId ?? "";
   let count = 0;
   const launch = async (fields: Partial<ContainerLaunchRequest>) => {
-    const request = { path: [parent, `c${count++}`], kind: "nested", command: { value: "run" }, ...fields } as const;
+    const request = {
+      path: [parent, `c${count++}`],
+      kind: "nested",
+      command: { value: "run" },
+      ...fields,
+    } as const;
     const reply = agent.containers.call({ do: "launch", request });
     await rig.clock.advance(50);
     const { status, text } = await reply;
@@ -54,9 +66,15 @@ test("a nested container is bound by its parent's policy", async () => {
   await rig.clock.advance(50);
   expect(await launch({ container: IMAGE })).toBe("launched");
   expect(await launch({ container: HOST_ROOT })).toContain("(rule host-mounts)");
-  expect(await launch({ container: { ...IMAGE, network_infos: [{ name: "bridge" }] } })).toContain("(rule host-network)");
-  expect(await launch({ container: IMAGE, command: { value: "run", uris: [{ value: "/data/a" }] } })).toContain("(rule host-mounts)");
-  expect(await launch({ command: { value: "run", uris: [{ value: "/data/a" }] } })).toContain("does not support: URIs");
+  expect(await launch({ container: { ...IMAGE, network_infos: [{ name: "bridge" }] } })).toContain(
+    "(rule host-network)",
+  );
+  expect(
+    await launch({ container: IMAGE, command: { value: "run", uris: [{ value: "/data/a" }] } }),
+  ).toContain("(rule host-mounts)");
+  expect(await launch({ command: { value: "run", uris: [{ value: "/data/a" }] } })).toContain(
+    "does not support: URIs",
+  );
 });
 
 test("an agent that restarts without a master still enforces the policy", async () => {

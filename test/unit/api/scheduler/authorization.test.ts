@@ -15,7 +15,8 @@ function requestsFor(kind: string, operation: OfferOperation): readonly Required
   };
   authorizeAccept(accept, [operation], framework, {} as never, {
     checkPermissions,
-    checkSecrets: () => null, checkPolicy: () => null,
+    checkSecrets: () => null,
+    policy: null,
   });
   return requests;
 }

@@ -1,0 +1,87 @@
+// Workload policies on a master without authentication: ACCEPT, and what agents receive.
+import { expect, it } from "vitest";
+import { DEFAULT_WORKLOAD_POLICY } from "../../../../src/access/workload-policy.ts";
+import { call, sendRequest, subscribe } from "../support/client.ts";
+import { AGENT_INFO, FakeAgent } from "../support/fake-agent.ts";
+import { startApi } from "../support/fixture.ts";
+
+const RESOURCES = [
+  { name: "cpus", type: "SCALAR", scalar: { value: 0.1 } },
+  { name: "mem", type: "SCALAR", scalar: { value: 32 } },
+  { name: "disk", type: "SCALAR", scalar: { value: 32 } },
+];
+
+async function startCluster(takesPolicies: boolean) {
+  const { port } = await startApi();
+  expect((await call(port, "/tepui/v1/namespaces", { name: "shop" })).status).toBeLessThan(300);
+  const agent = new FakeAgent(port);
+  agent.register(undefined, AGENT_INFO, { takesPolicies });
+  return { port, agent, registered: await agent.nextOf("registered") };
+}
+
+/** Launches a plain process with the first offer. */
+async function launch(port: number, role: string, type: "LAUNCH" | "LAUNCH_GROUP") {
+  const info = { user: "app", name: "f", roles: [role], capabilities: [{ type: "MULTI_ROLE" }] };
+  const stream = await subscribe(port, info);
+  const { framework_id } = (await stream.nextOf("SUBSCRIBED")).subscribed;
+  const [{ id, agent_id }] = (await stream.nextOf("OFFERS")).offers.offers;
+  const tasks = [
+    { name: "t", task_id: { value: "t" }, agent_id, resources: RESOURCES, command: { value: "true" } },
+  ];
+  const executor = { type: "DEFAULT", executor_id: { value: "e" }, framework_id, resources: RESOURCES };
+  const payload =
+    type === "LAUNCH"
+      ? { launch: { task_infos: tasks } }
+      : { launch_group: { executor, task_group: { tasks } } };
+  const accept = { offer_ids: [id], operations: [{ type, ...payload }] };
+  await call(
+    port,
+    "/api/v1/scheduler",
+    { framework_id, type: "ACCEPT", accept },
+    { "Mesos-Stream-Id": stream.streamId() },
+  );
+  return stream;
+}
+
+it.each([
+  ["LAUNCH", "REASON_TASK_UNAUTHORIZED"],
+  ["LAUNCH_GROUP", "REASON_TASK_GROUP_UNAUTHORIZED"],
+] as const)("refuses a %s in a child role with the rule's name", async (type, reason) => {
+  const stream = await launch((await startCluster(true)).port, "shop/batch", type);
+  expect((await stream.nextOf("UPDATE")).update.status).toMatchObject({
+    state: "TASK_ERROR",
+    reason,
+    message: expect.stringContaining(
+      "namespace 'shop' does not allow tasks without an image (rule plain-processes)",
+    ),
+  });
+});
+
+it("launches the same task in a role outside the namespace", async () => {
+  const { port, agent } = await startCluster(false);
+  await launch(port, "shopping", "LAUNCH");
+  expect((await agent.nextOf("run")).task.task_id.value).toBe("t");
+});
+
+it("refuses a namespace's task on an agent of an older release", async () => {
+  const stream = await launch((await startCluster(false)).port, "shop", "LAUNCH");
+  expect((await stream.nextOf("UPDATE")).update.status.message).toContain("upgrade the agent");
+});
+
+it("sends agents the policies on registration and on every change", async () => {
+  const { port, agent, registered } = await startCluster(true);
+  expect(registered.policies).toEqual([{ name: "shop", policy: DEFAULT_WORKLOAD_POLICY }]);
+  const path = "/tepui/v1/namespaces/shop";
+  const headers = { "Content-Type": "application/json" };
+  await sendRequest(port, {
+    method: "PUT",
+    path,
+    headers,
+    body: JSON.stringify({ policy: { devices: true } }),
+  });
+  expect((await agent.nextOf("policy")).policy).toEqual({ ...DEFAULT_WORKLOAD_POLICY, devices: true });
+  await sendRequest(port, { method: "DELETE", path });
+  expect(await agent.nextOf("policy")).toEqual({ kind: "policy", namespace: "shop", policy: null });
+  await call(port, "/tepui/v1/namespaces", { name: "bank" });
+  expect((await agent.nextOf("policy")).namespace).toBe("bank");
+});
