@@ -4,6 +4,7 @@ import { type AclObject, aclObjectName, actionsOf, type Permission } from "./act
 import { type Authenticator, authenticate, type PresentedCredential } from "./authenticator.ts";
 import { authorize } from "./authorizer.ts";
 import type { Principal } from "./principal.ts";
+import { isMember } from "./workloads.ts";
 
 /** The credential in a request, or why it has none. */
 export type RequestCredential = PresentedCredential | "missing" | "malformed";
@@ -76,6 +77,10 @@ function formatDenial(
 ): string {
   const client = principal === null ? "An anonymous client" : `'${principal.name}'`;
   const [action] = actionsOf(permission);
-  const objectName = (action === undefined ? null : aclObjectName(action, object)) ?? object.id;
+  // A member must not learn the user, the principal or the container of another namespace's object.
+  const { role, path } = object;
+  const objectName = isMember(principal)
+    ? (role ?? (object.workloads === undefined ? path : undefined))
+    : ((action === undefined ? null : aclObjectName(action, object)) ?? object.id);
   return `${client} is not authorized for ${permission}${objectName === undefined ? "" : ` on '${objectName}'`}: ${reason}`;
 }

@@ -3,7 +3,14 @@
 
 import { isMessageObject } from "../kernel/is-object.ts";
 import type { AclObject, Permission } from "./actions.ts";
-import { executorAclObject, pathInId, taskAclObject } from "./workloads.ts";
+import {
+  anonymousResource,
+  canViewFramework,
+  type JsonObject,
+  type MemberLookups,
+  withoutEnvironment,
+} from "./member-filter.ts";
+import { executorAclObject, inRole, pathInId, taskAclObject } from "./workloads.ts";
 
 /** The lists to filter, by field name, with the permission that their items require. */
 const FILTERED_LISTS: ReadonlyMap<string, Permission> = new Map<string, Permission>([
@@ -43,63 +50,122 @@ const MAPS_BY_ROLE: ReadonlySet<string> = new Set([
   "reserved_resources_allocated",
 ]);
 
+/** A framework's settings by role. They are filtered only for members. */
+const SETTINGS_BY_ROLE: ReadonlySet<string> = new Set(["role_constraints", "offer_filters"]);
+
+/** The lists whose items belong to a framework and to one of its roles. */
+const ALLOCATION_LISTS: ReadonlySet<string> = new Set(["offers", "inverse_offers", "operations"]);
+
 export interface Viewer {
   canView(permission: Permission, object: AclObject): boolean;
-  /** Returns a framework's principal and user, or undefined if the framework is no longer known. */
+  /** Returns a framework's principal, user and namespace, or undefined if the framework is no longer known. */
   framework(id: string): AclObject | undefined;
+  /** Set if the client has no rights outside its namespaces. */
+  readonly member?: MemberLookups | undefined;
 }
-
-type JsonObject = Readonly<Record<string, unknown>>;
 
 /** @param name the list's field name, if the response is a bare list */
 export function filterResponse(viewer: Viewer, response: unknown, name = ""): unknown {
-  return filterValue(viewer, response, name, {});
+  return filterValue(viewer, response, name, NO_PARENT);
 }
+
+const NO_PARENT: AclObject = {};
 
 /** @param parent the ACL object of the enclosing item */
 function filterValue(viewer: Viewer, value: unknown, name: string, parent: AclObject): unknown {
-  if (Array.isArray(value) && RESOURCE_LISTS.has(name))
-    return value
-      .filter((item) => rolesOf(item).every((role) => viewer.canView("view_roles", { role })))
-      .map((item) => filterValue(viewer, item, "", parent));
   if (Array.isArray(value)) {
-    return value.flatMap((item: unknown) => {
-      if (!isMessageObject(item)) return [filterValue(viewer, item, "", parent)];
-      const object = aclObjectOf(viewer, item, FILTERED_LISTS.get(name), parent);
-      const isVisible = permissionsFor(name, item).every((permission) => viewer.canView(permission, object));
-      return isVisible ? [filterValue(viewer, item, "", object)] : [];
-    });
+    return RESOURCE_LISTS.has(name)
+      ? value.flatMap((item) => filterResource(viewer, item, parent))
+      : value.flatMap((item) => filterItem(viewer, item, name, parent));
   }
   if (!isMessageObject(value)) return value;
   if (isReservedForHiddenService(viewer, value)) return withoutInstanceId(value);
+  const isByRole = MAPS_BY_ROLE.has(name) || (viewer.member !== undefined && SETTINGS_BY_ROLE.has(name));
   const isFieldVisible = (field: string): boolean =>
-    MAPS_BY_ROLE.has(name)
+    isByRole
       ? viewer.canView("view_roles", { role: field })
       : field !== "flags" || viewer.canView("view_flags", {});
   // AgentInfo calls its total resources `resources`, the same name that tasks use.
   const nameOf = (field: string): string =>
     name === "agent_info" && field === "resources" ? "total_resources" : field;
   return Object.fromEntries(
-    Object.entries(value)
+    Object.entries(redact(viewer, value, name, parent))
       .filter(([field]) => isFieldVisible(field))
       .map(([field, part]) => [field, filterValue(viewer, part, nameOf(field), parent)]),
   );
 }
 
-/** Standalone containers belong to no framework and require an additional permission. */
-function permissionsFor(list: string, item: JsonObject): readonly Permission[] {
+function redact(viewer: Viewer, message: JsonObject, name: string, parent: AclObject): JsonObject {
+  if (viewer.member === undefined || parent === NO_PARENT) return message;
+  const redacted = withoutEnvironment(message, name);
+  return redacted === message || viewer.canView("view_environment", parent) ? message : redacted;
+}
+
+function filterResource(viewer: Viewer, resource: unknown, parent: AclObject): readonly unknown[] {
+  if (!isMessageObject(resource)) return [resource];
+  const isMember = viewer.member !== undefined;
+  // An allocation to `*` belongs to no namespace.
+  const roles = isMember && roleOf(resource) === "*" ? ["*"] : rolesOf(resource);
+  if (roles.every((role) => viewer.canView("view_roles", { role })))
+    return [filterValue(viewer, resource, "", parent)];
+  const isOfAgent = parent.user === undefined;
+  return isMember && isOfAgent ? [anonymousResource(resource)] : [];
+}
+
+function filterItem(viewer: Viewer, item: unknown, list: string, parent: AclObject): readonly unknown[] {
+  if (viewer.member !== undefined && refersToHidden(viewer, item, list)) return [];
+  if (!isMessageObject(item)) return [filterValue(viewer, item, "", parent)];
   const permission = FILTERED_LISTS.get(list);
-  if (permission === undefined) return [];
+  if (permission === undefined) return [filterValue(viewer, item, "", parent)];
+  const container = permission === "view_containers" ? containerOf(viewer, item) : undefined;
+  const object = container ?? aclObjectOf(viewer, item, list, parent);
+  if (viewer.member !== undefined && permission === "view_frameworks" && !ALLOCATION_LISTS.has(list))
+    return filterFramework(viewer, item, object);
+  const permissions = container === undefined ? permissionsFor(permission, item) : [permission];
+  return permissions.every((each) => viewer.canView(each, object))
+    ? [filterValue(viewer, item, "", object)]
+    : [];
+}
+
+/** For a member. A framework that also serves other namespaces gets the totals of the member's part. */
+function filterFramework(viewer: Viewer, item: JsonObject, object: AclObject): readonly unknown[] {
+  const id = idField(objectField(item, "framework_info") ?? item, "id") ?? "";
+  if (!canViewFramework(viewer.canView, object, viewer.member?.rolesOfFramework(id) ?? [])) return [];
+  const isShared = object.namespace === undefined && typeof item.id === "string";
+  const totals = Object.entries((isShared && viewer.member?.frameworkTotals?.(id)) || {});
+  const part = Object.fromEntries(totals.filter(([field]) => field in item));
+  return [filterValue(viewer, { ...item, ...part }, "", object)];
+}
+
+/** For a member: whether an item of any other list names a role or a framework that is hidden. */
+function refersToHidden(viewer: Viewer, item: unknown, list: string): boolean {
+  const isHiddenRole = (role: string): boolean => !viewer.canView("view_roles", { role });
+  const isHiddenFramework = (id: string): boolean =>
+    !canViewFramework(viewer.canView, viewer.framework(id) ?? {}, viewer.member?.rolesOfFramework(id) ?? []);
+  if (typeof item === "string")
+    return (list === "roles" && isHiddenRole(item)) || (list === "framework_ids" && isHiddenFramework(item));
+  if (!isMessageObject(item) || FILTERED_LISTS.has(list)) return false;
+  const [role = "*", frameworkId] = [stringField(item, "role"), idField(item, "framework_id")];
+  return (
+    (role !== "*" && isHiddenRole(role)) || (frameworkId !== undefined && isHiddenFramework(frameworkId))
+  );
+}
+
+/** For a member: a nested container names no framework, and belongs to whatever its top-level container belongs to. */
+function containerOf({ member }: Viewer, item: JsonObject): AclObject | undefined {
+  let id = objectField(objectField(item, "container_status") ?? {}, "container_id");
+  while (id !== undefined && id.parent !== undefined) id = objectField(id, "parent");
+  return id === undefined ? undefined : member?.container?.(stringField(id, "value") ?? "");
+}
+
+/** Standalone containers belong to no framework and require an additional permission. */
+function permissionsFor(permission: Permission, item: JsonObject): readonly Permission[] {
   const isStandalone = permission === "view_containers" && !idField(item, "framework_id");
   return isStandalone ? [permission, "view_standalone_containers"] : [permission];
 }
 
-function aclObjectOf(
-  viewer: Viewer,
-  item: JsonObject,
-  permission: Permission | undefined,
-  parent: AclObject,
-): AclObject {
+function aclObjectOf(viewer: Viewer, item: JsonObject, list: string, parent: AclObject): AclObject {
+  const permission = FILTERED_LISTS.get(list);
   if (permission === "view_roles" || permission === "get_quotas") {
     return { role: stringField(item, "name") ?? stringField(item, "role") ?? "*" };
   }
@@ -114,16 +180,34 @@ function aclObjectOf(
     ...(user === undefined ? {} : { user }),
     ...(principal === undefined ? {} : { principal }),
   };
+  const roleFor = (ownId: string) => roleOf(info) ?? viewer.member?.roleOf(id ?? parent.id ?? "", ownId);
   if (permission === "view_tasks") {
     // TASK_UPDATED names its task only in the status.
     const taskId =
       idField(item, "task_id") ??
       idField(objectField(item, "status") ?? {}, "task_id") ??
-      idField(item, "id");
-    return taskAclObject(object, taskId ?? "");
+      idField(item, "id") ??
+      "";
+    return taskAclObject(object, taskId, roleFor(taskId));
   }
-  if (permission !== "view_executors" && permission !== "view_containers") return object;
-  return executorAclObject(object, idField(info, "executor_id") ?? idField(info, "id") ?? "");
+  if (permission === "view_executors" || permission === "view_containers") {
+    const executorId = idField(info, "executor_id") ?? idField(info, "id") ?? "";
+    return executorAclObject(object, executorId, roleFor(executorId));
+  }
+  if (viewer.member === undefined || !ALLOCATION_LISTS.has(list)) return object;
+  // Members see the built-in frameworks, but not all of their offers.
+  const { workloads: _workloads, ...offer } = object;
+  return inRole(offer, roleOf(item) ?? object.namespace);
+}
+
+/** Returns the role that a resource, task, executor or offer is allocated to, if the item states it. */
+function roleOf(item: JsonObject): string | undefined {
+  const [resource] = Array.isArray(item.resources) ? item.resources : [];
+  return (
+    stringField(objectField(item, "allocation_info") ?? {}, "role") ??
+    (isMessageObject(resource) ? roleOf(resource) : undefined) ??
+    ("resources" in item ? stringField(item, "role") : undefined)
+  );
 }
 
 /** A service's reservations and persistent volumes carry the id of their instance. */

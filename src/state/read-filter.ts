@@ -3,11 +3,17 @@
 import type { Acls, Rule } from "../access/acls.ts";
 import type { AclObject, Action, Permission } from "../access/actions.ts";
 import { isAllowedForAll, isVisible } from "../access/authorizer.ts";
+import { canViewFramework } from "../access/member-filter.ts";
 import type { Principal } from "../access/principal.ts";
 import { pathOfJob } from "../access/service-rules.ts";
-import { pathInId, taskAclObject, workloadsOf } from "../access/workloads.ts";
-import type { ClusterState, Framework, OperatorAction } from "./model.ts";
+import { isMember, pathInId, taskAclObject, workloadsOf } from "../access/workloads.ts";
+import { traitsOf } from "../allocator/resources/metadata.ts";
+import type { Event } from "./events.ts";
+import { auditSubjects } from "./evolve/audit-log.ts";
+import type { ClusterState, Framework, OperatorAction, Task } from "./model.ts";
 import type { Store } from "./stores.ts";
+import { findAnyFramework, frameworkAclObject, roleOfTask } from "./visibility/acl-objects.ts";
+import { toMemberState } from "./visibility/member-state.ts";
 
 /** A user and the ACLs as plain JSON, so that it can cross threads and be part of a response cache key. */
 export interface Reader {
@@ -39,7 +45,13 @@ export function visibleState(
 /** Event kinds that name no framework, task, store or credential. */
 const CLUSTER_EVENT_KINDS =
   /^(ClusterFounded|FormatRaised|LeaderElected|PolicyChanged|WeightsUpdated|QuotasUpdated|Maintenance.*|Agent(Registered|Disconnected|Unreachable|Removed|Deactivated|Reactivated|DrainStarted|Drained))$/;
-const CREDENTIAL_EVENT_KINDS = /^(Token|Certificate|AgentClaimed|AgentReleased)/;
+/** Event kinds whose subjects are roles. */
+const ROLE_EVENT_KINDS = /^(WeightsUpdated|QuotasUpdated)$/;
+/** Event kinds whose first subject is a namespace. */
+const NAMESPACE_EVENT_KINDS = /^Namespace/;
+/** Event kinds that concern only the framework that they name. */
+const FRAMEWORK_EVENT_KINDS = /^(Framework|Task|Executor)/;
+const CREDENTIAL_EVENT_KINDS = /^(Token|Principal|Certificate|AgentClaimed|AgentReleased)/;
 
 export class ReadFilter {
   readonly #principal: Principal | null;
@@ -78,7 +90,7 @@ export class ReadFilter {
         },
       ] as const;
     });
-    return {
+    const filtered = {
       ...visible,
       namedVolumes: this.#namedVolumes(state),
       frameworks,
@@ -86,6 +98,13 @@ export class ReadFilter {
       agents: new Map(agents),
       offers: new Map([...state.offers].filter(([, { frameworkId }]) => frameworks.has(frameworkId))),
     };
+    return isMember(this.#principal)
+      ? toMemberState(filtered, state.offers, (role) => this.#canViewRole(role))
+      : filtered;
+  }
+
+  canViewTask(framework: Framework, { id, role }: Task): boolean {
+    return this.#canView("view_tasks", taskAclObject(frameworkAclObject(framework), id, role));
   }
 
   canViewOperatorAction({
@@ -93,6 +112,12 @@ export class ReadFilter {
     about,
     via,
   }: Pick<OperatorAction, "kind"> & Partial<OperatorAction>): boolean {
+    if (isMember(this.#principal)) {
+      const [first] = about ?? [];
+      if (ROLE_EVENT_KINDS.test(kind)) return about?.every((role) => this.#canViewRole(role)) === true;
+      if (NAMESPACE_EVENT_KINDS.test(kind)) return first !== undefined && this.#canViewRole(first);
+      if (kind === "PolicyChanged" || (via !== undefined && first === undefined)) return false;
+    }
     if (via !== undefined) return about?.every((path) => this.#canView("view_services", { path })) === true;
     if (CREDENTIAL_EVENT_KINDS.test(kind)) return this.#canView("manage_tokens", {});
     return this.#canViewAllWorkloads || CLUSTER_EVENT_KINDS.test(kind);
@@ -102,17 +127,34 @@ export class ReadFilter {
    * Hides events from a restricted user unless they are known to be harmless.
    * @param state used to look up framework owners
    */
-  canViewEvent(event: { readonly kind: OperatorAction["kind"] }, state: ClusterState): boolean {
+  canViewEvent(event: Event, state: ClusterState): boolean {
     const { store, frameworkId, taskId } = event as {
       readonly store?: Pick<Store, "owner" | "name">;
       readonly frameworkId?: Framework["id"];
       readonly taskId?: string;
     };
     if (store !== undefined) return this.#canViewWholeStore(store);
-    if (this.canViewOperatorAction({ kind: event.kind })) return true;
-    if (frameworkId === undefined || taskId === undefined) return false;
-    const framework = state.frameworks.get(frameworkId) ?? state.completedFrameworks.get(frameworkId);
-    return framework !== undefined && this.#canView("view_tasks", taskAclObject(ownerOf(framework), taskId));
+    if (isMember(this.#principal) && this.#namesHiddenReservation(event)) return false;
+    if (this.canViewOperatorAction({ kind: event.kind, about: auditSubjects(event) ?? [] })) return true;
+    const framework = findAnyFramework(state, frameworkId ?? "");
+    if (framework === undefined) return false;
+    const owner = frameworkAclObject(framework);
+    if (isMember(this.#principal) && !FRAMEWORK_EVENT_KINDS.test(event.kind)) return false;
+    if (taskId !== undefined)
+      return this.#canView("view_tasks", taskAclObject(owner, taskId, roleOfTask(framework, taskId)));
+    return (
+      isMember(this.#principal) && owner.namespace !== undefined && this.#canView("view_frameworks", owner)
+    );
+  }
+
+  #namesHiddenReservation(event: Event): boolean {
+    if (event.kind !== "AgentRegistered") return false;
+    const roles = event.spec.resources.flatMap(({ meta }) => traitsOf(meta).reservedTo ?? []);
+    return !roles.every((role) => this.#canViewRole(role));
+  }
+
+  #canViewRole(role: string): boolean {
+    return this.#canView("view_roles", { role });
   }
 
   /** Marks are stored as text without ids, so they can be filtered only by kind. */
@@ -132,15 +174,17 @@ export class ReadFilter {
   #frameworks(all: ClusterState["frameworks"]): ClusterState["frameworks"] {
     const visible: ClusterState["frameworks"] = new Map();
     for (const [id, framework] of all) {
-      const owner = ownerOf(framework);
-      if (!this.#canView("view_frameworks", owner)) continue;
-      const isReadable = (taskId: string): boolean =>
-        this.#canView("view_tasks", taskAclObject(owner, taskId));
+      const owner = frameworkAclObject(framework);
+      const roles = isMember(this.#principal) ? framework.spec.roles : [];
+      if (!canViewFramework((permission, object) => this.#canView(permission, object), owner, roles))
+        continue;
+      const isReadable = (task: Task): boolean =>
+        this.#canView("view_tasks", taskAclObject(owner, task.id, task.role));
       visible.set(id, {
         ...framework,
-        tasks: new Map([...framework.tasks].filter(([taskId]) => isReadable(taskId))),
-        unreachableTasks: new Map([...framework.unreachableTasks].filter(([taskId]) => isReadable(taskId))),
-        completedTasks: framework.completedTasks.filter((task) => isReadable(task.id)),
+        tasks: new Map([...framework.tasks].filter(([, task]) => isReadable(task))),
+        unreachableTasks: new Map([...framework.unreachableTasks].filter(([, task]) => isReadable(task))),
+        completedTasks: framework.completedTasks.filter(isReadable),
       });
     }
     return visible;
@@ -172,10 +216,6 @@ export class ReadFilter {
     );
     return [{ ...store, entries: new Map(entries) }];
   }
-}
-
-function ownerOf({ spec: { user, principal, name } }: Framework): AclObject {
-  return { user, ...(principal === null ? {} : { principal }), ...workloadsOf(name) };
 }
 
 /**

@@ -19,6 +19,7 @@ import { findMaintenance, machineText } from "./machines.ts";
 import type { Agent, ClusterState, Deactivation, Framework, Offer, OperatorAction, Task } from "./model.ts";
 import { allocateOptions } from "./requirements.ts";
 import { groupOf } from "./task-groups.ts";
+import { withoutHiddenNames } from "./visibility/hidden-roles.ts";
 import { explanationInWallTime, toWallTime } from "./wall-time.ts";
 
 export interface WhyReport {
@@ -185,7 +186,7 @@ export function why(
       ? []
       : [task.agentId, taskAclObject(workloadsOf(framework.spec.name), task.id).path ?? ""]),
   ]);
-  return {
+  return withoutHiddenNames<WhyReport>(state, {
     at: toWallTime(state, now),
     framework: {
       id: framework.id,
@@ -199,7 +200,7 @@ export function why(
     agents,
     machinesDown: machinesDown(state),
     ...(operatorActions.length === 0 ? {} : { orders: operatorActions }),
-  };
+  });
 }
 
 function findOperatorActions(
@@ -325,7 +326,7 @@ function holder(
   const afterMs = state.policy.optimisticAfterMs;
   return {
     frameworkId,
-    name: state.frameworks.get(frameworkId)?.spec.name ?? "",
+    name: state.frameworks.get(frameworkId)?.spec.name ?? frameworkId,
     used: sum(used),
     offered: sum(offers.map(({ resources }) => resources)),
     offeredSince: since,

@@ -7,6 +7,7 @@ import { FrameworkPage } from "./pages/framework.tsx";
 import { JobPage, JobsPage } from "./pages/jobs.tsx";
 import { AgentsPage, FrameworksPage, OffersPage, TasksPage } from "./pages/lists.tsx";
 import { MaintenancePage } from "./pages/maintenance.tsx";
+import { NamespacesPage } from "./pages/namespaces.tsx";
 import { OverviewPage } from "./pages/overview.tsx";
 import { RolesPage } from "./pages/roles.tsx";
 import { ServicePage, ServicesPage } from "./pages/services.tsx";
@@ -31,6 +32,7 @@ export function Routes() {
       <Route path="/ui/agents" component={AgentsPage} />
       <Route path="/ui/agents/:id">{({ id }) => <AgentPage id={decode(id)} />}</Route>
       <Route path="/ui/maintenance" component={MaintenancePage} />
+      <Route path="/ui/namespaces" component={NamespacesPage} />
       <Route path="/ui/roles" component={RolesPage} />
       <Route path="/ui/offers" component={OffersPage} />
       <Route path="/ui/events" component={EventsPage} />

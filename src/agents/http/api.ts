@@ -12,10 +12,11 @@ import type { Logger } from "../../kernel/ports.ts";
 import type { Agent } from "../agent-types.ts";
 import type { TaskLogs } from "../logs/task-logs.ts";
 import type { ContainerPath } from "../supervisor/container-call-types.ts";
-import { type AgentAccess, type ApiClient, sandboxSubject } from "./auth.ts";
+import type { AgentAccess, ApiClient } from "./auth.ts";
 import { createExitSignals } from "./exit-signals.ts";
 import { withLogStarts } from "./logs-endpoint.ts";
 import { type CanRead, sandboxFileSource } from "./sandbox-files.ts";
+import { sandboxSubject } from "./subjects.ts";
 
 export interface AgentHttpOptions {
   readonly agent: Agent;

@@ -11,11 +11,12 @@ import {
 } from "../../access/gate.ts";
 import type { Principal } from "../../access/principal.ts";
 import { filterResponse } from "../../access/response-filter.ts";
-import { executorAclObject, workloadsOf } from "../../access/workloads.ts";
+import { isMember } from "../../access/workloads.ts";
 import { requestCredential } from "../../contract/auth/request-credential.ts";
 import type { TextResponse } from "../../http/responses.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import type { AgentState } from "../views/agent-state.ts";
+import { frameworkSubject, memberLookups } from "./subjects.ts";
 
 /** The authentication realms of a Mesos agent. */
 export type AgentRealm = "readonly" | "readwrite" | "executor";
@@ -59,11 +60,17 @@ export class ApiClient {
     name = "",
   ): Body {
     const acls = this.#access.acls();
-    if (permissions.every((permission) => isAllowedForAll(acls, this.principal, permission))) return response;
+    const member = isMember(this.principal) ? memberLookups(agentState) : undefined;
+    if (
+      member === undefined &&
+      permissions.every((permission) => isAllowedForAll(acls, this.principal, permission))
+    )
+      return response;
     const viewer = {
       canView: (permission: AuthorizationRequest["permission"], subject: AclObject) =>
         isVisible(acls, this.principal, permission, subject),
       framework: (id: string) => frameworkSubject(agentState, id),
+      member,
     };
     return filterResponse(viewer, response, name) as Body;
   }
@@ -90,23 +97,4 @@ export async function authenticate(
     ...admission.denial,
     challenge: `Basic realm="mesos-agent-${realm}", Bearer realm="mesos-agent-${realm}"`,
   });
-}
-
-/** Returns the authorization subject of an active or completed framework on this agent. */
-export function frameworkSubject({ frameworks, history }: AgentState, id: string): AclObject | undefined {
-  const info =
-    frameworks.get(id) ?? history.frameworks().find((completed) => completed.info.id?.value === id)?.info;
-  if (info === undefined) return undefined;
-  const { user, principal } = info;
-  return { user, ...(principal === undefined ? {} : { principal }), ...workloadsOf(info.name) };
-}
-
-/** Returns the authorization subject for a sandbox path, of either a framework's container or a standalone one. */
-export function sandboxSubject(agentState: AgentState, path: string): AclObject {
-  const [, frameworkId = "", executorId = "", containerId] =
-    /\/frameworks\/([^/]+)(?:\/executors\/([^/]+)(?:\/runs\/([^/]+))?)?/.exec(path) ?? [];
-  return {
-    ...executorAclObject(frameworkSubject(agentState, frameworkId) ?? {}, executorId),
-    ...(containerId === undefined ? {} : { id: containerId }),
-  };
 }

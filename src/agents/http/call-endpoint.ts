@@ -1,7 +1,9 @@
 // A generic endpoint for v1 API calls: decodes a call, validates and authorizes it against its row in the call table,
 // and runs its handler.
+
 import { randomUUID } from "node:crypto";
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { isMember } from "../../access/workloads.ts";
 import type { AgentCallSpec } from "../../contract/calls/agent-calls.ts";
 import { encodeRecord } from "../../contract/codec/record-io.ts";
 import type { MessageType } from "../../contract/codec/schema.ts";
@@ -123,7 +125,8 @@ function filterResponse<Response>(
   { filtersResponse, needs }: Pick<AgentCallSpec<string>, "filtersResponse" | "needs">,
   result: Response,
 ): Response {
-  return filtersResponse === true && client !== null
+  // Members are also kept from the reservations in GET_AGENT.
+  return client !== null && (filtersResponse === true || isMember(client.principal))
     ? client.filterVisible(agent.state, needs, result)
     : result;
 }

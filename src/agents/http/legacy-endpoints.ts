@@ -1,5 +1,7 @@
 // The legacy GET endpoints that predate the v1 API and that web UIs and scripts still read.
+
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { isMember } from "../../access/workloads.ts";
 import { MESOS_VERSION } from "../../contract/api-version.ts";
 import type { AgentPath } from "../../contract/calls/agent-calls.ts";
 import { systemStats } from "../../contract/metrics/system-stats.ts";
@@ -10,9 +12,9 @@ import { type ContainerView, containerViews } from "../views/containers.ts";
 import { legacyState } from "../views/legacy-state.ts";
 import type { Json } from "../views/resources.ts";
 import { AGENT_LOG_PATH, type AgentApi } from "./api.ts";
-import { sandboxSubject } from "./auth.ts";
 import { serveLogs } from "./logs-endpoint.ts";
 import { metricsSnapshot, metricsText } from "./metrics.ts";
+import { sandboxSubject } from "./subjects.ts";
 
 type PathHandler = (
   api: AgentApi,
@@ -111,7 +113,8 @@ function attachedFiles({ agent, logFile, client }: AgentApi): Readonly<Record<st
     ...[...frameworks.keys()].flatMap((id) => history.executorsOf(id)),
     ...history.frameworks().flatMap(({ executors }) => executors),
   ];
-  const paths: Record<string, string> = logFile === undefined ? {} : { [AGENT_LOG_PATH]: logFile };
+  const paths: Record<string, string> =
+    logFile === undefined || isMember(client?.principal) ? {} : { [AGENT_LOG_PATH]: logFile };
   for (const { sandbox } of [...completed, ...live.values()]) {
     const dir = settings.absoluteSandbox(sandbox);
     if (client?.authorize([{ permission: "view_tasks", object: sandboxSubject(agent.state, dir) }])) continue;

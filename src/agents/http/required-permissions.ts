@@ -1,11 +1,10 @@
 // Derives the permissions and authorization subjects that an operator API request requires.
 import { type AclObject, actionsOf, type Permission } from "../../access/actions.ts";
 import type { AuthorizationRequest } from "../../access/gate.ts";
-import { executorAclObject } from "../../access/workloads.ts";
 import type { AgentCall, ContainerID } from "../../contract/types.ts";
 import type { AgentState } from "../views/agent-state.ts";
 import { isStandalone } from "../views/agent-state.ts";
-import { frameworkSubject } from "./auth.ts";
+import { containerSubject } from "./subjects.ts";
 
 interface PermissionSpec {
   readonly needs: readonly Permission[];
@@ -98,17 +97,7 @@ function subjectOf(
       candidate.parent === undefined && [candidate.containerId, candidate.name].includes(outermost),
   );
   if (container === undefined) return { subject: { id: outermost }, standalone: id.parent === undefined };
-  const { containerId, frameworkId, spec } = container;
-  const subject = {
-    ...executorAclObject(frameworkSubject(agentState, frameworkId) ?? {}, parseExecutorId(container.sandbox)),
-    ...(spec.user === undefined ? {} : { user: spec.user }),
-    id: containerId,
-  };
-  return { subject, standalone: isStandalone(container) };
-}
-
-function parseExecutorId(sandbox: string): string {
-  return /\/executors\/([^/]+)/.exec(sandbox)?.[1] ?? "";
+  return { subject: containerSubject(agentState, container), standalone: isStandalone(container) };
 }
 
 function rootContainerName({ value, parent }: ContainerID): string {

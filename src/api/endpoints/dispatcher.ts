@@ -1,12 +1,14 @@
 // Serves every endpoint other than the operator and scheduler APIs: checks leadership, method and permissions, then
 // runs the endpoint's handler or the equivalent operator call.
+
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { workloadsOf } from "../../access/workloads.ts";
+import { isMember, workloadsOf } from "../../access/workloads.ts";
 import type { Principal } from "../../contract/auth/permissions.ts";
 import { MASTER_PATHS, type PathName, type PathSpec } from "../../contract/calls/master-calls.ts";
 import { decodeText } from "../../contract/decode-text.ts";
 import { readBody } from "../../http/request-body.ts";
 import type { RouteMatch } from "../../http/routes.ts";
+import { findStore } from "../../state/stores.ts";
 import { requestsFor, requestsForAll } from "../auth/gate.ts";
 import { withPrincipal } from "../auth/with-principal.ts";
 import { type ApiContext, rejectUnlessLeader } from "../context.ts";
@@ -92,16 +94,32 @@ export class EndpointDispatcher {
     { query, rest }: PathRequest,
   ): Reply | null {
     const { gate } = this.#context;
+    // For members, these handlers also remove other roles.
+    if (spec.call === undefined && spec.requiresAllObjects === true && isMember(principal)) return null;
     const isOwnerScoped = spec.call === undefined && spec.isOwnerScoped === true;
     const requests = isOwnerScoped
       ? requestsFor(spec, { principal: resolveOwner(query, principal), ...workloadsOf(storeNameIn(rest)) })
       : requestsForAll(spec, name.split(" ")[1]);
-    const rejection = gate.authorize(principal, requests);
+    const rejection =
+      gate.authorize(principal, requests) ??
+      (isOwnerScoped ? rejectForeignStore(this.#context, principal, storeNameIn(rest)) : null);
     if (rejection !== null || spec.call !== undefined || spec.requiresAllObjects !== true) return rejection;
     return spec.needs.every((permission) => gate.canViewAll(principal, permission))
       ? null
       : forbidden(NOT_AUTHORIZED_FOR_ALL);
   }
+}
+
+/**
+ * Views find the stores of the services and jobs by name, and any principal can adopt a store that has no owner. Neither
+ * belongs to a namespace.
+ */
+function rejectForeignStore({ master }: ApiContext, principal: Principal | null, name: string): Reply | null {
+  if (!isMember(principal)) return null;
+  const isOwnerless = findStore(master.state().stores, { owner: principal?.name ?? "", name })?.owner === "";
+  return isOwnerless || workloadsOf(name).workloads !== undefined
+    ? forbidden(`The store name '${name}' is reserved; choose another name`)
+    : null;
 }
 
 function storeNameIn(rest: string): string {

@@ -9,6 +9,7 @@ import { type ApiContext, redirectTo, replyIfConfirmed, unconfirmedReply } from 
 import { empty, legacyJson, longLegacyJson, type Reply, redirect, text } from "../http/reply.ts";
 import type { BuildResult } from "../lists/build-queue.ts";
 import { versionInfo } from "../master-info.ts";
+import { visibleMetrics } from "../metrics/member-metrics.ts";
 import { expositionReply, snapshotReply } from "../metrics/replies.ts";
 import { proxyRequest } from "../proxy/handler.ts";
 import { changeStore, getStores, removeStore } from "../store/handlers.ts";
@@ -94,8 +95,9 @@ export const PATH_HANDLERS: Readonly<Record<Exclude<PathName, CallPath>, Endpoin
   "GET /quota": getQuota,
   "GET /maintenance/schedule": maintenanceSchedule,
   "GET /maintenance/status": maintenanceStatus,
-  "ANY /metrics": ({ metrics }) => expositionReply(metrics),
-  "ANY /metrics/snapshot": ({ metrics }, { query, jsonp }) => snapshotReply(metrics, query, jsonp),
+  "ANY /metrics": (context, { principal }) => expositionReply(visibleMetrics(context, principal)),
+  "ANY /metrics/snapshot": (context, { query, jsonp, principal }) =>
+    snapshotReply(visibleMetrics(context, principal), query, jsonp),
   "ANY /tepui/v1/status": statusReply,
   "GET /tepui/v1/committed": getCommitIndex,
   "GET /tepui/v1/reachability": reachabilityReply,

@@ -4,14 +4,15 @@ import type { Acls } from "../../access/acls.ts";
 import type { AclObject } from "../../access/actions.ts";
 import { isVisible } from "../../access/authorizer.ts";
 import { filterResponse, type Viewer } from "../../access/response-filter.ts";
+import { isMember } from "../../access/workloads.ts";
 import type { Principal } from "../../contract/auth/permissions.ts";
 import type { Chunks } from "../../contract/codec/composer.ts";
 import type { MessageDescriptor } from "../../contract/codec/schema.ts";
 import { messageTypes } from "../../contract/message-types.ts";
-import { asId, type FrameworkId } from "../../kernel/ids.ts";
 import type { ClusterState } from "../../state/model.ts";
+import { findAnyFramework, frameworkAclObject } from "../../state/visibility/acl-objects.ts";
 import { decode, encode, type Format } from "../http/formats.ts";
-import { frameworkAclObject } from "../operator/authorization.ts";
+import { memberLookups } from "./member-lookups.ts";
 import type { ListName, ListQuery } from "./queries.ts";
 
 /** A principal and the ACLs, as plain data that can be sent to another thread. */
@@ -30,9 +31,20 @@ const MESSAGES: Readonly<Record<ListName, MessageDescriptor>> = {
 };
 
 export function createViewer({ principal, acls }: ViewFilter, state: ClusterState): Viewer {
+  const canView: Viewer["canView"] = (permission, object) => isVisible(acls, principal, permission, object);
+  return viewerOf(principal, canView, () => state);
+}
+
+/** @param state returns the current state, because a subscriber keeps its viewer */
+export function viewerOf(
+  principal: Principal | null,
+  canView: Viewer["canView"],
+  state: () => ClusterState,
+): Viewer {
   return {
-    canView: (permission, object) => isVisible(acls, principal, permission, object),
-    framework: (id) => findFrameworkAclObject(state, id),
+    canView,
+    framework: (id) => findFrameworkAclObject(state(), id),
+    member: isMember(principal) ? memberLookups(canView, state) : undefined,
   };
 }
 
@@ -58,10 +70,9 @@ function filterMessage(viewer: Viewer, type: MessageDescriptor, format: Format, 
 }
 
 export function findFrameworkAclObject(
-  { frameworks, completedFrameworks }: Pick<ClusterState, "frameworks" | "completedFrameworks">,
+  state: Pick<ClusterState, "frameworks" | "completedFrameworks">,
   id: string,
 ): AclObject | undefined {
-  const frameworkId = asId<FrameworkId>(id);
-  const framework = frameworks.get(frameworkId) ?? completedFrameworks.get(frameworkId);
+  const framework = findAnyFramework(state, id);
   return framework === undefined ? undefined : frameworkAclObject(framework);
 }

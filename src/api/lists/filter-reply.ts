@@ -1,5 +1,6 @@
 // Filters responses for clients that may not view everything, unless the read replica has already done so.
 import { filterResponse, type Viewer } from "../../access/response-filter.ts";
+import { isMember } from "../../access/workloads.ts";
 import type { Principal } from "../../contract/auth/permissions.ts";
 import type { AccessSpec } from "../../contract/calls/call-spec.ts";
 import { messageTypes } from "../../contract/message-types.ts";
@@ -7,7 +8,7 @@ import type { MasterResponse } from "../../contract/types.ts";
 import type { ApiContext } from "../context.ts";
 import { CONTENT_TYPES, decode, encode, type Format } from "../http/formats.ts";
 import { legacyJson, message, type Reply, text } from "../http/reply.ts";
-import { findFrameworkAclObject, type ViewFilter } from "./filter-list.ts";
+import { type ViewFilter, viewerOf } from "./filter-list.ts";
 
 /** Filters a response of the operator API. */
 export function filterOperatorReply(
@@ -55,12 +56,11 @@ export function viewerIfRestricted(
   principal: Principal | null,
   { filtersResponse, needs }: AccessSpec,
 ): Viewer | null {
-  if (filtersResponse !== true || needs.every((permission) => gate.canViewAll(principal, permission)))
+  if (filtersResponse !== true) return null;
+  if (!isMember(principal) && needs.every((permission) => gate.canViewAll(principal, permission)))
     return null;
-  return {
-    canView: (permission, object) => gate.canView(principal, { permission, object }),
-    framework: (id) => findFrameworkAclObject(master.state(), id),
-  };
+  const canView: Viewer["canView"] = (permission, object) => gate.canView(principal, { permission, object });
+  return viewerOf(principal, canView, () => master.state());
 }
 
 /**

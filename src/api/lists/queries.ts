@@ -1,4 +1,5 @@
 // Queries for cluster-wide lists. They are plain data because another thread may serve them.
+import type { Reader } from "../../state/read-filter.ts";
 import type { Format } from "../http/formats.ts";
 
 /** All of GET_STATE, or one of its parts. */
@@ -23,6 +24,8 @@ export interface TasksQuery {
   /** Null matches any id. */
   readonly frameworkId: string | null;
   readonly taskId: string | null;
+  /** Set for a member, whose pages would otherwise be filled with tasks that the filter removes. */
+  readonly reader?: Reader;
 }
 
 /** Returns the key that identifies a repeated query, or null for a query whose pages are not worth caching. */

@@ -1,7 +1,9 @@
 // Builds one page of the task list, sorted by launch time.
+
 import type { Chunks } from "../../contract/codec/composer.ts";
 import type { ReadView } from "../../state/checkpoint/read-view.ts";
 import type { Framework, Task } from "../../state/model.ts";
+import { ReadFilter } from "../../state/read-filter.ts";
 import { encodeListItem, spliceLists } from "../endpoints/legacy/state.ts";
 import { taskJson } from "../endpoints/legacy/views.ts";
 import type { Steps } from "./build-queue.ts";
@@ -21,13 +23,16 @@ export function* tasksPage(readView: ReadView, query: TasksQuery): Steps<Chunks>
   return spliceLists({ tasks: [] }, { tasks });
 }
 
-/** Reads only ids and launch times, which never change. */
-function* findTasks(readView: ReadView, { frameworkId, taskId }: TasksQuery): Steps<Task[]> {
+/** Reads only ids, roles and launch times, which never change. */
+function* findTasks(readView: ReadView, { frameworkId, taskId, reader }: TasksQuery): Steps<Task[]> {
+  const filter = reader === undefined ? null : new ReadFilter(reader);
   const found: Task[] = [];
   for (const framework of [...readView.frameworks, ...readView.completedFrameworks]) {
     const all = frameworkId === null || framework.id === frameworkId ? listsOf(readView, framework) : [];
     for (const list of all) {
-      for (const task of list) if (taskId === null || task.id === taskId) found.push(task);
+      for (const task of list)
+        if ((taskId === null || task.id === taskId) && filter?.canViewTask(framework, task) !== false)
+          found.push(task);
       yield;
     }
   }

@@ -1,10 +1,10 @@
 // The handlers of a master's two metrics endpoints.
 import { validateMetricsTimeout } from "../../contract/metrics/timeout.ts";
 import { legacyJson, message, type Reply, text } from "../http/reply.ts";
-import type { MasterMetrics } from "./metrics.ts";
+import type { VisibleMetrics } from "./member-metrics.ts";
 
 /** The Prometheus endpoint. */
-export async function expositionReply(metrics: MasterMetrics): Promise<Reply> {
+export async function expositionReply(metrics: VisibleMetrics): Promise<Reply> {
   const { contentType, text: body } = await metrics.exposition();
   return message(contentType, Buffer.from(body));
 }
@@ -15,7 +15,7 @@ export async function expositionReply(metrics: MasterMetrics): Promise<Reply> {
  * immediately
  */
 export async function snapshotReply(
-  metrics: MasterMetrics,
+  metrics: VisibleMetrics,
   query: URLSearchParams,
   jsonp: string | null,
 ): Promise<Reply> {

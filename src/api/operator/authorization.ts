@@ -1,11 +1,11 @@
 // Lists the objects that each operator call must be authorized for. A call that is not listed requires its permissions
 // on all objects.
-import { workloadsOf } from "../../access/workloads.ts";
 import type { AclObject, Permission, RequiredPermission } from "../../contract/auth/permissions.ts";
 import type { KnownCallType } from "../../contract/calls/master-calls.ts";
 import type { MachineID, MasterCall, MasterCallType, Resource } from "../../contract/types.ts";
 import { asId, type FrameworkId } from "../../kernel/ids.ts";
-import type { ClusterState, Framework } from "../../state/model.ts";
+import type { ClusterState } from "../../state/model.ts";
+import { frameworkAclObject } from "../../state/visibility/acl-objects.ts";
 
 type RequestsOf = (call: MasterCall, state: ClusterState) => readonly RequiredPermission[];
 
@@ -53,15 +53,6 @@ export const CALL_AUTHORIZATIONS: { readonly [Type in KnownCallType<MasterCallTy
   REACTIVATE_AGENT: ({ reactivate_agent }) => requestsFor("reactivate_agents", [agentOf(reactivate_agent)]),
   MARK_AGENT_GONE: ({ mark_agent_gone }) => requestsFor("mark_agents_gone", [agentOf(mark_agent_gone)]),
 };
-
-export function frameworkAclObject({ id, spec }: Framework): AclObject {
-  return {
-    id,
-    user: spec.user,
-    ...(spec.principal === null ? {} : { principal: spec.principal }),
-    ...workloadsOf(spec.name),
-  };
-}
 
 /**
  * A call that names no object is authorized for all objects, so that only an authorized client sees its validation

@@ -1,6 +1,7 @@
 // The operator API, POST /api/v1: decodes and validates a call, authorizes it and passes it to its handler. The checks
 // run in Mesos' order.
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { isMember } from "../../access/workloads.ts";
 import type { Principal } from "../../contract/auth/permissions.ts";
 import { type KnownCallType, MASTER_CALLS } from "../../contract/calls/master-calls.ts";
 import { messageTypes } from "../../contract/message-types.ts";
@@ -11,7 +12,7 @@ import { type ApiContext, rejectUnlessLeader } from "../context.ts";
 import { decodeCall } from "../http/calls.ts";
 import { acceptsGzip } from "../http/compressor.ts";
 import { negotiateFormat } from "../http/formats.ts";
-import { badRequest, notAcceptable, type Reply } from "../http/reply.ts";
+import { badRequest, forbidden, notAcceptable, type Reply } from "../http/reply.ts";
 import { filterIfRestricted, filterOperatorReply } from "../lists/filter-reply.ts";
 import { parseMaxAge, withFreshness } from "../lists/follower-reads.ts";
 import { CALL_AUTHORIZATIONS } from "./authorization.ts";
@@ -72,6 +73,10 @@ export class OperatorEndpoint {
   }
 }
 
+const RESERVE_BYPASSES_QUOTA = forbidden(
+  "The operator API reserves resources regardless of quota, which requires a cluster-wide role: reserve from an offer instead",
+);
+
 /** Authorizes the call before its handler validates it. */
 async function executeCall(
   exchange: OperatorExchange,
@@ -87,6 +92,7 @@ async function executeCall(
       : (CALL_AUTHORIZATIONS[type]?.(call, context.master.state()) ?? requestsForAll(spec));
   const rejection = context.gate.authorize(principal, requests);
   if (rejection !== null) return rejection;
+  if (type === "RESERVE_RESOURCES" && isMember(principal)) return RESERVE_BYPASSES_QUOTA;
   context.observeCall?.("operator", type, response);
   const filter = filterIfRestricted(context, principal, spec);
   // Streams are not compressed.

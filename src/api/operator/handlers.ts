@@ -12,6 +12,7 @@ import { secondsOf } from "../convert/times.ts";
 import { CONTENT_TYPES } from "../http/formats.ts";
 import { badRequest, empty, message, text } from "../http/reply.ts";
 import { masterInfo, versionInfo } from "../master-info.ts";
+import { visibleMetrics } from "../metrics/member-metrics.ts";
 import { deactivateAgent, drainAgent, markAgentGone, reactivateAgent } from "./agent-calls.ts";
 import type { CallHandler } from "./exchange.ts";
 import { maintenanceStatus, setMaintenanceMode, updateSchedule } from "./maintenance.ts";
@@ -32,8 +33,11 @@ export const CALL_HANDLERS: Readonly<Record<KnownCallType<MasterCallType>, CallH
     return { type: "GET_FLAGS", get_flags: { flags } };
   }),
   /** Local to this master, so leadership is not confirmed. */
-  GET_METRICS: async ({ context, format }) => {
-    const metrics = (await context.metrics.snapshot()).map(([name, value]) => ({ name, value }));
+  GET_METRICS: async ({ context, format, principal }) => {
+    const metrics = (await visibleMetrics(context, principal).snapshot()).map(([name, value]) => ({
+      name,
+      value,
+    }));
     return messageReply(format, { type: "GET_METRICS", get_metrics: { metrics } });
   },
   GET_LOGGING_LEVEL: localHandler(({ verbosity }) => ({

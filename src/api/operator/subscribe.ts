@@ -1,4 +1,6 @@
 // The operator API's SUBSCRIBE: sends the current state, followed by a stream of events.
+import { isMember } from "../../access/workloads.ts";
+import type { Principal } from "../../contract/auth/permissions.ts";
 import { MASTER_CALLS } from "../../contract/calls/master-calls.ts";
 import { unconfirmedReply } from "../context.ts";
 import { EventStream } from "../http/event-stream.ts";
@@ -54,10 +56,16 @@ function createSubscriber({ context, streams, format, response, principal }: Ope
     survivesFailover: reads.allowsFollowerRead,
     async isValid() {
       if (currentAcls() !== initialAcls) return false;
-      // This stream survives leader changes, so the client never reconnects and must be authenticated again here.
-      const identity = reads.allowsFollowerRead ? await gate.authenticate(response.req, false) : null;
+      // A stream that survives leader changes never reconnects, and a member's filter depends on its memberships.
+      const needsAuthentication = reads.allowsFollowerRead || isMember(principal);
+      const identity = needsAuthentication ? await gate.authenticate(response.req, false) : null;
+      if (identity?.ok === true && rightsOf(identity.value) !== rightsOf(principal)) return false;
       return (identity?.ok !== false || identity.error.status !== 401) && (await reads.isCaughtUp());
     },
   };
   return subscriber;
+}
+
+function rightsOf(principal: Principal | null): string {
+  return JSON.stringify([principal?.role, principal?.memberships]);
 }

@@ -40,6 +40,9 @@ const PATHS: Readonly<Record<UpstreamKind, readonly string[]>> = {
   services: [],
 };
 
+/** All methods and subpaths are allowed. */
+const NAMESPACES_PATH = "/tepui/v1/namespaces";
+
 /** The REST API of services and jobs. All methods and subpaths are allowed. */
 const SERVICES_PATHS = [
   ...["/v2/apps", "/v2/pods", "/v2/groups", "/v2/deployments", "/v2/queue", "/v2/tasks"],
@@ -62,6 +65,7 @@ export function checkAllowlist(
   if (PATHS[upstreamKind].includes(name)) return null;
   const isServicesPath = SERVICES_PATHS.some((each) => path === each || path.startsWith(`${each}/`));
   if (upstreamKind === "services") return isServicesPath ? null : name;
+  if (upstreamKind === "leader" && `${path}/`.startsWith(`${NAMESPACES_PATH}/`)) return null;
   if (name !== `POST ${CALLS_PATH}`) return name;
   const type = callTypeOf(body);
   return CALLS[upstreamKind].includes(type) ? null : `the call '${type}'`;

@@ -2,6 +2,7 @@
 // and the rest of the call proceeds.
 
 import { taskUser } from "../../access/task-user.ts";
+import { inRole } from "../../access/workloads.ts";
 import type { RequiredPermission } from "../../contract/auth/permissions.ts";
 import type { ExecutorInfo, MasterCall, OfferOperation, TaskInfo } from "../../contract/types.ts";
 import type { Accept, Operation } from "../../state/commands.ts";
@@ -35,11 +36,22 @@ export function authorizeAccept(
     ({ type = "UNKNOWN", launch_group }) =>
       type !== "UNKNOWN" && (type !== "LAUNCH_GROUP" || launch_group !== undefined),
   );
+  // An ACCEPT fails as a whole unless its offers are valid and have one role.
+  const role = accept.offerIds.flatMap((id) => state.offers.get(id)?.role ?? [])[0] ?? framework.roles[0];
+  const inOfferedRole: AcceptAuthorizer = {
+    ...authorizer,
+    checkPermissions: (requests) =>
+      authorizer.checkPermissions(
+        requests.map((each) =>
+          each.permission === "run_tasks" ? { ...each, object: inRole(each.object, role) } : each,
+        ),
+      ),
+  };
   const operations = accept.operations.map((operation, i) => {
     const wireOperation = submitted[i];
     return wireOperation === undefined
       ? operation
-      : authorizeOperation(operation, wireOperation, framework, state, authorizer);
+      : authorizeOperation(operation, wireOperation, framework, state, inOfferedRole);
   });
   return { ...accept, operations };
 }

@@ -2,7 +2,7 @@
 // the outcome.
 
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { workloadsOf } from "../../access/workloads.ts";
+import { isMember, workloadsOf } from "../../access/workloads.ts";
 import type { Principal } from "../../contract/auth/permissions.ts";
 import { SCHEDULER_CALLS } from "../../contract/calls/master-calls.ts";
 import type { EncodedBytesCollector } from "../../contract/codec/codec.ts";
@@ -15,6 +15,7 @@ import { maxPackedBytes } from "../../state/codec/packed-size.ts";
 import { packValue } from "../../state/codec/packing.ts";
 import type { Command } from "../../state/commands.ts";
 import type { Framework } from "../../state/model.ts";
+import { frameworkAclObject } from "../../state/visibility/acl-objects.ts";
 import type { AgentSessions } from "../agents/sessions.ts";
 import {
   type ApiContext,
@@ -225,6 +226,8 @@ export class SchedulerEndpoint {
     if (error !== null) return this.sessions.reject(subscription, error);
     const denial = this.authorizeRoles(exchange, subscribe.framework_info);
     if (denial !== null) return this.sessions.reject(subscription, String(denial.body));
+    if (!this.mayResubscribe(exchange, framework_id?.value ?? ""))
+      return this.sessions.reject(subscription, "Framework has been removed");
     const offerConstraints = constraints.ok ? constraints.value : undefined;
     const id = framework_id?.value ?? "";
     await this.submitSubscribe(exchange, subscription, {
@@ -243,12 +246,29 @@ export class SchedulerEndpoint {
     const { roles, principal: frameworkPrincipal } = frameworkSpec(info);
     const owner = frameworkPrincipal === null ? {} : { principal: frameworkPrincipal };
     // A member's framework must be in a namespace, so it needs at least one role.
-    const checked = roles.length === 0 && principal?.role === "member" ? ["*"] : roles;
+    const checked = roles.length === 0 && isMember(principal) ? ["*"] : roles;
     const requests = checked.map((role) => ({
       permission: "register_frameworks" as const,
-      object: { role, ...owner, ...(principal?.role === "member" ? workloadsOf(info.name) : {}) },
+      object: { role, ...owner, ...(isMember(principal) ? workloadsOf(info.name) : {}) },
     }));
     return this.context.gate.authorize(principal, requests);
+  }
+
+  /**
+   * A member may name only the id of a framework of its own. It could otherwise adopt a framework without a principal,
+   * or claim an id under which agents still keep sandboxes.
+   */
+  private mayResubscribe({ principal }: Exchange, id: string): boolean {
+    if (id === "" || !isMember(principal)) return true;
+    const known = this.context.master.state().frameworks.get(asId(id));
+    if (known === undefined) return false;
+    const object = frameworkAclObject(known);
+    // A teammate gets the usual error about the changed principal.
+    const isTeammates = object.principal !== undefined && object.namespace !== undefined;
+    return (
+      object.principal === principal?.name ||
+      (isTeammates && this.context.gate.canView(principal, { permission: "view_frameworks", object }))
+    );
   }
 
   private async submitSubscribe(

@@ -1,4 +1,5 @@
 // Checks whether the client that sent an ACCEPT may use the secrets that a task refers to.
+import { isMember } from "../../access/workloads.ts";
 import type { Principal, RequiredPermission } from "../../contract/auth/permissions.ts";
 import { mapSecrets } from "../../contract/redact-secrets.ts";
 import type { SecretReference } from "../../contract/types.ts";
@@ -31,5 +32,9 @@ export function authorizeSecrets(
     locateSecret(reference, framework, state).store?.owner === owner;
   if (principal === null && owner !== "" && references.some(isOwned))
     return `Only a framework that authenticates as '${owner}' may use the secrets of that principal`;
+  const isOwnerless = (reference: SecretReference) =>
+    locateSecret(reference, framework, state).store?.owner === "";
+  if (isMember(principal) && references.some(isOwnerless))
+    return "A member of a namespace may not use the secrets of a store that has no owner";
   return authorize([{ permission: "use_stores", object: { principal: owner } }]);
 }

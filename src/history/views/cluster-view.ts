@@ -12,6 +12,7 @@ import { findMaintenance } from "../../state/machines.ts";
 import type { Agent, ClusterState, Offer } from "../../state/model.ts";
 import { findNamedVolume, volumeStatus } from "../../state/named-volumes/model.ts";
 import { networkAttributesOf } from "../../state/network/offer-attributes.ts";
+import { visibleRoleName, withoutHiddenReservations } from "../../state/visibility/hidden-roles.ts";
 import { findStoreByName } from "./store-records.ts";
 
 const MILLIS = 1_000;
@@ -52,8 +53,8 @@ function agentView(state: ClusterState, agent: Agent): AgentView {
   const place = placeOf(info as unknown as Parameters<typeof placeOf>[0]);
   return {
     place: { ...place, attributes: [...place.attributes, ...networkAttributesOf(state.network, id)] },
-    total: toWireResources(entry?.total ?? NO_RESOURCES),
-    free: toWireResources(sum([entry?.free ?? NO_RESOURCES, offeredResources(offers)])),
+    total: toWireResources(state, entry?.total ?? NO_RESOURCES),
+    free: toWireResources(state, sum([entry?.free ?? NO_RESOURCES, offeredResources(offers)])),
     exclusion: exclusionOf(state, agent),
     isRemote: entry?.remote === true,
   };
@@ -64,8 +65,8 @@ function offeredResources(offers: readonly Offer[]): Resources {
   return sum(offers.filter(({ optimistic }) => optimistic !== true).map(({ resources }) => resources));
 }
 
-function toWireResources(resources: Resources): AgentView["free"] {
-  return resources.map(({ name, meta, value }) => ({
+function toWireResources(state: ClusterState, resources: Resources): AgentView["free"] {
+  return withoutHiddenReservations(state, resources).map(({ name, meta, value }) => ({
     ...parseMeta(meta),
     name,
     ...(value.kind === "scalar" ? { scalar: { value: value.millis / MILLIS } } : {}),
@@ -111,5 +112,5 @@ function quotaBound(state: ClusterState, role: string, name: string, millis: num
   const isGuaranteed = [...withAncestors(asId(role))].some((roleName) => unmetGuarantee(roleName) >= millis);
   return topRoles.length === 0 || isGuaranteed || surplus >= millis
     ? null
-    : { kind: "guarantee", roles: topRoles };
+    : { kind: "guarantee", roles: [...new Set(topRoles.map((each) => visibleRoleName(state, each)))] };
 }

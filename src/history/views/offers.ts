@@ -1,12 +1,14 @@
 // The list view of outstanding offers.
+
 import type { ClusterState, Offer } from "../../state/model.ts";
+import { canViewRole } from "../../state/visibility/hidden-roles.ts";
 import { toWallTime } from "../../state/wall-time.ts";
 import { amountsOf } from "./amounts.ts";
 
 export type OfferRow = ReturnType<typeof offerRow>;
 
 export function* offerRows(state: ClusterState): Generator<OfferRow> {
-  for (const offer of state.offers.values()) yield offerRow(state, offer);
+  for (const offer of state.offers.values()) if (canViewRole(state, offer.role)) yield offerRow(state, offer);
 }
 
 function offerRow(

@@ -1,7 +1,9 @@
 // The role list view: each role's dominant share, weight and quota usage.
+
 import { dominantShare, type Quota, withAncestors } from "../../allocator/index.ts";
 import type { RoleName } from "../../kernel/ids.ts";
 import type { ClusterState } from "../../state/model.ts";
+import { canViewRole } from "../../state/visibility/hidden-roles.ts";
 
 type Sums = Map<string, number>;
 
@@ -15,7 +17,8 @@ export function* roleRows(state: ClusterState): Generator<RoleRow> {
   for (const { spec } of state.frameworks.values())
     for (const role of spec.roles) members.set(role, (members.get(role) ?? 0) + 1);
   for (const name of state.allocator.roles.keys())
-    yield roleRow(state, name, members.get(name) ?? 0, offered.get(name) ?? new Map());
+    if (canViewRole(state, name))
+      yield roleRow(state, name, members.get(name) ?? 0, offered.get(name) ?? new Map());
 }
 
 function roleRow(state: ClusterState, name: RoleName, frameworks: number, offered: Sums) {

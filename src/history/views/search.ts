@@ -1,5 +1,7 @@
 // The global search: finds objects of every kind by a substring of their name or ID.
+
 import type { ClusterState } from "../../state/model.ts";
+import { canViewRole } from "../../state/visibility/hidden-roles.ts";
 import { jobRows } from "./jobs.ts";
 import { serviceRows } from "./services.ts";
 import type { Inflate } from "./store-records.ts";
@@ -57,8 +59,9 @@ function* agents({ agents: all }: ClusterState): Generator<SearchHit> {
     yield { kind: "agent", id, name: `${spec.hostname}:${spec.port}`, state: connection.kind };
 }
 
-function* roles({ allocator }: ClusterState): Generator<SearchHit> {
-  for (const name of allocator.roles.keys()) yield { kind: "role", id: name, name, state: null };
+function* roles(state: ClusterState): Generator<SearchHit> {
+  for (const name of state.allocator.roles.keys())
+    if (canViewRole(state, name)) yield { kind: "role", id: name, name, state: null };
 }
 
 function* tasks(state: ClusterState): Generator<SearchHit> {

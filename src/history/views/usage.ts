@@ -1,7 +1,9 @@
 // Computes resource usage from the allocator's running sums, so the cost does not depend on the number of tasks.
+
 import { type Resources, scalarOf } from "../../allocator/index.ts";
 import type { Agent, ClusterState, Framework, Offer } from "../../state/model.ts";
 import { usesOf } from "../../state/usage.ts";
+import { canViewRole } from "../../state/visibility/hidden-roles.ts";
 import { type Amounts, sumOf } from "./amounts.ts";
 
 type Usage = Omit<Amounts, "disk">;
@@ -25,9 +27,9 @@ export function agentUsage(state: ClusterState, agent: Agent): Usage {
 
 export function frameworkUsage(state: ClusterState, framework: Framework): Usage {
   const { clients, frameworks } = state.allocator;
-  const own = [...(frameworks.get(framework.id)?.clients.values() ?? [])].flatMap(
-    (number) => clients.get(number) ?? [],
-  );
+  const own = [...(frameworks.get(framework.id)?.clients.values() ?? [])]
+    .flatMap((number) => clients.get(number) ?? [])
+    .filter(({ role }) => canViewRole(state, role));
   return withoutOffers((name) => sumAllocated(own, name), offersOf(state, framework));
 }
 

@@ -1,7 +1,7 @@
 // A button for an operator action. It opens a confirmation dialog, checks the user's permissions, and shows the result.
 import { useMutation } from "@tanstack/react-query";
 import { type ReactNode, useId, useRef } from "react";
-import { proxyRequest } from "../api/proxy.ts";
+import { findDenial, type Permissions, useIsOffered } from "../api/identity.ts";
 import "./action.css";
 
 interface ActionProps {
@@ -11,8 +11,7 @@ interface ActionProps {
   readonly heading: string;
   /** Describes the effect of the action. */
   readonly children: ReactNode;
-  /** The required permissions as arguments of `tepui can-i`, such as `["kill", "task", "web"]`. */
-  readonly permissions: readonly (readonly string[])[];
+  readonly permissions: Permissions;
   readonly isDangerous?: boolean;
   /** False hides the button. An open dialog stays, so that its result can still be read. */
   readonly isAvailable?: boolean;
@@ -23,6 +22,7 @@ interface ActionProps {
 export function Action(props: ActionProps) {
   const { title, heading, children, permissions, isDangerous = false, isAvailable = true, run } = props;
   const dialog = useRef<HTMLDialogElement>(null);
+  const isOffered = useIsOffered(permissions);
   const headingId = useId();
   const authorization = useMutation({ mutationFn: () => authorize(permissions) });
   const action = useMutation({ mutationFn: run });
@@ -35,7 +35,7 @@ export function Action(props: ActionProps) {
   const result = error?.message ?? action.data;
   return (
     <>
-      {isAvailable && (
+      {isAvailable && isOffered && (
         <button type="button" className={isDangerous ? "danger" : undefined} onClick={open}>
           {title}
         </button>
@@ -69,16 +69,7 @@ export function Action(props: ActionProps) {
   );
 }
 
-/** Throws if a permission is denied. If the check itself fails, the user may try: the server enforces permissions anyway. */
-async function authorize(permissions: ActionProps["permissions"]): Promise<void> {
-  for (const permission of permissions) {
-    const verdict = await proxyRequest<{ isAllowed: boolean; reason: string }>(
-      "leader/tepui/v1/can-i",
-      "POST",
-      {
-        words: permission,
-      },
-    ).catch(() => null);
-    if (verdict?.isAllowed === false) throw new Error(`Permission denied: ${verdict.reason}`);
-  }
+async function authorize(permissions: Permissions): Promise<void> {
+  const reason = await findDenial(permissions);
+  if (reason !== null) throw new Error(`Permission denied: ${reason}`);
 }

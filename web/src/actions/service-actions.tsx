@@ -1,5 +1,7 @@
 // Operator actions on services and jobs.
+
 import { useState } from "react";
+import { type Permissions, useIsMember } from "../api/identity.ts";
 import { HttpError, proxyRequest } from "../api/proxy.ts";
 import { formatCount, formatDateTime, formatNumber } from "../format.ts";
 import { Action } from "./action.tsx";
@@ -13,11 +15,14 @@ interface Service {
   readonly deployments: readonly { readonly id: string }[];
 }
 
-const PERMISSIONS = [["run_tasks"]] as const;
+function usePermissions(path: string): Permissions {
+  return useIsMember() ? [["change_services", path]] : [["run_tasks"]];
+}
 
 export function ServiceActions({ service }: { readonly service: Service }) {
   const { id, kind, version, versions, deployments } = service;
   const name = id.slice(1);
+  const permissions = usePermissions(id);
   const [deployment] = deployments;
   const older = versions.filter((candidate) => candidate.version < version);
   const rollbackTarget = older.find(({ wasHealthy }) => wasHealthy) ?? older[0];
@@ -33,14 +38,14 @@ export function ServiceActions({ service }: { readonly service: Service }) {
     <span className="actions">
       <Scale service={service} />
       {kind === "app" && (
-        <Action title="Restart" heading={`Restart ${name}?`} permissions={PERMISSIONS} run={restart}>
+        <Action title="Restart" heading={`Restart ${name}?`} permissions={permissions} run={restart}>
           <p>All instances are replaced in a rolling restart, using the service's upgrade strategy.</p>
         </Action>
       )}
       <Action
         title="Roll back"
         heading={`Roll back ${name}?`}
-        permissions={PERMISSIONS}
+        permissions={permissions}
         isAvailable={deployment !== undefined}
         run={cancelDeployment}
       >
@@ -61,6 +66,7 @@ export function ServiceActions({ service }: { readonly service: Service }) {
 function Scale({ service: { id, kind, wanted } }: { readonly service: Service }) {
   const [instances, setInstances] = useState(String(wanted));
   const name = id.slice(1);
+  const permissions = usePermissions(id);
   const scale = async (): Promise<string> => {
     const count = Number(instances);
     if (instances.trim() === "" || !Number.isInteger(count) || count < 0)
@@ -76,7 +82,7 @@ function Scale({ service: { id, kind, wanted } }: { readonly service: Service })
     return `Scaling ${name} to ${formatCount(count, "instance")}.`;
   };
   return (
-    <Action title="Scale" heading={`Scale ${name}`} permissions={PERMISSIONS} run={scale}>
+    <Action title="Scale" heading={`Scale ${name}`} permissions={permissions} run={scale}>
       <label className="inline-field">
         Instances
         <input
@@ -101,6 +107,7 @@ interface RollBackToVersionProps {
 export function RollBackToVersion({ service, version, title, isAvailable = true }: RollBackToVersionProps) {
   const { id, kind } = service;
   const name = id.slice(1);
+  const permissions = usePermissions(id);
   const rollBack = async (): Promise<string> => {
     if (kind === "app") await proxyRequest(`services/v2/apps${id}`, "PUT", { version });
     else {
@@ -113,7 +120,7 @@ export function RollBackToVersion({ service, version, title, isAvailable = true 
     <Action
       title={title}
       heading={`Roll back to the version of ${formatDateTime(Date.parse(version))}?`}
-      permissions={PERMISSIONS}
+      permissions={permissions}
       isAvailable={isAvailable}
       run={rollBack}
     >
@@ -134,6 +141,7 @@ interface JobActionsProps {
 }
 
 export function JobActions({ id, activeRuns }: JobActionsProps) {
+  const permissions = usePermissions(`/${id.replaceAll(".", "/")}`);
   const path = `services/v1/jobs/${encodeURIComponent(id)}/runs`;
   const runNow = async (): Promise<string> => {
     await proxyRequest(path, "POST", {});
@@ -146,13 +154,13 @@ export function JobActions({ id, activeRuns }: JobActionsProps) {
   };
   return (
     <span className="actions">
-      <Action title="Run now" heading={`Run ${id} now?`} permissions={PERMISSIONS} run={runNow}>
+      <Action title="Run now" heading={`Run ${id} now?`} permissions={permissions} run={runNow}>
         <p>This starts one run, in addition to any scheduled runs.</p>
       </Action>
       <Action
         title="Stop"
         heading={`Stop ${id}?`}
-        permissions={PERMISSIONS}
+        permissions={permissions}
         isDangerous
         isAvailable={activeRuns.length > 0}
         run={stop}

@@ -1,6 +1,7 @@
 // The layout around every page: sidebar, connection banner, time slider and search dialog.
 import { type ReactNode, useState } from "react";
 import { useIsOutdated, useView } from "../api/history.ts";
+import { useIdentity } from "../api/identity.ts";
 import { Icon } from "../components/icons.tsx";
 import { Link } from "../components/link.tsx";
 import { formatNumber } from "../format.ts";
@@ -67,6 +68,7 @@ export function Layout({ children }: { readonly children: ReactNode }) {
               ))}
             </ul>
           ))}
+          <Memberships />
         </nav>
       </header>
       <div className="content">
@@ -78,6 +80,23 @@ export function Layout({ children }: { readonly children: ReactNode }) {
       </div>
       <Search />
     </>
+  );
+}
+
+function Memberships() {
+  const { name, memberships = [] } = useIdentity() ?? {};
+  if (memberships.length === 0) return null;
+  return (
+    <ul aria-label="Your namespaces">
+      <li className="group">Signed in as {name}</li>
+      {memberships.map(({ namespace, role }) => (
+        <li key={namespace}>
+          <Link page="namespaces">
+            {namespace} ({role})
+          </Link>
+        </li>
+      ))}
+    </ul>
   );
 }
 

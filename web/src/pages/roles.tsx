@@ -22,7 +22,7 @@ interface Quota {
   readonly limit: number | null;
 }
 
-interface Role {
+export interface Role {
   readonly name: string;
   readonly weight: number;
   readonly frameworks: number;
@@ -111,7 +111,7 @@ function RoleCard({ role }: { readonly role: Role }) {
 }
 
 /** The bar's full width is the limit; a line marks the guarantee. */
-function QuotaBar({ quota: { name, used, guarantee, limit } }: { readonly quota: Quota }) {
+export function QuotaBar({ quota: { name, used, guarantee, limit } }: { readonly quota: Quota }) {
   const bounds = [
     ...(guarantee > 0 ? [`${formatResource(name, guarantee)} guaranteed`] : []),
     ...(limit === null ? [] : [`limit ${formatResource(name, limit)}`]),

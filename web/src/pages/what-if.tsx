@@ -1,7 +1,9 @@
 // Simulates the last hour with different weights and quotas, and compares each role's share and pending tasks with the baseline.
+
 import { useMutation } from "@tanstack/react-query";
 import { type FormEvent, useState } from "react";
 import { fetchView } from "../api/history.ts";
+import { useIsMember } from "../api/identity.ts";
 import { formatDuration, formatNumber, formatPercent } from "../format.ts";
 
 interface RoleStats {
@@ -47,6 +49,8 @@ export function WhatIf({ roles }: { readonly roles: readonly string[] }) {
     event.preventDefault();
     simulation.mutate();
   };
+  // The simulation replays the whole cluster.
+  if (useIsMember()) return null;
   return (
     <article className="what-if">
       <h2>What-if analysis</h2>

@@ -2,6 +2,7 @@
 
 import { StopTask } from "../actions/task-actions.tsx";
 import { useHistoryQuery, useView } from "../api/history.ts";
+import { useIsOffered } from "../api/identity.ts";
 import { Link } from "../components/link.tsx";
 import { PropertyList } from "../components/property-list.tsx";
 import { Loading, StateLabel } from "../components/status.tsx";
@@ -48,6 +49,7 @@ function TaskDetails({ task, at }: { readonly task: Task; readonly at: string })
   const { page, query } = useUiLocation();
   const tab = query.show ?? "";
   const { taskLocation, error } = useTaskLocation(task);
+  const hasAgentTabs = useIsOffered([["read", "task", task.id]]);
   const isRunning = at === "" && /RUNNING|STARTING|KILLING/.test(task.state);
   return (
     <section>
@@ -58,15 +60,15 @@ function TaskDetails({ task, at }: { readonly task: Task; readonly at: string })
         {taskLocation !== null && <StopTask {...task} {...taskLocation} isRunning={isRunning} />}
       </header>
       <nav aria-label="Task" className="tabs">
-        {TABS.filter(([name]) => name !== "terminal" || taskLocation?.hasTerminal === true).map(
-          ([name, title]) => (
+        {TABS.filter(([name]) => name === "" || hasAgentTabs)
+          .filter(([name]) => name !== "terminal" || taskLocation?.hasTerminal === true)
+          .map(([name, title]) => (
             <Link key={name} page={page} query={{ show: name }} isCurrent={name === tab}>
               {title}
             </Link>
-          ),
-        )}
+          ))}
       </nav>
-      {tab === "" ? (
+      {tab === "" || !hasAgentTabs ? (
         <Overview task={task} at={at} taskLocation={isRunning ? taskLocation : null} />
       ) : (
         <AgentTab

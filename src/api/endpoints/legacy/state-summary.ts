@@ -44,6 +44,12 @@ class TaskCounts<RelatedId extends string> {
   }
 }
 
+export function countByState(tasks: readonly Task[]): Counts {
+  const counts = new TaskCounts<AgentId>();
+  for (const { state, agentId } of tasks) counts.add(state, agentId);
+  return counts.counts();
+}
+
 interface CountedAgent {
   readonly agentWithUsage: AgentWithUsage;
   readonly taskCounts: TaskCounts<FrameworkId>;

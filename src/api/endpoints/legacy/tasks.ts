@@ -1,5 +1,7 @@
 // GET /tasks: parses the query and serves one page of tasks.
+import { isMember } from "../../../access/workloads.ts";
 import { err, ok, type Result } from "../../../kernel/result.ts";
+import { readerOf } from "../../../state/read-filter.ts";
 import { type ApiContext, replyIfConfirmed } from "../../context.ts";
 import { badRequest, longLegacyJson, type Reply } from "../../http/reply.ts";
 import type { TasksQuery } from "../../lists/queries.ts";
@@ -8,11 +10,15 @@ import type { PathRequest } from "../request.ts";
 /** The page size if the query has no limit. */
 const LIMIT_DEFAULT = 100;
 
-export async function listTasks(context: ApiContext, { query, target, jsonp }: PathRequest): Promise<Reply> {
+export async function listTasks(
+  context: ApiContext,
+  { query, target, jsonp, principal }: PathRequest,
+): Promise<Reply> {
   const page = parseTasksQuery(query);
   if (!page.ok) return badRequest(page.error);
   const { reads, backlog } = context;
-  const built = await reads.query({ kind: "tasks", page: page.value });
+  const reader = isMember(principal) ? readerOf(context.gate.acls(), principal) : undefined;
+  const built = await reads.query({ kind: "tasks", page: { ...page.value, ...(reader && { reader }) } });
   return replyIfConfirmed(context, built, (pieces) => longLegacyJson({ pieces, backlog }, jsonp), target);
 }
 

@@ -9,13 +9,14 @@ import {
   QUERY_EXAMPLES,
 } from "../../../access/permission-query.ts";
 import { type Principal, parsePrincipal } from "../../../access/principal.ts";
+import { isMember, taskAclObject } from "../../../access/workloads.ts";
 import { taskNameMatcher } from "../../../contract/codec/task-name.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import { visibleState } from "../../../state/read-filter.ts";
+import { findAnyFramework, frameworkAclObject, roleOfTask } from "../../../state/visibility/acl-objects.ts";
 import { findSubjects } from "../../../state/why.ts";
 import { type ApiContext, confirmReply } from "../../context.ts";
 import { badRequest, legacyJson, type Reply, text } from "../../http/reply.ts";
-import { findFrameworkAclObject } from "../../lists/filter-list.ts";
 import { isString, parseJsonFields } from "../json-body.ts";
 import type { PathRequest } from "../request.ts";
 
@@ -54,7 +55,10 @@ export async function canI(
     return text(401, "The certificate is revoked, or names an unknown role");
   const query = Array.isArray(args) && args.every(isString) ? parsePermissionQuery(args) : null;
   if (query === null) return badRequest(`Expecting a query such as: ${QUERY_EXAMPLES.join("; ")}`);
-  const object = resolveObject(context.master.state(), query);
+  const state = context.master.state();
+  const object = resolveObject(state, query, (all) =>
+    isMember(principal) ? visibleState(all, context.gate.acls(), principal) : all,
+  );
   if (object === null)
     return confirmReply(context, text(404, `No ${query.objectKind} is called '${query.name}'`), target);
   const { permission } = query;
@@ -65,7 +69,11 @@ export async function canI(
   const canView =
     as === undefined && context.gate.canView(principal, { permission: "view_frameworks", object });
   const isHidden = isOwned && !canView;
-  const { workloads: _workloads, ...visibleObject } = isHidden ? ({} as AclObject) : object;
+  const {
+    workloads: _workloads,
+    namespace: _namespace,
+    ...visibleObject
+  } = isHidden ? ({} as AclObject) : object;
   return await confirmReply(
     context,
     json({
@@ -91,15 +99,29 @@ function principalFromCertificate({ master }: ApiContext, as: unknown): Principa
   return principal === null ? null : createMembershipLookup(() => master.state())(principal);
 }
 
-/** Returns null if no task or framework has that name. */
-function resolveObject(state: ClusterState, { objectKind, name }: PermissionQuery): AclObject | null {
+/**
+ * Returns null if no task or framework has that name.
+ * @param restrict reduces the state to the part in which names are looked up
+ */
+function resolveObject(
+  state: ClusterState,
+  { objectKind, name }: PermissionQuery,
+  restrict: (state: ClusterState) => ClusterState,
+): AclObject | null {
   if (name === null || objectKind === "none") return {};
   if (objectKind !== "task" && objectKind !== "framework") return { [objectKind]: name };
   const matchesName = taskNameMatcher(name);
-  const found = findSubjects(state, name, (task) => objectKind === "task" && matchesName(task.wire)).find(
-    (each) => objectKind === "framework" || "taskId" in each,
-  );
-  return found === undefined ? null : (findFrameworkAclObject(state, found.frameworkId) ?? null);
+  const found = findSubjects(
+    restrict(state),
+    name,
+    (task) => objectKind === "task" && matchesName(task.wire),
+  ).find((each) => objectKind === "framework" || "taskId" in each);
+  const framework = findAnyFramework(state, found?.frameworkId ?? "");
+  if (found === undefined || framework === undefined) return null;
+  const object = frameworkAclObject(framework);
+  return "taskId" in found
+    ? taskAclObject(object, found.taskId, roleOfTask(framework, found.taskId))
+    : object;
 }
 
 export function listOperatorActions(context: ApiContext, { target, principal }: PathRequest): Promise<Reply> {

@@ -1,11 +1,13 @@
 // GET /tepui/v1/status, used by `tepui state`: this master's own view of itself and the Raft group. Every master serves
 // it without confirmation from the others.
 
+import { isMember } from "../../../access/workloads.ts";
 import type { MemberView } from "../../../master/members.ts";
 import type { MasterStatus } from "../../../master/types.ts";
 import type { Expiry } from "../../auth/expiries.ts";
 import type { ApiContext } from "../../context.ts";
 import { legacyJson, type Reply } from "../../http/reply.ts";
+import type { PathRequest } from "../request.ts";
 
 export interface MasterStatusView {
   readonly self: string;
@@ -36,8 +38,10 @@ export interface MasterStatusView {
   readonly members: readonly MemberView[];
 }
 
-export function statusReply(context: ApiContext): Reply {
-  return legacyJson(JSON.stringify(statusView(context)), null);
+export function statusReply(context: ApiContext, { principal }: PathRequest): Reply {
+  // Expiries name other principals.
+  const hidden = isMember(principal) ? { expiries: [] } : {};
+  return legacyJson(JSON.stringify({ ...statusView(context), ...hidden }), null);
 }
 
 function statusView(context: ApiContext): MasterStatusView {

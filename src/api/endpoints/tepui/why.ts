@@ -1,10 +1,12 @@
 // GET /tepui/v1/why?subject=…&needs=…: explains why a framework does or does not get offers, or what a task is waiting
 // for. The leader serves it as a confirmed read.
+
 import { parseResources, type Resources } from "../../../allocator/index.ts";
 import { taskNameMatcher } from "../../../contract/codec/task-name.ts";
 import { asId } from "../../../kernel/ids.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import { visibleState } from "../../../state/read-filter.ts";
+import { canViewRole } from "../../../state/visibility/hidden-roles.ts";
 import { findSubjects, why, whyJson } from "../../../state/why.ts";
 import type { ApiContext } from "../../context.ts";
 import { badRequest, legacyJson, type Reply, text } from "../../http/reply.ts";
@@ -28,8 +30,8 @@ export async function whyReply(context: ApiContext, { query, principal }: PathRe
   return legacyJson(`[${reports.map(whyJson).join(",")}]`, null);
 }
 
-function notFoundMessage({ allocator }: ClusterState, subject: string): string {
-  return allocator.roles.has(asId(subject))
+function notFoundMessage(state: ClusterState, subject: string): string {
+  return state.allocator.roles.has(asId(subject)) && canViewRole(state, subject)
     ? `No framework is in role '${subject}'`
     : `No framework, task or role is called '${subject}'`;
 }

@@ -7,13 +7,18 @@ import type { OfferOperation } from "../../../../src/contract/types.ts";
 /** @param kind the operation's kind in the command */
 function requestsFor(kind: string, operation: OfferOperation): readonly RequiredPermission[] {
   const requests: RequiredPermission[] = [];
-  const accept = { kind: "accept", operations: [{ kind, invalid: null, tasks: [] }] } as never;
-  const framework = { user: "web", principal: "web" } as never;
+  const accept = {
+    kind: "accept",
+    offerIds: ["offer"],
+    operations: [{ kind, invalid: null, tasks: [] }],
+  } as never;
+  const framework = { user: "web", principal: "web", roles: ["shop", "bank/batch"] } as never;
+  const state = { offers: new Map([["offer", { role: "bank/batch" }]]) } as never;
   const checkPermissions = (needed: readonly RequiredPermission[]) => {
     for (const need of needed) requests.push(need);
     return null;
   };
-  authorizeAccept(accept, [operation], framework, {} as never, {
+  authorizeAccept(accept, [operation], framework, state, {
     checkPermissions,
     checkSecrets: () => null,
     policy: null,
@@ -55,5 +60,8 @@ test("the tasks of a group run as their executor's user unless they set their ow
       task_group: { tasks: [task, { ...task, command: { value: "id", user: "guest" } }] },
     },
   };
-  expect(requestsFor("launch-group", operation).map(({ object }) => object.user)).toEqual(["root", "guest"]);
+  expect(requestsFor("launch-group", operation).map(({ object }) => object)).toMatchObject([
+    { user: "root", namespace: "bank" },
+    { user: "guest", namespace: "bank" },
+  ]);
 });

@@ -1,0 +1,160 @@
+// The namespaces page: each namespace's quota, usage, members and workload policy.
+import { useMutation, useQuery } from "@tanstack/react-query";
+import type { FormEvent } from "react";
+import { useView } from "../api/history.ts";
+import { useIdentity } from "../api/identity.ts";
+import { proxyRequest } from "../api/proxy.ts";
+import { queryClient } from "../api/query-client.ts";
+import { PropertyList } from "../components/property-list.tsx";
+import { ErrorMessage, Loading } from "../components/status.tsx";
+import { formatMemory, formatResource } from "../format.ts";
+import { useUiLocation } from "../navigation.ts";
+import { QuotaBar, type Role } from "./roles.tsx";
+
+interface Member {
+  readonly kind: string;
+  readonly name: string;
+  readonly role: string;
+}
+
+interface Namespace {
+  readonly name: string;
+  readonly members?: readonly Member[];
+  readonly policy: Readonly<Record<string, boolean | string | readonly string[]>>;
+  readonly yourRole?: string | null;
+}
+
+const PATH = "leader/tepui/v1/namespaces";
+const QUERY_KEY = ["namespaces"];
+const REFRESH_MS = 5_000;
+
+export function NamespacesPage() {
+  const { at } = useUiLocation();
+  const { data, error } = useQuery({
+    queryKey: QUERY_KEY,
+    queryFn: () => proxyRequest<{ namespaces: readonly Namespace[] }>(PATH),
+    refetchInterval: REFRESH_MS,
+  });
+  return (
+    <section>
+      <h1>Namespaces</h1>
+      <p className="intro">
+        A namespace is a top-level role with its services, jobs, members and workload policy.
+        {at !== "" && " Members and policies are shown as they are now."}
+      </p>
+      {data === undefined && <Loading error={error?.message ?? null} />}
+      {data?.namespaces.length === 0 && (
+        <p className="empty">
+          No namespaces. A cluster admin creates one with <code>tepui namespace create</code>.
+        </p>
+      )}
+      {data?.namespaces.map((namespace) => (
+        <NamespaceCards key={namespace.name} namespace={namespace} />
+      ))}
+    </section>
+  );
+}
+
+function NamespaceCards({ namespace }: { readonly namespace: Namespace }) {
+  const { name, policy } = namespace;
+  const [role] = useView<{ rows: readonly Role[] }>("roles", { name }).data?.rows ?? [];
+  return (
+    <section className="cards namespace" aria-label={name}>
+      <article className="role wide">
+        <header>
+          <h2>{name}</h2>
+          <span>
+            Allocated: {formatResource("cpus", role?.cpus ?? 0)}, {formatMemory(role?.mem ?? 0)}
+          </span>
+        </header>
+        {role?.quota.map((quota) => (
+          <QuotaBar key={quota.name} quota={quota} />
+        ))}
+      </article>
+      <Members namespace={namespace} />
+      <article>
+        <h2>Workload policy</h2>
+        <PropertyList
+          items={Object.entries(policy).map(([rule, value]) => [ruleName(rule), formatRule(value)])}
+        />
+      </article>
+    </section>
+  );
+}
+
+/** Turns `hostMounts` into `host-mounts`, as in `--allow`. */
+function ruleName(field: string): string {
+  return field.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+}
+
+function formatRule(value: Namespace["policy"][string]): string {
+  if (typeof value === "boolean") return value ? "allowed" : "denied";
+  return typeof value === "string" ? value : value.join(", ") || "none";
+}
+
+/** Adds a member or changes its role; without a role, removes it. */
+async function changeMember(namespace: string, member: string, role?: string): Promise<void> {
+  const path = `${PATH}/${namespace}/members/${encodeURIComponent(member)}`;
+  await (role === undefined ? proxyRequest(path, "DELETE") : proxyRequest(path, "PUT", { role }));
+  await queryClient.invalidateQueries({ queryKey: QUERY_KEY });
+}
+
+function Members({ namespace: { name, members = [], yourRole } }: { readonly namespace: Namespace }) {
+  const clusterRole = useIdentity()?.role;
+  const canManage = yourRole === "admin" || clusterRole === "admin" || clusterRole === null;
+  const change = useMutation({
+    mutationFn: ({ member, role }: { member: string; role?: string }) => changeMember(name, member, role),
+  });
+  const add = (event: FormEvent<HTMLFormElement>): void => {
+    event.preventDefault();
+    const form = event.currentTarget;
+    const { member, role } = Object.fromEntries(new FormData(form));
+    change.mutate({ member: String(member).trim(), role: String(role) }, { onSuccess: () => form.reset() });
+  };
+  return (
+    <article>
+      <h2>Members</h2>
+      <ul className="plain pending">
+        {members.map(({ kind, name: memberName, role }) => {
+          const member = kind === "principal" ? memberName : `${kind}:${memberName}`;
+          return (
+            <li key={member}>
+              <span>
+                {member} <span className="muted">{role}</span>
+              </span>
+              {canManage && (
+                <button
+                  type="button"
+                  aria-label={`Remove ${member}`}
+                  onClick={() => change.mutate({ member })}
+                >
+                  Remove
+                </button>
+              )}
+            </li>
+          );
+        })}
+      </ul>
+      {canManage && (
+        <form className="inline-form" onSubmit={add}>
+          <label>
+            Member
+            <input name="member" required placeholder="kim or group:NAME" />
+          </label>
+          <label>
+            Role
+            <select name="role" defaultValue="developer">
+              <option>viewer</option>
+              <option>developer</option>
+              <option>admin</option>
+            </select>
+          </label>
+          <button type="submit" disabled={change.isPending}>
+            Add member
+          </button>
+        </form>
+      )}
+      <ErrorMessage error={change.error?.message ?? null} />
+    </article>
+  );
+}
