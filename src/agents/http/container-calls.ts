@@ -21,6 +21,12 @@ export function toContainerPath({ value, parent }: ContainerID): ContainerPath {
   return parent === undefined ? [value] : [...toContainerPath(parent), value];
 }
 
+/** A cluster-wide viewer can be a member too, and then launches containers by its membership. */
+export function isLimitedMember(client: AgentApi["client"]): boolean {
+  const { role, memberships = [] } = client?.principal ?? {};
+  return role === "member" || (memberships.length > 0 && role !== "admin" && role !== "operator");
+}
+
 export async function launchContainer(
   { agent, client }: AgentApi,
   { call }: Exchange<AgentCall>,
@@ -34,7 +40,7 @@ export async function launchContainer(
     path: toContainerPath(id),
     kind: id.parent === undefined ? "standalone" : "nested",
     command,
-    byMember: client?.principal?.role === "member",
+    byMember: isLimitedMember(client),
     ...(container === undefined ? {} : { container }),
     ...(resources === undefined ? {} : { resources }),
     ...(terminal === null ? {} : { io: { terminal } }),

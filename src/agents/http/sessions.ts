@@ -11,7 +11,7 @@ import type { ContainerStreams } from "../runtime.ts";
 import type { ContainerLaunchRequest, ContainerPath } from "../supervisor/container-call-types.ts";
 import type { AgentApi } from "./api.ts";
 import type { Exchange, HandlerResult, MessageStream } from "./call-endpoint.ts";
-import { toContainerPath } from "./container-calls.ts";
+import { isLimitedMember, toContainerPath } from "./container-calls.ts";
 import { followOutput } from "./logs-endpoint.ts";
 import { sandboxFileSource } from "./sandbox-files.ts";
 
@@ -33,7 +33,7 @@ export async function launchSession(
   const request: ContainerLaunchRequest = {
     path,
     kind: "debug",
-    byMember: api.client?.principal?.role === "member",
+    byMember: isLimitedMember(api.client),
     command: params.command ?? {},
     io: { terminal: requestedTerminal(params.container) },
   };

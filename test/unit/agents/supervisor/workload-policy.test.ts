@@ -1,6 +1,8 @@
 // Workload policies on an agent: tasks, nested containers, sessions and policy changes.
 import { expect, test } from "vitest";
 import { DEFAULT_WORKLOAD_POLICY, type WorkloadPolicy } from "../../../../src/access/workload-policy.ts";
+import type { ApiClient } from "../../../../src/agents/http/auth.ts";
+import { isLimitedMember } from "../../../../src/agents/http/container-calls.ts";
 import type { ContainerLaunchRequest } from "../../../../src/agents/supervisor/container-call-types.ts";
 import type { ContainerInfo } from "../../../../src/contract/types.ts";
 import { commandTask, framework, Rig, runCommand } from "../rig/rig.ts";
@@ -111,4 +113,13 @@ test.each([
   rig.master.send({ kind: "run-group", framework, executor, tasks });
   await rig.clock.advance(200);
   expect(rig.master.states("b").at(-1)).toBe(state);
+});
+
+test.each([
+  ["member", true],
+  ["viewer", true],
+  ["operator", false],
+] as const)("a developer with the cluster-wide role %s has a member's limits: %s", (role, expected) => {
+  const principal = { name: "kim", role, memberships: [{ namespace: "shop", role: "developer" }] } as const;
+  expect(isLimitedMember({ principal } as unknown as ApiClient)).toBe(expected);
 });
