@@ -29,6 +29,7 @@ import { VIRTUAL_ADDRESS_RENEWAL_MS } from "../../src/state/network/limits.ts";
 import { pairsOf } from "../../src/state/pairs.ts";
 import { digest, digestOf, encodeSnapshot } from "../../src/state/snapshot.ts";
 import { Cluster, frameworkSpec, taskSpec } from "../unit/state/support/cluster.ts";
+import { createMemberToken, createNamespace } from "../unit/state/support/namespaces.ts";
 import { joinNetwork, networkReport, networkRequest } from "../unit/state/support/network.ts";
 import { populate, runStep } from "../unit/state/support/random-commands.ts";
 
@@ -96,6 +97,7 @@ function simulate(seed: string): History {
     revokeCertificate,
     useNetwork,
     useNamedVolume,
+    useNamespace,
   ];
   for (let step = 0; step < STEPS; step++) {
     if (step === FORMAT_RAISED_AT) cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
@@ -129,6 +131,19 @@ function revokeCertificate(cluster: Cluster): boolean {
   return (
     cluster.try({ kind: "revoke-certificate", certificate, askedBy: "ops" }).decision.kind === "accepted"
   );
+}
+
+function useNamespace(cluster: Cluster): boolean {
+  const name = "recorded";
+  const member = { kind: "principal", name: "kim", role: "admin" } as const;
+  if (cluster.try(createNamespace(name)).decision.kind === "rejected") return false;
+  cluster.do({ kind: "set-namespace-member", name, member, confines: true, askedBy: "ops" });
+  cluster.do(createMemberToken("recorded", name));
+  cluster.do({ kind: "update-namespace", name, policy: { hostMounts: ["/data"] }, quota: null, force: false });
+  cluster.do({ kind: "remove-namespace-member", name, member });
+  cluster.do({ kind: "release-principal", member: member.name });
+  cluster.do({ kind: "delete-namespace", name });
+  return true;
 }
 
 function useNetwork(cluster: Cluster): boolean {

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import type { Authenticator } from "../../access/authenticator.ts";
 import { executorClaims, principalFromClaims } from "../../access/claims.ts";
 import { authenticateRequest } from "../../access/gate.ts";
+import { canBeConfined } from "../../access/memberships.ts";
 import { type Principal, parsePrincipal } from "../../access/principal.ts";
 import type { ServiceRule, ServiceRules } from "../../access/service-rules.ts";
 import type { AgentOptions } from "../../agents/agent-types.ts";
@@ -49,6 +50,8 @@ export interface MastersContact {
   readonly addresses: readonly string[];
   /** Tried first, because followers learn of a new token slightly later. Null while the agent is disconnected. */
   readonly leader: () => string | null;
+  /** Whether the cluster had a namespace when the agent last heard from a master. */
+  readonly hasNamespaces?: () => boolean;
   /** Null for plain HTTP. */
   readonly trust: () => Trust | null;
 }
@@ -77,9 +80,11 @@ export async function openAgentAccess(
     const trusted = masters.trust();
     return trusted === null ? null : { ...trusted, checkServerIdentity };
   };
-  const authenticateRemotely = withPrincipalCache((authorization) =>
-    authenticateWithMasters({ ...masters, trust }, authorization),
+  const authenticateRemotely = withPrincipalCache((header) =>
+    askMasters({ ...masters, trust }, { path: WHOAMI_PATH, authorization: header }),
   );
+  const authorization = () => (credentialFile === null ? undefined : formatAuthorization(credentialFile.content()));
+  const lookUp = withPrincipalCache((path) => askMasters({ ...masters, trust }, { path, authorization: authorization() }));
   const authenticator: Authenticator = {
     digest,
     credentials: files.credentials,
@@ -91,6 +96,8 @@ export async function openAgentAccess(
         (await verifyJwt(token, executorKey)) ?? (key === null ? null : await verifyJwt(token, key));
       return claims === null ? null : principalFromClaims(claims);
     }),
+    withMemberships: (principal) =>
+      masters.hasNamespaces?.() === true && dependsOnMemberships(principal) ? withMemberships(principal, lookUp) : principal,
     authenticateRemotely: (presented) => authenticateRemotely(formatAuthorization(presented)),
   };
   const isConfigured = Object.keys(paths).length > 0 || Object.values(requiresAuthentication).includes(true);
@@ -103,8 +110,7 @@ export async function openAgentAccess(
     access: isConfigured ? access : null,
     tokenOf: ({ frameworkId, executorId, containerId }) =>
       signJwt(executorClaims(frameworkId, executorId, containerId), executorKey),
-    authorization: () =>
-      credentialFile === null ? undefined : formatAuthorization(credentialFile.content()),
+    authorization,
     onRevoked(certificates) {
       for (const id of certificates) revoked.add(id);
       closeRevoked((id) => revoked.has(id));
@@ -129,16 +135,42 @@ async function loadOrCreateKey(path: string): Promise<JwtKey> {
   return key;
 }
 
+/** Administrators and operators keep their access to an agent while no master is reachable. */
+function dependsOnMemberships({ role, executor }: Principal): boolean {
+  return executor === undefined && role !== "admin" && role !== "operator" && role !== "agent";
+}
+
+/** Rejects if the principal may be confined and no master says whether it is. */
+async function withMemberships(
+  principal: Principal,
+  lookUp: (path: string) => Promise<Principal | null>,
+): Promise<Principal> {
+  const query = new URLSearchParams({ principal: principal.name, ...(principal.role === undefined ? {} : { role: principal.role }) });
+  const found = await lookUp(`${WHOAMI_PATH}?${query}`).catch(() => null);
+  if (found?.name !== principal.name) {
+    if (canBeConfined(principal)) throw new Error(`no master reported the memberships of '${principal.name}'`);
+    return principal;
+  }
+  // The masters' ACLs do not apply to clients that the agent authenticates itself.
+  const { serviceRules: _serviceRules, ...identity } = found;
+  return { ...principal, ...identity };
+}
+
+interface WhoamiRequest {
+  readonly path: string;
+  readonly authorization: string | undefined;
+}
+
 /** Rejects if no master responds. */
-async function authenticateWithMasters(
+async function askMasters(
   masters: MastersContact,
-  authorization: string,
+  whoami: WhoamiRequest,
 ): Promise<Principal | null> {
   let lastError: unknown = new Error("no masters are configured");
   const leader = masters.leader();
   for (const master of new Set([...(leader === null ? [] : [leader]), ...masters.addresses])) {
     try {
-      return await authenticateWithMaster(master, authorization, masters);
+      return await askMaster(master, whoami, masters);
     } catch (error) {
       lastError = error;
     }
@@ -146,14 +178,14 @@ async function authenticateWithMasters(
   throw lastError;
 }
 
-function authenticateWithMaster(
+function askMaster(
   master: string,
-  authorization: string,
+  { path, authorization }: WhoamiRequest,
   { agentId, trust }: MastersContact,
 ): Promise<Principal | null> {
   return new Promise((resolve, reject) => {
     // An empty id, before registration, matches no ticket.
-    const headers = { Authorization: authorization, [AGENT_ID_HEADER]: agentId() ?? "" };
+    const headers = { ...(authorization === undefined ? {} : { Authorization: authorization }), [AGENT_ID_HEADER]: agentId() ?? "" };
     const options = { headers, agent: false, timeout: WHOAMI_TIMEOUT_MS };
     const onResponse = (response: IncomingMessage): void => {
       response
@@ -166,7 +198,7 @@ function authenticateWithMaster(
         })
         .catch(reject);
     };
-    const request = requestCluster(`http://${master}${WHOAMI_PATH}`, options, onResponse, trust());
+    const request = requestCluster(`http://${master}${path}`, options, onResponse, trust());
     request.once("timeout", () => request.destroy(new Error(`request to ${master} timed out`)));
     request.once("error", reject);
     request.end();

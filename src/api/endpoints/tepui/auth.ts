@@ -20,7 +20,18 @@ import { badRequest, legacyJson, type Reply, text } from "../../http/reply.ts";
 import { isString, parseJsonFields } from "../json-body.ts";
 import type { PathRequest } from "../request.ts";
 
-export function whoAmI({ gate }: ApiContext, { principal }: PathRequest): Reply {
+/** With `principal` and `role`, an agent asks about a client that it has authenticated itself. */
+export function whoAmI({ gate, master }: ApiContext, { principal: client, query }: PathRequest): Reply {
+  const name = query.get("principal");
+  if (name === null) return describePrincipal(gate, client);
+  const denial = gate.authorize(client, [{ permission: "register_agents", object: {} }]);
+  if (denial !== null) return denial;
+  const principal = parsePrincipal(name, query.get("role"));
+  if (principal === null) return badRequest("The role is unknown");
+  return describePrincipal(gate, createMembershipLookup(() => master.state())(principal));
+}
+
+function describePrincipal(gate: ApiContext["gate"], principal: Principal | null): Reply {
   const serviceRules = serviceRulesOf(gate.acls(), principal);
   // Agents apply these rules to the tasks of services and jobs.
   const rules = serviceRules.view.length + serviceRules.change.length === 0 ? {} : { serviceRules };

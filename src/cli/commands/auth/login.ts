@@ -1,5 +1,6 @@
 // `tepui login` and `tepui logout`. A login saves a revocable, expiring token and never the password.
 import { Command } from "commander";
+import type { Membership } from "../../../access/namespaces.ts";
 import { isToken } from "../../../access/tokens.ts";
 import { trustFromEnvironment } from "../../../http/client.ts";
 import { request, requestJson } from "../../client/http.ts";
@@ -35,6 +36,7 @@ const SSO_SETTINGS: readonly Setting[] = [
 interface Identity {
   readonly name: string | null;
   readonly role: string | null;
+  readonly memberships?: readonly Membership[];
 }
 
 export function loginCommand(): Command {
@@ -62,7 +64,7 @@ async function login(principal: string | undefined, flags: LoginFlags): Promise<
   const reusesToken = flags.sso !== true && credential.token !== undefined;
   const token = reusesToken ? credential.token : await createLoginToken(leader);
   useCredential({ token });
-  const { name, role } = (await requestJson(`http://${leader}/tepui/v1/whoami`)) as Identity;
+  const { name, role, memberships = [] } = (await requestJson(`http://${leader}/tepui/v1/whoami`)) as Identity;
   if (name === null) throw new Error("login failed: the cluster did not recognize the password or token");
   const masters = [...new Set([...master, ...status.members.map(({ apiAddress }) => apiAddress)])];
   const ca = trustFromEnvironment()?.ca;
@@ -72,7 +74,9 @@ async function login(principal: string | undefined, flags: LoginFlags): Promise<
     token,
     ...(ca === undefined ? {} : { ca: String(ca) }),
   });
-  print(`Logged in as ${name}${role === null ? "" : ` (${role})`}. The token is saved in ${loginsFile()}`);
+  const roles = memberships.map((each) => `${each.role} of ${each.namespace}`);
+  if (role !== null && (role !== "member" || roles.length === 0)) roles.unshift(role);
+  print(`Logged in as ${name}${roles.length === 0 ? "" : ` (${roles.join(", ")})`}. The token is saved in ${loginsFile()}`);
 }
 
 async function promptForCredential(principal: string | undefined): Promise<Credential> {

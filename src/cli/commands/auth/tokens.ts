@@ -54,7 +54,7 @@ export function tokensCommand(): Command {
         choices: [...PRINCIPAL_ROLES, "developer"],
       },
       {
-        flags: "--namespace <name>",
+        flags: "--namespace <namespace>",
         description: "make the token a member of this namespace, and valid only there",
         variable: "TEPUI_NAMESPACE",
       },

@@ -33,6 +33,7 @@ const SOURCES: Readonly<Record<string, readonly NameSource[]>> = {
   "framework-or-task": [frameworks, tasks],
   agent: [agents],
   role: [roles],
+  namespace: [namespaces],
   service: [services],
   job: [jobs],
   id: [members],
@@ -92,6 +93,11 @@ async function agents(masters: readonly string[]): Promise<readonly Candidate[]>
 async function roles(masters: readonly string[]): Promise<readonly Candidate[]> {
   const response = await query<{ readonly roles: readonly { readonly name: string }[] }>(masters, "/roles");
   return response.roles.map(({ name }) => ({ word: name, description: "role" }));
+}
+
+async function namespaces(masters: readonly string[]): Promise<readonly Candidate[]> {
+  const response = await query<{ readonly namespaces: readonly { readonly name: string }[] }>(masters, "/tepui/v1/namespaces");
+  return response.namespaces.map(({ name }) => ({ word: name, description: "namespace" }));
 }
 
 async function members(masters: readonly string[]): Promise<readonly Candidate[]> {

@@ -36,6 +36,7 @@ import {
   scalars,
   taskSpec,
 } from "./cluster.ts";
+import { changeNamespaces } from "./namespaces.ts";
 import { changeNetwork, randomNetworkRequest } from "./network.ts";
 
 /** `action` selects the action. The other numbers select among the objects that exist at that point. */
@@ -103,6 +104,7 @@ const ACTIONS: readonly (readonly [number, Action])[] = [
   [3, subscribe],
   [6, register],
   [9, changeNetwork],
+  [10, changeNamespaces],
   [26, (cluster) => void cluster.allocate()],
   [46, accept],
   [48, decline],
