@@ -14,7 +14,11 @@ let dir: string;
 
 beforeAll(async () => {
   dir = await mkdtemp(join(tmpdir(), "tepui-namespaces-"));
-  const files = { credentials: "root root admin\nagents agents agent", credential: "agents agents", local: "kim local" };
+  const files = {
+    credentials: "root root admin\nagents agents agent",
+    credential: "agents agents",
+    local: "kim local",
+  };
   for (const [name, text] of Object.entries(files)) await writeFile(join(dir, name), text, { mode: 0o600 });
   for (const [name, value] of Object.entries(ADMIN)) vi.stubEnv(name, value);
   cluster = await startTestCluster({
@@ -38,7 +42,9 @@ function run(line: string, env: Readonly<Record<string, string>> = ADMIN) {
 test("an administrator creates a namespace, and a member's token works only there", async () => {
   const namespaces = new Namespaces({ masters: cluster.apis });
   await eventually("the newest log format", () => namespaces.create({ name: "bank" }).then(() => true));
-  const created = await run("namespace create Shop --guarantee cpus:2 --viewer kim --allow host-mounts=/data,/logs/");
+  const created = await run(
+    "namespace create Shop --guarantee cpus:2 --viewer kim --allow host-mounts=/data,/logs/",
+  );
   expect(created).toMatchObject({ code: 0, stderr: "" });
   expect(created.stdout).toMatch(/^shop +cpus:2 .*^kim +viewer.*^host-mounts +\/data,\/logs$/ms);
 
@@ -62,11 +68,17 @@ test("an administrator creates a namespace, and a member's token works only ther
   ]);
   expect(JSON.parse(listed.stdout)).toMatchObject([{ name: "shop", yourRole: "developer" }]);
   expect(own.stdout).toBe("yes, as lee: the role developer in namespace 'shop' has change_services\n");
-  expect(foreign).toMatchObject({ code: 1, stdout: "no, as lee: 'lee' has rights only within namespace 'shop'\n" });
+  expect(foreign).toMatchObject({
+    code: 1,
+    stdout: "no, as lee: 'lee' has rights only within namespace 'shop'\n",
+  });
 });
 
 test("a password from the agent's own file gives a confined principal no cluster-wide rights", async () => {
   const headers = { Authorization: `Basic ${btoa("kim:local")}` };
   const response = await fetch(`http://${cluster.agents[0]?.api}/flags`, { headers });
-  expect([response.status, await response.text()]).toEqual([403, expect.stringContaining("requires a cluster-wide role")]);
+  expect([response.status, await response.text()]).toEqual([
+    403,
+    expect.stringContaining("requires a cluster-wide role"),
+  ]);
 });

@@ -139,7 +139,13 @@ function useNamespace(cluster: Cluster): boolean {
   if (cluster.try(createNamespace(name)).decision.kind === "rejected") return false;
   cluster.do({ kind: "set-namespace-member", name, member, confines: true, askedBy: "ops" });
   cluster.do(createMemberToken("recorded", name));
-  cluster.do({ kind: "update-namespace", name, policy: { hostMounts: ["/data"] }, quota: null, force: false });
+  cluster.do({
+    kind: "update-namespace",
+    name,
+    policy: { hostMounts: ["/data"] },
+    quota: null,
+    force: false,
+  });
   cluster.do({ kind: "remove-namespace-member", name, member });
   cluster.do({ kind: "release-principal", member: member.name });
   cluster.do({ kind: "delete-namespace", name });

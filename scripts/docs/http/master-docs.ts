@@ -103,7 +103,12 @@ export const CLUSTER_DOCS: RouteDocs = {
 };
 
 export const ACCESS_DOCS: RouteDocs = {
-  "GET /tepui/v1/whoami": ok("Get the client's principal and role", typed("Identity")),
+  "GET /tepui/v1/whoami": ok("Get the client's principal, role and memberships", typed("Identity"), {
+    query: {
+      principal: [STRING, "Describes this principal instead; needs `register_agents`."],
+      role: [STRING, "With `principal`, the role in its credential."],
+    },
+  }),
   "POST /tepui/v1/can-i": ok("Check a permission", typed("PermissionResult"), {
     description: "`words` holds the arguments of `tepui can-i`.",
     body: typed("PermissionQuery"),

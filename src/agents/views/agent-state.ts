@@ -15,6 +15,7 @@ export type AgentState = Readonly<
     | "drainSinceMs"
     | "frameworks"
     | "history"
+    | "policies"
     | "sandboxes"
     | "settings"
     | "streamOf"

@@ -245,8 +245,7 @@ export class SchedulerEndpoint {
   private authorizeRoles({ principal }: Exchange, info: FrameworkInfo): Reply | null {
     const { roles, principal: frameworkPrincipal } = frameworkSpec(info);
     const owner = frameworkPrincipal === null ? {} : { principal: frameworkPrincipal };
-    // A member's framework must be in a namespace, so it needs at least one role.
-    const checked = roles.length === 0 && isMember(principal) ? ["*"] : roles;
+    const checked = principal?.role === "member" ? this.rolesOfMember(info, roles) : roles;
     const requests = checked.map((role) => ({
       permission: "register_frameworks" as const,
       object: { role, ...owner, ...(isMember(principal) ? workloadsOf(info.name) : {}) },
@@ -269,6 +268,15 @@ export class SchedulerEndpoint {
       object.principal === principal?.name ||
       (isTeammates && this.context.gate.canView(principal, { permission: "view_frameworks", object }))
     );
+  }
+
+  /**
+   * A member needs at least one role, because its framework must be in a namespace. It also needs the framework's current
+   * roles, because the same principal may have started it with a token for another namespace.
+   */
+  private rolesOfMember({ id }: FrameworkInfo, roles: readonly string[]): readonly string[] {
+    const current = this.context.master.state().frameworks.get(asId<FrameworkId>(id?.value ?? ""));
+    return [...(roles.length === 0 ? ["*"] : roles), ...(current?.spec.roles ?? [])];
   }
 
   private async submitSubscribe(

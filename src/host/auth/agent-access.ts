@@ -83,8 +83,11 @@ export async function openAgentAccess(
   const authenticateRemotely = withPrincipalCache((header) =>
     askMasters({ ...masters, trust }, { path: WHOAMI_PATH, authorization: header }),
   );
-  const authorization = () => (credentialFile === null ? undefined : formatAuthorization(credentialFile.content()));
-  const lookUp = withPrincipalCache((path) => askMasters({ ...masters, trust }, { path, authorization: authorization() }));
+  const authorization = () =>
+    credentialFile === null ? undefined : formatAuthorization(credentialFile.content());
+  const lookUp = withPrincipalCache((path) =>
+    askMasters({ ...masters, trust }, { path, authorization: authorization() }),
+  );
   const authenticator: Authenticator = {
     digest,
     credentials: files.credentials,
@@ -97,7 +100,9 @@ export async function openAgentAccess(
       return claims === null ? null : principalFromClaims(claims);
     }),
     withMemberships: (principal) =>
-      masters.hasNamespaces?.() === true && dependsOnMemberships(principal) ? withMemberships(principal, lookUp) : principal,
+      masters.hasNamespaces?.() === true && dependsOnMemberships(principal)
+        ? withMemberships(principal, lookUp)
+        : principal,
     authenticateRemotely: (presented) => authenticateRemotely(formatAuthorization(presented)),
   };
   const isConfigured = Object.keys(paths).length > 0 || Object.values(requiresAuthentication).includes(true);
@@ -145,10 +150,14 @@ async function withMemberships(
   principal: Principal,
   lookUp: (path: string) => Promise<Principal | null>,
 ): Promise<Principal> {
-  const query = new URLSearchParams({ principal: principal.name, ...(principal.role === undefined ? {} : { role: principal.role }) });
+  const query = new URLSearchParams({
+    principal: principal.name,
+    ...(principal.role === undefined ? {} : { role: principal.role }),
+  });
   const found = await lookUp(`${WHOAMI_PATH}?${query}`).catch(() => null);
   if (found?.name !== principal.name) {
-    if (canBeConfined(principal)) throw new Error(`no master reported the memberships of '${principal.name}'`);
+    if (canBeConfined(principal))
+      throw new Error(`no master reported the memberships of '${principal.name}'`);
     return principal;
   }
   // The masters' ACLs do not apply to clients that the agent authenticates itself.
@@ -162,10 +171,7 @@ interface WhoamiRequest {
 }
 
 /** Rejects if no master responds. */
-async function askMasters(
-  masters: MastersContact,
-  whoami: WhoamiRequest,
-): Promise<Principal | null> {
+async function askMasters(masters: MastersContact, whoami: WhoamiRequest): Promise<Principal | null> {
   let lastError: unknown = new Error("no masters are configured");
   const leader = masters.leader();
   for (const master of new Set([...(leader === null ? [] : [leader]), ...masters.addresses])) {
@@ -185,7 +191,10 @@ function askMaster(
 ): Promise<Principal | null> {
   return new Promise((resolve, reject) => {
     // An empty id, before registration, matches no ticket.
-    const headers = { ...(authorization === undefined ? {} : { Authorization: authorization }), [AGENT_ID_HEADER]: agentId() ?? "" };
+    const headers = {
+      ...(authorization === undefined ? {} : { Authorization: authorization }),
+      [AGENT_ID_HEADER]: agentId() ?? "",
+    };
     const options = { headers, agent: false, timeout: WHOAMI_TIMEOUT_MS };
     const onResponse = (response: IncomingMessage): void => {
       response

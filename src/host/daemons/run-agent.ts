@@ -138,7 +138,7 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
   const runtime = await buildRuntime(config, join(workDirectory, "runtime"));
   const identity = await readMachineIdentity();
   const steadyMs = await openSteadyClock(workDirectory, identity.bootId);
-  const access = await openAccess(config, workDirectory, tls, () => agent.status());
+  const access = await openAccess(config, workDirectory, tls, () => agent);
   const network = createUpgradeDialer({
     authorization: access.authorization,
     tls: tls?.files ?? null,
@@ -226,8 +226,9 @@ async function openAccess(
   { access, masters, logger, listenHost }: AgentConfig,
   workDirectory: string,
   tls: OpenTls | null,
-  status: () => AgentStatus,
+  agent: () => Agent,
 ): Promise<OpenedAgentAccess> {
+  const status = (): AgentStatus => agent().status();
   const requiresAuthentication = access?.requiresAuthentication ?? NO_AUTHENTICATION;
   warnIfInsecure({ daemon: "agent", listenHost, requiresAuthentication, authFlag: "--credential" }, logger);
   return await openAgentAccess(
@@ -235,6 +236,7 @@ async function openAccess(
     {
       addresses: masters,
       agentId: () => status().agentId,
+      hasNamespaces: () => agent().state.policies.size > 0,
       leader: () => (status().link.registered ? status().link.master : null),
       trust: () => tls?.files.current() ?? null,
     },

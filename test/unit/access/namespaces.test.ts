@@ -58,7 +58,8 @@ test("a member of no namespace may do nothing, even with what it owns", () => {
 });
 
 test("a developer uses only its own stores, and never those of the built-in frameworks", () => {
-  const usesStore = (object: AclObject) => authorize(null, member("developer"), "use_stores", object).isAllowed;
+  const usesStore = (object: AclObject) =>
+    authorize(null, member("developer"), "use_stores", object).isAllowed;
   expect(usesStore({ principal: "kim" })).toBe(true);
   expect(usesStore({ principal: "lee" })).toBe(false);
   expect(usesStore({ principal: "kim", workloads: "services" })).toBe(false);
@@ -79,7 +80,8 @@ test("an admin cannot change the quota of the namespace itself", () => {
 });
 
 test("membership hides no environment that a cluster-wide role shows, and shows none to a viewer", () => {
-  const seesEnvironment = (principal: Principal) => authorize(null, principal, "view_environment", { path: "/shop/web" }).isAllowed;
+  const seesEnvironment = (principal: Principal) =>
+    authorize(null, principal, "view_environment", { path: "/shop/web" }).isAllowed;
   expect(seesEnvironment({ ...member("viewer"), role: "viewer" })).toBe(true);
   expect(seesEnvironment({ ...member("viewer"), role: "framework" })).toBe(false);
 });
@@ -87,7 +89,8 @@ test("membership hides no environment that a cluster-wide role shows, and shows 
 test("an ACL rule decides before a membership", () => {
   const acls = parseAcls({ change_services: [{ principals: "NONE", services: ["/shop/db"] }] });
   if (!acls.ok) throw new Error(acls.error);
-  const changes = (path: string) => authorize(acls.value, member("admin"), "change_services", { path }).isAllowed;
+  const changes = (path: string) =>
+    authorize(acls.value, member("admin"), "change_services", { path }).isAllowed;
   expect([changes("/shop/db"), changes("/shop/web")]).toEqual([false, true]);
   expect(serviceRulesOf(acls.value, member("admin")).change).toMatchObject([
     { isAllowed: false, paths: ["/shop/db"] },
@@ -104,7 +107,10 @@ describe("the membership lookup", () => {
   ];
   const lookUp = createMembershipLookup(() => ({
     namespaces: new Map([["shop", { name: "shop", members, policy: DEFAULT_WORKLOAD_POLICY }]]),
-    confined: new Map([["kim", true], ["former", true]]),
+    confined: new Map([
+      ["kim", true],
+      ["former", true],
+    ]),
   }));
 
   test.each<[Principal, string | undefined, MemberRole | undefined]>([
@@ -130,7 +136,11 @@ describe("a workload policy", () => {
   };
 
   test("is stored in one spelling", () => {
-    const given = { capabilities: [" cap_net_admin"], hostMounts: ["/data//logs/"], registries: ["https://Quay.io/"] };
+    const given = {
+      capabilities: [" cap_net_admin"],
+      hostMounts: ["/data//logs/"],
+      registries: ["https://Quay.io/"],
+    };
     expect(parsePolicyChanges(given)).toMatchObject({
       value: { capabilities: ["NET_ADMIN"], hostMounts: ["/data/logs"], registries: ["quay.io"] },
     });
@@ -144,7 +154,10 @@ describe("a workload policy", () => {
   test("has limits on its lists", () => {
     const paths = (count: number) => ({ hostMounts: Array.from({ length: count }, (_, i) => `/d${i}`) });
     const path = (length: number) => ({ hostMounts: ["/".padEnd(length, "d")] });
-    expect([errorOf(paths(POLICY_VALUES_MAX)), errorOf(path(POLICY_VALUE_CHARACTERS_MAX))]).toEqual([null, null]);
+    expect([errorOf(paths(POLICY_VALUES_MAX)), errorOf(path(POLICY_VALUE_CHARACTERS_MAX))]).toEqual([
+      null,
+      null,
+    ]);
     expect(errorOf(paths(POLICY_VALUES_MAX + 1))).toContain("POLICY_VALUES_MAX");
     expect(errorOf(path(POLICY_VALUE_CHARACTERS_MAX + 1))).toContain("POLICY_VALUE_CHARACTERS_MAX");
   });

@@ -64,7 +64,11 @@ async function login(principal: string | undefined, flags: LoginFlags): Promise<
   const reusesToken = flags.sso !== true && credential.token !== undefined;
   const token = reusesToken ? credential.token : await createLoginToken(leader);
   useCredential({ token });
-  const { name, role, memberships = [] } = (await requestJson(`http://${leader}/tepui/v1/whoami`)) as Identity;
+  const {
+    name,
+    role,
+    memberships = [],
+  } = (await requestJson(`http://${leader}/tepui/v1/whoami`)) as Identity;
   if (name === null) throw new Error("login failed: the cluster did not recognize the password or token");
   const masters = [...new Set([...master, ...status.members.map(({ apiAddress }) => apiAddress)])];
   const ca = trustFromEnvironment()?.ca;
@@ -76,7 +80,9 @@ async function login(principal: string | undefined, flags: LoginFlags): Promise<
   });
   const roles = memberships.map((each) => `${each.role} of ${each.namespace}`);
   if (role !== null && (role !== "member" || roles.length === 0)) roles.unshift(role);
-  print(`Logged in as ${name}${roles.length === 0 ? "" : ` (${roles.join(", ")})`}. The token is saved in ${loginsFile()}`);
+  print(
+    `Logged in as ${name}${roles.length === 0 ? "" : ` (${roles.join(", ")})`}. The token is saved in ${loginsFile()}`,
+  );
 }
 
 async function promptForCredential(principal: string | undefined): Promise<Credential> {

@@ -96,7 +96,10 @@ async function roles(masters: readonly string[]): Promise<readonly Candidate[]> 
 }
 
 async function namespaces(masters: readonly string[]): Promise<readonly Candidate[]> {
-  const response = await query<{ readonly namespaces: readonly { readonly name: string }[] }>(masters, "/tepui/v1/namespaces");
+  const response = await query<{ readonly namespaces: readonly { readonly name: string }[] }>(
+    masters,
+    "/tepui/v1/namespaces",
+  );
   return response.namespaces.map(({ name }) => ({ word: name, description: "namespace" }));
 }
 

@@ -36,7 +36,8 @@ async function start() {
       credentials: () => credentials.value,
       findToken: (id) => fixture.master.state().tokens.get(id) ?? null,
       isCertificateValid: () => true,
-      verifyJwt: async () => principalFromIdToken({ sub: "sam", groups: GROUPS }, { principal: "sub", roles: [] }),
+      verifyJwt: async () =>
+        principalFromIdToken({ sub: "sam", groups: GROUPS }, { principal: "sub", roles: [] }),
       withMemberships: createMembershipLookup(() => fixture.master.state()),
     },
     acls: () => null,
@@ -76,7 +77,10 @@ test("a namespace's admin lists and revokes only the namespace's tokens", async 
   const { send, admin } = await start();
   const foreign = await send(ROOT, "POST tokens", { principal: "lee", namespace: "bank" });
   const own = await send(admin, "POST tokens", { principal: "ci", namespace: "shop" });
-  expect((await send(admin, "GET tokens")).tokens.map(({ principal }: Json) => principal)).toEqual(["ada", "shop:ci"]);
+  expect((await send(admin, "GET tokens")).tokens.map(({ principal }: Json) => principal)).toEqual([
+    "ada",
+    "shop:ci",
+  ]);
   expect((await send(admin, `DELETE tokens?id=${foreign.id}`)).status).toBe(404);
   expect((await send(admin, `DELETE tokens?id=${own.id}`)).status).toBe(200);
 });
@@ -92,7 +96,9 @@ test("another namespace looks like a missing one", async () => {
   const existing = await responses("bank");
   expect(existing.map(({ status }) => status)).toEqual([404, 403, 403]);
   expect(JSON.stringify(existing).replaceAll("bank", "none")).toBe(JSON.stringify(await responses("none")));
-  expect((await send(admin, "GET namespaces")).namespaces).toMatchObject([{ name: "shop", yourRole: "admin" }]);
+  expect((await send(admin, "GET namespaces")).namespaces).toMatchObject([
+    { name: "shop", yourRole: "admin" },
+  ]);
   const { namespaces } = await send(password("services"), "GET namespaces");
   expect(namespaces).toMatchObject([{ name: "shop", members: [] }, { name: "bank" }]);
 });
@@ -102,7 +108,9 @@ test("a ticket has the memberships of its token, not those of the token's princi
   await send(ROOT, "PUT namespaces/bank/members/ada", { role: "admin" });
   const ticket = await bearer(admin, "POST tickets", {});
   for (const credential of [admin, ticket])
-    expect((await send(credential, "GET whoami")).memberships).toEqual([{ namespace: "shop", role: "admin" }]);
+    expect((await send(credential, "GET whoami")).memberships).toEqual([
+      { namespace: "shop", role: "admin" },
+    ]);
   expect((await send(admin, "POST login", {})).status).toBe(400);
   await send(ROOT, "DELETE namespaces/shop");
   await send(ROOT, "POST namespaces", { name: "shop" });
@@ -117,7 +125,10 @@ test("a login token carries the groups, and follows later changes of membership"
   expect([...master.state().tokens.values()].at(-1)?.claims?.groups).toHaveLength(TOKEN_GROUPS_MAX);
   await send(ROOT, "PUT namespaces/shop/members/group:shop%20devs", { role: "developer" });
   for (const credential of [SSO, token, await bearer(token, "POST tickets", {})])
-    expect(await send(credential, "GET whoami")).toMatchObject({ role: "member", memberships: [{ role: "developer" }] });
+    expect(await send(credential, "GET whoami")).toMatchObject({
+      role: "member",
+      memberships: [{ role: "developer" }],
+    });
 });
 
 test("only the cluster's administrators confine a principal, and it stays confined until they release it", async () => {
@@ -125,7 +136,9 @@ test("only the cluster's administrators confine a principal, and it stays confin
   const roleOf = async (name: string) => (await send(password(name), "GET whoami")).role;
   await send(admin, "PUT namespaces/shop/members/services", { role: "viewer" });
   expect(await roleOf("services")).toBe("framework");
-  expect((await send(password("kim"), "PUT namespaces/shop/members/kim", { role: "admin" })).status).toBe(409);
+  expect((await send(password("kim"), "PUT namespaces/shop/members/kim", { role: "admin" })).status).toBe(
+    409,
+  );
   await send(ROOT, "PUT namespaces/shop/members/kim", { role: "admin" });
   await send(ROOT, "DELETE namespaces/shop/members/kim");
   expect(await roleOf("kim")).toBe("member");
@@ -137,13 +150,31 @@ test("only the cluster's administrators confine a principal, and it stays confin
 });
 
 test("a member registers frameworks only in its namespace, and not under a built-in name", async () => {
-  const { port, admin } = await start();
-  const statusOf = async (name: string, roles: readonly string[]) => {
-    const info = { user: "root", name, roles, capabilities: [{ type: "MULTI_ROLE" }] };
-    return (await subscribe(port, info, {}, { Authorization: admin })).head.status;
+  const { port, admin, bearer } = await start();
+  const register = async (name: string, roles: readonly string[], Authorization = admin, id?: Json) => {
+    const info = { user: "root", name, roles, capabilities: [{ type: "MULTI_ROLE" }], id };
+    return await (await subscribe(port, info, { framework_id: id }, { Authorization })).next();
   };
-  expect(await statusOf("spark", ["shop/batch"])).toBe(200);
-  expect(await statusOf("spark", ["shop", "bank"])).toBe(403);
-  expect(await statusOf("spark", [])).toBe(403);
-  expect(await statusOf("marathon", ["shop"])).toBe(403);
+  const { subscribed } = await register("spark", ["shop/batch"]);
+  const sameName = await bearer(ROOT, "POST tokens", { principal: "ada", namespace: "bank" });
+  const refused = await Promise.all([
+    register("spark", ["shop", "bank"]),
+    register("spark", []),
+    register("marathon", ["shop"]),
+    register("spark", ["bank"], sameName, subscribed.framework_id),
+  ]);
+  for (const { error } of refused) expect(error.message).toContain("not authorized for register_frameworks");
+});
+
+test.each([
+  [{ name: "shop_eu" }, "letters, digits and dashes"],
+  [{ name: "cluster" }, "reserved"],
+  [{ name: " Shop" }, "already exists"],
+  [{ name: "x", limit: { cpus: 1 } }, 'Unknown field "limit"'],
+  [{ name: "x", policy: { capabilities: ["NET_ADMN"] } }, "unknown capability 'NET_ADMN'"],
+  [{ name: "x", members: [{ name: "kim", role: "owner" }] }, "admin, developer, viewer"],
+  [{ name: "x", members: [{ kind: "token", name: "0123abcd", role: "viewer" }] }, "does not exist"],
+])("creating %j is refused with the cause", async (body, cause) => {
+  const { send } = await start();
+  expect((await send(ROOT, "POST namespaces", body)).text).toContain(cause);
 });

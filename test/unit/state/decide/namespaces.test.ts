@@ -3,7 +3,11 @@ import type { NamespaceMember } from "../../../../src/access/namespaces.ts";
 import { asId } from "../../../../src/kernel/ids.ts";
 import type { Command } from "../../../../src/state/commands.ts";
 import { FORMAT_VERSION, NAMESPACES_SINCE } from "../../../../src/state/format.ts";
-import { CONFINED_PRINCIPALS_MAX, NAMESPACE_MEMBERS_MAX, NAMESPACES_MAX } from "../../../../src/state/namespaces/limits.ts";
+import {
+  CONFINED_PRINCIPALS_MAX,
+  NAMESPACE_MEMBERS_MAX,
+  NAMESPACES_MAX,
+} from "../../../../src/state/namespaces/limits.ts";
 import { Cluster, taskSpec } from "../support/cluster.ts";
 import { createMemberToken, createNamespace } from "../support/namespaces.ts";
 
@@ -34,7 +38,9 @@ test("with an older master, namespaces and member tokens are rejected", () => {
 test("a namespace whose quota is refused is not created", () => {
   const cluster = clusterAt();
   const quota = { guarantees: [["cpus", 1_000]], limits: [] } as const;
-  expect(rejectionOf(cluster, createNamespace("shop", { quota, members: [KIM] }))).toContain("cluster capacity");
+  expect(rejectionOf(cluster, createNamespace("shop", { quota, members: [KIM] }))).toContain(
+    "cluster capacity",
+  );
   expect(cluster.state.namespaces.size + cluster.state.confined.size).toBe(0);
   const { events } = cluster.try(createNamespace("shop", { quota, force: true }));
   expect(events.map(({ kind }) => kind)).toEqual(["NamespaceCreated", "QuotasUpdated"]);
@@ -42,7 +48,7 @@ test("a namespace whose quota is refused is not created", () => {
 
 test("a namespace must be a listed role if the masters list roles", () => {
   const cluster = clusterAt();
-  cluster.do({ kind: "set-policy", policy: { ...cluster.state.policy, roles: [asId("shop")] } });
+  cluster.do({ kind: "set-policy", policy: { ...cluster.state.policy, listedRoles: new Set(["shop"]) } });
   expect(rejectionOf(cluster, createNamespace("bank"))).toContain("--roles");
   expect(rejectionOf(cluster, createNamespace("shop"))).toBeNull();
 });
@@ -51,16 +57,20 @@ test("deletion names the tasks and frameworks that prevent it", () => {
   const cluster = clusterAt();
   cluster.do(createNamespace("shop"));
   const frameworkId = cluster.subscribe({ name: "spark", roles: [asId("shop/batch")] });
-  const agentId = cluster.register();
+  const { agentId } = cluster.register();
   cluster.accept(cluster.allocate(), [taskSpec("driver", agentId)]);
-  expect(rejectionOf(cluster, { kind: "delete-namespace", name: "shop" })).toContain("tasks: driver; frameworks: spark");
+  expect(rejectionOf(cluster, { kind: "delete-namespace", name: "shop" })).toContain(
+    "tasks: driver; frameworks: spark",
+  );
   cluster.do({ kind: "teardown", frameworkId });
   expect(rejectionOf(cluster, { kind: "delete-namespace", name: "shop" })).toBeNull();
 });
 
 test("deletion removes the quota and revokes the tokens, and former members stay confined", () => {
   const cluster = clusterAt();
-  cluster.do(createNamespace("shop", { members: [KIM], quota: { guarantees: [], limits: [["cpus", 1_000]] } }));
+  cluster.do(
+    createNamespace("shop", { members: [KIM], quota: { guarantees: [], limits: [["cpus", 1_000]] } }),
+  );
   cluster.do(createMemberToken("t1", "shop"));
   cluster.do({ kind: "delete-namespace", name: "shop" });
   cluster.do(createNamespace("shop"));
@@ -74,7 +84,9 @@ test("a token's membership ends with the token, and cannot extend to another nam
   for (const name of ["shop", "bank"]) cluster.do(createNamespace(name));
   cluster.do(createMemberToken("short", "shop", 1_000));
   cluster.do(createMemberToken("revoked", "shop"));
-  expect(rejectionOf(cluster, setMember({ ...KIM, kind: "token", name: "short" }, "bank"))).toContain("another namespace");
+  expect(rejectionOf(cluster, setMember({ ...KIM, kind: "token", name: "short" }, "bank"))).toContain(
+    "another namespace",
+  );
   cluster.wait(2_000);
   cluster.do(createMemberToken("kept", "shop"));
   cluster.do({ kind: "revoke-token", tokenId: "revoked" });
@@ -83,7 +95,10 @@ test("a token's membership ends with the token, and cannot extend to another nam
 
 test("NAMESPACES_MAX, NAMESPACE_MEMBERS_MAX and CONFINED_PRINCIPALS_MAX hold at their boundaries", () => {
   const cluster = clusterAt();
-  const members = Array.from({ length: NAMESPACE_MEMBERS_MAX + 1 }, (_, i) => ({ ...KIM, name: `user-${i}` }));
+  const members = Array.from({ length: NAMESPACE_MEMBERS_MAX + 1 }, (_, i) => ({
+    ...KIM,
+    name: `user-${i}`,
+  }));
   expect(rejectionOf(cluster, createNamespace("shop", { members }))).toContain("NAMESPACE_MEMBERS_MAX");
   cluster.do(createNamespace("shop", { members: members.slice(1) }));
   expect(rejectionOf(cluster, setMember(KIM))).toContain("NAMESPACE_MEMBERS_MAX");
@@ -92,9 +107,12 @@ test("NAMESPACES_MAX, NAMESPACE_MEMBERS_MAX and CONFINED_PRINCIPALS_MAX hold at 
   const { namespaces, confined } = cluster.state;
   const shop = namespaces.get("shop");
   if (shop === undefined) throw new Error("expected the namespace");
-  for (let i = namespaces.size + 1; i < NAMESPACES_MAX; i++) namespaces.set(`n${i}`, { ...shop, name: `n${i}`, members: [] });
+  for (let i = namespaces.size + 1; i < NAMESPACES_MAX; i++)
+    namespaces.set(`n${i}`, { ...shop, name: `n${i}`, members: [] });
   for (let i = confined.size + 1; i < CONFINED_PRINCIPALS_MAX; i++) confined.set(`p${i}`, true);
   cluster.do(createNamespace("bank", { members: [KIM] }));
   expect(rejectionOf(cluster, createNamespace("more"))).toContain("NAMESPACES_MAX");
-  expect(rejectionOf(cluster, setMember({ ...KIM, name: "lee" }, "bank"))).toContain("CONFINED_PRINCIPALS_MAX");
+  expect(rejectionOf(cluster, setMember({ ...KIM, name: "lee" }, "bank"))).toContain(
+    "CONFINED_PRINCIPALS_MAX",
+  );
 });

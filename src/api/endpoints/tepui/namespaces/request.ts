@@ -7,6 +7,7 @@ import {
   parseMember,
 } from "../../../../access/namespaces.ts";
 import { parsePolicyChanges } from "../../../../access/policy-rules.ts";
+import { parseCapability } from "../../../../contract/container-options/capabilities.ts";
 import type { ResourceAmounts } from "../../../../contract/namespace-listing.ts";
 import { isObject } from "../../../../kernel/is-object.ts";
 import { CLUSTER_NETWORK } from "../../../../kernel/network-names.ts";
@@ -66,6 +67,8 @@ export function parseSettings(
 ): Result<NamespaceSettings, string> {
   const changes = parsePolicyChanges(policy);
   if (!changes.ok) return changes;
+  const unknown = changes.value.capabilities?.find((each) => parseCapability(each) === undefined);
+  if (unknown !== undefined) return err(`The rule capabilities has the unknown capability '${unknown}'`);
   if (typeof force !== "boolean") return err('"force" must be true or false');
   const settings = { name, policy: changes.value, force };
   if (guarantees === undefined && limits === undefined) return ok({ ...settings, quota: null });
