@@ -36,7 +36,7 @@ import type {
   TaskStatus,
 } from "./model.ts";
 import type { VolumeEvent } from "./named-volumes/types.ts";
-import type { NamespaceEvent } from "./namespaces/types.ts";
+import type { NamespaceEvent } from "./namespaces/event-types.ts";
 import type { NetworkEvent } from "./network/events.ts";
 import type { RecordedPolicy } from "./policy.ts";
 import type { StoreName, StoreValue } from "./stores.ts";

@@ -1,5 +1,5 @@
-// The commands and events of namespaces. Since format 9.
-import type { MemberRef, Namespace, NamespaceMember } from "../../access/namespaces.ts";
+// The commands of namespaces.
+import type { MemberRef, NamespaceMember } from "../../access/namespaces.ts";
 import type { WorkloadPolicy } from "../../access/workload-policy.ts";
 import type { QuotaAmounts } from "../events.ts";
 
@@ -26,14 +26,3 @@ export type NamespaceCommand =
     }
   | { readonly kind: "remove-namespace-member"; readonly name: string; readonly member: MemberRef }
   | { readonly kind: "release-principal"; readonly member: string };
-
-export type NamespaceEvent =
-  | { readonly kind: "NamespaceCreated"; readonly namespace: Namespace }
-  | { readonly kind: "NamespacePolicyChanged"; readonly name: string; readonly policy: WorkloadPolicy }
-  | { readonly kind: "NamespaceDeleted"; readonly name: string }
-  /** Adds a member or changes its role. */
-  | { readonly kind: "NamespaceMemberSet"; readonly name: string; readonly member: NamespaceMember }
-  | { readonly kind: "NamespaceMemberRemoved"; readonly name: string; readonly member: MemberRef }
-  /** Members are written as by `formatMember`. */
-  | { readonly kind: "PrincipalsConfined"; readonly members: readonly string[] }
-  | { readonly kind: "PrincipalReleased"; readonly member: string };

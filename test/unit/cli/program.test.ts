@@ -100,7 +100,7 @@ describe("former names", () => {
   test("tepui names runs tepui dns and is not listed", async () => {
     const { stdout } = await promisify(execFile)(process.execPath, [BIN, "names", "lookup", "--help"]);
     expect(stdout).toContain("Usage: tepui dns lookup");
-    expect(helpOf(program)).not.toMatch(/^ +names|\|names/m);
+    expect(helpOf(program)).not.toMatch(/^ +names\b|\|names\b/m);
   });
 
   test("--image-folder sets --image-dir as a flag, a variable and a key in a settings file", async () => {

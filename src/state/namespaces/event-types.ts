@@ -1,0 +1,14 @@
+// The events of namespaces. Since format 9.
+import type { MemberRef, Namespace, NamespaceMember } from "../../access/namespaces.ts";
+import type { WorkloadPolicy } from "../../access/workload-policy.ts";
+
+export type NamespaceEvent =
+  | { readonly kind: "NamespaceCreated"; readonly namespace: Namespace }
+  | { readonly kind: "NamespacePolicyChanged"; readonly name: string; readonly policy: WorkloadPolicy }
+  | { readonly kind: "NamespaceDeleted"; readonly name: string }
+  /** Adds a member or changes its role. */
+  | { readonly kind: "NamespaceMemberSet"; readonly name: string; readonly member: NamespaceMember }
+  | { readonly kind: "NamespaceMemberRemoved"; readonly name: string; readonly member: MemberRef }
+  /** Members are written as by `formatMember`. */
+  | { readonly kind: "PrincipalsConfined"; readonly members: readonly string[] }
+  | { readonly kind: "PrincipalReleased"; readonly member: string };
