@@ -14,6 +14,7 @@ export {
   trackAllocation,
   updateAgent,
 } from "./agents.ts";
+export { isEligible } from "./capabilities.ts";
 export { ConstraintCache } from "./constraints/cache.ts";
 export type {
   AgentProperties,
@@ -28,6 +29,7 @@ export { allocate, DEFAULT_MINIMUM } from "./cycle/allocate.ts";
 export { SlicedCycles } from "./cycle/sliced-cycles.ts";
 export { allocatedOf, dominantShare, totals } from "./drf/shares.ts";
 export { type AgentVerdict, type Explanation, explain } from "./explain/explain.ts";
+export { offerable } from "./filters/blocking.ts";
 export { nextFilterExpiry } from "./filters/expiries.ts";
 export { addFilter, clearFilters, clearFiltersOfAgent, expireFilters } from "./filters/filters.ts";
 export {
@@ -43,11 +45,14 @@ export {
 export { checkAllocator } from "./invariants.ts";
 export { SHARED_COPIES_MAX, WEIGHT_MILLIS_DEFAULT, WEIGHT_MILLIS_MAX } from "./limits.ts";
 export {
+  type AgentEntry,
   type AllocateOptions,
   type Allocation,
   type AllocatorState,
   createAllocatorState,
   type FrameworkSettings,
+  type Hold,
+  type Lending,
   type OfferRules,
   type OutstandingOffer,
   type Quota,
@@ -55,13 +60,14 @@ export {
 } from "./model.ts";
 export { restartWaitTimer, setWaitTracking, startWaitTimers } from "./optimistic/waiting.ts";
 export { QuotaPlan } from "./quota/plan.ts";
-export { quotaCharges, setQuota } from "./quota/quota.ts";
+export { consumedQuota, quotaCharges, setQuota } from "./quota/quota.ts";
 export {
   type ConversionType,
   containsWhole,
   conversionsOf,
   type ResourceConversion,
 } from "./resources/conversions.ts";
+export { isInRoleSubtree, isPlain, parseMeta } from "./resources/metadata.ts";
 export {
   add,
   contains,
@@ -90,4 +96,4 @@ export {
   parseResources,
 } from "./resources/text.ts";
 export { makeResources, type ResourcePart, toMillis } from "./resources/validate.ts";
-export { withAncestors } from "./role-tree.ts";
+export { parentOf, withAncestors } from "./role-tree.ts";

@@ -228,6 +228,22 @@ export interface AllocateOptions extends OfferRules {
    * the following agent. Without quotas, the truncated cycles together produce the same allocations as one full cycle.
    */
   readonly offersMax?: number;
+  readonly holds?: readonly Hold[];
+  /** By default, unused guarantees are not lent. */
+  readonly lending?: Lending;
+}
+
+/** Resources that the cycle offers to no client, and that count against the role's quota. They need not be free yet. */
+export interface Hold {
+  readonly role: RoleName;
+  readonly agentId: AgentId;
+  readonly resources: Resources;
+}
+
+export interface Lending {
+  /** The roles whose unused guarantee is not lent. */
+  readonly wanted: ReadonlySet<RoleName>;
+  mayBorrow(frameworkId: FrameworkId, role: RoleName): boolean;
 }
 
 /** An unweighted dominant share of `resource`: `numerator / denominator`, both in thousandths. */

@@ -48,6 +48,7 @@ import { checkNamespaces } from "./namespaces/invariants.ts";
 import { checkNetwork } from "./network/invariants.ts";
 import { countPairs, pairsOf } from "./pairs.ts";
 import { DEFAULT_POLICY, policyChanges, withChanges } from "./policy.ts";
+import { checkPreemption } from "./preemption/invariants.ts";
 import { isTerminal } from "./statuses.ts";
 import { changeSize, entrySize, storeIdOf } from "./stores.ts";
 import { subtractUses, usesOf } from "./usage.ts";
@@ -68,6 +69,7 @@ export function checkInvariants(state: ClusterState): void {
   checkStores(state);
   checkNamespaces(state);
   checkNetwork(state);
+  checkPreemption(state);
   checkNamedVolumes(state);
   assert(
     new QuotaPlan(state.allocator, new Map()).validate() === null,

@@ -42,6 +42,8 @@ import type { NamespaceCommand } from "./namespaces/types.ts";
 import type { NetworkCommand, NetworkRequest } from "./network/commands.ts";
 import type { AgentNetworkReport, NetworkRanges } from "./network/model.ts";
 import type { Policy } from "./policy.ts";
+import type { PreemptionCommand } from "./preemption/model.ts";
+import type { SearchSchedule } from "./preemption/schedule.ts";
 import type { StoreName, StoreValue } from "./stores.ts";
 
 export interface Context {
@@ -61,6 +63,8 @@ export interface Context {
    * Splits allocation cycles into slices, one per `allocate` command. Without it, each `allocate` runs a full cycle.
    */
   readonly cycles?: SlicedCycles;
+  /** Paces the searches for victims. Without it, each `preempt` searches all agents for every demand. */
+  readonly searches?: SearchSchedule;
 }
 
 /** Settings from the master's flags. Only the leader's apply, and events record their outcome. See also policy.ts. */
@@ -100,6 +104,7 @@ type CommandBody =
   | { readonly kind: "set-policy"; readonly policy: Policy }
   | NamespaceCommand
   | NetworkCommand
+  | PreemptionCommand
   | Subscribe
   | UpdateFramework
   | { readonly kind: "disconnect-framework"; readonly frameworkId: FrameworkId; readonly streamId: StreamId }
@@ -311,7 +316,10 @@ export interface LaunchGroup {
   /** See Executor for `limitsEachTask`. */
   readonly executor: NonNullable<TaskSpec["executor"]> & { readonly limitsEachTask: boolean };
   /** The TaskInfos have no executor. */
-  readonly tasks: readonly (Pick<TaskSpec, "taskId" | "agentId" | "resources" | "volumes" | "network"> & {
+  readonly tasks: readonly (Pick<
+    TaskSpec,
+    "taskId" | "agentId" | "resources" | "volumes" | "network" | "priority"
+  > & {
     readonly wire: EncodedMessage;
   })[];
   /** Validation error found by the API layer. */
@@ -376,6 +384,8 @@ export interface TaskSpec {
     readonly wire: Opaque;
   } | null;
   readonly hasCommand: boolean;
+  /** Omitted if 0. */
+  readonly priority?: number;
   /** The named volumes of the task and its executor. */
   readonly volumes?: readonly VolumeSpec[];
   /** Validation error found by the API layer, such as a bad id or a negative resource. The task gets TASK_ERROR. */
@@ -491,6 +501,8 @@ export interface Rejection {
 }
 
 export interface StatusUpdate {
+  /** The result of the latest health check, if the status has one. */
+  readonly healthy?: boolean;
   readonly frameworkId: FrameworkId;
   readonly taskId: TaskId;
   readonly status: TaskStatus;

@@ -60,6 +60,9 @@ import { decideCreateVolume, decideRemoveVolume } from "./named-volumes/decide.t
 import { decideNamespace } from "./namespaces/decide.ts";
 import { decideNetwork } from "./network/decide.ts";
 import { withNetworkReport } from "./network/subnets.ts";
+import { decideAdvancePreemptions } from "./preemption/advance.ts";
+import { decideRequest } from "./preemption/request.ts";
+import { decidePreempt } from "./preemption/start.ts";
 import { allocateOptions } from "./requirements.ts";
 
 export type { Decision, Reply } from "./decide/decision.ts";
@@ -153,6 +156,12 @@ function dispatch(state: ClusterState, command: Command, context: Context): Deci
       return decideExpire(state, context);
     case "allocate":
       return decideAllocate(state, context);
+    case "request":
+      return decideRequest(state, command);
+    case "preempt":
+      return decidePreempt(state, context);
+    case "advance-preemptions":
+      return decideAdvancePreemptions(state, context);
     case "change-store":
       return decideChangeStore(state, command);
     case "remove-store":

@@ -2,6 +2,7 @@
 // committed. They hold copies, because the state changes before they are sent. Each is idempotent or carries an id, so
 // a new leader may resend it. The API layer defines the wire format.
 
+import type { Resources } from "../allocator/index.ts";
 import type { StoredTaskInfo } from "../kernel/encoded-message.ts";
 import type {
   AgentId,
@@ -114,6 +115,8 @@ export interface InverseOfferView {
   readonly agentId: AgentId;
   readonly agent: AgentSpec;
   readonly unavailability: Unavailability;
+  /** Omitted for maintenance. */
+  readonly preempted?: { readonly taskIds: readonly TaskId[]; readonly resources: Resources };
 }
 
 export type AgentMessage =

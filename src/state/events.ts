@@ -39,6 +39,7 @@ import type { VolumeEvent } from "./named-volumes/types.ts";
 import type { NamespaceEvent } from "./namespaces/event-types.ts";
 import type { NetworkEvent } from "./network/events.ts";
 import type { RecordedPolicy } from "./policy.ts";
+import type { PreemptionEvent } from "./preemption/model.ts";
 import type { StoreName, StoreValue } from "./stores.ts";
 
 export type Event = EventBody & {
@@ -63,6 +64,7 @@ type EventBody =
   | StoreEvent
   | NamespaceEvent
   | NetworkEvent
+  | PreemptionEvent
   /** If a role appears twice, the last entry wins. */
   | { readonly kind: "WeightsUpdated"; readonly weights: readonly RoleWeight[] }
   /** If a role appears twice, the last entry wins. */
@@ -374,6 +376,8 @@ export type OfferEvent =
         | "weights-updated"
         | "quotas-updated"
         | "policy-changed"
+        /** The resources are held for a waiting task. Since format 9. */
+        | "preemption"
         /** Another framework used the resources, or an operation converted them. See conflicts.ts. */
         | "taken";
       readonly offers: readonly { readonly frameworkId: FrameworkId; readonly offerId: OfferId }[];
@@ -469,6 +473,8 @@ export interface TaskLaunched {
   readonly role: RoleName;
   readonly resources: Resources;
   readonly wire: StoredTaskInfo;
+  /** Omitted if 0. Since format 9. */
+  readonly priority?: number;
   /**
    * Null for a command task. `starts` is set if the executor is not yet running; its resources are then allocated too.
    */
@@ -501,6 +507,8 @@ export interface TaskGroupLaunched {
 }
 
 export interface GroupTask {
+  /** As in TaskLaunched. */
+  readonly priority?: number;
   readonly taskId: TaskId;
   readonly resources: Resources;
   /** The TaskInfo as received, without an executor. */

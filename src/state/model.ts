@@ -32,6 +32,7 @@ import type {
 import type { NamedVolume } from "./named-volumes/types.ts";
 import type { NetworkState, TaskNetwork } from "./network/model.ts";
 import type { Policy } from "./policy.ts";
+import type { PreemptedFor, PreemptionState } from "./preemption/model.ts";
 import type { Stores } from "./stores.ts";
 
 /** A message that the state carries but does not interpret: plain data in its wire shape, with bytes as Uint8Array. */
@@ -89,6 +90,7 @@ export interface ClusterState {
   namespaces: Map<string, Namespace>;
   /** Present and former members that have no rights outside their namespaces. At most CONFINED_PRINCIPALS_MAX. */
   confined: Map<string, true>;
+  preemption: PreemptionState;
   stores: Stores;
   network: NetworkState;
   /** By id, oldest first, at most NAMED_VOLUMES_MAX. */
@@ -294,6 +296,12 @@ export interface Task {
   holdsResources: boolean;
   /** Omitted unless the task is on the cluster network or backs a virtual address. */
   network?: TaskNetwork;
+  /** From the task's label; omitted if 0. These three fields exist since format 9. */
+  priority?: number;
+  /** The latest health check failed. */
+  isUnhealthy?: true;
+  /** Set while the task is a victim, and retained once it was killed. */
+  preempted?: PreemptedFor;
 }
 
 /** The group that a task was launched in. */

@@ -21,6 +21,10 @@ export interface Policy extends Required<OfferRules> {
   readonly filterGpuResources: boolean;
   /** Limits on regular expressions in offer constraints. */
   readonly regexLimits: RegexLimits;
+  /** Unused guarantees are lent, and tasks are preempted for stated demand. Since format 9. */
+  readonly preemption: boolean;
+  /** The time from a victim's inverse offer to its kill. Since format 9. */
+  readonly preemptionNoticeMs: number;
 }
 
 /** A subset of the settings in log form: plain data, with sets as lists. */
@@ -46,6 +50,8 @@ const SETTINGS: { readonly [Name in keyof Policy]: Setting<Policy[Name]> } = {
   listedRoles: namesOrNull(),
   filterGpuResources: plain<Policy["filterGpuResources"]>(true),
   regexLimits: plain<Policy["regexLimits"]>(DEFAULT_REGEX_LIMITS),
+  preemption: plain<Policy["preemption"]>(false),
+  preemptionNoticeMs: plain<Policy["preemptionNoticeMs"]>(1_000),
 };
 
 /** The default role. */

@@ -10,6 +10,7 @@ import type {
 } from "../allocator/index.ts";
 import type { AgentId, FrameworkId, RoleName } from "../kernel/ids.ts";
 import type { AgentSpec, ClusterState, Framework } from "./model.ts";
+import { holdsOf, lendingOf } from "./preemption/lending.ts";
 
 /**
  * Returns the options for an allocation cycle: the logged policy and the frameworks' requirements. The random seed is
@@ -20,6 +21,8 @@ export function allocateOptions(state: ClusterState, cache?: ConstraintCache): A
     ...state.policy,
     seed: `${state.clusterId}-O${state.minted.offers}`,
     outstanding: () => state.offers.values(),
+    ...(state.preemption.active.size === 0 ? {} : { holds: holdsOf(state) }),
+    ...(state.policy.preemption && state.allocator.quotas.size > 0 ? { lending: lendingOf(state) } : {}),
     requirements: {
       requirementsOf: requirementsIn(state),
       propertiesOf: (agentId) => agentPropertiesOf(state, agentId),
@@ -54,7 +57,7 @@ function readRequirements(framework: Framework | undefined): FrameworkRequiremen
   };
 }
 
-function agentPropertiesOf(state: ClusterState, agentId: AgentId): AgentProperties {
+export function agentPropertiesOf(state: ClusterState, agentId: AgentId): AgentProperties {
   const spec = state.agents.get(agentId)?.spec;
   return spec?.facts ?? attributesAsText(spec);
 }

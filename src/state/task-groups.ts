@@ -10,9 +10,9 @@ export function launchesOf(event: TaskLaunched | TaskGroupLaunched): readonly Ta
   const { frameworkId, agentId, role, executor, tasks } = event;
   const { executorId, starts, wire: executorWire } = executor;
   const started = starts === null ? null : { ...starts, wire: executorWire };
-  return tasks.map(({ taskId, resources, wire }, at) => ({
+  return tasks.map((task, at) => ({
     kind: "TaskLaunched",
-    ...{ frameworkId, taskId, agentId, role, resources, wire },
+    ...{ frameworkId, agentId, role, ...task },
     executor: { executorId, starts: at === 0 ? started : null },
   }));
 }

@@ -6,7 +6,7 @@
 //
 // Roles with unsatisfied quota guarantees are served first. On each agent, the first framework in sort order gets
 // everything it is eligible for. The remainder (reserved for other roles, or over quota) goes to the next framework.
-import type { AgentId, Millis } from "../../kernel/ids.ts";
+import type { AgentId, Millis, RoleName } from "../../kernel/ids.ts";
 import { isEligible } from "../capabilities.ts";
 import type { MinAllocatable } from "../constraints/requirements.ts";
 import { RequirementsChecker } from "../constraints/requirements-checker.ts";
@@ -22,14 +22,14 @@ import type { CycleObserver } from "../explain/cycle-observer.ts";
 import { type ObstacleContext, obstaclesTo } from "../explain/obstacles.ts";
 import { offerable } from "../filters/blocking.ts";
 import { GRANT_WORK, OFFERS_PER_CYCLE_MAX, OPTIMISTIC_OFFERS_PER_CYCLE_MAX } from "../limits.ts";
-import { agentOf } from "../lookups.ts";
+import { agentOf, clientOf } from "../lookups.ts";
 import type { AgentEntry, AllocateOptions, Allocation, AllocatorState, ClientNumber } from "../model.ts";
 import type { OptimisticCursor, SliceResult } from "../optimistic/cursor.ts";
 import { clientsIn, type OptimisticContext, OptimisticOffers } from "../optimistic/offers.ts";
 import { QuotaHeadroom } from "../quota/headroom.ts";
 import { isPlain, TraitsCache } from "../resources/metadata.ts";
 import { add, contains, NO_RESOURCES, type Resources, without } from "../resources/resources.ts";
-import { isAlreadyCharged, isOnlySharedInUse } from "../resources/shared.ts";
+import { exclusiveOf, isAlreadyCharged, isOnlySharedInUse } from "../resources/shared.ts";
 import { type CandidateAgent, createSkipCheck, findCandidateAgents } from "./candidate-agents.ts";
 import { WorkCounter } from "./work.ts";
 
@@ -82,6 +82,9 @@ export class AllocationCycle {
   readonly #traits = new TraitsCache();
   /** Null if no role has a quota. */
   readonly #headroom: QuotaHeadroom | null;
+  /** For clients that may borrow: the headroom of only those guarantees that are not lent. */
+  readonly #borrowerHeadroom: QuotaHeadroom | null;
+  readonly #held = new Map<AgentId, Resources>();
   readonly #allocations = new AllocationList();
   /** Null if optimistic offers are disabled. */
   readonly #optimistic: OptimisticOffers | null;
@@ -106,11 +109,28 @@ export class AllocationCycle {
     this.#observer = observer;
     this.#ranking = rank(s, options, context.ranking ?? null);
     this.#headroom = s.quotas.size === 0 ? null : new QuotaHeadroom(s, this.#traits);
+    const isLent = options.lending !== undefined && this.hasUnsatisfiedGuarantees;
+    this.#borrowerHeadroom = isLent ? new QuotaHeadroom(s, this.#traits, options.lending?.wanted) : null;
+    for (const { role, resources, agentId } of options.holds ?? []) {
+      this.#held.set(agentId, add(this.#held.get(agentId) ?? NO_RESOURCES, exclusiveOf(resources)));
+      this.#charge(role, resources, agentOf(s, agentId));
+    }
     const isOptimistic = (options.optimisticAfterMs ?? null) !== null;
     this.#optimistic = isOptimistic ? new OptimisticOffers(s, now, options.outstanding?.() ?? []) : null;
     for (const { role, resources, agentId } of this.#optimistic?.optimistic() ?? []) {
-      this.#headroom?.charge(role, resources, agentOf(s, agentId));
+      this.#charge(role, resources, agentOf(s, agentId));
     }
+  }
+
+  #charge(role: RoleName, resources: Resources, agent: AgentEntry): void {
+    this.#headroom?.charge(role, resources, agent);
+    this.#borrowerHeadroom?.charge(role, resources, agent);
+  }
+
+  #headroomFor({ frameworkId, role }: Pick<RankedClient, "frameworkId" | "role">): QuotaHeadroom | null {
+    const borrows =
+      this.#borrowerHeadroom !== null && this.#options.lending?.mayBorrow(frameworkId, role) === true;
+    return borrows ? this.#borrowerHeadroom : this.#headroom;
   }
 
   /** Returns the cycle's allocations, including optimistic offers if enabled. Call it after all agents were visited. */
@@ -138,10 +158,12 @@ export class AllocationCycle {
       offersMax: Math.min(OPTIMISTIC_OFFERS_PER_CYCLE_MAX, this.#offersMax),
       skipKindOf: createSkipCheck(this.#s, this.#now, this.#checker, this.#options),
       offerFor: (agentId, agent, resources, client) =>
-        this.#offerFor({ agentId, agent, resources, isOptimistic: true }, client),
+        this.#held.has(agentId)
+          ? null
+          : this.#offerFor({ agentId, agent, resources, isOptimistic: true }, client),
       allocateToFirst: (pass) => allocateToFirst(this.#ranking, pass),
       onOffer: (agentId, agent, client, resources) => {
-        this.#headroom?.charge(client.role, resources, agent);
+        this.#charge(client.role, resources, agent);
         this.#observer?.onOptimisticOffer(agentId, client, resources);
       },
       work: this.#work,
@@ -152,7 +174,7 @@ export class AllocationCycle {
 
   run(candidates: readonly CandidateAgent[]): void {
     this.#observer?.onStart(this.#ranking, (agentId, client) =>
-      obstaclesTo(this.#obstacleContext(), agentId, client),
+      obstaclesTo(this.#obstacleContext(agentId, client), agentId, client),
     );
     const remainders = this.hasUnsatisfiedGuarantees ? candidates.map(initialRemainder) : null;
     if (remainders !== null && this.#headroom !== null) this.#allocateGuarantees(remainders, this.#headroom);
@@ -167,13 +189,14 @@ export class AllocationCycle {
     }
   }
 
-  #obstacleContext(): ObstacleContext {
+  #obstacleContext(agentId: AgentId, client: ClientNumber): ObstacleContext {
     return {
       s: this.#s,
       now: this.#now,
       checker: this.#checker,
       traits: this.#traits,
-      headroom: this.#headroom,
+      headroom: this.#headroomFor(clientOf(this.#s, client)),
+      held: this.#held.get(agentId) ?? NO_RESOURCES,
     };
   }
 
@@ -238,7 +261,7 @@ export class AllocationCycle {
   #recordGrant(remainder: AgentRemainder, { client, resources }: Grant): void {
     this.#work.done += GRANT_WORK;
     this.#observer?.onAllocated(remainder.agentId, client, resources);
-    this.#headroom?.charge(client.role, resources, remainder.agent);
+    this.#charge(client.role, resources, remainder.agent);
     const isWhole = resources === remainder.agent.free;
     this.#allocations.add(client, remainder.agentId, resources, isWhole);
     remainder.resources = isWhole ? NO_RESOURCES : without(remainder.resources, resources);
@@ -264,9 +287,7 @@ export class AllocationCycle {
     const eligible = this.#eligibleResources(remainder, client);
     if (eligible.length === 0) return null;
     const offer =
-      this.#headroom === null
-        ? eligible
-        : this.#headroom.shrinkToQuota(client.role, eligible, remainder.agent);
+      this.#headroomFor(client)?.shrinkToQuota(client.role, eligible, remainder.agent) ?? eligible;
     return offer.length > 0 && this.#passesFilters(remainder, client, offer) ? offer : null;
   }
 
@@ -297,10 +318,16 @@ export class AllocationCycle {
   }
 
   /** Returns the resources that the client is eligible for, before quota, requirements and filters are applied. */
-  #eligibleResources({ agent, resources }: AgentRemainder, client: RankedClient): Resources {
+  #eligibleResources({ agentId, agent, resources }: AgentRemainder, client: RankedClient): Resources {
     this.#work.done++;
     if (!isEligible(client, agent)) return NO_RESOURCES;
-    const eligible = offerable(resources, client.role, client.takes, this.#traits);
+    const held = this.#held.size === 0 ? undefined : this.#held.get(agentId);
+    const eligible = offerable(
+      held === undefined ? resources : without(resources, held),
+      client.role,
+      client.takes,
+      this.#traits,
+    );
     return isOnlySharedInUse(agent, eligible) ? NO_RESOURCES : eligible;
   }
 

@@ -26,6 +26,8 @@ export type AgentSkipReason =
 
 /** Why a live client is not offered an agent that the cycle did not skip. */
 export type OfferObstacle =
+  /** The free resources are held for a task that preempts others. */
+  | { readonly kind: "held" }
   | MissingCapability
   /**
    * All free resources are reserved for other roles, need a capability that the framework lacks, or are shared volumes

@@ -9,7 +9,7 @@ import { clientOf, frameworkOf } from "../lookups.ts";
 import type { AgentEntry, AllocatorState, ClientNumber, OfferFilter } from "../model.ts";
 import type { QuotaBound, QuotaHeadroom } from "../quota/headroom.ts";
 import type { TraitsCache } from "../resources/metadata.ts";
-import { contains, type Resource, type Resources, sum } from "../resources/resources.ts";
+import { contains, type Resource, type Resources, sum, without } from "../resources/resources.ts";
 import { isOnlySharedInUse } from "../resources/shared.ts";
 import type { Obstacles, OfferObstacle } from "./cycle-observer.ts";
 
@@ -21,6 +21,8 @@ export interface ObstacleContext {
   readonly traits: TraitsCache;
   /** Null if no role has a quota. */
   readonly headroom: QuotaHeadroom | null;
+  /** The agent's resources that are held for preemptions. */
+  readonly held: Resources;
 }
 
 export function obstaclesTo(
@@ -28,16 +30,20 @@ export function obstaclesTo(
   agentId: AgentId,
   clientNumber: ClientNumber,
 ): Obstacles {
-  const { s, now, checker, traits, headroom } = context;
+  const { s, now, checker, traits, headroom, held } = context;
   const agent = s.agents.get(agentId);
   if (agent === undefined) return { rejections: [], heldBack: [] };
   const { role, frameworkId } = clientOf(s, clientNumber);
   const framework = frameworkOf(s, frameworkId);
   const rejections: OfferObstacle[] = [...missingCapabilities(framework, agent, checker.regionOf(agentId))];
-  const isFull = agent.free.length === 0;
-  // For a fully allocated agent, report the obstacles that would apply if it were idle.
-  const free = isFull ? agent.total : agent.free;
+  const unheld = without(agent.free, held);
   const minimum = checker.minimumOf(clientNumber);
+  const isHeld =
+    held.length > 0 && agent.free.length > 0 && (unheld.length === 0 || !meetsMinimum(unheld, minimum));
+  if (isHeld) rejections.push({ kind: "held" });
+  const isFull = agent.free.length === 0 || isHeld;
+  // For a fully allocated agent, report the obstacles that would apply if it were idle.
+  const free = isFull ? agent.total : unheld;
 
   const offerableResources = offerable(free, role, framework.takes, traits);
   const unreserved = sum(free.map((resource) => [{ ...resource, meta: "" }]));

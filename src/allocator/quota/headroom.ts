@@ -77,7 +77,11 @@ export class QuotaHeadroom {
   /** The required headroom. */
   readonly #needs: Quantities = new Map();
 
-  constructor(s: AllocatorState, meta: TraitsCache) {
+  readonly #guaranteed: ReadonlySet<RoleName> | null;
+
+  /** @param guaranteed the roles whose guarantees count; null for all */
+  constructor(s: AllocatorState, meta: TraitsCache, guaranteed: ReadonlySet<RoleName> | null = null) {
+    this.#guaranteed = guaranteed;
     this.#s = s;
     this.#traits = meta;
     const relevant = new Set([...s.quotas.keys()].flatMap((role) => [...withAncestors(role)]));
@@ -287,9 +291,10 @@ export class QuotaHeadroom {
   ): void {
     if (!relevant.has(role)) return;
     const entry = roleOf(s, role);
+    const isIgnored = this.#guaranteed?.has(role) === false;
     const node: QuotaNode = {
       role,
-      quota: entry.quota,
+      quota: isIgnored && entry.quota !== null ? { ...entry.quota, guarantees: new Map() } : entry.quota,
       consumed: consumedQuota(entry),
       parent,
       children: [],

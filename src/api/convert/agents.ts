@@ -83,6 +83,7 @@ function updateOf({ frameworkId, summary, status, latestState }: ReceivedReport,
     taskId: asId<TaskId>(summary.taskId),
     status: statusOf(summary, limitStatusSize(status), now),
     latestState,
+    ...(summary.healthy === undefined ? {} : { healthy: summary.healthy }),
   };
 }
 

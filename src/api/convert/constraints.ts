@@ -41,6 +41,22 @@ export function constraintsFromWire(
   return ok(parsed.length === 0 ? undefined : parsed);
 }
 
+/** Converts the constraints of a REQUEST call's requests, which share the size limits. */
+export function constraintListFromWire(
+  list: readonly (SchedulerOfferConstraintsRoleConstraints | undefined)[],
+  limits: RegexLimits,
+): Result<readonly (RoleConstraints | null)[], string> {
+  const sizeError = validateSize(list.filter((each) => each !== undefined));
+  if (sizeError !== null) return invalid(sizeError);
+  const parsed: (RoleConstraints | null)[] = [];
+  for (const [index, wire] of list.entries()) {
+    const groups = wire === undefined ? ok(null) : parseGroups(`of request ${index}`, wire, limits);
+    if (!groups.ok) return invalid(groups.error);
+    parsed.push(groups.value);
+  }
+  return ok(parsed);
+}
+
 export function constraintsToWire(constraints: OfferConstraints | undefined): SchedulerOfferConstraints {
   if (constraints === undefined) return {};
   const roles = constraints.map(({ role, constraints: groups }) => [

@@ -63,13 +63,17 @@ export function passThroughAgentFields(agent: AgentSpec): {
   return { attributes: info.attributes, domain: info.domain };
 }
 
-export function inverseOfferToWire(view: InverseOfferView): InverseOffer {
+export function inverseOfferToWire(view: InverseOfferView, format: ReservationFormat = "both"): InverseOffer {
   return {
     id: { value: view.offerId },
     url: agentUrl(view.agent),
     framework_id: { value: view.frameworkId },
     agent_id: { value: view.agentId },
     unavailability: unavailabilityToWire(view.unavailability),
+    ...(view.preempted && {
+      resources: resourcesToWire(view.preempted.resources, format, null),
+      preempted_task_ids: view.preempted.taskIds.map((value) => ({ value })),
+    }),
   };
 }
 

@@ -21,6 +21,7 @@ import { opaqueEqual, withAllocation } from "../../state/opaque.ts";
 import { networkRequestOf } from "../network/task-request.ts";
 import { validateId } from "./ids.ts";
 import { taskVolumes } from "./named-volumes.ts";
+import { priorityOf } from "./priority.ts";
 import { createResourcesParser, validateNoDuplicates } from "./resources.ts";
 import { validateLimits, validateTask } from "./tasks.ts";
 
@@ -66,6 +67,7 @@ export function toLaunchGroup(
       agentId: asId<AgentId>(info.agent_id.value),
       resources: resourcesOrNone(taskResources[at]),
       ...volumes[at],
+      ...priorityOf(info),
       wire: wireOf(info, encoded),
       ...networkRequestOf(info, executor),
     })),

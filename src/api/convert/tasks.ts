@@ -11,6 +11,7 @@ import type { TaskSpec } from "../../state/commands.ts";
 import { networkRequestOf } from "../network/task-request.ts";
 import { validateId } from "./ids.ts";
 import { taskVolumes } from "./named-volumes.ts";
+import { priorityOf, validatePriority } from "./priority.ts";
 import { allocationRoles, resourcesFromWire, validateNoDuplicates } from "./resources.ts";
 
 const NONE: Result<Resources, string> = ok(NO_RESOURCES);
@@ -46,6 +47,7 @@ export function taskSpec(
     agentId: asId<AgentId>(info.agent_id.value),
     resources: resources.ok ? resources.value : NO_RESOURCES,
     executor: executorOf(info.executor, executorResources),
+    ...priorityOf(info),
     hasCommand: info.command !== undefined,
     ...(volumes === undefined ? {} : { volumes }),
     invalid: error?.text ?? volumeError ?? null,
@@ -84,7 +86,12 @@ function validateTaskInfo(
 
 /** The checks that apply with any executor. The task's resources must already have been parsed successfully. */
 export function validateTask(info: TaskInfo, role: string | null): string | null {
-  return validateId(info.task_id.value) ?? validateTimes(info) ?? validateResources(info, role);
+  return (
+    validateId(info.task_id.value) ??
+    validateTimes(info) ??
+    validateResources(info, role) ??
+    validatePriority(info)
+  );
 }
 
 function validateTimes({ kill_policy, max_completion_time }: TaskInfo): string | null {

@@ -34,7 +34,7 @@ import { hexOf } from "../convert/uuids.ts";
 export type EncodedTasks = ReadonlyMap<object, EncodedMessage> | null;
 
 /**
- * Returns null for a call that has no effect (REQUEST) or is not implemented. The state is read only for the role of an
+ * Returns null for a call that is not implemented. The state is read only for the role of an
  * ACCEPT's offers and the size of the FrameworkInfo.
  * @param encoded TaskInfos missing from it are encoded here
  */

@@ -35,6 +35,7 @@ import { authorizeSecrets } from "../task-secrets/authorization.ts";
 import { withSealedSecrets } from "../task-secrets/seal.ts";
 import { type Authorize, authorizeAccept } from "./authorization.ts";
 import { type EncodedTasks, toCommand } from "./commands.ts";
+import { requestCommand } from "./request.ts";
 import type { FrameworkSessions, Subscription } from "./sessions.ts";
 import { updateCommand } from "./update-framework.ts";
 import { validateSchedulerCall } from "./validate.ts";
@@ -135,6 +136,10 @@ export class SchedulerEndpoint {
       const update = updateCommand(withPrincipal, frameworkId, state.policy.regexLimits);
       if (update.ok) this.submit(exchange, update.value, bodyBytes, UPDATED);
       else this.reply(exchange, badRequest(update.error));
+    } else if (call.type === "REQUEST" && framework !== undefined) {
+      const request = requestCommand(call.request ?? {}, framework, state.policy.regexLimits);
+      if (request.ok) this.submit(exchange, request.value, bodyBytes, ACCEPTED);
+      else this.reply(exchange, badRequest(request.error));
     } else {
       const sealed = withSealedSecrets(call, framework, state, this.context.secrets);
       const hasSecrets = sealed !== call;

@@ -20,7 +20,9 @@ export function schedulerEvent(
     case "inverse-offers":
       return {
         type: "INVERSE_OFFERS",
-        inverse_offers: { inverse_offers: event.offers.map(inverseOfferToWire) },
+        inverse_offers: {
+          inverse_offers: event.offers.map((view) => inverseOfferToWire(view, refined ? "refined" : "plain")),
+        },
       };
     case "rescind-inverse":
       return {

@@ -20,6 +20,7 @@ export interface StatusSummary {
   readonly uuid: string | null;
   /** Seconds since the epoch. Null if absent, NaN or out of range. */
   readonly timestamp: number | null;
+  readonly healthy?: boolean;
 }
 
 export interface ParsedStatus {
@@ -32,6 +33,7 @@ const TASK_ID = 1;
 const STATE = 2;
 const DATA = 3;
 const TIMESTAMP = 6;
+const HEALTHY = 8;
 const UUID = 11;
 
 const UUID_BYTES_MAX = 16;
@@ -82,6 +84,7 @@ function scanSummary(bytes: Buffer): StatusSummary | null {
   let state: TaskState | undefined;
   let uuid: string | null = null;
   let timestamp: number | null = null;
+  let health: Pick<StatusSummary, "healthy"> | undefined;
   for (const scan = new ProtobufScan(bytes); scan.at < bytes.length; ) {
     const tag = scan.varint();
     const end = (tag & 7) === LENGTH_DELIMITED ? scan.varint() + scan.at : 0;
@@ -98,6 +101,9 @@ function scanSummary(bytes: Buffer): StatusSummary | null {
       case TIMESTAMP:
         timestamp = validTimestamp(bytes.readDoubleLE(start));
         break;
+      case HEALTHY:
+        health = { healthy: bytes[start] !== 0 };
+        break;
       case UUID:
         if (end - start > UUID_BYTES_MAX) return null;
         uuid = bytes.toString("hex", start, end);
@@ -106,7 +112,7 @@ function scanSummary(bytes: Buffer): StatusSummary | null {
     if (end > 0) scan.at = end;
     else scan.skip(tag & 7);
   }
-  return taskId === "" || state === undefined ? null : { taskId, state, uuid, timestamp };
+  return taskId === "" || state === undefined ? null : { taskId, state, uuid, timestamp, ...health };
 }
 
 /** Returns null for NaN too. */

@@ -295,6 +295,8 @@ export function rejectionText(role: string, reason: RoleRejection["reason"], at:
       return `has GPUs, which are offered to role ${role} only with the GPU_RESOURCES capability`;
     case "remote-region":
       return `is in the remote region ${reason.region ?? "of another master"}, and the framework is not REGION_AWARE`;
+    case "held":
+      return "has free resources only for a task that preempts others";
     case "not-for-it":
       return `has nothing free for role ${role}: the remaining ${reason.free} is reserved for other roles, of a kind that the framework does not support, or a shared volume in use, which is not offered alone`;
     case "quota":

@@ -11,6 +11,9 @@ const ALLOCATION_TRIGGERS: ReadonlySet<Event["kind"]> = new Set([
   "AgentReregistered",
   "AgentNetworkChanged",
   "ExecutorExited",
+  "DemandStated",
+  "PreemptionReleased",
+  "PreemptionEnded",
 ] satisfies Event["kind"][]);
 
 /**

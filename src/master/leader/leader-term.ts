@@ -22,7 +22,9 @@ import type { Event } from "../../state/events.ts";
 import { FORMAT_VERSION } from "../../state/format.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { type Policy, policyChanges } from "../../state/policy.ts";
-import { DEADLINE_CHECK_MS } from "../limits.ts";
+import { SearchSchedule } from "../../state/preemption/schedule.ts";
+import { hasPreemptionWork } from "../../state/preemption/start.ts";
+import { ALLOCATION_PAUSE_FACTOR, DEADLINE_CHECK_MS } from "../limits.ts";
 import type { CycleTimes } from "../metrics/cycle-times.ts";
 import type { DeciderOptions } from "../options.ts";
 import type { Replica } from "../replica.ts";
@@ -58,6 +60,9 @@ export class LeaderTerm {
   private readonly timers: TimerGroup;
   private readonly allocation: AllocationSchedule;
   private readonly cycles: SlicedCycles = new SlicedCycles();
+  private readonly searches: SearchSchedule = new SearchSchedule();
+  /** When the next preemption pass may start, on the monotonic clock. */
+  private preemptAt = 0;
   private phase: "starting" | "leading" | "abandoned" = "starting";
   /** The last policy submitted, or null to submit it again. */
   private policy: Policy | null = null;
@@ -180,7 +185,11 @@ export class LeaderTerm {
     const { format } = this.state();
     if (format === FORMAT_VERSION) return;
     const readable = this.options.commonFormat();
-    if (readable > format) this.submitInternal({ kind: "raise-format", format: readable });
+    if (readable <= format) return;
+    this.submitInternal({ kind: "raise-format", format: readable });
+    // The old format may have been unable to record some settings.
+    this.policy = null;
+    this.syncPolicy();
   }
 
   private startLeading(): void {
@@ -192,6 +201,7 @@ export class LeaderTerm {
       this.syncPolicy();
       this.raiseFormat();
       this.expire();
+      this.preempt();
     });
     this.timers.every(this.state().policy.allocationIntervalMs, () => this.requestCycle());
   }
@@ -220,11 +230,15 @@ export class LeaderTerm {
   }
 
   private decide(state: ClusterState, command: Command, context: Context): Decision {
-    if (command.kind !== "allocate") return decide(state, command, context);
+    if (command.kind !== "allocate" && command.kind !== "preempt") return decide(state, command, context);
     const { clock } = this.options.master;
     const started = clock.monotonicMs();
     const decision = decide(state, command, context);
     const ended = clock.monotonicMs();
+    if (command.kind === "preempt") {
+      this.preemptAt = ended + ALLOCATION_PAUSE_FACTOR * (ended - started);
+      return decision;
+    }
     const { isInProgress } = this.cycles;
     this.options.cycleTimes.recordSlice(started, ended, isInProgress);
     this.allocation.onSliceDone({ tookMs: ended - started, offers: countOffers(decision), isInProgress });
@@ -240,6 +254,7 @@ export class LeaderTerm {
       settings,
       constraintCache,
       cycles: this.cycles,
+      searches: this.searches,
       get newClusterId() {
         return asId<ClusterId>(randomUuid(random));
       },
@@ -251,6 +266,13 @@ export class LeaderTerm {
     const [state, now, limit] = [this.state(), replica.now(), master.settings.agentRemovalLimit];
     this.recordDelayedRemovals(dueAgents(state, now, limit).delayed);
     if (hasExpired(state, now, limit)) this.submitInternal({ kind: "expire" });
+  }
+
+  private preempt(): void {
+    const state = this.state();
+    if (!hasPreemptionWork(state)) return;
+    if (state.preemption.active.size > 0) this.submitInternal({ kind: "advance-preemptions" });
+    if (this.options.master.clock.monotonicMs() >= this.preemptAt) this.submitInternal({ kind: "preempt" });
   }
 
   private recordDelayedRemovals(agents: number): void {

@@ -77,6 +77,11 @@ export class CopyOnWrite {
     this.#images.preserveList(SECTIONS.lists, this.state.namedVolumes, valuesOf);
   }
 
+  preemption(): void {
+    this.#images.preserveList(SECTIONS.lists, this.state.preemption.statements, valuesOf);
+    this.#images.preserveList(SECTIONS.lists, this.state.preemption.active, valuesOf);
+  }
+
   weights(): void {
     this.#images.preserveList(SECTIONS.lists, this.state.weights, entriesOf);
   }

@@ -78,6 +78,9 @@ export const TAGS = {
   namespace: 80,
   /** A list of confined principals and tokens. */
   confined: 81,
+  /** One framework's stated demand, and one preemption. */
+  statement: 90,
+  preemption: 91,
 } as const;
 
 /** Maximum number of list items per unit. */

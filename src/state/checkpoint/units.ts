@@ -8,6 +8,7 @@ import type { Agent, ClusterState, Framework, Task, TaskStatus } from "../model.
 import { namespaceUnits } from "../namespaces/snapshot.ts";
 import { networkUnits } from "../network/snapshot.ts";
 import { DEFAULT_POLICY, type Policy, policyChanges } from "../policy.ts";
+import { preemptionUnits } from "../preemption/snapshot.ts";
 import { allocatorAgentUnits, allocatorUnits, liveValue } from "./allocator-units.ts";
 import { type BeforeImages, SECTIONS } from "./before-images.ts";
 import { entriesOf, executorsOf, itemsOf, keyPairsOf, keysOf, valuesOf } from "./copy.ts";
@@ -34,6 +35,7 @@ export function* unitsOf(state: ClusterState, images: BeforeImages): Generator<U
   yield* unitsOfList(TAGS.revokedCertificates, images.list(state.revokedCertificates, valuesOf));
   yield* unitsOfList(TAGS.namedVolumes, images.list(state.namedVolumes, valuesOf));
   yield* networkUnits(allocation, state.network, images);
+  yield* preemptionUnits(state.preemption, images);
   images.enter(SECTIONS.allocator);
   yield* allocatorUnits(state.allocator, images);
   images.enter(SECTIONS.stores);

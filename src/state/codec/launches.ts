@@ -69,7 +69,8 @@ export function expandLaunchBatch(item: object): readonly TaskLaunched[] | null 
 type CompactLaunch = TaskLaunched & { readonly wire: EncodedMessage; readonly executor: null };
 
 function isCompact(event: Event): event is CompactLaunch {
-  return event.kind === "TaskLaunched" && event.executor === null && typeof event.wire === "string";
+  if (event.kind !== "TaskLaunched") return false;
+  return event.executor === null && typeof event.wire === "string" && event.priority === undefined;
 }
 
 function fitsBatch(first: TaskLaunched, next: Event | undefined): boolean {

@@ -2,6 +2,7 @@
 // policy.
 import type { Command, Context } from "../commands.ts";
 import type { Event } from "../events.ts";
+import { PREEMPTION_SINCE } from "../format.ts";
 import { after } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
 import { rangeEvents } from "../network/subnets.ts";
@@ -43,8 +44,9 @@ export function decideSetPolicy(state: ClusterState, policy: Policy): Decision {
   return accepted([...rescinded, ...changes]);
 }
 
-/** Records the settings that changed. Offers made under the previous policy stay valid. */
+/** Records the settings that changed. Offers made under the previous policy stay valid. Older masters cannot read the preemption settings, so those wait for their format. */
 function policyChanged(state: ClusterState, policy: Policy): readonly Event[] {
-  const changes = policyChanges(state.policy, policy);
+  const { preemption, preemptionNoticeMs } = state.format >= PREEMPTION_SINCE ? policy : state.policy;
+  const changes = policyChanges(state.policy, { ...policy, preemption, preemptionNoticeMs });
   return Object.keys(changes).length === 0 ? [] : [{ kind: "PolicyChanged", changes }];
 }

@@ -5,6 +5,7 @@ import type { Command, Context } from "../commands.ts";
 import type { Effect } from "../effects.ts";
 import { RECONCILED_AT_ONCE_MAX } from "../limits.ts";
 import type { ClusterState, Framework, Task, TaskStatus } from "../model.ts";
+import { withPreemptionReason } from "../preemption/status.ts";
 import { masterStatus, orLost, sentState, statusOfTask } from "../statuses.ts";
 import { type Decision, partiallyAccepted, responded } from "./decision.ts";
 import { connectedFramework } from "./frameworks.ts";
@@ -66,7 +67,7 @@ export function reconcileTask(
 function latestUpdate(framework: Framework, task: Task, wall: WallMillis): Effect {
   const message = "Reconciliation: Latest task state";
   const status = statusOfTask(task, { state: sentState(task), reason: "RECONCILIATION", message }, wall);
-  return updateEffect(framework, task, status, task.statuses.at(-1));
+  return updateEffect(framework, task, withPreemptionReason(task, status), task.statuses.at(-1));
 }
 
 /** The agent may not be marked unreachable yet, because that takes several commands if it has many tasks. */

@@ -4,9 +4,11 @@ import { pushAll } from "../../kernel/lists.ts";
 import type { Command, Context } from "../commands.ts";
 import type { Effect } from "../effects.ts";
 import type { Event } from "../events.ts";
+import { PREEMPTION_SINCE } from "../format.ts";
 import { findExecutor, findTask, isConnected } from "../lookups.ts";
 import type { ClusterState, Task } from "../model.ts";
 import { initializedVolumes } from "../named-volumes/launch.ts";
+import { withPreemptionReason } from "../preemption/status.ts";
 import { isTerminal } from "../statuses.ts";
 import { accepted, type Decision, dropped, rejected, responded } from "./decision.ts";
 import { connectedFramework } from "./frameworks.ts";
@@ -83,8 +85,24 @@ export function decideUpdateStatus(state: ClusterState, command: CommandOf<"upda
   }
   return accepted([
     ...initializedVolumes(state, task, status.state),
-    { kind: "TaskStatusUpdated", frameworkId, taskId, agentId, status, latestState },
+    ...healthChange(state, task, command.healthy),
+    {
+      kind: "TaskStatusUpdated",
+      frameworkId,
+      taskId,
+      agentId,
+      status: withPreemptionReason(task, status),
+      latestState,
+    },
   ]);
+}
+
+function healthChange({ format }: ClusterState, task: Task, healthy: boolean | undefined): readonly Event[] {
+  if (healthy === undefined || healthy === (task.isUnhealthy !== true) || format < PREEMPTION_SINCE)
+    return [];
+  return [
+    { kind: "TaskHealthChanged", frameworkId: task.frameworkId, taskId: task.id, isUnhealthy: !healthy },
+  ];
 }
 
 /** Decides each update independently, against the state before the first. */

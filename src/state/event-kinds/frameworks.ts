@@ -137,6 +137,7 @@ function viewOf(framework: Framework): FrameworkView {
 
 function preserveSubscription(cow: CopyOnWrite, frameworkId: FrameworkId): void {
   cow.frameworks();
+  cow.preemption();
   cow.absentFrameworks();
   cow.offersOf(frameworkId);
   const framework = cow.state.frameworks.get(frameworkId);
@@ -146,6 +147,7 @@ function preserveSubscription(cow: CopyOnWrite, frameworkId: FrameworkId): void 
 export function preserveDisconnected(cow: CopyOnWrite, frameworkId: FrameworkId): void {
   cow.offersOf(frameworkId);
   cow.absentFrameworks();
+  cow.preemption();
   preserveSuppression(cow, frameworkId);
 }
 

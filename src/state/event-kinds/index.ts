@@ -1,6 +1,7 @@
 // The registry of all event kinds.
 import { VOLUME_EVENTS } from "../named-volumes/events.ts";
 import { NAMESPACE_EVENTS } from "../namespaces/events.ts";
+import { PREEMPTION_EVENTS } from "../preemption/events.ts";
 import { AGENT_EVENTS } from "./agents.ts";
 import { CERTIFICATE_EVENTS } from "./certificates.ts";
 import { CLUSTER_EVENTS } from "./cluster.ts";
@@ -23,6 +24,7 @@ export const EVENT_KINDS: EventKinds = {
   ...NETWORK_EVENTS,
   ...OFFER_EVENTS,
   ...OPERATION_EVENTS,
+  ...PREEMPTION_EVENTS,
   ...STORE_EVENTS,
   ...TASK_EVENTS,
   ...VOLUME_EVENTS,

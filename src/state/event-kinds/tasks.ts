@@ -200,9 +200,10 @@ function preserveLaunched(
   cow.allocator.allocation(frameworkId, role, agentId);
   cow.tasksOf(framework);
   cow.tasksOn(agent);
+  cow.preemption();
 }
 
-function preserveTask(
+export function preserveTask(
   cow: CopyOnWrite,
   frameworkId: FrameworkId,
   taskId: Task["id"],

@@ -17,6 +17,7 @@ import { COMPLETED_FRAMEWORKS_MAX } from "../limits.ts";
 import { frameworkOf } from "../lookups.ts";
 import type { ClusterState, Framework, OfferConstraints } from "../model.ts";
 import { evictOldest, pairsOf } from "../pairs.ts";
+import { dropDemand, dropDemandOutside } from "../preemption/evolve.ts";
 import { isTerminal, statusOfTask } from "../statuses.ts";
 import { removeExecutor } from "./executors.ts";
 import {
@@ -42,6 +43,7 @@ export function frameworkUpdated(state: ClusterState, event: FrameworkUpdated): 
   framework.spec = event.spec;
   framework.suppressedRoles = [...event.suppressedRoles];
   setOfferConstraints(framework, event.offerConstraints);
+  dropDemandOutside(state, framework.id, event.spec.roles);
   updateFramework(state.allocator, framework.id, allocatorSettingsOf(state, event));
   startOptimisticTimers(state, framework.id);
 }
@@ -68,6 +70,7 @@ export function disconnectFramework(
 ): void {
   removeOffers(state, framework.offers.keys());
   dropInverseOffers(state, framework.id);
+  dropDemand(state, framework.id);
   const { connection } = framework;
   const since = connection.kind === "disconnected" ? connection.since : wall;
   framework.connection = { kind: "disconnected", since, deadline };
@@ -99,6 +102,7 @@ export function frameworkRemoved(state: ClusterState, event: FrameworkRemoved, w
   framework.connection = { kind: "completed", at: wall };
   framework.unregisteredAt = wall;
   state.absentFrameworks.delete(framework.id);
+  state.preemption.statements.delete(framework.id);
   state.frameworks.delete(framework.id);
   state.completedFrameworks.set(framework.id, framework);
   evictOldest(state.completedFrameworks, COMPLETED_FRAMEWORKS_MAX);
@@ -154,6 +158,7 @@ function resubscribe(
 ): void {
   removeOffers(state, framework.offers.keys());
   dropInverseOffers(state, framework.id);
+  dropDemand(state, framework.id);
   if (framework.connection.kind === "connected") clearFilters(state.allocator, framework.id, null);
   framework.spec = event.spec;
   framework.connection = { kind: "connected", streamId: event.streamId };

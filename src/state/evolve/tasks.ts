@@ -6,13 +6,16 @@ import { COMPLETED_TASKS_MAX, STATUSES_MAX, UNREACHABLE_TASKS_MAX } from "../lim
 import { agentOf, frameworkOf, taskOf } from "../lookups.ts";
 import type { ClusterState, Framework, Task, TaskGroup, TaskStatus } from "../model.ts";
 import { deletePair, setPair } from "../pairs.ts";
+import { hasDemand, reduceDemand } from "../preemption/evolve.ts";
 import { isTerminal } from "../statuses.ts";
 import { launchesOf } from "../task-groups.ts";
 import { startExecutor } from "./executors.ts";
 
 export function taskGroupLaunched(state: ClusterState, event: TaskGroupLaunched, wall: WallMillis): void {
   const group = { number: state.eventCount, size: event.tasks.length };
-  for (const launch of launchesOf(event)) taskLaunched(state, launch, wall, group);
+  const launches = launchesOf(event);
+  for (const launch of launches) taskLaunched(state, launch, wall, group);
+  if (hasDemand(state, event.frameworkId)) reduceDemand(state, launches);
 }
 
 /** @param group the task's group, if any */
@@ -29,6 +32,8 @@ export function taskLaunched(
   allocateTo(state.allocator, framework.id, task.role, agent.id, task.resources);
   framework.tasks.set(task.id, task);
   setPair(agent.tasks, framework.id, task.id, true);
+  if (event.priority !== undefined) task.priority = event.priority;
+  if (group === undefined && hasDemand(state, framework.id)) reduceDemand(state, [event]);
 }
 
 export function taskStatusUpdated(state: ClusterState, event: TaskStatusUpdated): void {

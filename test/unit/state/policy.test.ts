@@ -36,6 +36,8 @@ const OTHER: Policy = {
   optimisticAfterMs: 4_000,
   listedRoles: new Set(["eng", "ops"]),
   regexLimits: { memoryBytes: 9_000, programSize: 7 },
+  preemption: true,
+  preemptionNoticeMs: 3_000,
 };
 
 const policies = fc.record(

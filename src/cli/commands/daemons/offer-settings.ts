@@ -24,6 +24,8 @@ export interface OfferFlags {
   readonly allocationInterval: number;
   readonly optimisticOffersAfter?: number;
   readonly filterGpuResources: "true" | "false";
+  readonly preemption?: boolean;
+  readonly preemptionNotice: number;
   readonly roles?: string;
   readonly offerConstraintsRe2MaxMem: string;
   readonly offerConstraintsRe2MaxProgramSize: number;
@@ -48,6 +50,17 @@ export const offerSettings: readonly Setting[] = [
     description:
       "offer resources that other frameworks hold unused to a framework that has had no offer for this long, and also offer to others any offer held this long; the first ACCEPT wins; 0 means immediately",
     defaultText: "never",
+    parse: parseDelay,
+  },
+  {
+    flags: "--preemption",
+    description:
+      "lend unused guarantees, and preempt tasks for roles below their guarantee or far below their fair share, and for tasks of higher priority",
+  },
+  {
+    flags: "--preemption-notice <seconds>",
+    description: "time from a preempted task's inverse offer to its kill, which its grace period follows",
+    default: 1,
     parse: parseDelay,
   },
   {
@@ -130,6 +143,8 @@ export function policyOverrides(flags: Partial<OfferFlags>): Partial<Policy> {
     listedRoles: parseIfSet(flags.roles, parseRoles),
     filterGpuResources: parseIfSet(flags.filterGpuResources, (text) => text === "true"),
     regexLimits: regexLimits(flags),
+    preemption: flags.preemption,
+    preemptionNoticeMs: parseIfSet(flags.preemptionNotice, (seconds) => Math.round(seconds * 1_000)),
   };
   return Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined));
 }

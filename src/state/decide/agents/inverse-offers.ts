@@ -8,6 +8,7 @@ import { INVERSE_OFFERS_MAX, INVERSE_OFFERS_TRACKED_MAX, OFFERS_PER_CALL_MAX } f
 import { isConnected } from "../../lookups.ts";
 import type { ClusterState } from "../../model.ts";
 import { countPairs, pairsOf } from "../../pairs.ts";
+import { acceptedNotices } from "../../preemption/advance.ts";
 import { accepted, type Decision, partiallyAccepted } from "../decision.ts";
 import { connectedFramework } from "../frameworks.ts";
 import { refuseUntil } from "../offers/accept.ts";
@@ -77,7 +78,8 @@ export function decideInverseOfferResponse(
     status,
     refuseUntil: until,
   } as const;
-  const events = offers.length === 0 ? [] : [event];
+  const notices = status === "ACCEPT" ? acceptedNotices(state, frameworkId, requestedIds) : [];
+  const events = offers.length === 0 ? notices : [event, ...notices];
   const rest = offerIds.slice(OFFERS_PER_CALL_MAX);
   return rest.length === 0 ? accepted(events) : partiallyAccepted(events, { ...command, offerIds: rest });
 }

@@ -11,6 +11,7 @@ import {
   consumeResources,
   formatAllocated,
   type LaunchContext,
+  recordedPriority,
   resolveExecutor,
   validateTaskInState,
 } from "./launch.ts";
@@ -62,7 +63,12 @@ function launchReserved(launch: LaunchContext, { executor, tasks }: LaunchGroup)
       wire,
       starts: startedExecutor === null ? null : { resources: startedExecutor.resources, ...limits },
     },
-    tasks: tasks.map(({ taskId, wire: info }, at) => ({ taskId, resources: all[at] ?? [], wire: info })),
+    tasks: tasks.map((task, at) => ({
+      taskId: task.taskId,
+      resources: all[at] ?? [],
+      wire: task.wire,
+      ...recordedPriority(launch, task),
+    })),
   };
 }
 

@@ -14,6 +14,7 @@ import {
 import type { ExecutorId, Millis, RoleName, TaskId, WallMillis } from "../../../kernel/ids.ts";
 import type { TaskSpec } from "../../commands.ts";
 import type { StartedExecutor, TaskLaunched } from "../../events.ts";
+import { PREEMPTION_SINCE } from "../../format.ts";
 import { MESSAGE_CHARACTERS_MAX, TASKS_PER_ACCEPT_MAX, TASKS_PER_FRAMEWORK_MAX } from "../../limits.ts";
 import { findExecutor } from "../../lookups.ts";
 import type { Opaque } from "../../model.ts";
@@ -80,8 +81,16 @@ export function launchTask(launch: LaunchContext, task: TaskSpec): TaskLaunched 
     role,
     resources,
     wire: filledTask(task.wire, executor, role),
+    ...recordedPriority(launch, task),
     executor: task.executor === null ? null : { executorId: task.executor.executorId, starts },
   };
+}
+
+export function recordedPriority(
+  { state }: LaunchContext,
+  { priority }: Pick<TaskSpec, "priority">,
+): Pick<TaskLaunched, "priority"> {
+  return priority === undefined || state.format < PREEMPTION_SINCE ? {} : { priority };
 }
 
 function validateTask(launch: LaunchContext, task: TaskSpec): string | null {

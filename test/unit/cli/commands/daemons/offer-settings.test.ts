@@ -31,6 +31,7 @@ const flags: OfferFlags = {
   roleSorter: "drf",
   frameworkSorter: "random",
   offerTimeout: 0,
+  preemptionNotice: 1,
   allocationInterval: 0.5,
   filterGpuResources: "false",
   offerConstraintsRe2MaxMem: "8KB",

@@ -1,0 +1,102 @@
+// Validates a REQUEST call and converts it to a command.
+import type { RegexLimits } from "../../allocator/index.ts";
+import type { Request, SchedulerCallRequest } from "../../contract/types.ts";
+import { type AgentId, asId, type RoleName } from "../../kernel/ids.ts";
+import { err, ok, type Result } from "../../kernel/result.ts";
+import { maxPackedBytes } from "../../state/codec/packed-size.ts";
+import type { Command } from "../../state/commands.ts";
+import type { Framework } from "../../state/model.ts";
+import {
+  BUDGET_PREFIXES_MAX,
+  DEMAND_NAME_CHARACTERS_MAX,
+  DEMANDS_MAX,
+  STATEMENT_BYTES_MAX,
+} from "../../state/preemption/limits.ts";
+import type { Budget, Demand } from "../../state/preemption/model.ts";
+import { constraintListFromWire } from "../convert/constraints.ts";
+import { allocationRoles, resourcesFromWire } from "../convert/resources.ts";
+
+export function requestCommand(
+  call: SchedulerCallRequest,
+  framework: Framework,
+  limits: RegexLimits,
+): Result<Command, string> {
+  const { requests = [], protect_other_tasks: protectsOtherTasks = false } = call;
+  const budgets = (call.budgets ?? []).map(
+    ({ name, task_id_prefixes = [], min_healthy }): Budget => ({
+      name,
+      taskIdPrefixes: task_id_prefixes,
+      minHealthy: min_healthy,
+    }),
+  );
+  if (requests.length > DEMANDS_MAX) return err(`More than ${DEMANDS_MAX} requests (DEMANDS_MAX)`);
+  const budgetError = validateBudgets(budgets);
+  if (budgetError !== null) return err(budgetError);
+  const constraints = constraintListFromWire(
+    requests.map((request) => request.constraints),
+    limits,
+  );
+  if (!constraints.ok) return constraints;
+  const demands: Demand[] = [];
+  for (const [index, request] of requests.entries()) {
+    const demand = demandOf(request, framework);
+    if (!demand.ok) return err(`Request ${index} is invalid: ${demand.error}`);
+    const { count, resources } = demand.value;
+    // Mesos accepts a request without resources, which asks for nothing.
+    if (count > 0 && resources.length > 0)
+      demands.push({ ...demand.value, constraints: constraints.value[index] ?? null });
+  }
+  const command = {
+    kind: "request",
+    frameworkId: framework.id,
+    demands,
+    budgets,
+    protectsOtherTasks,
+  } as const;
+  if (maxPackedBytes(command) <= STATEMENT_BYTES_MAX) return ok(command);
+  return err(`The requests and budgets must not exceed ${STATEMENT_BYTES_MAX} bytes (STATEMENT_BYTES_MAX)`);
+}
+
+function validateBudgets(budgets: readonly Budget[]): string | null {
+  const prefixes = budgets.flatMap(({ taskIdPrefixes }) => taskIdPrefixes);
+  if (Math.max(budgets.length, prefixes.length) > BUDGET_PREFIXES_MAX)
+    return `More than ${BUDGET_PREFIXES_MAX} budgets or task id prefixes (BUDGET_PREFIXES_MAX)`;
+  const distinct = budgets.flatMap(({ taskIdPrefixes }) => [...new Set(taskIdPrefixes)]);
+  return new Set(distinct).size < distinct.length ? "Two budgets have the same task id prefix" : null;
+}
+
+function demandOf(request: Request, framework: Framework): Result<Omit<Demand, "constraints">, string> {
+  const {
+    name = "",
+    count = 1,
+    priority = 0,
+    preemptible = false,
+    agent_id,
+    excluded_agent_ids = [],
+  } = request;
+  if (name.length > DEMAND_NAME_CHARACTERS_MAX)
+    return err(
+      `Its name has more than ${DEMAND_NAME_CHARACTERS_MAX} characters (DEMAND_NAME_CHARACTERS_MAX)`,
+    );
+  const resources = resourcesFromWire(request.resources ?? []);
+  if (!resources.ok) return resources;
+  const role = resources.value.length === 0 ? ok(asId<RoleName>("*")) : roleOf(request, framework);
+  if (!role.ok) return role;
+  return ok({
+    ...{ name, role: role.value, resources: resources.value, count, priority, preemptible },
+    onePerAgent: request.one_per_agent ?? false,
+    agentId: agent_id === undefined ? null : asId<AgentId>(agent_id.value),
+    excludedAgentIds: excluded_agent_ids.map(({ value }) => asId<AgentId>(value)),
+  });
+}
+
+function roleOf({ resources = [] }: Request, { spec }: Framework): Result<RoleName, string> {
+  const named = [...allocationRoles(resources)].map((role) => asId<RoleName>(role));
+  if (named.length > 1) return err("Its resources are allocated to more than one role");
+  const [role, other] = named.length === 0 ? spec.roles : named;
+  if (role === undefined || other !== undefined)
+    return err(
+      "Its resources need 'allocation_info.role', because the framework does not have exactly one role",
+    );
+  return spec.roles.includes(role) ? ok(role) : err(`The framework is not subscribed to role '${role}'`);
+}

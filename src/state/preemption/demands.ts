@@ -1,0 +1,75 @@
+// Relates demands to launches, backoffs and preemptions in progress.
+import { type Resources, scalarOf } from "../../allocator/index.ts";
+import type { AgentId, FrameworkId, RoleName } from "../../kernel/ids.ts";
+import { groupBy } from "../../kernel/lists.ts";
+import type { Backoff, Demand, Preemption, PreemptionState, Statement } from "./model.ts";
+
+/** Identifies a demand across statements, in which its count and its excluded agents change. */
+export function demandKey({ role, name, priority, resources }: Demand): string {
+  const amounts = resources.map((each) => [each.name, each.meta, Object.values(each.value)[1]]);
+  return JSON.stringify([role, name, priority, amounts]);
+}
+
+export function allowsAgent({ agentId, excludedAgentIds }: Demand, id: AgentId): boolean {
+  return (agentId === null || agentId === id) && !excludedAgentIds.includes(id);
+}
+
+export function isSameWork(a: Pick<Demand, "role" | "name">, b: Pick<Demand, "role" | "name">): boolean {
+  return a.role === b.role && a.name === b.name;
+}
+
+export function backoffOf(
+  statement: Statement | undefined,
+  demand: Pick<Demand, "role" | "name">,
+): Backoff | undefined {
+  return statement?.backoffs.find((backoff) => isSameWork(backoff, demand));
+}
+
+/** Returns the preemptions that serve each demand: at most one per task, oldest first. */
+export function assignPreemptions({
+  statements,
+  active,
+}: PreemptionState): ReadonlyMap<Demand, readonly Preemption[]> {
+  const assigned = new Map<Demand, Preemption[]>();
+  const indexes = new Map<FrameworkId, ReadonlyMap<string | null, readonly Demand[]>>();
+  for (const preemption of active.values()) {
+    const { frameworkId, agentId, outcome } = preemption;
+    if (outcome !== null) continue;
+    const byKey = indexes.get(frameworkId) ?? groupBy(statements.get(frameworkId)?.demands ?? [], demandKey);
+    indexes.set(frameworkId, byKey);
+    const demand = byKey
+      .get(preemption.demandKey)
+      ?.find((each) => (assigned.get(each)?.length ?? 0) < each.count && allowsAgent(each, agentId));
+    if (demand === undefined) continue;
+    const others = assigned.get(demand);
+    if (others === undefined) assigned.set(demand, [preemption]);
+    else others.push(preemption);
+  }
+  return assigned;
+}
+
+/** A task, or a task group, with the executor that it starts. */
+export interface Launch {
+  readonly frameworkId: FrameworkId;
+  readonly role: RoleName;
+  readonly agentId: AgentId;
+  readonly resources: Resources;
+  readonly priority: number;
+}
+
+/** Returns the demands that the launch can satisfy, best match first. Only scalars are compared. */
+export function demandsMatching({ demands }: Statement, launch: Launch): readonly Demand[] {
+  const matching = demands.filter(
+    (demand) =>
+      demand.role === launch.role &&
+      demand.priority === launch.priority &&
+      coversScalars(launch.resources, demand.resources) &&
+      allowsAgent(demand, launch.agentId),
+  );
+  const exact = matching.filter((demand) => coversScalars(demand.resources, launch.resources));
+  return exact.length > 0 ? exact : matching;
+}
+
+function coversScalars(a: Resources, b: Resources): boolean {
+  return b.every(({ name }) => scalarOf(a, name) >= scalarOf(b, name));
+}

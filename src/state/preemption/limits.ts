@@ -1,0 +1,48 @@
+// Limits and timeouts of stated demand and preemption.
+
+/** Requests in one REQUEST call. */
+export const DEMANDS_MAX = 1_000;
+/** Task id prefixes in all budgets of one REQUEST call, and budgets. */
+export const BUDGET_PREFIXES_MAX = 20_000;
+/** The encoded size of one REQUEST call, which the state retains. */
+export const STATEMENT_BYTES_MAX = 2 * 1_024 * 1_024;
+/** Characters in the name of a request. */
+export const DEMAND_NAME_CHARACTERS_MAX = 1_024;
+
+/** Preemptions in progress, in the cluster and for one framework and role. Further demand waits. */
+export const PREEMPTIONS_MAX = 4_096;
+export const PREEMPTIONS_PER_CLIENT_MAX = 1_024;
+/** Preemptions that one pass starts. */
+export const PREEMPTIONS_PER_PASS_MAX = 128;
+/** Victim tasks after which a pass starts or enforces no further preemption. */
+export const VICTIMS_PER_PASS_MAX = 1_000;
+
+/** The work after which a pass ends, and the search for victims pauses. Reading one task is one unit. */
+export const PASS_WORK_MAX = 40_000;
+/** The agents whose sums are read for one unit of work. */
+export const AGENTS_PER_WORK = 2;
+/** The work of considering a task as a victim. */
+export const CANDIDATE_WORK = 4;
+/** A search that started nothing is repeated after one millisecond per this much work, within the bounds below. */
+export const SEARCH_WORK_PER_PAUSE_MS = 50;
+export const SEARCH_PAUSE_MS_MIN = 200;
+export const SEARCH_PAUSE_MS_MAX = 1_000;
+
+/** How long a task that fits into unused resources is left to ordinary offers. */
+export const ORDINARY_OFFER_WAIT_MS = 500;
+/** How long a preemption waits for its killed victims. */
+export const VICTIM_STOP_TIMEOUT_MS = 300_000;
+/** How long freed resources are held, and the interval at which they are offered again. */
+export const HOLD_TIMEOUT_MS = 10_000;
+export const HOLD_OFFER_INTERVAL_MS = 1_000;
+/** The backoff doubles with each preemption that leads to no launch. */
+export const PREEMPTION_BACKOFF_MS_MIN = 10_000;
+export const PREEMPTION_BACKOFF_MS_MAX = 600_000;
+export const STUCK_AGENTS_MAX = 16;
+
+/** The time that a framework has after subscribing to send its first REQUEST, before its guarantee is reclaimed. */
+export const FIRST_REQUEST_WAIT_MS = 2_000;
+/** After an election, no preemption starts for this long while agents are missing, because they may have room. */
+export const ELECTION_AGENT_WAIT_MS = 5_000;
+/** After an election, holds wait this long for their framework to state its demand again. */
+export const ELECTION_HOLD_MS = 30_000;

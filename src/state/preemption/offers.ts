@@ -1,0 +1,156 @@
+// Offers held resources. These offers bypass the allocator, so filters, suppression and minimums do not apply to them.
+import {
+  add,
+  addSharedOnce,
+  availableOn,
+  consumedQuota,
+  contains,
+  exclusiveOf,
+  isInRoleSubtree,
+  offerable,
+  quotaCharges,
+  type Resources,
+  sum,
+  without,
+} from "../../allocator/index.ts";
+import type { AgentId, Millis, OfferId, RoleName } from "../../kernel/ids.ts";
+import type { Event } from "../events.ts";
+import { after } from "../lookups.ts";
+import type { ClusterState, Offer } from "../model.ts";
+import { increase } from "./ledger.ts";
+import { isOffered } from "./lending.ts";
+import { HOLD_OFFER_INTERVAL_MS, HOLD_TIMEOUT_MS } from "./limits.ts";
+import type { Preemption } from "./model.ts";
+
+/** Returns the id of the offer or inverse offer that follows `index` others of the same decision. */
+export function offerIdAt({ clusterId, minted }: ClusterState, index: number): OfferId {
+  return `${clusterId}-O${minted.offers + index}` as OfferId;
+}
+
+function offersOn(state: ClusterState, agentId: AgentId): readonly Offer[] {
+  return [...(state.agents.get(agentId)?.offers.keys() ?? [])].flatMap((id) => state.offers.get(id) ?? []);
+}
+
+/** Returns the agent's offers, except those of its preemptions. */
+export function ordinaryOffersOn(
+  state: ClusterState,
+  agentId: AgentId,
+  preemptions: readonly Preemption[],
+): readonly Offer[] {
+  return offersOn(state, agentId).filter(({ id }) => !preemptions.some(({ offer }) => offer?.id === id));
+}
+
+/** Returns the agent's free resources plus those of the offers. */
+export function unusedOn(
+  state: ClusterState,
+  agentId: AgentId,
+  offers = offersOn(state, agentId),
+): Resources {
+  const offered = offers
+    .filter(({ optimistic }) => optimistic !== true)
+    .map(({ resources }) => exclusiveOf(resources));
+  return add(availableOn(state.allocator, agentId), sum(offered));
+}
+
+export function rescindEvents(state: ClusterState, offerIds: Iterable<OfferId>): readonly Event[] {
+  const offers = [...offerIds]
+    .flatMap((id) => state.offers.get(id) ?? [])
+    .map(({ id, frameworkId }) => ({ frameworkId, offerId: id }));
+  return offers.length === 0 ? [] : [{ kind: "OffersRescinded", cause: "preemption", offers }];
+}
+
+/** Collects the offers of one pass. */
+export class HoldOffers {
+  readonly #state: ClusterState;
+  readonly #now: Millis;
+  readonly #rescinded = new Set<OfferId>();
+  readonly #offers: Offer[] = [];
+  readonly #advanced: Event[] = [];
+  /** The quota that these offers consume, by role and resource name. */
+  readonly #charged = new Map<string, number>();
+
+  constructor(state: ClusterState, now: Millis) {
+    this.#state = state;
+    this.#now = now;
+  }
+
+  /**
+   * Offers the resources of the first due preemption and of the others for the same framework and role. The offer
+   * includes the agent's unused ports, so the next framework has to wait for the response.
+   * @param ready those of the agent's preemptions whose resources are free
+   */
+  offer(ready: readonly Preemption[], all: readonly Preemption[]): void {
+    const state = this.#state;
+    const isRecent = ({ offer }: Preemption) =>
+      offer !== null && offer.madeAt + HOLD_OFFER_INTERVAL_MS > this.#now;
+    const due = ready.filter((each) => !isOffered(state, each) && !isRecent(each));
+    const [first] = due;
+    if (
+      first === undefined ||
+      all.some((each) => each.outcome === null && isOffered(state, each) && isRecent(each))
+    )
+      return;
+    const { frameworkId, role, agentId } = first;
+    const served = due.filter((each) => each.frameworkId === frameworkId && each.role === role);
+    const ordinary = ordinaryOffersOn(
+      state,
+      agentId,
+      all.filter(({ outcome }) => outcome === null),
+    );
+    const unused = unusedOn(state, agentId, ordinary);
+    const held = served.map((each) => each.held).reduce(addSharedOnce);
+    const takes = state.allocator.frameworks.get(frameworkId)?.takes;
+    if (takes === undefined || !contains(unused, held) || !this.#charge(role, held)) return;
+    const rest = without(unused, sum(all.map((each) => each.held)));
+    const ports = offerable(rest, role, takes).filter(({ value }) => value.kind !== "scalar");
+    const offer = { id: offerIdAt(state, this.#offers.length), madeAt: this.#now };
+    for (const { id } of ordinary) this.#rescinded.add(id);
+    this.#offers.push({
+      id: offer.id,
+      frameworkId,
+      role,
+      agentId,
+      resources: add(held, ports),
+      madeAt: this.#now,
+    });
+    for (const { id, deadline: known, offer: previous } of served) {
+      const deadline = previous === null ? after(this.#now, HOLD_TIMEOUT_MS) : known;
+      this.#advanced.push({ kind: "PreemptionAdvanced", id, phase: "holding", deadline, offer });
+    }
+  }
+
+  /** Rescinds the offer of a hold that has ended. */
+  rescind({ offer }: Preemption): void {
+    if (offer !== null) this.#rescinded.add(offer.id);
+  }
+
+  events(): readonly Event[] {
+    const made: readonly Event[] =
+      this.#offers.length === 0 ? [] : [{ kind: "OffersMade", offers: this.#offers }];
+    return [...rescindEvents(this.#state, this.#rescinded), ...made, ...this.#advanced];
+  }
+
+  /** Returns false if the offer would exceed a limit. The role's other offers are then rescinded to make room. */
+  #charge(role: RoleName, resources: Resources): boolean {
+    const charged = new Map<string, number>();
+    for (const { role: limited, name, millis } of quotaCharges(role, resources)) {
+      const entry = this.#state.allocator.roles.get(limited);
+      const limit = entry?.quota?.limits.get(name);
+      if (entry === undefined || limit === undefined) continue;
+      const key = `${limited} ${name}`;
+      increase(charged, key, millis);
+      const consumed = (consumedQuota(entry).get(name) ?? 0) + (this.#charged.get(key) ?? 0);
+      if (consumed + (charged.get(key) ?? 0) <= limit) continue;
+      this.#rescindIn(limited);
+      return false;
+    }
+    for (const [key, millis] of charged) increase(this.#charged, key, millis);
+    return true;
+  }
+
+  #rescindIn(role: RoleName): void {
+    const held = new Set([...this.#state.preemption.active.values()].map(({ offer }) => offer?.id));
+    for (const offer of this.#state.offers.values())
+      if (isInRoleSubtree(offer.role, role) && !held.has(offer.id)) this.#rescinded.add(offer.id);
+  }
+}

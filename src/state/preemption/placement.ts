@@ -1,0 +1,98 @@
+// Decides which agents and which of their resources a demand can use.
+import {
+  type AgentEntry,
+  type ConstraintCache,
+  contains,
+  isEligible,
+  isPlain,
+  offerable,
+  parseMeta,
+  type Resources,
+  type RoleConstraints,
+  sum,
+  without,
+} from "../../allocator/index.ts";
+import { assertDefined } from "../../kernel/assert.ts";
+import type { AgentId } from "../../kernel/ids.ts";
+import type { ClusterState, Framework } from "../model.ts";
+import { agentPropertiesOf } from "../requirements.ts";
+import type { Demand } from "./model.ts";
+
+export class Placement {
+  readonly #state: ClusterState;
+  readonly #demand: Demand;
+  readonly #entry;
+  readonly #cache: ConstraintCache;
+  readonly #excluded: ReadonlySet<AgentId>;
+  readonly #constraints: readonly RoleConstraints[];
+  /** By metadata: whether the resource can stand in for an unreserved one. */
+  readonly #isSubstitute = new Map<string, boolean>();
+
+  constructor(state: ClusterState, framework: Framework, demand: Demand, cache: ConstraintCache) {
+    this.#state = state;
+    this.#demand = demand;
+    this.#entry = assertDefined(state.allocator.frameworks.get(framework.id), "the framework is unknown");
+    this.#cache = cache;
+    this.#excluded = new Set(demand.excludedAgentIds);
+    const ofRole = framework.offerConstraints?.find(({ role }) => role === demand.role)?.constraints ?? null;
+    this.#constraints = [ofRole, demand.constraints].filter((each) => each !== null);
+    cache.startCycle(state.agents, (agentId) => agentPropertiesOf(state, agentId), this.#constraints);
+  }
+
+  /** Whether constraints are still being evaluated, so that `allows` may have rejected a suitable agent. */
+  get isBehind(): boolean {
+    return this.#cache.isBehind;
+  }
+
+  allows(agentId: AgentId, agent: AgentEntry): boolean {
+    if (!agent.active || !isEligible(this.#entry, agent) || this.#excluded.has(agentId)) return false;
+    if (this.#demand.agentId !== null && this.#demand.agentId !== agentId) return false;
+    if (!isWhitelisted(this.#state, agentId)) return false;
+    if (this.#constraints.length === 0) return true;
+    const slot = this.#cache.slotOf(agentId, agentPropertiesOf(this.#state, agentId));
+    return !this.#constraints.some((each) => this.#cache.excludes(each, slot));
+  }
+
+  fitsInto(resources: Resources): boolean {
+    return contains(this.usable(resources), this.#demand.resources);
+  }
+
+  /** Returns the resources that the demand can use. Reservations that it did not ask for appear as unreserved. */
+  usable(resources: Resources): Resources {
+    if (isPlain(resources)) return resources;
+    return sum(
+      this.#offerable(resources).map((each) => [this.#substitutes(each.meta) ? { ...each, meta: "" } : each]),
+    );
+  }
+
+  /** Returns the part of `room` that the task uses, with reservations first. The task must fit. */
+  select(room: Resources): Resources {
+    let missing = this.#demand.resources;
+    const parts: Resources[] = [];
+    for (const resource of this.#offerable(room).toReversed()) {
+      const rest = without(missing, this.usable([resource]));
+      parts.push(without(missing, rest).map((part) => ({ ...part, meta: resource.meta })));
+      missing = rest;
+    }
+    return sum(parts);
+  }
+
+  #offerable(resources: Resources): Resources {
+    return offerable(resources, this.#demand.role, this.#entry.takes);
+  }
+
+  #substitutes(meta: string): boolean {
+    const known = this.#isSubstitute.get(meta);
+    if (known !== undefined) return known;
+    const { disk, revocable } = parseMeta(meta);
+    const isAskedFor = this.#demand.resources.some((each) => each.meta === meta);
+    const isSubstitute = disk === undefined && revocable === undefined && !isAskedFor;
+    this.#isSubstitute.set(meta, isSubstitute);
+    return isSubstitute;
+  }
+}
+
+export function isWhitelisted(state: ClusterState, agentId: AgentId): boolean {
+  const { whitelist } = state.policy;
+  return whitelist === null || whitelist.has(agentPropertiesOf(state, agentId).hostname);
+}

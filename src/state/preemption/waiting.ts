@@ -1,0 +1,72 @@
+// Lists the work that a pass tries to make room for.
+import { consumedQuota, type Resources } from "../../allocator/index.ts";
+import { type AgentId, compareText, type Millis, type RoleName, type WallMillis } from "../../kernel/ids.ts";
+import { frameworkOf } from "../lookups.ts";
+import type { ClusterState, Framework } from "../model.ts";
+import { assignPreemptions, backoffOf, demandKey } from "./demands.ts";
+import { wantedGuarantees } from "./lending.ts";
+import { DEMAND_NAME_CHARACTERS_MAX, FIRST_REQUEST_WAIT_MS } from "./limits.ts";
+import type { Demand } from "./model.ts";
+import { type Shares, unsatisfied } from "./shares.ts";
+
+export interface Waiting {
+  readonly key: string;
+  readonly framework: Framework;
+  readonly demand: Demand;
+  /** The tasks that have no preemption yet. */
+  readonly count: number;
+  readonly heldOn: readonly AgentId[];
+  /** Set if this role's guarantee is reclaimed for a framework that has never sent REQUEST. */
+  readonly reclaims?: RoleName;
+}
+
+export function* waitingDemands(state: ClusterState, now: Millis): Generator<Waiting> {
+  const assigned = assignPreemptions(state.preemption);
+  for (const statement of state.preemption.statements.values()) {
+    for (const demand of statement.demands) {
+      const heldOn = (assigned.get(demand) ?? []).map(({ agentId }) => agentId);
+      if (heldOn.length >= demand.count || (backoffOf(statement, demand)?.until ?? now) > now) continue;
+      const framework = frameworkOf(state, statement.frameworkId);
+      const key = `${framework.id} ${demand.agentId} ${demand.preemptible} ${demandKey(demand)}`;
+      yield { key, framework, demand, count: demand.count - heldOn.length, heldOn };
+    }
+  }
+}
+
+/** Yields the guarantees that are not lent and not satisfied. `shortfallOf` supplies the resources of their demands. */
+export function* waitingGuarantees(state: ClusterState, wall: WallMillis): Generator<Waiting> {
+  for (const [reclaims, { framework, role }] of wantedGuarantees(state)) {
+    const entry = state.allocator.roles.get(reclaims);
+    if (entry === undefined || Math.abs(wall - framework.reregisteredAt) < FIRST_REQUEST_WAIT_MS) continue;
+    const consumed = consumedQuota(entry);
+    if ([...(entry.quota?.guarantees ?? [])].every(([name, millis]) => (consumed.get(name) ?? 0) >= millis))
+      continue;
+    const name = `framework ${framework.spec.name}`.slice(0, DEMAND_NAME_CHARACTERS_MAX);
+    const demand = { ...ANY_TASK, name, role };
+    yield { key: reclaims, framework, demand, count: Number.POSITIVE_INFINITY, heldOn: [], reclaims };
+  }
+}
+
+/** The lowest priority preempts nothing in its own role. */
+const ANY_TASK: Omit<Demand, "name" | "role"> = {
+  resources: [],
+  count: 1,
+  priority: Number.MIN_SAFE_INTEGER,
+  preemptible: true,
+  onePerAgent: false,
+  agentId: null,
+  excludedAgentIds: [],
+  constraints: null,
+};
+
+/** Returns the part of the role's unsatisfied guarantee that the cluster's unused resources do not cover. */
+export function shortfallOf(shares: Shares, role: RoleName): Resources {
+  const node = shares.ledger.nodeOf(role);
+  return [...node.guarantees.keys()].sort(compareText).flatMap((name) => {
+    const millis = Math.min(
+      unsatisfied(node, name),
+      shares.wantedHeadroom(name) - shares.ledger.unused(name),
+    );
+    return millis > 0 ? [{ name, meta: "", value: { kind: "scalar", millis } } as const] : [];
+  });
+}
