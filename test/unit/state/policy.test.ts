@@ -5,6 +5,7 @@ import { asId, asTerm } from "../../../src/kernel/ids.ts";
 import { decide } from "../../../src/state/decide.ts";
 import type { Event } from "../../../src/state/events.ts";
 import { evolve } from "../../../src/state/evolve.ts";
+import { FORMAT_VERSION } from "../../../src/state/format.ts";
 import {
   DEFAULT_POLICY,
   type Policy,
@@ -79,6 +80,7 @@ describe("a new leader", () => {
 
   it("replaces the previous leader's policy and resets omitted settings to their defaults", () => {
     const cluster = new Cluster();
+    cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
     lead(cluster, "m1", OTHER);
     expect(cluster.state.policy).toEqual(OTHER);
     lead(cluster, "m2", policyOf({ offerTimeoutMs: 1 }));
@@ -87,6 +89,7 @@ describe("a new leader", () => {
 
   it("without a policy leaves the logged one in effect", () => {
     const cluster = new Cluster();
+    cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
     cluster.setPolicy(OTHER);
     cluster.do({ kind: "lead", memberId: asId("m2"), term: asTerm(2) });
     expect(cluster.state.policy).toEqual(OTHER);
