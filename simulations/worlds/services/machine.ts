@@ -5,6 +5,7 @@ import type { ProbeResult } from "../../../src/frameworks/runtime/lease.ts";
 import { FrameworkRuntime } from "../../../src/frameworks/runtime/runtime.ts";
 import { Store } from "../../../src/frameworks/sdk/index.ts";
 import type { StateEntry } from "../../../src/frameworks/services/core/state/entries.ts";
+import { NO_NAMESPACES } from "../../../src/frameworks/services/definitions/namespaces.ts";
 import { servicesFramework } from "../../../src/frameworks/services/framework.ts";
 import type { Services } from "../../../src/frameworks/services/interfaces.ts";
 import { newPlacement } from "../../../src/frameworks/services/placement/place-instance.ts";
@@ -43,6 +44,7 @@ export class ServicesMachine extends Machine {
       scheduler: { masters, outside },
       place: newPlacement(),
       secrets: { find: () => undefined, ready: Promise.resolve() },
+      namespaces: { ready: Promise.resolve(), current: NO_NAMESPACES, watch: () => () => undefined },
       probeTask: async () => ({ kind: "failed", error: "the simulation has no probes" }),
       fetchPrincipal: async () => undefined,
     });

@@ -4,7 +4,7 @@ import type { Principal, RequiredPermission } from "../../contract/auth/permissi
 import { mapSecrets } from "../../contract/redact-secrets.ts";
 import type { SecretReference } from "../../contract/types.ts";
 import type { ClusterState, FrameworkSpec } from "../../state/model.ts";
-import { locateSecret } from "./references.ts";
+import { locateSecret, namespaceSecretOf } from "./references.ts";
 
 /**
  * @param launched TaskInfos and ExecutorInfos
@@ -36,5 +36,14 @@ export function authorizeSecrets(
     locateSecret(reference, framework, state).store?.owner === "";
   if (isMember(principal) && references.some(isOwnerless))
     return "A member of a namespace may not use the secrets of a store that has no owner";
-  return authorize([{ permission: "use_stores", object: { principal: owner } }]);
+  const names = references.flatMap((reference) => namespaceSecretOf(reference) ?? []);
+  const isOfServices = (reference: SecretReference) =>
+    namespaceSecretOf(reference) !== undefined &&
+    Boolean(locateSecret(reference, framework, state).store?.owner);
+  if (principal === null && references.some(isOfServices))
+    return "Only an authenticated framework may use the secrets of a namespace";
+  return authorize([
+    { permission: "use_stores", object: { principal: owner } },
+    ...names.map((name) => ({ permission: "change_services", object: { path: `/${name}` } }) as const),
+  ]);
 }

@@ -1,7 +1,11 @@
-// Resolves a secret reference to a store entry. A framework can reach only the stores of its own principal.
+// Resolves a secret reference to a store entry. A framework can reach only the stores of its own principal,
+// and the secrets of a namespace, which are in the services' store.
+import { NAMESPACE_SECRET_PREFIX, namespaceNameOf } from "../../contract/auth/namespaces.ts";
 import type { SecretReference } from "../../contract/types.ts";
 import type { ClusterState, FrameworkSpec } from "../../state/model.ts";
 import { findStore, type Store } from "../../state/stores.ts";
+
+const SERVICES = { principal: "services", store: "marathon", keyPrefix: "secret/" } as const;
 
 export interface SecretLocation {
   readonly storeName: string;
@@ -13,11 +17,33 @@ export interface SecretLocation {
 export function locateSecret(
   reference: SecretReference,
   { principal }: FrameworkSpec,
-  { stores }: ClusterState,
+  state: ClusterState,
 ): SecretLocation {
+  const { stores, namespaces } = state;
+  const name = namespaceSecretOf(reference);
+  if (name !== undefined && namespaces.has(namespaceNameOf(name))) {
+    const store = findStore(stores, { owner: servicesPrincipalOf(state), name: SERVICES.store });
+    return { storeName: SERVICES.store, key: SERVICES.keyPrefix + name, store };
+  }
   const [storeName = "", ...rest] = formatReference(reference).replace(/^\//, "").split("/");
   const store = findStore(stores, { owner: principal ?? "", name: storeName });
   return { storeName, key: rest.join("/"), store };
+}
+
+/** Returns `shop/token` for the reference `secret:shop/token`. */
+export function namespaceSecretOf(reference: SecretReference): string | undefined {
+  const name = formatReference(reference);
+  return name.startsWith(NAMESPACE_SECRET_PREFIX)
+    ? name.slice(NAMESPACE_SECRET_PREFIX.length).replace(/^\/+/, "")
+    : undefined;
+}
+
+/** Anyone can name a store like that of the services, but no member can register a framework of that name. */
+function servicesPrincipalOf({ frameworks }: ClusterState): string {
+  const principals = [...frameworks.values()].flatMap(({ spec }) =>
+    spec.name === SERVICES.store ? (spec.principal ?? "") : [],
+  );
+  return principals.includes(SERVICES.principal) ? SERVICES.principal : (principals[0] ?? SERVICES.principal);
 }
 
 export function formatReference({ name, key }: SecretReference): string {

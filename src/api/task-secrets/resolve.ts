@@ -11,7 +11,7 @@ import type { AgentMessage } from "../../state/effects.ts";
 import type { ClusterState, FrameworkSpec } from "../../state/model.ts";
 import { LAUNCH_SECRETS_BYTES_MAX } from "../limits.ts";
 import { type SecretBox, secretLocation } from "../store/secrets.ts";
-import { formatReference, locateSecret } from "./references.ts";
+import { formatReference, locateSecret, namespaceSecretOf } from "./references.ts";
 import { openValue } from "./sealed-values.ts";
 
 type Launch = RunTask | RunGroup;
@@ -96,7 +96,10 @@ function readReference(reference: SecretReference, source: SecretSource): Result
   const name = formatReference(reference).slice(0, NAME_CHARACTERS_MAX);
   const entry = store?.entries.get(key);
   if (entry === undefined) {
-    const where = framework.principal === null ? "" : ` in the stores of principal '${framework.principal}'`;
+    const where =
+      framework.principal === null || namespaceSecretOf(reference) !== undefined
+        ? ""
+        : ` in the stores of principal '${framework.principal}'`;
     return err(`Secret '${name}' does not exist${where}`);
   }
   const text =

@@ -30,14 +30,18 @@ export interface ClusterTarget {
   readonly masters: readonly string[];
   /** When to stop waiting for a leader, on the `performance.now()` clock. */
   readonly deadlineMs: number;
+  /** Limits the list of tasks. */
+  readonly namespace?: string | undefined;
 }
 
 /** @param flags `timeout` is in seconds */
 export function clusterTarget(flags: {
   readonly master: readonly string[];
   readonly timeout: number;
+  readonly namespace?: string;
 }): ClusterTarget {
-  return { masters: flags.master, deadlineMs: performance.now() + flags.timeout * 1_000 };
+  const scope = flags.namespace === undefined ? {} : { namespace: flags.namespace };
+  return { ...scope, masters: flags.master, deadlineMs: performance.now() + flags.timeout * 1_000 };
 }
 
 /** The status of the first master that responds. @throws AccessDeniedError, or Error if no master responds */

@@ -1,4 +1,5 @@
 // Lists the cluster's tasks from the leader's `/state`, and finds a task by ID or name.
+import { namespaceNameOf } from "../../contract/auth/namespaces.ts";
 import { formatAddress } from "../../kernel/address.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
 import { type ClusterTarget, queryLeader } from "./masters.ts";
@@ -27,6 +28,8 @@ export interface ClusterTask {
   readonly hasTerminal: boolean;
   /** Whether the task is in a terminal state. The name is part of `tepui ps --json`. */
   readonly isOver: boolean;
+  /** Set if the tasks of one namespace are listed. */
+  readonly namespace?: string;
 }
 
 /** The fields of the `/state` response that are needed here. */
@@ -47,6 +50,7 @@ interface LegacyFramework {
 export interface LegacyTask {
   readonly id: string;
   readonly name: string;
+  readonly role?: string;
   readonly executor_id: string;
   readonly slave_id: string;
   readonly state: string;
@@ -83,23 +87,31 @@ interface PortMapping {
 
 /** Running tasks first, then newest first. @throws as `queryLeader` */
 export async function fetchTasks(target: ClusterTarget): Promise<readonly ClusterTask[]> {
-  return tasksFromState((await queryLeader("/state", target)) as LegacyState);
+  return tasksFromState((await queryLeader("/state", target)) as LegacyState, target.namespace);
 }
 
-export function tasksFromState({
-  slaves,
-  frameworks,
-  completed_frameworks,
-}: LegacyState): readonly ClusterTask[] {
+export function tasksFromState(
+  { slaves, frameworks, completed_frameworks }: LegacyState,
+  namespace?: string,
+): readonly ClusterTask[] {
   const agents = new Map(slaves.map((agent) => [agent.id, agent]));
   const tasks = [...frameworks, ...completed_frameworks].flatMap((framework) =>
-    [...framework.tasks, ...framework.unreachable_tasks, ...framework.completed_tasks].map((task) =>
-      toClusterTask(task, framework, agents.get(task.slave_id)),
-    ),
+    [...framework.tasks, ...framework.unreachable_tasks, ...framework.completed_tasks]
+      .filter((task) => namespace === undefined || isInNamespace(task, framework, namespace))
+      .map((task) => ({
+        ...toClusterTask(task, framework, agents.get(task.slave_id)),
+        ...(namespace === undefined ? {} : { namespace }),
+      })),
   );
   return tasks.sort(
     (a, b) => Number(a.isOver) - Number(b.isOver) || (b.since ?? "").localeCompare(a.since ?? ""),
   );
+}
+
+/** The tasks of a service or job that is older than its namespace may have another role. */
+function isInNamespace({ id, role = "" }: LegacyTask, { name }: LegacyFramework, namespace: string): boolean {
+  const prefix = name === "marathon" ? `${namespace}_` : name === "jobs" ? `${namespace}.` : undefined;
+  return namespaceNameOf(role) === namespace || (prefix !== undefined && id.startsWith(prefix));
 }
 
 function toClusterTask(
@@ -184,11 +196,17 @@ const CANDIDATES_MAX = 5;
  * @throws Error if no task matches, or several do
  */
 export function findTask(query: string, tasks: readonly ClusterTask[]): ClusterTask {
+  const segments = query.split("/").filter(Boolean);
   const matchers: readonly ((task: ClusterTask) => boolean)[] = [
     ({ id }) => id === query,
     ({ name }) => name === query,
     // The tasks of the service /shop/db are named db.shop.
-    ({ name }) => name === query.split("/").filter(Boolean).reverse().join("."),
+    ({ name }) => name === segments.toReversed().join("."),
+    ({ name, namespace }) =>
+      namespace !== undefined &&
+      [[namespace, ...segments].reverse(), [namespace, ...segments], segments].some(
+        (each) => name === each.join("."),
+      ),
     ({ id, name }) => id.includes(query) || name.includes(query),
   ];
   const matches = matchers.map((matcher) => tasks.filter(matcher)).find((found) => found.length > 0) ?? [];

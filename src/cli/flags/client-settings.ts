@@ -1,7 +1,9 @@
 // The flags shared by the commands that call the masters or the services API.
+
 import { InvalidArgumentError } from "commander";
 import { DEFAULT_PORTS, formatAddress, parseAddress } from "../../kernel/address.ts";
 import { mastersSetting } from "./common-settings.ts";
+import type { NamespaceFlags } from "./namespace-scope.ts";
 import { type Setting, wholeNumber } from "./settings.ts";
 
 export const jsonSetting: Setting = { flags: "--json", description: "print the result as JSON" };
@@ -34,7 +36,7 @@ export const serviceSettings: readonly Setting[] = [
   mastersSetting,
 ];
 
-export interface ServiceFlags {
+export interface ServiceFlags extends NamespaceFlags {
   readonly services?: readonly string[];
   readonly master: readonly string[];
   readonly json?: boolean;

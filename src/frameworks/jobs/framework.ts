@@ -1,7 +1,9 @@
 // Plugs the jobs core into the framework runtime.
+
 import type { BuiltInFramework } from "../runtime/runner.ts";
 import type { SchedulerSettings } from "../runtime/scheduler.ts";
 import type { KeyStore } from "../sdk/index.ts";
+import type { NamespaceCache } from "../services/store/namespace-cache.ts";
 import type { SecretCache } from "../services/store/secret-cache.ts";
 import type { RunningJobs } from "./core/ports.ts";
 import { startJobs } from "./core/start.ts";
@@ -16,12 +18,14 @@ export interface JobsFrameworkOptions {
   readonly scheduler: Omit<SchedulerSettings, "name">;
   /** Shared with the services. */
   readonly secrets: Pick<SecretCache, "find" | "ready">;
+  readonly namespaces: Pick<NamespaceCache, "ready" | "watch">;
 }
 
 export function jobsFramework({
   store,
   scheduler,
   secrets,
+  namespaces,
 }: JobsFrameworkOptions): BuiltInFramework<JobsStoreEntry, RunningJobs> {
   return {
     store,
@@ -31,7 +35,7 @@ export function jobsFramework({
       entry.value === undefined ? undefined : JSON.stringify(entry.value),
     ],
     async recover(stored, ports) {
-      await secrets.ready;
+      await Promise.all([secrets.ready, namespaces.ready]);
       const jobs = startJobs(
         {
           ...ports,
@@ -40,6 +44,9 @@ export function jobsFramework({
           constraintsOf: constraintsOfJob,
         },
         stored.flatMap(({ key, value }) => parseStoreEntry(key, JSON.parse(value)) ?? []),
+      );
+      const unwatch = namespaces.watch(
+        (next) => void jobs.handle({ kind: "namespaces", namespaces: next }).catch(() => undefined),
       );
       return {
         core: jobs,
@@ -50,7 +57,10 @@ export function jobsFramework({
         },
         needsVolumes: () => jobs.needsVolumes(),
         demand: () => jobs.demand(),
-        stop: (cause) => jobs.stop(cause),
+        stop(cause) {
+          unwatch();
+          jobs.stop(cause);
+        },
       };
     },
   };

@@ -137,7 +137,7 @@ function chronosVariables(request: TaskToPlace): Readonly<Record<string, string>
 }
 
 /** Converts a run spec to the parts of an app definition that are needed to build a task. */
-function toApp(runSpec: RunSpec): AppDefinition {
+export function toApp(runSpec: RunSpec): AppDefinition {
   const { cmd, args, cpus, mem, disk, gpus, user, secrets, artifacts, networks, placement } = runSpec;
   return {
     id: "/",

@@ -24,3 +24,5 @@ export const RESTART_DELAY_MS = 1_000;
 export const RELEASE_TIMEOUT_MS = 3_000;
 /** For stopping the frameworks at shutdown. Milliseconds. */
 export const STOP_TIMEOUT_MS = 1_000;
+/** Short, because requests to the services API wait for the list of namespaces. */
+export const NAMESPACES_TIMEOUT_MS = 2_000;

@@ -1,8 +1,13 @@
 // One-off requests from a built-in framework to the masters.
+
+import type { NamespaceInfo } from "../../contract/namespace-listing.ts";
+import type { NetworkListing } from "../../contract/network-listing.ts";
 import { type Identity, identityHeaders, identityTrust } from "../sdk/identity.ts";
 import { STORE_TIMEOUT_MS } from "../sdk/limits.ts";
 import type { Platform } from "../sdk/platform.ts";
 import { LeaderClient } from "../sdk/transport/leader-client.ts";
+import { type Namespaces, NO_NAMESPACES } from "../services/definitions/namespaces.ts";
+import { NAMESPACES_TIMEOUT_MS } from "./limits.ts";
 
 const CAN_I = { method: "POST", path: "/tepui/v1/can-i", body: '{"words":["run_tasks"]}' } as const;
 const STORES = { method: "GET", path: "/tepui/v1/stores" } as const;
@@ -24,6 +29,32 @@ export async function resolvesSecrets(masters: readonly string[], platform: Plat
   return (
     status === 200 && (JSON.parse(text) as { readonly resolvesSecrets?: boolean }).resolvesSecrets === true
   );
+}
+
+/** Returns a function that lists the namespaces. Older masters have none. It throws if no master responds. */
+export function namespacesFetcher(masters: readonly string[], platform: Platform): () => Promise<Namespaces> {
+  const transport = platform.connect(identityTrust({}));
+  const route = { next: 0 };
+  const get = async <Body>(path: string): Promise<Body | undefined> => {
+    const options = { masters, headers: identityHeaders({}), transport, platform, route };
+    const client = new LeaderClient({ ...options, timeoutMs: NAMESPACES_TIMEOUT_MS });
+    const { status, text } = await client.requestText({ method: "GET", path });
+    if (status === 404 || status === 403) return undefined;
+    if (status !== 200) throw new Error(`the masters responded with ${status} ${text}`);
+    return JSON.parse(text) as Body;
+  };
+  // The listing of networks includes every agent, so it is not requested again once the cluster network is on.
+  let hasClusterNetwork = false;
+  return async () => {
+    const { namespaces = [] } = (await get<NamespaceListing>("/tepui/v1/namespaces")) ?? {};
+    if (namespaces.length === 0) return NO_NAMESPACES;
+    hasClusterNetwork ||= typeof (await get<NetworkListing>("/tepui/v1/networks"))?.range === "string";
+    return { policies: new Map(namespaces.map(({ name, policy }) => [name, policy])), hasClusterNetwork };
+  };
+}
+
+interface NamespaceListing {
+  readonly namespaces: readonly NamespaceInfo[];
 }
 
 async function query(

@@ -1,4 +1,5 @@
 // Plugs the services core into the framework runtime, and runs health checks during each term.
+
 import type { Logger } from "../../kernel/ports.ts";
 import type { BuiltInFramework } from "../runtime/runner.ts";
 import type { SchedulerSettings } from "../runtime/scheduler.ts";
@@ -8,7 +9,9 @@ import type { Prober } from "./checks/prober.ts";
 import { startServices } from "./core/driver.ts";
 import { keyOf, type StateEntry } from "./core/state/entries.ts";
 import type { PlaceInstance, Services } from "./interfaces.ts";
+import { withPolicyCheck } from "./placement/policy.ts";
 import { decodeEntries, encodeValue } from "./store/codec.ts";
+import type { NamespaceCache } from "./store/namespace-cache.ts";
 import type { SecretCache } from "./store/secret-cache.ts";
 
 /** Mesos-DNS and load balancers look for this name. */
@@ -20,6 +23,7 @@ export interface ServicesFrameworkOptions {
   readonly logger: Logger;
   readonly place: PlaceInstance;
   readonly secrets: Pick<SecretCache, "find" | "ready">;
+  readonly namespaces: Pick<NamespaceCache, "ready" | "watch" | "current">;
   /** Sends one probe of a health or readiness check. */
   readonly probeTask: Prober;
   /** Reservations must name the principal. Undefined if authentication is off. */
@@ -27,13 +31,14 @@ export interface ServicesFrameworkOptions {
 }
 
 export function servicesFramework(options: ServicesFrameworkOptions): BuiltInFramework<StateEntry, Services> {
-  const { store, logger, place, secrets, probeTask } = options;
+  const { store, logger, secrets, namespaces, probeTask } = options;
+  const place = withPolicyCheck(options.place, () => namespaces.current);
   return {
     store,
     scheduler: { ...options.scheduler, name: FRAMEWORK_NAME },
     encode: (entry) => [keyOf(entry), encodeValue(entry)],
     async recover(stored, ports) {
-      const [principal] = await Promise.all([options.fetchPrincipal(), secrets.ready]);
+      const [principal] = await Promise.all([options.fetchPrincipal(), secrets.ready, namespaces.ready]);
       const services = startServices(
         { ...ports, place, secret: secrets.find, ...(principal === undefined ? {} : { principal }) },
         decodeEntries(stored),
@@ -46,6 +51,9 @@ export function servicesFramework(options: ServicesFrameworkOptions): BuiltInFra
         logger,
         report: (result) => void services.handle(result).catch(() => undefined),
       });
+      const unwatch = namespaces.watch(
+        (next) => void services.handle({ kind: "namespaces", namespaces: next }).catch(() => undefined),
+      );
       const roles = [...services.state().desired.specs.values()].map(({ definition }) => definition.role);
       return {
         core: services,
@@ -55,6 +63,7 @@ export function servicesFramework(options: ServicesFrameworkOptions): BuiltInFra
         demand: () => services.demand(),
         budgets: () => services.budgets(),
         stop(cause) {
+          unwatch();
           checker.stop();
           services.stop(cause);
         },

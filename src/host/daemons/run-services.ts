@@ -6,7 +6,11 @@ import { hostname } from "node:os";
 import type { RunningJobs } from "../../frameworks/jobs/core/ports.ts";
 import { jobsFramework } from "../../frameworks/jobs/framework.ts";
 import { JOBS_STORE } from "../../frameworks/jobs/place-task.ts";
-import { fetchPrincipal, resolvesSecrets } from "../../frameworks/runtime/master-queries.ts";
+import {
+  fetchPrincipal,
+  namespacesFetcher,
+  resolvesSecrets,
+} from "../../frameworks/runtime/master-queries.ts";
 import { probe } from "../../frameworks/runtime/probe.ts";
 import { FrameworkRuntime } from "../../frameworks/runtime/runtime.ts";
 import { resolvePlatform } from "../../frameworks/sdk/default-platform.ts";
@@ -19,6 +23,7 @@ import { servicesFramework } from "../../frameworks/services/framework.ts";
 import type { Leadership } from "../../frameworks/services/interfaces.ts";
 import { newPlacement } from "../../frameworks/services/placement/place-instance.ts";
 import { SERVICES_STORE } from "../../frameworks/services/placement/secrets.ts";
+import { NamespaceCache } from "../../frameworks/services/store/namespace-cache.ts";
 import { SecretCache } from "../../frameworks/services/store/secret-cache.ts";
 import { type Trust, trustFromEnvironment } from "../../http/client.ts";
 import type { AllowedHost } from "../../http/origin-guard.ts";
@@ -61,7 +66,13 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
   let jobs: { readonly core: RunningJobs | undefined } | undefined;
   const platform = resolvePlatform();
   const store = new Store({ masters, name: SERVICES_STORE });
+  const namespaces = new NamespaceCache({
+    fetch: namespacesFetcher(masters, platform),
+    clock: nodeClock,
+    logger,
+  });
   const api = createServicesApi({
+    namespaces,
     secretStore: store,
     leadership: { now: () => leadership.now(), abdicate: () => leadership.abdicate() },
     settings: definitions,
@@ -77,6 +88,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
   });
   const address = await listen(api, config);
   const scheme = tls === null ? "http" : "https";
+  namespaces.start();
   const secrets = new SecretCache({
     store,
     clock: nodeClock,
@@ -93,6 +105,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     scheduler: { ...scheduler, regionAware: true },
     logger,
     secrets,
+    namespaces,
     place: newPlacement(),
     probeTask: createProber(),
     fetchPrincipal: () => fetchPrincipal(masters, platform),
@@ -105,7 +118,9 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     newId: randomUUID,
     probe: (other) => probe(other, tls === null ? null : caOnly(trust)),
   });
-  jobs = runtime.add(jobsFramework({ store: new Store({ masters, name: JOBS_STORE }), scheduler, secrets }));
+  jobs = runtime.add(
+    jobsFramework({ store: new Store({ masters, name: JOBS_STORE }), scheduler, secrets, namespaces }),
+  );
   leadership = {
     now: () => ({ services: runtime.core, address: runtime.leader }),
     abdicate: () => runtime.abdicate(),
@@ -116,6 +131,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     address,
     async stop() {
       secrets.stop();
+      namespaces.stop();
       await runtime.stop();
       await api.close();
     },

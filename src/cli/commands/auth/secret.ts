@@ -1,9 +1,11 @@
 // `tepui secret`: manages the secrets of services and jobs. Values are write-only.
+
 import { isUtf8 } from "node:buffer";
 import { readFile } from "node:fs/promises";
 import { Command } from "commander";
 import { createServicesClient } from "../../client/services.ts";
 import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
+import { isInScope, qualifyPath, withNamespace } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson } from "../../output/terminal.ts";
@@ -40,6 +42,7 @@ export function secretCommand(): Command {
       .action(remove),
     settings,
   );
+  for (const subcommand of command.commands) withNamespace(subcommand, qualifyPath);
   return command;
 }
 
@@ -64,7 +67,8 @@ async function set(
 
 async function list(flags: ServiceFlags): Promise<void> {
   const client = await createServicesClient(flags);
-  const { secrets } = await client.get<{ readonly secrets: readonly SecretView[] }>(PATH);
+  const listing = await client.get<{ readonly secrets: readonly SecretView[] }>(PATH);
+  const secrets = listing.secrets.filter(({ name }) => isInScope(name, flags));
   if (flags.json === true) printJson(secrets);
   else if (secrets.length === 0) print("No secrets. Create one with: tepui secret set NAME");
   else

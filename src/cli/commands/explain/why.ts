@@ -1,5 +1,6 @@
 // `tepui why`: explains why a framework gets no offers or why a task is pending. It can also explain any past log
 // position, because the allocator is deterministic.
+
 import { Command } from "commander";
 import { parseResources } from "../../../allocator/index.ts";
 import { type DiagnosisReport, reportLines } from "../../../frameworks/diagnosis/format.ts";
@@ -26,6 +27,7 @@ import {
   POSITION_FORMATS,
   parseLogPosition,
 } from "../../flags/log-position.ts";
+import { type NamespaceFlags, withNamespace } from "../../flags/namespace-scope.ts";
 import { parseRequirements } from "../../flags/resource-amounts.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";
 import { promptLine } from "../../output/confirm.ts";
@@ -57,7 +59,7 @@ const settings: readonly Setting[] = [
   { flags: "--json", description: "print the full report as JSON" },
 ];
 
-interface WhyFlags {
+interface WhyFlags extends NamespaceFlags {
   readonly master: readonly string[];
   readonly needs?: string;
   readonly dataDir?: string;
@@ -74,12 +76,13 @@ export function whyCommand(): Command {
       "<framework-or-task>",
       "id or name of a framework, a task, a service or a job, or a group or a role",
     );
-  return withSettings(command, settings).action(explain);
+  return withNamespace(withSettings(command, settings)).action(explain);
 }
 
-async function explain(subject: string, flags: WhyFlags): Promise<void> {
-  if (subject.trim() === "") throw new Error("specify a framework, task or role; tepui state lists them");
+async function explain(name: string, flags: WhyFlags): Promise<void> {
+  if (name.trim() === "") throw new Error("specify a framework, task or role; tepui state lists them");
   const source = flags.dataDir === undefined ? leaderSource(flags) : await logSource(flags.dataDir, flags.at);
+  const subject = await subjectInNamespace(name, flags, source);
   let diagnoses = await source.diagnoses(subject);
   const reports = await fetchReports(subject, flags.needs, source, diagnoses[0]).catch(
     async (error: unknown) => {
@@ -109,6 +112,14 @@ async function explain(subject: string, flags: WhyFlags): Promise<void> {
   );
   if (relevant.length > 0) print(["", ...joinReports(relevant.map(formatWhyReport))]);
   await reportDelayedRemovals(diagnoses, flags);
+}
+
+/** A relative name is a service or a job of the namespace if there is one, and otherwise a task, framework or role. */
+async function subjectInNamespace(name: string, { namespace }: WhyFlags, source: Source): Promise<string> {
+  if (namespace === undefined || name.startsWith("/")) return name;
+  for (const candidate of [`/${namespace}/${name}`, `${namespace}.${name}`])
+    if ((await source.diagnoses(candidate)).length > 0) return candidate;
+  return name;
 }
 
 /** Instances on a disconnected agent are not replaced until the leader marks the agent unreachable. */

@@ -1,17 +1,22 @@
 // `tepui job apply`: creates or updates jobs from Tepui, Metronome or Chronos files. All jobs are validated before any
 // is sent.
+
 import type { Command } from "commander";
+import { admitJob } from "../../../frameworks/jobs/api/namespaces.ts";
 import { renderDefinition, renderSchedule } from "../../../frameworks/jobs/api/render.ts";
 import { parseChronosJob } from "../../../frameworks/jobs/definitions/chronos.ts";
 import { parseJob } from "../../../frameworks/jobs/definitions/parse.ts";
 import type { JobDefinition, Schedule } from "../../../frameworks/jobs/definitions/types.ts";
+import type { Namespaces } from "../../../frameworks/services/definitions/namespaces.ts";
 import { fetchJobs, type JobView, sortByDependencies } from "../../client/jobs.ts";
+import { type NamespacesInfo, parseNamespaces } from "../../client/namespace-info.ts";
 import { createServicesClient, formatValidationError, type ServicesClient } from "../../client/services.ts";
 import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { print, printJson } from "../../output/terminal.ts";
 import { type Fields, readDefinitions } from "../service/definition-files.ts";
 import { diffFields, type Preview, previewLines, type SpecChange } from "../service/preview.ts";
+import { qualifyJobDefinition } from "../service/relative-names.ts";
 import { nextRunLines } from "./next-runs.ts";
 
 interface ApplyFlags extends ServiceFlags {
@@ -37,7 +42,7 @@ export function addApply(parent: Command): void {
   ]).action(async (files: readonly string[], flags: ApplyFlags) => {
     const items = (await Promise.all(files.map(readDefinitions))).flat();
     await applyJobs(
-      items.map(({ body, place: location }) => toDesiredJob(body, location)),
+      items.map(({ body, place: location }) => toDesiredJob(qualifyJobDefinition(body, flags), location)),
       flags,
     );
   });
@@ -59,7 +64,10 @@ function toDesiredJob(body: Fields, location: string): DesiredJob {
 async function applyJobs(desired: readonly DesiredJob[], flags: ApplyFlags): Promise<void> {
   const client = await createServicesClient(flags);
   const before = new Map((await fetchJobs(client)).map((job) => [job.id, definitionFields(job)]));
-  const jobs = desired.map((job) => preserveIntervalStart(job, before.get(job.definition.id)));
+  const namespaces = parseNamespaces(await client.get<NamespacesInfo>("/v2/info"));
+  const jobs = desired.map((job) =>
+    preserveIntervalStart(admitted(job, namespaces), before.get(job.definition.id)),
+  );
   const changes = jobs.flatMap(({ definition }) => diffJob(definition, before.get(definition.id)) ?? []);
   const preview: Preview = { changes, ignored: [] };
   const changed = new Set(changes.map(({ id }) => id));
@@ -77,6 +85,14 @@ async function applyJobs(desired: readonly DesiredJob[], flags: ApplyFlags): Pro
       nextRunLines(schedules, Date.now()).map((line) => `${id}: ${line}`),
     );
   print([...lines, ...nextRuns]);
+}
+
+/** @throws Error if the job violates a rule of its namespace */
+function admitted(job: DesiredJob, namespaces: Namespaces): DesiredJob {
+  const definition = admitJob(job.definition, namespaces);
+  if (!definition.ok)
+    throw new Error(`${job.definition.id}: ${formatValidationError(definition.error.body)}`);
+  return { ...job, definition: definition.value };
 }
 
 /**

@@ -1,5 +1,7 @@
 // `tepui job`: manages batch jobs through the services API.
+
 import { Command } from "commander";
+import { qualifyJob, withNamespace } from "../../flags/namespace-scope.ts";
 import { addApply } from "./apply.ts";
 import { addListAndShow } from "./list-show.ts";
 import { addLogs } from "./logs.ts";
@@ -13,5 +15,6 @@ export function jobCommand(): Command {
   addListAndShow(command);
   addLogs(command);
   addStopAndRemove(command);
+  for (const subcommand of command.commands) withNamespace(subcommand, qualifyJob);
   return command;
 }

@@ -1,6 +1,7 @@
 // `tepui job ls`, `show` and `runs`: jobs and the results of their runs.
 
 import type { Command } from "commander";
+import { pathOfJob } from "../../../contract/auth/service-rules.ts";
 import {
   fetchJob,
   fetchJobs,
@@ -11,6 +12,7 @@ import {
 } from "../../client/jobs.ts";
 import { createServicesClient } from "../../client/services.ts";
 import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
+import { isInScope } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { table, truncateCell } from "../../output/table.ts";
 import { type Line, print, printJson } from "../../output/terminal.ts";
@@ -52,7 +54,9 @@ async function list(filter: string | undefined, flags: ServiceFlags): Promise<vo
   const jobs = await fetchJobs(await createServicesClient(flags));
   // Chronos job names may contain uppercase letters.
   const term = filter?.toLowerCase() ?? "";
-  const matching = jobs.filter(({ id }) => id.toLowerCase().includes(term));
+  const matching = jobs.filter(
+    ({ id }) => isInScope(pathOfJob(id), flags) && id.toLowerCase().includes(term),
+  );
   if (flags.json === true) printJson(matching);
   else if (matching.length > 0) print(jobsTable(matching));
   else

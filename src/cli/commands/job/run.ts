@@ -10,6 +10,7 @@ import { createServicesClient, type ServicesClient } from "../../client/services
 import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
 import { containerSettings, validateContainerFlags } from "../../flags/container-flags.ts";
 import { parseSeconds } from "../../flags/health-flags.ts";
+import { withPositionalName } from "../../flags/namespace-scope.ts";
 import { parseNetwork } from "../../flags/port-flags.ts";
 import { prioritySetting } from "../../flags/priority-flags.ts";
 import { toOption } from "../../flags/setting-values.ts";
@@ -117,9 +118,9 @@ export function addRun(parent: Command): void {
   const command = parent
     .command("run")
     .description("run a job and wait for it, or schedule it; exits with 1 if the run fails")
-    .usage("--name NAME [options] [-- COMMAND [ARGUMENT …]]")
+    .usage("[--name] NAME [options] [-- COMMAND [ARGUMENT …]]")
     .argument("[command...]", "a shell command line as a single argument, or a program and its arguments");
-  withSettings(command, settings).action(run);
+  withPositionalName(withSettings(command, settings)).action(run);
 }
 
 async function run(args: readonly string[], flags: RunFlags, command: Command): Promise<void> {

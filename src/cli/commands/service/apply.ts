@@ -1,5 +1,6 @@
 // `tepui service apply`. Other commands also change the desired state through `applyItems`. Definitions are validated
 // before anything is sent.
+
 import type { Command } from "commander";
 import { absolutePath } from "../../../frameworks/services/definitions/index.ts";
 import type { DesiredState, RunSpec } from "../../../frameworks/services/model.ts";
@@ -19,6 +20,7 @@ import {
   previewChanges,
   previewLines,
 } from "./preview.ts";
+import { qualifyDefinition } from "./relative-names.ts";
 import { covers, namedVolumeNotices, reportRetainedVolumes, requireVolumeRetention } from "./volumes.ts";
 
 interface ApplyFlags extends FollowFlags {
@@ -39,7 +41,10 @@ export function addApply(parent: Command): void {
     jsonSetting,
   ]).action(async (files: readonly string[], flags: ApplyFlags) => {
     const items = await Promise.all(files.map(readDefinitions));
-    await applyItems(items.flat(), flags);
+    await applyItems(
+      items.flat().map((item) => qualifyDefinition(item, flags)),
+      flags,
+    );
   });
 }
 

@@ -10,6 +10,7 @@ import { formatAddress } from "../../../kernel/address.ts";
 import type { AppView, PodStatusView, PodView, TaskView } from "../../client/service-types.ts";
 import { createServicesClient, NotFoundError, type ServicesClient } from "../../client/services.ts";
 import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
+import { isInScope } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { table, truncateCell } from "../../output/table.ts";
 import { type Line, print, printJson } from "../../output/terminal.ts";
@@ -46,7 +47,7 @@ async function list(filter: string | undefined, flags: ServiceFlags): Promise<vo
     fetchDiagnoses(flags.master),
   ]);
   const matches = ({ id }: { readonly id: string }) =>
-    filter === undefined || id.includes(filter.toLowerCase());
+    isInScope(id, flags) && (filter === undefined || id.includes(filter.toLowerCase()));
   const matching = { apps: apps.filter(matches), pods: pods.filter(matches) };
   const diagnoses = all.filter(({ name }) => matches({ id: name }));
   if (flags.json === true) printJson({ ...matching, diagnoses });

@@ -9,6 +9,7 @@ import {
 } from "../../../contract/cluster-network.ts";
 import type { NetworkListing, VirtualAddressInfo } from "../../../contract/network-listing.ts";
 import { absolutePath } from "../../../frameworks/services/definitions/index.ts";
+import { defaultNetworkOf, namespaceOf } from "../../../frameworks/services/definitions/namespaces.ts";
 import type { App, Network, Pod } from "../../../frameworks/services/definitions/types.ts";
 import { isHostNetwork } from "../../../frameworks/services/placement/spec-ports.ts";
 import { hostNameOf } from "../../../frameworks/services/placement/task-info/discovery.ts";
@@ -34,8 +35,15 @@ export async function networksOfRun(
   flags: NetworkFlags & ServiceFlags,
 ): Promise<readonly Network[]> {
   const client = await createServicesClient(flags);
-  const { desired } = await fetchCurrentDefinitions(client);
+  const { desired, settings } = await fetchCurrentDefinitions(client);
   const existing = desired.specs.get(absolutePath(name));
+  const needsDefault = flags.network === undefined && isHostNetwork(existing?.definition.networks);
+  if (
+    needsDefault &&
+    flags.image !== undefined &&
+    namespaceOf(absolutePath(name), settings.namespaces) !== undefined
+  )
+    return [defaultNetworkOf(settings.namespaces)];
   return await chooseNetworks(flags, existing?.kind === "app" ? existing.definition : undefined, async () => {
     const agents = (await queryMasters<NetworkListing>("/tepui/v1/networks", flags))?.agents ?? [];
     return agents.length > 0 && agents.every(({ problem }) => problem === null);

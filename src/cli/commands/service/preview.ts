@@ -1,5 +1,6 @@
 // Previews a change: which apps and pods would be created, changed or deleted, and which fields would be ignored.
 
+import { checkNamespaceRules } from "../../../frameworks/services/api/guards/namespaces.ts";
 import { checkVolumesUnchanged } from "../../../frameworks/services/api/guards/volumes.ts";
 import { isDeepEqual } from "../../../frameworks/services/core/deep-equal.ts";
 import { ServicePorts } from "../../../frameworks/services/core/state/service-ports.ts";
@@ -24,6 +25,7 @@ import type { DesiredState, RunSpec } from "../../../frameworks/services/model.t
 import { isObject } from "../../../kernel/is-object.ts";
 import { pushAll } from "../../../kernel/lists.ts";
 import type { Result } from "../../../kernel/result.ts";
+import { type NamespacesInfo, parseNamespaces } from "../../client/namespace-info.ts";
 import { formatValidationError, type ServicesClient } from "../../client/services.ts";
 import { MultiError } from "../../output/multi-error.ts";
 import { summarizeConfig } from "./config-summary.ts";
@@ -50,7 +52,7 @@ export interface FieldChange {
   readonly after?: unknown;
 }
 
-interface InfoResponse {
+interface InfoResponse extends NamespacesInfo {
   readonly marathon_config: {
     readonly features?: readonly string[] | null;
     readonly mesos_role?: string | null;
@@ -74,6 +76,7 @@ export async function fetchCurrentDefinitions(client: ServicesClient): Promise<C
   const { default_network_name: network, features, mesos_role: role } = info.marathon_config;
   const settings = {
     ...defaultSettings,
+    namespaces: parseNamespaces(info),
     mesosRole: role ?? defaultSettings.mesosRole,
     features: new Set((features ?? []) as readonly Feature[]),
     ...(network ? { defaultNetworkName: network } : {}),
@@ -91,9 +94,10 @@ export function previewChanges(
   let after = desired;
   for (const item of items) {
     const edit = toEdit(item, settings);
-    const changed = edit.ok
+    const edited = edit.ok
       ? checkVolumesUnchanged(after, edit.value.change(after, new Date(0).toISOString()))
       : edit;
+    const changed = checkNamespaceRules(after, edited, settings.namespaces);
     if (edit.ok)
       pushAll(
         ignored,

@@ -17,6 +17,7 @@ import {
   toHealthCheck,
   validateHealthFlags,
 } from "../../flags/health-flags.ts";
+import { withPositionalName } from "../../flags/namespace-scope.ts";
 import { type PortFlags, portSettings } from "../../flags/port-flags.ts";
 import { minHealthySetting, prioritySetting } from "../../flags/priority-flags.ts";
 import { positiveNumber, type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
@@ -114,12 +115,12 @@ export function addRun(parent: Command): void {
   const command = parent
     .command("run")
     .description("start a service, or replace the definition of an existing one in a rolling update")
-    .usage("--name NAME [options] -- COMMAND [ARGUMENT …]")
+    .usage("[--name] NAME [options] -- COMMAND [ARGUMENT …]")
     .argument(
       "[command...]",
       "a shell command line (one argument) or a program and its arguments (several); defaults to the image's command",
     );
-  withSettings(command, settings)
+  withPositionalName(withSettings(command, settings))
     .hook("preAction", (_, action) => {
       if (action.opts<RunFlags>().healthPath === undefined) validateHealthFlags(parent, action);
     })

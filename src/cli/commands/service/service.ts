@@ -1,5 +1,7 @@
 // `tepui service`: manages long-running apps and pods through the services API.
+
 import { Command } from "commander";
+import { qualifyPath, withNamespace } from "../../flags/namespace-scope.ts";
 import { addApply } from "./apply.ts";
 import { addLifecycleCommands } from "./lifecycle.ts";
 import { addListAndShow } from "./list-show.ts";
@@ -19,5 +21,6 @@ export function serviceCommand(): Command {
   addLifecycleCommands(command);
   addVolumes(command);
   addLogs(command);
+  for (const subcommand of command.commands) withNamespace(subcommand, qualifyPath);
   return command;
 }

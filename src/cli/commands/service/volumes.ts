@@ -34,7 +34,7 @@ async function run(
 ): Promise<void> {
   if (flags.rm === true && name === undefined) return command.error("error: --rm requires a service name");
   const client = await createServicesClient(flags);
-  const id = absolutePath(name ?? "/");
+  const id = absolutePath(name ?? flags.namespace ?? "/");
   const volumes =
     flags.rm === true
       ? (await client.send<VolumeList>("DELETE", `/v2/volumes${id}`)).volumes

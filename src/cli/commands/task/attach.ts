@@ -1,9 +1,11 @@
 // `tepui attach`: attaches to a running task's terminal, like `docker attach`.
+
 import { Command } from "commander";
 import { EXIT, toShellExitCode } from "../../../host/exit-codes.ts";
 import { clusterTarget } from "../../client/masters.ts";
 import { type ClusterTask, fetchTasks, findTask } from "../../client/tasks.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
+import { withNamespace } from "../../flags/namespace-scope.ts";
 import { validated, withSettings } from "../../flags/settings.ts";
 import { printNoticeOnNewLine } from "../../output/terminal.ts";
 import { AttachedTask } from "./attached-task.ts";
@@ -22,16 +24,18 @@ export function attachCommand(): Command {
       "after",
       "\nA task without a terminal takes no input. Ctrl-C detaches and leaves the task running.",
     );
-  return withSettings(command, [
-    { flags: "--no-stdin", description: "do not forward standard input" },
-    {
-      flags: "--detach-keys <keys>",
-      description: "key sequence that detaches without stopping the task",
-      default: "ctrl-p,ctrl-q",
-      parse: (text) => validated(text, parseDetachKeys),
-    },
-    ...operatorSettings.filter(({ flags }) => flags !== "--json"),
-  ]).action(attach);
+  return withNamespace(
+    withSettings(command, [
+      { flags: "--no-stdin", description: "do not forward standard input" },
+      {
+        flags: "--detach-keys <keys>",
+        description: "key sequence that detaches without stopping the task",
+        default: "ctrl-p,ctrl-q",
+        parse: (text) => validated(text, parseDetachKeys),
+      },
+      ...operatorSettings.filter(({ flags }) => flags !== "--json"),
+    ]),
+  ).action(attach);
 }
 
 async function attach(taskName: string, flags: AttachFlags): Promise<void> {

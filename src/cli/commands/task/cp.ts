@@ -1,5 +1,6 @@
 // `tepui cp`: copies files to and from a running task. Runs tar(1) on both sides, which preserves names, permissions
 // and links.
+
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { stat } from "node:fs/promises";
@@ -9,6 +10,7 @@ import { Command } from "commander";
 import { clusterTarget } from "../../client/masters.ts";
 import { type ClusterTask, fetchTasks, findTask } from "../../client/tasks.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
+import { withNamespace } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { startSession } from "./container-session.ts";
 
@@ -23,9 +25,11 @@ export function cpCommand(): Command {
       "<to>",
       "destination in the same form; if it is an existing directory, the source is copied into it",
     );
-  return withSettings(
-    command,
-    operatorSettings.filter(({ flags }) => flags !== "--json"),
+  return withNamespace(
+    withSettings(
+      command,
+      operatorSettings.filter(({ flags }) => flags !== "--json"),
+    ),
   ).action(copy);
 }
 

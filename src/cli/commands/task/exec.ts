@@ -1,10 +1,12 @@
 // `tepui exec`: runs a command in a task's container, like `docker exec`.
+
 import { Command, InvalidArgumentError } from "commander";
 import type { CommandInfo } from "../../../contract/types.ts";
 import { EXIT, toShellExitCode } from "../../../host/exit-codes.ts";
 import { clusterTarget } from "../../client/masters.ts";
 import { fetchTasks, findTask } from "../../client/tasks.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
+import { withNamespace } from "../../flags/namespace-scope.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";
 import { startSession } from "./container-session.ts";
 import { assertTerminal, windowSize, withLocalTerminal } from "./local-terminal.ts";
@@ -29,17 +31,19 @@ export function execCommand(): Command {
     .argument("<task>", "task ID or name, or a unique part of either")
     .argument("<command...>", "program and its arguments")
     .passThroughOptions();
-  return withSettings(command, [
-    ...sessionSettings,
-    {
-      flags: "-e, --env <name=value>",
-      description: "set an additional environment variable; repeatable",
-      parse: parseVariable,
-    },
-    { flags: "-u, --user <name>", description: "user to run as in the container" },
-    { flags: "-w, --workdir <path>", description: "working directory; requires sh in the container" },
-    ...operatorSettings.filter(({ flags }) => flags !== "--json"),
-  ]).action(exec);
+  return withNamespace(
+    withSettings(command, [
+      ...sessionSettings,
+      {
+        flags: "-e, --env <name=value>",
+        description: "set an additional environment variable; repeatable",
+        parse: parseVariable,
+      },
+      { flags: "-u, --user <name>", description: "user to run as in the container" },
+      { flags: "-w, --workdir <path>", description: "working directory; requires sh in the container" },
+      ...operatorSettings.filter(({ flags }) => flags !== "--json"),
+    ]),
+  ).action(exec);
 }
 
 function parseVariable(text: string, before: unknown): readonly string[] {

@@ -1,4 +1,5 @@
 // `tepui logs`: prints a task's output, and with `-f` follows it until the task exits.
+
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command } from "commander";
 import type { SandboxAddress } from "../../../frameworks/sdk/index.ts";
@@ -10,6 +11,7 @@ import { AgentTooOldError, TaskLogReader } from "../../client/task-log.ts";
 import { type ClusterTask, fetchTasks, findTask } from "../../client/tasks.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { type LogFlags, timeSettings } from "../../flags/log-flags.ts";
+import { withNamespace } from "../../flags/namespace-scope.ts";
 import { wholeNumber, withSettings } from "../../flags/settings.ts";
 import { printNotice } from "../../output/terminal.ts";
 import { LogPrinter } from "./log-printer.ts";
@@ -28,23 +30,25 @@ export function logsCommand(): Command {
   const command = new Command("logs")
     .description("Print a task's standard output and standard error.")
     .argument("<task>", "task ID or name, or a unique part of either");
-  return withSettings(command, [
-    { flags: "-f, --follow", description: "keep printing new output until the task exits" },
-    {
-      flags: "-n, --tail <lines>",
-      description: "print only this many lines from the end of each stream",
-      defaultText: "all",
-      parse: wholeNumber(0, Number.MAX_SAFE_INTEGER),
-    },
-    ...timeSettings,
-    {
-      flags: "-p, --previous",
-      description: "print the output of the most recent terminated task with the same name",
-    },
-    { flags: "--stderr", description: "print only standard error" },
-    { flags: "--raw", description: "do not escape control characters on a terminal" },
-    ...operatorSettings.filter(({ flags }) => flags !== "--json"),
-  ]).action(logs);
+  return withNamespace(
+    withSettings(command, [
+      { flags: "-f, --follow", description: "keep printing new output until the task exits" },
+      {
+        flags: "-n, --tail <lines>",
+        description: "print only this many lines from the end of each stream",
+        defaultText: "all",
+        parse: wholeNumber(0, Number.MAX_SAFE_INTEGER),
+      },
+      ...timeSettings,
+      {
+        flags: "-p, --previous",
+        description: "print the output of the most recent terminated task with the same name",
+      },
+      { flags: "--stderr", description: "print only standard error" },
+      { flags: "--raw", description: "do not escape control characters on a terminal" },
+      ...operatorSettings.filter(({ flags }) => flags !== "--json"),
+    ]),
+  ).action(logs);
 }
 
 async function logs(taskName: string, flags: LogsFlags): Promise<void> {

@@ -1,8 +1,10 @@
 // `tepui ps`: lists the tasks in the cluster.
+
 import { Command } from "commander";
 import { clusterTarget } from "../../client/masters.ts";
 import { type ClusterTask, fetchTasks, formatAgentAddress, matchesAll } from "../../client/tasks.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
+import { withNamespace } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
 import { type Line, print, printJson } from "../../output/terminal.ts";
@@ -20,12 +22,14 @@ export function psCommand(): Command {
       "[filter...]",
       "show only tasks that match all of these terms in their id, name, framework, agent, state or ports",
     );
-  return withSettings(command, [
-    { flags: "-a, --all", description: "include the completed tasks that the masters still retain" },
-    { flags: "-q, --quiet", description: "print only task ids, as in tepui stop $(tepui ps -q web)" },
-    watchSetting,
-    ...operatorSettings,
-  ]).action(withWatch(ps));
+  return withNamespace(
+    withSettings(command, [
+      { flags: "-a, --all", description: "include the completed tasks that the masters still retain" },
+      { flags: "-q, --quiet", description: "print only task ids, as in tepui stop $(tepui ps -q web)" },
+      watchSetting,
+      ...operatorSettings,
+    ]),
+  ).action(withWatch(ps));
 }
 
 async function ps(terms: readonly string[], flags: PsFlags): Promise<void> {

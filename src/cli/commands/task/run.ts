@@ -27,6 +27,7 @@ import {
   toHealthCheck,
   validateHealthFlags,
 } from "../../flags/health-flags.ts";
+import { withNamespace } from "../../flags/namespace-scope.ts";
 import {
   formatHostPorts,
   type PortFlags,
@@ -41,6 +42,12 @@ import { PendingNotices } from "../explain/pending-notices.ts";
 import type { TerminalWindow } from "./container-session.ts";
 import { type SessionFlags, sessionSettings } from "./exec.ts";
 import { assertTerminal, windowSize } from "./local-terminal.ts";
+import {
+  type NamespacedRunFlags,
+  secretSetting,
+  toSecretFields,
+  withNamespaceDefaults,
+} from "./run-namespace.ts";
 import { RunSession } from "./run-session.ts";
 import { TaskOutput } from "./task-output.ts";
 import { requireOwnVolumes } from "./volume-owners.ts";
@@ -101,10 +108,11 @@ const settings: readonly Setting[] = [
     parse: (text, before) => [...(Array.isArray(before) ? before : []), text.trim()],
   },
   ...containerSettings,
+  secretSetting,
   ...healthSettings,
 ];
 
-interface RunFlags extends PortFlags, ContainerFlags, SessionFlags, HealthFlags {
+interface RunFlags extends NamespacedRunFlags, PortFlags, ContainerFlags, SessionFlags, HealthFlags {
   readonly detach?: boolean;
   readonly master: readonly string[];
   readonly name: string;
@@ -126,7 +134,12 @@ export function runCommand(): Command {
       "[command...]",
       "a shell command line (one argument) or a program and its arguments (several); defaults to the image's command",
     );
-  return withSettings(command, settings).hook("preAction", validateHealthFlags).action(run);
+  return withNamespace(withSettings(command, settings))
+    .hook("preAction", validateHealthFlags)
+    .action(
+      async (args: readonly string[], flags: RunFlags) =>
+        await run(args, await withNamespaceDefaults(flags), command),
+    );
 }
 
 async function run(args: readonly string[], flags: RunFlags, command: Command): Promise<void> {
@@ -294,6 +307,7 @@ function toTaskRequest(id: string, args: readonly string[], flags: RunFlags): Ta
     command: args.length === 1 && only !== undefined && flags.entrypoint === undefined ? only : args,
     ...(flags.image === undefined ? {} : { image: flags.image }),
     ...toPortFields(flags),
+    ...toSecretFields(flags),
     ...(flags.user === undefined ? {} : { user: flags.user }),
     ...(flags.uri === undefined ? {} : { uris: flags.uri }),
     ...toHealthCheck(flags),

@@ -1,10 +1,12 @@
 // `tepui stop`: kills tasks through their agents. Their frameworks receive TASK_KILLED and may launch replacements.
+
 import { Command } from "commander";
 import { EXIT } from "../../../host/exit-codes.ts";
 import { agentCall } from "../../client/agent-calls.ts";
 import { clusterTarget } from "../../client/masters.ts";
 import { type ClusterTask, fetchTasks, findTask } from "../../client/tasks.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
+import { withNamespace } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { print, printNotice } from "../../output/terminal.ts";
 import { containerId } from "./container-session.ts";
@@ -20,10 +22,12 @@ export function stopCommand(): Command {
   const command = new Command("stop")
     .description("stop running tasks and wait for them to exit; their frameworks may launch replacements")
     .argument("<task...>", "task id or name, or a unique part of either");
-  return withSettings(command, [
-    { flags: "--now", description: "kill immediately with SIGKILL, without a grace period" },
-    ...operatorSettings.filter(({ flags }) => flags !== "--json"),
-  ]).action(stop);
+  return withNamespace(
+    withSettings(command, [
+      { flags: "--now", description: "kill immediately with SIGKILL, without a grace period" },
+      ...operatorSettings.filter(({ flags }) => flags !== "--json"),
+    ]),
+  ).action(stop);
 }
 
 async function stop(names: readonly string[], flags: StopFlags): Promise<void> {

@@ -1,7 +1,9 @@
 // Wraps the jobs with one principal's permissions. A job is authorized like the service with the same path.
+
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
 import { err, type Result } from "../../../kernel/result.ts";
 import { requirementsOfJob } from "../../services/api/auth/launch-requirements.ts";
+import { redacted } from "../../services/api/auth/redaction.ts";
 import type { Rights } from "../../services/api/auth/rights.ts";
 import type { Rejection } from "../../services/definitions/rejection.ts";
 import type { JobsState } from "../core/model.ts";
@@ -46,7 +48,7 @@ export function restrictedJobs(jobs: RunningJobs, rights: Rights): RunningJobs {
   return {
     ...jobs,
     state() {
-      visibleState ??= rights.mayViewAll ? jobs.state() : visibleJobs(jobs.state(), mayView);
+      visibleState ??= rights.mayViewAll ? jobs.state() : visibleJobs(jobs.state(), rights);
       return visibleState;
     },
     async define(definition, ...rest) {
@@ -77,12 +79,26 @@ export function restrictedJobs(jobs: RunningJobs, rights: Rights): RunningJobs {
   };
 }
 
-function visibleJobs(state: JobsState, mayView: (id: string) => boolean): JobsState {
+function visibleJobs(state: JobsState, rights: Rights): JobsState {
+  const mayView = (id: string): boolean => rights.mayView(pathOfJob(id));
+  const redact = (id: string, run: RunSpec) => (rights.isRedacted(pathOfJob(id)) ? redacted(run) : run);
+  const jobs = [...state.jobs].filter(([id]) => mayView(id));
+  const runs = [...state.runs].filter(([, { run }]) => mayView(run.jobId));
   const dependents = [...state.dependents].filter(([id]) => mayView(id));
   return {
     ...state,
-    jobs: new Map([...state.jobs].filter(([id]) => mayView(id))),
-    runs: new Map([...state.runs].filter(([, { run }]) => mayView(run.jobId))),
+    jobs: new Map(
+      jobs.map(([id, { definition, progress }]) => [
+        id,
+        { definition: { ...definition, run: redact(id, definition.run) }, progress },
+      ]),
+    ),
+    runs: new Map(
+      runs.map(([id, { run, ...rest }]) => [
+        id,
+        { ...rest, run: { ...run, work: redact(run.jobId, run.work) } },
+      ]),
+    ),
     dependents: new Map(dependents.map(([id, others]) => [id, new Set([...others].filter(mayView))])),
   };
 }

@@ -8,6 +8,7 @@ import type { UserRequest } from "../../../kernel/user-request.ts";
 import type { RuntimePorts, SchedulerAction } from "../../runtime/core.ts";
 import type { Demand } from "../../sdk/scheduler/demand.ts";
 import type { OfferConstraint } from "../../sdk/scheduler/offer-preferences.ts";
+import type { Namespaces } from "../../services/definitions/namespaces.ts";
 import type { RemainingOffer } from "../../services/interfaces.ts";
 import type { JobDefinition, RunSpec, Schedule } from "../definitions/types.ts";
 import type { Job, JobsState, Run } from "./model.ts";
@@ -57,6 +58,7 @@ export type TaskPlacement =
     };
 
 export type JobsInput =
+  | { readonly kind: "namespaces"; readonly namespaces: Namespaces }
   | { readonly kind: "subscribed"; readonly frameworkId: string }
   | {
       readonly kind: "offers";

@@ -6,6 +6,7 @@ import { Outbox } from "../../runtime/outbox.ts";
 import { handleAlarms } from "./alarms.ts";
 import { demandOf } from "./demand.ts";
 import { SLEEP_MS_MAX } from "./limits.ts";
+import { confineRoles } from "./namespace-roles.ts";
 import { handleOffers, needsVolumes } from "./offers.ts";
 import { defineJob, markSucceeded, removeJob, startJob, stopJobRun } from "./operations.ts";
 import type { JobsInput, JobsPorts, RunningJobs } from "./ports.ts";
@@ -83,6 +84,7 @@ function coalesce(actions: readonly SchedulerAction[]): readonly SchedulerAction
 
 function handleInput(step: Step, input: JobsInput): void {
   if (input.kind === "subscribed") onSubscribed(step, input.frameworkId);
+  else if (input.kind === "namespaces") confineRoles(step, input.namespaces);
   else if (input.kind === "offers") handleOffers(step, input.offers, input.volumes);
   else handleStatusUpdate(step, input.status);
 }

@@ -117,7 +117,11 @@ function afterFailure({ nowMs }: Step, { run }: RunState, task: Task, status: Ta
   }
   const isLost = LOST_STATES.has(status.state) || status.reason === "REASON_AGENT_DRAINING";
   const failures = task.failures + (isLost ? 0 : 1);
-  if (!canRetry(restart, failures, run.createdAt, nowMs)) return { ...task, failures, phase: "failed" };
+  // A retry cannot change the workload policy.
+  const isRefused =
+    status.reason === "REASON_TASK_UNAUTHORIZED" && status.message?.includes("workload policy") === true;
+  if (isRefused || !canRetry(restart, failures, run.createdAt, nowMs))
+    return { ...task, failures, phase: "failed" };
   const retryAt = isLost ? nowMs : nowMs + backoffMs(restart, failures);
   return { ...task, failures, lost: 0, phase: "waiting", retryAt };
 }

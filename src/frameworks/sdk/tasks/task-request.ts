@@ -58,6 +58,11 @@ export interface TaskRequest {
   /** Environment variables of the command. */
   readonly environment?: Readonly<Record<string, string>>;
   /**
+   * Environment variables whose values the master reads from secrets at launch. Each value is `STORE/KEY` for an entry in
+   * one of the principal's stores, or `secret:shop/token` for a secret of the namespace `shop`.
+   */
+  readonly secrets?: Readonly<Record<string, string>>;
+  /**
    * Files to fetch into the sandbox before the command starts; archives are extracted. Each is an HTTP or HTTPS URL, an
    * absolute path on the agent, or a Mesos `CommandInfo.URI`.
    */
@@ -150,7 +155,13 @@ function containerFields(request: TaskRequest, hostPorts: readonly number[]): Pi
 
 function commandInfo(request: TaskRequest): CommandInfo {
   const { command } = request;
-  const variables = Object.entries(request.environment ?? {}).map(([name, value]) => ({ name, value }));
+  const variables = [
+    ...Object.entries(request.environment ?? {}).map(([name, value]) => ({ name, value })),
+    ...Object.entries(request.secrets ?? {}).map(
+      ([name, source]) =>
+        ({ name, type: "SECRET", secret: { type: "REFERENCE", reference: { name: source } } }) as const,
+    ),
+  ];
   const uris = (request.uris ?? []).map((uri) => (typeof uri === "string" ? { value: uri } : uri));
   return {
     ...toCommandInfo(command),

@@ -1,10 +1,12 @@
 // The dependencies that every handler receives.
+
 import type { Verbosity } from "../../../http/verbosity.ts";
 import type { Logger } from "../../../kernel/ports.ts";
 import type { JobsApiContext } from "../../jobs/api/context.ts";
 import type { KeyStore } from "../../sdk/index.ts";
 import type { PlatformClock } from "../../sdk/platform.ts";
 import type { DefinitionSettings } from "../definitions/index.ts";
+import type { NamespaceCache } from "../store/namespace-cache.ts";
 import type { HandlerServices } from "./auth/restricted-services.ts";
 import type { Rights } from "./auth/rights.ts";
 import type { EventHub } from "./event-hub.ts";
@@ -16,6 +18,7 @@ export interface ApiContext extends JobsApiContext {
   /** The client's rights, on routes that are authorized by path. */
   readonly rights?: Rights;
   readonly secretStore?: KeyStore;
+  readonly namespaces?: Pick<NamespaceCache, "current" | "refresh">;
   readonly settings: DefinitionSettings;
   readonly clock: PlatformClock;
   readonly logger: Logger;

@@ -1,7 +1,9 @@
 // Dispatches a request to its route, after the checks that all routes share, in Marathon's order.
+
 import type { IncomingMessage } from "node:http";
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
 import { JobForbidden, restrictedJobs } from "../../jobs/api/authorization.ts";
+import { namespacedJobs } from "../../jobs/api/namespaces.ts";
 import { absolutePath, type Rejection } from "../definitions/index.ts";
 import type { Services } from "../interfaces.ts";
 import type { Gate } from "./auth/gate.ts";
@@ -72,8 +74,33 @@ export async function dispatch(
     clientIp: clientIpOf(request),
     origin: `${schemeOf(request)}://${headers.host ?? context.serverInfo.address}`,
   };
-  if (admission === undefined || !isByPath) return await route.handle(context, apiRequest);
-  return await handleAs(admission.rights, { ...context, services }, route, apiRequest);
+  const rights = isByPath ? admission?.rights : undefined;
+  try {
+    const current = await withNamespaces(context, route);
+    if (rights === undefined) return await route.handle(current, apiRequest);
+    return await handleAs(rights, { ...current, services }, route, apiRequest);
+  } catch (error) {
+    if (error instanceof JobForbidden) return errorReply(error.rejection);
+    throw error;
+  }
+}
+
+/** A change sees the latest namespaces, and so does `/v2/info`, with which the CLI validates definitions. */
+async function withNamespaces(context: ApiContext, { permission, path }: Route): Promise<ApiContext> {
+  const { namespaces: cache, jobs, settings } = context;
+  if (cache === undefined) return context;
+  if (permission === "change" || path === "/v2/info") await cache.refresh();
+  return {
+    ...context,
+    // Read when the core applies the change, which can be after a further refresh.
+    settings: {
+      ...settings,
+      get namespaces() {
+        return cache.current;
+      },
+    },
+    ...(jobs === undefined ? {} : { jobs: namespacedJobs(jobs, () => cache.current) }),
+  };
 }
 
 async function handleAs(
@@ -82,16 +109,15 @@ async function handleAs(
   route: Route,
   request: ApiRequest,
 ): Promise<Reply> {
+  const unknown = rights.namespaces.find((name) => !context.settings.namespaces.policies.has(name));
+  // Without its policy, a member's service would run unconfined.
+  if (route.permission === "change" && unknown !== undefined)
+    return message(503, `Cannot read namespace '${unknown}' from the masters; try again`);
   const rejection = checkTarget(rights, route, request);
   if (rejection !== undefined) return errorReply(rejection);
   const services = new RestrictedServices(context.services, rights);
   const jobs = context.jobs === undefined ? {} : { jobs: restrictedJobs(context.jobs, rights) };
-  try {
-    return await route.handle({ ...context, rights, services, ...jobs }, request);
-  } catch (error) {
-    if (error instanceof JobForbidden) return errorReply(error.rejection);
-    throw error;
-  }
+  return await route.handle({ ...context, rights, services, ...jobs }, request);
 }
 
 /**

@@ -6,7 +6,11 @@ import type { Leadership, MarathonEvent, Services } from "../interfaces.ts";
 import { EVENTS_HEARTBEAT_MS, EVENTS_TICK_MS, EVENTS_UNSENT_BYTES_MAX } from "./limits.ts";
 import { toTimestamp } from "./render/timestamp.ts";
 
+/** Returns the event as one subscriber may see it, or null. */
+export type EventFilter = (event: MarathonEvent) => MarathonEvent | null;
+
 interface Subscriber {
+  readonly filter: EventFilter | undefined;
   readonly response: ServerResponse;
   readonly clientIp: string;
   /** Event types to send. Empty means all. */
@@ -33,12 +37,18 @@ export class EventHub {
   }
 
   /** @param response its headers must already be sent */
-  attach(services: Services, response: ServerResponse, clientIp: string, types: readonly string[]): void {
+  attach(
+    services: Services,
+    response: ServerResponse,
+    clientIp: string,
+    types: readonly string[],
+    filter?: EventFilter,
+  ): void {
     if (this.#source?.services !== services) {
       this.endAll();
       this.#source = { services, unsubscribe: services.listen((event) => this.publish(event)) };
     }
-    const subscriber: Subscriber = { response, clientIp, types: new Set(types) };
+    const subscriber: Subscriber = { response, clientIp, types: new Set(types), filter };
     this.#subscribers.add(subscriber);
     response.on("close", () => this.#detach(subscriber));
     this.#publishStreamEvent("event_stream_attached", subscriber);
@@ -49,8 +59,10 @@ export class EventHub {
     let text: string | undefined;
     for (const subscriber of this.#subscribers) {
       if (subscriber.types.size > 0 && !subscriber.types.has(event.eventType)) continue;
-      text ??= `event: ${event.eventType}\r\ndata: ${JSON.stringify(event)}\r\n\r\n`;
-      write(subscriber, text);
+      const visible = subscriber.filter === undefined ? event : subscriber.filter(event);
+      if (visible === null) continue;
+      text ??= encode(event);
+      write(subscriber, visible === event ? text : encode(visible));
     }
   }
 
@@ -87,6 +99,10 @@ export class EventHub {
     }
     this.#timer = this.#clock.after(EVENTS_TICK_MS, () => this.#tick());
   }
+}
+
+function encode(event: MarathonEvent): string {
+  return `event: ${event.eventType}\r\ndata: ${JSON.stringify(event)}\r\n\r\n`;
 }
 
 function write({ response }: Subscriber, text: string): void {

@@ -1,4 +1,5 @@
 // The HTTP server for Marathon's REST API. The leader handles requests, and standbys proxy them to it.
+
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { Trust } from "../../../http/client.ts";
@@ -13,9 +14,11 @@ import type { PlatformClock } from "../../sdk/platform.ts";
 import type { DefinitionSettings } from "../definitions/index.ts";
 import type { Leadership, Services } from "../interfaces.ts";
 import { type Authorizer, Gate } from "./auth/gate.ts";
+import { eventForMember } from "./auth/member-events.ts";
+import type { Rights } from "./auth/rights.ts";
 import type { ApiContext, ServerInfo } from "./context.ts";
 import { dispatch, type Target, targetOf } from "./dispatch.ts";
-import { EventHub } from "./event-hub.ts";
+import { type EventFilter, EventHub } from "./event-hub.ts";
 import * as limits from "./limits.ts";
 import { accepts } from "./media-types.ts";
 import { proxyRequest, VIA_HEADER } from "./proxy.ts";
@@ -34,6 +37,7 @@ export interface ServicesApiOptions {
   readonly jobs?: () => RunningJobs | undefined;
   /** The store behind /v2/secrets. */
   readonly secretStore?: KeyStore;
+  readonly namespaces?: ApiContext["namespaces"];
   /** If absent, every request is allowed. */
   readonly authorizer?: Authorizer;
   /** TLS settings for proxying to the leader. Null for plain HTTP. */
@@ -151,7 +155,8 @@ class HttpApi implements ServicesApi {
       return { status: 405 };
     const admission = await this.#gate?.admit(request, "view", true);
     if (admission?.kind === "rejected") return admission.reply;
-    if (admission?.rights.mayViewAll === false)
+    const rights = admission?.rights.mayViewAll === false ? admission.rights : undefined;
+    if (rights?.isMember === false)
       return message(
         403,
         "The event stream covers all services, so it requires permission to view all of them",
@@ -164,8 +169,24 @@ class HttpApi implements ServicesApi {
       Connection: "close",
     });
     response.flushHeaders();
-    this.#events.attach(services, response, clientIpOf(request), target.query.getAll("event_type"));
+    const filter = rights && this.#memberFilter(request, response, rights);
+    this.#events.attach(services, response, clientIpOf(request), target.query.getAll("event_type"), filter);
     return null;
+  }
+
+  /** Authorizes an open stream again periodically, so that it follows changes of membership. */
+  #memberFilter(request: IncomingMessage, response: ServerResponse, initial: Rights): EventFilter {
+    let rights = initial;
+    const schedule = () => this.#options.clock.after(limits.VERDICT_CACHE_MS, () => void authorize());
+    const authorize = async (): Promise<void> => {
+      const admission = await this.#gate?.admit(request, "view", true);
+      if (admission?.kind !== "admitted" || response.destroyed) return void response.destroy();
+      rights = admission.rights;
+      timer = schedule();
+    };
+    let timer = schedule();
+    response.once("close", () => timer.cancel());
+    return (event) => eventForMember(event, rights);
   }
 
   /**
@@ -203,6 +224,7 @@ class HttpApi implements ServicesApi {
       services,
       ...(jobs === undefined ? {} : { jobs }),
       ...(this.#options.secretStore === undefined ? {} : { secretStore: this.#options.secretStore }),
+      ...(this.#options.namespaces === undefined ? {} : { namespaces: this.#options.namespaces }),
       settings,
       clock,
       logger,

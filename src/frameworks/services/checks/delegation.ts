@@ -1,9 +1,11 @@
 // Hands the scheduler's checks of unpublished ports on the cluster network to the agent, because the scheduler's machine
 // has a route to containers only if it also runs an agent. A task has room for one health check and one general check.
+
 import type { AppCheck, AppDefinition, AppHealthCheck, ReadinessCheck } from "../definitions/types.ts";
 import type { Place } from "../model.ts";
 import { hasClusterAddress } from "../placement/networks.ts";
-import { type AppPorts, portsOfApp } from "../placement/spec-ports.ts";
+import { hasCustomExecutor } from "../placement/resources/requests.ts";
+import { type AppPorts, isHostNetwork, portsOfApp } from "../placement/spec-ports.ts";
 import { isRunByAgent } from "../placement/task-info/checks.ts";
 
 type CheckedApp = AppPorts & Pick<AppDefinition, "healthChecks" | "readinessChecks" | "check">;
@@ -12,6 +14,7 @@ type Agent = Pick<Place, "attributes">;
 /** Unlike the scheduler, an agent does not check more often during startup, and deployments wait for the first success. */
 const INTERVAL_SECONDS_MAX = 5;
 const DELAY_SECONDS = 1;
+const LOCAL_NETWORKS: ReadonlySet<string> = new Set(["bridge", "none"]);
 
 /** Returns the app as the agent and the scheduler check it. Health checks keep their indexes. */
 export function withDelegatedChecks(app: AppDefinition, agent: Agent | undefined): AppDefinition {
@@ -39,6 +42,20 @@ export function undelegableChecks(app: CheckedApp): readonly string[] {
   );
   const readiness = unpublishedReadinessCheck(app) !== delegableReadinessCheck(app);
   return [...(health ? ["healthChecks"] : []), ...(readiness ? ["readinessChecks"] : [])];
+}
+
+/**
+ * The fields with a check for which the scheduler could connect to something other than the task: to a port of the
+ * agent, to a bridge address, which every agent reuses, or to an address that a custom executor reports.
+ */
+export function checksBeyondTask(app: AppDefinition): readonly string[] {
+  const hasOwnAddress =
+    isHostNetwork(app.networks) || app.networks.every(({ name = "bridge" }) => !LOCAL_NETWORKS.has(name));
+  const isBeyond = (check: AppHealthCheck): boolean =>
+    hasCustomExecutor(app) || (isUnpublished(app, check) && (!hasOwnAddress || check.ipProtocol === "IPv6"));
+  const health = app.healthChecks?.some((check) => !isRunByAgent(check) && isBeyond(check));
+  const readiness = app.readinessChecks?.some((check) => isBeyond({ portIndex: portIndexOf(app, check) }));
+  return [...(health === true ? ["healthChecks"] : []), ...(readiness === true ? ["readinessChecks"] : [])];
 }
 
 function delegableHealthCheck(app: CheckedApp): AppHealthCheck | undefined {

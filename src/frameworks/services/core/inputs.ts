@@ -1,5 +1,7 @@
 // Events that the core consumes. User requests arrive through `Services` instead.
+
 import type { SchedulerInput } from "../../runtime/core.ts";
+import type { Namespaces } from "../definitions/namespaces.ts";
 
 export type Input =
   | SchedulerInput
@@ -19,5 +21,6 @@ export type Input =
     }
   /** The combined result of a task's readiness checks. */
   | { readonly kind: "readiness"; readonly taskId: string; readonly isReady: boolean }
+  | { readonly kind: "namespaces"; readonly namespaces: Namespaces }
   /** The core's timer fired. */
   | { readonly kind: "time" };

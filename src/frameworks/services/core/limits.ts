@@ -77,3 +77,5 @@ export const STABLE_MS_MAX = 600_000;
 export const TRAEFIK_SHUTDOWN_DELAY_SECONDS = 5;
 /** The longest time that an instance keeps running after its removal from load balancers. */
 export const SHUTDOWN_DELAY_SECONDS_MAX = 600;
+/** The shortest delay after the master refused a launch, whatever the definition's backoff. */
+export const REFUSED_LAUNCH_DELAY_MS_MIN = 5_000;

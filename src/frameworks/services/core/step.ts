@@ -1,4 +1,5 @@
 // One core step: applies inputs to the state, converges, and leaves its output in `entries` and `actions`.
+
 import { assertNever } from "../../../kernel/assert.ts";
 import { type Core, persist, snapshotOf } from "./core.ts";
 import { cancelDeployment } from "./deployments/change.ts";
@@ -15,6 +16,7 @@ import {
 import { handleOffers } from "./offers/offers.ts";
 import { requestOffers, resetRevival, reviveOrSuppress } from "./offers/revive.ts";
 import { handlePreemptionNotice } from "./preemption/notice.ts";
+import { confineRoles } from "./state/namespace-roles.ts";
 import { instanceIdOf } from "./tasks/find-task.ts";
 import { handleHealthResult, handleReadinessResult } from "./tasks/health.ts";
 import { flushReconciliation, reconcileAll } from "./tasks/reconcile.ts";
@@ -80,6 +82,9 @@ function handleInput(core: Core, input: Input): void {
       break;
     case "readiness":
       handleReadinessResult(core, input);
+      break;
+    case "namespaces":
+      confineRoles(core, input.namespaces);
       break;
     case "time":
       onTime(core);

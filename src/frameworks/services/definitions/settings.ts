@@ -1,4 +1,5 @@
 // Settings that affect validation and defaults. They have the same names and meanings as Marathon's flags.
+import { type Namespaces, NO_NAMESPACES } from "./namespaces.ts";
 
 export type Feature = "external_volumes" | "gpu_resources" | "secrets";
 
@@ -15,6 +16,8 @@ export interface DefinitionSettings {
   /** Inclusive range of automatically assigned service ports. */
   readonly localPortMin: number;
   readonly localPortMax: number;
+  /** Not a flag: the masters report them. */
+  readonly namespaces: Namespaces;
 }
 
 export const defaultSettings: DefinitionSettings = {
@@ -24,4 +27,5 @@ export const defaultSettings: DefinitionSettings = {
   newGroupEnforceRole: "off",
   localPortMin: 10_000,
   localPortMax: 20_000,
+  namespaces: NO_NAMESPACES,
 };

@@ -1,6 +1,8 @@
 // Authenticates and authorizes API requests by delegating to the masters. If the cluster has no authentication, every
 // request is allowed.
+
 import type { IncomingMessage } from "node:http";
+import type { Membership } from "../../../../contract/auth/namespaces.ts";
 import { requestCredential } from "../../../../contract/auth/request-credential.ts";
 import type { ServiceRule } from "../../../../contract/auth/service-rules.ts";
 import type { PlatformClock } from "../../../sdk/platform.ts";
@@ -27,6 +29,7 @@ interface MastersVerdict {
   readonly reason: string;
   /** Per-path rules, for `view_services` and `change_services`. Older masters do not send them. */
   readonly services?: readonly ServiceRule[];
+  readonly memberships?: readonly Membership[];
 }
 
 /**
@@ -44,6 +47,7 @@ const PATH_ACTIONS: Readonly<Record<Permission, string>> = {
 };
 
 interface Verdict extends Grant {
+  readonly memberships?: readonly Membership[];
   readonly principal: string | null;
   /** The error response for routes that are not authorized by path. Null if the request is allowed. */
   readonly rejection: Reply | null;
@@ -72,7 +76,7 @@ export class Gate {
   async admit(request: IncomingMessage, permission: Permission, isByPath: boolean): Promise<Admission> {
     const credential = credentialOf(request);
     const primary = await this.#verdict(credential, permission);
-    const { rejection: reply, principal } = primary;
+    const { rejection: reply, principal, memberships = [] } = primary;
     if (reply !== null && (!isByPath || reply.status !== 403)) return { kind: "rejected", reply };
     const needsOther = isByPath && (permission === "change" || reply !== null);
     const other = needsOther
@@ -85,7 +89,7 @@ export class Gate {
     const allowsSome = [...primary.rules, ...change.rules].some(({ isAllowed }) => isAllowed);
     if (reply !== null && !allowsSome) return { kind: "rejected", reply };
     const runAs = (user: string) => this.#checkRunAs(credential, user);
-    return { kind: "admitted", rights: new Rights({ principal, view, change, runAs }) };
+    return { kind: "admitted", rights: new Rights({ principal, memberships, view, change, runAs }) };
   }
 
   async #verdict(credential: ClientCredential, permission: Permission): Promise<Verdict> {
@@ -109,10 +113,11 @@ export class Gate {
       status,
       reason,
       services: rules = [],
+      memberships = [],
     } = await this.#cachedVerdict(credential, [PATH_ACTIONS[permission]]);
     // An older master has no per-path rules and responds with 400.
     return status === 200 || status === 400
-      ? { principal, rules, ...denied }
+      ? { principal, rules, memberships, ...denied }
       : failed(authorizerUnavailable(reason));
   }
 

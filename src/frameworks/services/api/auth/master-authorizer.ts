@@ -1,5 +1,6 @@
 // Sends authorization requests to the leading master, with the client's credential. During a failover, a request waits
 // for the new leader.
+import type { Membership } from "../../../../contract/auth/namespaces.ts";
 import type { ServiceRule } from "../../../../contract/auth/service-rules.ts";
 import { errorMessage } from "../../../../kernel/errors.ts";
 import { type Identity, identityHeaders, identityTrust } from "../../../sdk/identity.ts";
@@ -63,11 +64,12 @@ function parseVerdict(
   expectedName: string | undefined,
 ): Awaited<ReturnType<Authorizer>> {
   if (status !== 200) return { status, isAllowed: false, reason: text };
-  const { name, isAllowed, reason, services } = JSON.parse(text) as {
+  const { name, isAllowed, reason, services, memberships } = JSON.parse(text) as {
     readonly name: unknown;
     readonly isAllowed: unknown;
     readonly reason: unknown;
     readonly services?: readonly ServiceRule[];
+    readonly memberships?: readonly Membership[];
   };
   if (expectedName !== undefined && name !== expectedName && name !== null)
     return {
@@ -77,5 +79,6 @@ function parseVerdict(
     };
   const rules = services === undefined ? {} : { services };
   const principal = typeof name === "string" ? { name } : {};
-  return { status, isAllowed: isAllowed === true, reason: String(reason), ...principal, ...rules };
+  const member = memberships === undefined ? {} : { memberships };
+  return { status, isAllowed: isAllowed === true, reason: String(reason), ...principal, ...rules, ...member };
 }

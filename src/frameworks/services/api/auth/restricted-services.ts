@@ -1,13 +1,14 @@
 // Wraps the services with one client's rights. Apps, pods and groups that the client may not view are hidden, and a
 // change that touches a forbidden path is rejected entirely.
-import { err, type Result } from "../../../../kernel/result.ts";
+
+import { err, ok, type Result } from "../../../../kernel/result.ts";
 import type { UserRequest } from "../../../../kernel/user-request.ts";
 import { isDeepEqual } from "../../core/deep-equal.ts";
-import { instanceCountOf, isSameConfig } from "../../core/run-spec.ts";
+import { dependenciesOf } from "../../core/run-spec.ts";
 import { rollbackTarget } from "../../core/state/healthy-versions.ts";
 import { changedKeys } from "../../definitions/edits/overlay-map.ts";
-import { parentsOf, ROOT } from "../../definitions/paths.ts";
-import type { Rejection } from "../../definitions/rejection.ts";
+import { parentsOf } from "../../definitions/paths.ts";
+import { createRejection, type Rejection } from "../../definitions/rejection.ts";
 import type { PathId } from "../../definitions/types.ts";
 import type {
   ChangeOptions,
@@ -18,8 +19,10 @@ import type {
   Services,
 } from "../../interfaces.ts";
 import type { DesiredState, Group, RunSpec, ServicesState } from "../../model.ts";
+import { launchedBy } from "../guards/namespaces.ts";
 import { type LaunchRequirements, requirementsOfSpec } from "./launch-requirements.ts";
 import type { Rights } from "./rights.ts";
+import { visibleDesiredState, visibleState } from "./visible-state.ts";
 
 /** The part of `Services` that handlers use, with authorization failures added to the results. */
 export interface HandlerServices extends Pick<Services, "state" | "resetDelay"> {
@@ -39,6 +42,11 @@ export interface HandlerServices extends Pick<Services, "state" | "resetDelay"> 
   ): Promise<Result<ChangeResult | undefined, DeploymentConflict | Rejection>>;
 }
 
+const OUTSIDE_NAMESPACES = createRejection(
+  403,
+  "Permission denied: the change affects services outside your namespaces",
+);
+
 export class RestrictedServices implements HandlerServices {
   readonly #services: Services;
   readonly #rights: Rights;
@@ -55,9 +63,8 @@ export class RestrictedServices implements HandlerServices {
 
   state(): ServicesState {
     const all = this.#services.state();
-    const { mayView, mayViewAll } = this.#rights;
-    if (mayViewAll) return all;
-    if (this.#cachedView?.of !== all) this.#cachedView = { of: all, state: filterState(all, mayView) };
+    if (this.#rights.mayViewAll) return all;
+    if (this.#cachedView?.of !== all) this.#cachedView = { of: all, state: visibleState(all, this.#rights) };
     return this.#cachedView.state;
   }
 
@@ -79,11 +86,16 @@ export class RestrictedServices implements HandlerServices {
       desired: DesiredState,
       version: string,
     ): Result<DesiredState, ChangeError | Rejection> => {
+      const preview = this.#rights.isMember
+        ? this.#previewForMember(desired, (visible) => change(visible, version))
+        : undefined;
+      if (preview?.ok === false) return preview;
       const next = change(desired, version);
       if (!next.ok) return next;
       for (const id of new Set([...changedPaths(desired, next.value), ...restart])) affectedPaths.push(id);
       if (restart.length === 0) record.action = actionOf(desired, next.value);
-      const forbidden = this.#checkChanges(affectedPaths);
+      const isHidden = this.#rights.isMember && !affectedPaths.every(this.#rights.mayView);
+      const forbidden = isHidden ? OUTSIDE_NAMESPACES : this.#checkChanges(affectedPaths);
       if (forbidden !== undefined) return err(forbidden);
       requirements = combinedRequirements(launchedBy(desired, next.value, restart));
       isComplete = this.#rights.hasUserVerdicts(requirements);
@@ -115,6 +127,7 @@ export class RestrictedServices implements HandlerServices {
   ): Promise<Result<ChangeResult | undefined, DeploymentConflict | Rejection>> {
     const { deployments, versions } = this.#services.state();
     const deployment = deployments.get(id);
+    if (this.#rights.isMember && !this.state().deployments.has(id)) return ok(undefined);
     const previous = options.force ? [] : [...(deployment?.before.values() ?? [])];
     const restored = previous.map((spec) => spec && rollbackTarget(versions, spec));
     const requirements = combinedRequirements(restored);
@@ -132,6 +145,25 @@ export class RestrictedServices implements HandlerServices {
     return this.#checkChanges([specId]) === undefined && this.#services.resetDelay(specId);
   }
 
+  /** Applies a change to only what the member may view, so that its errors reveal nothing about other services. */
+  #previewForMember<ChangeError>(
+    desired: DesiredState,
+    change: (visible: DesiredState) => Result<DesiredState, ChangeError>,
+  ): Result<DesiredState, ChangeError | Rejection> {
+    const { mayView } = this.#rights;
+    const visible = visibleDesiredState(desired, mayView);
+    const next = change(visible);
+    if (!next.ok) return next;
+    const ids = changedPaths(visible, next.value);
+    const added = ids.flatMap((id) =>
+      dependenciesIn(next.value, id).filter((each) => !dependenciesIn(visible, id).includes(each)),
+    );
+    const hidden = added.find((id) => !mayView(id));
+    const rejection =
+      this.#checkChanges(ids) ?? (hidden === undefined ? undefined : this.#rights.checkView(hidden));
+    return rejection === undefined ? next : err(rejection);
+  }
+
   #audited<Value>(record: Omit<UserRequest, "principal">, act: () => Value): Value {
     const { principal } = this.#rights;
     if (principal === null || this.#services.onBehalfOf === undefined) return act();
@@ -144,27 +176,14 @@ export class RestrictedServices implements HandlerServices {
   }
 }
 
+function dependenciesIn({ specs, groups }: DesiredState, id: PathId): readonly PathId[] {
+  const spec = specs.get(id);
+  return spec === undefined ? (groups.get(id)?.dependencies ?? []) : dependenciesOf(spec);
+}
+
 function actionOf(desired: DesiredState, next: DesiredState): string {
   const ids = changedIds(desired.specs, next.specs);
   return ids.length > 0 && ids.every((id) => !next.specs.has(id)) ? "deleted service" : "changed service";
-}
-
-/** Returns the run specs for which the change launches instances. Scaling down launches none. */
-function launchedBy(
-  desired: DesiredState,
-  next: DesiredState,
-  restart: readonly PathId[],
-): readonly (RunSpec | undefined)[] {
-  const launched = changedIds(desired.specs, next.specs).filter((id) => {
-    const [old, spec] = [desired.specs.get(id), next.specs.get(id)];
-    return (
-      old === undefined ||
-      spec === undefined ||
-      instanceCountOf(spec) > instanceCountOf(old) ||
-      !isSameConfig(old, spec)
-    );
-  });
-  return [...launched, ...restart].map((id) => next.specs.get(id));
 }
 
 function combinedRequirements(specs: readonly (RunSpec | undefined)[]): LaunchRequirements {
@@ -197,30 +216,4 @@ function changedIds<Value>(
 function isImplicitChange(old: Group | undefined, next: Group | undefined): boolean {
   if (old === undefined || next === undefined) return true;
   return isDeepEqual({ ...old, version: next.version }, next);
-}
-
-function filterState(state: ServicesState, mayView: (id: PathId) => boolean): ServicesState {
-  const { desired, deployments, instances } = state;
-  const specs = filterKeys(desired.specs, mayView);
-  const ancestors = new Set([ROOT, ...[...specs.keys()].flatMap(parentsOf)]);
-  const groups = filterKeys(desired.groups, (id) => ancestors.has(id) || mayView(id));
-  const instancesOf = filterKeys(state.instancesOf, mayView);
-  return {
-    ...state,
-    desired: { groups, specs },
-    versions: filterKeys(state.versions, mayView),
-    instances: new Map([...instances].filter(([, { specId }]) => instancesOf.has(specId))),
-    instancesOf,
-    deployments: new Map([...deployments].filter(([, { after }]) => [...after.keys()].every(mayView))),
-    delays: filterKeys(state.delays, mayView),
-    lastFailures: filterKeys(state.lastFailures, mayView),
-    offers: filterKeys(state.offers, mayView),
-  };
-}
-
-function filterKeys<Value>(
-  all: ReadonlyMap<PathId, Value>,
-  predicate: (id: PathId) => boolean,
-): ReadonlyMap<PathId, Value> {
-  return new Map([...all].filter(([id]) => predicate(id)));
 }

@@ -1,6 +1,7 @@
 // The per-path permissions of one request's client for services, jobs and secrets. Each denial names the rule that
 // caused it.
 
+import { type Membership, namespaceNameOf } from "../../../../contract/auth/namespaces.ts";
 import {
   findRule,
   findViewRule,
@@ -22,6 +23,7 @@ export interface Grant {
 export interface RightsOptions {
   /** Null on a cluster without authentication. */
   readonly principal: string | null;
+  readonly memberships?: readonly Membership[];
   readonly view: Grant;
   readonly change: Grant;
   /** Checks `run_tasks` with the masters. Resolves to undefined if it is allowed. */
@@ -42,6 +44,26 @@ export class Rights {
     const { denial, rules } = this.#options.view;
     return denial === null && rules.every(({ isAllowed }) => isAllowed);
   }
+
+  /** The namespaces of which the client is a member. */
+  get namespaces(): readonly string[] {
+    return (this.#options.memberships ?? []).map(({ namespace }) => namespace);
+  }
+
+  /** Whether the client is a member of a namespace, and must learn nothing about the services that it may not view. */
+  get isMember(): boolean {
+    return this.namespaces.length > 0 && !this.mayViewAll;
+  }
+
+  /** Whether the client views the path only as a viewer of its namespace, who gets no confidential values. */
+  readonly isRedacted = (path: string): boolean => {
+    const { memberships = [], view } = this.#options;
+    const name = namespaceNameOf(path);
+    const isViewer = memberships.some(({ namespace, role }) => namespace === name && role === "viewer");
+    return isViewer && view.denial !== null && !this.mayChange(path);
+  };
+
+  readonly mayViewSecret = (path: string): boolean => this.mayView(path) && !this.isRedacted(path);
 
   readonly mayView = (path: string): boolean => this.#viewDenial(path) === null;
 

@@ -13,6 +13,7 @@ import {
 } from "../../definitions/index.ts";
 import type { ChangeOptions } from "../../interfaces.ts";
 import { type ApiContext, publish } from "../context.ts";
+import { checkNamespaceRules } from "../guards/namespaces.ts";
 import {
   deploymentHeader,
   deploymentIdOf,
@@ -87,8 +88,11 @@ function changeOptionsOf(request: ApiRequest): ChangeAppOptions {
 export async function restartApp(context: ApiContext, request: ApiRequest): Promise<Reply> {
   const id = idParam(request);
   const notFound = message(404, `App '${id}' does not exist`);
-  const changed = await context.services.change(
-    (desired) => (appOf(desired, id) === undefined ? err({ kind: "unknown" as const }) : ok(desired)),
+  const changed = await context.services.change<Rejection | { readonly kind: "unknown" }>(
+    (desired) =>
+      appOf(desired, id) === undefined
+        ? err({ kind: "unknown" })
+        : checkNamespaceRules(desired, ok(desired), context.settings.namespaces, [id]),
     { force: queryFlag(request, "force"), restart: [id], pull: queryFlag(request, "pull") },
   );
   if (changed.ok) return deploymentReply(changed.value);

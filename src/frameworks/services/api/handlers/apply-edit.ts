@@ -1,4 +1,5 @@
 // The common path of all requests that change the desired state.
+
 import type { Result } from "../../../../kernel/result.ts";
 import type { Edit, Rejection } from "../../definitions/index.ts";
 import type { AppDefinition, PathId, PodDefinition } from "../../definitions/types.ts";
@@ -7,6 +8,7 @@ import type { DesiredState } from "../../model.ts";
 import type { ApiContext } from "../context.ts";
 import { checkDefinitionSizes } from "../guards/definition-size.ts";
 import { withWarning } from "../guards/ignored-input.ts";
+import { checkNamespaceRules } from "../guards/namespaces.ts";
 import { checkVolumesUnchanged } from "../guards/volumes.ts";
 import { errorReply, type Reply } from "../reply.ts";
 import { type ApiRequest, queryFlag } from "../request.ts";
@@ -22,7 +24,7 @@ export interface AppliedEdit extends ChangeResult {
 
 /** @param respond builds the response after the change is persisted */
 export async function applyEdit(
-  { services }: ApiContext,
+  { services, settings, rights }: ApiContext,
   edit: Result<Edit, Rejection>,
   options: ChangeOptions,
   respond: (applied: AppliedEdit) => Reply,
@@ -30,16 +32,20 @@ export async function applyEdit(
   if (!edit.ok) return errorReply(edit.error);
   const { ids, change: edited } = edit.value;
   const [id = "/"] = ids;
+  // Errors in an edit of the root group can name any service.
+  const denial = rights?.isMember === true && ids.includes("/") ? rights.checkChange("/") : undefined;
+  if (denial !== undefined) return errorReply(denial);
   const state = services.state();
   let isNew = false;
   let requested: DesiredState | undefined;
   const changed = await services.change((desired, version) => {
     isNew = !desired.specs.has(id) && !desired.groups.has(id);
-    const next = checkVolumesUnchanged(
+    const checked = checkVolumesUnchanged(
       desired,
       checkDefinitionSizes(desired, edited(desired, version)),
       state,
     );
+    const next = checkNamespaceRules(desired, checked, settings.namespaces);
     if (next.ok) requested = next.value;
     return next;
   }, options);

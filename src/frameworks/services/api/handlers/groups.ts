@@ -1,10 +1,12 @@
 // Handlers that read and change the group tree under `/v2/groups`.
+
 import { ok } from "../../../../kernel/result.ts";
 import { stepsBetween } from "../../core/deployments/dry-run.ts";
 import { changeGroup, createGroup, type Edit, patchGroup, remove } from "../../definitions/index.ts";
 import type { DesiredState } from "../../model.ts";
 import { type ApiContext, currentTimestamp } from "../context.ts";
 import { treeOf } from "../group-tree.ts";
+import { checkNamespaceRules } from "../guards/namespaces.ts";
 import { checkVolumesUnchanged } from "../guards/volumes.ts";
 import { appParts } from "../render/apps.ts";
 import { renderSteps } from "../render/deployments.ts";
@@ -79,7 +81,8 @@ export async function putGroup(context: ApiContext, request: ApiRequest): Promis
 function dryRun(context: ApiContext, edit: Edit): Reply {
   const { desired } = context.services.state();
   const version = currentTimestamp(context);
-  const next = checkVolumesUnchanged(desired, edit.change(desired, version), context.services.state());
+  const checked = checkVolumesUnchanged(desired, edit.change(desired, version), context.services.state());
+  const next = checkNamespaceRules(desired, checked, context.settings.namespaces);
   return next.ok
     ? json({ steps: renderSteps(stepsBetween(desired, next.value, version)) })
     : errorReply(next.error);

@@ -1,8 +1,10 @@
 // Handlers for `/v2/pods`.
+
 import { err, ok, type Result } from "../../../../kernel/result.ts";
 import { changePod, createPod, remove, renderPodDefinition } from "../../definitions/index.ts";
 import type { PodDefinition } from "../../definitions/types.ts";
 import type { DesiredState, Instance } from "../../model.ts";
+import { POD_ID } from "../auth/member-events.ts";
 import { type ApiContext, publish } from "../context.ts";
 import { renderInstance } from "../render/instances.ts";
 import { renderPodStatus } from "../render/pods.ts";
@@ -51,7 +53,7 @@ export async function postPod(context: ApiContext, request: ApiRequest): Promise
   if (!body.ok) return errorReply(body.error);
   const edit = createPod(body.value, context.settings);
   return await applyEdit(context, edit, { force: queryFlag(request, "force") }, (applied) => {
-    publishPodEvent(context, request, "pod_created_event");
+    publishPodEvent(context, request, applied.id, "pod_created_event");
     return changedPod(applied, 201, locationOf(request, applied.id));
   });
 }
@@ -63,7 +65,7 @@ export async function putPod(context: ApiContext, request: ApiRequest): Promise<
   const force = queryFlag(request, "force");
   const edit = changePod(idParam(request), body.value, { force }, context.settings);
   return await applyEdit(context, edit, { force }, (applied) => {
-    publishPodEvent(context, request, "pod_updated_event");
+    publishPodEvent(context, request, applied.id, "pod_updated_event");
     return changedPod(applied, 200);
   });
 }
@@ -71,7 +73,7 @@ export async function putPod(context: ApiContext, request: ApiRequest): Promise<
 export async function deletePod(context: ApiContext, request: ApiRequest): Promise<Reply> {
   const edit = ok(remove("pod", idParam(request)));
   return await applyEdit(context, edit, deleteOptions(request), (applied) => {
-    publishPodEvent(context, request, "pod_deleted_event");
+    publishPodEvent(context, request, applied.id, "pod_deleted_event");
     const id = deploymentIdOf(applied);
     return { status: 202, headers: { ...locationOf(request, id), ...deploymentHeader(id) } };
   });
@@ -136,6 +138,11 @@ function podsIn({ specs }: DesiredState): readonly PodDefinition[] {
   return [...specs.values()].flatMap((spec) => (spec.kind === "pod" ? spec.definition : []));
 }
 
-function publishPodEvent(context: ApiContext, { clientIp, path }: ApiRequest, eventType: string): void {
-  publish(context, eventType, { clientIp, uri: path });
+function publishPodEvent(
+  context: ApiContext,
+  { clientIp, path }: ApiRequest,
+  id: string,
+  eventType: string,
+): void {
+  publish(context, eventType, { clientIp, uri: path, [POD_ID]: id });
 }

@@ -14,7 +14,7 @@ export function listSecrets(context: ApiContext): Promise<Reply> {
     const { entries } = await store.list(SECRET_PREFIX);
     const secrets = entries
       .map((entry) => ({ name: nameOf(entry), version: entry.version }))
-      .filter(({ name }) => context.rights?.mayView(`/${name}`) ?? true);
+      .filter(({ name }) => context.rights?.mayViewSecret(`/${name}`) ?? true);
     return json({ secrets });
   });
 }

@@ -67,9 +67,11 @@ export function setLogLevel({ verbosity }: ApiContext, request: ApiRequest): Rep
 }
 
 /** Uses Marathon's format. The ZooKeeper fields are placeholders for clients that require them. */
-export function getInfo({ services, settings, serverInfo }: ApiContext): Reply {
+export function getInfo({ services, settings, serverInfo, rights }: ApiContext): Reply {
   const [hostname = "", port = ""] = splitAddress(serverInfo.address);
   const { frameworkId } = services.state();
+  const { policies, hasClusterNetwork } = settings.namespaces;
+  const visible = [...policies].filter(([name]) => rights?.mayView(`/${name}/%`) ?? true);
   return json({
     name: "marathon",
     version: MARATHON_VERSION,
@@ -105,6 +107,9 @@ export function getInfo({ services, settings, serverInfo }: ApiContext): Reply {
       zk_timeout: 0,
     },
     http_config: { http_port: Number(port), https_port: 0 },
+    ...(visible.length === 0
+      ? {}
+      : { namespaces: { policies: Object.fromEntries(visible), hasClusterNetwork } }),
   });
 }
 

@@ -5,12 +5,16 @@ import type { PathId } from "../../definitions/types.ts";
 import type { Instance, RunSpec } from "../../model.ts";
 import { type Core, persist, specOf } from "../core.ts";
 import { type Target, targetOf } from "../deployments/deployments.ts";
+import { REFUSED_LAUNCH_DELAY_MS_MIN } from "../limits.ts";
 import { requestOffers } from "../offers/revive.ts";
 import { backoffOf, configVersionOf } from "../run-spec.ts";
 import { recordRecovery } from "./failures.ts";
 
-/** Starts or increases the backoff after an instance terminated without being killed. */
-export function delayLaunches(core: Core, instance: Instance): void {
+/**
+ * Starts or increases the backoff after an instance terminated without being killed.
+ * @param isRefused the master did not authorize the launch, so an immediate retry would fail too
+ */
+export function delayLaunches(core: Core, instance: Instance, isRefused: boolean): void {
   const spec = specOf(core, instance);
   if (spec === undefined || isReplaced(spec, targetOf(core, instance.specId))) return;
   const { ms: initialMs, factor, msMax } = backoffOf(spec);
@@ -19,7 +23,11 @@ export function delayLaunches(core: Core, instance: Instance): void {
   if (previous !== undefined && core.nowMs < previous.until) return;
   const isRecent = previous !== undefined && core.nowMs < previous.until + msMax;
   const ms = Math.min(isRecent ? Math.max(previous.ms, 1) * factor : initialMs, msMax);
-  const delay = { specVersion: instance.specVersion, ms, until: core.nowMs + ms };
+  const delay = {
+    specVersion: instance.specVersion,
+    ms,
+    until: core.nowMs + Math.max(ms, isRefused ? REFUSED_LAUNCH_DELAY_MS_MIN : 0),
+  };
   core.state.delays.set(instance.specId, delay);
   persist(core, { kind: "delay", id: instance.specId, value: delay });
 }

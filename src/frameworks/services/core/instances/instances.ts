@@ -233,13 +233,13 @@ function updateIndexes(core: Core, old: Instance | undefined, next: Instance | u
   if (to !== undefined && next !== undefined) addTo(core.instancesByAgent, to, next.id);
 }
 
-function countQueued(core: Core, instance: Instance | undefined, delta: 1 | -1): void {
+export function countQueued(core: Core, instance: Instance | undefined, delta: 1 | -1): void {
   const spec = instance && specOf(core, instance);
   if (spec !== undefined) core.queuedRoles.count(roleOf(spec), spec.definition.id, delta);
 }
 
 /** Returns the instance's run spec id if the instance is in the launch queue. */
-function queuedSpecId(instance: Instance | undefined): string | undefined {
+export function queuedSpecId(instance: Instance | undefined): string | undefined {
   return instance?.condition === "Scheduled" && instance.goal === "Running" ? instance.specId : undefined;
 }
 

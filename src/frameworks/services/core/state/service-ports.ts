@@ -69,7 +69,7 @@ function withPorts(definition: AppDefinition, portAt: (index: number) => number)
   };
 }
 
-function servicePortsOf(spec: RunSpec): readonly number[] {
+export function servicePortsOf(spec: RunSpec): readonly number[] {
   if (spec.kind === "pod") return [];
   const { portDefinitions = [], container } = spec.definition;
   const ports = portDefinitions.map(({ port = 0 }) => port);

@@ -180,7 +180,7 @@ function isDrained(instance: Instance, { state, reason }: TaskStatus): boolean {
 function handleTermination(core: Core, instance: Instance, condition: Condition, status: TaskStatus): void {
   const wasKilled = instance.condition === "Killing";
   if (!wasKilled && BACKOFF_STATES.has(status.state) && status.reason !== "REASON_INVALID_OFFERS")
-    delayLaunches(core, instance);
+    delayLaunches(core, instance, status.reason?.endsWith("_UNAUTHORIZED") === true);
   recordIfFailed(core, instance, condition, status);
   const tasks = Object.fromEntries(
     Object.entries(instance.tasks).map(([name, { id, state, message, ipAddresses }]) => [

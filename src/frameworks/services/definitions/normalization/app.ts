@@ -3,6 +3,7 @@
 import { err, type Result } from "../../../../kernel/result.ts";
 import { isDeepEqual } from "../../core/deep-equal.ts";
 import { hasWritableVolume, namedVolumesOf } from "../named-volumes.ts";
+import { withNamespaceNetwork } from "../namespaces.ts";
 import { absolutePath } from "../paths.ts";
 import { createRejection, type Rejection } from "../rejection.ts";
 import { storedAppSchema } from "../schema/app.ts";
@@ -58,15 +59,16 @@ export interface AppContext {
 
 export function normalizeApp(submitted: App, context: AppContext): Result<AppDefinition, Rejection> {
   const { base, roles, settings } = context;
-  const app = {
+  const resolved = {
     ...submitted,
     id: absolutePath(submitted.id, base),
     dependencies: (submitted.dependencies ?? []).map((id) => absolutePath(id, base)),
   };
-  const legacyRejection = toRejection(validateLegacyFields(app));
+  const legacyRejection = toRejection(validateLegacyFields(resolved));
   if (legacyRejection !== undefined) return err(legacyRejection);
-  const conflict = findLegacyConflict(app);
+  const conflict = findLegacyConflict(resolved);
   if (conflict !== undefined) return err(createRejection(500, conflict));
+  const app = withNamespaceNetwork(resolved, settings.namespaces);
   // Health checks copied from a GET response stay unchanged: adding the default portIndex would restart the app.
   const { storedChecks } = context;
   const isReadBack = storedChecks !== undefined && isDeepEqual(storedChecks, app.healthChecks);

@@ -2,6 +2,7 @@
 
 import { err, type Result } from "../../../../kernel/result.ts";
 import { hasWritableVolume, namedVolumesOf } from "../named-volumes.ts";
+import { withNamespacePodNetwork } from "../namespaces.ts";
 import { absolutePath } from "../paths.ts";
 import type { Rejection } from "../rejection.ts";
 import { parseWithSchema } from "../schema/parse.ts";
@@ -25,9 +26,10 @@ export interface PodContext {
 }
 
 export function normalizePod(submitted: Pod, context: PodContext): Result<PodDefinition, Rejection> {
-  const rejection = toRejection(validatePod(submitted, context.settings));
+  const connected = withNamespacePodNetwork(submitted, context.settings.namespaces);
+  const rejection = toRejection(validatePod(connected, context.settings));
   if (rejection !== undefined) return err(rejection);
-  const pod = withPodDefaults(submitted, context);
+  const pod = withPodDefaults(connected, context);
   const finalRejection = toRejection(validateNormalizedPod(pod, context.roles));
   return finalRejection === undefined ? parseWithSchema(storedPodSchema, pod) : err(finalRejection);
 }

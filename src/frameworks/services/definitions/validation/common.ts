@@ -1,5 +1,7 @@
 // Validation rules shared by apps and pods. The messages are Marathon's, because scripts match on them.
+
 import { RE2JS } from "re2js";
+import { validateRole as validateRoleName } from "../../../../contract/role-names.ts";
 import { hasPathSegments, lastSegment } from "../paths.ts";
 import { createRejection, type Rejection } from "../rejection.ts";
 import { detailsOf, type Violation } from "../schema/combinators.ts";
@@ -125,7 +127,12 @@ const PUBLIC_ROLE_HINT =
   `DC/OS reserves its public agents for ${PUBLIC_ROLE}: start tepui services with --mesos-role ${PUBLIC_ROLE} and ` +
   `reserve agent resources for that role, as in --resources 'cpus(${PUBLIC_ROLE}):4', or remove the field`;
 
-export function* validateRole(role: string, { allowed }: Roles): Violations {
+export function* validateRole(role: string, { allowed, namespace }: Roles): Violations {
+  if (namespace !== undefined && role.startsWith(`${namespace}/`)) {
+    const error = validateRoleName(role);
+    if (error !== null) yield { path: "/role", error };
+    return;
+  }
   yield* when(role === PUBLIC_ROLE && !allowed.has(role), "/role", PUBLIC_ROLE_HINT);
   yield* when(!allowed.has(role), "/role", `got ${role}, expected one of: [${[...allowed].join(", ")}]`);
 }

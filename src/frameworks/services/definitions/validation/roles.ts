@@ -1,5 +1,8 @@
 // Determines the Mesos roles that a run spec may use: the framework's default role, or the name of its top-level group.
+// In a namespace, these are the namespace's role and its child roles.
+
 import type { DesiredState } from "../../model.ts";
+import { confinedRole, namespaceOf } from "../namespaces.ts";
 import { isTopLevel, topLevelNameOf } from "../paths.ts";
 import type { DefinitionSettings } from "../settings.ts";
 import type { PathId } from "../types.ts";
@@ -8,6 +11,8 @@ export interface Roles {
   /** Used if the definition has no role. */
   readonly default: string;
   readonly allowed: ReadonlySet<string>;
+  /** The run spec's namespace, whose child roles are allowed too. */
+  readonly namespace?: string;
   /** The run spec's current role. */
   readonly previous?: string;
   /** Existing reservations retain the old role, so changing the role of a run spec with volumes requires `force`. */
@@ -21,14 +26,20 @@ export function rolesFor(
   settings: DefinitionSettings,
   options: { readonly force?: boolean; readonly enforced?: boolean | undefined } = {},
 ): Roles {
-  const { mesosRole, newGroupEnforceRole } = settings;
+  const { namespaces, newGroupEnforceRole } = settings;
+  const mesosRole = confinedRole(id, settings.mesosRole, namespaces);
   const force = options.force ?? false;
+  const previous = desired.specs.get(id)?.definition.role;
+  const namespace = namespaceOf(id, namespaces);
+  if (namespace !== undefined) {
+    const allowed = new Set([namespace, previous ?? namespace]);
+    return { default: namespace, allowed, namespace, ...(previous === undefined ? {} : { previous }), force };
+  }
   const top = topLevelNameOf(id) ?? "";
   if (isTopLevel(id)) return { default: mesosRole, allowed: new Set([mesosRole]), force };
   const group = desired.groups.get(`/${top}`);
   const isEnforced =
     options.enforced ?? (group === undefined ? newGroupEnforceRole === "top" : group.enforceRole === true);
-  const previous = desired.specs.get(id)?.definition.role;
   const allowed = new Set(isEnforced ? [top] : [mesosRole, top]);
   return {
     default: isEnforced ? top : mesosRole,

@@ -1,0 +1,54 @@
+// The role, the network and the secrets of `tepui run` in a namespace.
+import { InvalidArgumentError } from "commander";
+import { NAMESPACE_SECRET_PREFIX } from "../../../contract/auth/namespaces.ts";
+import { CLUSTER_NETWORK } from "../../../contract/cluster-network.ts";
+import type { NetworkListing } from "../../../contract/network-listing.ts";
+import type { TaskRequest } from "../../../frameworks/sdk/index.ts";
+import { queryLeader } from "../../client/masters.ts";
+import {
+  isInScope,
+  isScoped,
+  type NamespaceFlags,
+  qualifyPath,
+  requireNamespace,
+} from "../../flags/namespace-scope.ts";
+import type { Setting } from "../../flags/settings.ts";
+
+export const secretSetting: Setting = {
+  flags: "--env-secret <variable=name>",
+  description: "set an environment variable to a secret of the namespace; can be repeated",
+  separator: ",",
+  parse(text) {
+    const [, variable, name] = /^([^=]+)=(.+)$/.exec(text) ?? [];
+    if (name === undefined)
+      throw new InvalidArgumentError("It must be VARIABLE=NAME, such as TOKEN=api-token.");
+    return [variable?.trim(), name.trim()];
+  },
+};
+
+export interface NamespacedRunFlags extends NamespaceFlags {
+  readonly master: readonly string[];
+  readonly role: string;
+  readonly image?: string;
+  readonly network?: string;
+  readonly envSecret?: readonly (readonly [variable: string, name: string])[];
+}
+
+export async function withNamespaceDefaults<Flags extends NamespacedRunFlags>(flags: Flags): Promise<Flags> {
+  if (!isScoped(flags)) return flags;
+  const role = flags.role === "*" ? requireNamespace(flags) : flags.role;
+  if (!isInScope(role, flags))
+    throw new Error(`role ${role} is not in namespace ${flags.namespace}; use ${flags.namespace}/${role}`);
+  if (flags.image === undefined || flags.network !== undefined) return { ...flags, role };
+  const target = { masters: flags.master, deadlineMs: performance.now() };
+  const { range } = (await queryLeader("/tepui/v1/networks", target)) as NetworkListing;
+  return { ...flags, role, network: range === null ? "bridge" : CLUSTER_NETWORK };
+}
+
+export function toSecretFields(flags: NamespacedRunFlags): Pick<TaskRequest, "secrets"> {
+  const references = flags.envSecret?.map(([variable, name]) => [
+    variable,
+    NAMESPACE_SECRET_PREFIX + qualifyPath(name, flags),
+  ]);
+  return references === undefined ? {} : { secrets: Object.fromEntries(references) };
+}

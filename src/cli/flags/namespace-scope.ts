@@ -1,0 +1,124 @@
+// `--namespace`: resolves the relative names that a client command is given. A member's only namespace is the default.
+import { type Command, InvalidArgumentError } from "commander";
+import { type Membership, namespaceNameOf } from "../../contract/auth/namespaces.ts";
+import { queryLeader } from "../client/masters.ts";
+import { toOption } from "./setting-values.ts";
+
+export interface NamespaceFlags {
+  /** From the flag, or the only namespace of a member. */
+  readonly namespace?: string;
+  /** Set instead for a member of several namespaces. */
+  readonly memberOf?: readonly string[];
+}
+
+export type Qualify = (name: string, flags: NamespaceFlags) => string;
+
+/**
+ * Adds `--namespace` to a command that already has its settings, because the default depends on the saved login.
+ * @param qualify applied to the command's `name` argument, its `--name`, and the jobs of `--after`
+ */
+export function withNamespace(command: Command, qualify?: Qualify): Command {
+  const option = toOption({
+    flags: "--namespace <name>",
+    description: "namespace to work in; names are relative to it",
+    defaultText: "your namespace, if you are a member of one",
+    parse: parseNamespace,
+  });
+  return command.addOption(option).hook("preAction", async () => {
+    if (!command.getOptionValue("namespace")) await setDefault(command);
+    if (qualify !== undefined) qualifyNames(command, (name) => qualify(name, command.opts()));
+  });
+}
+
+/** An empty variable selects no namespace. */
+function parseNamespace(text: string): string {
+  const name = text
+    .trim()
+    .toLowerCase()
+    .replace(/^\/|\/$/g, "");
+  if (/^[\w-]*$/.test(name)) return name;
+  throw new InvalidArgumentError("It must be the name of a namespace, such as shop.");
+}
+
+async function setDefault(command: Command): Promise<void> {
+  const namespaces = await fetchOwnNamespaces(command);
+  command.setOptionValue("namespace", namespaces.length === 1 ? namespaces[0] : undefined);
+  if (namespaces.length > 1) command.setOptionValue("memberOf", namespaces);
+}
+
+/** Empty for a principal with a cluster-wide role. The command itself reports masters that do not respond. */
+async function fetchOwnNamespaces(command: Command): Promise<readonly string[]> {
+  const { TEPUI_TOKEN, TEPUI_PRINCIPAL, TEPUI_CERT } = process.env;
+  const { master, services, dataDir } = command.opts();
+  const needsNoMaster =
+    (services ?? dataDir) !== undefined && command.getOptionValueSource("master") === "default";
+  if (!(TEPUI_TOKEN || TEPUI_PRINCIPAL || TEPUI_CERT) || needsNoMaster) return [];
+  const target = { masters: master, deadlineMs: performance.now() };
+  const { role, memberships = [] } = (await queryLeader("/tepui/v1/whoami", target).catch(() => ({}))) as {
+    readonly role?: string;
+    readonly memberships?: readonly Membership[];
+  };
+  return role === "member" ? memberships.map(({ namespace }) => namespace) : [];
+}
+
+function qualifyNames(command: Command, qualify: (name: string) => string): void {
+  const qualified = (value: unknown): unknown =>
+    Array.isArray(value) ? value.map(qualified) : typeof value === "string" ? qualify(value) : value;
+  const at = command.registeredArguments.findIndex((argument) => argument.name() === "name");
+  if (at >= 0) command.processedArgs[at] = qualified(command.processedArgs[at]);
+  for (const key of ["name", "after"]) {
+    const source = command.getOptionValueSource(key);
+    if (source !== undefined)
+      command.setOptionValueWithSource(key, qualified(command.getOptionValue(key)), source);
+  }
+}
+
+/** `web` is `shop/web`. A name that starts with a slash or with the namespace is complete. */
+export function qualifyPath(name: string, flags: NamespaceFlags): string {
+  const text = name.trim();
+  if (!isScoped(flags) || text.startsWith("/") || startsWithNamespace(text, "/", flags)) return name;
+  return `${requireNamespace(flags)}/${text}`;
+}
+
+/** `report`, `shop/report` and `/shop/report` are all `shop.report`. */
+export function qualifyJob(name: string, flags: NamespaceFlags): string {
+  if (!isScoped(flags) || startsWithNamespace(name, ".", flags)) return name;
+  return qualifyPath(name, flags).split("/").filter(Boolean).join(".");
+}
+
+/** @throws Error that lists the namespaces of a member of several */
+export function requireNamespace({ namespace, memberOf = [] }: NamespaceFlags): string {
+  if (namespace !== undefined) return namespace;
+  throw new Error(
+    `you are a member of several namespaces (${memberOf.join(", ")}); choose one with --namespace or TEPUI_NAMESPACE`,
+  );
+}
+
+export function isScoped({ namespace, memberOf }: NamespaceFlags): boolean {
+  return (namespace ?? memberOf) !== undefined;
+}
+
+/** Whether a list includes the path or role. */
+export function isInScope(path: string, { namespace }: NamespaceFlags): boolean {
+  return namespace === undefined || namespaceNameOf(path) === namespace;
+}
+
+function startsWithNamespace(
+  name: string,
+  separator: string,
+  { namespace, memberOf = [] }: NamespaceFlags,
+): boolean {
+  return (namespace === undefined ? memberOf : [namespace]).some((each) => name.startsWith(each + separator));
+}
+
+/** Lets `run web --image nginx` stand for `run --name web --image nginx`. Must precede `withNamespace`. */
+export function withPositionalName(command: Command): Command {
+  return command.hook("preAction", () => {
+    const [first = "", ...rest] = command.processedArgs[0] as readonly string[];
+    const separator = process.argv.indexOf("--");
+    const isCommand = separator >= 0 && process.argv.length - separator - 1 > rest.length;
+    if (command.getOptionValue("name") !== undefined || isCommand || !/^[\w./-]+$/.test(first)) return;
+    command.setOptionValueWithSource("name", first, "cli");
+    command.processedArgs[0] = rest;
+  });
+}

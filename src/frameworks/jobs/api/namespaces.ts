@@ -1,0 +1,66 @@
+// Applies the rules of namespaces to the jobs that are defined or started through the API.
+import { pathOfJob } from "../../../contract/auth/service-rules.ts";
+import { err, ok, type Result } from "../../../kernel/result.ts";
+import { isRedacted, REDACTED_ERROR } from "../../services/api/auth/redaction.ts";
+import { type Namespaces, namespaceOf } from "../../services/definitions/namespaces.ts";
+import type { Rejection } from "../../services/definitions/rejection.ts";
+import { checkSpecPolicy } from "../../services/placement/policy.ts";
+import type { RunningJobs } from "../core/ports.ts";
+import { confinedRunSpec } from "../definitions/namespaces.ts";
+import { validationRejection } from "../definitions/parse.ts";
+import type { JobDefinition } from "../definitions/types.ts";
+import { toApp } from "../place-task.ts";
+import { JobForbidden } from "./authorization.ts";
+
+/** Write methods reject with JobForbidden if the job violates a rule. */
+export function namespacedJobs(jobs: RunningJobs, current: () => Namespaces): RunningJobs {
+  const admit = (definition: JobDefinition): JobDefinition => {
+    const admitted = admitJob(definition, current());
+    if (!admitted.ok) throw new JobForbidden(admitted.error);
+    return admitted.value;
+  };
+  const definitionOf = (id: string) => jobs.state().jobs.get(id)?.definition;
+  return {
+    ...jobs,
+    // A change of schedules alone passes, so that a job that violates a new policy can be disabled.
+    define: async (definition, mode) =>
+      await jobs.define(
+        definition.run === definitionOf(definition.id)?.run ? definition : admit(definition),
+        mode,
+      ),
+    async start(id, args) {
+      const definition = definitionOf(id);
+      if (definition !== undefined) admit(definition);
+      return await jobs.start(id, args);
+    },
+  };
+}
+
+/** Validates a job, and fills in its namespace's role and network. */
+export function admitJob(
+  definition: JobDefinition,
+  namespaces: Namespaces,
+): Result<JobDefinition, Rejection> {
+  const { id } = definition;
+  const path = pathOfJob(id);
+  const run = confinedRunSpec(id, definition.run, namespaces);
+  const namespace = namespaceOf(path, namespaces);
+  const { role = "*" } = definition.run;
+  if (role !== "*" && role !== run.role) {
+    const error =
+      namespace === undefined
+        ? `only the jobs of namespace '${namespaceOf(role, namespaces)}' may use the role ${role}`
+        : `got ${role}, expected ${namespace} or one of its child roles`;
+    return invalid("/run/role", error);
+  }
+  if (namespace === undefined) return ok(definition);
+  if (isRedacted(run)) return invalid("/run", REDACTED_ERROR);
+  const violation = checkSpecPolicy({ kind: "app", definition: { ...toApp(run), id: path } }, namespaces);
+  if (violation === undefined) return ok({ ...definition, run });
+  const field = violation.path.replace("/container", "").replace("/fetch", "/artifacts") || "/docker";
+  return invalid(`/run${run.ucr === undefined ? field : field.replace("/docker", "/ucr")}`, violation.error);
+}
+
+function invalid(path: string, error: string): Result<never, Rejection> {
+  return err(validationRejection([{ path, errors: [error] }]));
+}

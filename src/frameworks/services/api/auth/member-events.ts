@@ -1,0 +1,29 @@
+// Filters the event stream for the members of namespaces.
+import type { MarathonEvent } from "../../interfaces.ts";
+import { redacted } from "./redaction.ts";
+import type { Rights } from "./rights.ts";
+
+/** The fields by which events name their services. */
+interface Subjects {
+  readonly appId?: string;
+  readonly runSpecId?: string;
+  readonly appDefinition?: { readonly id: string };
+  readonly plan?: {
+    readonly steps: readonly {
+      readonly actions: readonly { readonly app?: string; readonly pod?: string }[];
+    }[];
+  };
+  readonly [POD_ID]?: string;
+}
+
+/** Marathon's pod events have no field for the pod. JSON omits a symbol. */
+export const POD_ID = Symbol("pod id");
+
+/** Returns null unless the event names at least one service, and the member may view all of them. */
+export function eventForMember(event: MarathonEvent, rights: Rights): MarathonEvent | null {
+  const { appId, runSpecId, appDefinition, plan, [POD_ID]: podId } = event as Subjects;
+  const planned = plan?.steps.flatMap(({ actions }) => actions.map(({ app, pod }) => app ?? pod)) ?? [];
+  const paths = [appId, runSpecId, appDefinition?.id, podId, ...planned].filter((each) => each !== undefined);
+  if (paths.length === 0 || !paths.every(rights.mayView)) return null;
+  return paths.some(rights.isRedacted) ? redacted(event) : event;
+}

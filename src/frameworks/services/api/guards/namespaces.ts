@@ -1,0 +1,94 @@
+// Rejects a change that would launch a task against the rules of its namespace. Scaling down and deleting always pass.
+import { err, type Result } from "../../../../kernel/result.ts";
+import { checksBeyondTask } from "../../checks/delegation.ts";
+import { instanceCountOf, isSameConfig, roleOf } from "../../core/run-spec.ts";
+import { servicePortsOf } from "../../core/state/service-ports.ts";
+import { changedKeys } from "../../definitions/edits/overlay-map.ts";
+import { confinedRole, type Namespaces, namespaceOf } from "../../definitions/namespaces.ts";
+import { createRejection, type Rejection } from "../../definitions/rejection.ts";
+import type { PathId } from "../../definitions/types.ts";
+import { type Violations, when } from "../../definitions/validation/common.ts";
+import type { DesiredState, RunSpec } from "../../model.ts";
+import { checkSpecPolicy } from "../../placement/policy.ts";
+import { isRedacted, REDACTED_ERROR } from "../auth/redaction.ts";
+
+/** @param next the result of a change to `desired` */
+export function checkNamespaceRules(
+  desired: DesiredState,
+  next: Result<DesiredState, Rejection>,
+  namespaces: Namespaces,
+  restart: readonly PathId[] = [],
+): Result<DesiredState, Rejection> {
+  if (!next.ok || namespaces.policies.size === 0) return next;
+  const specs = launchedBy(desired, next.value, restart);
+  for (const spec of specs) {
+    const { id } = spec.definition;
+    const violations = [...validateSpec(spec, desired, namespaces)];
+    const prefix = specs.length > 1 ? `${id}: ` : "";
+    const details = violations.map(({ path, error }) => ({ path, errors: [prefix + error] }));
+    if (details.length > 0) return err(createRejection(422, "Object is not valid", details));
+  }
+  return next;
+}
+
+/** Returns the run specs for which the change launches instances. Scaling down launches none. */
+export function launchedBy(
+  desired: DesiredState,
+  next: DesiredState,
+  restart: readonly PathId[],
+): readonly RunSpec[] {
+  const launched = [...changedKeys(desired.specs, next.specs)].filter((id) => {
+    const [old, spec] = [desired.specs.get(id), next.specs.get(id)];
+    if (old === spec || spec === undefined) return false;
+    return old === undefined || instanceCountOf(spec) > instanceCountOf(old) || !isSameConfig(old, spec);
+  });
+  return [...launched, ...restart].flatMap((id) => next.specs.get(id) ?? []);
+}
+
+function* validateSpec(spec: RunSpec, desired: DesiredState, namespaces: Namespaces): Violations {
+  const { id } = spec.definition;
+  const old = desired.specs.get(id);
+  yield* validateRole(spec, old, namespaces);
+  yield* validateServicePorts(spec, desired, namespaces);
+  if (namespaceOf(id, namespaces) === undefined) return;
+  yield* when(isRedacted(spec.definition), "/", REDACTED_ERROR);
+  const violation = checkSpecPolicy(spec, namespaces);
+  if (violation !== undefined) yield violation;
+  if (spec.kind === "pod" || (old !== undefined && isSameConfig(old, spec))) return;
+  for (const field of checksBeyondTask(spec.definition)) {
+    const error =
+      "in a namespace, the scheduler checks only the published ports of a task without a custom executor; " +
+      "use portIndex, or a MESOS_HTTP or MESOS_TCP check";
+    yield { path: `/${field}`, error };
+  }
+}
+
+/** Only a resident service can have a role from before the namespace. It may keep its instances, but not add any. */
+function* validateRole(spec: RunSpec, old: RunSpec | undefined, namespaces: Namespaces): Violations {
+  const role = roleOf(spec);
+  const permitted = confinedRole(spec.definition.id, role, namespaces);
+  const isKept = old !== undefined && roleOf(old) === role && instanceCountOf(spec) <= instanceCountOf(old);
+  yield* when(
+    role !== permitted && !isKept,
+    "/role",
+    `new instances need the role ${permitted}, because a namespace's roles are for its own services`,
+  );
+}
+
+/** A shared service port would let one namespace receive the requests for another. */
+function* validateServicePorts(spec: RunSpec, { specs }: DesiredState, namespaces: Namespaces): Violations {
+  const { id } = spec.definition;
+  const old = specs.get(id);
+  const before = old === undefined ? [] : servicePortsOf(old);
+  const added = servicePortsOf(spec).filter((port) => port !== 0 && !before.includes(port));
+  if (added.length === 0) return;
+  const namespace = namespaceOf(id, namespaces);
+  const others = [...specs].filter(([otherId]) => namespaceOf(otherId, namespaces) !== namespace);
+  const taken = new Set(others.flatMap(([, other]) => servicePortsOf(other)));
+  for (const port of added)
+    yield* when(
+      taken.has(port),
+      "/",
+      `service port ${port} is in use across a namespace boundary; choose another`,
+    );
+}
