@@ -127,7 +127,7 @@ const toAgentFields: Readonly<Record<string, Readonly<Record<string, Check>>>> =
     twin: isOptionalBoolean,
   },
   shutdown: { message: isString },
-  run: { framework: isFramework, task: isTask, secretError: isOptionalString },
+  run: { framework: isFramework, task: isTask, secretError: isOptionalString, scope: isOptionalScope },
   drain: { order: (value) => value === null || isDrainConfig(value) },
   "run-tasks": { framework: isFramework, role: isString, tasks: isStrings },
   "run-group": {
@@ -135,6 +135,7 @@ const toAgentFields: Readonly<Record<string, Readonly<Record<string, Check>>>> =
     executor: isExecutor,
     joinsExecutor: isOptionalBoolean,
     tasks: isGroup,
+    scope: isOptionalScope,
     secretError: isOptionalString,
   },
   kill: taskFields,
@@ -156,3 +157,9 @@ const toAgentFields: Readonly<Record<string, Readonly<Record<string, Check>>>> =
   "network-changes": { changes: (value) => Array.isArray(value) && value.every(isObject) },
   ping: {},
 };
+
+function isOptionalScope(value: unknown): boolean {
+  return (
+    value === undefined || (isObject(value) && isString(value.namespace) && isStrings(value.sharedNetworks))
+  );
+}

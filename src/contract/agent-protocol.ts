@@ -4,6 +4,7 @@
 // unchanged.
 
 import type { WorkloadPolicy } from "../access/workload-policy.ts";
+import type { TaskScope } from "../kernel/namespaced-names.ts";
 import type { EncodedMessage } from "../kernel/encoded-message.ts";
 import type {
   AgentNetworkStatus,
@@ -101,6 +102,8 @@ export interface RegisterAgent {
   readonly takesGroups?: boolean;
   /** The agent mounts the volumes that have `AgentVolume.named`. */
   readonly takesNamedVolumes?: boolean;
+  /** The agent applies the `scope` of `run` and `run-group` frames. Older agents ignore it. */
+  readonly takesScopes?: boolean;
   /** The agent supports `revoked` frames. Older agents close the connection on one. */
   readonly takesRevoked?: boolean;
   /** The agent enforces workload policies, and supports `policy` frames. */
@@ -225,6 +228,8 @@ export interface DnsContact {
   readonly domain: string;
   /** `host:port` of the masters, leader first. */
   readonly servers: readonly string[];
+  /** The port of the DNS HTTP API on the same hosts, if it is enabled. */
+  readonly httpPort?: number;
 }
 
 /** Corresponds to Mesos' DrainConfig. */
@@ -238,6 +243,8 @@ export interface DrainRequest {
 /** Launches one task. Idempotent, so a new leader can resend it. */
 export interface RunTask {
   readonly kind: "run";
+  /** Only for a task in a namespace. */
+  readonly scope?: TaskScope;
   /** Includes the framework id. */
   readonly framework: FrameworkInfo;
   /** With `command` for a command task, or with `executor` for a custom executor. */
@@ -266,6 +273,7 @@ export interface RunTasks {
  */
 export interface RunGroup {
   readonly kind: "run-group";
+  readonly scope?: TaskScope;
   /** Includes the framework id. */
   readonly framework: FrameworkInfo;
   /**

@@ -36,7 +36,7 @@ export function searchDomains(scope: string | null, domain: string): readonly st
 /** The DNS name of a virtual address, without a trailing dot; null if its name is the address itself. */
 export function dnsNameOf(name: string, domain: string): string | null {
   if (name.endsWith(`.${SERVICE_SUBDOMAIN}`)) return `${name}.${domain}`;
-  return name.endsWith(`.${VIP_DOMAIN}`) ? name : null;
+  return name.endsWith(`.${VIP_DOMAIN}`) ? name.slice(name.indexOf("/") + 1) : null;
 }
 
 /** What an agent reports about itself, in `register` and in `network-status` frames. */
@@ -105,6 +105,8 @@ export interface VirtualAddress {
   readonly backends: readonly string[];
   /** The ports from `VIP_n` labels that have a ready backend. A virtual address never has both kinds of backends. */
   readonly ports: readonly VirtualPort[];
+  /** Its name resolves only in this namespace, and for containers that share a network with a backend. */
+  readonly namespace?: string;
 }
 
 export interface VirtualPort {
@@ -122,4 +124,6 @@ export interface Member {
   /** Includes `cluster` if the container has joined it. Aliases are in lower case. */
   readonly networks: readonly { readonly name: string; readonly aliases: readonly string[] }[];
   readonly isReady: boolean;
+  /** The container is older than its namespace. `networks` has both its original networks and the namespace's. */
+  readonly adoptedBy?: string;
 }

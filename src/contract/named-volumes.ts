@@ -1,4 +1,5 @@
 // Named volumes: how a task requests one, what the masters report about them, and where such a task can launch.
+import { qualifiedName } from "../kernel/namespaced-names.ts";
 import { err, ok, type Result } from "../kernel/result.ts";
 import type { ContainerInfo, Offer, Parameter, Resource, Volume } from "./types.ts";
 
@@ -10,7 +11,7 @@ const VOLUME_NAME = /^(?:[A-Za-z0-9][\w.-]*\/)?[A-Za-z0-9][\w.-]*$/;
 
 /** A task's request for a named volume. The first launch creates the volume on the task's agent. */
 export interface VolumeRequest {
-  /** `NAME` or `SCOPE/NAME`. Each principal has its own names. */
+  /** `NAME` or `SCOPE/NAME`. Each namespace, and outside namespaces each principal, has its own names. */
   readonly name: string;
   /** Absolute in an image, or relative to the sandbox. */
   readonly containerPath: string;
@@ -26,6 +27,8 @@ export interface VolumeInfo {
   readonly name: string;
   /** The principal whose frameworks can mount the volume. Empty for frameworks without a principal. */
   readonly owner: string;
+  /** The namespace whose tasks mount the volume, whichever principal launches them. */
+  readonly namespace?: string;
   readonly sizeMb: number;
   readonly agentId: string;
   readonly hostname: string;
@@ -174,7 +177,7 @@ function mountVolume(value: string): VolumeRequest | null {
 }
 
 type VolumeNeed = Pick<VolumeRequest, "name" | "sizeMb">;
-type Location = Pick<VolumeInfo, "agentId" | "hostname" | "reason">;
+type Location = Pick<VolumeInfo, "agentId" | "hostname" | "reason" | "namespace">;
 
 /** Decides which offers suit a task with named volumes. Create one for each batch of offers. */
 export class VolumePlacement {
@@ -194,13 +197,14 @@ export class VolumePlacement {
     if (requests.length === 0) return null;
     if (this.#locations === undefined) return "The list of volumes has not been read from the masters yet";
     const agentId = offer.agent_id.value;
-    for (const { name } of requests) {
+    const resolved = this.#resolve(requests, offer);
+    for (const { name } of resolved) {
       const location = this.#locations.get(name);
       if (location !== undefined && (location.agentId !== agentId || location.reason !== undefined))
         return location.reason ?? `Volume "${name}" is on agent ${location.hostname}`;
     }
     if (this.#unsupportedAgents.has(agentId)) return "The agent's version does not support named volumes";
-    const neededMb = this.#newSizeMb(requests);
+    const neededMb = this.#newSizeMb(resolved);
     const freeMb = unreservedDiskMb(offer.resources ?? []) - (this.#claimedMb.get(agentId) ?? 0);
     return neededMb === 0 || neededMb <= freeMb
       ? null
@@ -208,12 +212,28 @@ export class VolumePlacement {
   }
 
   /** Records a launch, so that later tasks follow the volumes that it creates. */
-  claim(requests: readonly VolumeNeed[], { agent_id, hostname }: Pick<Offer, "agent_id" | "hostname">): void {
+  claim(given: readonly VolumeNeed[], offer: Pick<Offer, "agent_id" | "hostname" | "resources">): void {
+    const { agent_id, hostname } = offer;
+    const requests = this.#resolve(given, offer);
     const agentId = agent_id.value;
     this.#claimedMb.set(agentId, (this.#claimedMb.get(agentId) ?? 0) + this.#newSizeMb(requests));
     for (const { name } of requests) {
       if (this.#locations?.has(name) === false) this.#locations.set(name, { agentId, hostname });
     }
+  }
+
+  /** In an offer to a role of the namespace `shop`, `data` means `shop/data`. */
+  #resolve(
+    requests: readonly VolumeNeed[],
+    { resources = [] }: Pick<Offer, "resources">,
+  ): readonly VolumeNeed[] {
+    const [namespace = ""] = (resources[0]?.allocation_info?.role ?? "").split("/");
+    return requests.map((request) => {
+      const name = qualifiedName(namespace, request.name);
+      const isInNamespace =
+        this.#locations?.has(request.name) === false && this.#locations.get(name)?.namespace !== undefined;
+      return isInNamespace ? { ...request, name } : request;
+    });
   }
 
   #newSizeMb(requests: readonly VolumeNeed[]): number {

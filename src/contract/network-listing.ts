@@ -16,7 +16,7 @@ export interface NetworkListing {
 /** A network whose members can reach only each other. */
 export interface NamedNetworkInfo {
   readonly name: string;
-  /** The principal whose frameworks may use the network; "" allows all. */
+  /** The principal whose frameworks may use the network, or `namespace:` and a list of namespaces; "" allows all. */
   readonly owner: string;
   /** Milliseconds since the epoch. */
   readonly createdAt: number;
@@ -38,7 +38,7 @@ export interface VirtualAddressInfo {
   /** Null if a VIP label chose the address instead of a name. */
   readonly dnsName: string | null;
   readonly address: string;
-  /** The principal whose tasks may name the address; "" allows all. */
+  /** The principal whose tasks may name the address, or `namespace:NAME`; "" allows all. */
   readonly owner: string;
   /** The live tasks that name the address, ready or not. */
   readonly tasks: number;

@@ -351,6 +351,8 @@ export interface AgentSpec {
   /** The agent supports task groups. */
   readonly takesGroups?: true;
   readonly takesNamedVolumes?: true;
+  /** The agent keeps networks and named volumes within a task's namespace. */
+  readonly takesScopes?: true;
   /** The attributes that offer constraints match on. Missing for agents in logs of older versions. */
   readonly facts?: AgentProperties;
   /** The AgentInfo as received, without `id`. */

@@ -1,5 +1,6 @@
 // Filters the state, events and history marks down to what one user may read. Views and `why` run on the filtered
 // state, so they need no checks of their own.
+
 import type { Acls, Rule } from "../access/acls.ts";
 import type { AclObject, Action, Permission } from "../access/actions.ts";
 import { isAllowedForAll, isVisible } from "../access/authorizer.ts";
@@ -11,6 +12,8 @@ import { traitsOf } from "../allocator/resources/metadata.ts";
 import type { Event } from "./events.ts";
 import { auditSubjects } from "./evolve/audit-log.ts";
 import type { ClusterState, Framework, OperatorAction, Task } from "./model.ts";
+import { namespacesOfOwner } from "../kernel/namespaced-names.ts";
+import { servicesOwnersOf } from "./named-volumes/namespaces.ts";
 import type { Store } from "./stores.ts";
 import { findAnyFramework, frameworkAclObject, roleOfTask } from "./visibility/acl-objects.ts";
 import { toMemberState } from "./visibility/member-state.ts";
@@ -190,13 +193,13 @@ export class ReadFilter {
     return visible;
   }
 
-  /** Only the volumes of services and jobs, which are visible by path. Their diagnoses need them. */
-  #namedVolumes({ namedVolumes, stores }: ClusterState): ClusterState["namedVolumes"] {
-    const builtIn = [...stores.all.values()].filter(({ name }) => workloadsOf(name).workloads !== undefined);
-    const owners = new Set(builtIn.map(({ owner }) => owner));
-    const visible = [...namedVolumes].filter(
+  /** Only the volumes of namespaces, services and jobs, which are visible by path. Their diagnoses need them. */
+  #namedVolumes(state: ClusterState): ClusterState["namedVolumes"] {
+    const owners = new Set(servicesOwnersOf(state));
+    const visible = [...state.namedVolumes].filter(
       ([, { owner, name }]) =>
-        owners.has(owner) && this.#canView("view_services", { path: name.includes("/") ? `/${name}` : "/" }),
+        (owners.has(owner) || namespacesOfOwner(owner).length > 0) &&
+        this.#canView("view_services", { path: name.includes("/") ? `/${name}` : "/" }),
     );
     return new Map(visible.map(([id, volume]) => [id, { ...volume, users: [] }]));
   }

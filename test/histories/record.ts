@@ -2,6 +2,7 @@
 // new log or event format until that format is released, and never for a released one.
 // Usage: node scripts/node24.mjs test/histories/record.ts test/histories/v<N>, then git add --force, because *.log is
 // ignored.
+import { hasJoined } from "../../src/state/network/model.ts";
 import { mkdir, readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import zlib from "node:zlib";
@@ -31,6 +32,7 @@ import { digest, digestOf, encodeSnapshot } from "../../src/state/snapshot.ts";
 import { Cluster, frameworkSpec, taskSpec } from "../unit/state/support/cluster.ts";
 import { createMemberToken, createNamespace } from "../unit/state/support/namespaces.ts";
 import { joinNetwork, networkReport, networkRequest } from "../unit/state/support/network.ts";
+import { createNamespace, createServicesVolume, joinNetwork, networkReport, networkRequest } from "../unit/state/support/network.ts";
 import { populate, runStep } from "../unit/state/support/random-commands.ts";
 
 const [, , target = ""] = process.argv;
@@ -98,6 +100,7 @@ function simulate(seed: string): History {
     useNetwork,
     useNamedVolume,
     useNamespace,
+    useNamespaceNetworkAndVolume,
   ];
   for (let step = 0; step < STEPS; step++) {
     if (step === FORMAT_RAISED_AT) cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
@@ -246,6 +249,23 @@ function useNamedVolume(cluster: Cluster): boolean {
   // The random commands resubscribe without a principal.
   cluster.do({ kind: "teardown", frameworkId });
   return true;
+}
+
+/** A namespace takes over a volume of the services, with a task on its own network. */
+function useNamespaceNetworkAndVolume(cluster: Cluster): boolean {
+  const name = `team${cluster.log.length}`;
+  const [{ id: agentId } = { id: null }] = [...cluster.state.agents.values()].filter(({ id }) => hasJoined(cluster.state.network, id));
+  if (agentId === null) return false;
+  const volume = { name: `${name}/data`, sizeMb: 1 };
+  if (!createServicesVolume(cluster, { ...volume, agentId })) return false;
+  createNamespace(cluster, name);
+  const frameworkId = cluster.subscribe({ roles: [asId(name)] });
+  const offer = cluster.allocate().find((each) => each.frameworkId === frameworkId && each.agentId === agentId);
+  const network = networkRequest("cluster", ["db.svc"]);
+  if (offer !== undefined) cluster.accept([offer], [taskSpec(name, agentId, { network, volumes: [volume] })]);
+  const isLaunched = cluster.framework(frameworkId).tasks.has(asId(name));
+  cluster.do({ kind: "teardown", frameworkId });
+  return isLaunched;
 }
 
 /** Triggers a retry of unacknowledged operation statuses. */

@@ -1,6 +1,7 @@
 // The agent's membership in the cluster network: receives the leader's frames, reports whether the agent can join, and
 // keeps the kernel in step with the table. The host's network is not touched until the cluster has a container on the
 // network or a virtual address.
+
 import { once } from "node:events";
 import { type FSWatcher, watch } from "node:fs";
 import { rm } from "node:fs/promises";
@@ -9,6 +10,7 @@ import { join } from "node:path";
 import type { AgentNetworkStatus, NetworkStatusFrame } from "../../contract/cluster-network.ts";
 import { BRIDGE } from "../../contract/container-options/network-spec.ts";
 import type { NetworkInfo } from "../../contract/types.ts";
+import type { TaskScope } from "../../kernel/namespaced-names.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import { type NetworkConfiguration, readConfigurations } from "../networks/configurations.ts";
 import type { ClusterNetworkLink } from "../ports.ts";
@@ -69,8 +71,8 @@ export class ClusterNetwork implements ClusterNetworkLink {
   static async open(options: ClusterNetworkOptions): Promise<ClusterNetwork> {
     const network = new ClusterNetwork(options);
     await network.#journal.load();
-    for (const [address, infos] of await readLocalMembers(options.networksDir))
-      network.table.setLocal(address, infos);
+    for (const [address, infos, scope] of await readLocalMembers(options.networksDir))
+      network.table.setLocal(address, infos, scope);
     await network.repair();
     return network;
   }
@@ -112,8 +114,8 @@ export class ClusterNetwork implements ClusterNetworkLink {
   }
 
   /** Resolves when the container's memberships are in effect. @param infos null removes the container */
-  setLocal(address: string, infos: readonly NetworkInfo[] | null): Promise<void> {
-    this.table.setLocal(address, infos);
+  setLocal(address: string, infos: readonly NetworkInfo[] | null, scope?: TaskScope): Promise<void> {
+    this.table.setLocal(address, infos, scope);
     return this.sync();
   }
 

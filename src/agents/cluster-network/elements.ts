@@ -61,6 +61,11 @@ export class Elements {
       );
     for (const address of new Set([...members, ...networks.members]))
       this.#setRow(batch, `member ${address}`, this.#memberships(address));
+    const listings = this.#table.listings.map(({ host, port }) => ({
+      set: "listings",
+      key: `${host} . ${port}`,
+    }));
+    this.#setRow(batch, "listings", listings);
     const removedUdpBackends = [...virtualAddresses].flatMap((address) =>
       this.#updateVirtualAddress(batch, address),
     );
@@ -78,15 +83,17 @@ export class Elements {
   }
 
   #memberships(address: string): readonly Element[] {
-    return this.#table
+    const sets = this.#table
       .networksOf(address)
       .filter(({ name }) => name === CLUSTER_NETWORK || this.#networks.has(name))
-      .map(({ name }) => ({ set: setOf(name), key: address }));
+      .map(({ name }) => setOf(name));
+    if (this.#table.localMembers.get(address)?.namespace !== undefined) sets.push("namespaced");
+    return sets.map((set) => ({ set, key: address }));
   }
 
   /** @returns the commands to run before and after the element changes, and the members whose elements change */
   #updateNetworks(): Record<"before" | "after" | "members", readonly string[]> {
-    const local = [...this.#table.localMembers.values()].flatMap(({ networks }) => networks);
+    const local = [...this.#table.localMembers.keys()].flatMap((address) => this.#table.networksOf(address));
     const current = new Set(local.map(({ name }) => name).filter((name) => name !== CLUSTER_NETWORK));
     const added = [...current].filter((name) => !this.#networks.has(name));
     const removed = [...this.#networks].filter((name) => !current.has(name));

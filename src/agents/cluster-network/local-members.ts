@@ -1,12 +1,18 @@
 // Relates a container's NetworkInfos to its single interface on the cluster network.
+
 import { join } from "node:path";
 import type { NetworkRequest } from "../../contract/container-options/network-types.ts";
 import type { NetworkInfo } from "../../contract/types.ts";
+import type { TaskScope } from "../../kernel/namespaced-names.ts";
 import { type NetworkRecord, readRecord, recordedOwners } from "../networks/records.ts";
 import { addressesIn } from "../networks/results.ts";
 import { CNI_NETWORK } from "./layout.ts";
 
-type LocalMembership = readonly [address: string, infos: readonly NetworkInfo[]];
+type LocalMembership = readonly [
+  address: string,
+  infos: readonly NetworkInfo[],
+  scope: TaskScope | undefined,
+];
 
 /** The request for the interface that all these networks share. It has the ports and labels of all of them. */
 export function mergeRequests(first: NetworkRequest, all: readonly NetworkRequest[]): NetworkRequest {
@@ -24,7 +30,11 @@ export function membershipOf(record: NetworkRecord | null): LocalMembership | nu
   const attachment = record?.attachments.find(({ network }) => network === CNI_NETWORK);
   const address = addressesIn(attachment?.result)[0]?.ip_address;
   if (address === undefined || record?.joined === undefined) return null;
-  return [address, record.joined.networks.filter((info) => info.ip_addresses?.[0]?.ip_address === address)];
+  return [
+    address,
+    record.joined.networks.filter((info) => info.ip_addresses?.[0]?.ip_address === address),
+    record.scope,
+  ];
 }
 
 /** Reads the memberships of an earlier agent process's containers. */

@@ -24,6 +24,8 @@ const IS_VXLAN = `udp dport ${VXLAN_PORT} @th,96,24 ${VXLAN_ID}`;
 /** The source address is not routed through the interface on which the packet arrived. */
 const IS_SPOOFED = "fib saddr . iif oif missing";
 
+const REJECT_LISTINGS = "ip saddr @namespaced ip daddr . tcp dport @listings reject with tcp reset";
+
 /** Deletes the table. Adding it first lets the deletion succeed if it does not exist. */
 export const DELETE_TABLE = `add table ${NFT_TABLE}\ndelete table ${NFT_TABLE}\n`;
 
@@ -45,6 +47,8 @@ function sets({ subnet }: Layout): readonly string[] {
   return [
     "set peers { type ipv4_addr; }",
     "set cluster { type ipv4_addr; }",
+    "set namespaced { type ipv4_addr; }",
+    "set listings { type ipv4_addr . inet_service; }",
     `map backends { typeof ip daddr . ${fixedSlot(0)} : ip daddr; }`,
     "set ports { type ipv4_addr . inet_proto . inet_service; }",
     `map backend_addresses { typeof ${portKey} : ip daddr; }`,
@@ -175,9 +179,17 @@ function filter({ range, virtualRange, subnet }: Layout): readonly string[] {
     // The inner packet is tracked. Tracking the outer one too would cost throughput and a second table entry.
     chain("tunnel_output", [`${IS_VXLAN} notrack`], "filter hook output priority -300"),
     chain("filter_output", reject, "filter hook output priority -10"),
+    chain("filter_input", [REJECT_LISTINGS], "filter hook input priority -20"),
     chain(
       "filter_forward",
-      ["ct state established, related accept", ...reject, `ip daddr ${range} goto admit`],
+      [
+        "ct state established, related accept",
+        ...reject,
+        `ip daddr ${range} goto admit`,
+        REJECT_LISTINGS,
+        // The default bridge, except for its published ports.
+        'ip saddr @namespaced oifname "tepui-*" ct status & dnat == 0 drop',
+      ],
       "filter hook forward priority -10",
     ),
     chain("admit", [

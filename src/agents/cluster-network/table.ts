@@ -1,5 +1,6 @@
 // The agent's in-memory copy of the cluster network: peers, virtual addresses and members from the leader, and the
 // agent's own containers. The nftables code and the DNS relay read it.
+
 import {
   ALIAS_LABEL,
   type Member,
@@ -9,10 +10,14 @@ import {
   type VirtualAddress,
 } from "../../contract/cluster-network.ts";
 import type { NetworkInfo } from "../../contract/types.ts";
+import type { Address } from "../../kernel/address.ts";
+import { prefixOf, qualifiedDnsName, type TaskScope } from "../../kernel/namespaced-names.ts";
 
 /** A container of this agent. It is known before it starts, and so before the leader reports it. */
 export interface LocalMember extends Pick<Member, "networks"> {
+  /** The group in which short names resolve. */
   readonly scope: string | null;
+  readonly namespace?: string;
 }
 
 /** The keys of the rows that have changed or have been removed. */
@@ -28,6 +33,8 @@ const NONE: ReadonlySet<string> = new Set();
 
 export class NetworkTable {
   config: NetworkConfig | null = null;
+  /** The masters' DNS HTTP API, which containers in namespaces must not reach. */
+  listings: readonly Address[] = [];
   /** VXLAN endpoints by subnet. */
   readonly #peers = new Map<string, string>();
   readonly #byName = new Map<string, VirtualAddress>();
@@ -69,7 +76,14 @@ export class NetworkTable {
 
   /** The networks of the container with this address, whether it is local or not. */
   networksOf(address: string): Member["networks"] {
-    return (this.#local.get(address) ?? this.#members.get(address))?.networks ?? [];
+    const [local, reported] = [this.#local.get(address), this.#members.get(address)];
+    const isAdopted = local?.namespace === undefined && reported?.adoptedBy !== undefined;
+    return (isAdopted ? reported : (local ?? reported))?.networks ?? [];
+  }
+
+  /** The namespace of a container of this agent. */
+  namespaceOf(address: string): string | undefined {
+    return this.#local.get(address)?.namespace ?? this.#members.get(address)?.adoptedBy;
   }
 
   /** The addresses of a network's members, ready or not; with a lower-case alias, only of those that have it. */
@@ -85,8 +99,8 @@ export class NetworkTable {
   }
 
   /** @param infos the container's NetworkInfos on the cluster network; null removes the container */
-  setLocal(address: string, infos: readonly NetworkInfo[] | null): void {
-    this.#changeMember(address, () => setOrDelete(this.#local, address, infos && localMember(infos)));
+  setLocal(address: string, infos: readonly NetworkInfo[] | null, scope?: TaskScope): void {
+    this.#changeMember(address, () => setOrDelete(this.#local, address, infos && localMember(infos, scope)));
   }
 
   /** The leader's rows. */
@@ -159,13 +173,22 @@ function setOrDelete<Value>(map: Map<string, Value>, key: string, value: Value |
   else map.set(key, value);
 }
 
-export function localMember(infos: readonly NetworkInfo[]): LocalMember {
+export function localMember(infos: readonly NetworkInfo[], taskScope?: TaskScope): LocalMember {
   const values = ({ labels }: NetworkInfo, label: string) =>
     (labels?.labels ?? [])
       .filter(({ key }) => key === label)
       .map(({ value = "" }) => value.trim().toLowerCase());
+  const networks = infos.map((info) => ({ name: info.name ?? "", aliases: values(info, ALIAS_LABEL) }));
+  const scope = infos.flatMap((info) => values(info, SCOPE_LABEL))[0] ?? null;
+  if (taskScope === undefined) return { networks, scope };
+  const { namespace, sharedNetworks } = taskScope;
+  // The master has not checked the networks of a nested container, so a name with another prefix is qualified too.
+  const isFinal = (name: string) => sharedNetworks.includes(name) || prefixOf(name) === namespace;
   return {
-    networks: infos.map((info) => ({ name: info.name ?? "", aliases: values(info, ALIAS_LABEL) })),
-    scope: infos.flatMap((info) => values(info, SCOPE_LABEL))[0] ?? null,
+    networks: networks.map((each) =>
+      isFinal(each.name) ? each : { ...each, name: `${namespace}/${each.name}` },
+    ),
+    scope: qualifiedDnsName(namespace, scope ?? namespace),
+    namespace,
   };
 }

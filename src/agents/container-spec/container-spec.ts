@@ -22,6 +22,7 @@ import type {
 } from "../../contract/types.ts";
 import { formatAddress } from "../../kernel/address.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
+import type { TaskScope } from "../../kernel/namespaced-names.ts";
 import { type ContainerRecord, kindOf } from "../checkpoints/records.ts";
 import { EXECUTOR_BACKOFF_MS_MAX, EXECUTOR_RECOVERY_MS, EXECUTOR_SHUTDOWN_GRACE_MS } from "../limits.ts";
 import { sharedNetwork } from "../networks/joined-spec.ts";
@@ -46,6 +47,8 @@ export interface Placement {
   readonly sandbox: string;
   /** The parent container, if any. */
   readonly pod?: ContainerRecord;
+  /** Defaults to the parent's. */
+  readonly scope?: TaskScope | undefined;
 }
 
 /** A pod has a sandbox but no process, so mounts outside the sandbox, rlimits and capabilities do not apply. */
@@ -55,7 +58,7 @@ export function podSpec(
   limits: ContainerLimits,
 ): ContainerSpec {
   const user = userOf(executor.command ?? {}, placement.framework);
-  const { network } = parseNetworkSpec(executor.container, null);
+  const network = networkOf(placement, executor.container);
   const options = parseContainerOptions({}, executor.container, true, sandboxesOf(placement));
   const { sharesIpc, shmBytes } = options.linux;
   // Retained for tasks that share their parent's IPC namespace.
@@ -123,10 +126,13 @@ export function userOf(command: CommandInfo, framework: FrameworkInfo): string |
 }
 
 /** Returns the container's own network or its pod's; undefined for the host network. */
-function networkOf({ pod }: Placement, container: ContainerInfo | undefined): ContainerSpec["network"] {
-  return (
-    parseNetworkSpec(container, null).network ?? (pod === undefined ? undefined : sharedNetwork(pod.spec))
-  );
+function networkOf(
+  { pod, scope = pod?.spec.network?.scope }: Placement,
+  container: ContainerInfo | undefined,
+): ContainerSpec["network"] {
+  const { network } = parseNetworkSpec(container, null);
+  if (network === undefined) return pod === undefined ? undefined : sharedNetwork(pod.spec);
+  return scope === undefined ? network : { ...network, scope };
 }
 
 /** Resolves a shared IPC namespace: it is the host's only if the parent itself uses the host's. */

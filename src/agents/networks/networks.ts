@@ -10,6 +10,7 @@ import type {
   NetworkSpec,
 } from "../../contract/container-options/network-types.ts";
 import { asId, type ContainerId } from "../../kernel/ids.ts";
+import type { TaskScope } from "../../kernel/namespaced-names.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import type { ClusterNetwork } from "../cluster-network/cluster-network.ts";
 import { CNI_NETWORK } from "../cluster-network/layout.ts";
@@ -204,12 +205,16 @@ class CniNetworks implements HostNetworks {
     return exists ? (record.joined ?? null) : null;
   }
 
-  async #create(owner: ContainerId, { networks, hostname = owner }: NetworkSpec): Promise<JoinedNetwork> {
+  async #create(
+    owner: ContainerId,
+    { networks, hostname = owner, scope }: NetworkSpec,
+  ): Promise<JoinedNetwork> {
     if (process.getuid?.() !== 0) throw new Error("container networking requires an agent that runs as root");
     const dir = this.#dirOf(owner);
-    const planned = await this.#plan(networks);
+    const planned = await this.#plan(networks, scope);
     const record: NetworkRecord = {
       version: 1,
+      ...(scope === undefined ? {} : { scope }),
       attachments: [...new Set(planned.map(({ attachment }) => attachment))],
     };
     await writeRecord(dir, record);
@@ -227,7 +232,7 @@ class CniNetworks implements HostNetworks {
     record.joined = joined;
     await writeRecord(dir, record);
     const membership = membershipOf(record);
-    if (membership !== null) await this.#cluster?.setLocal(membership[0], membership[1]);
+    if (membership !== null) await this.#cluster?.setLocal(membership[0], membership[1], scope);
     return joined;
   }
 
@@ -249,7 +254,7 @@ class CniNetworks implements HostNetworks {
     return adding;
   }
 
-  async #plan(requests: readonly NetworkRequest[]): Promise<readonly PlannedRequest[]> {
+  async #plan(requests: readonly NetworkRequest[], scope?: TaskScope): Promise<readonly PlannedRequest[]> {
     if (requests.length === 0) return [];
     const loaded = await readConfigurations(this.#settings.configurations);
     const isShared = ({ name }: NetworkRequest) =>
@@ -257,6 +262,11 @@ class CniNetworks implements HostNetworks {
       name !== BRIDGE &&
       (name === CLUSTER_NETWORK || this.#cluster?.hasSubnet === true);
     const shared = requests.filter(isShared);
+    const local = requests.find((request) => !isShared(request));
+    if (scope?.isConfined === true && local !== undefined)
+      throw new Error(
+        `The workload policy of namespace '${scope.namespace}' does not allow the network '${local.name}', which does not isolate namespaces (rule host-network). Use the network ${CLUSTER_NETWORK}`,
+      );
     const planned: PlannedRequest[] = [];
     for (const request of requests) {
       const index = new Set(planned.map(({ attachment }) => attachment)).size;
@@ -326,8 +336,14 @@ class CniNetworks implements HostNetworks {
     const needsServers = dns.nameservers?.length === 0 && gateways.length > 0;
     const shared = planned.filter(({ attachment }) => attachment.network === CNI_NETWORK);
     const isMember = shared.length > 0;
-    const nameservers = (needsServers ? await this.#nameServers?.serve(gateways, isMember) : undefined) ?? [];
-    const { scope } = localMember(shared.map(({ request }) => request.info));
+    const servers = (needsServers ? await this.#nameServers?.serve(gateways, isMember) : undefined) ?? [];
+    const { scope, namespace } = localMember(
+      shared.map(({ request }) => request.info),
+      record.scope,
+    );
+    // The masters do not know a namespace's names, and musl accepts the first NXDOMAIN from any server.
+    const nameservers =
+      isMember && namespace !== undefined ? servers.filter((each) => gateways.includes(each)) : servers;
     const search = isMember ? this.#nameServers?.searchDomains?.(scope) : [];
     if (nameservers.length > 0) record.nameServers = nameservers;
     const settings = needsServers ? { ...dns, nameservers } : dns;

@@ -1,12 +1,15 @@
 // The on-disk record of a container's network, one directory per container. It is written before setup starts.
+
 import { mkdir, open, readdir, readFile, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { JoinedNetwork } from "../../contract/container-options/network-types.ts";
 import { hasCode } from "../../kernel/errors.ts";
+import type { TaskScope } from "../../kernel/namespaced-names.ts";
 import type { Attachment } from "./attachment.ts";
 
 export interface NetworkRecord {
   readonly version: 1;
+  readonly scope?: TaskScope;
   readonly attachments: readonly Attachment[];
   /** The container's name servers if they are the agent or the masters; absent otherwise. */
   nameServers?: readonly string[];

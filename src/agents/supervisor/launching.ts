@@ -1,6 +1,7 @@
 // Accepts tasks: validates them, assigns each a container or an executor, and starts the launch. Everything is
 // checkpointed before the runtime is called, so that tasks survive a crash of the agent.
 
+import type { TaskScope } from "../../kernel/namespaced-names.ts";
 import type { RunTask } from "../../contract/agent-protocol.ts";
 import { durationMs } from "../../contract/durations.ts";
 import type { ExecutorInfo, TaskInfo } from "../../contract/types.ts";
@@ -49,6 +50,11 @@ import { resizeExecutor } from "./resizing.ts";
 import { enqueueStatus } from "./status-streams.ts";
 import { agentStatus } from "./statuses.ts";
 
+interface ExecutorLaunch {
+  readonly group?: string;
+  readonly scope?: TaskScope | undefined;
+}
+
 /** Ignores a task that the agent already has, because a new leader may send it again. */
 export function runTask(core: Core, frame: RunTask): void {
   const frameworkId = frame.framework.id?.value;
@@ -72,12 +78,12 @@ export function runTask(core: Core, frame: RunTask): void {
     rejectTask(core, frameworkId, frame.task, `This agent does not support: ${unsupported.join("; ")}`);
     return;
   }
-  const claim = claimVolumes(core, frameworkId, frame.task);
+  const claim = claimVolumes(core, frameworkId, frame.task, frame.scope);
   if (claim.kind === "invalid") rejectTask(core, frameworkId, frame.task, claim.error);
   else if (claim.kind === "unknown") {
     dropTask(core, newTask(frameworkId, frame.task, null), "REASON_RESOURCES_UNKNOWN");
-  } else if (frame.task.executor === undefined) runCommand(core, frameworkId, frame.task, claim);
-  else runInExecutor(core, frameworkId, withIds(frame.task, frame.task.executor, frameworkId), claim);
+  } else if (frame.task.executor === undefined) runCommand(core, frameworkId, frame, claim);
+  else runInExecutor(core, frameworkId, withIds(frame.task, frame.task.executor, frameworkId), claim, frame);
 }
 
 /** Equivalent to one `run` frame per task. */
@@ -85,10 +91,15 @@ export function runTasks(core: Core, { framework, tasks }: LaunchTasks): void {
   for (const task of tasks) runTask(core, { kind: "run", framework, task });
 }
 
-function runCommand(core: Core, frameworkId: string, info: TaskInfo, { task: volumes }: VolumeClaim): void {
+function runCommand(
+  core: Core,
+  frameworkId: string,
+  { task: info, scope }: RunTask,
+  { task: volumes }: VolumeClaim,
+): void {
   const placement = createPlacement(core, frameworkId, info.task_id.value);
   const graceMs = durationMs(info.kill_policy?.grace_period, KILL_GRACE_MS);
-  const spec = withVolumes(commandSpec(placement, info), volumes);
+  const spec = withVolumes(commandSpec({ ...placement, scope }, info), volumes);
   const error = validateCommand(spec) ?? validateChecks(info, spec);
   if (error !== null) {
     rejectTask(core, frameworkId, info, `The task cannot be started: ${error}`);
@@ -102,7 +113,7 @@ function runCommand(core: Core, frameworkId: string, info: TaskInfo, { task: vol
 }
 
 /**
- * @param group the id of the task's group, if any. The executor receives the group when `deliverTask` is called and all
+ * @param launch `group` is the id of the task's group, if any. The executor receives the group when `deliverTask` is called and all
  * of the group's tasks are ready.
  */
 export function runInExecutor(
@@ -110,15 +121,16 @@ export function runInExecutor(
   frameworkId: string,
   info: TaskInfo & { executor: ExecutorInfo },
   claim: VolumeClaim,
-  group?: string,
+  launch: ExecutorLaunch,
 ): void {
+  const { group } = launch;
   const running = findExecutor(core, frameworkId, info.executor.executor_id.value);
   if (running?.ending) {
     dropTask(core, newTask(frameworkId, info, null), "REASON_EXECUTOR_TERMINATED");
     return;
   }
   if (running === undefined) {
-    startExecutor(core, frameworkId, info, claim, group);
+    startExecutor(core, frameworkId, info, claim, launch);
     return;
   }
   const error = validateAttach(core, running, claim.task);
@@ -145,13 +157,16 @@ function startExecutor(
   frameworkId: string,
   info: TaskInfo & { executor: ExecutorInfo },
   claim: VolumeClaim,
-  group: string | undefined,
+  { group, scope }: ExecutorLaunch,
 ): void {
   const { executor } = info;
   const executorId = executor.executor_id.value;
   const placement = createPlacement(core, frameworkId, executorId);
   const graceMs = durationMs(executor.shutdown_grace_period, EXECUTOR_SHUTDOWN_GRACE_MS);
-  const spec = withVolumes(executorSpec(placement, executor, [info]), [...claim.executor, ...claim.task]);
+  const spec = withVolumes(executorSpec({ ...placement, scope }, executor, [info]), [
+    ...claim.executor,
+    ...claim.task,
+  ]);
   const error = validateCommand(spec);
   if (error !== null) {
     rejectTask(core, frameworkId, info, `The executor cannot be started: ${error}`);

@@ -318,6 +318,7 @@ export function buildRegistration(core: Core, version: string): RegisterAgent {
     drains: true,
     takesGroups: true,
     takesNamedVolumes: true,
+    takesScopes: true,
     takesRevoked: true,
     takesPolicies: true,
     tasks: [...core.tasks.values()].map(({ frameworkId, taskId, state }) => ({ frameworkId, taskId, state })),

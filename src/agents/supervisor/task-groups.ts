@@ -1,8 +1,10 @@
 // Launches task groups atomically. An executor of type DEFAULT becomes a pod, in which the agent runs each task in its
 // own container. A custom executor receives the whole group.
+
 import type { RunGroup } from "../../contract/agent-protocol.ts";
 import { durationMs } from "../../contract/durations.ts";
 import type { ExecutorInfo, TaskInfo } from "../../contract/types.ts";
+import type { TaskScope } from "../../kernel/namespaced-names.ts";
 import { randomUuid } from "../../kernel/random.ts";
 import { type ContainerRecord, isTerminal } from "../checkpoints/records.ts";
 import { validateChecks } from "../checks/validation.ts";
@@ -33,6 +35,7 @@ interface Group {
   readonly frameworkId: string;
   readonly executor: ExecutorInfo;
   readonly tasks: readonly TaskInfo[];
+  readonly scope: TaskScope | undefined;
 }
 
 /** Ignores a group that the agent already has, because a new leader may send it again. */
@@ -45,7 +48,12 @@ export function runGroup(core: Core, frame: RunGroup): void {
   }
   if (tasks.some(({ task_id }) => findTask(core, frameworkId, task_id.value) !== undefined)) return;
   saveFramework(core, frameworkId, framework);
-  const group = { frameworkId, executor, tasks: tasks.map((task) => ({ ...task, executor })) };
+  const group = {
+    frameworkId,
+    executor,
+    scope: frame.scope,
+    tasks: tasks.map((task) => ({ ...task, executor })),
+  };
   const running = findExecutor(core, frameworkId, executor.executor_id.value);
   if (core.drain !== null) dropGroup(core, group, "REASON_AGENT_DRAINING");
   else if (running?.ending || (running === undefined && joinsExecutor))
@@ -81,7 +89,10 @@ function runInCustomExecutor(core: Core, group: Group): void {
   tasks.forEach((task, index) => {
     const claim = claims[index];
     if (claim !== undefined)
-      runInExecutor(core, frameworkId, { ...task, executor: group.executor }, claim, id);
+      runInExecutor(core, frameworkId, { ...task, executor: group.executor }, claim, {
+        group: id,
+        scope: group.scope,
+      });
   });
   const container = findExecutor(core, frameworkId, group.executor.executor_id.value);
   if (container === undefined) return;
@@ -98,7 +109,7 @@ function claimAll(
 ): readonly VolumeClaim[] | null {
   const claims: VolumeClaim[] = [];
   for (const task of tasks) {
-    const claim = claimVolumes(core, group.frameworkId, task);
+    const claim = claimVolumes(core, group.frameworkId, task, group.scope);
     if (claim.kind === "known") claims.push(claim);
     else if (claim.kind === "invalid") rejectGroup(core, group, claim.error);
     else dropGroup(core, group, "REASON_RESOURCES_UNKNOWN");
@@ -121,7 +132,7 @@ function runInPod(core: Core, group: Group, running: ContainerRecord | undefined
   }
   const id = randomUuid(core.random);
   const members = commandTasks.map((task, index) =>
-    newMember(core, pod, id, task, podMemberLimits(task, limits), claims[index]),
+    newMember(core, pod, { id, scope: group.scope }, task, podMemberLimits(task, limits), claims[index]),
   );
   const errors = members.map(
     ({ spec }, index) => validateCommand(spec) ?? validateChecks(commandTasks[index] ?? {}, spec),
@@ -175,7 +186,7 @@ function newPod(core: Core, group: Group, limits: ContainerLimits): ContainerRec
   const volumes = claims.flatMap((claim) => claim.executor);
   const executorId = executor.executor_id.value;
   const placement = createPlacement(core, frameworkId, executorId);
-  const spec = withVolumes(podSpec(placement, executor, limits), volumes);
+  const spec = withVolumes(podSpec({ ...placement, scope: group.scope }, executor, limits), volumes);
   const graceMs = durationMs(executor.shutdown_grace_period, EXECUTOR_SHUTDOWN_GRACE_MS);
   const record = newContainer(placement, executorId, executor, spec, graceMs);
   return { ...record, ...volumePaths(volumes), kind: "pod" };
@@ -184,7 +195,7 @@ function newPod(core: Core, group: Group, limits: ContainerLimits): ContainerRec
 function newMember(
   core: Core,
   pod: ContainerRecord,
-  group: string,
+  { id: group, scope }: { readonly id: string; readonly scope: TaskScope | undefined },
   task: TaskInfo,
   limits: ContainerLimits,
   claim: VolumeClaim | undefined,
@@ -193,7 +204,7 @@ function newMember(
   const placement = createPlacement(core, frameworkId, executorId);
   const inPod = { ...placement, sandbox: nestedSandboxPath(pod.sandbox, placement.containerId), pod };
   const volumes = claim?.task ?? [];
-  const spec = withVolumes(commandSpec(inPod, task, executorId, limits), volumes);
+  const spec = withVolumes(commandSpec({ ...inPod, scope }, task, executorId, limits), volumes);
   const graceMs = durationMs(task.kill_policy?.grace_period, KILL_GRACE_MS);
   return {
     ...newContainer(inPod, executorId, null, spec, graceMs),

@@ -6,6 +6,7 @@ import { normalizeTarget } from "../../contract/container-options/paths.ts";
 import { mountsInSandbox, resolveSandboxMount } from "../../contract/container-options/sandbox-mounts.ts";
 import { type VolumeRequest, volumeRequests } from "../../contract/named-volumes.ts";
 import type { TaskInfo } from "../../contract/types.ts";
+import { namespaceOwner, qualifiedName, type TaskScope } from "../../kernel/namespaced-names.ts";
 import { type ContainerRecord, isTerminal, type TaskRecord } from "../checkpoints/records.ts";
 import type { ContainerSpec, VolumeMount } from "../runtime.ts";
 import { type Core, tasksIn } from "../supervisor/core.ts";
@@ -30,6 +31,7 @@ export function claimVolumes(
   core: Core,
   frameworkId: string,
   info: Pick<TaskInfo, "task_id" | "resources" | "container" | "executor">,
+  scope?: TaskScope,
 ): VolumeClaim | { readonly kind: "unknown" } | { readonly kind: "invalid"; readonly error: string } {
   const taskUses = volumeUses(info.resources ?? []);
   const executorUses = volumeUses(info.executor?.resources ?? []);
@@ -42,7 +44,12 @@ export function claimVolumes(
   const error = validateVolumeUses(uses, imageOf(container) !== undefined);
   if (error !== null) return { kind: "invalid", error };
   const [task, executor] = [resolveUses(core, taskUses), resolveUses(core, executorUses)];
-  const named = resolveRequests(core, core.frameworks.get(frameworkId)?.principal ?? "", requests.value);
+  const named = resolveRequests(
+    core,
+    core.frameworks.get(frameworkId)?.principal ?? "",
+    scope,
+    requests.value,
+  );
   if (task === null || executor === null || named === null) {
     core.logger.warn("task requests unknown volumes", { frameworkId, taskId: info.task_id.value });
     return { kind: "unknown" };
@@ -56,11 +63,12 @@ export function claimVolumes(
 function resolveRequests(
   core: Core,
   owner: string,
+  scope: TaskScope | undefined,
   requests: readonly VolumeRequest[],
 ): readonly ClaimedVolume[] | null {
   const claimed: ClaimedVolume[] = [];
   for (const { name, containerPath, readOnly = false, noCopy = false } of requests) {
-    const record = findNamedVolume(core, owner, name);
+    const record = findInScope(core, owner, scope, name);
     const target = normalizeTarget(containerPath);
     if (record === undefined || target === null) return null;
     const source = `${core.settings.absoluteVolume(record.path)}/data`;
@@ -72,6 +80,13 @@ function resolveRequests(
     });
   }
   return claimed;
+}
+
+/** In the same order as the master's `resolveVolume`. */
+function findInScope(core: Core, principal: string, scope: TaskScope | undefined, name: string) {
+  if (scope === undefined) return findNamedVolume(core, principal, name);
+  const own = name.includes("/") ? undefined : findNamedVolume(core, principal, name);
+  return own ?? findNamedVolume(core, namespaceOwner(scope.namespace), qualifiedName(scope.namespace, name));
 }
 
 /** A volume that is already in use keeps its owner, so that its current users keep their access. */

@@ -1,5 +1,6 @@
 // The leader's side of agent connections: registration, pings, in-order submission of reports, and delivery of messages
 // to agents. Independent of the transport.
+
 import { Packr } from "msgpackr";
 import {
   PROTOCOL_VERSION,
@@ -32,6 +33,7 @@ import {
   AGENT_UNSENT_BYTES_MAX,
 } from "../limits.ts";
 import { type AgentLink, AgentLinks } from "../network/agent-links.ts";
+import { mayHaveScope, withScope } from "../network/task-scope.ts";
 import type { SecretBox } from "../store/secrets.ts";
 import { mayHoldSecrets, withResolvedSecrets } from "../task-secrets/resolve.ts";
 import { LaunchBatcher } from "./launch-batcher.ts";
@@ -127,7 +129,12 @@ export class AgentSessions {
     const session = this.byAgent.get(agentId);
     if (session === undefined || (message.kind === "volumes" && !session.takesVolumes)) return;
     if (message.kind === "network-config") this.configureNetwork(session, message.config);
-    else if (message.kind === "run" && session.launches !== null && !mayHoldSecrets(message))
+    else if (
+      message.kind === "run" &&
+      session.launches !== null &&
+      !mayHoldSecrets(message) &&
+      !mayHaveScope(message, this.context.master.state())
+    )
       session.launches.add(message);
     else this.sendTo(session, this.frameOf(message));
   }
@@ -151,7 +158,7 @@ export class AgentSessions {
     if (!("framework" in message) || (frame.kind !== "run" && frame.kind !== "run-group")) return frame;
     const { frameworkId, framework } = message;
     const state = this.context.master.state();
-    return withResolvedSecrets(frame, { frameworkId, framework, state, box: this.secrets });
+    return withResolvedSecrets(withScope(frame, state), { frameworkId, framework, state, box: this.secrets });
   }
 
   deliverToConnection(connectionId: string, message: ConnectionMessage): void {

@@ -102,6 +102,7 @@ function executorOf(frame: { readonly frameworkId: string; readonly executorId: 
 
 function agentSpec({
   takesNamedVolumes,
+  takesScopes,
   info,
   ip,
   version,
@@ -122,6 +123,7 @@ function agentSpec({
     ...(drains === true ? { drains } : {}),
     ...(takesGroups === true ? { takesGroups } : {}),
     ...(takesNamedVolumes === true ? { takesNamedVolumes } : {}),
+    ...(takesScopes === true ? { takesScopes } : {}),
     facts: constraintInputs(info),
     version,
     wire,

@@ -2,6 +2,7 @@
 // container without a network spec uses the host network.
 
 import type { ContainerId } from "../../kernel/ids.ts";
+import type { TaskScope } from "../../kernel/namespaced-names.ts";
 import type { NetworkInfo } from "../types.ts";
 
 /** Requests a separate network namespace. */
@@ -12,6 +13,8 @@ export interface NetworkSpec {
   readonly networks: readonly NetworkRequest[];
   /** Defaults to the container ID. */
   readonly hostname?: string;
+  /** Set by the agent for a container in a namespace. */
+  readonly scope?: TaskScope;
 }
 
 export interface NetworkRequest {

@@ -1,5 +1,7 @@
 // Adapts the cluster's state to the interface that the diagnosis of services and jobs uses.
 
+import { prefixOf } from "../../kernel/namespaced-names.ts";
+import { findNamespaceVolume } from "../../state/named-volumes/namespaces.ts";
 import { NO_RESOURCES, type Resources, scalarOf, sum, withAncestors } from "../../allocator/index.ts";
 import { consumedQuota } from "../../allocator/quota/quota.ts";
 import { isInRoleSubtree, parseMeta } from "../../allocator/resources/metadata.ts";
@@ -34,7 +36,7 @@ export function createDiagnosisEnvironment(state: ClusterState, frameworkName: s
     },
     quotaBound: (role, resource, amount) => quotaBound(state, role, resource, Math.round(amount * MILLIS)),
     volume(name) {
-      const volume = findNamedVolume(state, { owner: owner ?? "", name });
+      const volume = state.namespaces.has(prefixOf(name)) ? findNamespaceVolume(state, name) : findNamedVolume(state, { owner: owner ?? "", name });
       return volume && { ...volume, ...volumeStatus(state, volume) };
     },
     // A scheduler that is hidden from the user is not known to be disconnected.

@@ -3,7 +3,7 @@
 // domain to the masters, and the rest to the machine's resolvers. The masters therefore need not listen on port 53, and
 // see no external queries.
 
-import { Resolver } from "node:dns/promises";
+import { lookup, Resolver } from "node:dns/promises";
 import { readFile, rename, writeFile } from "node:fs/promises";
 import { networkInterfaces } from "node:os";
 import type { NetworkTable } from "../../agents/cluster-network/table.ts";
@@ -70,12 +70,14 @@ class Relay implements ContainerDnsRelay {
     this.#isEnabled = contact !== null;
     this.#logger = logger;
     this.#timer = setInterval(() => this.#takeOver(), TAKE_OVER_MS).unref();
+    void this.#findListings();
   }
 
   configure(contact: DnsContact | null): void {
     this.#isEnabled = contact !== null;
     if (contact === null || JSON.stringify(contact) === JSON.stringify(this.#contact)) return;
     this.#contact = contact;
+    void this.#findListings();
     this.#saved = this.#saved.then(() => this.#save(contact));
   }
 
@@ -110,6 +112,19 @@ class Relay implements ContainerDnsRelay {
       const address = parseAddress(text, DNS_PORT);
       return address.ok ? [address.value] : [];
     });
+  }
+
+  async #findListings(): Promise<void> {
+    const port = this.#contact?.httpPort;
+    if (port === undefined) return;
+    const found = await Promise.all(
+      this.#servers().map(({ host }) => lookup(host, { all: true, family: 4 }).catch(() => [])),
+    );
+    const hosts = found
+      .flat()
+      .map(({ address }) => address)
+      .filter((host) => ipVersionOf(host) === 4);
+    this.#table.listings = hosts.map((host) => ({ host, port }));
   }
 
   async #save(contact: DnsContact): Promise<void> {

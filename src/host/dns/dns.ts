@@ -115,10 +115,14 @@ export async function addressesToListenOn(host: string): Promise<readonly string
  * The DNS servers that are advertised to agents. It assumes that masters on other machines use the same port. Of
  * several masters on one machine, only this one is listed.
  */
-export function dnsContact({ domain, port }: DnsConfig, master: Master, ownHost: string): DnsContact {
+export function dnsContact(
+  { domain, port, httpPort }: DnsConfig,
+  master: Master,
+  ownHost: string,
+): DnsContact {
   const hosts = master
     .members()
     .flatMap(({ apiAddress }) => (apiAddress === "" ? [] : [parseAddressOrThrow(apiAddress).host]));
   const servers = [...new Set([ownHost, ...hosts])].map((host) => formatAddress({ host, port }));
-  return { domain, servers };
+  return { domain, servers, ...(httpPort === null ? {} : { httpPort }) };
 }

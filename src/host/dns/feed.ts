@@ -1,12 +1,17 @@
 // Feeds the cluster state to the DNS server: a full sync first, then changes. The main thread only records which
-// objects an event touched and sends them still encoded; the DNS thread does the rest.
+// objects an event touched and sends them still encoded; the DNS thread does the rest. DNS is unauthenticated, so
+// the feed omits the tasks, frameworks and virtual addresses of namespaces.
+
 import { setImmediate } from "node:timers/promises";
+import { namespaceNameOf } from "../../access/namespaces.ts";
+import { workloadsOf } from "../../access/workloads.ts";
 import type { FrameworkAddress, MasterAddress, RunningTask, ZoneChange } from "../../dns/changes.ts";
 import { type EncodedMessage, toEncodedMessage } from "../../kernel/encoded-message.ts";
 import type { AgentId, FrameworkId, TaskId } from "../../kernel/ids.ts";
 import type { Master } from "../../master/types.ts";
 import type { Event } from "../../state/events.ts";
 import type { ClusterState, Framework, Task, TaskStatus } from "../../state/model.ts";
+import { namespaceOfAddress, namespaceOfTask, namespacesKey } from "../../state/network/task-namespace.ts";
 import { parseAddressOrThrow } from "../net/tcp-network.ts";
 import { HealthFeed } from "./health-feed.ts";
 
@@ -42,6 +47,7 @@ class Feed {
   /** The changes being sent; null while idle. */
   #sending: Iterator<ZoneChange | null> | null = null;
   #masters = "";
+  #namespaces = "";
   #isStopped = false;
 
   constructor(master: Master, send: (changes: readonly ZoneChange[]) => Promise<void>) {
@@ -60,7 +66,9 @@ class Feed {
 
   #poll(): void {
     const state = this.#master.state();
-    if (state !== this.#state) {
+    const namespaces = namespacesKey(state);
+    if (state !== this.#state || namespaces !== this.#namespaces) {
+      this.#namespaces = namespaces;
       this.#unwatch();
       this.#state = state;
       this.#dirty = new DirtySet();
@@ -214,7 +222,7 @@ function* fullSync(
   for (const framework of state.frameworks.values()) {
     yield frameworkChange(state, framework.id);
     for (const task of framework.tasks.values())
-      if (hasDnsRecords(task)) yield taskChange(framework, task.id);
+      if (hasDnsRecords(task)) yield taskChange(state, framework, task.id);
   }
   for (const name of state.network.addresses.keys()) yield virtualAddressChange(state, name);
   yield* health.fullSync(state);
@@ -232,7 +240,7 @@ function* changesFor(
   for (const id of dirty.frameworks) yield frameworkChange(state, id);
   for (const [frameworkId, tasks] of dirty.tasks) {
     const framework = state.frameworks.get(frameworkId);
-    if (framework !== undefined) for (const id of tasks) yield taskChange(framework, id);
+    if (framework !== undefined) for (const id of tasks) yield taskChange(state, framework, id);
   }
 }
 
@@ -245,13 +253,22 @@ function agentChange(state: ClusterState, id: AgentId): ZoneChange {
   return { kind: "agent", id, address: { host: ip ?? hostname, port } };
 }
 
-function virtualAddressChange({ network }: ClusterState, name: string): ZoneChange {
-  return { kind: "virtual-address", name, address: network.addresses.get(name)?.address ?? null };
+function virtualAddressChange(state: ClusterState, name: string): ZoneChange {
+  const record =
+    namespaceOfAddress(state, name) === undefined ? state.network.addresses.get(name) : undefined;
+  return { kind: "virtual-address", name, address: record?.address ?? null };
 }
 
 function frameworkChange(state: ClusterState, id: FrameworkId): ZoneChange {
   const framework = state.frameworks.get(id);
-  return { kind: "framework", id, info: framework === undefined ? null : frameworkAddress(framework) };
+  const isListed = framework !== undefined && !isInNamespace(state, framework);
+  return { kind: "framework", id, info: isListed ? frameworkAddress(framework) : null };
+}
+
+/** The built-in frameworks serve all namespaces, whichever roles they have at the moment. */
+function isInNamespace({ namespaces }: ClusterState, { spec: { name, roles } }: Framework): boolean {
+  if (roles.length === 0 || workloadsOf(name).workloads !== undefined) return false;
+  return roles.every((role) => namespaces.has(namespaceNameOf(role)));
 }
 
 /** The address of the framework's web UI, or else its hostname. */
@@ -268,9 +285,12 @@ function frameworkAddress({ spec }: Framework): FrameworkAddress {
   };
 }
 
-function taskChange(framework: Framework, id: TaskId): ZoneChange {
+function taskChange(state: ClusterState, framework: Framework, id: TaskId): ZoneChange {
   const task = framework.tasks.get(id);
-  const isListed = task !== undefined && hasDnsRecords(task);
+  const isListed =
+    task !== undefined &&
+    hasDnsRecords(task) &&
+    namespaceOfTask(state, framework.spec.name, task) === undefined;
   return { kind: "task", frameworkId: framework.id, id, task: isListed ? runningTask(task) : null };
 }
 

@@ -1,12 +1,15 @@
 // Resolves service names, short names and aliases from the agent's table of the cluster network, without the masters.
 // The result depends on the container that asks, because some clients, such as nginx, ignore search domains.
+
 import type { NetworkTable } from "../../agents/cluster-network/table.ts";
 import {
   CLUSTER_NETWORK,
   SERVICE_SUBDOMAIN,
   searchDomains,
   VIP_DOMAIN,
+  type VirtualAddress,
 } from "../../contract/cluster-network.ts";
+import { isLoopback } from "../net/host-ip.ts";
 
 export interface NameLookup {
   /** Empty if the name does not exist. */
@@ -29,7 +32,7 @@ export function lookUpNetworkName(table: NetworkTable, name: string, client: str
   const member = table.localMembers.get(client);
   const isAbsolute = name.endsWith(`.${SERVICE_SUBDOMAIN}.${domain}`) || name.endsWith(`.${VIP_DOMAIN}`);
   if (member === undefined) {
-    const addresses = isAbsolute ? virtualAddressOf(table, name, domain) : [];
+    const addresses = isAbsolute ? virtualAddressOf(table, name, client, domain) : [];
     return addresses.length === 0 ? null : { addresses };
   }
   const search = searchDomains(member.scope, domain);
@@ -38,7 +41,7 @@ export function lookUpNetworkName(table: NetworkTable, name: string, client: str
   const suffix = `.${search[0]}`;
   const aliased = name.endsWith(suffix) ? aliasOf(table, name.slice(0, -suffix.length), client) : null;
   // The table has every service, so a search domain never makes a lookup wait for the masters.
-  return { addresses: aliased?.addresses ?? virtualAddressOf(table, name, domain) };
+  return { addresses: aliased?.addresses ?? virtualAddressOf(table, name, client, domain) };
 }
 
 function lookUpShortName(
@@ -53,7 +56,7 @@ function lookUpShortName(
   const ownGroup = search.at(-2);
   for (const suffix of search) {
     const fullName = `${name}.${suffix}`;
-    const addresses = virtualAddressOf(table, fullName, domain);
+    const addresses = virtualAddressOf(table, fullName, client, domain);
     if (addresses.length === 0) continue;
     const isTrusted = !name.includes(".") || (ownGroup !== undefined && fullName.endsWith(`.${ownGroup}`));
     return isTrusted ? { addresses } : { addresses, isFallback: true };
@@ -61,20 +64,41 @@ function lookUpShortName(
   return null;
 }
 
-function virtualAddressOf(table: NetworkTable, fullName: string, domain: string): readonly string[] {
+function virtualAddressOf(
+  table: NetworkTable,
+  fullName: string,
+  client: string,
+  domain: string,
+): readonly string[] {
   const key = fullName.endsWith(`.${VIP_DOMAIN}`) ? fullName : fullName.slice(0, -domain.length - 1);
-  const address = table.virtualAddresses.get(key)?.address;
-  return address === undefined ? [] : [address];
+  const namespace = table.namespaceOf(client);
+  const own = namespace === undefined ? undefined : table.virtualAddresses.get(`${namespace}/${key}`);
+  const found = own ?? table.virtualAddresses.get(key);
+  return found !== undefined && isVisible(table, found, client) ? [found.address] : [];
+}
+
+/** A loopback client is on the host network, which reaches every container. */
+function isVisible(table: NetworkTable, { namespace, backends }: VirtualAddress, client: string): boolean {
+  if (namespace === undefined || namespace === table.namespaceOf(client)) return true;
+  if (!table.localMembers.has(client)) return isLoopback(client);
+  return table
+    .networksOf(client)
+    .some(({ name }) => backends.some((each) => table.addressesIn(name).has(each)));
 }
 
 /** Named networks come first, because every task may join `cluster`. Ready containers are preferred. */
 function aliasOf(table: NetworkTable, alias: string, client: string): NameLookup | null {
   const networks = table.networksOf(client).map(({ name }) => name);
-  const named = networks.filter((name) => name !== CLUSTER_NETWORK);
+  const named = networks.filter((name) => !isDefaultNetwork(name));
   const network = [...named, ...networks].find((name) => table.addressesIn(name, alias).size > 0);
   if (network === undefined) return null;
   const all = [...table.addressesIn(network, alias)];
   const ready = all.filter((address) => table.members.get(address)?.isReady === true);
   const addresses = ready.length > 0 ? ready : all;
-  return network === CLUSTER_NETWORK && alias.includes(".") ? { addresses, isFallback: true } : { addresses };
+  return isDefaultNetwork(network) && alias.includes(".") ? { addresses, isFallback: true } : { addresses };
+}
+
+/** `cluster`, or a namespace's own, such as `shop/cluster`. */
+function isDefaultNetwork(name: string): boolean {
+  return name.split("/").at(-1) === CLUSTER_NETWORK;
 }

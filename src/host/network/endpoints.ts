@@ -1,4 +1,5 @@
 // Derives a task's address and readiness from its statuses.
+
 import { decodeStored } from "../../contract/codec/encoded.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import type { TaskStatus } from "../../contract/types.ts";
@@ -10,6 +11,7 @@ import type { AgentId, FrameworkId, TaskId } from "../../kernel/ids.ts";
 import { findTask } from "../../state/lookups.ts";
 import type { ClusterState, Task } from "../../state/model.ts";
 import type { TaskNetwork } from "../../state/network/model.ts";
+import { namespaceOfTask } from "../../state/network/task-namespace.ts";
 import { isTerminal } from "../../state/statuses.ts";
 import { encodedStatus, hasDnsRecords } from "../dns/feed.ts";
 
@@ -24,6 +26,8 @@ export interface Endpoint {
   /** The container's address for a member, and otherwise the agent's. Null until it is known. */
   readonly address: string | null;
   readonly isReady: boolean;
+  /** The namespace of a task that was launched before the namespace existed. */
+  readonly adoptedBy: string | undefined;
 }
 
 export function taskKey(frameworkId: FrameworkId, taskId: TaskId): string {
@@ -52,7 +56,8 @@ export function readEndpoint(
   const isShared = isMember && network.sharesExecutorNetwork;
   const container = isShared ? `${frameworkId}/${agentId}/${executorId}` : taskKey(frameworkId, taskId);
   const address = isMember ? containerAddress(state, agentId, statuses) : agentAddress(state, agentId);
-  return { frameworkId, taskId, agentId, container, network, address, isReady };
+  const adoptedBy = network.namespace === undefined ? namespaceOfTask(state, spec.name, task) : undefined;
+  return { frameworkId, taskId, agentId, container, network, address, isReady, adoptedBy };
 }
 
 /** Newest first. Statuses that the master generated have neither an address nor a health check's result. */

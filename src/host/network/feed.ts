@@ -1,5 +1,6 @@
 // Feeds the cluster network's table from the leader to the agents. Like the DNS feed, it only records which objects an
 // event touched, and reads them later in short slices. It runs only on the leader of a cluster that an agent has joined.
+
 import { setImmediate } from "node:timers/promises";
 import type { AgentLink, AgentLinks } from "../../api/index.ts";
 import type { ZoneChange } from "../../dns/changes.ts";
@@ -12,6 +13,7 @@ import { findTask } from "../../state/lookups.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { hasJoined, type NetworkRanges } from "../../state/network/model.ts";
 import { rangesProblem } from "../../state/network/subnets.ts";
+import { namespacesKey } from "../../state/network/task-namespace.ts";
 import { DirtySet } from "../dns/feed.ts";
 import { HealthFeed } from "../dns/health-feed.ts";
 import {
@@ -76,6 +78,8 @@ class TermFeed {
   readonly #options: NetworkFeedOptions;
   readonly #state: ClusterState;
   readonly #term: number;
+  /** A new or deleted namespace can change any row, so it starts a new feed. */
+  readonly #namespaces: string;
   readonly #rows: NetworkRows;
   readonly #publisher: Publisher;
   readonly #health = new HealthFeed();
@@ -90,6 +94,7 @@ class TermFeed {
     const { master, links, ranges, logger } = options;
     this.#options = options;
     this.#state = master.state();
+    this.#namespaces = namespacesKey(this.#state);
     this.#term = master.status().term;
     this.#rows = new NetworkRows(this.#state);
     this.#publisher = new Publisher(links.subscribers);
@@ -107,7 +112,7 @@ class TermFeed {
     const { master } = this.#options;
     if (this.#phase === "stopped" || master.state() !== this.#state) return false;
     const { ready, term } = master.status();
-    return ready && term === this.#term;
+    return ready && term === this.#term && namespacesKey(this.#state) === this.#namespaces;
   }
 
   /** Whether an agent has given up its subnet or address since the last call. */

@@ -1,11 +1,14 @@
 // Computes the rows of the agents' table from the cluster state, incrementally: a change to a task costs time
 // proportional to the backends of its own virtual addresses, whatever the size of the cluster.
+
 import type { Member, NetworkChange, VirtualAddress, VirtualPort } from "../../contract/cluster-network.ts";
 import type { HealthChange } from "../../dns/changes.ts";
 import { ServicesHealth } from "../../dns/zone/services-health.ts";
 import type { AgentId, FrameworkId, TaskId } from "../../kernel/ids.ts";
+import { qualifiedName } from "../../kernel/namespaced-names.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { virtualAddressNames } from "../../state/network/model.ts";
+import { namespaceOfAddress } from "../../state/network/task-namespace.ts";
 import { deletePair, setPair } from "../../state/pairs.ts";
 import { type Endpoint, readEndpoint, taskKey } from "./endpoints.ts";
 import { BACKENDS_PER_ADDRESS_MAX } from "./limits.ts";
@@ -131,9 +134,15 @@ export class NetworkRows {
       this.#state.frameworks.get(frameworkId)?.tasks.get(taskId)?.launchedAt ?? 0;
     const holders = [...(this.#byMemberAddress.get(address)?.values() ?? [])];
     const newest = holders.sort((a, b) => launchedAt(a) - launchedAt(b)).at(-1);
-    return newest === undefined
-      ? null
-      : { networks: newest.network.networks, isReady: this.#isReady(newest) };
+    if (newest === undefined) return null;
+    const {
+      adoptedBy,
+      network: { networks },
+    } = newest;
+    const isReady = this.#isReady(newest);
+    if (adoptedBy === undefined) return { networks, isReady };
+    const added = networks.map((each) => ({ ...each, name: qualifiedName(adoptedBy, each.name) }));
+    return { networks: [...networks, ...added], isReady, adoptedBy };
   }
 
   #virtualAddress(name: string): VirtualAddress | null {
@@ -145,7 +154,9 @@ export class NetworkRows {
     const backends = ready.flatMap(({ address, network }) =>
       address !== null && network.services.includes(name) ? [address] : [],
     );
+    const namespace = namespaceOfAddress(this.#state, name);
     return {
+      ...(namespace === undefined ? {} : { namespace }),
       address: record.address,
       backends: [...new Set(backends)].sort().slice(0, BACKENDS_PER_ADDRESS_MAX),
       ports: virtualPorts(name, ready),

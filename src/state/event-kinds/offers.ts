@@ -1,4 +1,5 @@
 // Offer events.
+import { namespaceNameOf } from "../../access/namespaces.ts";
 import { formatResources, type Resources } from "../../allocator/index.ts";
 import type { FrameworkId } from "../../kernel/ids.ts";
 import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
@@ -85,7 +86,7 @@ function offersMadeEffects(event: EventOf<"OffersMade">, state: ClusterState): r
   const views = new Map<FrameworkId, OfferView[]>();
   for (const offer of event.offers) {
     const framework = frameworkOf(state, offer.frameworkId);
-    const networkAttributes = networkAttributesOf(state.network, offer.agentId);
+    const networkAttributes = networkAttributesOf(state.network, offer.agentId, namespaceNameOf(offer.role));
     const view: OfferView = {
       offer,
       agent: agentOf(state, offer.agentId).spec,

@@ -1,7 +1,9 @@
 // Creates and removes named volumes on request.
+
 import { workloadsOf } from "../../access/workloads.ts";
 import { availableOn } from "../../allocator/index.ts";
 import type { AgentId } from "../../kernel/ids.ts";
+import { namespacesOfOwner, prefixOf } from "../../kernel/namespaced-names.ts";
 import { agentTotal } from "../agent-resources.ts";
 import type { Context } from "../commands.ts";
 import { accepted, type Decision, dropped, rejected } from "../decide/decision.ts";
@@ -18,6 +20,7 @@ import {
   unreservedDiskMb,
 } from "./disk.ts";
 import { findNamedVolume, liveUsers, NAMED_VOLUMES_SINCE, persistentVolumeOf } from "./model.ts";
+import { checkNamespaceVolumes } from "./namespaces.ts";
 import type { VolumeCommand, VolumeName } from "./types.ts";
 
 type CreateVolume = Extract<VolumeCommand, { kind: "create-volume" }>;
@@ -35,6 +38,13 @@ export function decideCreateVolume(state: ClusterState, command: CreateVolume, {
       ? dropped()
       : conflict(`Volume "${name}" already exists on agent ${existing.hostname}, with ${existing.sizeMb} MB`);
   }
+  const [namespace] = namespacesOfOwner(owner);
+  if (namespace !== undefined && (namespace !== prefixOf(name) || !state.namespaces.has(namespace)))
+    return conflict(
+      `Volume "${name}" cannot belong to ${owner}: its name must start with an existing namespace`,
+    );
+  const excess = namespace === undefined ? null : checkNamespaceVolumes(state, namespace, [sizeMb]);
+  if (excess !== null) return conflict(excess);
   const agent = selectAgent(state, agentId);
   if (typeof agent === "string") return conflict(agent);
   const error = checkAgentSupport(agent) ?? checkVolumeLimits(state, agentTotal(agent), 1);

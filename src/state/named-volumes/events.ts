@@ -46,9 +46,9 @@ export const VOLUME_EVENTS = {
   VolumeAdopted: {
     since: NAMED_VOLUMES_SINCE,
     evolve: volumeAdopted,
-    preserve: (cow, { name }) => {
+    preserve: (cow, { name, from = "" }) => {
       cow.namedVolumes();
-      preserveAgentOf(cow, { owner: "", name });
+      preserveAgentOf(cow, { owner: from, name });
     },
     effects: (event, state) => {
       const { agentId } = volumeOf(state, event);
@@ -81,8 +81,8 @@ function volumeMounted(state: ClusterState, event: EventOf<"VolumeMounted">): vo
   state.namedVolumes.set(volume.id, { ...volume, users: [...others, ...event.users] });
 }
 
-function volumeAdopted(state: ClusterState, { owner, name }: VolumeName): void {
-  const before = volumeOf(state, { owner: "", name });
+function volumeAdopted(state: ClusterState, { owner, name, from = "" }: EventOf<"VolumeAdopted">): void {
+  const before = volumeOf(state, { owner: from, name });
   const volume = { ...before, id: namedVolumeId({ owner, name }), owner };
   state.namedVolumes.delete(before.id);
   state.namedVolumes.set(volume.id, volume);

@@ -1,11 +1,13 @@
 // Named volumes in an ACCEPT: checks that a task's volumes are on its agent, and creates the missing ones from the offer
 // in the same log entry as the launch.
+
 import { add, without } from "../../allocator/index.ts";
 import type { TaskId } from "../../kernel/ids.ts";
 import type { LaunchContext } from "../decide/offers/launch.ts";
 import type { Event, TaskGroupLaunched, TaskLaunched } from "../events.ts";
 import { agentOf } from "../lookups.ts";
 import type { ClusterState, Task, TaskStateName } from "../model.ts";
+import { checkNamespaceSupport, namespaceOfTask } from "../network/task-namespace.ts";
 import {
   checkAgentSupport,
   checkVolumeLimits,
@@ -14,8 +16,9 @@ import {
   unreservedDisk,
   unreservedDiskMb,
 } from "./disk.ts";
-import { findNamedVolume, NAMED_VOLUMES_SINCE, volumeStatus } from "./model.ts";
-import type { VolumeSpec } from "./types.ts";
+import { findNamedVolume, NAMED_VOLUMES_SINCE, namedVolumeId, volumeStatus } from "./model.ts";
+import { checkNamespaceVolumes, findNamespaceVolume, resolveVolume } from "./namespaces.ts";
+import type { NamedVolume, VolumeName, VolumeSpec } from "./types.ts";
 
 export interface VolumeTask {
   readonly taskId: TaskId;
@@ -36,15 +39,15 @@ export function launchWithVolumes(
   tasks: readonly VolumeTask[],
   decideLaunch: () => TaskLaunched | TaskGroupLaunched | string,
 ): readonly Event[] | string | VolumeUnavailable {
-  const specs = distinct(tasks.flatMap(({ volumes = [] }) => volumes));
-  if (specs.length === 0) {
+  if (tasks.every(({ volumes = [] }) => volumes.length === 0)) {
     const launched = decideLaunch();
     return typeof launched === "string" ? launched : [launched];
   }
-  const missing = specs.filter(
-    ({ name }) => findVolume(launch, name) === undefined && !launch.newVolumes.has(name),
-  );
-  const unavailable = checkPlacement(launch, specs) ?? checkCreation(launch, missing);
+  const uses = resolveUses(launch, tasks);
+  if (typeof uses === "string") return uses;
+  const isNew = ({ id }: VolumeUse) => !launch.newVolumes.has(id);
+  const missing = uses.filter((use) => use.existing === undefined && isNew(use));
+  const unavailable = checkPlacement(launch, uses) ?? checkCreation(launch, missing);
   if (unavailable !== null) return { unavailable };
   const { remaining } = launch;
   launch.remaining = missing.reduce((rest, { sizeMb }) => without(rest, unreservedDisk(sizeMb)), remaining);
@@ -55,40 +58,74 @@ export function launchWithVolumes(
       ? launched
       : `${launched} (new volumes take ${totalMb(missing)} MB of the offered disk)`;
   }
-  const created = missing.flatMap((spec) => createVolume(launch, spec));
-  return [...created, launched, ...specs.map(({ name }) => mounted(launch, name, tasks, launched))];
+  const adopted = uses.filter(isNew).flatMap((use) => adoptVolume(launch, use));
+  const created = missing.flatMap((use) => createVolume(launch, use));
+  return [...adopted, ...created, launched, ...uses.map((use) => mounted(use, launched))];
 }
 
-function distinct(specs: readonly VolumeSpec[]): readonly VolumeSpec[] {
-  return specs.length < 2 ? specs : [...new Map(specs.map((spec) => [spec.name, spec])).values()];
+/** A volume that the launch mounts, under its full name. */
+interface VolumeUse extends VolumeName, VolumeSpec {
+  readonly id: string;
+  /** Has another owner if the namespace has yet to adopt it. */
+  readonly existing: NamedVolume | undefined;
+  /** The namespace of the tasks. */
+  readonly namespace: string | undefined;
+  readonly taskIds: ReadonlySet<TaskId>;
 }
 
-function findVolume(launch: LaunchContext, name: string) {
-  return findNamedVolume(launch.state, { owner: ownerOf(launch), name });
+function resolveUses(
+  { state, framework, role }: LaunchContext,
+  tasks: readonly VolumeTask[],
+): readonly VolumeUse[] | string {
+  const principal = framework.spec.principal ?? "";
+  const uses = new Map<string, VolumeUse>();
+  for (const { taskId, volumes = [] } of tasks) {
+    const namespace = namespaceOfTask(state, framework.spec.name, { id: taskId, role });
+    for (const { name, sizeMb } of volumes) {
+      const volume = resolveVolume(state, principal, namespace, name);
+      if (typeof volume === "string") return volume;
+      const id = namedVolumeId(volume);
+      const existing =
+        volume.owner === principal ? findNamedVolume(state, volume) : findNamespaceVolume(state, volume.name);
+      const taskIds = new Set([...(uses.get(id)?.taskIds ?? []), taskId]);
+      uses.set(id, { ...volume, sizeMb, id, existing, namespace, taskIds });
+    }
+  }
+  return [...uses.values()];
 }
 
-function ownerOf({ framework }: LaunchContext): string {
-  return framework.spec.principal ?? "";
+function adoptVolume(launch: LaunchContext, { id, owner, name, existing }: VolumeUse): readonly Event[] {
+  if (existing === undefined || existing.owner === owner) return [];
+  launch.newVolumes.set(id, 0);
+  return [{ kind: "VolumeAdopted", owner, name, from: existing.owner }];
 }
 
-function checkPlacement(launch: LaunchContext, specs: readonly VolumeSpec[]): string | null {
+function checkPlacement(launch: LaunchContext, uses: readonly VolumeUse[]): string | null {
   const { state, agentId } = launch;
   if (state.format < NAMED_VOLUMES_SINCE)
     return "The cluster has a master of an older version: upgrade all masters to use named volumes";
-  for (const { name } of specs) {
-    const volume = findVolume(launch, name);
+  for (const { name, existing: volume } of uses) {
     if (volume === undefined) continue;
     const status = volumeStatus(state, volume);
     if (status.status !== "available") return status.reason;
     if (volume.agentId !== agentId)
       return `Volume "${name}" is on agent ${volume.hostname} (${volume.agentId}): launch the task on that agent`;
   }
-  return checkAgentSupport(agentOf(state, agentId));
+  const agent = agentOf(state, agentId);
+  const isInNamespace = uses.some(({ namespace }) => namespace !== undefined);
+  return checkAgentSupport(agent) ?? (isInNamespace ? checkNamespaceSupport(agent) : null);
 }
 
-function checkCreation(launch: LaunchContext, missing: readonly VolumeSpec[]): string | null {
+function checkCreation(launch: LaunchContext, missing: readonly VolumeUse[]): string | null {
   const [first] = missing;
   if (first === undefined) return null;
+  const sizesMb = [
+    ...[...launch.newVolumes.values()].filter((sizeMb) => sizeMb > 0),
+    ...missing.map(({ sizeMb }) => sizeMb),
+  ];
+  const excess =
+    first.namespace === undefined ? null : checkNamespaceVolumes(launch.state, first.namespace, sizesMb);
+  if (excess !== null) return excess;
   const offeredMb = unreservedDiskMb(launch.remaining);
   return offeredMb < totalMb(missing)
     ? `Volume "${first.name}" cannot be created: the task's new volumes need ${totalMb(missing)} MB of unreserved disk, and the offer has ${offeredMb} MB`
@@ -100,35 +137,31 @@ function totalMb(specs: readonly VolumeSpec[]): number {
 }
 
 /** The disk space has already been subtracted from the remaining resources. */
-function createVolume(launch: LaunchContext, spec: VolumeSpec): readonly Event[] {
+function createVolume(launch: LaunchContext, spec: VolumeUse): readonly Event[] {
   const { state, agentId, framework } = launch;
   const place = newPlace(state, agentOf(state, agentId), spec, launch.newVolumes.size);
   const [consumed, converted] = [unreservedDisk(spec.sizeMb), persistentDisk(place)];
-  launch.newVolumes.add(spec.name);
+  launch.newVolumes.set(spec.id, spec.sizeMb);
   launch.untouched = without(launch.untouched, consumed);
   launch.converted = without(launch.converted, consumed);
   launch.total = add(without(launch.total, consumed), converted);
   const by = { frameworkId: framework.id, operationId: null };
   return [
     { kind: "AgentResourcesConverted", agentId, operation: "CREATE", consumed, converted, by },
-    { kind: "VolumeCreated", owner: ownerOf(launch), name: spec.name, ...place },
+    { kind: "VolumeCreated", owner: spec.owner, name: spec.name, ...place },
   ];
 }
 
 function mounted(
-  launch: LaunchContext,
-  name: string,
-  tasks: readonly VolumeTask[],
+  { owner, name, taskIds }: VolumeUse,
   { frameworkId, executor }: TaskLaunched | TaskGroupLaunched,
 ): Event {
-  const users = tasks
-    .filter(({ volumes = [] }) => volumes.some((spec) => spec.name === name))
-    .map(({ taskId }) => ({
-      frameworkId,
-      taskId,
-      ...(executor === null ? {} : { executorId: executor.executorId }),
-    }));
-  return { kind: "VolumeMounted", owner: ownerOf(launch), name, users };
+  const users = [...taskIds].map((taskId) => ({
+    frameworkId,
+    taskId,
+    ...(executor === null ? {} : { executorId: executor.executorId }),
+  }));
+  return { kind: "VolumeMounted", owner, name, users };
 }
 
 /** Returns the events for the volumes that the task is the first to run with. */

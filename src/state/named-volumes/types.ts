@@ -2,7 +2,7 @@
 import type { AgentId, ExecutorId, FrameworkId, TaskId, WallMillis } from "../../kernel/ids.ts";
 
 export interface VolumeName {
-  /** A principal, or empty for frameworks without one. */
+  /** A principal, a namespace (see `namespaceOwner`), or empty for frameworks without one. */
   readonly owner: string;
   readonly name: string;
 }
@@ -52,6 +52,9 @@ export type VolumeEvent =
   | ({ readonly kind: "VolumeMounted"; readonly users: readonly VolumeUser[] } & VolumeName)
   /** A task has run with the volume. From now on its agent must not create an empty one in its place. */
   | ({ readonly kind: "VolumeInitialized" } & VolumeName)
-  /** A volume without an owner now belongs to `owner`, because its framework has started to authenticate. */
-  | ({ readonly kind: "VolumeAdopted" } & VolumeName)
+  /**
+   * The volume now belongs to `owner`. Without `from`, it had no owner, and its framework has started to authenticate.
+   * With `from` (since format 9), a namespace takes it over from the services.
+   */
+  | ({ readonly kind: "VolumeAdopted"; readonly from?: string } & VolumeName)
   | ({ readonly kind: "VolumeRemoved" } & VolumeName);

@@ -1,10 +1,20 @@
 // Validates the networks and virtual addresses that launched tasks name, and assigns the addresses that are new.
+
 import { ipVersionOf } from "../../kernel/address.ts";
 import { cidrOf, ipv4ToNumber, isSpecialUse, numberToIpv4, overlaps } from "../../kernel/cidr.ts";
-import type { AgentId, TaskId } from "../../kernel/ids.ts";
+import type { AgentId, RoleName, TaskId } from "../../kernel/ids.ts";
+import { qualifiedName, qualifiedServiceName } from "../../kernel/namespaced-names.ts";
 import { CLUSTER_NETWORK, VIP_DOMAIN } from "../../kernel/network-names.ts";
 import type { Event, EventOf } from "../events.ts";
+import { agentOf } from "../lookups.ts";
 import type { ClusterState, Framework } from "../model.ts";
+import {
+  type Requester,
+  resolveNetwork,
+  validateAddressAccess,
+  validateAddressQuota,
+  validateNetworkAccess,
+} from "./access.ts";
 import type { NetworkRequest, RequestedNetwork } from "./commands.ts";
 import { NETWORK_NAMES_PER_TASK_MAX, VIRTUAL_ADDRESSES_MAX } from "./limits.ts";
 import {
@@ -13,6 +23,7 @@ import {
   type TaskVirtualPort,
   virtualAddressNames,
 } from "./model.ts";
+import { checkNamespaceSupport, namespaceOfTask } from "./task-namespace.ts";
 
 type Assigned = EventOf<"VirtualAddressAssigned">;
 
@@ -21,9 +32,12 @@ export interface AttachContext {
   readonly state: ClusterState;
   readonly framework: Framework;
   readonly agentId: AgentId;
+  readonly role: RoleName;
   /** The virtual addresses that earlier tasks of the call were assigned. */
   readonly assigned: Assigned[];
 }
+
+type TaskContext = AttachContext & Requester;
 
 interface RequestingTask {
   readonly taskId: TaskId;
@@ -55,7 +69,11 @@ function attachAll(context: AttachContext, tasks: readonly RequestingTask[]): re
   const events: Event[] = [];
   for (const { taskId, network: request } of tasks) {
     if (request === undefined || allocation === null) continue;
-    const network = attach(context, allocation, request);
+    const namespace = namespaceOfTask(context.state, context.framework.spec.name, {
+      id: taskId,
+      role: context.role,
+    });
+    const network = attach({ ...context, namespace }, allocation, request);
     if (typeof network === "string") return network;
     if (network.networks.length + network.ports.length > 0)
       events.push({ kind: "TaskNetworkAttached", frameworkId: context.framework.id, taskId, network });
@@ -64,21 +82,26 @@ function attachAll(context: AttachContext, tasks: readonly RequestingTask[]): re
 }
 
 function attach(
-  context: AttachContext,
+  context: TaskContext,
   allocation: NetworkAllocation,
   request: NetworkRequest,
 ): TaskNetwork | string {
+  const { namespace } = context;
   const joined = request.networks.filter(({ name }) => isClusterNetwork(context, name));
+  const serviceName = (name: string) =>
+    namespace === undefined ? name : qualifiedServiceName(namespace, name);
   const network: TaskNetwork = {
-    networks: joined.map(({ name, aliases }) => ({ name, aliases })),
-    services: [...new Set(joined.flatMap(({ services }) => services))],
+    networks: joined.map(({ name, aliases }) => ({ name: resolveNetwork(context, name), aliases })),
+    services: [...new Set(joined.flatMap(({ services }) => services.map(serviceName)))],
     ports: virtualPorts(context, allocation, request, joined.length > 0),
     sharesExecutorNetwork: request.sharesExecutorNetwork,
     hasHealthCheck: request.hasHealthCheck,
     hasHandover: request.hasHandover,
+    ...(namespace === undefined ? {} : { namespace }),
   };
   const error =
     validateSize(network) ??
+    validateInNamespace(context, request, joined) ??
     (joined.length === 0 ? null : validateMember(context, allocation, request, joined)) ??
     firstError(virtualAddressNames(network), (name) => claimAddress(context, allocation, name));
   return error ?? network;
@@ -89,6 +112,19 @@ function isClusterNetwork({ state: { network }, agentId }: AttachContext, name: 
   const agent = network.agents.get(agentId);
   if (agent === undefined || agent.localNetworks.includes(name)) return false;
   return agent.problem === null || name === CLUSTER_NETWORK || network.networks.has(name);
+}
+
+/** A VIP with an IP address would capture that address's traffic in all namespaces. */
+function validateInNamespace(
+  { state, agentId, namespace }: TaskContext,
+  { vips }: NetworkRequest,
+  joined: readonly RequestedNetwork[],
+): string | null {
+  if (namespace === undefined) return null;
+  const fixed = vips.find(({ host }) => ipVersionOf(host) === 4);
+  if (fixed !== undefined)
+    return `The VIP ${fixed.host} is not allowed in the namespace '${namespace}': use a name, such as /db:${fixed.port}`;
+  return joined.length === 0 ? null : checkNamespaceSupport(agentOf(state, agentId));
 }
 
 function firstError<Item>(items: readonly Item[], validate: (item: Item) => string | null): string | null {
@@ -114,35 +150,18 @@ function validateSize({ networks, services, ports }: TaskNetwork): string | null
  * must still launch.
  */
 function validateMember(
-  context: AttachContext,
+  context: TaskContext,
   allocation: NetworkAllocation,
   { vips, invalidVip }: NetworkRequest,
   joined: readonly RequestedNetwork[],
 ): string | null {
   const problem = context.state.network.agents.get(context.agentId)?.problem ?? null;
   return (
-    firstError(joined, (network) => validateNetwork(context, network)) ??
+    firstError(joined, ({ name, invalid }) => validateNetworkAccess(context, name) ?? invalid) ??
     invalidVip ??
     firstError(vips, ({ host }) => validateVipHost(context.state, allocation, host)) ??
     (problem === null ? null : `Agent ${context.agentId} is not on the cluster network: ${problem}`)
   );
-}
-
-function validateNetwork(
-  { state, framework }: AttachContext,
-  { name, invalid }: RequestedNetwork,
-): string | null {
-  if (name === CLUSTER_NETWORK) return invalid;
-  const network = state.network.networks.get(name);
-  if (network === undefined)
-    return `Network '${name}' does not exist: it is neither a named network nor a CNI network of the agent`;
-  return validateOwner(`Network '${name}'`, network.owner, framework) ?? invalid;
-}
-
-function validateOwner(subject: string, owner: string, { spec: { principal } }: Framework): string | null {
-  if (owner === "" || owner === principal) return null;
-  const own = principal === null ? "has no principal" : `has the principal '${principal}'`;
-  return `${subject} belongs to the principal '${owner}', but the framework ${own}`;
 }
 
 /** A VIP must not capture the traffic of containers or agents. */
@@ -161,7 +180,7 @@ function validateVipHost(
 }
 
 function virtualPorts(
-  { state, framework }: AttachContext,
+  { state, framework, namespace }: TaskContext,
   allocation: NetworkAllocation,
   { vips }: NetworkRequest,
   isMember: boolean,
@@ -170,7 +189,9 @@ function virtualPorts(
     const targetPort = isMember ? containerPort : hostPort;
     if (targetPort === null || validateVipHost(state, allocation, host) !== null) return [];
     const name = ipVersionOf(host) === 4 ? host : `${host}.${frameworkLabel(framework)}.${VIP_DOMAIN}`;
-    return [{ name, protocol, port, targetPort }];
+    return [
+      { name: namespace === undefined ? name : qualifiedName(namespace, name), protocol, port, targetPort },
+    ];
   });
 }
 
@@ -179,10 +200,13 @@ function frameworkLabel({ id, spec }: Framework): string {
 }
 
 /** Assigns an address to the name unless it has one. Returns an error message or null. */
-function claimAddress(context: AttachContext, allocation: NetworkAllocation, name: string): string | null {
+function claimAddress(context: TaskContext, allocation: NetworkAllocation, name: string): string | null {
   const { state, framework, assigned } = context;
   const existing = state.network.addresses.get(name) ?? assigned.find((each) => each.name === name);
-  if (existing !== undefined) return validateOwner(`Virtual address '${name}'`, existing.owner, framework);
+  const denial = validateAddressAccess(context, name, existing?.owner);
+  if (denial !== null || existing !== undefined) return denial;
+  const excess = validateAddressQuota(context, assigned);
+  if (excess !== null) return excess;
   if (state.network.addresses.size + assigned.length >= VIRTUAL_ADDRESSES_MAX)
     return `The cluster already has ${VIRTUAL_ADDRESSES_MAX} virtual addresses (VIRTUAL_ADDRESSES_MAX)`;
   const address = ipVersionOf(name) === 4 ? name : nextAddress(context, allocation);

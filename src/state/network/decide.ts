@@ -1,4 +1,5 @@
 // Decides the commands of the cluster network.
+import { namespacesOfOwner, prefixOf } from "../../kernel/namespaced-names.ts";
 import type { Context } from "../commands.ts";
 import { accepted, type Decision, partiallyAccepted, rejected } from "../decide/decision.ts";
 import type { Event } from "../events.ts";
@@ -7,6 +8,7 @@ import type { NetworkCommand } from "./commands.ts";
 import {
   ADDRESSES_PER_EVENT_MAX,
   NAMED_NETWORKS_MAX,
+  NAMESPACE_NETWORKS_MAX,
   VIRTUAL_ADDRESS_RENEWAL_MS,
   VIRTUAL_ADDRESS_UNUSED_MS_MAX,
 } from "./limits.ts";
@@ -35,7 +37,8 @@ export function decideNetwork(state: ClusterState, command: NetworkCommand, cont
 }
 
 /** Idempotent for the same owner, so that a client can retry. */
-function createNetwork({ network }: ClusterState, { name, owner }: Owned, { settings }: Context): Decision {
+function createNetwork(state: ClusterState, { name, owner }: Owned, { settings }: Context): Decision {
+  const { network } = state;
   if (activeRanges(network, settings.network ?? null) === null)
     return rejected("network-conflict", "The cluster network is turned off (--cluster-network off)");
   const existing = network.networks.get(name);
@@ -47,7 +50,20 @@ function createNetwork({ network }: ClusterState, { name, owner }: Owned, { sett
       "network-conflict",
       `The cluster already has ${NAMED_NETWORKS_MAX} networks (NAMED_NETWORKS_MAX)`,
     );
+  const error = validateNamespaces(state, { name, owner });
+  if (error !== null) return rejected("network-conflict", error);
   return accepted([{ kind: "NetworkCreated", name, owner }]);
+}
+
+function validateNamespaces({ namespaces, network }: ClusterState, { name, owner }: Owned): string | null {
+  const unknown = namespacesOfOwner(owner).find((each) => !namespaces.has(each));
+  if (unknown !== undefined) return `Namespace '${unknown}' does not exist`;
+  const namespace = prefixOf(name);
+  if (namespace === "") return null;
+  return [...network.networks.keys()].filter((each) => prefixOf(each) === namespace).length <
+    NAMESPACE_NETWORKS_MAX
+    ? null
+    : `Namespace '${namespace}' already has ${NAMESPACE_NETWORKS_MAX} networks (NAMESPACE_NETWORKS_MAX)`;
 }
 
 function deleteNetwork(state: ClusterState, { name, owner }: Owned): Decision {

@@ -1,6 +1,8 @@
 // The invariants of the cluster network.
+
 import { assert } from "../../kernel/assert.ts";
 import { overlaps } from "../../kernel/cidr.ts";
+import { prefixOf } from "../../kernel/namespaced-names.ts";
 import { CLUSTER_NETWORK } from "../../kernel/network-names.ts";
 import type { ClusterState } from "../model.ts";
 import { NAMED_NETWORKS_MAX, VIRTUAL_ADDRESSES_MAX } from "./limits.ts";
@@ -38,8 +40,15 @@ function checkTasks(state: ClusterState): void {
   const { agents, addresses, networks } = state.network;
   for (const [{ id, agentId }, network] of attachedTasks(state)) {
     assert(network.networks.length === 0 || agents.has(agentId), "a member's agent has no subnet", { id });
-    for (const { name } of network.networks)
-      assert(name === CLUSTER_NETWORK || networks.has(name), "a task is on a deleted network", { id, name });
+    for (const { name } of network.networks) {
+      const isImplicit =
+        network.namespace === undefined ? name === CLUSTER_NETWORK : prefixOf(name) === network.namespace;
+      assert(isImplicit || networks.has(name), "a task is on a deleted network", { id, name });
+      assert([network.namespace, ""].includes(prefixOf(name)), "a task is on another namespace's network", {
+        id,
+        name,
+      });
+    }
     for (const name of virtualAddressNames(network))
       assert(addresses.has(name), "a task backs a released virtual address", { id, name });
   }

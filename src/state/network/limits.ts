@@ -4,6 +4,9 @@
 export const SUBNET_PREFIX = 24;
 export const VIRTUAL_ADDRESSES_MAX = 100_000;
 export const NAMED_NETWORKS_MAX = 10_000;
+/** One namespace's share, so that it cannot exhaust the cluster's. */
+export const NAMESPACE_VIRTUAL_ADDRESSES_MAX = 2_000;
+export const NAMESPACE_NETWORKS_MAX = 100;
 /** Networks, aliases, service names and VIP labels of one task, together. */
 export const NETWORK_NAMES_PER_TASK_MAX = 64;
 /** A virtual address that no task has named for this long is released: 30 days. */

@@ -56,7 +56,7 @@ export interface VirtualAddressRecord {
 
 export interface NamedNetwork {
   readonly name: string;
-  /** The principal whose tasks may join; "" allows all. */
+  /** The principal or the namespaces (see `namespaceOwner`) whose tasks may join; "" allows all. */
   readonly owner: string;
   readonly createdAt: WallMillis;
 }
@@ -73,6 +73,8 @@ export interface TaskNetwork {
   readonly hasHealthCheck: boolean;
   /** The task keeps running during a drain until its framework has replaced it. */
   readonly hasHandover: boolean;
+  /** Since format 9. The names of the namespace's own networks start with it, as in `shop/cluster`. */
+  readonly namespace?: string;
 }
 
 export interface TaskVirtualPort {

@@ -26,6 +26,7 @@ function stateOf(...tasks: readonly string[]) {
     frameworks: new Map([["F", framework]]),
     stores: { all: new Map<string, object>() },
     network: { addresses: new Map() },
+    namespaces: new Map(),
   };
 }
 

@@ -1,5 +1,7 @@
 // /tepui/v1/networks and /tepui/v1/virtual-addresses: the status of the cluster network, named networks and virtual
-// addresses. Changes are authorized by the object's owner.
+// addresses. Changes are authorized by the object's namespace or owner.
+
+import type { AclObject } from "../../../access/actions.ts";
 import {
   CLUSTER_NETWORK,
   DNS_DOMAIN_DEFAULT,
@@ -11,9 +13,11 @@ import type {
   NetworkListing,
   VirtualAddressInfo,
 } from "../../../contract/network-listing.ts";
+import { namespaceOwner, namespacesOfOwner, prefixOf } from "../../../kernel/namespaced-names.ts";
 import { NETWORK_SINCE } from "../../../state/format.ts";
 import type { Agent } from "../../../state/model.ts";
-import { type NetworkRanges, virtualAddressNames } from "../../../state/network/model.ts";
+import { servicesOwnersOf } from "../../../state/named-volumes/namespaces.ts";
+import { type NamedNetwork, type NetworkRanges, virtualAddressNames } from "../../../state/network/model.ts";
 import {
   activeRanges,
   addressProblem,
@@ -21,20 +25,21 @@ import {
   subnetCount,
   UNSUPPORTED_AGENT,
 } from "../../../state/network/subnets.ts";
+import { namespaceOfAddress } from "../../../state/network/task-namespace.ts";
 import { attachedTasks } from "../../../state/network/usage.ts";
 import { type ApiContext, confirmReply, replyToOutcome } from "../../context.ts";
 import { badRequest, empty, legacyJson, type Reply, text } from "../../http/reply.ts";
 import { ID_CHARACTERS_MAX } from "../../limits.ts";
+import { withDefaultNamespace } from "../../network/default-namespace.ts";
 import { BUILT_IN_NETWORKS } from "../../network/task-request.ts";
 import { resolveOwner } from "../../store/request.ts";
 import { isString, parseJsonFields } from "../json-body.ts";
 import type { PathRequest } from "../request.ts";
-import { servicesOwnersOf } from "./volumes.ts";
 
-/** Docker's rule for network names. */
-const NETWORK_NAME = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,127}$/;
+/** Docker's rule for network names, after an optional namespace. */
+const NETWORK_NAME = /^(?:[a-z0-9-]{1,63}\/)?[A-Za-z0-9][A-Za-z0-9_.-]{0,127}$/;
 
-export function listNetworks(context: ApiContext, { target }: PathRequest): Promise<Reply> {
+export function listNetworks(context: ApiContext, request: PathRequest): Promise<Reply> {
   const state = context.master.state();
   const flags = context.advertised().network ?? null;
   const ranges = activeRanges(state.network, flags);
@@ -44,11 +49,11 @@ export function listNetworks(context: ApiContext, { target }: PathRequest): Prom
     range: ranges?.range ?? null,
     virtualRange: ranges?.virtualRange ?? null,
     warnings: warnings.filter((warning) => warning !== null),
-    networks: [...state.network.networks.values()],
+    networks: [...state.network.networks.values()].filter((network) => !isNetworkHidden(request, network)),
     agents: [...state.agents.values()].map((agent) => agentInfo(context, agent, ranges)),
     servicesOwners: servicesOwnersOf(state),
   };
-  return confirmReply(context, legacyJson(JSON.stringify(listing), null), target);
+  return confirmReply(context, legacyJson(JSON.stringify(listing), null), request.target);
 }
 
 function exhausted({ range }: NetworkRanges): string {
@@ -82,27 +87,31 @@ function whyNoSubnet(
 
 export async function createNetwork(context: ApiContext, request: PathRequest): Promise<Reply> {
   const { name: given } = parseJsonFields(request.body);
-  const name = isString(given) ? given.trim() : "";
+  const name = withDefaultNamespace(request.principal, isString(given) ? given.trim() : "");
   if (!NETWORK_NAME.test(name))
     return badRequest(
-      '"name" must have 1 to 128 letters, digits, dots, dashes and underscores, and start with a letter or digit',
+      '"name" must have 1 to 128 letters, digits, dots, dashes and underscores, and start with a letter or digit. It may follow NAMESPACE/',
     );
-  if (name === CLUSTER_NETWORK || BUILT_IN_NETWORKS.has(name))
-    return badRequest(`'${name}' is a built-in network`);
-  const owner = resolveOwner(request.query, request.principal);
+  if (isBuiltIn(name)) return badRequest(`'${name}' is a built-in network`);
+  const namespace = prefixOf(name) || undefined;
+  const owner =
+    namespace === undefined ? resolveOwner(request.query, request.principal) : namespaceOwner(namespace);
   if (owner.length > ID_CHARACTERS_MAX) return badRequest(`"owner" exceeds ${ID_CHARACTERS_MAX} characters`);
-  const denial = authorize(context, request, owner);
-  if (denial !== null) return denial;
-  const outcome = await context.master.submit({ kind: "create-network", name, owner });
-  return await replyToOutcome(context, outcome, empty(200), request.target);
+  return await submitAsOwner(context, request, "create-network", { name, owner }, namespace);
 }
 
 export async function deleteNetwork(context: ApiContext, request: PathRequest): Promise<Reply> {
-  const name = request.query.get("name")?.trim() ?? "";
-  if (name === CLUSTER_NETWORK) return badRequest(`'${name}' is a built-in network`);
+  const name = withDefaultNamespace(request.principal, request.query.get("name")?.trim() ?? "");
+  if (name.split("/").at(-1) === CLUSTER_NETWORK) return badRequest(`'${name}' is a built-in network`);
   const network = context.master.state().network.networks.get(name);
-  if (network === undefined) return await notFound(context, request, `Network '${name}' does not exist`);
-  return await submitAsOwner(context, request, "delete-network", network);
+  if (network === undefined || isNetworkHidden(request, network))
+    return await notFound(context, request, `Network '${name}' does not exist`);
+  return await submitAsOwner(context, request, "delete-network", network, prefixOf(name) || undefined);
+}
+
+function isBuiltIn(name: string): boolean {
+  const local = name.slice(name.indexOf("/") + 1);
+  return local === CLUSTER_NETWORK || BUILT_IN_NETWORKS.has(local);
 }
 
 /** Lists the addresses of the owners whose frameworks the client may view. */
@@ -114,49 +123,69 @@ export function listVirtualAddresses(
   const counts = new Map<string, number>();
   for (const [, network] of attachedTasks(state))
     for (const name of virtualAddressNames(network)) counts.set(name, (counts.get(name) ?? 0) + 1);
-  const records = [...state.network.addresses.values()];
-  const canView = (owner: string) =>
-    context.gate.canView(principal, { permission: "view_frameworks", object: { principal: owner } });
-  const visible = new Set([...new Set(records.map(({ owner }) => owner))].filter(canView));
+  const visible = new Map<string, boolean>();
   const domain = context.advertised().dnsDomain ?? DNS_DOMAIN_DEFAULT;
-  const addresses = records
-    .filter(({ owner }) => visible.has(owner))
-    .map(
-      ({ name, address, owner }): VirtualAddressInfo => ({
-        ...{ name, dnsName: dnsNameOf(name, domain), address, owner },
-        tasks: counts.get(name) ?? 0,
-      }),
-    );
+  const addresses = [...state.network.addresses.values()].flatMap(
+    ({ name, address, owner: first }): VirtualAddressInfo[] => {
+      const namespace = namespaceOfAddress(state, name);
+      const owner = namespace === undefined ? first : namespaceOwner(namespace);
+      const object = aclObject(namespace, owner);
+      visible.set(
+        owner,
+        visible.get(owner) ?? context.gate.canView(principal, { permission: "view_frameworks", object }),
+      );
+      return visible.get(owner)
+        ? [{ name, dnsName: dnsNameOf(name, domain), address, owner, tasks: counts.get(name) ?? 0 }]
+        : [];
+    },
+  );
   return confirmReply(context, legacyJson(JSON.stringify({ addresses }), null), target);
 }
 
 /** Accepts the name, the DNS name, the service name or the address. */
 export async function releaseVirtualAddress(context: ApiContext, request: PathRequest): Promise<Reply> {
   const given = (request.query.get("name") ?? "").trim().toLowerCase().replace(/\.$/, "");
-  const { addresses, namesByAddress } = context.master.state().network;
+  const state = context.master.state();
+  const { addresses, namesByAddress } = state.network;
   const suffix = `.${context.advertised().dnsDomain ?? DNS_DOMAIN_DEFAULT}`;
   const record =
+    addresses.get(withDefaultNamespace(request.principal, given)) ??
     addresses.get(namesByAddress.get(given) ?? given) ??
     addresses.get(given.endsWith(suffix) ? given.slice(0, -suffix.length) : `${given}.${SERVICE_SUBDOMAIN}`);
-  if (record === undefined)
+  const namespace = record && namespaceOfAddress(state, record.name);
+  if (record === undefined || isHidden(request, [namespace]))
     return await notFound(context, request, `Virtual address '${given}' does not exist`);
-  return await submitAsOwner(context, request, "release-virtual-address", record);
+  return await submitAsOwner(context, request, "release-virtual-address", record, namespace);
 }
 
 async function submitAsOwner(
   context: ApiContext,
   request: PathRequest,
-  kind: "delete-network" | "release-virtual-address",
+  kind: "create-network" | "delete-network" | "release-virtual-address",
   { name, owner }: { readonly name: string; readonly owner: string },
+  namespace: string | undefined,
 ): Promise<Reply> {
-  const denial = authorize(context, request, owner);
+  const object = aclObject(namespace, owner);
+  const denial = context.gate.authorize(request.principal, [{ permission: "manage_networks", object }]);
   if (denial !== null) return denial;
   const outcome = await context.master.submit({ kind, name, owner });
   return await replyToOutcome(context, outcome, empty(200), request.target);
 }
 
-function authorize({ gate }: ApiContext, { principal }: PathRequest, owner: string): Reply | null {
-  return gate.authorize(principal, [{ permission: "manage_networks", object: { principal: owner } }]);
+function aclObject(namespace: string | undefined, owner: string): AclObject {
+  return namespace === undefined ? { principal: owner } : { principal: namespaceOwner(namespace), namespace };
+}
+
+/** Whether the client is confined to other namespaces than these. */
+function isHidden({ principal }: PathRequest, namespaces: readonly (string | undefined)[]): boolean {
+  return (
+    principal?.role === "member" &&
+    principal.memberships?.some(({ namespace }) => namespaces.includes(namespace)) !== true
+  );
+}
+
+function isNetworkHidden(request: PathRequest, { owner }: NamedNetwork): boolean {
+  return owner !== "" && isHidden(request, namespacesOfOwner(owner));
 }
 
 function notFound(context: ApiContext, { target }: PathRequest, message: string): Promise<Reply> {

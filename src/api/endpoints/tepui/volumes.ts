@@ -1,7 +1,8 @@
-// /tepui/v1/volumes: lists, creates and removes named volumes. The volumes of the built-in services and jobs are
+// /tepui/v1/volumes: lists, creates and removes named volumes. The volumes of namespaces, services and jobs are
 // authorized by path, like the services themselves, and all others by their owner.
 
 import { firstDenial, serviceRulesOf } from "../../../access/authorizer.ts";
+import { namespaceNameOf } from "../../../access/namespaces.ts";
 import { workloadsOf } from "../../../access/workloads.ts";
 import type { Principal, RequiredPermission } from "../../../contract/auth/permissions.ts";
 import {
@@ -13,6 +14,7 @@ import {
   volumePath,
 } from "../../../contract/named-volumes.ts";
 import { type AgentId, asId, type FrameworkId } from "../../../kernel/ids.ts";
+import { namespaceOwner, namespacesOfOwner, prefixOf } from "../../../kernel/namespaced-names.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import {
   dataPathOf,
@@ -21,12 +23,18 @@ import {
   NAMED_VOLUMES_ROLE,
   volumeStatus,
 } from "../../../state/named-volumes/model.ts";
+import {
+  findNamespaceVolume,
+  namespaceOfVolume,
+  servicesOwnersOf,
+} from "../../../state/named-volumes/namespaces.ts";
 import type { NamedVolume, VolumeName } from "../../../state/named-volumes/types.ts";
 import type { Gate } from "../../auth/gate.ts";
 import type { BaseContext } from "../../base-context.ts";
 import { confirmReply, replyToOutcome } from "../../context.ts";
 import { badRequest, empty, forbidden, legacyJson, type Reply, text } from "../../http/reply.ts";
 import { ID_CHARACTERS_MAX } from "../../limits.ts";
+import { withDefaultNamespace } from "../../network/default-namespace.ts";
 import { resolveOwner } from "../../store/request.ts";
 import { isString, parseJsonFields } from "../json-body.ts";
 import type { PathRequest } from "../request.ts";
@@ -44,18 +52,27 @@ export function listVolumes(
   if (framework === undefined) return confirmReply(context, text(404, "Framework cannot be found"), target);
   const owner = framework === null ? query.get("owner") : (framework.spec.principal ?? "");
   const servicesOwners = servicesOwnersOf(state);
-  const isVisible = (volume: VolumeName): boolean =>
+  const roles = framework?.spec.roles.map(namespaceNameOf) ?? [];
+  const isBuiltIn = workloadsOf(framework?.spec.name ?? "").workloads !== undefined;
+  const isSelected = (volume: VolumeName, namespace: string | undefined): boolean => {
+    if (framework === null || namespace === undefined) return owner === null || volume.owner === owner;
+    return isBuiltIn || roles.includes(namespace);
+  };
+  const isVisible = (volume: VolumeName, namespace: string | undefined): boolean =>
     volume.owner === (principal?.name ?? "") ||
     context.gate.canView(
       principal,
-      servicesOwners.includes(volume.owner)
+      namespace !== undefined || servicesOwners.includes(volume.owner)
         ? { permission: "view_services", object: { path: volumePath(volume.name) } }
         : { permission: "view_frameworks", object: { principal: volume.owner } },
     );
   const listing: VolumeListing = {
-    volumes: [...state.namedVolumes.values()]
-      .filter((volume) => (owner === null || volume.owner === owner) && isVisible(volume))
-      .map((volume) => volumeInfo(state, volume)),
+    volumes: [...state.namedVolumes.values()].flatMap((volume) => {
+      const namespace = namespaceOfVolume(state, volume, servicesOwners);
+      return isSelected(volume, namespace) && isVisible(volume, namespace)
+        ? volumeInfo(state, volume, namespace)
+        : [];
+    }),
     unsupportedAgents: [...state.agents.values()].flatMap(({ id, spec }) =>
       spec.takesNamedVolumes ? [] : id,
     ),
@@ -67,7 +84,7 @@ export function listVolumes(
 export async function createVolume(context: VolumesContext, request: PathRequest): Promise<Reply> {
   const { name, size, agent } = parseJsonFields(request.body);
   if (!isString(name)) return badRequest('"name" must be a string');
-  const volume = parseName(name, request);
+  const volume = parseName(context.master.state(), name, request);
   if ("status" in volume) return volume;
   const state = context.master.state();
   const denial = authorize(context, request.principal, volume, "create");
@@ -84,12 +101,17 @@ export async function createVolume(context: VolumesContext, request: PathRequest
   const done =
     created === undefined
       ? text(409, `Volume "${volume.name}" was removed by another request`)
-      : legacyJson(JSON.stringify(volumeInfo(after, created)), null);
+      : legacyJson(
+          JSON.stringify(
+            volumeInfo(after, created, namespaceOfVolume(after, created, servicesOwnersOf(after))),
+          ),
+          null,
+        );
   return await replyToOutcome(context, outcome, done, request.target);
 }
 
 export async function removeVolume(context: VolumesContext, request: PathRequest): Promise<Reply> {
-  const volume = parseName(request.query.get("name") ?? "", request);
+  const volume = parseName(context.master.state(), request.query.get("name") ?? "", request);
   if ("status" in volume) return volume;
   const denial = authorize(context, request.principal, volume, "remove");
   if (denial !== null) return denial;
@@ -97,11 +119,20 @@ export async function removeVolume(context: VolumesContext, request: PathRequest
   return await replyToOutcome(context, outcome, empty(200), request.target);
 }
 
-function parseName(given: string, { query, principal }: PathRequest): VolumeName | Reply {
-  const [name, owner] = [given.trim(), resolveOwner(query, principal)];
+/** A name in a namespace needs no owner, unless it means an older volume of another principal than the services. */
+function parseName(
+  state: ClusterState,
+  given: string,
+  { query, principal }: PathRequest,
+): VolumeName | Reply {
+  const [name, owner] = [withDefaultNamespace(principal, given.trim()), resolveOwner(query, principal)];
   if (owner.length > ID_CHARACTERS_MAX) return badRequest(`"owner" exceeds ${ID_CHARACTERS_MAX} characters`);
   const error = validateVolumeName(name);
-  return error === null ? { owner, name } : badRequest(error);
+  if (error !== null) return badRequest(error);
+  const namespace = prefixOf(name);
+  const isOlder = findNamedVolume(state, { owner, name }) !== undefined && principal?.role !== "member";
+  if (!state.namespaces.has(namespace) || (isOlder && query.has("owner"))) return { owner, name };
+  return { owner: findNamespaceVolume(state, name)?.owner ?? namespaceOwner(namespace), name };
 }
 
 /** @param given an agent's id or hostname */
@@ -126,7 +157,9 @@ function authorize(
   { owner, name }: VolumeName,
   action: "create" | "remove",
 ): Reply | null {
-  if (owner !== principal?.name && servicesOwnersOf(master.state()).includes(owner)) {
+  // A member gets the same response whether or not the namespace exists.
+  const isByPath = principal?.role === "member" || namespacesOfOwner(owner).length > 0;
+  if (isByPath || (owner !== principal?.name && servicesOwnersOf(master.state()).includes(owner))) {
     const path = volumePath(name);
     const denial = path === "/" ? firstDenial(serviceRulesOf(gate.acls(), principal).change) : undefined;
     return denial === undefined
@@ -141,16 +174,21 @@ function authorize(
   return gate.authorize(principal, owner === (principal?.name ?? "") ? [create] : [create, destroy]);
 }
 
-/** The stores identify the services' principal even while no services process is subscribed. */
-export function servicesOwnersOf({ stores }: ClusterState): readonly string[] {
-  const builtIn = [...stores.all.values()].filter(({ name }) => workloadsOf(name).workloads !== undefined);
-  return [...new Set(builtIn.map(({ owner }) => owner))];
-}
-
-function volumeInfo(state: ClusterState, volume: NamedVolume): VolumeInfo {
+function volumeInfo(state: ClusterState, volume: NamedVolume, namespace: string | undefined): VolumeInfo {
   const { name, owner, sizeMb, agentId, createdAt } = volume;
   const hostname = state.agents.get(agentId)?.spec.hostname ?? volume.hostname;
   const users = liveUsers(state, volume).map(({ frameworkId, taskId }) => ({ frameworkId, taskId }));
   const path = dataPathOf(volume);
-  return { name, owner, sizeMb, agentId, hostname, path, createdAt, ...volumeStatus(state, volume), users };
+  return {
+    name,
+    owner,
+    ...(namespace === undefined ? {} : { namespace }),
+    sizeMb,
+    agentId,
+    hostname,
+    path,
+    createdAt,
+    ...volumeStatus(state, volume),
+    users,
+  };
 }

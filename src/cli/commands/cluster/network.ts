@@ -1,7 +1,10 @@
 // `tepui network`: shows the cluster network, and manages named networks and virtual addresses.
-import { Command } from "commander";
+
+import { Command, Option } from "commander";
 import { CLUSTER_NETWORK } from "../../../contract/cluster-network.ts";
 import type { NetworkListing, VirtualAddressInfo } from "../../../contract/network-listing.ts";
+import { namespaceOwner } from "../../../kernel/namespaced-names.ts";
+import { splitList } from "../../../kernel/split-list.ts";
 import { clusterTarget, queryLeader, sendToLeader } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { withSettings } from "../../flags/settings.ts";
@@ -23,7 +26,13 @@ export function networkCommand(): Command {
     command
       .command("create")
       .description("create a network whose containers can reach only each other")
-      .argument("<name>", "the network's name")
+      .argument("<name>", "NAME, or NAMESPACE/NAME for a network of a namespace")
+      .addOption(
+        new Option(
+          "--share <namespaces>",
+          "the namespaces whose tasks may use it, comma-separated",
+        ).conflicts("owner"),
+      )
       .option(
         "--owner <principal>",
         "the principal whose frameworks may use it (default: the principal of the services)",
@@ -79,12 +88,17 @@ function printListing({ range, virtualRange, networks, agents, warnings }: Netwo
   for (const warning of warnings) printNotice(warning);
 }
 
-async function create(given: string, flags: OperatorFlags & { readonly owner?: string }): Promise<void> {
+async function create(
+  given: string,
+  flags: OperatorFlags & { readonly owner?: string; readonly share?: string },
+): Promise<void> {
   const name = given.trim();
-  const owners = flags.owner === undefined ? (await fetchNetworks(flags)).servicesOwners : [flags.owner];
+  const owner =
+    flags.share === undefined ? flags.owner : namespaceOwner(splitList(flags.share.toLowerCase()).toSorted().join());
+  const owners = owner === undefined ? (await fetchNetworks(flags)).servicesOwners : [owner];
   if (owners.length > 1)
     throw new Error(`several principals run services (${owners.join(", ")}): choose one with --owner`);
-  const query = new URLSearchParams(owners.map((owner): [string, string] => ["owner", owner]));
+  const query = new URLSearchParams(owners.map((each): [string, string] => ["owner", each]));
   await sendToLeader(clusterTarget(flags), "POST", `${NETWORKS}?${query}`, { name });
   if (flags.json === true) printJson({ created: name });
   else print(`Created network ${name}.`);

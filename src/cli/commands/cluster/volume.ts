@@ -8,7 +8,8 @@ import { table } from "../../output/table.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
 
 const PATH = "/tepui/v1/volumes";
-const NAME_HELP = "NAME, or GROUP/NAME for a volume of the services and jobs in a top-level group";
+const NAME_HELP =
+  "NAME, or GROUP/NAME for a volume of a namespace or of the services and jobs in a top-level group";
 const OWNER_HELP = "the principal that owns the volume (default: the principal of the services)";
 
 interface VolumeFlags extends OperatorFlags {
@@ -75,7 +76,9 @@ async function remove(names: readonly string[], flags: VolumeFlags): Promise<voi
   const owner = ownerQuery(flags, listing);
   const removed = names.map(normalize);
   for (const name of removed) {
-    const owners = listing.volumes.filter((volume) => volume.name === name).map((volume) => volume.owner);
+    const owners = listing.volumes
+      .filter((volume) => volume.name === name)
+      .map((volume) => (volume.namespace === undefined ? volume.owner : owner.owner));
     if (owner.owner !== undefined && owners.length > 0 && !owners.includes(owner.owner))
       throw new Error(`volume ${name} does not belong to the services: add --owner "${owners[0]}"`);
     await sendToLeader(clusterTarget(flags), "DELETE", `${PATH}?${new URLSearchParams({ name, ...owner })}`);

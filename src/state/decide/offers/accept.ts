@@ -76,7 +76,7 @@ export function decideAccept(state: ClusterState, command: Accept, { now, wall }
     taskIds: new Set(),
     executors: new Map(),
     assigned: [],
-    newVolumes: new Set(),
+    newVolumes: new Map(),
     now,
     wall,
   };

@@ -51,8 +51,8 @@ export interface LaunchContext extends AttachContext {
   readonly taskIds: Set<TaskId>;
   /** Executors started by these tasks. */
   readonly executors: Map<ExecutorId, StartedExecutor>;
-  /** The names of the volumes that these tasks have created. */
-  readonly newVolumes: Set<string>;
+  /** The megabytes of the volumes that these tasks have created, and 0 for those that they have adopted, by id. */
+  readonly newVolumes: Map<string, number>;
   readonly now: Millis;
   readonly wall: WallMillis;
 }

@@ -1,5 +1,6 @@
 // The agent's DNS relay on loopback, with Node's resolver as the client. Each container has an address in 127.0.0.0/8.
 
+import { lookUpNetworkName } from "../../../../src/host/dns/network-names.ts";
 import { Resolver } from "node:dns/promises";
 import { decode, encode } from "dns-packet";
 import { expect, onTestFinished, test } from "vitest";
@@ -127,4 +128,25 @@ test("a container's search domains precede the host's", () => {
     searchDomains("eu.shop", "mesos"),
   );
   expect(file).toBe("nameserver 10.0.0.1\nsearch eu.shop.svc.mesos shop.svc.mesos svc.mesos corp.example\n");
+});
+
+test("a namespace's names resolve for its containers, on shared networks and on the host, and nowhere else", () => {
+  const table = filledTable();
+  const scope = (namespace: string, sharedNetworks: string[] = []) => ({ namespace, sharedNetworks, isConfined: true });
+  const value = { address: "198.18.1.1", backends: ["10.240.1.9"], ports: [], namespace: "bank" };
+  for (const name of ["vault.bank.svc", "bank/web.marathon.l4lb.thisdcos.directory"])
+    table.apply({ kind: "virtual-address", name, value });
+  const networks = ["bank/cluster", "common"].map((name) => ({ name, aliases: name === "common" ? [] : ["safe"] }));
+  table.apply({ kind: "member", address: "10.240.1.9", value: { networks, isReady: true } });
+  table.setLocal("10.240.0.2", [{ name: "cluster" }], scope("bank"));
+  table.setLocal("10.240.0.3", [...inScope("bank"), { name: "bank/cluster" }], scope("shop"));
+  table.setLocal("10.240.0.4", [{ name: "common" }], scope("shop", ["common"]));
+  table.setLocal("10.240.0.5", inScope("bank"));
+  const clients = ["10.240.0.2", "10.240.0.3", "10.240.0.4", "10.240.0.5", "10.209.0.2", CLIENTS.host];
+  const resolvers = (name: string, address = value.address) =>
+    clients.filter((client) => lookUpNetworkName(table, name, client)?.addresses.includes(address));
+  expect(resolvers("vault.bank.svc.mesos")).toEqual(["10.240.0.2", "10.240.0.4", CLIENTS.host]);
+  expect(resolvers("vault")).toEqual(["10.240.0.2"]);
+  expect(resolvers("safe", "10.240.1.9")).toEqual(["10.240.0.2"]);
+  expect(resolvers("web.marathon.l4lb.thisdcos.directory")).toEqual(["10.240.0.2"]);
 });

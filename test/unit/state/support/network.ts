@@ -1,5 +1,6 @@
 // Builders and random commands for the cluster network.
 import type { AgentId } from "../../../../src/kernel/ids.ts";
+import type { VolumeSpec } from "../../../../src/state/named-volumes/types.ts";
 import type { NetworkRequest, RequestedVip } from "../../../../src/state/network/commands.ts";
 import { VIRTUAL_ADDRESS_UNUSED_MS_MAX } from "../../../../src/state/network/limits.ts";
 import type { AgentNetworkReport } from "../../../../src/state/network/model.ts";
@@ -61,4 +62,15 @@ export function changeNetwork(cluster: Cluster, a: number, b: number): void {
     cluster.wait(b % 16 === 7 ? VIRTUAL_ADDRESS_UNUSED_MS_MAX : 0);
     cluster.do({ kind: "collect-virtual-addresses" });
   }
+}
+
+export function createNamespace(cluster: Cluster, name: string): void {
+  cluster.do({ kind: "create-namespace", name, members: [], policy: {}, quota: null, force: false });
+}
+
+/** Creates a volume for the principal that has the services' store. Returns whether the agent had room for it. */
+export function createServicesVolume(cluster: Cluster, volume: VolumeSpec & { readonly agentId: AgentId }): boolean {
+  const store = { owner: "services", name: "marathon" };
+  cluster.do({ kind: "change-store", store, expect: [], put: [{ key: "a", value: "1" }], deleted: [] });
+  return cluster.try({ kind: "create-volume", owner: store.owner, ...volume }).decision.kind === "accepted";
 }

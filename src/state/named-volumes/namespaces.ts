@@ -1,0 +1,83 @@
+// The named volumes of namespaces. `shop/data` has the owner `namespace:shop`, except that a volume which the services
+// created before the namespace keeps its owner until a task of the namespace mounts it.
+import { workloadsOf } from "../../access/workloads.ts";
+import { asId, type RoleName } from "../../kernel/ids.ts";
+import { namespaceOwner, namespacesOfOwner, prefixOf, qualifiedName } from "../../kernel/namespaced-names.ts";
+import type { ClusterState } from "../model.ts";
+import { findNamedVolume } from "./model.ts";
+import type { NamedVolume, VolumeName } from "./types.ts";
+
+export const NAMESPACE_VOLUMES_MAX = 1_000;
+
+/** The stores identify the services' principal even while no services process is subscribed. */
+export function servicesOwnersOf({ stores }: ClusterState): readonly string[] {
+  const builtIn = [...stores.all.values()].filter(({ name }) => workloadsOf(name).workloads !== undefined);
+  return [...new Set(builtIn.map(({ owner }) => owner))];
+}
+
+export function namespaceOfVolume(
+  { namespaces }: ClusterState,
+  { owner, name }: VolumeName,
+  servicesOwners: readonly string[],
+): string | undefined {
+  const prefix = prefixOf(name);
+  return namespaces.has(prefix) && (owner === namespaceOwner(prefix) || servicesOwners.includes(owner))
+    ? prefix
+    : undefined;
+}
+
+/** @param name with the namespace as its prefix */
+export function findNamespaceVolume(state: ClusterState, name: string): NamedVolume | undefined {
+  const find = (owner: string) => findNamedVolume(state, { owner, name });
+  return find(namespaceOwner(prefixOf(name))) ?? servicesOwnersOf(state).map(find).find(Boolean);
+}
+
+/**
+ * The volume that a name means for a task, or an error message. A principal's existing volume without a prefix comes
+ * first, so that a new namespace never replaces it with an empty one. Agents resolve names in the same order.
+ */
+export function resolveVolume(
+  state: ClusterState,
+  principal: string,
+  namespace: string | undefined,
+  name: string,
+): VolumeName | string {
+  const own = { owner: principal, name };
+  const prefix = prefixOf(name);
+  if (namespace === undefined) {
+    const isReserved =
+      state.namespaces.has(prefix) &&
+      (findNamedVolume(state, own) === undefined ||
+        namespaceOfVolume(state, own, servicesOwnersOf(state)) !== undefined ||
+        namespacesOfOwner(principal).length > 0);
+    return isReserved
+      ? `Volume "${name}" belongs to the namespace '${prefix}', but the task is not in it`
+      : own;
+  }
+  if (prefix === "" && findNamedVolume(state, own) !== undefined) return own;
+  return prefix === "" || prefix === namespace
+    ? { owner: namespaceOwner(namespace), name: qualifiedName(namespace, name) }
+    : `A task in the namespace '${namespace}' cannot mount volume "${name}": expected NAME or ${namespace}/NAME`;
+}
+
+/**
+ * A namespace's volumes together must fit into the disk limit of its quota.
+ * @param sizesMb of the volumes that are not yet in the state
+ */
+export function checkNamespaceVolumes(
+  state: ClusterState,
+  namespace: string,
+  sizesMb: readonly number[],
+): string | null {
+  const servicesOwners = servicesOwnersOf(state);
+  const all = [...sizesMb];
+  for (const volume of state.namedVolumes.values())
+    if (namespaceOfVolume(state, volume, servicesOwners) === namespace) all.push(volume.sizeMb);
+  if (all.length > NAMESPACE_VOLUMES_MAX)
+    return `Namespace '${namespace}' has reached the limit of ${NAMESPACE_VOLUMES_MAX} named volumes (NAMESPACE_VOLUMES_MAX)`;
+  const limit = state.allocator.roles.get(asId<RoleName>(namespace))?.quota?.limits.get("disk") ?? Infinity;
+  const totalMb = all.reduce((sum, each) => sum + each, 0);
+  return totalMb * 1_000 <= limit
+    ? null
+    : `The volumes of namespace '${namespace}' would have ${totalMb} MB, but its disk limit is ${limit / 1_000} MB`;
+}

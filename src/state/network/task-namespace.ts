@@ -1,0 +1,51 @@
+// The namespace that scopes a task's networks, names and named volumes.
+import { namespaceNameOf } from "../../access/namespaces.ts";
+import { taskAclObject, workloadsOf } from "../../access/workloads.ts";
+import { groupOfAddress, type TaskScope } from "../../kernel/namespaced-names.ts";
+import type { Agent, ClusterState, Task } from "../model.ts";
+
+/**
+ * The namespace of the task's role or else, for services and jobs, of its path. A service that is older than its
+ * namespace may still have another role.
+ */
+export function namespaceOfTask(
+  { namespaces }: ClusterState,
+  frameworkName: string,
+  { id, role }: Pick<Task, "id" | "role">,
+): string | undefined {
+  if (namespaces.size === 0) return undefined;
+  const { path = "" } = taskAclObject(workloadsOf(frameworkName), id);
+  return [role, path].map(namespaceNameOf).find((name) => namespaces.has(name));
+}
+
+export function namespaceOfAddress({ namespaces }: ClusterState, name: string): string | undefined {
+  return namespaces.get(groupOfAddress(name))?.name;
+}
+
+/** Undefined for a task outside all namespaces. */
+export function scopeOfTask(
+  state: ClusterState,
+  frameworkName: string,
+  task: Pick<Task, "id" | "role" | "network">,
+): TaskScope | undefined {
+  const namespace = task.network?.namespace ?? namespaceOfTask(state, frameworkName, task);
+  if (namespace === undefined) return undefined;
+  const networks = task.network?.networks.map(({ name }) => name) ?? [];
+  return {
+    namespace,
+    sharedNetworks: networks.filter((name) => !name.includes("/")),
+    isConfined: state.namespaces.get(namespaceNameOf(task.role))?.policy.hostNetwork === false,
+  };
+}
+
+/** An older agent would put the task on the network `cluster`, and would not find its volumes. */
+export function checkNamespaceSupport({ id, spec }: Agent): string | null {
+  return spec.takesScopes === true
+    ? null
+    : `Agent ${spec.hostname} (${id}, version ${spec.version}) does not support the networks and volumes of namespaces: upgrade it`;
+}
+
+/** Changes when a namespace is created or deleted. */
+export function namespacesKey({ namespaces }: ClusterState): string {
+  return [...namespaces.keys()].join();
+}
