@@ -4,8 +4,8 @@
 // unchanged.
 
 import type { WorkloadPolicy } from "../access/workload-policy.ts";
-import type { TaskScope } from "../kernel/namespaced-names.ts";
 import type { EncodedMessage } from "../kernel/encoded-message.ts";
+import type { TaskScope } from "../kernel/namespaced-names.ts";
 import type {
   AgentNetworkStatus,
   NetworkChangesFrame,

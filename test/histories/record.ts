@@ -2,7 +2,7 @@
 // new log or event format until that format is released, and never for a released one.
 // Usage: node scripts/node24.mjs test/histories/record.ts test/histories/v<N>, then git add --force, because *.log is
 // ignored.
-import { hasJoined } from "../../src/state/network/model.ts";
+
 import { mkdir, readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import zlib from "node:zlib";
@@ -27,12 +27,15 @@ import type { Event } from "../../src/state/events.ts";
 import { evolve } from "../../src/state/evolve.ts";
 import { FORMAT_VERSION, OLDEST_FORMAT_WRITTEN } from "../../src/state/format.ts";
 import { VIRTUAL_ADDRESS_RENEWAL_MS } from "../../src/state/network/limits.ts";
+import { hasJoined } from "../../src/state/network/model.ts";
 import { pairsOf } from "../../src/state/pairs.ts";
 import { digest, digestOf, encodeSnapshot } from "../../src/state/snapshot.ts";
 import { Cluster, frameworkSpec, taskSpec } from "../unit/state/support/cluster.ts";
+
 import { createMemberToken, createNamespace } from "../unit/state/support/namespaces.ts";
-import { joinNetwork, networkReport, networkRequest } from "../unit/state/support/network.ts";
-import { createNamespace, createServicesVolume, joinNetwork, networkReport, networkRequest } from "../unit/state/support/network.ts";
+import { createServicesVolume, joinNetwork, networkReport, networkRequest } from "../unit/state/support/network.ts";
+import { populate, runStep } from "../unit/state/support/random-commands.ts";
+
 import { populate, runStep } from "../unit/state/support/random-commands.ts";
 
 const [, , target = ""] = process.argv;
@@ -254,13 +257,17 @@ function useNamedVolume(cluster: Cluster): boolean {
 /** A namespace takes over a volume of the services, with a task on its own network. */
 function useNamespaceNetworkAndVolume(cluster: Cluster): boolean {
   const name = `team${cluster.log.length}`;
-  const [{ id: agentId } = { id: null }] = [...cluster.state.agents.values()].filter(({ id }) => hasJoined(cluster.state.network, id));
+  const [{ id: agentId } = { id: null }] = [...cluster.state.agents.values()].filter(({ id }) =>
+    hasJoined(cluster.state.network, id),
+  );
   if (agentId === null) return false;
   const volume = { name: `${name}/data`, sizeMb: 1 };
   if (!createServicesVolume(cluster, { ...volume, agentId })) return false;
-  createNamespace(cluster, name);
+  cluster.do(createNamespace(name));
   const frameworkId = cluster.subscribe({ roles: [asId(name)] });
-  const offer = cluster.allocate().find((each) => each.frameworkId === frameworkId && each.agentId === agentId);
+  const offer = cluster
+    .allocate()
+    .find((each) => each.frameworkId === frameworkId && each.agentId === agentId);
   const network = networkRequest("cluster", ["db.svc"]);
   if (offer !== undefined) cluster.accept([offer], [taskSpec(name, agentId, { network, volumes: [volume] })]);
   const isLaunched = cluster.framework(frameworkId).tasks.has(asId(name));

@@ -1,10 +1,10 @@
 // Accepts tasks: validates them, assigns each a container or an executor, and starts the launch. Everything is
 // checkpointed before the runtime is called, so that tasks survive a crash of the agent.
 
-import type { TaskScope } from "../../kernel/namespaced-names.ts";
 import type { RunTask } from "../../contract/agent-protocol.ts";
 import { durationMs } from "../../contract/durations.ts";
 import type { ExecutorInfo, TaskInfo } from "../../contract/types.ts";
+import type { TaskScope } from "../../kernel/namespaced-names.ts";
 import { type ContainerRecord, isTerminal, type TaskRecord, taskKey } from "../checkpoints/records.ts";
 import { validateChecks } from "../checks/validation.ts";
 import { commandSpec, executorSpec } from "../container-spec/container-spec.ts";

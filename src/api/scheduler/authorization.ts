@@ -68,9 +68,10 @@ function authorizeOperation(
     authorizer.checkPermissions([runTaskRequest(task, executor, framework, policy?.namespace)]) ??
     authorizer.checkSecrets([task, executor]);
   const owner = framework.principal ?? "";
+  const newVolume = { role: NAMED_VOLUMES_ROLE, ...(policy === null ? {} : { namespace: policy.namespace }) };
   const authorizeVolumes = (volumes: readonly VolumeSpec[] = []): string | null =>
     volumes.some(({ name }) => findNamedVolume(state, { owner, name }) === undefined)
-      ? authorizer.checkPermissions([{ permission: "create_volumes", object: { role: NAMED_VOLUMES_ROLE } }])
+      ? authorizer.checkPermissions([{ permission: "create_volumes", object: newVolume }])
       : null;
   switch (operation.kind) {
     case "launch": {

@@ -1,7 +1,5 @@
 // Adapts the cluster's state to the interface that the diagnosis of services and jobs uses.
 
-import { prefixOf } from "../../kernel/namespaced-names.ts";
-import { findNamespaceVolume } from "../../state/named-volumes/namespaces.ts";
 import { NO_RESOURCES, type Resources, scalarOf, sum, withAncestors } from "../../allocator/index.ts";
 import { consumedQuota } from "../../allocator/quota/quota.ts";
 import { isInRoleSubtree, parseMeta } from "../../allocator/resources/metadata.ts";
@@ -10,9 +8,11 @@ import { type AgentView, type ClusterView, placementCauses } from "../../framewo
 import type { Environment } from "../../frameworks/diagnosis/service.ts";
 import { placeOf } from "../../frameworks/services/placement/place-of.ts";
 import { asId } from "../../kernel/ids.ts";
+import { prefixOf } from "../../kernel/namespaced-names.ts";
 import { findMaintenance } from "../../state/machines.ts";
 import type { Agent, ClusterState, Offer } from "../../state/model.ts";
 import { findNamedVolume, volumeStatus } from "../../state/named-volumes/model.ts";
+import { findNamespaceVolume } from "../../state/named-volumes/namespaces.ts";
 import { networkAttributesOf } from "../../state/network/offer-attributes.ts";
 import { visibleRoleName, withoutHiddenReservations } from "../../state/visibility/hidden-roles.ts";
 import { findStoreByName } from "./store-records.ts";
@@ -36,7 +36,9 @@ export function createDiagnosisEnvironment(state: ClusterState, frameworkName: s
     },
     quotaBound: (role, resource, amount) => quotaBound(state, role, resource, Math.round(amount * MILLIS)),
     volume(name) {
-      const volume = state.namespaces.has(prefixOf(name)) ? findNamespaceVolume(state, name) : findNamedVolume(state, { owner: owner ?? "", name });
+      const volume = state.namespaces.has(prefixOf(name))
+        ? findNamespaceVolume(state, name)
+        : findNamedVolume(state, { owner: owner ?? "", name });
       return volume && { ...volume, ...volumeStatus(state, volume) };
     },
     // A scheduler that is hidden from the user is not known to be disconnected.

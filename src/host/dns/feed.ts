@@ -267,7 +267,7 @@ function frameworkChange(state: ClusterState, id: FrameworkId): ZoneChange {
 
 /** The built-in frameworks serve all namespaces, whichever roles they have at the moment. */
 function isInNamespace({ namespaces }: ClusterState, { spec: { name, roles } }: Framework): boolean {
-  if (roles.length === 0 || workloadsOf(name).workloads !== undefined) return false;
+  if (workloadsOf(name).workloads !== undefined || roles.length === 0) return false;
   return roles.every((role) => namespaces.has(namespaceNameOf(role)));
 }
 

@@ -34,12 +34,21 @@ async function apply(env: Environment, name: string, definition: string): Promis
 function client(id: string): string {
   const container = { docker: { image: "busybox" } };
   const placement = { constraints: [["hostname", "IS", "host-2"]], networks: [{ name: "cluster" }] };
-  return JSON.stringify({ id, cpus: 0.1, mem: 32, cmd: "trap exit TERM; sleep 600 & wait", container, ...placement });
+  return JSON.stringify({
+    id,
+    cpus: 0.1,
+    mem: 32,
+    cmd: "trap exit TERM; sleep 600 & wait",
+    container,
+    ...placement,
+  });
 }
 
 /** Returns the URLs that respond to a request from the service's container. */
 async function reachable(env: Environment, service: string, urls: readonly string[]): Promise<string[]> {
-  const requests = urls.map((url) => `(timeout 2 wget -qO /dev/null http://${url} 2> /dev/null && echo ${url}) &`);
+  const requests = urls.map(
+    (url) => `(timeout 2 wget -qO /dev/null http://${url} 2> /dev/null && echo ${url}) &`,
+  );
   const output = await run(env, `tepui exec ${service} -- sh -c '${requests.join(" ")} wait'`);
   return urls.filter((url) => output.split("\n").includes(url));
 }
@@ -55,18 +64,25 @@ beforeAll(async () => {
     cluster.member("bob", "bank", "developer"),
   ]);
   teams = { shop, bank };
-  await Promise.all([apply(shop, "shop", client("/shop/client")), apply(bank, "bank", client("/bank/client"))]);
+  await Promise.all([
+    apply(shop, "shop", client("/shop/client")),
+    apply(bank, "bank", client("/bank/client")),
+  ]);
   await findTargets();
 });
 
 afterAll(() => cluster?.destroy());
 
 async function findTargets(): Promise<void> {
-  const addresses: { name: string; address: string }[] = JSON.parse(await run(teams.shop, "tepui network addresses --json"));
+  const addresses: { name: string; address: string }[] = JSON.parse(
+    await run(teams.shop, "tepui network addresses --json"),
+  );
   targets = {
     name: "web.shop.svc.mesos",
     virtual: addresses.find(({ name }) => name === "web.shop.svc")?.address ?? "",
-    container: (await eventually("the server to respond", () => run(teams.shop, `curl -fsS ${PUBLISHED}`))).trim(),
+    container: (
+      await eventually("the server to respond", () => run(teams.shop, `curl -fsS ${PUBLISHED}`))
+    ).trim(),
   };
 }
 
@@ -81,7 +97,10 @@ test("a task that is older than its namespace is reachable from the namespace, a
 });
 
 test("after a restart, only its team reaches the service, except through its published port", async () => {
-  await run(teams.shop, "tepui exec /shop/web -- sh -c 'echo kept > /data/old'; tepui service restart /shop/web");
+  await run(
+    teams.shop,
+    "tepui exec /shop/web -- sh -c 'echo kept > /data/old'; tepui service restart /shop/web",
+  );
   await findTargets();
   await expectOwnTeamReachesServer();
   const urls = [...Object.values(targets), PUBLISHED];
@@ -101,7 +120,9 @@ test("after a restart, only its team reaches the service, except through its pub
 test("the team's other frameworks share its network and its volume, which has kept its data", async () => {
   const task = "--image busybox --network cluster --cpus 0.1 --mem 32";
   const script = "cat /data/old; wget -qO- http://web/old";
-  expect(await run(teams.shop, `tepui run --role shop ${task} -v data:/data -- sh -c '${script}'`)).toContain("kept\nkept");
+  expect(await run(teams.shop, `tepui run --role shop ${task} -v data:/data -- sh -c '${script}'`)).toContain(
+    "kept\nkept",
+  );
   const foreign = run(teams.bank, `tepui run --role bank ${task} -v shop/data:/data -- true`);
   await expect(foreign).rejects.toThrow(`cannot mount volume "shop/data"`);
 });

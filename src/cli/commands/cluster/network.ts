@@ -94,7 +94,9 @@ async function create(
 ): Promise<void> {
   const name = given.trim();
   const owner =
-    flags.share === undefined ? flags.owner : namespaceOwner(splitList(flags.share.toLowerCase()).toSorted().join());
+    flags.share === undefined
+      ? flags.owner
+      : namespaceOwner(splitList(flags.share.toLowerCase()).toSorted().join());
   const owners = owner === undefined ? (await fetchNetworks(flags)).servicesOwners : [owner];
   if (owners.length > 1)
     throw new Error(`several principals run services (${owners.join(", ")}): choose one with --owner`);

@@ -30,8 +30,12 @@ export async function requireOwnVolumes(
   } finally {
     framework.off("offers", decline);
   }
-  for (const name of names.filter((each) => !own.volumes.some((volume) => volume.name === each))) {
-    const owners = visible.volumes.filter((volume) => volume.name === name).map(({ owner }) => owner);
+  const isOwn = (given: string) =>
+    own.volumes.some(({ name, namespace }) => name === given || name === `${namespace}/${given}`);
+  // The masters refuse a namespace's volume to other tasks.
+  const others = visible.volumes.filter(({ namespace }) => namespace === undefined);
+  for (const name of names.filter((each) => !isOwn(each))) {
+    const owners = others.filter((volume) => volume.name === name).map(({ owner }) => owner);
     const [owner] = owners;
     if (owner === undefined) continue;
     const isOfServices = owners.some((each) => visible.servicesOwners?.includes(each));

@@ -1,6 +1,5 @@
 // The agent's DNS relay on loopback, with Node's resolver as the client. Each container has an address in 127.0.0.0/8.
 
-import { lookUpNetworkName } from "../../../../src/host/dns/network-names.ts";
 import { Resolver } from "node:dns/promises";
 import { decode, encode } from "dns-packet";
 import { expect, onTestFinished, test } from "vitest";
@@ -9,6 +8,7 @@ import { withSearchDomains } from "../../../../src/agents/networks/resolv-conf.t
 import { searchDomains } from "../../../../src/contract/cluster-network.ts";
 import type { NetworkInfo } from "../../../../src/contract/types.ts";
 import { startDnsListener } from "../../../../src/dns/protocol/listener.ts";
+import { lookUpNetworkName } from "../../../../src/host/dns/network-names.ts";
 import { relayResponder } from "../../../../src/host/dns/relay-responder.ts";
 
 const CLIENTS = {
@@ -132,11 +132,18 @@ test("a container's search domains precede the host's", () => {
 
 test("a namespace's names resolve for its containers, on shared networks and on the host, and nowhere else", () => {
   const table = filledTable();
-  const scope = (namespace: string, sharedNetworks: string[] = []) => ({ namespace, sharedNetworks, isConfined: true });
+  const scope = (namespace: string, sharedNetworks: string[] = []) => ({
+    namespace,
+    sharedNetworks,
+    isConfined: true,
+  });
   const value = { address: "198.18.1.1", backends: ["10.240.1.9"], ports: [], namespace: "bank" };
   for (const name of ["vault.bank.svc", "bank/web.marathon.l4lb.thisdcos.directory"])
     table.apply({ kind: "virtual-address", name, value });
-  const networks = ["bank/cluster", "common"].map((name) => ({ name, aliases: name === "common" ? [] : ["safe"] }));
+  const networks = ["bank/cluster", "common"].map((name) => ({
+    name,
+    aliases: name === "common" ? [] : ["safe"],
+  }));
   table.apply({ kind: "member", address: "10.240.1.9", value: { networks, isReady: true } });
   table.setLocal("10.240.0.2", [{ name: "cluster" }], scope("bank"));
   table.setLocal("10.240.0.3", [...inScope("bank"), { name: "bank/cluster" }], scope("shop"));

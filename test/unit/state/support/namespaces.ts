@@ -18,7 +18,8 @@ export function createMemberToken(id: string, namespace: string, lifeMs: number 
 
 /** Runs a few commands, because a namespace must exist before most of them succeed. */
 export function changeNamespaces(cluster: Cluster, a: number, b: number, c: number): void {
-  const name = a % 2 === 0 ? "shop" : "bank";
+  // The random frameworks have a role in `ops`, so their networks and volumes change scope.
+  const name = a % 2 === 0 ? "shop" : "ops";
   const role = MEMBER_ROLES[c % MEMBER_ROLES.length] ?? "viewer";
   const member: NamespaceMember = { kind: b % 2 === 0 ? "principal" : "group", name: `user-${b % 3}`, role };
   const commands: readonly Command[] = [

@@ -64,12 +64,11 @@ export function changeNetwork(cluster: Cluster, a: number, b: number): void {
   }
 }
 
-export function createNamespace(cluster: Cluster, name: string): void {
-  cluster.do({ kind: "create-namespace", name, members: [], policy: {}, quota: null, force: false });
-}
-
 /** Creates a volume for the principal that has the services' store. Returns whether the agent had room for it. */
-export function createServicesVolume(cluster: Cluster, volume: VolumeSpec & { readonly agentId: AgentId }): boolean {
+export function createServicesVolume(
+  cluster: Cluster,
+  volume: VolumeSpec & { readonly agentId: AgentId },
+): boolean {
   const store = { owner: "services", name: "marathon" };
   cluster.do({ kind: "change-store", store, expect: [], put: [{ key: "a", value: "1" }], deleted: [] });
   return cluster.try({ kind: "create-volume", owner: store.owner, ...volume }).decision.kind === "accepted";
