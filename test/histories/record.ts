@@ -33,9 +33,12 @@ import { digest, digestOf, encodeSnapshot } from "../../src/state/snapshot.ts";
 import { Cluster, frameworkSpec, taskSpec } from "../unit/state/support/cluster.ts";
 
 import { createMemberToken, createNamespace } from "../unit/state/support/namespaces.ts";
-import { createServicesVolume, joinNetwork, networkReport, networkRequest } from "../unit/state/support/network.ts";
-import { populate, runStep } from "../unit/state/support/random-commands.ts";
-
+import {
+  createServicesVolume,
+  joinNetwork,
+  networkReport,
+  networkRequest,
+} from "../unit/state/support/network.ts";
 import { populate, runStep } from "../unit/state/support/random-commands.ts";
 
 const [, , target = ""] = process.argv;

@@ -1,8 +1,10 @@
 // Decides the creation, change and deletion of namespaces. A namespace and its quota change in one log entry.
+
 import { namespaceNameOf } from "../../access/namespaces.ts";
 import { DEFAULT_WORKLOAD_POLICY } from "../../access/workload-policy.ts";
 import { workloadsOf } from "../../access/workloads.ts";
 import { asId, type RoleName } from "../../kernel/ids.ts";
+import { namespaceOwner } from "../../kernel/namespaced-names.ts";
 import { accepted, type Decision, rejected } from "../decide/decision.ts";
 import { decideUpdateQuotas } from "../decide/quotas.ts";
 import type { Event } from "../events.ts";
@@ -114,7 +116,10 @@ function describeContents(state: ClusterState, namespace: string): readonly stri
   const contents = {
     tasks: tasks.filter(({ role }) => isInside(role)).map(({ id }) => id),
     frameworks: own.map(({ spec }) => spec.name),
-    volumes: namesInside(state.namedVolumes.values()),
+    // Deleting the namespace returns the volumes that it has not adopted to the services.
+    volumes: namesInside(
+      [...state.namedVolumes.values()].filter(({ owner }) => owner === namespaceOwner(namespace)),
+    ),
     networks: namesInside(state.network.networks.values()),
   };
   return Object.entries(contents)

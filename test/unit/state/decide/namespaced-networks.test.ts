@@ -1,6 +1,5 @@
 // Networks, virtual addresses and named volumes of namespaces, in the state machine and in what it tells the agents.
 
-import { createNamespace } from "../support/namespaces.ts";
 import { expect, test } from "vitest";
 import { localMember } from "../../../../src/agents/cluster-network/table.ts";
 import { asId, type FrameworkId } from "../../../../src/kernel/ids.ts";
@@ -19,13 +18,8 @@ import {
 } from "../../../../src/state/network/limits.ts";
 import { scopeOfTask } from "../../../../src/state/network/task-namespace.ts";
 import { Cluster, scalars, statusFields, taskSpec } from "../support/cluster.ts";
-import {
-  createServicesVolume,
-  joinNetwork,
-  networkReport,
-  networkRequest,
-  vip,
-} from "../support/network.ts";
+import { createNamespace } from "../support/namespaces.ts";
+import { createServicesVolume, joinNetwork, networkReport, networkRequest, vip } from "../support/network.ts";
 
 function setUp() {
   const cluster = new Cluster();
