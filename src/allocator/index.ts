@@ -16,6 +16,7 @@ export {
 } from "./agents.ts";
 export { isEligible } from "./capabilities.ts";
 export { ConstraintCache } from "./constraints/cache.ts";
+export { satisfies } from "./constraints/evaluate.ts";
 export type {
   AgentProperties,
   AttributeConstraint,
@@ -23,7 +24,7 @@ export type {
   RoleConstraints,
   Selector,
 } from "./constraints/model.ts";
-export { DEFAULT_REGEX_LIMITS, type RegexLimits, validateRegex } from "./constraints/regex.ts";
+export { DEFAULT_REGEX_LIMITS, RegexCache, type RegexLimits, validateRegex } from "./constraints/regex.ts";
 export type { MinAllocatable, Requirements, RequirementsSource } from "./constraints/requirements.ts";
 export { allocate, DEFAULT_MINIMUM } from "./cycle/allocate.ts";
 export { SlicedCycles } from "./cycle/sliced-cycles.ts";

@@ -352,10 +352,10 @@ const WHATIF_MS = 3_600_000;
 
 async function whatifSince(
   historyReader: HistorySource,
-  { from, weights, quotas }: HistoryRequest["query"],
+  { from, weights, quotas, preemption }: HistoryRequest["query"],
   { parseTime, yieldToEventLoop }: HistoryDependencies,
 ): Promise<HistoryResponse> {
-  const policy = parseRolePolicies(weights, quotas);
+  const policy = parseRolePolicies(weights, quotas, preemption);
   if (!policy.ok) return { status: 400, value: policy.error };
   const requestedStart = parsePointInTime(from, parseTime);
   if (requestedStart === null) return { status: 400, value: `"from" must be ${POINT_IN_TIME_SYNTAX}` };

@@ -72,11 +72,12 @@ const VIEW_DOCS: Readonly<Record<string, OperationDoc>> = {
     required: ["subject"],
     responses: NOT_FOUND,
   }),
-  whatif: ok("Replay history with other weights or quotas", UNSPECIFIED, {
+  whatif: ok("Replay history with other weights, quotas or preemption", UNSPECIFIED, {
     query: {
       from: [STRING, "The first log index or time. Default: one hour ago."],
       weights: [STRING, "For example, `eng:2`."],
       quotas: [STRING, "For example, `eng cpus:2/8` or `eng none`."],
+      preemption: [BOOLEAN, "Turns preemption on or off. Default: as recorded."],
     },
     responses: { 400: ["A weight or quota is not valid, or names an unknown role.", TEXT] },
   }),

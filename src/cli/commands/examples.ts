@@ -270,6 +270,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
       "Replay the log with a different role weight",
       "tepui whatif --log /var/lib/tepui/master --weights web=3",
     ],
+    ["Show what preemption would have done", "tepui whatif --log /var/lib/tepui/master --preemption"],
   ],
   completion: [
     ["Enable completion in bash (add this line to ~/.bashrc)", "source <(tepui completion bash)"],

@@ -66,13 +66,28 @@ export class Lifecycle {
     return wasRemoved;
   }
 
-  finishTask(frameworkId: FrameworkId, taskId: TaskId, now: Millis): void {
+  /** Asks for offers again after a task was preempted, and suppresses them afterwards if they were suppressed. */
+  revive(frameworkId: FrameworkId, role: RoleName, now: Millis): void {
+    const framework = this.#state.frameworks.get(frameworkId);
+    if (framework?.spec.roles.includes(role) !== true) return;
+    const roles = [role];
+    if (framework.suppressedRoles.includes(role))
+      this.apply({ kind: "FrameworkSuppressed", frameworkId, roles }, now);
+    evolve(this.#state, { kind: "FrameworkRevived", frameworkId, roles }, now);
+  }
+
+  /** @returns false if the task has already terminated */
+  updateTask(frameworkId: FrameworkId, taskId: TaskId, state: TaskStatus["state"], now: Millis): boolean {
     const task = findTask(this.#state, frameworkId, taskId);
-    if (task === undefined || !task.holdsResources) return;
-    const status: TaskStatus = { state: "TASK_FINISHED", uuid: null, at: now, wire: {} };
+    if (task === undefined || !task.holdsResources) return false;
+    const status: TaskStatus = { state, uuid: null, at: now, wire: {} };
     const { agentId } = task;
-    const ended = { frameworkId, taskId, agentId, status, latestState: status.state };
-    evolve(this.#state, { kind: "TaskStatusUpdated", ...ended }, now);
+    evolve(
+      this.#state,
+      { kind: "TaskStatusUpdated", frameworkId, taskId, agentId, status, latestState: state },
+      now,
+    );
+    return true;
   }
 
   rescind(
@@ -107,7 +122,8 @@ export class Lifecycle {
       case "AgentDrained":
         this.rescind(({ agentId }) => agentId === event.agentId, now);
         for (const [frameworkId, taskIds] of [...(this.#state.agents.get(event.agentId)?.tasks ?? [])])
-          for (const taskId of [...taskIds.keys()]) this.finishTask(frameworkId, taskId, now);
+          for (const taskId of [...taskIds.keys()])
+            this.updateTask(frameworkId, taskId, "TASK_FINISHED", now);
         return;
       case "AgentDeactivated":
       case "AgentDrainStarted":

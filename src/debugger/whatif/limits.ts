@@ -37,3 +37,24 @@ export const OFFERS_COMPARED_MAX = 500_000;
 
 /** A report lists only the first differences. */
 export const DIFFERENCES_LISTED_MAX = 100;
+
+/** The number of waiting tasks that are simulated for one stated demand. */
+export const WAITS_PER_DEMAND_MAX = 10_000;
+
+/**
+ * A task that leaves the stated demand for at most this long is still the same waiting task. Demand is dropped during
+ * an election, and a statement can overtake the launch that it accounts for.
+ */
+export const DEMAND_GAP_MS_MAX = 10_000;
+
+/** Demand that is withdrawn sooner than this is ignored, because a statement can also lag behind a launch. */
+export const UNSERVED_WAIT_MS_MIN = 1_000;
+
+/** The time that a simulated victim takes to terminate after it is killed. */
+export const VICTIM_EXIT_MS = 1_000;
+
+/** The interval between preemption passes, as on a master. */
+export const PREEMPTION_PASS_MS = 100;
+
+/** Passes continue for this long after a change. It exceeds the delays that the master puts before a preemption. */
+export const PREEMPTION_IDLE_AFTER_MS = 6_000;

@@ -1,18 +1,29 @@
 // Extracts a workload from a log, independent of the offers that were made: each framework's tasks with their request
 // times and durations, its responses to offers, and the lifecycle events of frameworks and agents.
-// The log does not record when a task was requested. The estimate is the latest of: the start of the recording, the
-// framework joining the role, its last REVIVE after a suppression, and its last decline of an offer that the task would
-// have fit.
-import { add, contains, type Resources } from "../../allocator/index.ts";
-import { asMillis, type FrameworkId, type Millis, type RoleName, type TaskId } from "../../kernel/ids.ts";
+// A task is requested when its framework first states demand for it. Without stated demand, the estimate is the latest
+// of: the start of the recording, the framework joining the role, its last REVIVE after a suppression, and its last
+// decline of an offer that the task would have fit. A preempted task and its relaunch count as one task.
+import { contains, formatResources, type Resources, sum } from "../../allocator/index.ts";
+import {
+  asId,
+  asMillis,
+  type FrameworkId,
+  type Millis,
+  type RoleName,
+  type TaskId,
+} from "../../kernel/ids.ts";
 import type { Entry } from "../../state/codec.ts";
 import type { Event, EventOf, TaskLaunched } from "../../state/events.ts";
 import { evolve } from "../../state/evolve.ts";
+import { PREEMPTION_SINCE } from "../../state/format.ts";
+import { findTask } from "../../state/lookups.ts";
 import type { ClusterState } from "../../state/model.ts";
+import type { Demand } from "../../state/preemption/model.ts";
 import { isTerminal } from "../../state/statuses.ts";
 import { launchesOf } from "../../state/task-groups.ts";
-import { DECLINES_RETAINED_MAX, STEPS_PER_REPORT } from "./limits.ts";
+import { DECLINES_RETAINED_MAX, STEPS_PER_REPORT, UNSERVED_WAIT_MS_MIN } from "./limits.ts";
 import { type OfferBehavior, OfferBehaviorReader } from "./offer-behavior.ts";
+import { RecordedDemand, type Wait } from "./recorded-demand.ts";
 import { type RunResult, StatsCollector } from "./stats.ts";
 
 export interface RecordedTask {
@@ -23,27 +34,27 @@ export interface RecordedTask {
    * The scalar resources of the task and of an executor that it started. Ports are ignored: another agent would offer
    * other ports.
    */
-  readonly demand: Resources;
+  readonly demand: Demand;
   readonly requestedAt: Millis;
-  /** Null if the task was still running at the end of the recording. */
+  /** Null if the task was still running at the end of the recording, or if its duration is unknown. */
   durationMs: number | null;
-}
-
-/** The exit of a task that was already running at the start of the recording. */
-interface RecordedExit {
-  readonly frameworkId: FrameworkId;
-  readonly taskId: TaskId;
-  readonly at: Millis;
+  /** When the framework gave up on a task that was waiting. The simulated task ends then at the latest. */
+  withdrawnAt: Millis | null;
 }
 
 export interface Recording {
   readonly from: Millis;
   readonly until: Millis;
-  /** Changes to frameworks, agents, weights, quotas and settings. Excludes offer and task events. */
+  /** Changes to frameworks, agents, weights, quotas, budgets and settings. Excludes offer and task events. */
   readonly lifecycleEvents: readonly { readonly at: Millis; readonly event: Event }[];
-  /** In launch order. */
+  /** In launch order, followed by the tasks that never ran. */
   readonly tasks: readonly RecordedTask[];
-  readonly exits: readonly RecordedExit[];
+  /** The tasks that were running at the start. Their duration counts from then. */
+  readonly running: readonly RecordedTask[];
+  /** The frameworks that sent REQUEST, or that ran while the log could not record it. */
+  readonly statingFrameworks: ReadonlySet<FrameworkId>;
+  /** False if the log's format was too old, at some point, to record demand. */
+  readonly recordsDemand: boolean;
   readonly behaviors: ReadonlyMap<FrameworkId, OfferBehavior>;
   /** The statistics of the actual history. */
   readonly run: RunResult;
@@ -75,6 +86,16 @@ const LIFECYCLE_EVENTS: ReadonlySet<Event["kind"]> = new Set<Event["kind"]>([
   "WeightsUpdated",
   "QuotasUpdated",
   "PolicyChanged",
+  "DemandStated",
+]);
+
+/** The events that change one framework's stated demand, other than launches. */
+const DEMAND_EVENTS: ReadonlySet<Event["kind"]> = new Set<Event["kind"]>([
+  "DemandStated",
+  "FrameworkSubscribed",
+  "FrameworkUpdated",
+  "FrameworkDisconnected",
+  "FrameworkRemoved",
 ]);
 
 interface DeclinedOffer {
@@ -87,8 +108,7 @@ interface TrackedTask {
   readonly taskId: TaskId;
   readonly agentId: string;
   readonly startedAt: Millis;
-  /** Null if the task was launched before the recording. */
-  readonly task: RecordedTask | null;
+  readonly task: RecordedTask;
   endedAt: Millis | null;
 }
 
@@ -113,6 +133,14 @@ class RecordingBuilder {
   readonly #behaviorReader: OfferBehaviorReader;
   readonly #lifecycleEvents: { at: Millis; event: Event }[] = [];
   readonly #tasks: RecordedTask[] = [];
+  readonly #running: RecordedTask[] = [];
+  readonly #demand: RecordedDemand = new RecordedDemand();
+  readonly #statingFrameworks: Set<FrameworkId> = new Set();
+  /** The preempted tasks that have not been launched again, by `shapeOf`. */
+  readonly #preempted: Map<string, TrackedTask[]> = new Map();
+  /** The duration of the latest task that finished, by `workOf`. */
+  readonly #durations: Map<string, number> = new Map();
+  #recordsDemand = true;
   readonly #open: Map<string, TrackedTask> = new Map();
   readonly #ended: TrackedTask[] = [];
   readonly #since: Map<string, Millis> = new Map();
@@ -127,10 +155,20 @@ class RecordingBuilder {
     for (const framework of state.frameworks.values()) {
       for (const task of framework.tasks.values()) {
         if (!task.holdsResources) continue;
-        const { id: taskId, agentId } = task;
-        const open = { frameworkId: framework.id, taskId, agentId, startedAt: this.#from };
-        this.#open.set(keyOf(framework.id, taskId), { ...open, task: null, endedAt: null });
+        const { id: taskId, agentId, role, resources, priority } = task;
+        const owner = { frameworkId: framework.id, taskId };
+        const demand = this.#unstatedDemand(owner, role, scalarsOf(resources), priority);
+        const running = { ...owner, role, demand, requestedAt: from, durationMs: null, withdrawnAt: null };
+        this.#running.push(running);
+        this.#open.set(keyOf(framework.id, taskId), {
+          ...owner,
+          agentId,
+          startedAt: from,
+          task: running,
+          endedAt: null,
+        });
       }
+      this.#readDemand(framework.id, from);
     }
   }
 
@@ -141,24 +179,67 @@ class RecordingBuilder {
     this.#readOffers(event, time);
     this.#readTasks(event, time);
     evolve(this.#state, event, time);
+    if (DEMAND_EVENTS.has(event.kind) && "frameworkId" in event) this.#readDemand(event.frameworkId, time);
+    if (event.kind === "LeaderElected")
+      for (const id of this.#state.frameworks.keys()) this.#readDemand(id, time);
   }
 
   finish(): Recording {
-    for (const open of this.#ended) {
-      if (open.task !== null && open.endedAt !== null) open.task.durationMs = open.endedAt - open.startedAt;
-    }
-    const exits = this.#ended.flatMap(({ frameworkId, taskId, task, endedAt }) =>
-      task === null && endedAt !== null ? [{ frameworkId, taskId, at: endedAt }] : [],
-    );
+    for (const { task, startedAt, endedAt } of this.#ended)
+      if (endedAt !== null) task.durationMs = endedAt - startedAt;
+    for (const wait of this.#demand.unserved()) this.#neverLaunched(wait);
+    // The framework did not ask to run these again, so they needed at least the time that they had.
+    for (const { task, startedAt, endedAt } of [...this.#preempted.values()].flat())
+      task.durationMs = (endedAt ?? startedAt) - startedAt;
     return {
       from: this.#from,
       until: this.#until,
       lifecycleEvents: this.#lifecycleEvents,
       tasks: this.#tasks,
-      exits,
+      running: this.#running,
+      statingFrameworks: this.#statingFrameworks,
+      recordsDemand: this.#recordsDemand,
       behaviors: this.#behaviorReader.behaviors(this.#state, this.#until),
       run: this.#stats.finish(this.#state),
     };
+  }
+
+  #readDemand(frameworkId: FrameworkId, time: Millis): void {
+    const statement = this.#state.preemption.statements.get(frameworkId);
+    const isRecorded = this.#state.format >= PREEMPTION_SINCE;
+    this.#recordsDemand &&= isRecorded;
+    if (statement !== undefined || !isRecorded) this.#statingFrameworks.add(frameworkId);
+    this.#demand.update(frameworkId, statement?.demands ?? [], time);
+  }
+
+  /** The task is assumed to run as long as the latest task of the same demand that finished, or else indefinitely. */
+  #neverLaunched({ frameworkId, demand: stated, since, withdrawnAt }: Wait): void {
+    if (withdrawnAt !== null && withdrawnAt - since < UNSERVED_WAIT_MS_MIN) return;
+    const { role, name } = stated;
+    const demand = { ...stated, resources: scalarsOf(stated.resources) };
+    const budget = this.#state.preemption.statements
+      .get(frameworkId)
+      ?.budgets.find((each) => each.name === name);
+    const taskId = asId<TaskId>(budget?.taskIdPrefixes[0] ?? name);
+    const task = this.#taskFor({ frameworkId, taskId, role, demand, requestedAt: since });
+    const unnamed = workOf(frameworkId, { ...demand, name: "" });
+    task.durationMs =
+      this.#durations.get(workOf(frameworkId, demand)) ?? this.#durations.get(unnamed) ?? null;
+    task.withdrawnAt = withdrawnAt;
+    if (withdrawnAt === null) this.#stats.stillWaiting(task, since);
+    else this.#stats.withdrawn(task, since, withdrawnAt);
+  }
+
+  /** Returns the preempted task that the request repeats, or else adds a task. */
+  #taskFor(request: Omit<RecordedTask, "durationMs" | "withdrawnAt">): RecordedTask {
+    const preempted = this.#preempted.get(shapeOf(request)) ?? [];
+    // A request that is older than the preempted attempt is for another task.
+    const isRepeat = (preempted[0]?.startedAt ?? Number.POSITIVE_INFINITY) <= request.requestedAt;
+    const repeated = isRepeat ? preempted.shift() : undefined;
+    if (repeated !== undefined) return repeated.task;
+    const task = { ...request, durationMs: null, withdrawnAt: null };
+    this.#tasks.push(task);
+    return task;
   }
 
   #readOffers(event: Event, time: Millis): void {
@@ -196,12 +277,11 @@ class RecordingBuilder {
 
   #readTasks(event: Event, time: Millis): void {
     if (event.kind === "TaskLaunched" || event.kind === "TaskGroupLaunched") {
-      for (const launch of launchesOf(event)) this.#launched(launch, time);
+      this.#launched(launchesOf(event), time);
     }
-    const hasExited =
-      event.kind === "TaskUnreachable" ||
-      (event.kind === "TaskStatusUpdated" && isTerminal(event.latestState));
-    if (hasExited) this.#close(this.#open.get(keyOf(event.frameworkId, event.taskId)), time);
+    if (event.kind === "TaskUnreachable")
+      this.#close(this.#open.get(keyOf(event.frameworkId, event.taskId)), time);
+    if (event.kind === "TaskStatusUpdated" && isTerminal(event.latestState)) this.#terminated(event, time);
     if (event.kind === "TaskRecovered") this.#recovered(event);
     if (event.kind === "FrameworkRemoved" || event.kind === "AgentRemoved") {
       for (const open of [...this.#open.values()]) {
@@ -214,15 +294,82 @@ class RecordingBuilder {
     }
   }
 
-  #launched(event: TaskLaunched, time: Millis): void {
-    const { frameworkId, taskId, role, agentId } = event;
-    const demand = demandOf(event);
-    const requestedAt = this.#estimateRequestTime(frameworkId, role, demand, time);
-    const task: RecordedTask = { frameworkId, taskId, role, demand, requestedAt, durationMs: null };
-    this.#tasks.push(task);
-    this.#stats.started(task, requestedAt, time);
-    const open = { frameworkId, taskId, agentId, startedAt: time, task, endedAt: null };
-    this.#open.set(keyOf(frameworkId, taskId), open);
+  /** A task group is one task in stated demand, and separate tasks in the simulation. */
+  #launched(launches: readonly TaskLaunched[], time: Millis): void {
+    const [first] = launches;
+    if (first === undefined) return;
+    const { frameworkId, role, agentId, priority = 0 } = first;
+    const total = sum(launches.map(allocatedBy));
+    const wait = this.#demand.take({ frameworkId, role, agentId, resources: total, priority }, time);
+    for (const launch of launches) {
+      const { taskId } = launch;
+      const resources = scalarsOf(allocatedBy(launch));
+      const demand =
+        wait === undefined
+          ? this.#unstatedDemand(launch, role, resources, priority)
+          : { ...wait.demand, resources, onePerAgent: wait.demand.onePerAgent && launches.length === 1 };
+      const requestedAt = wait?.since ?? this.#unstatedRequestTime(frameworkId, role, resources, time);
+      const task = this.#taskFor({ frameworkId, taskId, role, demand, requestedAt });
+      this.#stats.started(task, requestedAt, time);
+      this.#open.set(keyOf(frameworkId, taskId), {
+        frameworkId,
+        taskId,
+        agentId,
+        startedAt: time,
+        task,
+        endedAt: null,
+      });
+    }
+  }
+
+  /** The demand that the framework would have stated if the task had waited. */
+  #unstatedDemand(
+    { frameworkId, taskId }: Pick<RecordedTask, "frameworkId" | "taskId">,
+    role: RoleName,
+    resources: Resources,
+    priority = 0,
+  ): Demand {
+    const budgets = this.#state.preemption.statements.get(frameworkId)?.budgets;
+    const budget = budgets?.find(({ taskIdPrefixes }) =>
+      taskIdPrefixes.some((each) => taskId.startsWith(each)),
+    );
+    const anyAgent = { onePerAgent: false, agentId: null, excludedAgentIds: [], constraints: null };
+    return {
+      name: budget?.name ?? "",
+      role,
+      resources,
+      count: 1,
+      priority,
+      preemptible: budget !== undefined,
+      ...anyAgent,
+    };
+  }
+
+  /** A framework that states its demand has not waited for a task that it did not state. */
+  #unstatedRequestTime(frameworkId: FrameworkId, role: RoleName, demand: Resources, time: Millis): Millis {
+    const isStating = this.#state.preemption.statements.has(frameworkId);
+    return isStating ? time : this.#estimateRequestTime(frameworkId, role, demand, time);
+  }
+
+  #terminated({ frameworkId, taskId, latestState }: EventOf<"TaskStatusUpdated">, time: Millis): void {
+    const key = keyOf(frameworkId, taskId);
+    const open = this.#open.get(key);
+    if (open === undefined) return;
+    const { task, startedAt } = open;
+    if (latestState === "TASK_FINISHED")
+      this.#durations.set(workOf(frameworkId, task.demand), time - startedAt);
+    if (
+      latestState !== "TASK_KILLED" ||
+      findTask(this.#state, frameworkId, taskId)?.preempted === undefined
+    ) {
+      this.#close(open, time);
+      return;
+    }
+    this.#open.delete(key);
+    this.#stats.preempted(task, task.demand.resources, time - startedAt);
+    const others = this.#preempted.get(shapeOf(task)) ?? [];
+    others.push({ ...open, endedAt: time });
+    this.#preempted.set(shapeOf(task), others);
   }
 
   #estimateRequestTime(frameworkId: FrameworkId, role: RoleName, demand: Resources, time: Millis): Millis {
@@ -253,12 +400,25 @@ class RecordingBuilder {
   }
 }
 
-function demandOf({ resources, executor }: TaskLaunched): Resources {
-  const starts = executor?.starts?.resources ?? [];
-  return add(
-    resources.filter(({ value }) => value.kind === "scalar"),
-    starts.filter(({ value }) => value.kind === "scalar"),
-  );
+function allocatedBy({ resources, executor }: TaskLaunched): Resources {
+  return sum([resources, executor?.starts?.resources ?? []]);
+}
+
+function scalarsOf(resources: Resources): Resources {
+  return resources.filter(({ value }) => value.kind === "scalar");
+}
+
+/** Identifies tasks that are interchangeable in the simulation. */
+function shapeOf({
+  frameworkId,
+  role,
+  demand,
+}: Pick<RecordedTask, "frameworkId" | "role" | "demand">): string {
+  return keyOf(frameworkId, `${role} ${demand.priority} ${formatResources(demand.resources)}`);
+}
+
+function workOf(frameworkId: FrameworkId, demand: Demand): string {
+  return `${shapeOf({ frameworkId, role: demand.role, demand })} ${demand.name}`;
 }
 
 export function keyOf(frameworkId: FrameworkId, other: string): string {

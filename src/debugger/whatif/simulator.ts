@@ -1,7 +1,7 @@
 // Simulates a cluster from a recording. Frameworks and agents join and leave as recorded, and frameworks request the
-// tasks that they launched. Offers come from the production `decide`, `evolve` and allocator, running on the log's
-// clock.
-import { contains, nextFilterExpiry, type Resources, without } from "../../allocator/index.ts";
+// tasks that they launched or waited for. Offers and preemptions come from the production `decide`, `evolve` and
+// allocator, running on the log's clock.
+import { nextFilterExpiry, type Resources } from "../../allocator/index.ts";
 import {
   asId,
   asMillis,
@@ -11,29 +11,34 @@ import {
   type OfferId,
   type TaskId,
 } from "../../kernel/ids.ts";
-import type { Context } from "../../state/commands.ts";
+import type { Command, Context } from "../../state/commands.ts";
 import { rescindConflictingOffers } from "../../state/decide/offers/conflicts.ts";
 import { decide } from "../../state/decide.ts";
 import type { Event } from "../../state/events.ts";
 import { evolve } from "../../state/evolve.ts";
 import { agentOf } from "../../state/lookups.ts";
 import type { ClusterState, Offer } from "../../state/model.ts";
+import { SearchSchedule } from "../../state/preemption/schedule.ts";
 import { Lifecycle } from "./lifecycle.ts";
 import {
   IDLE_CYCLES_MAX,
   IDLE_DOUBLINGS_MAX,
   IDLE_INTERVAL_MS,
   STEPS_PER_REPORT,
-  TASKS_TRIED_PER_OFFER_MAX,
+  VICTIM_EXIT_MS,
 } from "./limits.ts";
 import { DEFAULT_BEHAVIOR, refuseMsAt } from "./offer-behavior.ts";
+import { type PendingTask, PendingTasks } from "./pending-tasks.ts";
 import { keyOf, type RecordedTask, type Recording } from "./recording.ts";
+import { SimulatedPreemption } from "./simulated-preemption.ts";
 import { type RunResult, StatsCollector } from "./stats.ts";
 import { TimedQueue } from "./timed-queue.ts";
 
-interface TaskExit {
-  readonly frameworkId: FrameworkId;
+/** One launch of a recorded task. */
+interface Attempt {
+  readonly task: RecordedTask;
   readonly taskId: TaskId;
+  readonly startedAt: Millis;
 }
 
 /**
@@ -64,10 +69,14 @@ class Simulator {
   readonly #stats: StatsCollector;
   readonly #lifecycle: Lifecycle;
   readonly #arrivals: TimedQueue<RecordedTask> = new TimedQueue();
-  readonly #exits: TimedQueue<TaskExit> = new TimedQueue();
+  readonly #withdrawals: TimedQueue<PendingTask> = new TimedQueue();
+  readonly #exits: TimedQueue<Attempt & { readonly isPreempted: boolean }> = new TimedQueue();
   readonly #responses: TimedQueue<OfferId> = new TimedQueue();
-  /** Pending tasks by framework and role, in recorded order. */
-  readonly #pending: Map<string, RecordedTask[]> = new Map();
+  readonly #pending: PendingTasks;
+  readonly #preemption: SimulatedPreemption;
+  readonly #searches: SearchSchedule = new SearchSchedule();
+  /** The attempts that are running and have not been killed, by framework and task id. */
+  readonly #attempts: Map<string, Attempt> = new Map();
   #now: Millis;
   #lifecycleIndex = 0;
   #started = 0;
@@ -83,9 +92,13 @@ class Simulator {
     this.#stats = new StatsCollector(recording.from, recording.until);
     this.#now = recording.from;
     this.#cycleAt = recording.from;
-    this.#lifecycle = new Lifecycle(state, (frameworkId, role) => this.#hasPendingTasks(frameworkId, role));
+    this.#pending = new PendingTasks(state);
+    this.#preemption = new SimulatedPreemption(state, this.#pending, recording.statingFrameworks, (command) =>
+      this.#submit(command),
+    );
+    this.#lifecycle = new Lifecycle(state, (frameworkId, role) => this.#pending.has(frameworkId, role));
     for (const task of recording.tasks) this.#arrivals.add(task.requestedAt, task);
-    for (const { frameworkId, taskId, at } of recording.exits) this.#exits.add(at, { frameworkId, taskId });
+    for (const task of recording.running) this.#track(task, task.taskId);
   }
 
   /** Rescinds outstanding offers, in the baseline too, because they were made under the earlier policy. */
@@ -98,7 +111,9 @@ class Simulator {
     return Math.min(
       this.#recording.lifecycleEvents[this.#lifecycleIndex]?.at ?? Number.POSITIVE_INFINITY,
       this.#arrivals.next,
+      this.#withdrawals.next,
       this.#exits.next,
+      this.#preemption.next,
       this.#responses.next,
       nextFilterExpiry(this.#state.allocator) ?? Number.POSITIVE_INFINITY,
       this.#nextTimeout,
@@ -122,7 +137,8 @@ class Simulator {
     this.#applyLifecycleEvents();
     this.#finishTasks();
     for (let task = this.#arrivals.takeDue(now); task !== undefined; task = this.#arrivals.takeDue(now))
-      this.#arrive(task);
+      this.#arrive(task, task.requestedAt);
+    this.#withdrawTasks();
     const expiry = nextFilterExpiry(this.#state.allocator);
     if (expiry !== null && expiry <= now) {
       evolve(this.#state, { kind: "FiltersExpired", until: now }, now);
@@ -131,14 +147,15 @@ class Simulator {
     this.#respondToDueOffers();
     this.#expireOffers();
     this.#lifecycle.applyDeferred(now);
+    this.#preemption.stateDemand(now);
+    if (this.#preemption.step(now)) this.#afterPreemptionPass();
     if (this.#cycleAt <= now) this.#cycle();
     if (this.#lifecycle.applyDeferred(now)) this.#cycleNow();
   }
 
   finish(): RunResult {
     this.#stats.advance(this.#state, this.#recording.until);
-    for (const tasks of this.#pending.values())
-      for (const task of tasks) this.#stats.stillWaiting(task, task.requestedAt);
+    for (const { task, since } of this.#pending.all()) this.#stats.stillWaiting(task, since);
     return this.#stats.finish(this.#state);
   }
 
@@ -162,6 +179,11 @@ class Simulator {
       next = lifecycleEvents[this.#lifecycleIndex]
     ) {
       this.#lifecycleIndex += 1;
+      if (next.event.kind === "DemandStated") {
+        this.#preemption.setBudgets(next.event);
+        continue;
+      }
+      this.#preemption.markChanged("frameworkId" in next.event ? next.event.frameworkId : undefined);
       const event = this.#policyOf(next.event);
       if (event !== null) this.#lifecycle.apply(event, this.#now);
       this.#cycleNow();
@@ -170,37 +192,68 @@ class Simulator {
 
   #finishTasks(): void {
     for (let end = this.#exits.takeDue(this.#now); end !== undefined; end = this.#exits.takeDue(this.#now)) {
-      this.#lifecycle.finishTask(end.frameworkId, end.taskId, this.#now);
+      const { task, taskId, startedAt, isPreempted } = end;
+      const { frameworkId, role, demand } = task;
+      this.#attempts.delete(keyOf(frameworkId, taskId));
+      this.#preemption.markChanged(frameworkId);
       this.#cycleNow();
+      const state = isPreempted ? "TASK_KILLED" : "TASK_FINISHED";
+      if (!this.#lifecycle.updateTask(frameworkId, taskId, state, this.#now) || !isPreempted) continue;
+      this.#stats.preempted(task, demand.resources, this.#now - startedAt);
+      this.#arrive(task, this.#now);
+      this.#lifecycle.revive(frameworkId, role, this.#now);
     }
   }
 
-  #arrive(task: RecordedTask): void {
+  #afterPreemptionPass(): void {
+    for (const { frameworkId, taskId } of this.#preemption.killedVictims()) {
+      const attempt = this.#attempts.get(keyOf(frameworkId, taskId));
+      if (attempt === undefined) continue;
+      this.#attempts.delete(keyOf(frameworkId, taskId));
+      this.#exits.add(asMillis(this.#now + VICTIM_EXIT_MS), { ...attempt, isPreempted: true });
+    }
+    this.#cycleNow();
+  }
+
+  #arrive(task: RecordedTask, since: Millis): void {
     this.#idleCycles = 0;
     this.#pausedUntil = 0;
     this.#cycleSoon();
-    const key = keyOf(task.frameworkId, task.role);
-    const tasks = this.#pending.get(key);
-    if (tasks === undefined) this.#pending.set(key, [task]);
-    else tasks.push(task);
+    const pending = this.#pending.add(task, since);
+    if (task.withdrawnAt !== null) this.#withdrawals.add(task.withdrawnAt, pending);
+    this.#preemption.markChanged(task.frameworkId);
   }
 
-  #hasPendingTasks(frameworkId: FrameworkId, role: string): boolean {
-    return (this.#pending.get(keyOf(frameworkId, role))?.length ?? 0) > 0;
+  #withdrawTasks(): void {
+    for (
+      let due = this.#withdrawals.takeDue(this.#now);
+      due !== undefined;
+      due = this.#withdrawals.takeDue(this.#now)
+    ) {
+      if (!this.#pending.remove(due)) continue;
+      this.#stats.withdrawn(due.task, due.since, this.#now);
+      this.#preemption.markChanged(due.task.frameworkId);
+    }
+  }
+
+  /** @returns whether the command produced events */
+  #submit(command: Command): boolean {
+    const decision = decide(this.#state, command, this.#context());
+    if (decision.kind !== "accepted") return false;
+    for (const event of decision.events) {
+      evolve(this.#state, event, this.#now);
+      if (event.kind === "OffersMade") for (const offer of event.offers) this.#onOffer(offer);
+    }
+    return decision.events.length > 0;
   }
 
   #cycle(): void {
     this.#cycleAt = Number.POSITIVE_INFINITY;
-    const decision = decide(this.#state, { kind: "allocate" }, this.#context());
-    const events = decision.kind === "accepted" ? decision.events : [];
-    for (const event of events) {
-      evolve(this.#state, event, this.#now);
-      if (event.kind === "OffersMade") for (const offer of event.offers) this.#onOffer(offer);
-    }
+    const hasOffered = this.#submit({ kind: "allocate" });
     this.#idleCycles += 1;
     this.#pausedUntil = this.#now + idleIntervalMs(this.#idleCycles);
     this.#respondToDueOffers();
-    if (events.length > 0) this.#cycleSoon();
+    if (hasOffered) this.#cycleSoon();
     this.#cycleAt = Math.min(this.#cycleAt, this.#nextOptimisticOfferAt());
   }
 
@@ -244,7 +297,7 @@ class Simulator {
 
   #respond(offer: Offer): void {
     const { frameworkId, agentId, role, id } = offer;
-    const { taken, remaining } = this.#matchTasks(offer);
+    const { taken, remaining } = this.#pending.take(offer);
     const { accepts, declines } = this.#behavior(frameworkId);
     const filters = taken.length > 0 ? accepts : declines;
     const refuseMs = refuseMsAt(filters.length > 0 ? filters : declines, this.#now);
@@ -256,7 +309,7 @@ class Simulator {
     this.#rescindOverlapping(offer, remaining);
     const accepted = { frameworkId, agentId, role, offerIds: [id], unused: remaining, refuseUntil };
     evolve(this.#state, { kind: "OffersAccepted", ...accepted }, this.#now);
-    for (const task of taken) this.#launch(task, offer);
+    for (const pending of taken) this.#launch(pending, offer);
   }
 
   /** Rescinds optimistic offers of the resources that are now used, as a real ACCEPT does. */
@@ -273,33 +326,31 @@ class Simulator {
     return asMillis(Math.min(this.#now + ms, Number.MAX_SAFE_INTEGER));
   }
 
-  /** First fit, in recorded order. */
-  #matchTasks(offer: Offer): { readonly taken: readonly RecordedTask[]; readonly remaining: Resources } {
-    const waiting = this.#pending.get(keyOf(offer.frameworkId, offer.role)) ?? [];
-    const taken = new Set<RecordedTask>();
-    let remaining = offer.resources;
-    for (const task of waiting.slice(0, TASKS_TRIED_PER_OFFER_MAX)) {
-      if (remaining.length === 0) break;
-      if (!contains(remaining, task.demand)) continue;
-      remaining = without(remaining, task.demand);
-      taken.add(task);
-    }
-    if (taken.size > 0) {
-      const rest = waiting.filter((task) => !taken.has(task));
-      this.#pending.set(keyOf(offer.frameworkId, offer.role), rest);
-    }
-    return { taken: [...taken], remaining };
-  }
-
-  #launch(task: RecordedTask, { agentId, role, frameworkId }: Offer): void {
+  #launch({ task, since }: PendingTask, { agentId, role, frameworkId }: Offer): void {
     const taskId = asId<TaskId>(`${task.taskId}#${this.#started++}`);
-    const { demand: resources, durationMs } = task;
+    const { resources, priority } = task.demand;
     const launch = { frameworkId, taskId, agentId, role, resources, wire: {}, executor: null };
-    evolve(this.#state, { kind: "TaskLaunched", ...launch }, this.#now);
-    this.#stats.started(task, task.requestedAt, this.#now);
+    evolve(
+      this.#state,
+      { kind: "TaskLaunched", ...launch, ...(priority === 0 ? {} : { priority }) },
+      this.#now,
+    );
+    // Budgets count only running tasks.
+    this.#lifecycle.updateTask(frameworkId, taskId, "TASK_RUNNING", this.#now);
+    this.#stats.started(task, since, this.#now);
     this.#idleCycles = 0;
     this.#pausedUntil = 0;
-    if (durationMs !== null) this.#exits.add(asMillis(this.#now + durationMs), { frameworkId, taskId });
+    this.#preemption.markChanged(frameworkId);
+    this.#track(task, taskId);
+  }
+
+  /** Records an attempt that starts now, and schedules its end. */
+  #track(task: RecordedTask, taskId: TaskId): void {
+    const attempt = { task, taskId, startedAt: this.#now };
+    this.#attempts.set(keyOf(task.frameworkId, taskId), attempt);
+    const finishesAt = this.#now + (task.durationMs ?? Number.POSITIVE_INFINITY);
+    const endsAt = Math.min(finishesAt, task.withdrawnAt ?? Number.POSITIVE_INFINITY);
+    if (Number.isFinite(endsAt)) this.#exits.add(asMillis(endsAt), { ...attempt, isPreempted: false });
   }
 
   #behavior(frameworkId: FrameworkId) {
@@ -308,7 +359,13 @@ class Simulator {
 
   #context(): Context {
     const settings = { frameworkReconnectMs: 0, agentReconnectMs: 0 };
-    return { now: this.#now, wall: asWallMillis(this.#now), newClusterId: asId("whatif"), settings };
+    return {
+      now: this.#now,
+      wall: asWallMillis(this.#now),
+      newClusterId: asId("whatif"),
+      settings,
+      searches: this.#searches,
+    };
   }
 }
 

@@ -1,6 +1,6 @@
 // Collects the statistics of a run, recorded or simulated, by role and by framework within a role: offers, task starts,
 // wait times and shares over time.
-import { allocatedOf, totals, withAncestors } from "../../allocator/index.ts";
+import { allocatedOf, type Resources, scalarOf, totals, withAncestors } from "../../allocator/index.ts";
 import { type AgentId, compareText, type FrameworkId, type RoleName } from "../../kernel/ids.ts";
 import type { ClusterState, Offer } from "../../state/model.ts";
 import { OFFERS_COMPARED_MAX, SAMPLES_COUNT } from "./limits.ts";
@@ -14,6 +14,10 @@ export interface StatsRow {
   readonly started: number;
   /** Tasks that were still pending at the end. Their wait so far is included in the wait times. */
   readonly waiting: number;
+  /** The number of times that a task was preempted. */
+  readonly preempted: number;
+  /** The CPU time that was allocated to those attempts, in CPU seconds. */
+  readonly lostCpuSeconds: number;
   /** Null if no task was requested. */
   readonly meanWaitMs: number | null;
   readonly p99WaitMs: number | null;
@@ -37,6 +41,8 @@ export interface OfferRecord {
 
 export interface RunStats {
   readonly rows: readonly StatsRow[];
+  /** The mean fraction of each of the cluster's resources that tasks use. */
+  readonly utilization: Readonly<Record<string, number>>;
 }
 
 export interface RunResult {
@@ -52,6 +58,8 @@ interface Counts {
   offers: number;
   started: number;
   waiting: number;
+  preempted: number;
+  lostCpuSeconds: number;
   readonly waits: number[];
   readonly shares: number[];
   readonly offered: number[];
@@ -67,6 +75,8 @@ export interface FrameworkRole {
 export class StatsCollector {
   readonly #counts: Map<string, Counts> = new Map();
   readonly #offers: OfferRecord[] = [];
+  /** The sum over all samples, by resource name. */
+  readonly #utilization: Map<string, number> = new Map();
   readonly #from: number;
   readonly #until: number;
   #samples = 0;
@@ -96,6 +106,18 @@ export class StatsCollector {
     }
   }
 
+  /** Counts the wait of a task that its framework gave up on. */
+  withdrawn(owner: FrameworkRole, requestedAt: number, at: number): void {
+    for (const counts of this.#roleAndFrameworkCounts(owner)) this.#recordWait(counts, requestedAt, at);
+  }
+
+  preempted(owner: FrameworkRole, resources: Resources, ranMs: number): void {
+    for (const counts of this.#roleAndFrameworkCounts(owner)) {
+      counts.preempted += 1;
+      counts.lostCpuSeconds += (scalarOf(resources, "cpus") * ranMs) / 1_000_000;
+    }
+  }
+
   /** Takes all samples before `time`. Call it before the state changes at that time. */
   advance(state: ClusterState, time: number): void {
     while (this.#samples < SAMPLES_COUNT && this.#timeOf(this.#samples) < time) this.#sample(state);
@@ -104,7 +126,10 @@ export class StatsCollector {
   finish(state: ClusterState): RunResult {
     while (this.#samples < SAMPLES_COUNT) this.#sample(state);
     const rows = [...this.#counts.values()].sort(compareCounts).map(toRow);
-    return { stats: { rows }, offers: this.#offers };
+    const utilization = Object.fromEntries(
+      [...this.#utilization].map(([name, sum]) => [name, sum / SAMPLES_COUNT]),
+    );
+    return { stats: { rows, utilization }, offers: this.#offers };
   }
 
   #timeOf(sample: number): number {
@@ -132,25 +157,30 @@ export class StatsCollector {
       roles.add(role);
       const counts = this.#countsFor(role, frameworkId);
       counts.name = state.frameworks.get(frameworkId)?.spec.name ?? counts.name;
-      this.#recordShares(state, counts, allocatedOf(allocator, { frameworkId, role }), offered);
+      const used = this.#recordShares(state, counts, allocatedOf(allocator, { frameworkId, role }), offered);
+      for (const [name, total] of totals(allocator))
+        if (total > 0)
+          this.#utilization.set(name, (this.#utilization.get(name) ?? 0) + (used.get(name) ?? 0) / total);
     }
     for (const role of roles)
       this.#recordShares(state, this.#countsFor(role, null), allocatedOf(allocator, { role }), offered);
     this.#samples += 1;
   }
 
+  /** Returns the amounts that tasks use. */
   #recordShares(
     state: ClusterState,
     counts: Counts,
     allocated: ReadonlyMap<string, number>,
     offered: ReadonlyMap<string, ReadonlyMap<string, number>>,
-  ): void {
+  ): ReadonlyMap<string, number> {
     const outstanding = offered.get(keyOf(counts)) ?? EMPTY;
     const used = new Map(
       [...allocated].map(([name, millis]) => [name, millis - (outstanding.get(name) ?? 0)]),
     );
     counts.shares[this.#samples] = dominantShare(state, used);
     counts.offered[this.#samples] = dominantShare(state, outstanding);
+    return used;
   }
 
   #roleAndFrameworkCounts({ role, frameworkId }: FrameworkRole): readonly Counts[] {
@@ -161,7 +191,7 @@ export class StatsCollector {
     const key = keyOf({ role, frameworkId });
     const existing = this.#counts.get(key);
     if (existing !== undefined) return existing;
-    const numbers = { name: null, offers: 0, started: 0, waiting: 0 };
+    const numbers = { name: null, offers: 0, started: 0, waiting: 0, preempted: 0, lostCpuSeconds: 0 };
     const lists = { waits: [], shares: [], offered: [], waitingChanges: [] };
     const counts = { role, frameworkId, ...numbers, ...lists };
     this.#counts.set(key, counts);

@@ -29,6 +29,8 @@ export interface WhatifReport {
   readonly from: number;
   readonly until: number;
   readonly policy: ReportedPolicy;
+  /** False if the log is too old to record demand, so that tasks that never ran are missing. */
+  readonly recordsDemand: boolean;
   readonly recorded: RunStats;
   readonly baseline: RunStats;
   readonly other: RunStats;
@@ -74,6 +76,7 @@ export function* whatif(
     from: toWallTime(clocks, recording.from),
     until: toWallTime(clocks, recording.until),
     policy: toReportedPolicy(policy),
+    recordsDemand: recording.recordsDemand,
     recorded: recording.run.stats,
     baseline: baseline.stats,
     other: other.stats,

@@ -1,4 +1,4 @@
-// The what-if view: simulates the most recent part of the log with other weights and quotas, and returns the series
+// The what-if view: simulates the most recent part of the log with other weights, quotas or preemption, and returns the series
 // that the web UI plots.
 import { parseMillis, WEIGHT_MILLIS_MAX } from "../../allocator/index.ts";
 import { type StatsRow, type WhatifReport, whatif } from "../../debugger/index.ts";
@@ -8,10 +8,11 @@ import { splitList } from "../../kernel/split-list.ts";
 import type { QuotaAmounts, RoleQuota, RoleWeight } from "../../state/events.ts";
 import type { LogSlice } from "../history-reader.ts";
 
-/** Weights and quotas by role. A null quota removes the role's quota. */
+/** Weights and quotas by role, and whether to preempt. A null quota removes the role's quota. */
 export interface RolePolicies {
   readonly weights: readonly RoleWeight[];
   readonly quotas: readonly RoleQuota[];
+  readonly settings: { readonly preemption?: boolean };
 }
 
 /** The number of points per series, enough for a full-width chart. */
@@ -23,7 +24,7 @@ export async function whatifView(
   policies: RolePolicies,
   yieldToEventLoop: () => Promise<void>,
 ): Promise<Result<object, string>> {
-  const work = whatif(slice.snapshot, slice.entries, { plain: false, settings: {}, ...policies });
+  const work = whatif(slice.snapshot, slice.entries, { plain: false, ...policies });
   for (;;) {
     const next = work.next();
     if (next.done === true) return next.value.ok ? ok(toView(next.value.value)) : next.value;
@@ -46,10 +47,21 @@ function toView({ from, until, baseline, other }: WhatifReport): object {
   };
 }
 
-function toSeries({ started, waiting, meanWaitMs, meanShare, shares, waitingTasks }: StatsRow) {
+function toSeries({
+  started,
+  waiting,
+  preempted,
+  lostCpuSeconds,
+  meanWaitMs,
+  meanShare,
+  shares,
+  waitingTasks,
+}: StatsRow) {
   return {
     started,
     waiting,
+    preempted,
+    lostCpuSeconds,
     meanWaitMs,
     meanShare,
     shares: downsample(shares),
@@ -66,8 +78,12 @@ function downsample(values: readonly number[]): readonly number[] {
  * Parses `weights=eng:2,ops:1` and `quotas=eng cpus:2/8,ops none`. `2/8` is the guarantee and the limit; either can be
  * omitted.
  */
-export function parseRolePolicies(weights = "", quotas = ""): Result<RolePolicies, string> {
-  const policies = { weights: [] as RoleWeight[], quotas: [] as RoleQuota[] };
+export function parseRolePolicies(weights = "", quotas = "", preemption = ""): Result<RolePolicies, string> {
+  const choice = preemption.trim().toLowerCase();
+  if (!["", "true", "false"].includes(choice))
+    return err(`Invalid preemption "${preemption}": expected true or false`);
+  const settings = choice === "" ? {} : { preemption: choice === "true" };
+  const policies = { weights: [] as RoleWeight[], quotas: [] as RoleQuota[], settings };
   for (const text of splitList(weights)) {
     const [, role = "", amount = ""] = /^(.+):([\d.]+)$/.exec(text) ?? [];
     const millis = parseMillis(amount);
@@ -81,8 +97,8 @@ export function parseRolePolicies(weights = "", quotas = ""): Result<RolePolicie
       return err(`Invalid quota "${text}": expected the form "role cpus:2/8" or "role none"`);
     policies.quotas.push(quota);
   }
-  return policies.weights.length + policies.quotas.length === 0
-    ? err("Specify at least one weight or quota")
+  return policies.weights.length + policies.quotas.length === 0 && choice === ""
+    ? err("Specify at least one weight or quota, or preemption")
     : ok(policies);
 }
 

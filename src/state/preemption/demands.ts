@@ -58,7 +58,7 @@ export interface Launch {
 }
 
 /** Returns the demands that the launch can satisfy, best match first. Only scalars are compared. */
-export function demandsMatching({ demands }: Statement, launch: Launch): readonly Demand[] {
+export function demandsMatching({ demands }: Pick<Statement, "demands">, launch: Launch): readonly Demand[] {
   const matching = demands.filter(
     (demand) =>
       demand.role === launch.role &&

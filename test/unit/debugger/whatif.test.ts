@@ -307,13 +307,21 @@ describe("renderSharesSvg", () => {
   it("escapes role names", () => {
     const shares = [0, 0.5, 1];
     const waits = { waiting: 0, meanWaitMs: null, p99WaitMs: null, waitingTasks: [0, 0, 0] };
-    const counts = { offers: 0, started: 0, ...waits, meanShare: 0.5, meanOffered: 0 };
+    const counts = {
+      offers: 0,
+      started: 0,
+      preempted: 0,
+      lostCpuSeconds: 0,
+      ...waits,
+      meanShare: 0.5,
+      meanOffered: 0,
+    };
     const role = asId<RoleName>('a<b&"c"\u0007');
-    const stats = { rows: [{ role, frameworkId: null, name: null, ...counts, shares }] };
+    const stats = { rows: [{ role, frameworkId: null, name: null, ...counts, shares }], utilization: {} };
     const arms = { recorded: stats, baseline: stats, other: stats };
     const offers = { moments: 0, differing: 0, first: [] };
     const policy = { plain: false, settings: {}, weights: [], quotas: [] };
-    const svg = renderSharesSvg({ from: 0, until: 1_000, policy, ...arms, offers });
+    const svg = renderSharesSvg({ from: 0, until: 1_000, policy, recordsDemand: true, ...arms, offers });
     expect(svg).toContain("a&lt;b&amp;&quot;c&quot;\ufffd");
     expect(unclosed(svg)).toEqual([]);
   });

@@ -1,5 +1,4 @@
-// Simulates the last hour with different weights and quotas, and compares each role's share and pending tasks with the baseline.
-
+// Simulates the last hour with different weights, quotas or preemption, and compares each role's share and pending tasks with the baseline.
 import { useMutation } from "@tanstack/react-query";
 import { type FormEvent, useState } from "react";
 import { fetchView } from "../api/history.ts";
@@ -9,6 +8,8 @@ import { formatDuration, formatNumber, formatPercent } from "../format.ts";
 interface RoleStats {
   readonly started: number;
   readonly waiting: number;
+  /** Older masters omit the field. */
+  readonly preempted?: number;
   readonly meanWaitMs: number | null;
   readonly meanShare: number;
   readonly shares: readonly number[];
@@ -42,7 +43,10 @@ export function WhatIf({ roles }: { readonly roles: readonly string[] }) {
   const [policies, setPolicies] = useState<Readonly<Record<string, RolePolicy>>>(
     Object.fromEntries(roles.map((role) => [role, UNCHANGED])),
   );
-  const simulation = useMutation({ mutationFn: () => fetchView<Report>("whatif", toParams(policies)) });
+  const [preemption, setPreemption] = useState("");
+  const simulation = useMutation({
+    mutationFn: () => fetchView<Report>("whatif", { ...toParams(policies), preemption }),
+  });
   const change = (role: string, update: Partial<RolePolicy>): void =>
     setPolicies({ ...policies, [role]: { ...(policies[role] ?? UNCHANGED), ...update } });
   const submit = (event: FormEvent): void => {
@@ -55,12 +59,21 @@ export function WhatIf({ roles }: { readonly roles: readonly string[] }) {
     <article className="what-if">
       <h2>What-if analysis</h2>
       <p className="muted">
-        Simulate the last hour with different weights and quotas. The cluster is not changed.
+        Simulate the last hour with different weights, quotas or preemption. The cluster is not changed.
       </p>
       <form onSubmit={submit}>
         <PolicyTable policies={policies} change={change} />
         <div className="inline-form">
           <AddRole add={(role) => change(role, {})} />
+          <select
+            aria-label="Preemption"
+            value={preemption}
+            onChange={(event) => setPreemption(event.target.value)}
+          >
+            <option value="">Preemption unchanged</option>
+            <option value="true">Preemption on</option>
+            <option value="false">Preemption off</option>
+          </select>
           <button type="submit" className="primary" disabled={simulation.isPending}>
             {simulation.isPending ? "Simulating…" : "Run simulation"}
           </button>
@@ -160,6 +173,7 @@ function Results({ report: { roles, from, until } }: { readonly report: Report }
             <th>Share (baseline → simulated)</th>
             <th>Pending tasks</th>
             <th>Mean wait time</th>
+            <th>Preempted tasks</th>
           </tr>
         </thead>
         <tbody>
@@ -181,6 +195,9 @@ function Results({ report: { roles, from, until } }: { readonly report: Report }
               </td>
               <td>
                 {formatMeanWait(before)} → <strong>{formatMeanWait(after)}</strong>
+              </td>
+              <td>
+                {formatNumber(before.preempted ?? 0)} → <strong>{formatNumber(after.preempted ?? 0)}</strong>
               </td>
             </tr>
           ))}

@@ -1,6 +1,7 @@
 // The master's offer flags as options of `tepui whatif`, where they override the recorded settings.
 import { readHosts } from "../../../host/config/whitelist.ts";
 import type { Policy } from "../../../state/policy.ts";
+import { parseBoolean } from "../../flags/setting-values.ts";
 import type { Setting } from "../../flags/settings.ts";
 import { type OfferFlags, offerSettings, policyOverrides } from "../daemons/offer-settings.ts";
 
@@ -9,8 +10,12 @@ export type PolicyFlags = Partial<OfferFlags>;
 /** These flags apply only at subscription, and the frameworks in a log have already been admitted. */
 const EXCLUDED_FLAGS = /^--(offer-constraints-|roles )/;
 
+/** Unlike a master, a replay must also be able to turn preemption off. */
+const OPTIONAL_BOOLEAN = { flags: "--preemption [boolean]", parse: parseBoolean };
+
 export const policySettings: readonly Setting[] = offerSettings
   .filter(({ flags }) => !EXCLUDED_FLAGS.test(flags))
+  .map((setting) => (setting.flags === "--preemption" ? { ...setting, ...OPTIONAL_BOOLEAN } : setting))
   .map(({ default: _standard, defaultText: _text, ...rest }) => ({
     ...rest,
     description: `${rest.description}${rest.flags.startsWith("--whitelist") ? '; "" for all agents' : ""} (default: as recorded)`,

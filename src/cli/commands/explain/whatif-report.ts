@@ -11,13 +11,22 @@ import { table } from "../../output/table.ts";
 import type { Line } from "../../output/terminal.ts";
 
 const ASSUMPTIONS = `Assumptions:
-- Demand consists of the tasks launched in the log. Tasks that were never launched are not recorded.
-- A task is pending from the time its framework subscribed, revived offers, or last declined an offer that would have fit it.
-- Tasks run as long as they did in the log, on any agent. Agents differ only in size, and ports are always available.
+- Demand consists of the tasks that were launched in the log and the waiting tasks that frameworks stated with REQUEST.
+- A task is pending from the time its framework stated it. If the framework states nothing, it is pending from the time the
+  framework subscribed, revived offers, or last declined an offer that would have fit it.
+- Tasks run as long as they did in the log, on any agent that their stated demand allows. Ports are always available.
+- A task that never ran takes as long as the last similar task that finished. Otherwise it runs until it is withdrawn.
+- A preempted task terminates one second after it is killed, and starts again from the beginning.
 - A framework responds to an offer after its usual delay, launches the first tasks that fit, and declines the rest with
   the filter duration it used in the log. A real framework might have responded differently to different offers.`.split(
   "\n",
 );
+
+const OLD_LOG_NOTICE = [
+  "This part of the log is older than format 9 and records no demand. Tasks that never ran are missing from the",
+  "simulation, and the instances of services are never preempted.",
+  "",
+];
 
 /** The report warns if the simulated baseline's role shares differ from the recorded ones by at least this much. */
 const SHARE_ERROR_WARNING = 0.1;
@@ -34,6 +43,9 @@ export function formatWhatifReport(report: WhatifReport): readonly Line[] {
     "",
     ...comparisonTable(baseline.rows, other.rows),
     "",
+    ...formatUtilization(report),
+    ...formatPreemptions(report),
+    "",
     ...formatOfferChanges(report),
     "",
     "Accuracy of the simulation under the recorded policy (actual → simulated):",
@@ -41,8 +53,30 @@ export function formatWhatifReport(report: WhatifReport): readonly Line[] {
     ...comparisonTable(recorded.rows.filter(isRoleRow), baseline.rows.filter(isRoleRow)),
     formatShareError(shareDistance(recorded.rows, baseline.rows)),
     "",
+    ...(report.recordsDemand ? [] : OLD_LOG_NOTICE),
     ...ASSUMPTIONS,
   ];
+}
+
+function formatUtilization({ baseline, other }: WhatifReport): readonly string[] {
+  const changes = Object.entries(baseline.utilization)
+    .filter(([name, before]) => before > 0 || (other.utilization[name] ?? 0) > 0)
+    .map(([name, before]) => `${name} ${formatChange(before, other.utilization[name] ?? 0, PERCENT)}`);
+  return changes.length === 0 ? [] : [`Mean utilization: ${changes.join(", ")}.`];
+}
+
+/** Lists the roles that lose tasks under either policy. */
+function formatPreemptions({ baseline, other, policy }: WhatifReport): readonly Line[] {
+  const rows = pairRows(baseline.rows, other.rows).filter(
+    ([a, b]) => isRoleRow(a) && a.preempted + b.preempted > 0,
+  );
+  if (rows.length === 0) return policy.settings.preemption === undefined ? [] : ["No task is preempted."];
+  const cells = rows.map(([a, b]) => [
+    a.role,
+    formatChange(a.preempted, b.preempted, COUNT),
+    formatChange(a.lostCpuSeconds, b.lostCpuSeconds, COUNT),
+  ]);
+  return ["", ...table(["ROLE", "PREEMPTED", "WORK LOST (CPU SECONDS)"], cells)];
 }
 
 function formatPolicy({ plain, settings, weights, quotas }: WhatifReport["policy"]): string {
@@ -63,11 +97,19 @@ function formatQuota({ role, quota }: RoleQuota): string {
   return `quota of ${role} ${guarantees}/${limits}`;
 }
 
-function comparisonTable(before: readonly StatsRow[], after: readonly StatsRow[]): readonly Line[] {
+function pairRows(
+  before: readonly StatsRow[],
+  after: readonly StatsRow[],
+): readonly (readonly [StatsRow, RowValues])[] {
   const others = new Map(after.map((row) => [keyOf(row), row]));
   const rows = before.map((row) => [row, others.get(keyOf(row)) ?? EMPTY_ROW] as const);
   const known = new Set(before.map(keyOf));
   for (const row of after) if (!known.has(keyOf(row))) rows.push([{ ...row, ...EMPTY_ROW }, row]);
+  return rows;
+}
+
+function comparisonTable(before: readonly StatsRow[], after: readonly StatsRow[]): readonly Line[] {
+  const rows = pairRows(before, after);
   const hasFrameworks = rows.some(([row]) => !isRoleRow(row));
   const headers = ["STARTED", "WAITING", "MEAN WAIT", "P99 WAIT", "USED", "OFFERED", "OFFERS"];
   return table(
@@ -84,6 +126,8 @@ const EMPTY_ROW = {
   offers: 0,
   started: 0,
   waiting: 0,
+  preempted: 0,
+  lostCpuSeconds: 0,
   meanWaitMs: null,
   p99WaitMs: null,
   meanShare: 0,
@@ -98,7 +142,7 @@ interface Unit {
   readonly text: (value: number) => string;
 }
 
-const COUNT: Unit = { round: (value) => value, text: String };
+const COUNT: Unit = { round: Math.round, text: String };
 const SECONDS: Unit = { round: Math.round, text: (ms) => `${(ms / 1_000).toFixed(3)} s` };
 const PERCENT: Unit = {
   round: (part) => Math.round(part * 1_000),
