@@ -1,13 +1,12 @@
 // Filters the state, events and history marks down to what one user may read. Views and `why` run on the filtered
 // state, so they need no checks of their own.
-
 import type { Acls, Rule } from "../access/acls.ts";
 import type { AclObject, Action, Permission } from "../access/actions.ts";
 import { isAllowedForAll, isVisible } from "../access/authorizer.ts";
 import { canViewFramework } from "../access/member-filter.ts";
 import type { Principal } from "../access/principal.ts";
 import { pathOfJob } from "../access/service-rules.ts";
-import { isMember, pathInId, taskAclObject, workloadsOf } from "../access/workloads.ts";
+import { inRole, isMember, pathInId, taskAclObject, workloadsOf } from "../access/workloads.ts";
 import { traitsOf } from "../allocator/resources/metadata.ts";
 import { namespacesOfOwner } from "../kernel/namespaced-names.ts";
 import type { Event } from "./events.ts";
@@ -17,6 +16,7 @@ import { servicesOwnersOf } from "./named-volumes/namespaces.ts";
 import type { Store } from "./stores.ts";
 import { findAnyFramework, frameworkAclObject, roleOfTask } from "./visibility/acl-objects.ts";
 import { toMemberState } from "./visibility/member-state.ts";
+import { type NamedWork, withOrigin } from "./visibility/unfiltered.ts";
 
 /** A user and the ACLs as plain JSON, so that it can cross threads and be part of a response cache key. */
 export interface Reader {
@@ -94,7 +94,7 @@ export class ReadFilter {
       ] as const;
     });
     const filtered = {
-      ...visible,
+      ...withOrigin(visible, { state, canViewWork: (work) => this.#canViewWork(state, work) }),
       namedVolumes: this.#namedVolumes(state),
       frameworks,
       completedFrameworks: this.#frameworks(state.completedFrameworks),
@@ -154,6 +154,15 @@ export class ReadFilter {
     if (event.kind !== "AgentRegistered") return false;
     const roles = event.spec.resources.flatMap(({ meta }) => traitsOf(meta).reservedTo ?? []);
     return !roles.every((role) => this.#canViewRole(role));
+  }
+
+  /** The services and jobs name their demand after the service's path or the job's id. */
+  #canViewWork(state: ClusterState, { frameworkId, role, name }: NamedWork): boolean {
+    const framework = findAnyFramework(state, frameworkId);
+    if (framework === undefined) return false;
+    const owner = inRole(frameworkAclObject(framework), role);
+    if (owner.workloads === undefined) return this.#canView("view_tasks", owner);
+    return this.#canView("view_services", { path: owner.workloads === "jobs" ? pathOfJob(name) : name });
   }
 
   #canViewRole(role: string): boolean {

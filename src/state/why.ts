@@ -17,9 +17,22 @@ import { executorsOn } from "./evolve/executors.ts";
 import { after, findExecutor } from "./lookups.ts";
 import { findMaintenance, machineText } from "./machines.ts";
 import type { Agent, ClusterState, Deactivation, Framework, Offer, OperatorAction, Task } from "./model.ts";
+import {
+  DEMANDS_EXPLAINED_MAX,
+  type DemandReport,
+  type HoldReport,
+  PREEMPTIONS_LISTED_MAX,
+  reportDemand,
+  reportHolds,
+  reportVictim,
+  reportVictimsAmong,
+  type VictimReport,
+  visibleDemands,
+} from "./preemption/report.ts";
 import { allocateOptions } from "./requirements.ts";
 import { groupOf } from "./task-groups.ts";
 import { withoutHiddenNames } from "./visibility/hidden-roles.ts";
+import { unfilteredState } from "./visibility/unfiltered.ts";
 import { explanationInWallTime, toWallTime } from "./wall-time.ts";
 
 export interface WhyReport {
@@ -34,6 +47,10 @@ export interface WhyReport {
   /** Null unless the subject is a task. */
   readonly task: TaskView | null;
   readonly wanted: Resources;
+  /** The first DEMANDS_EXPLAINED_MAX kinds of waiting tasks that the framework has stated. Omitted if there are none. */
+  readonly demands?: readonly DemandReport[];
+  /** The framework's most recently preempted tasks. Omitted if there are none, or if the subject is a task. */
+  readonly victims?: readonly VictimReport[];
   /** Null for a completed framework. */
   readonly roles: Explanation["roles"] | null;
   readonly agents: readonly AgentView[];
@@ -76,6 +93,7 @@ export interface TaskView {
   readonly unacknowledged: Task["state"] | null;
   readonly resources: Resources;
   readonly group?: GroupView;
+  readonly preempted?: VictimReport;
 }
 
 export interface GroupView {
@@ -96,6 +114,8 @@ export interface AgentView extends AgentVerdict {
   readonly unavailableFrom: Millis | null;
   /** The frameworks that use or are offered resources of the agent. */
   readonly holders: readonly Holder[];
+  /** Resources that preemption holds for other frameworks. Omitted if there are none. */
+  readonly holds?: readonly HoldReport[];
 }
 
 export interface AgentExclusion {
@@ -115,7 +135,8 @@ export interface Holder {
 }
 
 export type WhySubject =
-  | { readonly frameworkId: FrameworkId }
+  /** `role` and `demandName` select the stated demand to explain. */
+  | { readonly frameworkId: FrameworkId; readonly role?: string; readonly demandName?: string }
   | { readonly frameworkId: FrameworkId; readonly taskId: TaskId };
 
 /** `tepui run --name big` names its framework "run big". */
@@ -123,7 +144,8 @@ const RUN_PREFIX = "run ";
 
 /**
  * Resolves a search text to frameworks and tasks. Id matches and framework name matches come first, then tasks and runs
- * with that name, live ones before completed ones. If nothing matches, returns the frameworks in the role of that name.
+ * with that name, live ones before completed ones. If nothing matches, returns the frameworks that have stated a
+ * waiting task of that name, or else the frameworks in the role of that name.
  * @param hasName returns true if the text is the task's name
  */
 export function findSubjects(
@@ -147,17 +169,26 @@ export function findSubjects(
     if (matching.length === 0 && spec.name === `${RUN_PREFIX}${text}`) byName.push({ frameworkId: id });
   }
   const found = [...exact, ...byName];
-  return found.length > 0 ? found : inRole(state, text);
+  return [found, waitingFor(state, text), inRole(state, text)].find((each) => each.length > 0) ?? [];
+}
+
+function waitingFor(state: ClusterState, demandName: string): readonly WhySubject[] {
+  return [...state.frameworks.keys()]
+    .filter((frameworkId) => visibleDemands(state, frameworkId).some(({ name }) => name === demandName))
+    .map((frameworkId) => ({ frameworkId, demandName }));
 }
 
 function inRole(state: ClusterState, role: string): readonly WhySubject[] {
   const members = [...state.frameworks.values()].filter(({ spec }) =>
     spec.roles.some((each) => each === role),
   );
-  return members.map(({ id }) => ({ frameworkId: id }));
+  return members.map(({ id }) => ({ frameworkId: id, role }));
 }
 
-/** @param wanted the resources to explain; defaults to those of the subject's task or its whole group */
+/**
+ * @param requested the resources to explain; defaults to those of the subject's task or its whole group, or else to the
+ * first stated demand
+ */
 export function why(
   state: ClusterState,
   now: Millis,
@@ -170,13 +201,18 @@ export function why(
   const task =
     "taskId" in subject ? tasksOf(framework).find((each) => each.id === subject.taskId) : undefined;
   const group = task?.group === undefined ? undefined : groupView(framework, task, task.group.size);
-  const needs = requested ?? group?.resources ?? task?.resources ?? NO_RESOURCES;
-  const options = allocateOptions(state);
+  const preemption = "taskId" in subject ? {} : preemptionReports(state, now, framework, subject);
+  const needs =
+    requested ?? group?.resources ?? task?.resources ?? preemption.demands?.[0]?.resources ?? NO_RESOURCES;
+  const options = allocateOptions(unfilteredState(state));
   const explanation =
     active === undefined
       ? null
       : explanationInWallTime(state, explain(state.allocator, now, framework.id, needs, options));
-  const agents = (explanation?.agents ?? []).map((verdict) => agentView(state, verdict));
+  const holds = reportHolds(state, ({ frameworkId }) => frameworkId !== framework.id);
+  const agents = (explanation?.agents ?? []).map((verdict) =>
+    agentView(state, verdict, holds.get(verdict.agentId)),
+  );
   const excludedAgentIds = agents.filter((agent) => agent.keptOut !== null).map(({ agentId }) => agentId);
   const operatorActions = findOperatorActions(state, [
     framework.id,
@@ -196,11 +232,30 @@ export function why(
     },
     task: task === undefined ? null : { ...taskView(state, task), ...(group === undefined ? {} : { group }) },
     wanted: needs,
+    ...preemption,
     roles: explanation?.roles ?? null,
     agents,
     machinesDown: machinesDown(state),
     ...(operatorActions.length === 0 ? {} : { orders: operatorActions }),
   });
+}
+
+function preemptionReports(
+  state: ClusterState,
+  now: Millis,
+  framework: Framework,
+  { role, demandName }: { readonly role?: string; readonly demandName?: string },
+): Pick<WhyReport, "demands" | "victims"> {
+  const isInRole = (each: { readonly role: RoleName }): boolean => role === undefined || each.role === role;
+  const demands = visibleDemands(state, framework.id)
+    .filter((demand) => isInRole(demand) && (demandName === undefined || demand.name === demandName))
+    .slice(0, DEMANDS_EXPLAINED_MAX)
+    .map((demand) => reportDemand(state, now, framework.id, demand));
+  const victims = reportVictimsAmong(state, tasksOf(framework).filter(isInRole)).slice(
+    0,
+    PREEMPTIONS_LISTED_MAX,
+  );
+  return { ...(demands.length === 0 ? {} : { demands }), ...(victims.length === 0 ? {} : { victims }) };
 }
 
 function findOperatorActions(
@@ -228,6 +283,7 @@ function tasksOf(framework: Framework): readonly Task[] {
 
 function taskView(state: ClusterState, task: Task): TaskView {
   const agent = state.agents.get(task.agentId);
+  const preempted = reportVictim(state, task);
   return {
     id: task.id,
     state: task.state,
@@ -238,6 +294,7 @@ function taskView(state: ClusterState, task: Task): TaskView {
     killAsked: task.kill !== null,
     unacknowledged: task.unacknowledged?.state ?? null,
     resources: task.resources,
+    ...(preempted === null ? {} : { preempted }),
   };
 }
 
@@ -265,7 +322,7 @@ function offersOf(state: ClusterState, framework: Framework): readonly OfferView
   return views;
 }
 
-function agentView(state: ClusterState, verdict: AgentVerdict): AgentView {
+function agentView(state: ClusterState, verdict: AgentVerdict, holds: AgentView["holds"]): AgentView {
   const agent = state.agents.get(verdict.agentId);
   const holders = agent === undefined ? [] : holdersOf(state, agent);
   const exclusion = agent?.deactivation === undefined ? null : toExclusion(agent.deactivation);
@@ -277,6 +334,7 @@ function agentView(state: ClusterState, verdict: AgentVerdict): AgentView {
     keptOut: exclusion,
     unavailableFrom,
     holders,
+    ...(holds === undefined ? {} : { holds }),
   };
 }
 

@@ -1,7 +1,7 @@
 // Formats a diagnosis. Reports include this text, so that the CLI, the debugger and the web UI show the same wording.
 import { noAgentOffersPort } from "../../contract/host-ports.ts";
 import { noAgentCanJoin } from "../../contract/offered-networks.ts";
-import { formatTimestamp } from "../services/core/timestamps.ts";
+import { formatTimestamp } from "../../kernel/timestamps.ts";
 import type { AbsentAgent, Cause, Diagnosis, FailureCause } from "./model.ts";
 
 export type DescribedCause = Cause & { readonly label: string; readonly text: string };
@@ -30,6 +30,9 @@ const LABELS: Readonly<Record<Cause["kind"], string>> = {
   "insufficient-resources": "insufficient resources",
   "agent-excluded": "agent excluded",
   "offers-declined": "offers declined",
+  preemption: "preemption",
+  preempted: "preempted",
+  held: "resources held",
   "no-agents": "no agents",
   "scheduler-disconnected": "scheduler disconnected",
   "waiting-for-offer": "waiting for an offer",
@@ -112,6 +115,12 @@ function formatCause(cause: Cause): string {
       return `the task would fit on ${cause.host}, which is ${cause.reason}`;
     case "offers-declined":
       return cause.reasons.join(", ");
+    case "preemption":
+      return cause.message;
+    case "preempted":
+      return `${cause.taskId} ${cause.message}`;
+    case "held":
+      return `${cause.resources} on ${cause.host} is held for a waiting task of role ${cause.role}`;
     case "no-agents":
       return "no agent is registered";
     case "scheduler-disconnected":

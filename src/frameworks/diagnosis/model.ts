@@ -12,7 +12,7 @@ export interface Diagnosis {
   readonly causes: readonly Cause[];
 }
 
-export type Cause = FailureCause | InstanceCause | PlacementCause;
+export type Cause = FailureCause | InstanceCause | PlacementCause | PreemptionCause;
 
 /** Tasks exit or fail to launch, and are restarted. */
 export interface FailureCause {
@@ -64,6 +64,19 @@ export type PlacementCause =
   | { readonly kind: "agent-excluded"; readonly host: string; readonly reason: string }
   | { readonly kind: "offers-declined"; readonly reasons: readonly string[] }
   | { readonly kind: "no-agents" | "scheduler-disconnected" | "waiting-for-offer" };
+
+type PreemptionCause =
+  /** What the master does for the waiting tasks, or why it preempts nothing. */
+  | { readonly kind: "preemption"; readonly verdict: string; readonly message: string }
+  | {
+      readonly kind: "preempted";
+      readonly taskId: string;
+      /** The name of the work that gets the resources. Null if the user may not view it. */
+      readonly preemptedFor: string | null;
+      readonly message: string;
+    }
+  /** Free resources are held for the role for which they were freed. */
+  | { readonly kind: "held"; readonly host: string; readonly role: string; readonly resources: string };
 
 export type QuotaBound =
   | { readonly kind: "limit"; readonly role: string; readonly limit: number; readonly consumed: number }

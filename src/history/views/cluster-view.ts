@@ -102,6 +102,8 @@ function quotaBound(state: ClusterState, role: string, name: string, millis: num
     if (limit !== undefined && used(roleName) + millis > limit)
       return { kind: "limit", role: roleName, limit: limit / MILLIS, consumed: used(roleName) / MILLIS };
   }
+  // Unused guarantees are lent. The verdict on the stated demand says if the task cannot borrow them.
+  if (state.policy.preemption) return null;
   const unmetGuarantee = (roleName: string) =>
     Math.max(0, (roles.get(asId(roleName))?.quota?.guarantees.get(name) ?? 0) - used(roleName));
   const others = [...quotas.keys()].filter(

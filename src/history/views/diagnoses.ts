@@ -8,6 +8,7 @@ import type { Delay, Deployment, Instance, RunSpec, TaskFailure } from "../../fr
 import { groupBy } from "../../kernel/group-by.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { createDiagnosisEnvironment } from "./cluster-view.ts";
+import { preemptionDiagnoser } from "./preemption-causes.ts";
 import { type Inflate, readRecords } from "./store-records.ts";
 
 /** One step of a deployment can have thousands of services. */
@@ -25,13 +26,16 @@ export function serviceDiagnoser(state: ClusterState, inflate: Inflate) {
   for (const deployment of read<Deployment>("deployment/").values())
     for (const { specId } of deployment.steps.flat()) deployments.set(specId, deployment);
   const cluster = createDiagnosisEnvironment(state, "marathon");
+  const withPreemption = preemptionDiagnoser(state, "services");
   const diagnose = (id: string, environment: Environment): DiagnosisReport | undefined => {
     const specAt = (version: string | undefined) => specs.get(`${id}@${version}`);
     const spec = specAt(desiredVersions.get(id));
     if (spec === undefined) return undefined;
     const records = { deployment: deployments.get(id), failure: failures.get(id), delay: delays.get(id) };
     return describeDiagnosis(
-      diagnoseService({ spec, specAt, instances: instances.get(id) ?? [], ...records }, environment),
+      withPreemption(
+        diagnoseService({ spec, specAt, instances: instances.get(id) ?? [], ...records }, environment),
+      ),
     );
   };
   const awaitedBy = new Map<object, readonly string[]>();
@@ -61,7 +65,8 @@ export function jobDiagnosis(state: ClusterState, id: string, inflate: Inflate):
     // Any client may write to a store of this name.
     .filter(({ end, work }) => end === undefined && work.placement !== undefined)
     .map((run) => ({ run, tasks: [...read<Task>(`task/${run.id}/`).values()] }));
-  return describeDiagnosis(diagnoseJob(id, runs, last, createDiagnosisEnvironment(state, "jobs")));
+  const diagnosis = diagnoseJob(id, runs, last, createDiagnosisEnvironment(state, "jobs"));
+  return describeDiagnosis(preemptionDiagnoser(state, "jobs")(diagnosis));
 }
 
 /**

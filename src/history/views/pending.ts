@@ -1,8 +1,10 @@
 // The view of pending workloads: their resource requests, and whether any agent can fit them.
 
-import { type MinAllocatable, scalarOf } from "../../allocator/index.ts";
+import { type MinAllocatable, type Resources, scalarOf } from "../../allocator/index.ts";
 import { causeLine } from "../../frameworks/diagnosis/format.ts";
+import { asId, type FrameworkId } from "../../kernel/ids.ts";
 import type { ClusterState, Framework } from "../../state/model.ts";
+import { reportDemand, visibleDemands } from "../../state/preemption/report.ts";
 import { diagnoseByName } from "./diagnoses.ts";
 import { jobRows } from "./jobs.ts";
 import { serviceRows } from "./services.ts";
@@ -49,13 +51,24 @@ export function pendingView(state: ClusterState, inflate: Inflate) {
   return { total: all.length, rows };
 }
 
-function causesOf(state: ClusterState, { kind, name }: PendingWorkload, inflate: Inflate): readonly string[] {
-  if (kind === "framework") return [];
+function causesOf(
+  state: ClusterState,
+  { kind, id, name }: PendingWorkload,
+  inflate: Inflate,
+): readonly string[] {
+  if (kind === "framework") return demandCauses(state, asId(id));
   return (
     diagnoseByName(state, name, inflate)
       .find((item) => item.kind === kind)
       ?.causes.map(causeLine) ?? []
   );
+}
+
+function demandCauses(state: ClusterState, frameworkId: FrameworkId): readonly string[] {
+  const [demand] = visibleDemands(state, frameworkId);
+  return demand === undefined
+    ? []
+    : [`preemption: ${reportDemand(state, state.time, frameworkId, demand).text}`];
 }
 
 /**
@@ -81,9 +94,11 @@ export function formatResourceRequest(needs: ResourceRequest): string {
 function* pendingWorkloads(state: ClusterState, inflate: Inflate): Generator<PendingWorkload> {
   for (const framework of state.frameworks.values()) {
     const { id, spec } = framework;
-    if (!isWaitingForOffers(framework) || Object.values<string>(BUILT_IN_FRAMEWORKS).includes(spec.name))
-      continue;
-    const needs = toResourceRequest(spec.minimums?.[0]?.minimum);
+    if (Object.values<string>(BUILT_IN_FRAMEWORKS).includes(spec.name)) continue;
+    const [demand] = visibleDemands(state, id);
+    if (demand === undefined && !isWaitingForOffers(framework)) continue;
+    const needs =
+      demand === undefined ? toResourceRequest(spec.minimums?.[0]?.minimum) : amountsOf(demand.resources);
     if (Object.keys(needs).length === 0 && !hasNoTasksOrFilters(state, framework)) continue;
     yield { kind: "framework", id, name: spec.name.replace(/^run /, ""), frameworkId: id, needs };
   }
@@ -116,6 +131,11 @@ function hasNoTasksOrFilters({ allocator }: ClusterState, { id, tasks }: Framewo
   return (
     tasks.size === 0 && [...clients].every((client) => allocator.clients.get(client)?.filtered.size === 0)
   );
+}
+
+export function amountsOf(resources: Resources): ResourceRequest {
+  const scalars = resources.filter(({ value }) => value.kind === "scalar");
+  return Object.fromEntries(scalars.map(({ name }) => [name, scalarOf(resources, name) / MILLIS]));
 }
 
 export function toResourceRequest(minimum: MinAllocatable | undefined): ResourceRequest {

@@ -3,6 +3,8 @@
 import { type AgentVerdict, parseResources, type Resources, scalarOf } from "../../allocator/index.ts";
 import { asId, type Millis } from "../../kernel/ids.ts";
 import type { ClusterState } from "../../state/model.ts";
+import { visibleDemands } from "../../state/preemption/report.ts";
+import { victimText } from "../../state/preemption/report-text.ts";
 import {
   type AgentView,
   type Readable,
@@ -11,13 +13,12 @@ import {
   why,
   whyJson,
 } from "../../state/why.ts";
-import { checkFit, type ResourceRequest, toResourceRequest } from "./pending.ts";
+import { amountsOf, checkFit, type ResourceRequest, toResourceRequest } from "./pending.ts";
 
 /** Formats the allocator's verdict on one agent. */
 export type AgentVerdictFormatter = (agent: Readable<AgentView>, report: Readable<WhyReport>) => string;
 
 const AGENTS_LISTED_MAX = 8;
-const MILLIS = 1_000;
 
 export function whyBrief(
   state: ClusterState,
@@ -28,7 +29,9 @@ export function whyBrief(
 ): object | null {
   const framework = state.frameworks.get(subject.frameworkId);
   const declared =
-    "taskId" in subject ? null : toResources(toResourceRequest(framework?.spec.minimums?.[0]?.minimum));
+    "taskId" in subject || visibleDemands(state, subject.frameworkId).length > 0
+      ? null
+      : toResources(toResourceRequest(framework?.spec.minimums?.[0]?.minimum));
   const report = why(state, now, subject, requested ?? declared);
   if (report === null) return null;
   const needs = amountsOf(report.wanted);
@@ -46,6 +49,7 @@ export function whyBrief(
     },
     task,
     needs,
+    preemption: preemptionLines(report),
     room: task !== null && task.state !== "TASK_STAGING" ? null : checkFit(state, needs),
     roles:
       roles?.map((role) => ({
@@ -57,6 +61,14 @@ export function whyBrief(
     orders,
     agents: readable.agents.map((agent) => agentRow(state, agent, formatVerdict(agent, readable))),
   };
+}
+
+function preemptionLines({ task, demands = [], victims = [] }: WhyReport): readonly string[] {
+  const preempted = task?.preempted === undefined ? victims : [task.preempted];
+  return [
+    ...demands.map(({ name, role, count, text }) => `${name || `Role ${role}`} (${count} waiting): ${text}.`),
+    ...preempted.map((victim) => `Task ${victim.taskId} ${victimText(victim)}.`),
+  ];
 }
 
 type Level = NonNullable<Readable<WhyReport>["roles"]>[number]["levels"][number];
@@ -102,11 +114,6 @@ function closestAgents(
     scalarOf(allocator.agents.get(asId(agentId))?.total ?? [], dominant[0]);
   const rank = ({ verdict }: AgentView): number => (verdict.kind === "offered" ? 1 : 0);
   return agents.toSorted((a, b) => rank(b) - rank(a) || size(b) - size(a)).slice(0, AGENTS_LISTED_MAX);
-}
-
-function amountsOf(resources: Resources): ResourceRequest {
-  const scalars = resources.filter(({ value }) => value.kind === "scalar");
-  return Object.fromEntries(scalars.map(({ name }) => [name, scalarOf(resources, name) / MILLIS]));
 }
 
 /** Returns null for an empty request. */

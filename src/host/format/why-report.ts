@@ -2,6 +2,7 @@
 // each agent.
 
 import { pushAll } from "../../kernel/lists.ts";
+import { victimText } from "../../state/preemption/report-text.ts";
 import type { Readable, WhyReport } from "../../state/why.ts";
 import { formatOperatorAction } from "./operator-action.ts";
 
@@ -19,7 +20,7 @@ type ConstraintFailure = Extract<RoleRejection["reason"], { kind: "constraint" }
 const AGENTS_LISTED_MAX = 10;
 
 export function formatWhyReport(report: Report): readonly string[] {
-  const lines = [...describeFramework(report), ...describeTask(report)];
+  const lines = [...describeFramework(report), ...describeTask(report), ...describePreemption(report)];
   // A running task needs no offers, so the allocation details are omitted.
   if (report.roles !== null && report.task?.state !== "TASK_RUNNING")
     pushAll(lines, [
@@ -60,11 +61,24 @@ function describeTask({ task, at }: Report): string[] {
   ];
   if (task.group !== undefined) lines.push(groupText(task.group));
   if (task.agentConnection !== "connected") lines.push(`  its agent is ${task.agentConnection}`);
-  if (task.killAsked) lines.push("  its framework has requested a kill");
+  if (task.preempted !== undefined) lines.push(`  it ${victimText(task.preempted)}`);
+  else if (task.killAsked) lines.push("  its framework has requested a kill");
   if (task.unacknowledged !== null) {
     lines.push(`  its framework has not acknowledged ${task.unacknowledged}, which blocks later updates`);
   }
   return lines;
+}
+
+function describePreemption({ demands = [], victims = [] }: Report): string[] {
+  const waiting = demands.flatMap(({ name, role, count, resources, priority, text }) => [
+    `  ${name || "unnamed"}: ${count} ${count === 1 ? "task" : "tasks"} of ${resources} in role ${role}${priority === 0 ? "" : `, priority ${priority}`}`,
+    `    ${text}`,
+  ]);
+  const preempted = victims.map((victim) => `  ${victim.taskId} ${victimText(victim)}`);
+  return [
+    ...(waiting.length === 0 ? [] : ["", "Waiting tasks:", ...waiting]),
+    ...(preempted.length === 0 ? [] : ["", "Recently preempted tasks:", ...preempted]),
+  ];
 }
 
 /** A task group needs a single offer that fits all its tasks. */
@@ -167,7 +181,7 @@ function summary({ agents, wanted }: Report): string {
 }
 
 export function describeAgent(agent: Agent, { at }: Report): string {
-  const { verdict, free, lacksFree, lacksTotal, holders, drawn } = agent;
+  const { verdict, free, lacksFree, lacksTotal, holders, drawn, holds = [] } = agent;
   const lacking =
     lacksTotal !== ""
       ? `; too small even when empty, it lacks ${lacksTotal}`
@@ -175,7 +189,11 @@ export function describeAgent(agent: Agent, { at }: Report): string {
         ? `; it ${free === "" ? "" : `has ${free} free and `}lacks ${lacksFree}`
         : "";
   const held = lacksFree !== "" || isFull(verdict) ? holders.map((holder) => holderText(holder, at)) : [];
-  return `${deactivationText(agent, at) ?? verdictText(verdict, at)}${randomOrderText(drawn)}${lacking}${held.length > 0 ? ` (${held.join(", ")})` : ""}`;
+  return `${deactivationText(agent, at) ?? verdictText(verdict, at)}${randomOrderText(drawn)}${lacking}${held.length > 0 ? ` (${held.join(", ")})` : ""}${holds.map((hold) => `; ${holdText(hold)}`).join("")}`;
+}
+
+function holdText({ role, resources }: NonNullable<Agent["holds"]>[number]): string {
+  return `${resources} is held for a waiting task of role ${role}`;
 }
 
 function plannedText({ unavailableFrom }: Agent): string {
@@ -296,7 +314,7 @@ export function rejectionText(role: string, reason: RoleRejection["reason"], at:
     case "remote-region":
       return `is in the remote region ${reason.region ?? "of another master"}, and the framework is not REGION_AWARE`;
     case "held":
-      return "has free resources only for a task that preempts others";
+      return "has free resources only for the task for which they were freed";
     case "not-for-it":
       return `has nothing free for role ${role}: the remaining ${reason.free} is reserved for other roles, of a kind that the framework does not support, or a shared volume in use, which is not offered alone`;
     case "quota":

@@ -47,6 +47,8 @@ interface Report {
   readonly framework: { readonly id: string; readonly name: string; readonly state: string };
   readonly task: { readonly id: string; readonly state: string; readonly hostname: string | null } | null;
   readonly needs: Resources;
+  /** Sentences on waiting and preempted tasks. Older masters omit the field. */
+  readonly preemption?: readonly string[];
   readonly room: ResourceFit | null;
   readonly roles: readonly Role[] | null;
   readonly counts: Readonly<Partial<Record<Verdict, number>>>;
@@ -183,6 +185,9 @@ function ReportSection({ report, of }: { readonly report: Report; readonly of: s
         </Link>
       </header>
       <p className="headline">{headline(report)}</p>
+      {report.preemption?.map((line) => (
+        <p key={line}>{line}</p>
+      ))}
       <ul className="remedies">
         {remedies(report).map((remedy) => (
           <li key={remedy}>{remedy}</li>

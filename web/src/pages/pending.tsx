@@ -16,7 +16,7 @@ interface PendingRow {
   readonly frameworkId: string;
   readonly needs: Readonly<Record<string, number>>;
   readonly room: ResourceFit;
-  /** The diagnosis of a service or a job. */
+  /** The diagnosis of a service or a job, or what preemption does for a framework. */
   readonly causes: readonly string[];
 }
 
@@ -36,6 +36,7 @@ export function PendingList({ rows }: { readonly rows: readonly PendingRow[] }) 
               <strong>{name.replace(/^\//, "")}</strong>{" "}
               <span className="muted">{formatResources(needs) || kind}</span>
               <p>{isFramework ? describeFit(row.room, hasRequest) : row.causes.join("; ")}</p>
+              {isFramework && row.causes.length > 0 && <p>{row.causes.join("; ")}</p>}
             </div>
             <Link page={page} className="button">
               Explain<span className="visually-hidden"> {name}</span>

@@ -24,8 +24,24 @@ const UNITS: Readonly<Record<string, (amount: number) => string>> = {
 /** Maximum number of frameworks listed as using the resources that the task needs. */
 const NAMES_LISTED_MAX = 3;
 
+/** The verdicts on stated demand that add nothing to the placement reason. */
+const UNINFORMATIVE_VERDICTS: ReadonlySet<string> = new Set([
+  "preemption-off",
+  "fits",
+  "fits-no-agent",
+  "at-limit",
+]);
+
 /** Returns null if nothing is known to block the task, because an offer is outstanding or due. */
 export function pendingReason(report: Report): PendingReason | null {
+  const reason = placementReason(report);
+  const [demand] = report.demands ?? [];
+  if (demand === undefined || UNINFORMATIVE_VERDICTS.has(demand.verdict.kind)) return reason;
+  const parts = [reason, { key: demand.verdict.kind, text: demand.text }].filter((part) => part !== null);
+  return { key: parts.map(({ key }) => key).join(), text: parts.map(({ text }) => text).join("; ") };
+}
+
+function placementReason(report: Report): PendingReason | null {
   const { agents, wanted } = report;
   if (agents.length === 0) return { key: "no-agents", text: "no agent is registered" };
   const largeEnough = agents.filter(({ lacksTotal }) => lacksTotal === "");

@@ -1,6 +1,7 @@
 // The core's working state: the state that readers see, indexes derived from it, and the output of the current core
 // step. A step mutates it in place and outputs entries to persist and actions to run.
 import type { Random } from "../../../kernel/ports.ts";
+import { formatTimestamp } from "../../../kernel/timestamps.ts";
 import type { SchedulerAction, TaskRef } from "../../runtime/core.ts";
 import type { PathId } from "../definitions/types.ts";
 import type { MarathonEvent } from "../interfaces.ts";
@@ -13,7 +14,6 @@ import type { StateEntry } from "./state/entries.ts";
 import { MutableState } from "./state/mutable-state.ts";
 import { ServicePorts } from "./state/service-ports.ts";
 import { TimerQueue } from "./timer-queue.ts";
-import { formatTimestamp } from "./timestamps.ts";
 
 export interface Core {
   readonly state: MutableState;

@@ -1,11 +1,12 @@
 // Restores the core from the store, at whichever point the previous leader stopped writing.
+
+import { formatTimestamp, parseTimestamp } from "../../../../kernel/timestamps.ts";
 import type { PathId } from "../../definitions/types.ts";
 import type { Deployment, RunSpec } from "../../model.ts";
 import { type Core, persist } from "../core.ts";
 import { resumeDeployment } from "../deployments/deployments.ts";
 import { addIndexes } from "../instances/instances.ts";
 import { roleOf, versionOf } from "../run-spec.ts";
-import { formatTimestamp, parseTimestamp } from "../timestamps.ts";
 import type { StateEntry } from "./entries.ts";
 
 export function load(core: Core, entries: Iterable<StateEntry>): void {

@@ -1,4 +1,4 @@
-// Formats and parses Marathon's timestamps (`2026-12-21T03:36:45.088Z`) without `Date`, which the deterministic core
+// Formats and parses ISO 8601 timestamps (`2026-12-21T03:36:45.088Z`) without `Date`, which the pure modules
 // may not use. Follows Howard Hinnant's "chrono-Compatible Low-Level Date Algorithms": years start in March, so leap
 // days come last.
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { formatTimestamp, parseTimestamp } from "../../../../../src/frameworks/services/core/timestamps.ts";
+import { formatTimestamp, parseTimestamp } from "../../../src/kernel/timestamps.ts";
 
 test.each([
   "1970-01-01T00:00:00.000Z",
