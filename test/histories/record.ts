@@ -6,6 +6,7 @@
 import { mkdir, readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import zlib from "node:zlib";
+import { namespaceNameOf } from "../../src/access/namespaces.ts";
 import { decodeLogEntry, effectiveEntries, stateBefore } from "../../src/host/log-tools/log-dir.ts";
 import { createNodeDisk } from "../../src/host/node/disk.ts";
 import {
@@ -240,7 +241,9 @@ function adoptStore(cluster: Cluster): boolean {
 /** Takes a named volume through its whole life. */
 function useNamedVolume(cluster: Cluster): boolean {
   cluster.allocate();
-  const [offer] = cluster.state.offers.values();
+  const offer = [...cluster.state.offers.values()].find(
+    ({ role }) => !cluster.state.namespaces.has(namespaceNameOf(role)),
+  );
   if (offer === undefined) return false;
   const { frameworkId, agentId } = offer;
   const name = `life-${cluster.log.length}`;

@@ -307,13 +307,22 @@ export const NETWORK_DOCS: RouteDocs = {
     "List the ranges, the named networks and the agents' subnets",
     typed("NetworkList"),
   ),
-  "POST /tepui/v1/networks": ok("Create a named network; needs `manage_networks` for its owner", undefined, {
-    query: { owner: [STRING, "The principal whose frameworks may use the network. Default: the client's."] },
-    body: typed("NetworkRequest"),
-    responses: { 409: ["The network has another owner, or the cluster network is off.", TEXT] },
-  }),
+  "POST /tepui/v1/networks": ok(
+    "Create a named network; needs `manage_networks` for its owner or namespace",
+    undefined,
+    {
+      query: {
+        owner: [
+          STRING,
+          "The principal whose frameworks may use the network, or `namespace:A,B` to share it between namespaces. Default: the client's principal. Ignored for a name such as `shop/backend`.",
+        ],
+      },
+      body: typed("NetworkRequest"),
+      responses: { 409: ["The network has another owner, or the cluster network is off.", TEXT] },
+    },
+  ),
   "DELETE /tepui/v1/networks": ok(
-    "Delete a named network; needs `manage_networks` for its owner",
+    "Delete a named network; needs `manage_networks` for its owner or namespace",
     undefined,
     {
       query: { name: [STRING, "The network's name."] },

@@ -216,7 +216,10 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   "tokens list": [["List the valid tokens", "tepui tokens list"]],
   "tokens revoke": [["Revoke a token by its ID", "tepui tokens revoke 3f9a1c07"]],
   "network ls": [["List the networks and see which agents have joined", "tepui network ls"]],
-  "network create": [["Create an isolated network for services and jobs", "tepui network create backend"]],
+  "network create": [
+    ["Create an isolated network for services and jobs", "tepui network create backend"],
+    ["Let two namespaces share a network", "tepui network create payments --share shop,bank"],
+  ],
   "network rm": [["Delete a named network", "tepui network rm backend"]],
   "network addresses": [["List the virtual addresses", "tepui network addresses"]],
   "network release": [

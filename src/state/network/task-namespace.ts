@@ -34,7 +34,8 @@ export function scopeOfTask(
   return {
     namespace,
     sharedNetworks: networks.filter((name) => !name.includes("/")),
-    isConfined: state.namespaces.get(namespaceNameOf(task.role))?.policy.hostNetwork === false,
+    // Without a cluster network, the bridge is the closest alternative to the host network.
+    isConfined: state.network.allocation !== null && state.namespaces.get(namespaceNameOf(task.role))?.policy.hostNetwork === false,
   };
 }
 

@@ -125,6 +125,8 @@ test("the team's other frameworks share its network and its volume, which has ke
   );
   const foreign = run(teams.bank, `tepui run --role bank ${task} -v shop/data:/data -- true`);
   await expect(foreign).rejects.toThrow(`cannot mount volume "shop/data"`);
+  const onBridge = run(teams.bank, `tepui run ${task.replace("cluster", "bridge")} -- true`);
+  await expect(onBridge).rejects.toThrow("does not allow the network 'bridge'");
 });
 
 test("a team lists, creates and removes only its own networks, addresses and volumes", async () => {
@@ -139,7 +141,7 @@ test("a team lists, creates and removes only its own networks, addresses and vol
     "network create shop/more": "only within namespace 'bank'",
     "volume rm shop/spare": "only within namespace 'bank'",
   };
-  for (const [command, message] of Object.entries(refusals))
-    await expect(run(teams.bank, `tepui ${command}`)).rejects.toThrow(message);
+  await Promise.all(Object.entries(refusals).map(([command, message]) =>
+    expect(run(teams.bank, `tepui ${command}`)).rejects.toThrow(message)));
   await run(teams.shop, "tepui network rm backend; tepui volume rm shop/spare");
 });
