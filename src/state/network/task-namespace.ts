@@ -35,7 +35,9 @@ export function scopeOfTask(
     namespace,
     sharedNetworks: networks.filter((name) => !name.includes("/")),
     // Without a cluster network, the bridge is the closest alternative to the host network.
-    isConfined: state.network.allocation !== null && state.namespaces.get(namespaceNameOf(task.role))?.policy.hostNetwork === false,
+    isConfined:
+      state.network.allocation !== null &&
+      state.namespaces.get(namespaceNameOf(task.role))?.policy.hostNetwork === false,
   };
 }
 

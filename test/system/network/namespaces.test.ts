@@ -141,7 +141,10 @@ test("a team lists, creates and removes only its own networks, addresses and vol
     "network create shop/more": "only within namespace 'bank'",
     "volume rm shop/spare": "only within namespace 'bank'",
   };
-  await Promise.all(Object.entries(refusals).map(([command, message]) =>
-    expect(run(teams.bank, `tepui ${command}`)).rejects.toThrow(message)));
+  await Promise.all(
+    Object.entries(refusals).map(([command, message]) =>
+      expect(run(teams.bank, `tepui ${command}`)).rejects.toThrow(message),
+    ),
+  );
   await run(teams.shop, "tepui network rm backend; tepui volume rm shop/spare");
 });
