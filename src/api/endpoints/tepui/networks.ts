@@ -94,6 +94,9 @@ export async function createNetwork(context: ApiContext, request: PathRequest): 
     );
   if (isBuiltIn(name)) return badRequest(`'${name}' is a built-in network`);
   const namespace = prefixOf(name) || undefined;
+  const isUnknown = namespace !== undefined && !context.master.state().namespaces.has(namespace);
+  if (isUnknown && !isHidden(request, [namespace]))
+    return badRequest(`Namespace '${namespace}' does not exist`);
   const owner =
     namespace === undefined ? resolveOwner(request.query, request.principal) : namespaceOwner(namespace);
   if (owner.length > ID_CHARACTERS_MAX) return badRequest(`"owner" exceeds ${ID_CHARACTERS_MAX} characters`);
