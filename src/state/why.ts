@@ -19,16 +19,14 @@ import { findMaintenance, machineText } from "./machines.ts";
 import type { Agent, ClusterState, Deactivation, Framework, Offer, OperatorAction, Task } from "./model.ts";
 import {
   DEMANDS_EXPLAINED_MAX,
-  type DemandReport,
-  type HoldReport,
   PREEMPTIONS_LISTED_MAX,
   reportDemand,
   reportHolds,
   reportVictim,
   reportVictimsAmong,
-  type VictimReport,
   visibleDemands,
 } from "./preemption/report.ts";
+import type { DemandReport, HoldReport, VictimReport } from "./preemption/report-model.ts";
 import { allocateOptions } from "./requirements.ts";
 import { groupOf } from "./task-groups.ts";
 import { withoutHiddenNames } from "./visibility/hidden-roles.ts";

@@ -1,44 +1,27 @@
 // Adds to the diagnosis of a service or a job what the master knows about preemption: what it does for the waiting
 // tasks, which tasks were victims, and which resources are held for others.
-import { pathOfJob } from "../../access/service-rules.ts";
-import { pathInId, type Workloads, workloadsOf } from "../../access/workloads.ts";
 import { formatResources } from "../../allocator/index.ts";
 import { type Cause, type Diagnosis, isTransient, relevantCauses } from "../../frameworks/diagnosis/model.ts";
-import { groupBy } from "../../kernel/group-by.ts";
 import type { ClusterState } from "../../state/model.ts";
 import {
   DEMANDS_EXPLAINED_MAX,
   reportDemand,
   reportHolds,
-  reportVictim,
-  visibleDemands,
+  reportVictimsAmong,
+  workloadIndex,
 } from "../../state/preemption/report.ts";
 import { victimText } from "../../state/preemption/report-text.ts";
-import { unfilteredState } from "../../state/visibility/unfiltered.ts";
 
 /** Reads the scheduler's demand and victims once. @returns a function that completes a diagnosis */
 export function preemptionDiagnoser(
   state: ClusterState,
-  workloads: Workloads,
+  workloads: "services" | "jobs",
 ): (diagnosis: Diagnosis) => Diagnosis {
-  // A user may view a service without viewing its scheduler.
-  const schedulers = [...unfilteredState(state).frameworks.values()].filter(
-    ({ spec }) => workloadsOf(spec.name).workloads === workloads,
-  );
-  const demands = groupBy(
-    schedulers.flatMap(({ id }) => visibleDemands(state, id).map((demand) => ({ id, demand }))),
-    ({ demand }) => demand.name,
-  );
-  const victims = groupBy(
-    schedulers.flatMap(({ completedTasks, tasks }) =>
-      [...completedTasks, ...tasks.values()].filter(({ preempted }) => preempted !== undefined),
-    ),
-    ({ id }) => pathInId(workloads, id) ?? "",
-  );
+  const { demandsOf, victimsOf } = workloadIndex(state, workloads);
   let explained = 0;
 
   const demandCauses = ({ name, causes }: Diagnosis): readonly Cause[] => {
-    const [waiting] = demands.get(name) ?? [];
+    const [waiting] = demandsOf(name);
     if (waiting === undefined || !causes.some(lacksFreeResources) || explained++ >= DEMANDS_EXPLAINED_MAX)
       return [];
     const { verdict, text, preemptionCount } = reportDemand(state, state.time, waiting.id, waiting.demand);
@@ -54,9 +37,11 @@ export function preemptionDiagnoser(
 
   /** A past preemption matters only while a replacement is waiting. */
   const victimCauses = ({ name, causes }: Diagnosis): readonly Cause[] => {
-    const tasks = victims.get(workloads === "jobs" ? pathOfJob(name) : name) ?? [];
-    const relevant = tasks.filter(({ holdsResources }) => holdsResources || causes.some(lacksFreeResources));
-    const latest = relevant.flatMap((task) => reportVictim(state, task) ?? []).sort((a, b) => b.at - a.at)[0];
+    const isWaiting = causes.some(lacksFreeResources);
+    const [latest] = reportVictimsAmong(
+      state,
+      victimsOf(name).filter(({ holdsResources }) => holdsResources || isWaiting),
+    );
     if (latest === undefined) return [];
     const { taskId, preemptedFor } = latest;
     return [

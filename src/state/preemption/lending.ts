@@ -5,7 +5,7 @@ import type { ClusterState, Framework } from "../model.ts";
 import type { Preemption } from "./model.ts";
 
 /** Marathon and older versions of `tepui services` state no budgets, but their tasks must keep running. */
-const PROTECTED_FRAMEWORK_NAME = "marathon";
+export const PROTECTED_FRAMEWORK_NAME = "marathon";
 
 export function protectsOtherTasks({ preemption }: ClusterState, { id, spec }: Framework): boolean {
   return preemption.statements.get(id)?.protectsOtherTasks ?? spec.name === PROTECTED_FRAMEWORK_NAME;

@@ -1,7 +1,13 @@
 // The wording of preemption reports. Reports include it, so that the CLI and the web UI show the same text.
 import { formatTimestamp } from "../../kernel/timestamps.ts";
 import type { Protection } from "./model.ts";
-import type { DemandReport, ProgressReport, VerdictReport, VictimReport, VictimsReport } from "./report.ts";
+import type {
+  DemandReport,
+  ProgressReport,
+  VerdictReport,
+  VictimReport,
+  VictimsReport,
+} from "./report-model.ts";
 
 const PROTECTIONS: Readonly<Record<Protection, string>> = {
   guarantee: "their role's guarantee",

@@ -1,8 +1,11 @@
 // Both sides of preemption as `tepui why` reports them: what the master does for a demand, and why a task is a victim.
 // The functions take a state that may be filtered, and name only what its user may view.
-import { type Resources, sum } from "../../allocator/index.ts";
+
+import { pathOfJob } from "../../access/service-rules.ts";
+import { pathInId, type Workloads, workloadsOf } from "../../access/workloads.ts";
+import { sum } from "../../allocator/index.ts";
 import { groupBy } from "../../kernel/group-by.ts";
-import type { AgentId, FrameworkId, Millis, RoleName, TaskId } from "../../kernel/ids.ts";
+import type { AgentId, FrameworkId, Millis } from "../../kernel/ids.ts";
 import { findTask } from "../lookups.ts";
 import type { ClusterState, Task } from "../model.ts";
 import { visibleRoleName } from "../visibility/hidden-roles.ts";
@@ -10,7 +13,8 @@ import { canViewWork, unfilteredState } from "../visibility/unfiltered.ts";
 import { toWallTime } from "../wall-time.ts";
 import { assignPreemptions } from "./demands.ts";
 import { explainDemand } from "./explain.ts";
-import type { Demand, DemandVerdict, Preemption, Reason, Victim } from "./model.ts";
+import type { Demand, DemandVerdict, Preemption, Victim } from "./model.ts";
+import type { DemandReport, HoldReport, VerdictReport, VictimReport, VictimsReport } from "./report-model.ts";
 import { demandText } from "./report-text.ts";
 import { preemptionMessage } from "./status.ts";
 
@@ -18,57 +22,6 @@ import { preemptionMessage } from "./status.ts";
 export const DEMANDS_EXPLAINED_MAX = 10;
 /** The preemptions per demand, the victims per preemption and the victims per framework that a report lists. */
 export const PREEMPTIONS_LISTED_MAX = 5;
-
-export interface DemandReport extends Pick<Demand, "name" | "role" | "resources" | "count" | "priority"> {
-  /** The first of the preemptions that are in progress for the demand, and their number. */
-  readonly preemptions: readonly ProgressReport[];
-  readonly preemptionCount: number;
-  /** Applies to the next task that has no preemption. */
-  readonly verdict: VerdictReport;
-  readonly text: string;
-}
-
-/** Times are wall-clock times. */
-export type VerdictReport =
-  | Exclude<DemandVerdict, { readonly kind: "in-progress" | "fits" | "preempts" }>
-  | { readonly kind: "in-progress" }
-  | ({ readonly kind: "fits" | "preempts" } & VictimsReport);
-
-export interface VictimsReport {
-  readonly agentId: AgentId;
-  readonly hostname: string;
-  readonly taskIds: readonly TaskId[];
-  /** The victims that are hidden from the user or not listed. */
-  readonly otherTasks: number;
-}
-
-export interface ProgressReport extends VictimsReport, Pick<Preemption, "phase"> {
-  /** The end of the phase. */
-  readonly until: Millis;
-}
-
-export interface VictimReport {
-  readonly taskId: TaskId;
-  /** When the master chose the task. */
-  readonly at: number;
-  /** When the notice ends. Null once the task has been killed. */
-  readonly killAt: Millis | null;
-  readonly reason: Reason["kind"];
-  /** Null if the user may not view the work. */
-  readonly preemptedFor: {
-    readonly frameworkId: FrameworkId;
-    readonly role: RoleName;
-    readonly name: string;
-  } | null;
-  /** For example, "preempted for /web/front, whose role was 1 CPU below its guarantee". */
-  readonly text: string;
-}
-
-/** Resources of one agent that are offered only to the framework for which they were freed. */
-export interface HoldReport {
-  readonly role: string;
-  readonly resources: Resources;
-}
 
 export function visibleDemands(state: ClusterState, frameworkId: FrameworkId): readonly Demand[] {
   const demands = unfilteredState(state).preemption.statements.get(frameworkId)?.demands ?? [];
@@ -149,6 +102,28 @@ export function reportVictim(state: ClusterState, task: Task): VictimReport | nu
 /** Newest first. */
 export function reportVictimsAmong(state: ClusterState, tasks: readonly Task[]): readonly VictimReport[] {
   return tasks.flatMap((task) => reportVictim(state, task) ?? []).sort((a, b) => b.at - a.at);
+}
+
+/** Reads the demand and the victims of all services or all jobs. @returns a lookup by service path or job id */
+export function workloadIndex(state: ClusterState, workloads: Workloads) {
+  // A user may view a service without viewing its scheduler.
+  const schedulers = [...unfilteredState(state).frameworks.values()].filter(
+    ({ spec }) => workloadsOf(spec.name).workloads === workloads,
+  );
+  const demands = groupBy(
+    schedulers.flatMap(({ id }) => visibleDemands(state, id).map((demand) => ({ id, demand }))),
+    ({ demand }) => demand.name,
+  );
+  const victims = groupBy(
+    schedulers.flatMap(({ completedTasks, tasks }) =>
+      [...completedTasks, ...tasks.values()].filter(({ preempted }) => preempted !== undefined),
+    ),
+    ({ id }) => pathInId(workloads, id) ?? "",
+  );
+  return {
+    demandsOf: (name: string) => demands.get(name) ?? [],
+    victimsOf: (name: string) => victims.get(workloads === "jobs" ? pathOfJob(name) : name) ?? [],
+  };
 }
 
 /** Returns the holds by agent, with one entry per role. */
