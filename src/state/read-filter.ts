@@ -169,10 +169,12 @@ export class ReadFilter {
     return this.#canView("view_roles", { role });
   }
 
-  /** Marks are stored as text without ids, so they can be filtered only by kind. */
+  /** Marks are stored as text without ids, so they are filtered by kind, and for members by the paths in the text. */
   canViewMark({ kind, text }: { readonly kind: string; readonly text: string }): boolean {
     if (kind === "order" && CREDENTIAL_EVENT_KINDS.test(text)) return this.#canView("manage_tokens", {});
-    return this.#canViewAllWorkloads || kind === "election" || kind === "agent";
+    if (this.#canViewAllWorkloads || kind === "election" || kind === "agent") return true;
+    const paths = isMember(this.#principal) ? pathsInMark(kind, text) : [];
+    return paths.length > 0 && paths.every((path) => this.#canView("view_services", { path }));
   }
 
   get canViewAllWorkloads(): boolean {
@@ -228,6 +230,16 @@ export class ReadFilter {
     );
     return [{ ...store, entries: new Map(entries) }];
   }
+}
+
+/** Returns the services and jobs that a mark is about. `/` stands for anything else. */
+function pathsInMark(kind: string, text: string): readonly string[] {
+  if (kind === "failure") {
+    const id = text.slice("Task ".length, text.lastIndexOf(":"));
+    return [pathInId("services", id) ?? pathInId("jobs", id) ?? "/"];
+  }
+  if (kind !== "deployment" && !/\(via [^)]*\)$/.test(text)) return [];
+  return text.split("; ").flatMap((request) => request.match(/(?<= )\/[^\s,]*/g) ?? ["/"]);
 }
 
 /**

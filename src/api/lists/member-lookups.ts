@@ -5,7 +5,7 @@ import { taskAclObject } from "../../access/workloads.ts";
 import { sum } from "../../allocator/index.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { findAnyFramework, frameworkAclObject, roleOfTask } from "../../state/visibility/acl-objects.ts";
-import { countByState } from "../endpoints/legacy/state-summary.ts";
+import { countByState } from "../endpoints/legacy/task-counts.ts";
 import { resourceAmounts } from "../endpoints/legacy/views.ts";
 
 export function memberLookups(canView: Viewer["canView"], state: () => ClusterState): MemberLookups {

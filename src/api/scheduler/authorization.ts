@@ -65,7 +65,7 @@ function authorizeOperation(
 ): Operation {
   const { policy } = authorizer;
   const authorizeTask = (task: TaskInfo | undefined, executor = task?.executor): string | null =>
-    authorizer.checkPermissions([runTaskRequest(task, executor, framework, policy?.namespace)]) ??
+    authorizer.checkPermissions([runTaskRequest(task, executor, framework)]) ??
     authorizer.checkSecrets([task, executor]);
   const owner = framework.principal ?? "";
   const newVolume = { role: NAMED_VOLUMES_ROLE, ...(policy === null ? {} : { namespace: policy.namespace }) };
@@ -117,7 +117,6 @@ function runTaskRequest(
   task: TaskInfo | undefined,
   executor: ExecutorInfo | undefined,
   { user, principal }: FrameworkSpec,
-  namespace: string | undefined,
 ): RequiredPermission {
   const { parameters } = (task?.container ?? executor?.container)?.docker ?? {};
   const effectiveUser = taskUser(task?.command?.user ?? executor?.command?.user ?? user, parameters);
@@ -126,7 +125,6 @@ function runTaskRequest(
     object: {
       user: effectiveUser,
       ...(principal === null ? {} : { principal }),
-      ...(namespace === undefined ? {} : { namespace }),
     },
   };
 }

@@ -229,10 +229,10 @@ export class SchedulerEndpoint {
       (constraints.ok ? null : constraints.error) ??
       validateSuppressedRoles(suppressed, subscribe.framework_info);
     if (error !== null) return this.sessions.reject(subscription, error);
-    const denial = this.authorizeRoles(exchange, subscribe.framework_info);
-    if (denial !== null) return this.sessions.reject(subscription, String(denial.body));
     if (!this.mayResubscribe(exchange, framework_id?.value ?? ""))
       return this.sessions.reject(subscription, "Framework has been removed");
+    const denial = this.authorizeRoles(exchange, subscribe.framework_info);
+    if (denial !== null) return this.sessions.reject(subscription, String(denial.body));
     const offerConstraints = constraints.ok ? constraints.value : undefined;
     const id = framework_id?.value ?? "";
     await this.submitSubscribe(exchange, subscription, {
@@ -250,7 +250,7 @@ export class SchedulerEndpoint {
   private authorizeRoles({ principal }: Exchange, info: FrameworkInfo): Reply | null {
     const { roles, principal: frameworkPrincipal } = frameworkSpec(info);
     const owner = frameworkPrincipal === null ? {} : { principal: frameworkPrincipal };
-    const checked = principal?.role === "member" ? this.rolesOfMember(info, roles) : roles;
+    const checked = isMember(principal) ? this.rolesOfMember(info, roles) : roles;
     const requests = checked.map((role) => ({
       permission: "register_frameworks" as const,
       object: { role, ...owner, ...(isMember(principal) ? workloadsOf(info.name) : {}) },
@@ -259,7 +259,7 @@ export class SchedulerEndpoint {
   }
 
   /**
-   * A member may name only the id of a framework of its own. It could otherwise adopt a framework without a principal,
+   * A member may name only the id of a framework in its namespaces. It could otherwise adopt a framework without a principal,
    * or claim an id under which agents still keep sandboxes.
    */
   private mayResubscribe({ principal }: Exchange, id: string): boolean {
@@ -267,11 +267,9 @@ export class SchedulerEndpoint {
     const known = this.context.master.state().frameworks.get(asId(id));
     if (known === undefined) return false;
     const object = frameworkAclObject(known);
-    // A teammate gets the usual error about the changed principal.
-    const isTeammates = object.principal !== undefined && object.namespace !== undefined;
     return (
-      object.principal === principal?.name ||
-      (isTeammates && this.context.gate.canView(principal, { permission: "view_frameworks", object }))
+      object.principal !== undefined &&
+      this.context.gate.decide(principal, { permission: "view_frameworks", object }).isAllowed
     );
   }
 

@@ -161,9 +161,11 @@ test("a member registers frameworks only in its namespace, and not under a built
     register("spark", ["shop", "bank"]),
     register("spark", []),
     register("marathon", ["shop"]),
-    register("spark", ["bank"], sameName, subscribed.framework_id),
   ]);
   for (const { error } of refused) expect(error.message).toContain("not authorized for register_frameworks");
+  // Another namespace's framework looks like a missing one.
+  const takeover = await register("spark", ["bank"], sameName, subscribed.framework_id);
+  expect(takeover.error.message).toBe("Framework has been removed");
 });
 
 test.each([

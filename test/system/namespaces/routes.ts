@@ -1,0 +1,203 @@
+// How a member may use each route and call of masters and agents, with a request that targets the namespace `hush`.
+import { HISTORY_PATHS } from "../../../src/history/handler.ts";
+import { MARKER } from "../../support/two-teams.ts";
+
+/**
+ * - `filtered`: succeeds for every member, and shows only the member's namespaces.
+ * - `developer`: only developers and admins of the namespace get past authorization.
+ * - `cluster`: refused to every member.
+ * - `other`: the outcome depends on the request. Only leaks and changes are checked.
+ */
+export type Access = "filtered" | "developer" | "cluster" | "other";
+
+export interface Probe {
+  readonly access: Access;
+  /** Appended to the path, one request for each. */
+  readonly suffixes?: readonly string[];
+  /** The request body, or the payload of a call. */
+  readonly body?: unknown;
+}
+
+export interface Work {
+  readonly agentId: string;
+  readonly frameworkId: string;
+  readonly containerId: string;
+}
+
+type Probes = Readonly<Record<string, Probe>>;
+
+function all(access: Access, names: string, rest: Omit<Probe, "access"> = {}): Probes {
+  return Object.fromEntries(names.split(/,\s*/).map((name) => [name, { access, ...rest }]));
+}
+
+const developer = (body: unknown): Probe => ({ access: "developer", body });
+const cluster = (body: unknown): Probe => ({ access: "cluster", body });
+
+function disk(value: number) {
+  return {
+    name: "disk",
+    type: "SCALAR",
+    scalar: { value },
+    reservations: [{ type: "STATIC", role: MARKER }],
+  };
+}
+
+const RESERVED = [
+  { name: "mem", type: "SCALAR", scalar: { value: 1 }, reservations: [{ type: "DYNAMIC", role: MARKER }] },
+];
+const VOLUME = {
+  ...disk(10),
+  disk: { persistence: { id: "data" }, volume: { container_path: "data", mode: "RW" } },
+};
+const MACHINES = [{ hostname: "127.0.0.1", ip: "127.0.0.1" }];
+const LOG_LEVEL = { level: 1, duration: { nanoseconds: 1 } };
+
+export function masterCalls({ agentId, frameworkId }: Work): Probes {
+  const agent_id = { value: agentId };
+  return {
+    ...all("filtered", "GET_HEALTH, GET_VERSION, GET_LOGGING_LEVEL, GET_MASTER, GET_STATE, GET_AGENTS"),
+    ...all("filtered", "GET_FRAMEWORKS, GET_EXECUTORS, GET_TASKS, GET_ROLES, GET_WEIGHTS, GET_QUOTA"),
+    ...all("filtered", "GET_OPERATIONS, GET_MAINTENANCE_STATUS, GET_MAINTENANCE_SCHEDULE, SUBSCRIBE"),
+    GET_METRICS: { access: "filtered", body: {} },
+    GET_FLAGS: cluster(undefined),
+    SET_LOGGING_LEVEL: cluster(LOG_LEVEL),
+    ...all("cluster", "LIST_FILES, READ_FILE", { body: { path: "/master/log", offset: 0 } }),
+    UPDATE_WEIGHTS: cluster({ weight_infos: [{ role: MARKER, weight: 9 }] }),
+    UPDATE_QUOTA: cluster({ quota_configs: [{ role: MARKER }] }),
+    SET_QUOTA: cluster({ quota_request: { role: MARKER } }),
+    REMOVE_QUOTA: cluster({ role: MARKER }),
+    UPDATE_MAINTENANCE_SCHEDULE: cluster({ schedule: {} }),
+    ...all("cluster", "START_MAINTENANCE, STOP_MAINTENANCE", { body: { machines: MACHINES } }),
+    ...all("cluster", "DRAIN_AGENT, DEACTIVATE_AGENT, REACTIVATE_AGENT, MARK_AGENT_GONE", {
+      body: { agent_id },
+    }),
+    RESERVE_RESOURCES: cluster({ agent_id, resources: RESERVED }),
+    UNRESERVE_RESOURCES: developer({ agent_id, resources: RESERVED }),
+    ...all("developer", "CREATE_VOLUMES, DESTROY_VOLUMES", { body: { agent_id, volumes: [VOLUME] } }),
+    GROW_VOLUME: developer({ agent_id, volume: VOLUME, addition: disk(1) }),
+    SHRINK_VOLUME: developer({ agent_id, volume: VOLUME, subtract: { value: 1 } }),
+    TEARDOWN: developer({ framework_id: { value: frameworkId } }),
+  };
+}
+
+function historySuffixes({ agentId, frameworkId }: Work): readonly string[] {
+  const ids: Readonly<Record<string, string>> = {
+    agents: agentId,
+    frameworks: frameworkId,
+    services: encodeURIComponent("/hush/web"),
+  };
+  return HISTORY_PATHS.map((path) =>
+    `/${path}`
+      .replace("{id}", ids[path.split("/")[0] ?? ""] ?? "hush.report")
+      .replace("{framework}/{task}", `${frameworkId}/hush-live`),
+  );
+}
+
+const WHY_SUBJECTS = ["marathon", "marathon&needs=cpus:9;disk:1050", "shop"];
+
+export function masterPaths(work: Work): Probes {
+  const form = (field: string, resources: unknown): string =>
+    `${new URLSearchParams({ slaveId: work.agentId, [field]: JSON.stringify(resources) })}`;
+  const proxied = [`/agents/${work.agentId}/files/download?path=${sandboxOf(work)}/stdout`, "/leader/tasks"];
+  return {
+    ...all("filtered", "ANY /health, ANY /version, ANY /state, ANY /state-summary, ANY /slaves, ANY /roles"),
+    ...all("filtered", "ANY /frameworks, ANY /tasks, GET /weights, GET /quota, GET /maintenance/schedule"),
+    ...all("filtered", "GET /maintenance/status, ANY /metrics, ANY /metrics/snapshot, ANY /tepui/v1/status"),
+    ...all("filtered", "GET /tepui/v1/committed, GET /tepui/v1/whoami, GET /tepui/v1/orders"),
+    ...all("filtered", "GET /tepui/v1/networks, GET /tepui/v1/virtual-addresses, GET /tepui/v1/volumes"),
+    "ANY /tepui/v1/why": { access: "other", suffixes: WHY_SUBJECTS.map((each) => `?subject=${each}`) },
+    "GET /tepui/v1/history": {
+      access: "other",
+      suffixes: [
+        ...historySuffixes(work),
+        ...WHY_SUBJECTS.flatMap((each) => [`/why?subject=${each}`, `/why?brief=true&subject=${each}`]),
+        "/find?search=hus",
+        "/roles?at=2999-01-01T00:00:00Z",
+      ],
+    },
+    ...all("other", "GET /tepui/v1/pass, POST /tepui/v1/pass, PUT /tepui/v1/pass, DELETE /tepui/v1/pass", {
+      suffixes: [...proxied, "/services/v2/apps", "/services/v2/apps/hush/web"],
+    }),
+    ...all("other", "GET /tepui/v1/stores, POST /tepui/v1/stores, DELETE /tepui/v1/stores", {
+      suffixes: ["", "/marathon?owner=services", "/marathon"],
+      body: { put: { key: "value" } },
+    }),
+    "POST /tepui/v1/can-i": { access: "other", body: { words: ["kill", "task", "hush-live"] } },
+    ...all("other", "GET /tepui/v1/namespaces, PUT /tepui/v1/namespaces, DELETE /tepui/v1/namespaces", {
+      suffixes: ["", `/${MARKER}`],
+      body: {},
+    }),
+    "POST /tepui/v1/namespaces": cluster({ name: "third" }),
+    "DELETE /tepui/v1/confined-principals": { access: "cluster", suffixes: ["?name=kim"] },
+    ...all("other", "ANY /redirect, ANY /help, ANY /system/stats.json, ANY /files/debug, GET /ui"),
+    ...all("other", "GET /tepui/v1/reachability, GET /tepui/v1/members, GET /tepui/v1/sign-in"),
+    ...all("other", "POST /tepui/v1/login, DELETE /tepui/v1/login, POST /tepui/v1/tickets"),
+    ...all("other", "GET /tepui/v1/tokens, POST /tepui/v1/tokens, DELETE /tepui/v1/tokens"),
+    ...all("other", "GET /tepui/v1/authority, POST /tepui/v1/networks, DELETE /tepui/v1/networks"),
+    ...all("other", "DELETE /tepui/v1/virtual-addresses, POST /tepui/v1/volumes, DELETE /tepui/v1/volumes"),
+    ...all("cluster", "ANY /flags, ANY /logging/toggle, ANY /files/browse, ANY /files/read"),
+    ...all("cluster", "ANY /files/download, POST /tepui/v1/members, ANY /tepui/v1/agent"),
+    ...all("cluster", "POST /tepui/v1/certificates, GET /tepui/v1/certificates"),
+    ...all("cluster", "POST /tepui/v1/revoked-certificates, DELETE /tepui/v1/agent-holder"),
+    "PUT /weights": cluster([{ role: MARKER, weight: 9 }]),
+    "POST /quota": cluster({ role: MARKER }),
+    "DELETE /quota": { access: "cluster", suffixes: [`/${MARKER}`] },
+    "POST /maintenance/schedule": cluster({}),
+    ...all("cluster", "POST /machine/down, POST /machine/up", { body: MACHINES }),
+    "POST /reserve": cluster(form("resources", RESERVED)),
+    "POST /unreserve": developer(form("resources", RESERVED)),
+    ...all("developer", "POST /create-volumes, POST /destroy-volumes", { body: form("volumes", [VOLUME]) }),
+    "POST /teardown": developer(`frameworkId=${work.frameworkId}`),
+  };
+}
+
+function sandboxOf({ frameworkId }: Work, task = "hush-live"): string {
+  return `/frameworks/${frameworkId}/executors/${task}/runs/latest`;
+}
+
+export function agentCalls(work: Work): Probes {
+  const parent = { value: work.containerId };
+  const nested = (value: string) => ({ container_id: { value, parent } });
+  const command = { value: "true" };
+  return {
+    ...all("filtered", "GET_HEALTH, GET_VERSION, GET_LOGGING_LEVEL, GET_STATE, GET_AGENT, GET_FRAMEWORKS"),
+    ...all("filtered", "GET_EXECUTORS, GET_TASKS, GET_OPERATIONS, GET_RESOURCE_PROVIDERS"),
+    GET_METRICS: { access: "filtered", body: {} },
+    GET_CONTAINERS: { access: "filtered", body: { show_nested: true, show_standalone: true } },
+    GET_FLAGS: cluster(undefined),
+    SET_LOGGING_LEVEL: cluster(LOG_LEVEL),
+    PRUNE_IMAGES: cluster({}),
+    ...all("cluster", "ADD_RESOURCE_PROVIDER_CONFIG, UPDATE_RESOURCE_PROVIDER_CONFIG", {
+      body: { info: { type: "a", name: "b" } },
+    }),
+    REMOVE_RESOURCE_PROVIDER_CONFIG: cluster({ type: "a", name: "b" }),
+    MARK_RESOURCE_PROVIDER_GONE: cluster({ resource_provider_id: { value: "a" } }),
+    LIST_FILES: developer({ path: sandboxOf(work) }),
+    READ_FILE: developer({ path: `${sandboxOf(work, "hush-done")}/stdout`, offset: 0 }),
+    LAUNCH_CONTAINER: developer({ ...nested("a"), command }),
+    ...all("developer", "WAIT_CONTAINER, KILL_CONTAINER, REMOVE_CONTAINER", { body: nested("a") }),
+    LAUNCH_NESTED_CONTAINER: developer({ ...nested("b"), command }),
+    ...all("developer", "WAIT_NESTED_CONTAINER, KILL_NESTED_CONTAINER, REMOVE_NESTED_CONTAINER", {
+      body: nested("b"),
+    }),
+    LAUNCH_NESTED_CONTAINER_SESSION: developer({ ...nested("c"), command }),
+    ATTACH_CONTAINER_INPUT: developer({ type: "CONTAINER_ID", container_id: parent }),
+    ATTACH_CONTAINER_OUTPUT: developer(nested("b")),
+  };
+}
+
+export function agentPaths(work: Work): Probes {
+  const sandboxes = [sandboxOf(work), sandboxOf(work, "hush-done")];
+  return {
+    ...all("filtered", "/health, /version, /state, /containers, /monitor/statistics, /files/debug"),
+    ...all("filtered", "/monitor/statistics.json, /tepui/v1/agent/state"),
+    ...all("other", "/metrics, /metrics/snapshot, /system/stats.json, /tepui/v1/agent/reachability"),
+    ...all("cluster", "/flags, /logging/toggle"),
+    ...all("developer", "/files/browse, /tepui/v1/agent/logs", {
+      suffixes: sandboxes.map((path) => `?path=${path}`),
+    }),
+    ...all("developer", "/files/read, /files/download", {
+      suffixes: sandboxes.map((path) => `?offset=0&path=${path}/stdout`),
+    }),
+  };
+}
