@@ -116,7 +116,9 @@ export class AllocationCycle {
       this.#charge(role, resources, agentOf(s, agentId));
     }
     const isOptimistic = (options.optimisticAfterMs ?? null) !== null;
-    this.#optimistic = isOptimistic ? new OptimisticOffers(s, now, options.outstanding?.() ?? []) : null;
+    this.#optimistic = isOptimistic
+      ? new OptimisticOffers(s, now, options.outstanding?.() ?? [], options.lending?.wanted)
+      : null;
     for (const { role, resources, agentId } of this.#optimistic?.optimistic() ?? []) {
       this.#charge(role, resources, agentOf(s, agentId));
     }

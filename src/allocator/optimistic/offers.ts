@@ -27,6 +27,7 @@ import {
   type SliceResult,
   type WaitingClient,
 } from "./cursor.ts";
+import { protectedRoles } from "./protected-roles.ts";
 
 /** The settings and callbacks that the cycle provides for optimistic offers. */
 export interface OptimisticContext {
@@ -80,12 +81,20 @@ export class OptimisticOffers {
   /** The clients that have a regular or optimistic offer. */
   readonly #offered: Set<ClientNumber> = new Set();
   readonly #outstanding: readonly OutstandingOffer[];
+  readonly #protectedRoles: readonly RoleName[];
 
-  constructor(s: AllocatorState, now: Millis, outstanding: Iterable<OutstandingOffer>) {
+  /** @param wanted with preemption, the roles whose guarantee is not lent */
+  constructor(
+    s: AllocatorState,
+    now: Millis,
+    outstanding: Iterable<OutstandingOffer>,
+    wanted: Iterable<RoleName> = [],
+  ) {
     this.#s = s;
     this.#now = now;
     this.#startedAt = now;
     this.#outstanding = [...outstanding];
+    this.#protectedRoles = protectedRoles(s, wanted, this.#outstanding);
     for (const offer of this.#outstanding) this.#trackOffer(offer);
   }
 
@@ -344,7 +353,7 @@ export class OptimisticOffers {
       return;
     }
     const exclusive = exclusiveOf(resources);
-    if (exclusive.length === 0) return;
+    if (exclusive.length === 0 || this.#protectedRoles.some((each) => isInRoleSubtree(role, each))) return;
     contested.held.push({ frameworkId, resources: exclusive, madeAt });
   }
 
