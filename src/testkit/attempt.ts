@@ -2,6 +2,7 @@
 import { randomUuid } from "../kernel/random.ts";
 import { expandAgentSpecs } from "./agent-specs.ts";
 import { type InjectedFault, SimulatedCluster, TEST } from "./cluster.ts";
+import { configureRoles, roleCommands } from "./roles.ts";
 import type { Cluster, SimulationOptions, SimulationReport } from "./types.ts";
 import { ClusterWorld } from "./world.ts";
 
@@ -30,14 +31,15 @@ const BOOTSTRAP_TIMEOUT_MS = 300_000;
 const TEST_TIMEOUT_MS = 30 * 86_400_000;
 
 export async function attempt({ seed, options, test, shouldInject }: AttemptOptions): Promise<Attempt> {
-  const { masters = 3, agents = 3, tasks = () => undefined, signal } = options;
+  const { masters = 3, agents = 3, tasks = () => undefined, preemption = false, signal } = options;
+  const commands = roleCommands(options.roles ?? {});
   let failure: Attempt["failure"];
   const failed = (error: unknown): void => {
     failure ??= { error };
     world.loop.stop();
   };
   const world = new ClusterWorld(
-    { seed, masters, agents: expandAgentSpecs(agents), taskBehavior: tasks },
+    { seed, masters, agents: expandAgentSpecs(agents), taskBehavior: tasks, preemption },
     failed,
   );
   const onAbort = (): void => failed(signal?.reason);
@@ -45,6 +47,7 @@ export async function attempt({ seed, options, test, shouldInject }: AttemptOpti
   signal?.addEventListener("abort", onAbort);
   world.start();
   await bootstrap(world, () => failure !== undefined);
+  if (failure === undefined) await configureRoles(world, commands);
   const cluster = new SimulatedCluster({ world, seed, shouldInject });
   const process = world.startProcess(TEST);
   if (failure === undefined) {

@@ -13,6 +13,7 @@ export type {
   FaultSpec,
   FrameworkView,
   OfferView,
+  RoleSpec,
   RunOptions,
   SimulatedConnection,
   SimulationOptions,

@@ -11,6 +11,10 @@ export interface SimulationOptions {
   readonly masters?: number;
   /** Number of agents, or a list of agent specs. Default: 3 agents with 4 CPUs and 8 GB of memory each. */
   readonly agents?: number | readonly AgentSpec[];
+  /** Turns preemption on, like `tepui master --preemption`. Default: false. */
+  readonly preemption?: boolean;
+  /** Quotas and weights by role name, such as `{ web: { guarantees: { cpus: 4 } } }`. Default: none. */
+  readonly roles?: Readonly<Record<string, RoleSpec>>;
   /** The same seed reproduces the same run. Default: a random seed, which is reported on failure. */
   readonly seed?: string | number;
   /**
@@ -63,6 +67,16 @@ export interface AgentSpec {
   readonly zone?: string;
   /** Multiplier for the agent's task launch time and disk sync latency. Default: 1. */
   readonly slowness?: number;
+}
+
+/** The quota and weight of a role. */
+export interface RoleSpec {
+  /** Guaranteed amounts by resource name, with `mem` and `disk` in MB. Default: none. */
+  readonly guarantees?: Readonly<Record<string, number>>;
+  /** Maximum amounts by resource name. Default: none. */
+  readonly limits?: Readonly<Record<string, number>>;
+  /** The role's weight in fair sharing. Default: 1. */
+  readonly weight?: number;
 }
 
 /** A task that is about to start, as passed to the `tasks` option. */

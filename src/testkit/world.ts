@@ -20,6 +20,7 @@ export interface WorldOptions {
   readonly masters: number;
   readonly agents: readonly Hardware[];
   readonly taskBehavior: TaskBehaviorProvider;
+  readonly preemption?: boolean;
   /** Exposes the masters on real ports, for schedulers outside the simulation. */
   readonly listeners?: MasterListeners;
 }
@@ -57,7 +58,7 @@ export class ClusterWorld {
     const random = seededRandom(`${seed} network`);
     this.network = new SimNetwork({ loop, trace, random, options: NETWORK });
     const environment: ClusterEnvironment = {
-      ...{ loop, trace, network: this.network, options: clusterOptions(seed, masters) },
+      ...{ loop, trace, network: this.network, options: clusterOptions(options) },
       ...(listeners === undefined ? {} : { listeners }),
       onUnexpectedExit: (machine, reason) => this.#restart(machine, reason),
     };
@@ -154,7 +155,7 @@ function times({ low, high }: Range, factor: number): Range {
  * The default cluster. Raft heartbeats are less frequent than in production because they dominate the simulation's CPU
  * time.
  */
-function clusterOptions(seed: string, masters: number): ClusterOptions {
+function clusterOptions({ seed, masters, preemption = false }: WorldOptions): ClusterOptions {
   return {
     ...{ seed, masters },
     clockDriftPpmMax: 100,
@@ -168,7 +169,7 @@ function clusterOptions(seed: string, masters: number): ClusterOptions {
       capacityBytes: Number.POSITIVE_INFINITY,
     },
     settings: { frameworkReconnectMs: 600_000, agentReconnectMs: 75_000 },
-    policy: DEFAULT_POLICY,
+    policy: { ...DEFAULT_POLICY, preemption },
     raft: { tickMs: 100, heartbeatMs: 500, electionMinMs: 1_000, electionMaxMs: 2_000 },
     log: {},
     archive: null,

@@ -13,6 +13,7 @@ import { HEARTBEAT_INTERVAL_MS } from "../../api/limits.ts";
 import { masterInfo } from "../../api/master-info.ts";
 import { toCommand } from "../../api/scheduler/commands.ts";
 import { errorEvent, HEARTBEAT, schedulerEvent, subscribedEvent } from "../../api/scheduler/events.ts";
+import { requestCommand } from "../../api/scheduler/request.ts";
 import { updateCommand } from "../../api/scheduler/update-framework.ts";
 import { validateSchedulerCall } from "../../api/scheduler/validate.ts";
 import { decodeJson, decodeProtobuf, encodeJson, encodeProtobuf } from "../../contract/codec/codec.ts";
@@ -24,6 +25,7 @@ import { ok, type Result } from "../../kernel/result.ts";
 import type { Outcome } from "../../master/types.ts";
 import type { Command } from "../../state/commands.ts";
 import type { FrameworkEvent } from "../../state/effects.ts";
+import type { Framework } from "../../state/model.ts";
 
 export type Encoding = "json" | "protobuf";
 
@@ -119,16 +121,18 @@ export class SchedulerServer {
     if (framework.connection.kind !== "connected") return [403, "Framework is not subscribed"];
     if (framework.connection.streamId !== streamId)
       return [400, "The stream ID didn't match the stream ID of the framework"];
-    const command = this.#commandOf(call, frameworkId);
+    const command = this.#commandOf(call, framework);
     if (!command.ok) return [400, command.error];
     if (command.value === null) return [202, ""];
     return this.#statusOf(await this.#context.master.submit(command.value));
   }
 
-  #commandOf(call: SchedulerCall, frameworkId: FrameworkId): Result<Command | null, string> {
+  #commandOf(call: SchedulerCall, framework: Framework): Result<Command | null, string> {
     const state = this.#context.master.state();
-    if (call.update_framework === undefined) return ok(toCommand(call, frameworkId, state));
-    return updateCommand(call.update_framework, frameworkId, state.policy.regexLimits);
+    const { regexLimits } = state.policy;
+    if (call.type === "REQUEST") return requestCommand(call.request ?? {}, framework, regexLimits);
+    if (call.update_framework === undefined) return ok(toCommand(call, framework.id, state));
+    return updateCommand(call.update_framework, framework.id, regexLimits);
   }
 
   async #subscribe(call: SchedulerCall, stream: Stream): Promise<readonly [number, string] | null> {

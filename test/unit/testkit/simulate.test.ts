@@ -34,6 +34,15 @@ async function keepThree(cluster: Cluster): Promise<void> {
   await keepRunning(cluster.connection().masters.join(), 3, "serve", "keep-running.id");
 }
 
+test.each([
+  [{ "a b": { weight: 2 } }, "invalid role"],
+  [{ web: { weight: 0 } }, "the weight of role 'web' must be a number of at least 0.001"],
+  [{ web: { limits: { cpus: -1 } } }, "'cpus' of role 'web' must be a number of at least 0"],
+  [{ web: { guarantees: { cpus: 13 } } }, 'the "roles" option was rejected'],
+])("rejects the roles %j", async (roles, message) => {
+  await expect(simulate({ masters: 1, roles }, () => undefined)).rejects.toThrow(message);
+});
+
 test("the README's unmodified scheduler keeps its instances running through faults", async () => {
   const report = await simulate({ seed: 1, agents: 5 }, async (cluster) => {
     await keepThree(cluster);
