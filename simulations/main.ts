@@ -4,6 +4,8 @@ import type { CheckFailure } from "./checkers/check.ts";
 import { BENCH_TICKS, type BenchKind, benchOptions } from "./worlds/cluster/bench.ts";
 import { formatOptions, swarmOptions, TICK_MS } from "./worlds/cluster/options.ts";
 import { type Printer, type RunResult, World } from "./worlds/cluster/world.ts";
+import { PREEMPTION_TICKS, preemptionSwarm } from "./worlds/preemption/options.ts";
+import { PreemptionWorld } from "./worlds/preemption/world.ts";
 import { DEFAULT_TICKS, raftSwarm } from "./worlds/raft/options.ts";
 import { RaftWorld } from "./worlds/raft/world.ts";
 import { SERVICES_TICKS, servicesSwarm } from "./worlds/services/options.ts";
@@ -14,7 +16,8 @@ const HELP = `Usage: npm run sim -- [options]
   --ticks N     length of the fault phase, in ticks of ${TICK_MS} ms of virtual time (default: derived from the seed)
   --runs N      number of consecutive seeds: S, S+1, … (default: 1)
   --world W     cluster: a whole cluster; raft: Raft members with register clients; services: a cluster
-                that runs the services framework (default: cluster)
+                that runs the services framework; preemption: roles that compete for a full cluster
+                (default: cluster)
   --verbose     print every line of the trace
   --bench       run the fixed speed benchmark (default: ${BENCH_TICKS} ticks, one hour)
   --idle        with --bench: almost no load
@@ -30,9 +33,9 @@ interface Arguments {
   readonly world: WorldName;
 }
 
-const WORLDS = ["cluster", "raft", "services"] as const;
+const WORLDS = ["cluster", "raft", "services", "preemption"] as const;
 type WorldName = (typeof WORLDS)[number];
-type AnyWorld = World | RaftWorld | ServicesWorld;
+type AnyWorld = World | RaftWorld | ServicesWorld | PreemptionWorld;
 
 interface Totals {
   runs: number;
@@ -76,6 +79,8 @@ function createWorld(seed: string, { ticks, bench, world, verbose }: Arguments):
   const printer = verbose ? print : null;
   if (world === "raft") return new RaftWorld(raftSwarm(seed, ticks ?? DEFAULT_TICKS), printer);
   if (world === "services") return new ServicesWorld(servicesSwarm(seed, ticks ?? SERVICES_TICKS), printer);
+  if (world === "preemption")
+    return new PreemptionWorld(preemptionSwarm(seed, ticks ?? PREEMPTION_TICKS), printer);
   const options = bench === null ? swarmOptions(seed, ticks) : benchOptions(ticks ?? BENCH_TICKS, bench);
   return new World(options, printer);
 }
@@ -130,8 +135,9 @@ function count(totals: Totals, { tick, events }: RunResult): void {
 }
 
 function progress(seed: string, { tick, hash, counts }: RunResult, speedText: string): void {
-  const { committed, terms, launched, written } = counts;
-  const work = launched === undefined ? `${written} writes` : `${launched} tasks`;
+  const { committed, terms, launched, written, preempted } = counts;
+  const victims = preempted === undefined ? "" : `, ${preempted} preempted`;
+  const work = launched === undefined ? `${written} writes` : `${launched} tasks${victims}`;
   console.log(
     `seed ${seed}: ${tick} ticks, ${work}, ${committed} entries, ${terms} terms, trace ${hash}, ${speedText}`,
   );
@@ -151,6 +157,7 @@ function report(seed: string, world: AnyWorld, result: RunResult, failure: Check
 
 function flagOf(world: AnyWorld): string {
   if (world instanceof World) return "";
+  if (world instanceof PreemptionWorld) return " --world preemption";
   return world instanceof RaftWorld ? " --world raft" : " --world services";
 }
 

@@ -1,5 +1,5 @@
-// Bugs that have occurred in real Raft implementations. A mutant's id starts with the number of the bug that it
-// injects.
+// Bugs that have occurred in real Raft implementations and preempting schedulers. A mutant's id starts with the number
+// of the bug that it injects.
 
 export const BUGS = {
   1: "entries of earlier terms are committed by counting replicas",
@@ -28,6 +28,12 @@ export const BUGS = {
   24: "writes race with a leadership transfer",
   25: "the same log gives two members different states",
   26: "entries, messages or uncommitted data grow without a limit",
+  27: "tasks are preempted for work that has meanwhile started or still would not fit",
+  28: "the freed resources go back to the victims",
+  29: "two roles preempt each other forever",
+  30: "a guarantee is never reclaimed although victims exist",
+  31: "a leader change causes a second round of victims",
+  32: "preemption takes a role below its guarantee or a group below its minimum",
 } as const;
 
 export type BugNumber = keyof typeof BUGS;

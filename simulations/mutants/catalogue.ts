@@ -2,6 +2,7 @@
 import { DISK_MUTANTS } from "./catalogue/disk.ts";
 import { ELECTION_MUTANTS } from "./catalogue/elections.ts";
 import { MEMBERSHIP_MUTANTS } from "./catalogue/membership.ts";
+import { PREEMPTION_MUTANTS } from "./catalogue/preemption.ts";
 import { REPLICATION_MUTANTS } from "./catalogue/replication.ts";
 import { STATE_MUTANTS } from "./catalogue/state.ts";
 import { bugOf, type ImpossibleBug, type Mutant } from "./mutant.ts";
@@ -12,6 +13,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...DISK_MUTANTS,
   ...MEMBERSHIP_MUTANTS,
   ...STATE_MUTANTS,
+  ...PREEMPTION_MUTANTS,
 ].sort((a, b) => bugOf(a) - bugOf(b));
 
 export const IMPOSSIBLE: readonly ImpossibleBug[] = [

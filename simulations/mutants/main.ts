@@ -30,8 +30,8 @@ function list(mutants: readonly Mutant[]): number {
 }
 
 function printMutant({ id, world, why, edits }: Mutant): void {
-  print(`     ${id.padEnd(4)} ${world.padEnd(8)} ${why}`);
-  for (const { file } of edits) print(`${" ".repeat(19)}${file}`);
+  print(`     ${id.padEnd(4)} ${world.padEnd(10)} ${why}`);
+  for (const { file } of edits) print(`${" ".repeat(21)}${file}`);
 }
 
 function describe({ id, ticks }: Mutant, outcome: Outcome): string {

@@ -65,6 +65,11 @@ async function loadWorld(world: string, likely: Mutant["likely"]): Promise<Run> 
       return likely?.(options) === false ? null : new RaftWorld(options).run();
     };
   }
+  if (world === "preemption") {
+    const { preemptionSwarm } = await import("../worlds/preemption/options.ts");
+    const { PreemptionWorld } = await import("../worlds/preemption/world.ts");
+    return (seed, ticks) => new PreemptionWorld(preemptionSwarm(seed, ticks)).run();
+  }
   const { swarmOptions } = await import("../worlds/cluster/options.ts");
   const { World } = await import("../worlds/cluster/world.ts");
   return (seed, ticks) => new World(swarmOptions(seed, ticks)).run();

@@ -21,6 +21,8 @@ export interface UserOptions {
   readonly random: Random;
   readonly trace: Trace;
   readonly machines: readonly ServicesMachine[];
+  /** Replaces fields of every app definition. */
+  readonly overrides?: object;
 }
 
 const IDS = ["/shop/web", "/shop/cart", "/mail"];
@@ -116,7 +118,13 @@ export class User {
       return removed.ok || removed.error.kind !== "locked";
     }
     const options = { partial: false, create: true, force };
-    const edit = changeApp(id, definitionOf(app), options, noHistory, defaultSettings);
+    const edit = changeApp(
+      id,
+      { ...definitionOf(app), ...this.#deps.overrides },
+      options,
+      noHistory,
+      defaultSettings,
+    );
     if (!edit.ok) throw new Error(JSON.stringify(edit.error));
     const changed = await services.change(edit.value.change, { force });
     return changed.ok;

@@ -1,126 +1,69 @@
 // The services world: an active and a standby services process keep apps running while a user deploys and faults are
 // injected. After healing, exactly the desired instances must be running.
-import { describeEvent } from "../../../src/debugger/describe.ts";
 import { between, pick, seededRandom } from "../../../src/kernel/random.ts";
+import type { HistoryEntry } from "../../../src/master/types.ts";
 import { findStore } from "../../../src/state/stores.ts";
-import { AgentMachine } from "../../../src/testkit/machines/agent-machine.ts";
-import type { ClusterEnvironment, Machine } from "../../../src/testkit/machines/machine.ts";
-import { MasterMachine } from "../../../src/testkit/machines/master-machine.ts";
-import { EventLoop, type Incarnation, type LoopWatcher } from "../../../src/testkit/virtual/event-loop.ts";
+import type { Incarnation } from "../../../src/testkit/virtual/event-loop.ts";
 import type { Range } from "../../../src/testkit/virtual/sim-disk.ts";
-import { SimNetwork } from "../../../src/testkit/virtual/sim-network.ts";
-import type { ContainerObserver, SimContainer } from "../../../src/testkit/virtual/sim-runtime.ts";
-import { Trace } from "../../../src/testkit/virtual/trace.ts";
-import { Operator } from "../../actors/operator.ts";
-import { CheckFailure } from "../../checkers/check.ts";
-import { checkExit, toCheckFailure } from "../../checkers/masters-stay-up.ts";
-import { CommittedLog } from "../../checkers/raft/committed-log.ts";
+import type { SimContainer } from "../../../src/testkit/virtual/sim-runtime.ts";
 import { ServiceInstances } from "../../checkers/services.ts";
-import { type FaultContext, Faults } from "../../faults/cluster-faults.ts";
-import { healAll } from "../../faults/healing.ts";
 import { scheduleFaults } from "../../faults/schedule.ts";
-import { agentMachineOptions } from "../cluster/agent-options.ts";
-import { type SimOptions, TICK_MS } from "../cluster/options.ts";
+import type { SimOptions } from "../cluster/options.ts";
 import type { Printer, RunResult } from "../cluster/world.ts";
-import { Verdict } from "../verdict.ts";
+import { FrameworkWorld, named } from "../framework-world.ts";
 import { ServicesMachine, STORE_NAME } from "./machine.ts";
 import { RELEASE, User } from "./user.ts";
 
-const TICK_US = TICK_MS * 1_000;
-const BOOTSTRAP_TICKS_MAX = 3_000;
-const POLL_TICKS = 100;
 /** Mean interval between pauses of a services process. */
 const PAUSED_EVERY_MS = 10_000;
 const PAUSE_MS: Range = { low: 1_000, high: 15_000 };
 /** How long the desired state must then remain stable. */
 const STABLE_TICKS = 2_000;
 
-export class ServicesWorld {
-  readonly options: SimOptions;
-  readonly loop = new EventLoop();
-  readonly masters: readonly MasterMachine[];
-  readonly agents: readonly AgentMachine[];
+export class ServicesWorld extends FrameworkWorld {
   readonly machines: readonly ServicesMachine[];
   readonly instances = new ServiceInstances();
   readonly user: User;
-  readonly #trace: Trace;
-  readonly #log: CommittedLog;
-  readonly #operator: Operator;
-  readonly #faultContext: FaultContext;
-  readonly #faults: Faults;
-  readonly #verdict: Verdict = new Verdict(this.loop);
   readonly #pauses: Incarnation = { name: "pauses", alive: true };
   readonly #pauseCounts = new Map<"paused", number>();
 
   constructor(options: SimOptions, print: Printer | null = null) {
-    const { seed } = options;
-    const { loop } = this;
-    const trace = new Trace(print === null ? null : (...line) => print(this.tick(), ...line));
-    const network = new SimNetwork({ loop, trace, random: seededRandom(`${seed} network`), options });
-    const environment: ClusterEnvironment = {
-      ...{ options, loop, network, trace },
-      onTerminating: ({ name }) => this.#verdict.guard(() => this.#observe(name)),
-      onUnexpectedExit: (machine, reason) => this.#onUnexpectedExit(machine, reason),
-    };
-    this.options = options;
-    this.#trace = trace;
-    this.#log = new CommittedLog((entry) => {
-      for (const event of entry.events)
-        trace.line("log", `${entry.index} ${event.kind}`, () => describeEvent(event));
-      this.instances.committed(entry);
-    });
-    this.masters = named("m", options.masters, (name) => new MasterMachine(name, environment));
-    this.agents = named(
-      "a",
-      options.agents,
-      (name) => new AgentMachine(name, environment, agentMachineOptions(options, this.#observer())),
-    );
-    this.machines = named("s", options.frameworks, (name) => new ServicesMachine(name, environment));
-    const { masters, agents, machines } = this;
-    const shared = { loop, trace, masters };
-    this.user = new User({ loop, trace, machines, random: seededRandom(`${seed} user`) });
-    this.#operator = new Operator({ ...shared, random: seededRandom(`${seed} operator`) });
-    this.#faultContext = {
-      ...{ ...shared, options, network, agents, operator: this.#operator },
-      frameworks: machines,
-      random: seededRandom(`${seed} faults`),
-    };
-    this.#faults = new Faults(this.#faultContext);
-  }
-
-  tick(): number {
-    return Math.floor(this.loop.now / TICK_US);
-  }
-
-  /** Stops the run soon and marks its result as interrupted. */
-  interrupt(): void {
-    this.#verdict.interrupt();
+    super(options, print);
+    const { loop, trace, environment } = this;
+    const machines = named("s", options.frameworks, (name) => new ServicesMachine(name, environment));
+    for (const machine of machines) this.frameworks.push(machine);
+    this.machines = machines;
+    this.user = new User({ loop, trace, machines, random: seededRandom(`${options.seed} user`) });
   }
 
   async run(): Promise<RunResult> {
-    for (const machine of [...this.masters, ...this.agents, ...this.machines]) machine.start();
-    const whyNotBootstrapped = (): string | null => (this.#log.highest > 0 ? null : "nothing is committed");
-    await this.#until(
-      whyNotBootstrapped,
-      BOOTSTRAP_TICKS_MAX,
-      "the cluster failed to bootstrap without faults",
-    );
+    await this.boot();
     this.user.start();
-    this.#faults.start();
+    this.startFaults();
     this.#schedulePauses();
-    await this.#runFor(this.options.ticks);
-    this.#faults.stop();
+    await this.runFor(this.options.ticks);
     this.#pauses.alive = false;
     this.user.stop();
-    healAll(this.#faultContext);
-    await this.#until(
-      () => this.#whyNotConverged(),
+    this.heal();
+    const whyNot = (): string | null => this.#whyNotConverged();
+    await this.until(
+      "services",
+      whyNot,
       this.options.convergenceTicks,
       "the services did not reach the desired state",
     );
-    await this.#runFor(STABLE_TICKS);
-    await this.#until(() => this.#whyNotConverged(), 0, "the services did not stay in the desired state");
-    return this.#result();
+    await this.runFor(STABLE_TICKS);
+    await this.until("services", whyNot, 0, "the services did not stay in the desired state");
+    const pauses = Object.fromEntries(this.#pauseCounts);
+    return this.result({ launched: this.instances.started, changes: this.user.changes, ...pauses });
+  }
+
+  protected committed(entry: HistoryEntry): void {
+    this.instances.committed(entry);
+  }
+
+  protected containerStarted(container: SimContainer): void {
+    this.instances.containerStarted(container);
   }
 
   /** The pauses are long enough for the standby to take over before the paused process resumes unaware. */
@@ -136,7 +79,7 @@ export class ServicesWorld {
   #whyNotConverged(): string | null {
     const state = this.machines.find(({ services }) => services !== undefined)?.services?.state();
     if (state === undefined) return "no process is active";
-    const why = this.#operator.whyNotDone() ?? this.user.whyNotDone();
+    const why = this.operator.whyNotDone() ?? this.user.whyNotDone();
     if (why !== null) return why;
     const [deployment] = state.deployments.values();
     if (deployment !== undefined) return `a deployment is in progress: ${JSON.stringify(deployment.steps)}`;
@@ -169,69 +112,4 @@ export class ServicesWorld {
     const tasks = [...state.frameworks.values()].reduce((sum, each) => sum + each.tasks.size, 0);
     return tasks === desired ? null : `the masters know ${tasks} tasks, not ${desired}`;
   }
-
-  /** Runs until `whyNot` returns null. @param ticks the timeout */
-  async #until(whyNot: () => string | null, ticks: number, message: string): Promise<void> {
-    const limit = this.tick() + ticks;
-    for (let why = whyNot(); why !== null && !this.#verdict.isDone(); why = whyNot()) {
-      if (this.tick() >= limit) this.#verdict.fail(new CheckFailure("services", message, { why }));
-      else await this.#runFor(POLL_TICKS);
-    }
-  }
-
-  async #runFor(ticks: number): Promise<void> {
-    if (!this.#verdict.isDone()) await this.loop.run((this.tick() + ticks) * TICK_US, this.#watcher());
-  }
-
-  #watcher(): LoopWatcher {
-    return {
-      before: ({ at, life }) => this.#trace.event(at, life.name),
-      after: ({ name }) => this.#verdict.guard(() => this.#observe(name)),
-      failed: (error, life) => this.#verdict.fail(toCheckFailure(life.name, error)),
-    };
-  }
-
-  #observe(name: string): void {
-    const { life, master } = this.masters.find((machine) => machine.name === name) ?? {};
-    if (life != null && master != null) this.#log.observe(name, life, master.raft);
-  }
-
-  #observer(): ContainerObserver {
-    return {
-      started: (container) => {
-        this.#trace.line(container.machine, `started ${container.taskId}`);
-        this.#verdict.guard(() => this.instances.containerStarted(container));
-      },
-      signalled: () => undefined,
-      ended: ({ machine, taskId }, cause) => this.#trace.line(machine, `ended ${taskId} ${cause}`),
-      removed: () => undefined,
-    };
-  }
-
-  #onUnexpectedExit(machine: Machine, reason: string): void {
-    this.#trace.line(machine.name, `ended: ${reason}`);
-    this.#verdict.guard(() => checkExit(machine, reason));
-    this.#faults.restart(machine);
-  }
-
-  #result(): RunResult {
-    return {
-      failure: this.#verdict.failure,
-      tick: this.tick(),
-      hash: this.#trace.hash(),
-      events: this.loop.events,
-      interrupted: this.#verdict.interrupted,
-      counts: {
-        committed: this.#log.highest,
-        terms: Math.max(0, ...this.masters.map(({ master }) => master?.status().term ?? 0)),
-        launched: this.instances.started,
-        changes: this.user.changes,
-        ...Object.fromEntries([...this.#faults.counts, ...this.#pauseCounts]),
-      },
-    };
-  }
-}
-
-function named<Item>(letter: string, count: number, make: (name: string) => Item): readonly Item[] {
-  return Array.from({ length: count }, (_, i) => make(`${letter}${i + 1}`));
 }

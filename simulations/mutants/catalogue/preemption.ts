@@ -1,0 +1,66 @@
+// Preemption bugs.
+import type { Edit, Mutant } from "../mutant.ts";
+
+function edit(file: string, old: string, replacement: string): Edit {
+  return { file: `src/state/preemption/${file}.ts`, old, new: replacement };
+}
+
+function mutant(id: string, seed: number, why: string, ...edits: readonly Edit[]): Mutant {
+  return { id, why, edits, world: "preemption", seed, ticks: 3_000 };
+}
+
+export const PREEMPTION_MUTANTS: readonly Mutant[] = [
+  mutant(
+    "27a",
+    1,
+    "Victims are killed although the demand was withdrawn during their notice.",
+    edit("advance", 'if (!isWanted) return "withdrawn";', ""),
+  ),
+  mutant(
+    "27b",
+    1,
+    "Victims are killed although they free only a part of what the task needs.",
+    edit("victims", "acceptsLess && chosen.length > 0", "chosen.length > 0"),
+    edit("advance", "    checkRoom(all, unused);", ""),
+  ),
+  mutant(
+    "28a",
+    1,
+    "The allocator offers freed resources to any framework.",
+    edit("lending", "isOffered(state, each) ? [] : each.held", "[]"),
+  ),
+  mutant(
+    "29a",
+    1,
+    "A role below its fair share preempts even if that leaves the victim's role with a lower share.",
+    edit("claimant", '/ other.weight ? "share" : null', "/ other.weight ? null : null"),
+  ),
+  mutant(
+    "30a",
+    1,
+    "A guarantee entitles a role to preempt only while the role uses none of it.",
+    edit(
+      "claimant",
+      "if (node.role === null || resource === undefined)",
+      "if (node.role === null || resource === undefined || node.allocated.get(resource))",
+    ),
+  ),
+  mutant(
+    "31a",
+    1,
+    "A new leader drops the holds of frameworks that have not resubscribed yet.",
+    edit("advance", "demandKey !== null && !isAway &&", "demandKey !== null &&"),
+  ),
+  mutant(
+    "32a",
+    1,
+    "A role's guarantee does not protect its tasks.",
+    edit("claimant", 'lacking))) return "guarantee";', "lacking))) return null;"),
+  ),
+  mutant(
+    "32b",
+    1,
+    "A budget allows one victim too many.",
+    edit("budgets", ">= budget.minHealthy", ">= budget.minHealthy - 1"),
+  ),
+];
