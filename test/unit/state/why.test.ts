@@ -63,8 +63,9 @@ describe("a search text", () => {
   const none = () => false;
 
   it("matches an id, a framework name, a run name or a role", () => {
-    for (const text of [run, "run big", "big", "jobs"])
+    for (const text of [run, "run big", "big"])
       expect(findSubjects(cluster.state, text, none), text).toEqual([{ frameworkId: run }]);
+    expect(findSubjects(cluster.state, "jobs", none)).toEqual([{ frameworkId: run, role: "jobs" }]);
     expect(findSubjects(cluster.state, "bi", none)).toEqual([]);
   });
 
