@@ -40,6 +40,8 @@ import {
   networkReport,
   networkRequest,
 } from "../unit/state/support/network.ts";
+import { joinNetwork, networkReport, networkRequest } from "../unit/state/support/network.ts";
+import { preemptOnce } from "../unit/state/support/preemption.ts";
 import { populate, runStep } from "../unit/state/support/random-commands.ts";
 
 const [, , target = ""] = process.argv;
@@ -108,6 +110,7 @@ function simulate(seed: string): History {
     useNamedVolume,
     useNamespace,
     useNamespaceNetworkAndVolume,
+    preemptOnce,
   ];
   for (let step = 0; step < STEPS; step++) {
     if (step === FORMAT_RAISED_AT) cluster.do({ kind: "raise-format", format: FORMAT_VERSION });

@@ -25,6 +25,7 @@ export function clusterMetrics(sample: MetricsSample): readonly MetricFamily[] {
     ...agentMetrics(sample),
     ...taskMetrics(sample),
     ...offerMetrics(sample),
+    ...preemptionMetrics(sample),
     ...frameworkMetrics(sample),
     ...storeMetrics(sample),
   ];
@@ -97,6 +98,32 @@ function offerMetrics({ counts, state }: MetricsSample): readonly MetricFamily[]
       "tepui_offers_ended_total",
       "Offers that were accepted, declined or rescinded.",
       byLabel("outcome", ended),
+    ),
+  ];
+}
+
+function preemptionMetrics({ counts: { preemptions }, state }: MetricsSample): readonly MetricFamily[] {
+  const demands = [...state.preemption.statements.values()].flatMap((statement) => statement.demands);
+  return [
+    gauge(
+      "tepui_tasks_waiting",
+      "Tasks that frameworks report as waiting for resources.",
+      sum(demands.map(({ count }) => count)),
+    ),
+    gauge(
+      "tepui_preemptions",
+      "Preemptions in progress, one per waiting task.",
+      state.preemption.active.size,
+    ),
+    counter(
+      "tepui_preemptions_ended_total",
+      "Preemptions that ended, by outcome.",
+      byLabel("outcome", preemptions.ended),
+    ),
+    counter(
+      "tepui_tasks_preempted_total",
+      "Tasks killed by preemption, by reason.",
+      byLabel("reason", preemptions.victims),
     ),
   ];
 }

@@ -16,6 +16,8 @@ export interface ClusterPlan {
   readonly agents: readonly Machine[];
   /** The region of the masters' fault domain. Masters without one reject an agent that has a zone. */
   readonly region?: string | undefined;
+  /** Set for clusters that were created with preemption, so that masters that are added later match the others. */
+  readonly preemption?: true | undefined;
   /** The initial members; null if the masters join an existing cluster. */
   readonly initialMembers: readonly Machine[] | null;
 }
@@ -92,6 +94,7 @@ export async function masterFiles(
           "data-dir": "/var/lib/tepui/master",
         }),
     ...(plan.region !== undefined && { domain: { fault_domain: { region: plan.region, zone: "default" } } }),
+    ...(plan.preemption && { preemption: true }),
     ...TLS_SETTINGS,
     "tls-ca-key": "ca.key",
     "store-key": "store.key",

@@ -6,6 +6,7 @@ import type { ClusterState } from "../../state/model.ts";
 import { AgentCounts } from "./agent-counts.ts";
 import { CommandCounts } from "./command-counts.ts";
 import { OfferCounts } from "./offer-counts.ts";
+import { PreemptionCounts } from "./preemption-counts.ts";
 import { TaskCounts } from "./task-counts.ts";
 
 export class ClusterCounts {
@@ -13,6 +14,7 @@ export class ClusterCounts {
   readonly agents: AgentCounts = new AgentCounts();
   readonly offers: OfferCounts = new OfferCounts();
   readonly commands: CommandCounts = new CommandCounts();
+  readonly preemptions: PreemptionCounts = new PreemptionCounts();
   /** Entries up to this index predate the process or have already been counted. */
   #counted: LogIndex;
 
@@ -43,6 +45,7 @@ export class ClusterCounts {
     this.agents.after(state, event, isNew);
     this.offers.after(event, isNew);
     this.commands.after(event);
+    if (isNew) this.preemptions.after(state, event);
   }
 
   /** Call after applying all events of the entry. */

@@ -93,6 +93,7 @@ function frameworkIdOf(command: Command): FrameworkId | null {
     case "accept":
     case "decline":
     case "answer-inverse-offers":
+    case "request":
     case "revive":
     case "suppress":
     case "kill":

@@ -31,6 +31,20 @@ export interface OfferFlags {
   readonly offerConstraintsRe2MaxProgramSize: number;
 }
 
+export const preemptionSettings: readonly Setting[] = [
+  {
+    flags: "--preemption",
+    description:
+      "lend unused guarantees, and preempt tasks for roles below their guarantee or far below their fair share, and for tasks of higher priority",
+  },
+  {
+    flags: "--preemption-notice <seconds>",
+    description: "time from a preempted task's inverse offer to its kill, which its grace period follows",
+    default: 1,
+    parse: parseDelay,
+  },
+];
+
 export const offerSettings: readonly Setting[] = [
   {
     flags: "--offer-timeout <seconds>",
@@ -52,17 +66,7 @@ export const offerSettings: readonly Setting[] = [
     defaultText: "never",
     parse: parseDelay,
   },
-  {
-    flags: "--preemption",
-    description:
-      "lend unused guarantees, and preempt tasks for roles below their guarantee or far below their fair share, and for tasks of higher priority",
-  },
-  {
-    flags: "--preemption-notice <seconds>",
-    description: "time from a preempted task's inverse offer to its kill, which its grace period follows",
-    default: 1,
-    parse: parseDelay,
-  },
+  ...preemptionSettings,
   {
     flags: "--min-allocatable-resources <text>",
     description: 'minimum resources in an offer; separate alternatives with "|", or use "" for no minimum',

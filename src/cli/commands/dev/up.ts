@@ -21,6 +21,7 @@ import { DEFAULT_PORT, parsePort } from "../../flags/common-settings.ts";
 import { type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
 import { print } from "../../output/terminal.ts";
 import { untilStopped } from "../../stop-signal.ts";
+import { preemptionSettings } from "../daemons/offer-settings.ts";
 import { runPiJob, waitForLeader } from "./pi-job.ts";
 import { webUiUrl } from "./web-ui-address.ts";
 
@@ -71,6 +72,7 @@ const settings: readonly Setting[] = [
     parse: parsePort,
   },
   { flags: "--no-services", description: "do not start the scheduler for services and jobs" },
+  ...preemptionSettings,
   { flags: "--once", description: "exit when the example job finishes, with code 0 if it succeeded" },
   {
     flags: "--log-level <level>",
@@ -91,6 +93,8 @@ interface UpFlags {
   readonly services: boolean;
   readonly servicesPort?: number;
   readonly once?: boolean;
+  readonly preemption?: boolean;
+  readonly preemptionNotice: number;
   readonly logLevel: LogLevel;
 }
 
@@ -241,13 +245,15 @@ function clusterOptions(
     "--log-format",
     logsToTerminal ? "text" : "json",
   ];
+  const preemptionFlags =
+    flags.preemption === true ? ["--preemption", "--preemption-notice", String(flags.preemptionNotice)] : [];
   return {
     command: launcherCommand(),
     masters: flags.masters,
     agents: flags.agents,
     port: flags.port,
     dataDirectory,
-    masterFlags: [...logFlags, "--store-key", storeKeyPath(dataDirectory)],
+    masterFlags: [...logFlags, ...preemptionFlags, "--store-key", storeKeyPath(dataDirectory)],
     agentFlags: [...logFlags, ...runtime.agentFlags],
     ...(servicesPort === undefined ? {} : { services: { port: servicesPort, flags: logFlags } }),
     cpus: Math.max(2, cpus().length),

@@ -33,7 +33,7 @@ interface SetupFlags extends InstallFlags {
 }
 
 /** The contents of machines.json. */
-interface SavedPlan extends Pick<ClusterPlan, "masters" | "agents" | "region"> {
+interface SavedPlan extends Pick<ClusterPlan, "masters" | "agents" | "region" | "preemption"> {
   readonly install?: InstallOptions;
 }
 
@@ -120,7 +120,15 @@ async function setup(name: string, flags: SetupFlags): Promise<void> {
   const agents = [...existing.agents, ...added.agents];
   rejectDuplicates([...masters, ...agents]);
   const region = isNew ? newRegion(flags, cluster, masters) : existing.region;
-  const plan: ClusterPlan = { cluster, masters, agents, region, initialMembers: isNew ? masters : null };
+  const preemption = isNew || existing.preemption;
+  const plan: ClusterPlan = {
+    cluster,
+    masters,
+    agents,
+    region,
+    preemption,
+    initialMembers: isNew ? masters : null,
+  };
   if (added.masters.length > 0 && masters.length % 2 === 0)
     printNotice(
       `${masters.length} masters tolerate no more failures than ${masters.length - 1}: use an odd number`,
@@ -148,10 +156,16 @@ function newRegion({ region }: SetupFlags, cluster: string, masters: readonly Ma
 
 function savePlan(
   dir: string,
-  { masters, agents, region }: ClusterPlan,
+  { masters, agents, region, preemption }: ClusterPlan,
   install: InstallOptions,
 ): Promise<void> {
-  const saved: SavedPlan = { masters, agents, region, ...(Object.keys(install).length > 0 && { install }) };
+  const saved: SavedPlan = {
+    masters,
+    agents,
+    region,
+    preemption,
+    ...(Object.keys(install).length > 0 && { install }),
+  };
   return write(dir, { "machines.json": `${JSON.stringify(saved, null, 2)}\n` });
 }
 

@@ -38,6 +38,7 @@ import {
 } from "./cluster.ts";
 import { changeNamespaces } from "./namespaces.ts";
 import { changeNetwork, randomNetworkRequest } from "./network.ts";
+import { runPreemption, stateDemand } from "./preemption.ts";
 
 /** `action` selects the action. The other numbers select among the objects that exist at that point. */
 export interface Step {
@@ -94,6 +95,7 @@ export function runStep(cluster: Cluster, { action: what, a, b, c }: Step): void
   for (const [below, action] of ACTIONS) {
     if (what >= below) continue;
     action(cluster, a, b, c);
+    if (c % 3 === 0) runPreemption(cluster);
     return;
   }
 }
@@ -105,6 +107,7 @@ const ACTIONS: readonly (readonly [number, Action])[] = [
   [6, register],
   [9, changeNetwork],
   [10, changeNamespaces],
+  [11, stateDemand],
   [26, (cluster) => void cluster.allocate()],
   [46, accept],
   [48, decline],
@@ -187,6 +190,7 @@ function accept(cluster: Cluster, a: number, b: number, c: number): void {
       executor,
       ...(made.ok ? { resources: made.value } : {}),
       ...randomNetworkRequest(a + c + i),
+      ...(b % 4 === 1 ? { priority: 1 } : {}),
       ...((a + b + i) % 5 === 0 ? { volumes: [{ name: `data-${c % 5}`, sizeMb: 8 }] } : {}),
     });
     tasks.push(executor === null && (b + c) % 4 > 0 ? { ...task, wire: encodedWire(task.taskId) } : task);
