@@ -1,6 +1,6 @@
 // Times the leader's preemption passes in a full cluster of 10,000 agents with 20 tasks each.
 //
-// Usage: npm run bench:preemption
+// Usage: npm run bench:victims
 import { asId, asMillis, type FrameworkId, type TaskId } from "../../src/kernel/ids.ts";
 import { decide } from "../../src/state/decide.ts";
 import type { Event } from "../../src/state/events.ts";

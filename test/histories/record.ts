@@ -40,7 +40,6 @@ import {
   networkReport,
   networkRequest,
 } from "../unit/state/support/network.ts";
-import { joinNetwork, networkReport, networkRequest } from "../unit/state/support/network.ts";
 import { preemptOnce } from "../unit/state/support/preemption.ts";
 import { populate, runStep } from "../unit/state/support/random-commands.ts";
 

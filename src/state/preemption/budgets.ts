@@ -1,34 +1,53 @@
 // Counts the healthy tasks of a framework's disruption budgets.
 import type { ClusterState, Framework, Task } from "../model.ts";
 import { protectsOtherTasks } from "./lending.ts";
-import type { Budget } from "./model.ts";
+
+interface Counter {
+  readonly minHealthy: number;
+  healthy: number;
+}
+
+interface Prefix {
+  readonly text: string;
+  readonly counter: Counter;
+  /** A longer prefix starts with this one. */
+  isExtended: boolean;
+}
 
 export class Budgets {
   readonly #framework: Framework;
   readonly #protectsOthers: boolean;
-  readonly #byPrefix = new Map<string, Budget>();
+  readonly #prefixes = new Map<string, Prefix>();
   /** The distinct prefix lengths, longest first. */
   readonly #lengths: readonly number[];
-  /** Counted on first use, because that reads all tasks of the framework. */
-  #healthy: Map<Budget, number> | null = null;
+  /** Tasks are counted on first use, because that reads all tasks of the framework. */
+  #isCounted = false;
+  /** Consecutive tasks usually have the same prefix. */
+  #last: Prefix | undefined;
 
   constructor(state: ClusterState, framework: Framework) {
     this.#framework = framework;
     this.#protectsOthers = protectsOtherTasks(state, framework);
-    for (const budget of state.preemption.statements.get(framework.id)?.budgets ?? [])
-      for (const prefix of budget.taskIdPrefixes) this.#byPrefix.set(prefix, budget);
-    this.#lengths = [...new Set([...this.#byPrefix.keys()].map(({ length }) => length))].sort(
-      (a, b) => b - a,
-    );
+    for (const { taskIdPrefixes, minHealthy } of state.preemption.statements.get(framework.id)?.budgets ??
+      []) {
+      const counter = { minHealthy, healthy: 0 };
+      for (const text of taskIdPrefixes) this.#prefixes.set(text, { text, counter, isExtended: false });
+    }
+    const texts = [...this.#prefixes.keys()];
+    this.#lengths = [...new Set(texts.map(({ length }) => length))].sort((a, b) => b - a);
+    for (const text of texts) {
+      const shorter = text === "" ? undefined : this.#longestPrefix(text.slice(0, -1));
+      if (shorter !== undefined) shorter.isExtended = true;
+    }
   }
 
   get protectsAll(): boolean {
-    return this.#protectsOthers && this.#byPrefix.size === 0;
+    return this.#protectsOthers && this.#prefixes.size === 0;
   }
 
   /** Whether the tasks may be preempted together. */
   allows(tasks: readonly Task[]): boolean {
-    if (this.#byPrefix.size === 0) return !this.#protectsOthers;
+    if (this.#prefixes.size === 0) return !this.#protectsOthers;
     this.count(tasks, -1);
     const isAllowed = this.isKept(tasks);
     this.count(tasks, 1);
@@ -38,35 +57,41 @@ export class Budgets {
   /** Whether the budgets of these tasks are met, given that the tasks no longer count as healthy. */
   isKept(victims: readonly Task[]): boolean {
     return victims.every((task) => {
-      const budget = this.#budgetOf(task);
-      if (budget === undefined) return !this.#protectsOthers;
-      return !isHealthy(task) || (this.#counts().get(budget) ?? 0) >= budget.minHealthy;
+      const counter = this.#counterOf(task);
+      if (counter === undefined) return !this.#protectsOthers;
+      this.#countAll();
+      return !isHealthy(task) || counter.healthy >= counter.minHealthy;
     });
   }
 
   /** @param change -1 if the tasks were chosen as victims, and 1 to undo that */
   count(tasks: readonly Task[], change: 1 | -1): void {
-    for (const task of tasks) {
-      const budget = isHealthy(task) ? this.#budgetOf(task) : undefined;
-      if (budget !== undefined) this.#counts().set(budget, (this.#counts().get(budget) ?? 0) + change);
-    }
+    for (const task of tasks) this.#countTask(task, change);
   }
 
-  #counts(): Map<Budget, number> {
-    if (this.#healthy !== null) return this.#healthy;
-    const healthy = new Map<Budget, number>();
-    for (const task of this.#framework.tasks.values()) {
-      const budget = isHealthy(task) && task.preempted === undefined ? this.#budgetOf(task) : undefined;
-      if (budget !== undefined) healthy.set(budget, (healthy.get(budget) ?? 0) + 1);
-    }
-    this.#healthy = healthy;
-    return healthy;
+  #countTask(task: Task, change: 1 | -1): void {
+    const counter = isHealthy(task) ? this.#counterOf(task) : undefined;
+    if (counter !== undefined) counter.healthy += change;
   }
 
-  #budgetOf({ id }: Task): Budget | undefined {
+  #countAll(): void {
+    if (this.#isCounted) return;
+    this.#isCounted = true;
+    for (const task of this.#framework.tasks.values())
+      if (task.preempted === undefined) this.#countTask(task, 1);
+  }
+
+  #counterOf({ id }: Task): Counter | undefined {
+    const last = this.#last;
+    if (last === undefined || last.isExtended || !id.startsWith(last.text))
+      this.#last = this.#longestPrefix(id);
+    return this.#last?.counter;
+  }
+
+  #longestPrefix(id: string): Prefix | undefined {
     for (const length of this.#lengths) {
-      const budget = length > id.length ? undefined : this.#byPrefix.get(id.slice(0, length));
-      if (budget !== undefined) return budget;
+      const prefix = length > id.length ? undefined : this.#prefixes.get(id.slice(0, length));
+      if (prefix !== undefined) return prefix;
     }
     return undefined;
   }

@@ -1,9 +1,9 @@
 // Lists the possible victims on an agent.
 import { add, sum } from "../../allocator/index.ts";
-import type { Millis } from "../../kernel/ids.ts";
-import { groupBy, maxOf, pushAll } from "../../kernel/lists.ts";
-import { findExecutor, frameworkOf } from "../lookups.ts";
-import type { Agent, Framework, Task } from "../model.ts";
+import type { Millis, TaskId } from "../../kernel/ids.ts";
+import { groupBy } from "../../kernel/lists.ts";
+import { findExecutor } from "../lookups.ts";
+import type { Framework, Task } from "../model.ts";
 import type { Claimant } from "./claimant.ts";
 import type { Victim } from "./model.ts";
 
@@ -14,29 +14,29 @@ export interface Candidate extends Omit<Victim, "taskIds"> {
   readonly launchedAt: Millis;
 }
 
-/** Returns the tasks and groups that the claimant has a reason to preempt, whether or not they are protected. */
-export function candidatesOn(claimant: Claimant, agent: Agent): Candidate[] {
-  const { ledger } = claimant;
-  const candidates: Candidate[] = [];
-  for (const [frameworkId, taskIds] of agent.tasks) {
-    const framework = frameworkOf(ledger.state, frameworkId);
-    const tasks: Task[] = [];
-    for (const taskId of taskIds.keys()) {
-      const task = framework.tasks.get(taskId);
-      if (task?.holdsResources === true) tasks.push(task);
-    }
-    for (const [executorId, ofExecutor] of groupBy(tasks, (task) => task.executorId)) {
-      const units =
-        executorId === null
-          ? ofExecutor.map((task) => [task])
-          : [...groupBy(ofExecutor, (task) => task.group?.number ?? task.id).values()];
-      pushAll(
-        candidates,
-        units.flatMap((unit) => candidateOf(claimant, framework, unit, units.length === 1) ?? []),
-      );
-    }
+/** Adds the framework's tasks and groups that the claimant has a reason to preempt, even if they are protected. */
+export function addCandidates(
+  candidates: Candidate[],
+  claimant: Claimant,
+  framework: Framework,
+  taskIds: Iterable<TaskId>,
+): void {
+  const addUnit = (tasks: readonly Task[], isAlone: boolean) => {
+    const candidate = candidateOf(claimant, framework, tasks, isAlone);
+    if (candidate !== null) candidates.push(candidate);
+  };
+  const withExecutor: Task[] = [];
+  for (const taskId of taskIds) {
+    const task = framework.tasks.get(taskId);
+    if (task?.holdsResources !== true) continue;
+    if (task.executorId === null) addUnit([task], false);
+    else withExecutor.push(task);
   }
-  return candidates;
+  if (withExecutor.length === 0) return;
+  for (const tasks of groupBy(withExecutor, (task) => task.executorId).values()) {
+    const units = groupBy(tasks, (task) => task.group?.number ?? task.id);
+    for (const unit of units.values()) addUnit(unit, units.size === 1);
+  }
 }
 
 /** @param isAlone whether the tasks' executor has no other tasks */
@@ -49,13 +49,13 @@ function candidateOf(
   const [first] = tasks;
   const reason = first === undefined ? null : claimant.reasonAgainst(first.role);
   if (first === undefined || reason === null) return null;
-  const priority = maxOf(tasks.map((task) => task.priority ?? 0));
+  const priority = tasks.reduce((max, task) => Math.max(max, task.priority ?? 0), first.priority ?? 0);
   if (reason.kind === "priority" && priority >= reason.priority) return null;
   if (tasks.some((task) => task.preempted !== undefined || claimant.ledger.victims.has(task))) return null;
   const { role, agentId, executorId, launchedAt } = first;
   const executor = isAlone && executorId !== null ? findExecutor(framework, agentId, executorId) : undefined;
   const isFreed = executor?.holdsResources === true && executor.role === role;
-  const resources = sum(tasks.map((task) => task.resources));
+  const resources = tasks.length === 1 ? first.resources : sum(tasks.map((task) => task.resources));
   return {
     frameworkId: framework.id,
     role,

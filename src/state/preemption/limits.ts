@@ -18,7 +18,7 @@ export const PREEMPTIONS_PER_PASS_MAX = 128;
 export const VICTIMS_PER_PASS_MAX = 1_000;
 
 /** The work after which a pass ends, and the search for victims pauses. Reading one task is one unit. */
-export const PASS_WORK_MAX = 40_000;
+export const PASS_WORK_MAX = 25_000;
 /** The agents whose sums are read for one unit of work. */
 export const AGENTS_PER_WORK = 2;
 /** The work of considering a task as a victim. */

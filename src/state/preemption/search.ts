@@ -6,10 +6,10 @@ import {
   type Resources,
   without,
 } from "../../allocator/index.ts";
-import type { AgentId, RoleName } from "../../kernel/ids.ts";
-import { agentOf } from "../lookups.ts";
+import type { AgentId, FrameworkId, RoleName } from "../../kernel/ids.ts";
+import { agentOf, frameworkOf } from "../lookups.ts";
 import type { Framework } from "../model.ts";
-import { candidatesOn } from "./candidates.ts";
+import { addCandidates, type Candidate } from "./candidates.ts";
 import { Claimant } from "./claimant.ts";
 import { backoffOf } from "./demands.ts";
 import { protectsOtherTasks } from "./lending.ts";
@@ -49,6 +49,8 @@ export class Search {
   readonly #options: SearchOptions;
   readonly #used: Set<AgentId>;
   readonly #stuck: readonly AgentId[];
+  /** The frameworks whose tasks may be victims. */
+  readonly #frameworks = new Map<FrameworkId, Framework>();
 
   constructor(shares: Shares, framework: Framework, demand: Demand, options: SearchOptions) {
     const { state } = shares.ledger;
@@ -142,7 +144,10 @@ export class Search {
     this.work += agents.size / AGENTS_PER_WORK;
     for (const [agentId, agent] of agents) {
       let best = Number.POSITIVE_INFINITY;
-      for (const number of agent.allocations.keys()) best = Math.min(best, ranks.get(number) ?? best);
+      for (const number of agent.allocations.keys()) {
+        best = Math.min(best, ranks.get(number) ?? best);
+        if (best === 0) break;
+      }
       if (best === Number.POSITIVE_INFINITY || !this.#allows(agentId, agent)) continue;
       byRank[best] ??= [];
       byRank[best]?.push(agentId);
@@ -160,6 +165,8 @@ export class Search {
       return false;
     });
     this.work += ledger.state.allocator.clients.size;
+    for (const [, { frameworkId }] of clients)
+      this.#frameworks.set(frameworkId, frameworkOf(ledger.state, frameworkId));
     const roles = [...new Set(clients.map(([, { role }]) => role))].sort((a, b) =>
       this.claimant.compareRoles(a, b),
     );
@@ -179,15 +186,23 @@ export class Search {
     const { ledger, demand } = this.claimant;
     const isReclaim = this.#options.shortfall !== undefined;
     if (this.#isTaken(agentId) || demand.resources.length === 0) return null;
-    const agent = agentOf(ledger.state, agentId);
     const room = isReclaim ? NO_RESOURCES : this.placement.usable(ledger.room(agentId));
-    const isStuck = this.#stuck.includes(agentId);
-    const candidates = candidatesOn(this.claimant, agent).filter(({ reason }) => reason !== null || !isStuck);
-    for (const { size } of agent.tasks.values()) this.work += size;
-    this.work += 1 + CANDIDATE_WORK * candidates.length;
-    this.hasCandidates ||= candidates.length > 0;
+    const candidates = this.#candidatesOn(agentId);
     const victims = chooseVictims(this, candidates, without(demand.resources, room), isReclaim);
     return victims === null ? null : { agentId, victims };
+  }
+
+  #candidatesOn(agentId: AgentId): Candidate[] {
+    const candidates: Candidate[] = [];
+    for (const [frameworkId, taskIds] of agentOf(this.#shares.ledger.state, agentId).tasks) {
+      const framework = this.#frameworks.get(frameworkId);
+      if (framework === undefined) continue;
+      addCandidates(candidates, this.claimant, framework, taskIds.keys());
+      this.work += taskIds.size;
+    }
+    this.work += CANDIDATE_WORK * (1 + candidates.length);
+    this.hasCandidates ||= candidates.length > 0;
+    return this.#stuck.includes(agentId) ? candidates.filter(({ reason }) => reason !== null) : candidates;
   }
 
   #record(plan: Plan): Chosen {

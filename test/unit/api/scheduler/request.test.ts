@@ -15,14 +15,27 @@ const CPU = { name: "cpus", type: "SCALAR", scalar: { value: 1 } };
 
 async function connect(roles: readonly string[]) {
   const { port, master } = await startApi();
-  const stream = await subscribe(port, { user: "app", name: "f", roles, capabilities: [{ type: "MULTI_ROLE" }] });
+  const stream = await subscribe(port, {
+    user: "app",
+    name: "f",
+    roles,
+    capabilities: [{ type: "MULTI_ROLE" }],
+  });
   const { framework_id } = (await stream.nextOf("SUBSCRIBED")).subscribed;
-  const send = (body: object) => call(port, "/api/v1/scheduler", { framework_id, ...body }, { "Mesos-Stream-Id": stream.streamId() });
+  const send = (body: object) =>
+    call(port, "/api/v1/scheduler", { framework_id, ...body }, { "Mesos-Stream-Id": stream.streamId() });
   const request = async (body: object) => {
     const { status, text } = await send({ type: "REQUEST", request: body });
     return status === 202 ? "accepted" : `${status} ${text}`;
   };
-  return { port, master, stream, send, request, statement: () => master.state().preemption.statements.get(framework_id.value) };
+  return {
+    port,
+    master,
+    stream,
+    send,
+    request,
+    statement: () => master.state().preemption.statements.get(framework_id.value),
+  };
 }
 
 /** Launches one task per label on a new agent. The first takes all resources. */
@@ -34,15 +47,22 @@ async function launch({ port, stream, send }: Awaited<ReturnType<typeof connect>
     ...{ name: "t", task_id: { value: `t${at}` }, agent_id, resources, command: { value: "true" } },
     labels: { labels: [{ key: "TEPUI_PRIORITY", value }] },
   }));
-  await send({ type: "ACCEPT", accept: { offer_ids: [id], operations: [{ type: "LAUNCH", launch: { task_infos } }] } });
+  await send({
+    type: "ACCEPT",
+    accept: { offer_ids: [id], operations: [{ type: "LAUNCH", launch: { task_infos } }] },
+  });
   return agent;
 }
 
 it("accepts demand only in the framework's own roles", async () => {
   const { request, statement } = await connect(["a", "b"]);
-  const inRoles = (...roles: string[]) => ({ requests: [{ resources: roles.map((role) => ({ ...CPU, allocation_info: { role } })) }] });
+  const inRoles = (...roles: string[]) => ({
+    requests: [{ resources: roles.map((role) => ({ ...CPU, allocation_info: { role } })) }],
+  });
   expect(await request(inRoles("b"))).toBe("accepted");
-  expect(await request(inRoles("c"))).toBe("400 Request 0 is invalid: The framework is not subscribed to role 'c'");
+  expect(await request(inRoles("c"))).toBe(
+    "400 Request 0 is invalid: The framework is not subscribed to role 'c'",
+  );
   expect(await request(inRoles("a", "b"))).toContain("more than one role");
   expect(await request({ requests: [{ resources: [CPU] }] })).toContain("need 'allocation_info.role'");
   expect(statement()?.demands).toMatchObject([{ role: "b", count: 1, priority: 0 }]);
@@ -50,20 +70,40 @@ it("accepts demand only in the framework's own roles", async () => {
 
 it("refuses invalid and oversized statements", async () => {
   const { request } = await connect(["a"]);
-  const budget = (count: number, name = "b") => ({ name, min_healthy: 1, task_id_prefixes: Array.from({ length: count }, (_, at) => `${at}.`) });
+  const budget = (count: number, name = "b") => ({
+    name,
+    min_healthy: 1,
+    task_id_prefixes: Array.from({ length: count }, (_, at) => `${at}.`),
+  });
   const limits: readonly (readonly [number, string, (size: number) => object])[] = [
-    [DEMANDS_MAX, "DEMANDS_MAX", (length) => ({ requests: Array.from({ length }, () => ({ resources: [CPU] })) })],
-    [DEMAND_NAME_CHARACTERS_MAX, "DEMAND_NAME_CHARACTERS_MAX", (size) => ({ requests: [{ name: "n".repeat(size) }] })],
+    [
+      DEMANDS_MAX,
+      "DEMANDS_MAX",
+      (length) => ({ requests: Array.from({ length }, () => ({ resources: [CPU] })) }),
+    ],
+    [
+      DEMAND_NAME_CHARACTERS_MAX,
+      "DEMAND_NAME_CHARACTERS_MAX",
+      (size) => ({ requests: [{ name: "n".repeat(size) }] }),
+    ],
     [BUDGET_PREFIXES_MAX, "BUDGET_PREFIXES_MAX", (size) => ({ budgets: [budget(size)] })],
   ];
   for (const [max, name, bodyOf] of limits) {
     expect(await request(bodyOf(max))).toBe("accepted");
     expect(await request(bodyOf(max + 1))).toContain(`(${name})`);
   }
-  expect(await request({ budgets: [budget(1, "n".repeat(STATEMENT_BYTES_MAX))] })).toContain("(STATEMENT_BYTES_MAX)");
-  expect(await request({ budgets: [budget(1), budget(1)] })).toBe("400 Two budgets have the same task id prefix");
-  expect(await request({ requests: [{ resources: [{ ...CPU, scalar: { value: -1 } }] }] })).toContain("400 Request 0");
-  expect(await request({ requests: [{ resources: [CPU], constraints: {} }] })).toContain("constraints are not valid");
+  expect(await request({ budgets: [budget(1, "n".repeat(STATEMENT_BYTES_MAX))] })).toContain(
+    "(STATEMENT_BYTES_MAX)",
+  );
+  expect(await request({ budgets: [budget(1), budget(1)] })).toBe(
+    "400 Two budgets have the same task id prefix",
+  );
+  expect(await request({ requests: [{ resources: [{ ...CPU, scalar: { value: -1 } }] }] })).toContain(
+    "400 Request 0",
+  );
+  expect(await request({ requests: [{ resources: [CPU], constraints: {} }] })).toContain(
+    "constraints are not valid",
+  );
 });
 
 it("reads the priority label, and refuses a task whose label is not an integer", async () => {
@@ -71,12 +111,19 @@ it("reads the priority label, and refuses a task whose label is not an integer",
   await launch(framework, " -7 ", "high", "1.5", "2147483648");
   for (const value of ["t1", "t2", "t3"]) {
     const message = expect.stringContaining("TEPUI_PRIORITY must be an integer");
-    expect((await framework.stream.nextOf("UPDATE")).update.status).toMatchObject({ task_id: { value }, state: "TASK_ERROR", message });
+    expect((await framework.stream.nextOf("UPDATE")).update.status).toMatchObject({
+      task_id: { value },
+      state: "TASK_ERROR",
+      message,
+    });
   }
   await framework.master.submit({ kind: "set-policy", policy: policyOf({ preemption: true }) });
   await framework.request({ requests: [{ resources: [CPU] }] });
   await framework.master.submit({ kind: "preempt" });
   expect((await framework.stream.nextOf("INVERSE_OFFERS")).inverse_offers.inverse_offers).toMatchObject([
-    { preempted_task_ids: [{ value: "t0" }], resources: expect.arrayContaining([expect.objectContaining({ name: "cpus" })]) },
+    {
+      preempted_task_ids: [{ value: "t0" }],
+      resources: expect.arrayContaining([expect.objectContaining({ name: "cpus" })]),
+    },
   ]);
 });

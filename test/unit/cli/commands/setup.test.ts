@@ -64,3 +64,20 @@ test("a master that is added later gets the same credentials as the others, if t
   await add("10.0.0.3");
   expect(JSON.parse(await read("m3/master.json"))).not.toHaveProperty("credentials");
 });
+
+test("turns preemption on in a new cluster, and gives a later master the setting of the others", async () => {
+  const parent = await mkdtemp(join(tmpdir(), "tepui-setup-preemption-"));
+  onTestFinished(() => rm(parent, { recursive: true }));
+  const printed = vi.spyOn(process.stdout, "write").mockReturnValue(true);
+  onTestFinished(() => printed.mockRestore());
+  const dir = join(parent, "trial");
+  const read = async (file: string) => JSON.parse(await readFile(join(dir, file), "utf8"));
+  const addMaster = async (number: number) => {
+    await setupCommand().parseAsync([dir, "--masters", `127.0.0.${number}`], { from: "user" });
+    return (await read(`m${number}/master.json`)).preemption;
+  };
+  expect([await addMaster(1), await addMaster(2)]).toEqual([true, true]);
+  const { preemption: _, ...ofOlderVersion } = await read("machines.json");
+  await writeFile(join(dir, "machines.json"), JSON.stringify(ofOlderVersion));
+  expect(await addMaster(3)).toBeUndefined();
+});

@@ -11,7 +11,7 @@ import { demand, PreemptingCluster } from "../support/preempting-cluster.ts";
 const ROLES = ["a", "b", "c/x", "c/y"];
 const TICK_MS = 500;
 const TICKS_MAX = 60;
-const RUNS = { numRuns: 40 };
+const RUNS = { numRuns: 25 };
 
 const teams = fc.record({
   cpus: fc.integer({ min: 1, max: 2 }),

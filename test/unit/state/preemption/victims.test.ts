@@ -66,6 +66,14 @@ describe("victims", () => {
     expect(cluster.explain(web)).toEqual({ kind: "no-victims", protectedBy: ["budget"] });
   });
 
+  it("belong to the budget with the longest prefix", () => {
+    const { cluster, agentId, batch, web } = oneAgent(3, 3);
+    cluster.run(batch, agentId, { "s.1": 1, "s.db.1": 1, "s.2": 1 });
+    const budgetOf = (name: string, minHealthy: number) => ({ name, taskIdPrefixes: [name], minHealthy });
+    cluster.request(batch, { budgets: [budgetOf("s.", 0), budgetOf("s.db.", 1)] });
+    expect(cluster.victimsFor(web, demand("web", 1, { count: 3 }))).toEqual(["s.1", "s.2"]);
+  });
+
   it("include a whole task group, whose executor is counted and shut down", () => {
     const { cluster, agentId, batch, web } = oneAgent(3, 3);
     const tasks = ["a", "b"].map((id) => taskSpec(id, agentId, { resources: scalars({ cpus: 1 }) }));

@@ -11,16 +11,14 @@ export function stateDemand(cluster: Cluster, a: number, b: number, c: number): 
   const framework = frameworks[a % Math.max(1, frameworks.length)];
   if (framework === undefined) return;
   enablePreemption(cluster);
-  const demands = framework.spec.roles
-    .slice(0, b % 3)
-    .map((role) =>
-      demand(role, 0.1 + (c % 20) / 10, {
-        count: 1 + (b % 4),
-        priority: a % 3,
-        preemptible: c % 2 === 0,
-        onePerAgent: b % 5 === 0,
-      }),
-    );
+  const demands = framework.spec.roles.slice(0, b % 3).map((role) =>
+    demand(role, 0.1 + (c % 20) / 10, {
+      count: 1 + (b % 4),
+      priority: a % 3,
+      preemptible: c % 2 === 0,
+      onePerAgent: b % 5 === 0,
+    }),
+  );
   const budgets = c % 3 === 0 ? [{ name: "ones", taskIdPrefixes: ["t-1"], minHealthy: b % 2 }] : [];
   cluster.try({
     kind: "request",
