@@ -23,7 +23,7 @@ import { FORMAT_VERSION } from "../../state/format.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { type Policy, policyChanges } from "../../state/policy.ts";
 import { SearchSchedule } from "../../state/preemption/schedule.ts";
-import { hasPreemptionWork } from "../../state/preemption/start.ts";
+import { hasDisconnectedAgents, hasPreemptionWork } from "../../state/preemption/start.ts";
 import { ALLOCATION_PAUSE_FACTOR, DEADLINE_CHECK_MS } from "../limits.ts";
 import type { CycleTimes } from "../metrics/cycle-times.ts";
 import type { DeciderOptions } from "../options.ts";
@@ -33,6 +33,7 @@ import type { Outcome } from "../types.ts";
 import { AllocationSchedule } from "./allocation-schedule.ts";
 import { countOffers, triggersAllocation } from "./allocation-triggers.ts";
 import { Pipeline } from "./pipeline.ts";
+import { ELECTION_AGENT_WAIT_MS } from "../../state/preemption/limits.ts";
 
 export interface LeaderTermOptions {
   readonly master: DeciderOptions;
@@ -63,6 +64,7 @@ export class LeaderTerm {
   private readonly searches: SearchSchedule = new SearchSchedule();
   /** When the next preemption pass may start, on the monotonic clock. */
   private preemptAt = 0;
+  private leadingSince = 0;
   private phase: "starting" | "leading" | "abandoned" = "starting";
   /** The last policy submitted, or null to submit it again. */
   private policy: Policy | null = null;
@@ -194,6 +196,7 @@ export class LeaderTerm {
 
   private startLeading(): void {
     this.phase = "leading";
+    this.leadingSince = this.options.master.clock.monotonicMs();
     this.options.onLeading();
     this.raiseFormat();
     this.recordDigest();
@@ -272,7 +275,9 @@ export class LeaderTerm {
     const state = this.state();
     if (!hasPreemptionWork(state)) return;
     if (state.preemption.active.size > 0) this.submitInternal({ kind: "advance-preemptions" });
-    if (this.options.master.clock.monotonicMs() >= this.preemptAt) this.submitInternal({ kind: "preempt" });
+    const now = this.options.master.clock.monotonicMs();
+    const awaitsAgents = now - this.leadingSince < ELECTION_AGENT_WAIT_MS && hasDisconnectedAgents(state);
+    if (now >= this.preemptAt && !awaitsAgents) this.submitInternal({ kind: "preempt" });
   }
 
   private recordDelayedRemovals(agents: number): void {

@@ -23,7 +23,7 @@ import { Budgets } from "./budgets.ts";
 import { assignPreemptions, backoffOf } from "./demands.ts";
 import { isSilent } from "./lending.ts";
 import {
-  ELECTION_HOLD_MS,
+  DISCONNECTED_HOLD_MS,
   HOLD_TIMEOUT_MS,
   PREEMPTION_BACKOFF_MS_MAX,
   PREEMPTION_BACKOFF_MS_MIN,
@@ -117,13 +117,14 @@ class AdvancePass {
 
   #outcomeAfterKill(preemption: Preemption): Outcome | null {
     const { frameworkId, demandKey, phase, deadline, offer } = preemption;
-    const { now, wall } = this.#context;
-    const isAway = this.#state.preemption.statements.get(frameworkId)?.isCurrent === false;
+    const { now } = this.#context;
+    const { isCurrent = true, droppedAt = null } = this.#state.preemption.statements.get(frameworkId) ?? {};
+    const isAway = !isCurrent;
     if (demandKey !== null && !isAway && !this.#demanded.has(preemption)) return "withdrawn";
     if (deadline > now) return null;
     if (phase === "stopping") return "stuck";
     if (offer !== null) return "declined";
-    if (Math.abs(wall - (this.#state.leader?.electedAt ?? 0)) < ELECTION_HOLD_MS) return null;
+    if (droppedAt !== null && now - droppedAt < DISCONNECTED_HOLD_MS) return null;
     return isAway ? "withdrawn" : "obsolete";
   }
 

@@ -12,8 +12,8 @@ import type { Demand, Preemption, Statement } from "./model.ts";
 
 export function demandStated({ preemption }: ClusterState, event: EventOf<"DemandStated">): void {
   const { frameworkId, demands, budgets, protectsOtherTasks } = event;
-  const backoffs = preemption.statements.get(frameworkId)?.backoffs ?? [];
-  const statement = { frameworkId, demands, budgets, protectsOtherTasks, isCurrent: true, backoffs };
+  const { backoffs = [], droppedAt = null } = preemption.statements.get(frameworkId) ?? {};
+  const statement = { frameworkId, demands, budgets, protectsOtherTasks, isCurrent: true, droppedAt, backoffs };
   preemption.statements.set(frameworkId, statement);
 }
 
@@ -22,7 +22,7 @@ export function dropDemand(state: ClusterState, frameworkId: FrameworkId): void 
   const { statements, active } = state.preemption;
   const statement = statements.get(frameworkId);
   if (statement?.isCurrent !== true) return;
-  statements.set(frameworkId, { ...statement, demands: [], isCurrent: false });
+  statements.set(frameworkId, { ...statement, demands: [], isCurrent: false, droppedAt: state.time });
   for (const { id, frameworkId: owner, offer } of active.values()) {
     if (owner === frameworkId && offer !== null) update(state, id, { offer: null });
   }

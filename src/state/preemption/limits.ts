@@ -40,9 +40,9 @@ export const PREEMPTION_BACKOFF_MS_MIN = 10_000;
 export const PREEMPTION_BACKOFF_MS_MAX = 600_000;
 export const STUCK_AGENTS_MAX = 16;
 
-/** The time that a framework has after subscribing to send its first REQUEST, before its guarantee is reclaimed. */
+/** How long a framework must want offers without having sent REQUEST before its guarantee is reclaimed. */
 export const FIRST_REQUEST_WAIT_MS = 2_000;
 /** After an election, no preemption starts for this long while agents are missing, because they may have room. */
 export const ELECTION_AGENT_WAIT_MS = 5_000;
-/** After an election, holds wait this long for their framework to state its demand again. */
-export const ELECTION_HOLD_MS = 30_000;
+/** After a disconnection or an election, holds wait this long for their framework to state its demand again. */
+export const DISCONNECTED_HOLD_MS = 30_000;

@@ -35,6 +35,8 @@ export interface Statement extends Request {
   readonly frameworkId: FrameworkId;
   /** False from a disconnection, which drops the demands, until the next REQUEST. */
   readonly isCurrent: boolean;
+  /** The latest disconnection, in cluster time. */
+  readonly droppedAt: Millis | null;
   readonly backoffs: readonly Backoff[];
 }
 

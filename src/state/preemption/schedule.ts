@@ -26,8 +26,9 @@ export class SearchSchedule {
     this.#current = new Map();
   }
 
-  progressOf(key: string): SearchProgress {
-    const progress = this.#previous.get(key) ?? { searchedAt: -1, dueAt: 0, next: 0, fits: null };
+  /** @param dueAt the first search for a new key */
+  progressOf(key: string, dueAt: number): SearchProgress {
+    const progress = this.#previous.get(key) ?? { searchedAt: -1, dueAt, next: 0, fits: null };
     this.#current.set(key, progress);
     return progress;
   }

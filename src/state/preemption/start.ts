@@ -1,6 +1,6 @@
 // One pass over the waiting work, which starts a bounded number of preemptions.
 import { availableOn, contains, sum } from "../../allocator/index.ts";
-import type { FrameworkId, Millis, OfferId, WallMillis } from "../../kernel/ids.ts";
+import type { FrameworkId, Millis, OfferId } from "../../kernel/ids.ts";
 import { groupBy, pushAll } from "../../kernel/lists.ts";
 import type { Context } from "../commands.ts";
 import { accepted, type Decision } from "../decide/decision.ts";
@@ -13,7 +13,7 @@ import { Ledger } from "./ledger.ts";
 import { isOffered } from "./lending.ts";
 import {
   AGENTS_PER_WORK,
-  ELECTION_AGENT_WAIT_MS,
+  FIRST_REQUEST_WAIT_MS,
   ORDINARY_OFFER_WAIT_MS,
   PASS_WORK_MAX,
   PREEMPTIONS_MAX,
@@ -35,18 +35,17 @@ export function hasPreemptionWork(state: ClusterState): boolean {
   if (state.preemption.active.size > 0) return true;
   if (!state.policy.preemption) return false;
   for (const { demands } of state.preemption.statements.values()) if (demands.length > 0) return true;
-  return waitingGuarantees(state, Number.POSITIVE_INFINITY as WallMillis).next().done !== true;
+  return waitingGuarantees(state).next().done !== true;
 }
 
 export function decidePreempt(state: ClusterState, context: Context): Decision {
-  const { now, wall } = context;
-  const sinceElection = Math.abs(wall - (state.leader?.electedAt ?? 0));
-  const awaitsAgents = sinceElection < ELECTION_AGENT_WAIT_MS && hasDisconnectedAgents(state);
-  if (!state.policy.preemption || awaitsAgents) return accepted([]);
+  const { now } = context;
+  if (!state.policy.preemption) return accepted([]);
   const schedule = context.searches ?? new SearchSchedule();
+  const reclaimAt = context.searches === undefined ? now : now + FIRST_REQUEST_WAIT_MS;
   schedule.startPass();
-  const due = [...waitingDemands(state, now), ...waitingGuarantees(state, wall)]
-    .map((waiting) => ({ waiting, progress: schedule.progressOf(waiting.key) }))
+  const due = [...waitingDemands(state, now), ...waitingGuarantees(state)]
+    .map((waiting) => ({ waiting, progress: schedule.progressOf(waiting.key, waiting.reclaims === undefined ? now : reclaimAt) }))
     .filter(({ progress }) => progress.dueAt <= now)
     .sort(
       (a, b) =>
@@ -59,7 +58,7 @@ export function decidePreempt(state: ClusterState, context: Context): Decision {
   return accepted(pass.events());
 }
 
-function hasDisconnectedAgents({ absentAgents, agents }: ClusterState): boolean {
+export function hasDisconnectedAgents({ absentAgents, agents }: ClusterState): boolean {
   return [...absentAgents.keys()].some((id) => agents.get(id)?.connection.kind === "disconnected");
 }
 

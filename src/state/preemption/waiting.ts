@@ -1,11 +1,11 @@
 // Lists the work that a pass tries to make room for.
 import { consumedQuota, type Resources } from "../../allocator/index.ts";
-import { type AgentId, compareText, type Millis, type RoleName, type WallMillis } from "../../kernel/ids.ts";
+import { type AgentId, compareText, type Millis, type RoleName } from "../../kernel/ids.ts";
 import { frameworkOf } from "../lookups.ts";
 import type { ClusterState, Framework } from "../model.ts";
 import { assignPreemptions, backoffOf, demandKey } from "./demands.ts";
 import { wantedGuarantees } from "./lending.ts";
-import { DEMAND_NAME_CHARACTERS_MAX, FIRST_REQUEST_WAIT_MS } from "./limits.ts";
+import { DEMAND_NAME_CHARACTERS_MAX } from "./limits.ts";
 import type { Demand } from "./model.ts";
 import { type Shares, unsatisfied } from "./shares.ts";
 
@@ -34,16 +34,16 @@ export function* waitingDemands(state: ClusterState, now: Millis): Generator<Wai
 }
 
 /** Yields the guarantees that are not lent and not satisfied. `shortfallOf` supplies the resources of their demands. */
-export function* waitingGuarantees(state: ClusterState, wall: WallMillis): Generator<Waiting> {
+export function* waitingGuarantees(state: ClusterState): Generator<Waiting> {
   for (const [reclaims, { framework, role }] of wantedGuarantees(state)) {
     const entry = state.allocator.roles.get(reclaims);
-    if (entry === undefined || Math.abs(wall - framework.reregisteredAt) < FIRST_REQUEST_WAIT_MS) continue;
+    if (entry === undefined) continue;
     const consumed = consumedQuota(entry);
     if ([...(entry.quota?.guarantees ?? [])].every(([name, millis]) => (consumed.get(name) ?? 0) >= millis))
       continue;
     const name = `framework ${framework.spec.name}`.slice(0, DEMAND_NAME_CHARACTERS_MAX);
     const demand = { ...ANY_TASK, name, role };
-    yield { key: reclaims, framework, demand, count: Number.POSITIVE_INFINITY, heldOn: [], reclaims };
+    yield { key: `${framework.id} ${reclaims}`, framework, demand, count: Number.POSITIVE_INFINITY, heldOn: [], reclaims };
   }
 }
 

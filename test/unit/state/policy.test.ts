@@ -139,13 +139,16 @@ function replayAllocations(cluster: Cluster): number {
   const state = createClusterState();
   let offers = 0;
   for (const { time, events } of cluster.entries()) {
-    if (events[0]?.kind === "OffersMade") {
+    const isForHolds = events.some(({ kind }) => kind === "PreemptionAdvanced");
+    if (events[0]?.kind === "OffersMade" && !isForHolds) {
       const decision = decide(state, { kind: "allocate" }, { ...cluster.context(), now: time });
       expect(decision).toMatchObject({ events });
       offers += events[0].offers.length;
     }
     for (const event of events) {
       if (event.kind === "InverseOffersMade") offers += event.offers.length;
+      if (event.kind === "OffersMade" && isForHolds) offers += event.offers.length;
+      if (event.kind === "PreemptionStarted") offers += event.preemption.notices.length;
       evolve(state, event, time);
     }
   }

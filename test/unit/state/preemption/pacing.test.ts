@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { asId, asMillis } from "../../../../src/kernel/ids.ts";
 import { decide } from "../../../../src/state/decide.ts";
 import { evolve } from "../../../../src/state/evolve.ts";
-import { ORDINARY_OFFER_WAIT_MS, PASS_WORK_MAX } from "../../../../src/state/preemption/limits.ts";
+import { FIRST_REQUEST_WAIT_MS, ORDINARY_OFFER_WAIT_MS, PASS_WORK_MAX } from "../../../../src/state/preemption/limits.ts";
 import { SearchSchedule } from "../../../../src/state/preemption/schedule.ts";
 import { scalars } from "../support/cluster.ts";
 import { demand, PreemptingCluster } from "../support/preempting-cluster.ts";
@@ -49,4 +49,14 @@ it("holds unused resources only if ordinary offers have not launched the task", 
   cluster.team("web", { demands: [demand("web", 1)] });
   const pass = pacedPasses(cluster);
   expect([pass(0), pass(ORDINARY_OFFER_WAIT_MS)]).toEqual([[], [agentId]]);
+});
+
+it("gives a new framework time to send REQUEST before it reclaims its guarantee", () => {
+  const cluster = new PreemptingCluster();
+  const agentId = cluster.cpuAgent(1);
+  cluster.quota("web", { cpus: 1 });
+  cluster.run(cluster.team("batch"), agentId, { borrower: 1 });
+  cluster.subscribe({ roles: [asId("web")] });
+  const pass = pacedPasses(cluster);
+  expect([pass(0), pass(FIRST_REQUEST_WAIT_MS - 1), pass(1)]).toEqual([[], [], [agentId]]);
 });

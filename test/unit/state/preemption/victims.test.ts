@@ -1,7 +1,6 @@
 // Who may preempt, which victims are chosen, and which guarantees are lent.
 import { describe, expect, it } from "vitest";
 import { asId } from "../../../../src/kernel/ids.ts";
-import { FIRST_REQUEST_WAIT_MS } from "../../../../src/state/preemption/limits.ts";
 import {
   agentMessages,
   customExecutor,
@@ -213,8 +212,6 @@ describe("an unused guarantee", () => {
     const { cluster, agentId, batch } = oneAgent(3, 2);
     cluster.run(batch, agentId, { a: 1, b: 1, c: 1 });
     const silent = cluster.subscribe({ roles: [asId("web")] });
-    cluster.tick(FIRST_REQUEST_WAIT_MS - 1);
-    expect(cluster.victims()).toEqual([]);
     for (const ms of [1, 1_000]) cluster.tick(ms);
     expect(cluster.victims()).toEqual(["b", "c"]);
     cluster.stopKilled();
