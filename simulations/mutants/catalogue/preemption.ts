@@ -61,6 +61,6 @@ export const PREEMPTION_MUTANTS: readonly Mutant[] = [
     "32b",
     1,
     "A budget allows one victim too many.",
-    edit("budgets", ">= budget.minHealthy", ">= budget.minHealthy - 1"),
+    edit("budgets", ">= counter.minHealthy", ">= counter.minHealthy - 1"),
   ),
 ];

@@ -22,6 +22,7 @@ import type { Event } from "../../state/events.ts";
 import { FORMAT_VERSION } from "../../state/format.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { type Policy, policyChanges } from "../../state/policy.ts";
+import { ELECTION_AGENT_WAIT_MS } from "../../state/preemption/limits.ts";
 import { SearchSchedule } from "../../state/preemption/schedule.ts";
 import { hasDisconnectedAgents, hasPreemptionWork } from "../../state/preemption/start.ts";
 import { ALLOCATION_PAUSE_FACTOR, DEADLINE_CHECK_MS } from "../limits.ts";
@@ -33,7 +34,6 @@ import type { Outcome } from "../types.ts";
 import { AllocationSchedule } from "./allocation-schedule.ts";
 import { countOffers, triggersAllocation } from "./allocation-triggers.ts";
 import { Pipeline } from "./pipeline.ts";
-import { ELECTION_AGENT_WAIT_MS } from "../../state/preemption/limits.ts";
 
 export interface LeaderTermOptions {
   readonly master: DeciderOptions;

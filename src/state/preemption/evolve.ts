@@ -13,7 +13,15 @@ import type { Demand, Preemption, Statement } from "./model.ts";
 export function demandStated({ preemption }: ClusterState, event: EventOf<"DemandStated">): void {
   const { frameworkId, demands, budgets, protectsOtherTasks } = event;
   const { backoffs = [], droppedAt = null } = preemption.statements.get(frameworkId) ?? {};
-  const statement = { frameworkId, demands, budgets, protectsOtherTasks, isCurrent: true, droppedAt, backoffs };
+  const statement = {
+    frameworkId,
+    demands,
+    budgets,
+    protectsOtherTasks,
+    isCurrent: true,
+    droppedAt,
+    backoffs,
+  };
   preemption.statements.set(frameworkId, statement);
 }
 

@@ -45,7 +45,10 @@ export function decidePreempt(state: ClusterState, context: Context): Decision {
   const reclaimAt = context.searches === undefined ? now : now + FIRST_REQUEST_WAIT_MS;
   schedule.startPass();
   const due = [...waitingDemands(state, now), ...waitingGuarantees(state)]
-    .map((waiting) => ({ waiting, progress: schedule.progressOf(waiting.key, waiting.reclaims === undefined ? now : reclaimAt) }))
+    .map((waiting) => ({
+      waiting,
+      progress: schedule.progressOf(waiting.key, waiting.reclaims === undefined ? now : reclaimAt),
+    }))
     .filter(({ progress }) => progress.dueAt <= now)
     .sort(
       (a, b) =>

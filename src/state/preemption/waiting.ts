@@ -43,7 +43,14 @@ export function* waitingGuarantees(state: ClusterState): Generator<Waiting> {
       continue;
     const name = `framework ${framework.spec.name}`.slice(0, DEMAND_NAME_CHARACTERS_MAX);
     const demand = { ...ANY_TASK, name, role };
-    yield { key: `${framework.id} ${reclaims}`, framework, demand, count: Number.POSITIVE_INFINITY, heldOn: [], reclaims };
+    yield {
+      key: `${framework.id} ${reclaims}`,
+      framework,
+      demand,
+      count: Number.POSITIVE_INFINITY,
+      heldOn: [],
+      reclaims,
+    };
   }
 }
 

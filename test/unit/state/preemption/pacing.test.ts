@@ -3,7 +3,11 @@ import { expect, it } from "vitest";
 import { asId, asMillis } from "../../../../src/kernel/ids.ts";
 import { decide } from "../../../../src/state/decide.ts";
 import { evolve } from "../../../../src/state/evolve.ts";
-import { FIRST_REQUEST_WAIT_MS, ORDINARY_OFFER_WAIT_MS, PASS_WORK_MAX } from "../../../../src/state/preemption/limits.ts";
+import {
+  FIRST_REQUEST_WAIT_MS,
+  ORDINARY_OFFER_WAIT_MS,
+  PASS_WORK_MAX,
+} from "../../../../src/state/preemption/limits.ts";
 import { SearchSchedule } from "../../../../src/state/preemption/schedule.ts";
 import { scalars } from "../support/cluster.ts";
 import { demand, PreemptingCluster } from "../support/preempting-cluster.ts";
