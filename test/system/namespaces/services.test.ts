@@ -87,6 +87,10 @@ test("a developer deploys with relative names, and a viewer sees the service wit
   expect(await outputOf("developer", "why", "web")).toContain("/shop/web");
   expect(await outputOf("admin", "service", "ls", "--namespace", "shop")).not.toContain("bank");
 
+  await request("developer", "/v2/apps/shop/web", { method: "PUT", body: '{"instances": 1}' });
+  await eventually("the event with the definition", async () =>
+    Buffer.concat(events).includes("appDefinition"),
+  );
   const { app } = (await (await request("viewer", "/v2/apps/shop/web")).json()) as {
     app: { version: string };
   };
@@ -138,6 +142,12 @@ test("a developer's own framework uses the secrets of the namespace, and no othe
   const denied = await as("developer", "run", "--env-secret", "T=/bank/token", "--", "echo $T");
   expect(denied.stderr).toContain("change_services");
 }, 60_000);
+
+test("volume and network names are relative to the namespace", async () => {
+  expect(await outputOf("developer", "volume", "create", "data")).toContain("shop/data");
+  expect(await outputOf("developer", "network", "create", "back")).toContain("shop/back");
+  expect(await outputOf("developer", "volume", "rm", "data")).toContain("shop/data");
+});
 
 test("a stricter policy is reported by a dry run, and by the next launch of a running service", async () => {
   await outputOf("admin", "namespace", "update", "shop", "--deny", "plain-processes");

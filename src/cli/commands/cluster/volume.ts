@@ -1,8 +1,10 @@
 // `tepui volume`: lists, creates and removes named volumes.
+
 import { Command } from "commander";
 import type { VolumeInfo, VolumeListing } from "../../../contract/named-volumes.ts";
 import { clusterTarget, queryLeader, sendToLeader } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
+import { isInScope, type NamespaceFlags, qualifyPath, withNamespace } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
@@ -12,7 +14,7 @@ const NAME_HELP =
   "NAME, or GROUP/NAME for a volume of a namespace or of the services and jobs in a top-level group";
 const OWNER_HELP = "the principal that owns the volume (default: the principal of the services)";
 
-interface VolumeFlags extends OperatorFlags {
+interface VolumeFlags extends OperatorFlags, NamespaceFlags {
   readonly owner?: string;
   readonly size?: string;
   readonly agent?: string;
@@ -43,12 +45,13 @@ export function volumeCommand(): Command {
       .option("--owner <principal>", OWNER_HELP)
       .action(remove),
   ];
-  for (const subcommand of subcommands) withSettings(subcommand, operatorSettings);
+  for (const subcommand of subcommands)
+    withNamespace(withSettings(subcommand, operatorSettings), qualifyPath);
   return command;
 }
 
 async function list(flags: VolumeFlags): Promise<void> {
-  const { volumes } = await fetchListing(flags);
+  const volumes = (await fetchListing(flags)).volumes.filter(({ name }) => isInScope(name, flags));
   if (flags.json === true) printJson(volumes);
   else if (volumes.length === 0) print("No volumes.");
   else {

@@ -54,7 +54,8 @@ export function checkSpecPolicy(spec: RunSpec, namespaces: Namespaces): FieldVio
   const violations = violationsOf(spec);
   const at = violations.findIndex((each) => each !== null);
   const violation = violations[at];
-  if (violation === undefined || violation === null) return undefined;
+  if (violation === undefined || violation === null)
+    return policy.hostNetwork ? undefined : checkBridge(spec, name);
   const { rule, message: error } = violation;
   if (spec.kind === "pod") return { path: podField(rule, at), error };
   const [cause] =
@@ -74,6 +75,16 @@ export function withPolicyCheck(place: PlaceInstance, current: () => Namespaces)
       ? { kind: "rejected", reason: "UnfulfilledRole" }
       : place(offer, request);
   };
+}
+
+/** Agents refuse the bridge, because the containers of all namespaces share it. */
+function checkBridge({ definition }: RunSpec, namespace: string): FieldViolation | undefined {
+  if (!definition.networks?.some(({ mode, name }) => mode === "container/bridge" || name === "bridge"))
+    return undefined;
+  const error =
+    `The workload policy of namespace '${namespace}' does not allow the bridge network (rule host-network). ` +
+    `Use the cluster network, or ask an administrator to run: tepui namespace update ${namespace} --allow host-network`;
+  return { path: "/networks", error };
 }
 
 function podField(rule: string, container: number): string {

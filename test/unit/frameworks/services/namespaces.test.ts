@@ -54,7 +54,14 @@ test("a container gets the namespace's role and network, with its ports publishe
     container: { portMappings: [{ name: "http", containerPort: 0, hostPort: 0, servicePort: 10_080 }] },
   });
   const mapped = { container: { ...image().container, portMappings: [{ containerPort: 80 }] } };
-  expect(stored("/shop/web", mapped, { namespaces: { ...SHOP, hasClusterNetwork: false } })).toMatchObject({
+  expect(
+    stored("/shop/web", mapped, {
+      namespaces: {
+        policies: new Map([["shop", { ...DEFAULT_WORKLOAD_POLICY, hostNetwork: true }]]),
+        hasClusterNetwork: false,
+      },
+    }),
+  ).toMatchObject({
     networks: [{ mode: "container/bridge" }],
     container: { portMappings: [{ containerPort: 80, hostPort: 0 }] },
   });
@@ -79,6 +86,7 @@ test.each([
   ],
   [{ ...image(), fetch: [{ uri: "/etc/shadow" }] }, /"\/fetch".*rule host-mounts/],
   [{ ...image(), networks: [{ mode: "host" }] }, /"\/networks".*rule host-network/],
+  [{ ...image(), ...BRIDGE }, /"\/networks".*bridge network \(rule host-network/],
   [{ cmd: "sleep 1" }, /"\/container".*rule plain-processes/],
   [{ ...image(), role: "*" }, /"\/role"/],
   [{ ...image(), role: "shopping" }, /"\/role"/],
