@@ -15,8 +15,8 @@ const AGENTS = 10_000;
 const TASKS_PER_AGENT = 20;
 const ROLES = 10;
 const TASKS_PER_GROUP = 100;
-/** Ten seconds of the leader's timer. */
-const PASSES = 100;
+/** Four seconds of the leader's timer. */
+const PASSES = 40;
 const PASS_INTERVAL_MS = 100;
 const TASK = scalars({ cpus: 1, mem: 1_024 });
 

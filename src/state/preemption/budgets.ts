@@ -15,18 +15,17 @@ interface Prefix {
 }
 
 export class Budgets {
-  readonly #framework: Framework;
   readonly #protectsOthers: boolean;
   readonly #prefixes = new Map<string, Prefix>();
   /** The distinct prefix lengths, longest first. */
   readonly #lengths: readonly number[];
-  /** Tasks are counted on first use, because that reads all tasks of the framework. */
-  #isCounted = false;
+  /** Reading all tasks of a large framework is slow, so they are counted only until a budget is met. */
+  readonly #uncounted: Iterator<Task, undefined>;
   /** Consecutive tasks usually have the same prefix. */
   #last: Prefix | undefined;
 
   constructor(state: ClusterState, framework: Framework) {
-    this.#framework = framework;
+    this.#uncounted = framework.tasks.values();
     this.#protectsOthers = protectsOtherTasks(state, framework);
     for (const { taskIdPrefixes, minHealthy } of state.preemption.statements.get(framework.id)?.budgets ??
       []) {
@@ -59,7 +58,7 @@ export class Budgets {
     return victims.every((task) => {
       const counter = this.#counterOf(task);
       if (counter === undefined) return !this.#protectsOthers;
-      this.#countAll();
+      this.#countUntilMet(counter);
       return !isHealthy(task) || counter.healthy >= counter.minHealthy;
     });
   }
@@ -74,11 +73,12 @@ export class Budgets {
     if (counter !== undefined) counter.healthy += change;
   }
 
-  #countAll(): void {
-    if (this.#isCounted) return;
-    this.#isCounted = true;
-    for (const task of this.#framework.tasks.values())
+  #countUntilMet(counter: Counter): void {
+    while (counter.healthy < counter.minHealthy) {
+      const { value: task } = this.#uncounted.next();
+      if (task === undefined) return;
       if (task.preempted === undefined) this.#countTask(task, 1);
+    }
   }
 
   #counterOf({ id }: Task): Counter | undefined {
