@@ -47,14 +47,17 @@ function renderChart(runs: readonly Run[]): string {
       points: samples.map((each) => [each.atMs, of(each)]),
     }));
   const time = linear("time in minutes", LENGTH_MS, 6, (ms) => `${ms / 60_000}`);
-  const waitingMax =
-    4 * Math.ceil(Math.max(1, ...runs.flatMap(({ samples }) => samples.map(({ waiting }) => waiting))) / 4);
+  const minutes = ({ waitedMs }: Sample): number => waitedMs / 60_000;
+  const minutesMax = 4 * Math.ceil(Math.max(...runs.flatMap(({ samples }) => samples.map(minutes))) / 4);
   return renderPlots("Batch jobs beside a service that scales up and down", time, [
     {
       y: linear("CPU utilization", 1, 4, (part) => percent(part, 0)),
       series: series((each) => each.utilization),
     },
-    { y: linear("waiting service instances", waitingMax, 4, String), series: series((each) => each.waiting) },
+    {
+      y: linear("total wait of service instances, in minutes", minutesMax, 4, String),
+      series: series(minutes),
+    },
   ]);
 }
 

@@ -23,8 +23,8 @@ export interface Sample {
   readonly atMs: number;
   /** The fraction of the cluster's CPUs that running containers have. */
   readonly utilization: number;
-  /** Service instances that are wanted and not running. */
-  readonly waiting: number;
+  /** The total time that service instances have waited so far. */
+  readonly waitedMs: number;
 }
 
 export interface Measurements {
@@ -51,15 +51,16 @@ export async function runWorkload(
   const agents = [{ count: AGENTS, cpus: AGENT_CPUS }];
   await simulate({ ...options, agents, seed: 1, shrinkFor: 0 }, async (cluster) => {
     const service = new Service(cluster, result);
+    let waitedMs = 0;
     for (let atMs = 0; atMs < LENGTH_MS; atMs += STEP_MS) {
       if (atMs % SERVICE_PERIOD_MS === 0)
         service.scale(SERVICE_SIZES[(atMs / SERVICE_PERIOD_MS) % SERVICE_SIZES.length] ?? 0);
       if (atMs % JOB_INTERVAL_MS === 0) void runJob(cluster, `job-${atMs / JOB_INTERVAL_MS}`, result);
       await cluster.run(Math.max(0, atMs + STEP_MS - cluster.now()));
-      const waiting = service.observe();
+      waitedMs += service.observe() * STEP_MS;
       // Every task has one CPU.
       if (atMs % SAMPLE_MS === 0)
-        result.samples.push({ atMs, waiting, utilization: cluster.containers().length / CPUS });
+        result.samples.push({ atMs, waitedMs, utilization: cluster.containers().length / CPUS });
     }
   });
   return result;
