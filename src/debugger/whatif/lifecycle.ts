@@ -66,7 +66,7 @@ export class Lifecycle {
     return wasRemoved;
   }
 
-  /** Asks for offers again after a task was preempted, and suppresses them afterwards if they were suppressed. */
+  /** Asks for offers for a new pending task, and suppresses them afterwards if they were suppressed. */
   revive(frameworkId: FrameworkId, role: RoleName, now: Millis): void {
     const framework = this.#state.frameworks.get(frameworkId);
     if (framework?.spec.roles.includes(role) !== true) return;

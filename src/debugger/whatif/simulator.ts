@@ -222,6 +222,11 @@ class Simulator {
     const pending = this.#pending.add(task, since);
     if (task.withdrawnAt !== null) this.#withdrawals.add(task.withdrawnAt, pending);
     this.#preemption.markChanged(task.frameworkId);
+    // A framework states its demand shortly after its REVIVE. By then, the simulated one has declined those offers.
+    const { recordsDemand, statingFrameworks } = this.#recording;
+    if (!recordsDemand || !statingFrameworks.has(task.frameworkId)) return;
+    this.#lifecycle.revive(task.frameworkId, task.role, this.#now);
+    this.#cycleNow();
   }
 
   #withdrawTasks(): void {

@@ -15,6 +15,7 @@ interface Workload extends Partial<Omit<Request, "demands">> {
   readonly name: string;
   readonly count: number;
   readonly durationMs?: number;
+  readonly refuseMs?: number;
   readonly demand?: Partial<Demand>;
   readonly taskId?: (launch: number) => string;
 }
@@ -91,7 +92,7 @@ export class WaitingCluster extends Cluster {
       queue.waiting -= 1;
       ids.push(taskId(queue.launches++));
     }
-    if (ids.length === 0) this.decline(frameworkId, [offer.id], 1_000);
+    if (ids.length === 0) this.decline(frameworkId, [offer.id], queue.workload.refuseMs ?? 1_000);
     else
       this.accept(
         [offer],

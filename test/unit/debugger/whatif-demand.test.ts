@@ -68,6 +68,20 @@ test("a task waits from its statement until its withdrawal, across a short gap",
   expect([0, 150, 399].map((sample) => rows.other?.shares[sample])).toEqual([2 / 8, 3 / 8, 2 / 8]);
 });
 
+test("a framework that revives before it states demand is not blocked by its own filter", () => {
+  const cluster = limitedService();
+  const frameworkId = cluster.start({ ...FRONT, count: 0, refuseMs: 300_000 });
+  cluster.run(250);
+  cluster.do({ kind: "revive", frameworkId, roles: [] });
+  cluster.wait(200);
+  cluster.setWaiting(frameworkId, 2);
+  cluster.run(500);
+  expect(rowsOf(simulate(cluster, {}), "web")).toMatchObject({
+    recorded: { started: 2 },
+    baseline: { started: 2 },
+  });
+});
+
 test("a task that never ran stays off the agents that its demand excludes", () => {
   const cluster = limitedService();
   cluster.start({ ...FRONT, count: 1, demand: { excludedAgentIds: [...cluster.state.agents.keys()] } });
