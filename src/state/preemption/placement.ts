@@ -1,6 +1,7 @@
 // Decides which agents and which of their resources a demand can use.
 import {
   type AgentEntry,
+  type AttributeConstraint,
   type ConstraintCache,
   contains,
   isEligible,
@@ -14,7 +15,9 @@ import {
 } from "../../allocator/index.ts";
 import { assertDefined } from "../../kernel/assert.ts";
 import type { AgentId } from "../../kernel/ids.ts";
+import { CLUSTER_NETWORK, NETWORK_ATTRIBUTE } from "../../kernel/network-names.ts";
 import type { ClusterState, Framework } from "../model.ts";
+import { hasJoined } from "../network/model.ts";
 import { agentPropertiesOf } from "../requirements.ts";
 import type { Demand } from "./model.ts";
 
@@ -25,6 +28,7 @@ export class Placement {
   readonly #cache: ConstraintCache;
   readonly #excluded: ReadonlySet<AgentId>;
   readonly #constraints: readonly RoleConstraints[];
+  readonly #needsNetwork: boolean;
   /** By metadata: whether the resource can stand in for an unreserved one. */
   readonly #isSubstitute = new Map<string, boolean>();
 
@@ -35,7 +39,9 @@ export class Placement {
     this.#cache = cache;
     this.#excluded = new Set(demand.excludedAgentIds);
     const ofRole = framework.offerConstraints?.find(({ role }) => role === demand.role)?.constraints ?? null;
-    this.#constraints = [ofRole, demand.constraints].filter((each) => each !== null);
+    this.#needsNetwork = demand.constraints?.every((group) => group.some(isNetworkConstraint)) === true;
+    const own = this.#needsNetwork ? withoutNetwork(demand.constraints ?? []) : demand.constraints;
+    this.#constraints = [ofRole, own].filter((each) => each !== null);
     cache.startCycle(state.agents, (agentId) => agentPropertiesOf(state, agentId), this.#constraints);
   }
 
@@ -48,6 +54,7 @@ export class Placement {
     if (!agent.active || !isEligible(this.#entry, agent) || this.#excluded.has(agentId)) return false;
     if (this.#demand.agentId !== null && this.#demand.agentId !== agentId) return false;
     if (!isWhitelisted(this.#state, agentId)) return false;
+    if (this.#needsNetwork && !hasJoined(this.#state.network, agentId)) return false;
     if (this.#constraints.length === 0) return true;
     const slot = this.#cache.slotOf(agentId, agentPropertiesOf(this.#state, agentId));
     return !this.#constraints.some((each) => this.#cache.excludes(each, slot));
@@ -90,6 +97,18 @@ export class Placement {
     this.#isSubstitute.set(meta, isSubstitute);
     return isSubstitute;
   }
+}
+
+/** Offers carry this attribute, but it is not among the agent's own, which the constraint cache evaluates. */
+function isNetworkConstraint({ selector, predicate }: AttributeConstraint): boolean {
+  const isSelected = selector.kind === "attribute" && selector.name === NETWORK_ATTRIBUTE;
+  return isSelected && predicate.kind === "text-equals" && predicate.value === CLUSTER_NETWORK;
+}
+
+/** Returns null if every agent satisfies the remaining constraints. */
+function withoutNetwork(constraints: RoleConstraints): RoleConstraints | null {
+  const groups = constraints.map((group) => group.filter((each) => !isNetworkConstraint(each)));
+  return groups.some((group) => group.length === 0) ? null : groups;
 }
 
 export function isWhitelisted(state: ClusterState, agentId: AgentId): boolean {

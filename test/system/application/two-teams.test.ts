@@ -41,7 +41,10 @@ test("a job fills the cluster, including the other team's unused guarantee", asy
 
 test("the other team's service runs, and the job's tasks say why they ended", async () => {
   const before = await runningTasks(research);
-  await run(shop, "tepui service run front --image nginx --instances 2 --cpus 1 --mem 32 --env KEY=shop-only");
+  await run(
+    shop,
+    "tepui service run front --image nginx --instances 2 --cpus 1 --mem 32 --env KEY=shop-only",
+  );
   expect(await runningTasks(shop)).toHaveLength(2);
   const after = new Set((await runningTasks(research)).map(({ id }) => id));
   const victims = before.filter(({ id }) => !after.has(id));
@@ -56,7 +59,9 @@ test("neither team sees or changes the other's work", async () => {
   expect(await run(research, lists)).not.toMatch(/shop|front/);
   expect(await run(shop, lists)).not.toMatch(/research|crunch/);
   const [{ id } = { id: "" }] = await runningTasks(shop);
-  expect(await run(shop, `tepui logs ${id}; tepui exec ${id} -- printenv KEY`)).toMatch(/started.*shop-only/s);
+  expect(await run(shop, `tepui logs ${id}; tepui exec ${id} -- printenv KEY`)).toMatch(
+    /started.*shop-only/s,
+  );
   for (const command of [`logs ${id}`, `exec ${id} -- true`, `stop ${id}`, "service scale /shop/front 0"])
     await failure(research, `tepui ${command}`);
   await failure(research, "tepui run --role shop --image busybox -- true");

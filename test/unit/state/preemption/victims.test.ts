@@ -10,6 +10,7 @@ import {
   statusOf,
   taskSpec,
 } from "../support/cluster.ts";
+import { joinNetwork, networkReport } from "../support/network.ts";
 import { demand, PreemptingCluster } from "../support/preempting-cluster.ts";
 
 function oneAgent(cpus: number, guarantee: number) {
@@ -136,6 +137,16 @@ describe("victims", () => {
     cluster.run(batch, agentId, { own: 0 }, { resources: reserved });
     expect(cluster.victimsFor(web, demand("web", 0, { resources }))).toEqual(["listener"]);
     expect(cluster.victimsFor(web, demand("web", 2))).toEqual(["listener", "plain"]);
+  });
+
+  it("are only on agents of the cluster network if the demand needs it", () => {
+    const { cluster, agentId, batch, web } = oneAgent(2, 1);
+    cluster.run(batch, agentId, { a: 1, b: 1 });
+    const selector = { kind: "attribute", name: "tepui.network" } as const;
+    const constraints = [[{ selector, predicate: { kind: "text-equals", value: "cluster" } }]] as const;
+    expect(cluster.victimsFor(web, demand("web", 1, { constraints }))).toEqual([]);
+    joinNetwork(cluster, agentId, networkReport("10.0.0.1"));
+    expect(cluster.victimsFor(web, demand("web", 1, { constraints }))).toEqual(["b"]);
   });
 
   it("are only on agents that the demand can use", () => {
