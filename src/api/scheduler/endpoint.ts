@@ -139,7 +139,8 @@ export class SchedulerEndpoint {
     } else if (call.type === "REQUEST" && framework !== undefined) {
       const request = requestCommand(call.request ?? {}, framework, state.policy.regexLimits);
       if (request.ok) this.submit(exchange, request.value, bodyBytes, ACCEPTED);
-      else this.reply(exchange, badRequest(request.error));
+      // Mesos and earlier releases accept any REQUEST.
+      else this.reply(exchange, state.policy.preemption ? badRequest(request.error) : ACCEPTED);
     } else {
       const sealed = withSealedSecrets(call, framework, state, this.context.secrets);
       const hasSecrets = sealed !== call;

@@ -55,7 +55,7 @@ test("the other team's service runs, and the job's tasks say why they ended", as
 });
 
 test("neither team sees or changes the other's work", async () => {
-  const lists = "tepui ps; tepui service ls; tepui job ls; tepui roles; tepui namespace ls; tepui frameworks";
+  const lists = "tepui ps; tepui service ls; tepui job ls; tepui roles; tepui namespace ls; tepui frameworks list";
   expect(await run(research, lists)).not.toMatch(/shop|front/);
   expect(await run(shop, lists)).not.toMatch(/research|crunch/);
   const [{ id } = { id: "" }] = await runningTasks(shop);

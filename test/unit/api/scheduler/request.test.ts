@@ -13,8 +13,9 @@ import { startApi } from "../support/fixture.ts";
 
 const CPU = { name: "cpus", type: "SCALAR", scalar: { value: 1 } };
 
-async function connect(roles: readonly string[]) {
+async function connect(roles: readonly string[], preemption = true) {
   const { port, master } = await startApi();
+  await master.submit({ kind: "set-policy", policy: policyOf({ preemption }) });
   const stream = await subscribe(port, {
     user: "app",
     name: "f",
@@ -68,6 +69,12 @@ it("accepts demand only in the framework's own roles", async () => {
   expect(statement()?.demands).toMatchObject([{ role: "b", count: 1, priority: 0 }]);
 });
 
+it("ignores an invalid statement while preemption is off, as earlier releases did", async () => {
+  const { request, statement } = await connect(["a", "b"], false);
+  expect(await request({ requests: [{ resources: [CPU] }] })).toBe("accepted");
+  expect(statement()).toBeUndefined();
+});
+
 it("refuses invalid and oversized statements", async () => {
   const { request } = await connect(["a"]);
   const budget = (count: number, name = "b") => ({
@@ -117,7 +124,6 @@ it("reads the priority label, and refuses a task whose label is not an integer",
       message,
     });
   }
-  await framework.master.submit({ kind: "set-policy", policy: policyOf({ preemption: true }) });
   await framework.request({ requests: [{ resources: [CPU] }] });
   await framework.master.submit({ kind: "preempt" });
   expect((await framework.stream.nextOf("INVERSE_OFFERS")).inverse_offers.inverse_offers).toMatchObject([
