@@ -4,10 +4,9 @@ import { workloadsOf } from "../../access/workloads.ts";
 import { asId, type RoleName } from "../../kernel/ids.ts";
 import { namespaceOwner, namespacesOfOwner, prefixOf, qualifiedName } from "../../kernel/namespaced-names.ts";
 import type { ClusterState } from "../model.ts";
+import { NAMESPACE_VOLUMES_MAX } from "./limits.ts";
 import { findNamedVolume } from "./model.ts";
 import type { NamedVolume, VolumeName } from "./types.ts";
-
-export const NAMESPACE_VOLUMES_MAX = 1_000;
 
 /** The stores identify the services' principal even while no services process is subscribed. */
 export function servicesOwnersOf({ stores }: ClusterState): readonly string[] {

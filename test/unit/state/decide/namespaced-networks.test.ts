@@ -7,10 +7,8 @@ import type { TaskSpec } from "../../../../src/state/commands.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
 import { agentOf, taskOf } from "../../../../src/state/lookups.ts";
 import type { Task } from "../../../../src/state/model.ts";
-import {
-  checkNamespaceVolumes,
-  NAMESPACE_VOLUMES_MAX,
-} from "../../../../src/state/named-volumes/namespaces.ts";
+import { NAMESPACE_VOLUMES_MAX } from "../../../../src/state/named-volumes/limits.ts";
+import { checkNamespaceVolumes } from "../../../../src/state/named-volumes/namespaces.ts";
 import { addVirtualAddress } from "../../../../src/state/network/evolve.ts";
 import {
   NAMESPACE_NETWORKS_MAX,
