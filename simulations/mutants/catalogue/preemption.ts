@@ -12,7 +12,7 @@ function mutant(id: string, seed: number, why: string, ...edits: readonly Edit[]
 export const PREEMPTION_MUTANTS: readonly Mutant[] = [
   mutant(
     "27a",
-    1,
+    5,
     "Victims are killed although the demand was withdrawn during their notice.",
     edit("advance", 'if (!isWanted) return "withdrawn";', ""),
   ),
@@ -25,7 +25,7 @@ export const PREEMPTION_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "28a",
-    1,
+    2,
     "The allocator offers freed resources to any framework.",
     edit("lending", "isOffered(state, each) ? [] : each.held", "[]"),
   ),
