@@ -18,6 +18,7 @@ import {
   type Rejection,
   toFieldWarnings,
 } from "../../../frameworks/services/definitions/index.ts";
+import { NO_NAMESPACES } from "../../../frameworks/services/definitions/namespaces.ts";
 import { NULL_NUMBER } from "../../../frameworks/services/definitions/schema/combinators.ts";
 import type { ConfigFile } from "../../../frameworks/services/definitions/types.ts";
 import { labelErrors } from "../../../frameworks/services/discovery/label-errors.ts";
@@ -117,10 +118,14 @@ export function previewChanges(
   return { changes: diffSpecs(desired, after), ignored };
 }
 
+/** The labels that a namespace refuses are errors, and have already been reported. */
 function labelWarnings(before: DesiredState, after: DesiredState): Preview["ignored"] {
   return [...changedKeys(before.specs, after.specs)].flatMap((id) => {
     const spec = after.specs.get(id);
-    const errors = spec?.kind === "app" && spec !== before.specs.get(id) ? labelErrors(spec.definition) : [];
+    const errors =
+      spec?.kind === "app" && spec !== before.specs.get(id)
+        ? labelErrors(spec.definition, NO_NAMESPACES)
+        : [];
     return errors.map(({ label, message }) => ({ place: id, path: `label ${label}`, reason: message }));
   });
 }

@@ -1,9 +1,11 @@
 // Builds one app's routers, services and middlewares, with the defaults of Traefik's Docker and Marathon providers.
 // Every name is prefixed with the app's id, so that no app can redefine another app's objects.
 import { err, ok, type Result } from "../../../kernel/result.ts";
+import { type Namespaces, namespaceOf } from "../definitions/namespaces.ts";
 import type { AppDefinition } from "../definitions/types.ts";
 import { type LabelError, NO_SUCH_PORT, type SelectedPort, selectPort } from "./ports.ts";
-import { type Options, parseBoolean, parseHttpLabels } from "./traefik-labels.ts";
+import { type Options, parseBoolean, parseHttpLabels, withoutLabelProvider } from "./traefik-labels.ts";
+import { refusedLabels } from "./traefik-namespaces.ts";
 
 export interface Router extends Options {
   rule: string;
@@ -31,6 +33,7 @@ type Kind = keyof AppRoutes;
 interface Scope {
   readonly app: AppDefinition;
   readonly objects: Readonly<Record<Kind, ReadonlyMap<string, Options>>>;
+  readonly isInNamespace: boolean;
   readonly errors: LabelError[];
 }
 
@@ -46,7 +49,10 @@ export function qualifiedName({ id }: AppDefinition, name: string): string {
  * Returns undefined if the app is not exposed. One invalid label rejects all of the app's routes, because the label
  * might be the one that requires authentication.
  */
-export function routesOfApp(app: AppDefinition): Result<AppRoutes, readonly LabelError[]> | undefined {
+export function routesOfApp(
+  app: AppDefinition,
+  namespaces: Namespaces,
+): Result<AppRoutes, readonly LabelError[]> | undefined {
   const labels = Object.entries(app.labels).filter(([label]) => /^\s*traefik\./i.test(label));
   const [label = "traefik.enable", enable = "true"] =
     labels.find(([each]) => each.trim().toLowerCase() === "traefik.enable") ?? [];
@@ -61,7 +67,8 @@ export function routesOfApp(app: AppDefinition): Result<AppRoutes, readonly Labe
     services: objectsOf(parsed.value.services ?? (needsService(parsed.value) ? { default: {} } : {})),
     middlewares: objectsOf(parsed.value.middlewares ?? {}),
   };
-  const scope: Scope = { app, objects, errors: [] };
+  const isInNamespace = namespaceOf(app.id, namespaces) !== undefined;
+  const scope: Scope = { app, objects, isInNamespace, errors: [...refusedLabels(app, namespaces)] };
   const routes = {
     routers: buildAll(scope, "routers", buildRouter),
     services: buildAll(scope, "services", buildService),
@@ -132,9 +139,12 @@ function withDomainList(tls: Options): Options {
   };
 }
 
-function buildService({ app, errors }: Scope, prefix: string, options: Options): Service {
+function buildService({ app, errors, isInNamespace }: Scope, prefix: string, options: Options): Service {
   const { server = {}, ...loadBalancer } = (options.loadBalancer ?? {}) as Options;
   const { port: portLabel, scheme = "http" } = server as { port?: string; scheme?: string };
+  // By default, Traefik's health check follows a redirect to any address.
+  if (isInNamespace && loadBalancer.healthCheck !== undefined)
+    loadBalancer.healthCheck = { ...loadBalancer.healthCheck, followRedirects: false };
   const port = selectPort(app, portLabel);
   const label = `${prefix}.loadbalancer.server`;
   if (port === undefined) errors.push({ label: `${label}.port`, message: NO_SUCH_PORT });
@@ -167,7 +177,7 @@ function resolveMiddlewares(scope: Scope, label: string, names: readonly string[
 
 /** A reference to another provider, such as `auth@file`, is left to Traefik. */
 function resolve({ app, errors, objects }: Scope, kind: Kind, label: string, reference: string): string {
-  const name = reference.replace(/@(docker|swarm|marathon)$/, "");
+  const name = withoutLabelProvider(reference);
   if (name.includes("@")) return name;
   if (!objects[kind].has(name))
     errors.push({ label, message: `refers to "${name}", which the labels of this service do not define` });

@@ -33,6 +33,11 @@ export function parseHttpLabels(
   return errors.length === 0 ? ok(root) : err(errors);
 }
 
+/** Labels that were written for another provider can refer to the service's own objects as `auth@docker`. */
+export function withoutLabelProvider(reference: string): string {
+  return reference.replace(/@(docker|swarm|marathon)$/, "");
+}
+
 /** Accepts what Go's strconv.ParseBool accepts, in any case. */
 export function parseBoolean(text: string): boolean | undefined {
   const word = text.trim().toLowerCase();

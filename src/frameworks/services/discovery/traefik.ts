@@ -1,4 +1,5 @@
 // Merges the routes of all apps into the response that Traefik's HTTP provider polls.
+import { type Namespaces, NO_NAMESPACES } from "../definitions/namespaces.ts";
 import type { AppDefinition, PathId } from "../definitions/types.ts";
 import type { ServicesState } from "../model.ts";
 import { addressesOf, type LabelError } from "./ports.ts";
@@ -17,8 +18,9 @@ interface Claim {
 export function traefikConfiguration(
   state: ServicesState,
   apps: readonly AppDefinition[],
+  namespaces: Namespaces,
 ): TraefikConfiguration {
-  const exposed = exposedApps(apps);
+  const exposed = exposedApps(apps, namespaces);
   const rejected = new Set(conflictingClaims(state, exposed).map(({ router }) => router));
   const http: Record<string, Record<string, unknown>> = {};
   // Traefik rejects empty sections, so each is created with its first object.
@@ -43,18 +45,22 @@ export function traefikConfiguration(
 export function ruleConflicts(
   state: ServicesState,
   apps: readonly AppDefinition[],
+  namespaces: Namespaces,
 ): readonly (LabelError & { readonly id: PathId })[] {
-  return conflictingClaims(state, exposedApps(apps)).map(({ app, name, router }) => ({
+  return conflictingClaims(state, exposedApps(apps, namespaces)).map(({ app, name, router }) => ({
     id: app.id,
     label: `traefik.http.routers.${name}.rule`,
     message: `is ignored: another service already uses the rule ${router.rule}`,
   }));
 }
 
-function exposedApps(apps: readonly AppDefinition[]): ReadonlyMap<AppDefinition, AppRoutes> {
+function exposedApps(
+  apps: readonly AppDefinition[],
+  namespaces: Namespaces,
+): ReadonlyMap<AppDefinition, AppRoutes> {
   const exposed = new Map<AppDefinition, AppRoutes>();
   for (const app of apps) {
-    const routes = routesOfApp(app);
+    const routes = routesOfApp(app, namespaces);
     if (routes?.ok === true) exposed.set(app, routes.value);
   }
   return exposed;
@@ -106,7 +112,7 @@ function claimedAt({ versions }: ServicesState, app: AppDefinition, rule: string
   let since = app.version;
   for (const spec of [...(versions.get(app.id)?.values() ?? [])].reverse()) {
     if (spec.kind !== "app" || spec.deletedAt !== undefined) break;
-    const routes = routesOfApp(spec.definition);
+    const routes = routesOfApp(spec.definition, NO_NAMESPACES);
     if (routes?.ok === false) continue;
     if (![...(routes?.value.routers.values() ?? [])].some((router) => ruleKey(router) === rule)) break;
     since = spec.definition.version;

@@ -1,5 +1,6 @@
 // Traefik's configuration and Prometheus' targets, computed from a scheduler in a virtual cluster.
 import { expect, test } from "vitest";
+import { DEFAULT_WORKLOAD_POLICY } from "../../../../src/access/workload-policy.ts";
 import { RestrictedServices } from "../../../../src/frameworks/services/api/auth/restricted-services.ts";
 import type { Rights } from "../../../../src/frameworks/services/api/auth/rights.ts";
 import type { ApiContext } from "../../../../src/frameworks/services/api/context.ts";
@@ -10,6 +11,7 @@ import {
 } from "../../../../src/frameworks/services/api/handlers/discovery.ts";
 import type { ApiRequest } from "../../../../src/frameworks/services/api/request.ts";
 import type { Handler } from "../../../../src/frameworks/services/api/routes.ts";
+import { NO_NAMESPACES } from "../../../../src/frameworks/services/definitions/namespaces.ts";
 import { deployed, instancesOf, running, SECOND, taskIdsOf } from "./core/scenario.ts";
 import type { World } from "./core/world.ts";
 import { app } from "./placement/samples.ts";
@@ -26,9 +28,12 @@ function deploy(id: string, labels: Record<string, string>, world?: World): Prom
 }
 
 /** Returns the JSON body for a user who may view the ids that start with `prefix`. */
-async function get(handle: Handler, world: World, prefix = "/") {
+async function get(handle: Handler, world: World, prefix = "/", namespaces = NO_NAMESPACES) {
   const rights = { mayViewAll: false, mayView: (id: string) => id.startsWith(prefix) } as Rights;
-  const context = { services: new RestrictedServices(world.services, rights) } as unknown as ApiContext;
+  const context = {
+    services: new RestrictedServices(world.services, rights),
+    settings: { namespaces },
+  } as unknown as ApiContext;
   const { content } = await handle(context, { query: new URLSearchParams() } as ApiRequest);
   return JSON.parse(JSON.stringify(content?.kind === "json" ? content.value : null));
 }
@@ -116,3 +121,52 @@ test.each([
     expect(stateOf()).not.toBe("TASK_RUNNING");
   },
 );
+
+const SHOP = { policies: new Map([["shop", DEFAULT_WORKLOAD_POLICY]]), hasClusterNetwork: true };
+
+test.each([
+  ["middlewares.m.forwardAuth.address", "http://auth.example"],
+  ["middlewares.m.forwardauth.tls.key", "/run/secrets/site.key"],
+  ["middlewares.m.basicauth.usersfile", "/etc/users"],
+  ["middlewares.m.DigestAuth.UsersFile ", "/etc/users"],
+  ["middlewares.m.chain.middlewares", "shop_api__m@http, bank_api__m@http"],
+  ["middlewares.m.errors.service", "shop-2_api__web@http"],
+  ["routers.web.service", "api@internal"],
+  ["routers.web.service", "api@internal@docker"],
+  ["routers.web.middlewares", "shop_auth@file"],
+  ["routers.web.tls.options", "old@file"],
+  ["routers.web.tls.certresolver", "acme"],
+  ["services.web.loadbalancer.serverstransport", "mtls@file"],
+  ["services.web.loadbalancer.server.port", "5051"],
+  ["services.web.loadbalancer.healthcheck.port", "5051"],
+  ["services.web.loadbalancer.healthcheck.path", "//other.example/"],
+  ["services.web.loadbalancer.healthcheck.path", "http://other.example/"],
+  ["services.web.loadbalancer.healthcheck.followredirects", "true"],
+])("a service in a namespace gets no routes with %s=%s, and other services do", async (option, value) => {
+  const label = `traefik.http.${option}`;
+  const world = await deploy("/shop/web", { [label]: value });
+  await deploy("/other", { [label]: value }, world);
+  const { http } = await get(getTraefikConfiguration, world, "/", SHOP);
+  expect(Object.keys(http.routers)).toEqual([expect.stringMatching(/^other__/)]);
+  expect(JSON.stringify(http)).not.toContain("shop_web");
+  expect((await get(listLabelErrors, world, "/", SHOP)).errors).toEqual([
+    { id: "/shop/web", label, message: expect.stringContaining("not allowed in namespace 'shop'") },
+  ]);
+});
+
+test("a namespace's services share middlewares, and their health checks follow no redirects", async () => {
+  const labels = {
+    "traefik.http.routers.web.middlewares": "m@docker, shop_api__m@http",
+    "traefik.http.middlewares.m.compress": "true",
+    "traefik.http.services.web.loadbalancer.healthcheck.path": "/health",
+  };
+  const world = await deploy("/shop/web", labels);
+  await deploy("/shop-web", { ...labels, [RULE]: "Host(`other`)" }, world);
+  const { routers, services } = (await get(getTraefikConfiguration, world, "/", SHOP)).http;
+  expect(routers.shop_web__web.middlewares).toEqual(["shop_web__m", "shop_api__m@http"]);
+  expect(services.shop_web__web.loadBalancer.healthCheck).toEqual({
+    path: "/health",
+    followRedirects: false,
+  });
+  expect(services["shop-web__web"].loadBalancer.healthCheck).toEqual({ path: "/health" });
+});

@@ -8,6 +8,8 @@ import { confinedRole, type Namespaces, namespaceOf } from "../../definitions/na
 import { createRejection, type Rejection } from "../../definitions/rejection.ts";
 import type { PathId } from "../../definitions/types.ts";
 import { type Violations, when } from "../../definitions/validation/common.ts";
+import { routesOfApp } from "../../discovery/traefik-app.ts";
+import { refusedLabels } from "../../discovery/traefik-namespaces.ts";
 import type { DesiredState, RunSpec } from "../../model.ts";
 import { checkSpecPolicy } from "../../placement/policy.ts";
 import { isRedacted, REDACTED_ERROR } from "../auth/redaction.ts";
@@ -55,6 +57,9 @@ function* validateSpec(spec: RunSpec, desired: DesiredState, namespaces: Namespa
   const violation = checkSpecPolicy(spec, namespaces);
   if (violation !== undefined) yield violation;
   if (spec.kind === "pod" || (old !== undefined && isSameConfig(old, spec))) return;
+  if (routesOfApp(spec.definition, namespaces) !== undefined)
+    for (const { label, message } of refusedLabels(spec.definition, namespaces))
+      yield { path: "/labels", error: `${label} ${message}` };
   for (const field of checksBeyondTask(spec.definition)) {
     const error =
       "in a namespace, the scheduler checks only the published ports of a task without a custom executor; " +

@@ -9,9 +9,9 @@ import { treeOf } from "../group-tree.ts";
 import { json, type Reply } from "../reply.ts";
 import type { ApiRequest } from "../request.ts";
 
-export function getTraefikConfiguration({ services }: ApiContext): Reply {
+export function getTraefikConfiguration({ services, settings }: ApiContext): Reply {
   const state = services.state();
-  return json(traefikConfiguration(state, appsOf(state)));
+  return json(traefikConfiguration(state, appsOf(state), settings.namespaces));
 }
 
 export function listPrometheusTargets({ services }: ApiContext): Reply {
@@ -20,13 +20,20 @@ export function listPrometheusTargets({ services }: ApiContext): Reply {
 }
 
 /** A rule can conflict with that of an app that the client may not view. */
-export function listLabelErrors({ services }: ApiContext, { query }: ApiRequest): Reply {
+export function listLabelErrors(
+  { services, settings: { namespaces } }: ApiContext,
+  { query }: ApiRequest,
+): Reply {
   const wanted = query.get("id");
   const apps = appsOf(services.state()).filter(({ id }) => wanted === null || id === wanted);
   const ids = new Set(apps.map(({ id }) => id));
   const all = services.unrestrictedState?.() ?? services.state();
-  const invalid = apps.flatMap((app) => labelErrors(app).map((error) => ({ id: app.id, ...error })));
-  return json({ errors: [...invalid, ...ruleConflicts(all, appsOf(all)).filter(({ id }) => ids.has(id))] });
+  const invalid = apps.flatMap((app) =>
+    labelErrors(app, namespaces).map((error) => ({ id: app.id, ...error })),
+  );
+  return json({
+    errors: [...invalid, ...ruleConflicts(all, appsOf(all), namespaces).filter(({ id }) => ids.has(id))],
+  });
 }
 
 function appsOf({ desired }: ServicesState): readonly AppDefinition[] {
