@@ -166,3 +166,24 @@ test("a stricter policy is reported by a dry run, and by the next launch of a ru
   await eventually("why to name the rule", isExplained);
   expect(await outputOf("developer", "service", "show", "web")).toContain("rule plain-processes");
 }, 60_000);
+
+test("a namespace with definitions or secrets is deleted only with --force", async () => {
+  await outputOf("admin", "namespace", "create", "old", ...PROCESSES);
+  await outputOf(
+    "admin",
+    "service",
+    "apply",
+    await file("idle.yaml", "id: /old/idle\ncmd: sleep 1\ninstances: 0\n"),
+  );
+  await outputOf("admin", "job", "run", "old.report", "--", "true");
+  await outputOf("admin", "secret", "set", "old/token", "--from-file", await file("token", "gold"));
+  expect(await as("admin", "namespace", "rm", "old")).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining(
+      "has the services /old/idle; the jobs old.report; the secrets old/token.",
+    ),
+  });
+  expect(await as("admin", "namespace", "rm", "old", "--force")).toMatchObject({ code: 0, stderr: "" });
+  await outputOf("admin", "namespace", "create", "empty");
+  expect(await outputOf("admin", "namespace", "rm", "empty")).toContain("Deleted");
+}, 60_000);

@@ -195,3 +195,18 @@ test("maps an OIDC account to a principal with its group's role, or the viewer r
   expect(await canI("kim")).toContain("yes, as kim@example.org");
   expect(await canI("lou")).toContain("no, as lou@example.org");
 });
+
+test("deleting the last namespace warns that accounts without a role become viewers", async () => {
+  await start();
+  await signIn("kim");
+  const env = { XDG_CONFIG_HOME: join(dir, "kim") };
+  const namespace = (...args: string[]) =>
+    tepui(["namespace", ...args, "--master", cluster.apis[0] ?? ""], { env });
+  for (const name of ["shop", "bank"])
+    await eventually(`namespace ${name}`, async () => (await namespace("create", name)).code === 0);
+  expect(await namespace("rm", "shop")).toMatchObject({ code: 0, stderr: "" });
+  expect(await namespace("rm", "bank")).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining("viewers of the whole cluster"),
+  });
+});

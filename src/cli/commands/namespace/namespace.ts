@@ -5,7 +5,7 @@ import { DEFAULT_WORKLOAD_POLICY, type WorkloadPolicy } from "../../../access/wo
 import type { NamespaceChanges, NamespaceInfo, NewNamespace } from "../../../contract/namespace-listing.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { clusterTarget, queryLeader, sendToLeader } from "../../client/masters.ts";
-import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
+import { type OperatorFlags, operatorSettings, serviceSettings } from "../../flags/client-settings.ts";
 import { type Amounts, parseAmounts } from "../../flags/resource-amounts.ts";
 import { type Setting, validated, withSettings } from "../../flags/settings.ts";
 import { print, printJson } from "../../output/terminal.ts";
@@ -13,6 +13,7 @@ import { watchSetting, withWatch } from "../../output/watch.ts";
 import { formatQuotaError } from "../cluster/quota.ts";
 import { printNamespace, printNamespaces } from "./output.ts";
 import { parseRuleFlag, policyChanges, RULE_LIST } from "./policy-flags.ts";
+import { assertNoDefinitions, type RemoveFlags, widensSingleSignOn } from "./removal.ts";
 
 const PATH = "/tepui/v1/namespaces";
 const NAME_HELP = "name of the namespace";
@@ -21,6 +22,19 @@ const MEMBER_HELP = "a principal, token:ID or group:NAME";
 const NOT_ENFORCED_WARNING =
   "Warning: this cluster does not authenticate you, so membership does not restrict anyone. " +
   "The quota and the workload policy still apply.";
+
+const SINGLE_SIGN_ON_WARNING =
+  "Warning: that was the last namespace, so single sign-on users who match no --oidc-roles rule are now " +
+  "viewers of the whole cluster. Create a namespace to confine them again.";
+
+const removeSettings: readonly Setting[] = [
+  {
+    flags: "--force",
+    description:
+      "delete the namespace even if it has secrets or definitions of services and jobs, which are kept",
+  },
+  ...new Set([...serviceSettings, ...operatorSettings]),
+];
 
 const changeSettings: readonly Setting[] = [
   {
@@ -111,7 +125,7 @@ export function namespaceCommand(): Command {
   add("release", "restore the cluster-wide rights that a principal lost when it became a member")
     .argument("<member>", "a principal or token:ID")
     .action(release);
-  add("rm", "delete an empty namespace with its quotas and tokens")
+  add("rm", "delete an empty namespace with its quotas and tokens", removeSettings)
     .alias("remove")
     .argument("<name>", NAME_HELP)
     .action(remove);
@@ -217,9 +231,13 @@ async function release(member: string, flags: OperatorFlags): Promise<void> {
   report(flags, { released: member }, `${member} is no longer confined to its namespaces.`);
 }
 
-async function remove(name: string, flags: OperatorFlags): Promise<void> {
+async function remove(name: string, flags: RemoveFlags): Promise<void> {
+  const namespace = await fetchNamespace(name, flags);
+  if (flags.force !== true) await assertNoDefinitions(namespace.name, flags);
+  const shouldWarn = await widensSingleSignOn(flags);
   await sendToLeader(clusterTarget(flags), "DELETE", pathOf(name));
   report(flags, { removed: name }, `Deleted namespace ${name}.`);
+  if (shouldWarn) print(SINGLE_SIGN_ON_WARNING, process.stderr);
 }
 
 function report({ json }: OperatorFlags, result: object, message: string): void {

@@ -1,0 +1,70 @@
+// The checks of `tepui namespace rm` that the masters cannot make, because the services API holds the data.
+import { namespaceNameOf } from "../../../access/namespaces.ts";
+import { pathOfJob } from "../../../contract/auth/service-rules.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
+import { clusterTarget, queryLeader } from "../../client/masters.ts";
+import { createServicesClient, NotFoundError, SERVICES_FRAMEWORK } from "../../client/services.ts";
+import type { OperatorFlags, ServiceFlags } from "../../flags/client-settings.ts";
+
+export type RemoveFlags = OperatorFlags & ServiceFlags & { readonly force?: boolean };
+
+type Definitions = readonly { readonly id: string }[];
+
+/** @throws Error if the namespace has services, jobs or secrets, or if the services API cannot list them */
+export async function assertNoDefinitions(name: string, flags: RemoveFlags): Promise<void> {
+  if (flags.services === undefined && !(await hasServicesFramework(flags))) return;
+  const contents = await listContents(name, flags).catch((error: unknown) => {
+    // The error keeps its class, which decides the exit code.
+    if (error instanceof Error)
+      error.message = `cannot check namespace ${name} for services, jobs and secrets (--force skips the check): ${errorMessage(error)}`;
+    throw error;
+  });
+  if (contents.length > 0)
+    throw new Error(
+      `namespace ${name} still has ${contents.join("; ")}. Remove them first, or use --force to keep them; ` +
+        "a new namespace of the same name would own them",
+    );
+}
+
+async function hasServicesFramework(flags: OperatorFlags): Promise<boolean> {
+  const { frameworks } = (await queryLeader("/state-summary", clusterTarget(flags))) as {
+    readonly frameworks: readonly { readonly name: string }[];
+  };
+  return frameworks.some(({ name }) => name === SERVICES_FRAMEWORK);
+}
+
+async function listContents(namespace: string, flags: ServiceFlags): Promise<readonly string[]> {
+  const client = await createServicesClient(flags);
+  // Jobs and secrets can be absent from the services API.
+  const get = <Body>(path: string) =>
+    client.get<Body>(path).catch((error: unknown) => {
+      if (error instanceof NotFoundError) return undefined;
+      throw error;
+    });
+  const [apps, pods = [], jobs = [], secrets] = await Promise.all([
+    client.get<{ readonly apps: Definitions }>("/v2/apps"),
+    get<Definitions>("/v2/pods"),
+    get<Definitions>("/v1/jobs"),
+    get<{ readonly secrets: readonly { readonly name: string }[] }>("/v2/secrets"),
+  ]);
+  const isInside = (path: string) => namespaceNameOf(path) === namespace;
+  return Object.entries({
+    services: [...apps.apps, ...pods].map(({ id }) => id).filter(isInside),
+    jobs: jobs.map(({ id }) => id).filter((id) => isInside(pathOfJob(id))),
+    secrets: (secrets?.secrets ?? []).map(({ name }) => name).filter(isInside),
+  }).flatMap(([kind, names]) => (names.length === 0 ? [] : `the ${kind} ${names.join(", ")}`));
+}
+
+/** Whether deleting the namespace makes cluster-wide viewers of the single sign-on users without a role. */
+export async function widensSingleSignOn(flags: OperatorFlags): Promise<boolean> {
+  const target = clusterTarget(flags);
+  const { namespaces } = (await queryLeader("/tepui/v1/namespaces", target)) as {
+    readonly namespaces: readonly unknown[];
+  };
+  if (namespaces.length !== 1) return false;
+  // The route responds with 404 without single sign-on.
+  return await queryLeader("/tepui/v1/sign-in", target).then(
+    () => true,
+    () => false,
+  );
+}
