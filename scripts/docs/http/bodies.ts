@@ -109,7 +109,7 @@ export interface Bodies {
   };
   CertificateRequest: { request: string; name: string; hosts: string[] };
   Namespace: NamespaceInfo;
-  NamespaceList: { namespaces: NamespaceInfo[] };
+  NamespaceList: { namespaces: NamespaceInfo[]; localNetworks?: string[] };
   NewNamespace: NewNamespace;
   NamespaceChanges: NamespaceChanges;
   MemberRequest: { role: MemberRole };

@@ -7,6 +7,7 @@ export interface NamespacesInfo {
   readonly namespaces?: {
     readonly policies: Readonly<Record<string, WorkloadPolicy>>;
     readonly hasClusterNetwork: boolean;
+    readonly localNetworks?: readonly string[];
   };
 }
 

@@ -46,15 +46,21 @@ export function namespacesFetcher(masters: readonly string[], platform: Platform
   // The listing of networks includes every agent, so it is not requested again once the cluster network is on.
   let hasClusterNetwork = false;
   return async () => {
-    const { namespaces = [] } = (await get<NamespaceListing>("/tepui/v1/namespaces")) ?? {};
+    const { namespaces = [], localNetworks = [] } =
+      (await get<NamespaceListing>("/tepui/v1/namespaces")) ?? {};
     if (namespaces.length === 0) return NO_NAMESPACES;
     hasClusterNetwork ||= typeof (await get<NetworkListing>("/tepui/v1/networks"))?.range === "string";
-    return { policies: new Map(namespaces.map(({ name, policy }) => [name, policy])), hasClusterNetwork };
+    return {
+      policies: new Map(namespaces.map(({ name, policy }) => [name, policy])),
+      hasClusterNetwork,
+      localNetworks,
+    };
   };
 }
 
 interface NamespaceListing {
   readonly namespaces: readonly NamespaceInfo[];
+  readonly localNetworks?: readonly string[];
 }
 
 async function query(

@@ -2,6 +2,7 @@
 import { namespaceNameOf } from "../../access/namespaces.ts";
 import { taskAclObject, workloadsOf } from "../../access/workloads.ts";
 import { groupOfAddress, type TaskScope } from "../../kernel/namespaced-names.ts";
+import { CLUSTER_NETWORK } from "../../kernel/network-names.ts";
 import type { Agent, ClusterState, Task } from "../model.ts";
 
 /**
@@ -39,6 +40,13 @@ export function scopeOfTask(
       state.network.allocation !== null &&
       state.namespaces.get(namespaceNameOf(task.role))?.policy.hostNetwork === false,
   };
+}
+
+/** The agents' bridge and CNI networks. Omits a name that other agents may take for an isolated network. */
+export function localNetworkNames({ network: { agents, networks } }: ClusterState): readonly string[] {
+  const local = new Set([...agents.values()].flatMap(({ localNetworks }) => localNetworks));
+  for (const name of [CLUSTER_NETWORK, ...networks.keys()]) local.delete(name.slice(name.indexOf("/") + 1));
+  return [...local].sort();
 }
 
 /** An older agent would put the task on the network `cluster`, and would not find its volumes. */

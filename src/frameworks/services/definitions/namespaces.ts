@@ -8,6 +8,8 @@ export interface Namespaces {
   /** By namespace name. */
   readonly policies: ReadonlyMap<string, WorkloadPolicy>;
   readonly hasClusterNetwork: boolean;
+  /** The bridge and the CNI networks that the agents report. */
+  readonly localNetworks?: readonly string[] | undefined;
 }
 
 export const NO_NAMESPACES: Namespaces = { policies: new Map(), hasClusterNetwork: false };

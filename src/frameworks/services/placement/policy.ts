@@ -1,6 +1,7 @@
 // Checks a definition against its namespace's workload policy, by building the tasks that it would launch.
 import type { ExecutorInfo, Offer, TaskInfo } from "../../../contract/types.ts";
 import { checkTaskPolicy } from "../../../contract/workload-policy/check-task.ts";
+import { checkLocalNetworks } from "../../../contract/workload-policy/local-networks.ts";
 import { roleOf } from "../core/run-spec.ts";
 import { type Namespaces, namespaceOf } from "../definitions/namespaces.ts";
 import type { AppDefinition } from "../definitions/types.ts";
@@ -47,15 +48,21 @@ export function checkSpecPolicy(spec: RunSpec, namespaces: Namespaces): FieldVio
   const name = namespaceOf(spec.definition.id, namespaces);
   const policy = namespaces.policies.get(name ?? "");
   if (name === undefined || policy === undefined) return undefined;
+  const checkNetworks = ({ container }: Pick<TaskInfo, "container">) =>
+    namespaces.hasClusterNetwork
+      ? checkLocalNetworks({ name, policy }, container, namespaces.localNetworks)
+      : null;
   const violationsOf = (each: RunSpec) => {
     const { tasks, executor } = sampleLaunch(each);
-    return tasks.map((task) => checkTaskPolicy({ name, policy }, task, executor, FRAMEWORK_USER));
+    return tasks.map(
+      (task) =>
+        checkTaskPolicy({ name, policy }, task, executor, FRAMEWORK_USER) ?? checkNetworks(executor ?? task),
+    );
   };
   const violations = violationsOf(spec);
   const at = violations.findIndex((each) => each !== null);
   const violation = violations[at];
-  if (violation === undefined || violation === null)
-    return policy.hostNetwork ? undefined : checkBridge(spec, name);
+  if (violation === undefined || violation === null) return undefined;
   const { rule, message: error } = violation;
   if (spec.kind === "pod") return { path: podField(rule, at), error };
   const [cause] =
@@ -75,16 +82,6 @@ export function withPolicyCheck(place: PlaceInstance, current: () => Namespaces)
       ? { kind: "rejected", reason: "UnfulfilledRole" }
       : place(offer, request);
   };
-}
-
-/** Agents refuse the bridge, because the containers of all namespaces share it. */
-function checkBridge({ definition }: RunSpec, namespace: string): FieldViolation | undefined {
-  if (!definition.networks?.some(({ mode, name }) => mode === "container/bridge" || name === "bridge"))
-    return undefined;
-  const error =
-    `The workload policy of namespace '${namespace}' does not allow the bridge network (rule host-network). ` +
-    `Use the cluster network, or ask an administrator to run: tepui namespace update ${namespace} --allow host-network`;
-  return { path: "/networks", error };
 }
 
 function podField(rule: string, container: number): string {

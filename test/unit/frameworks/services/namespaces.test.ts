@@ -54,14 +54,7 @@ test("a container gets the namespace's role and network, with its ports publishe
     container: { portMappings: [{ name: "http", containerPort: 0, hostPort: 0, servicePort: 10_080 }] },
   });
   const mapped = { container: { ...image().container, portMappings: [{ containerPort: 80 }] } };
-  expect(
-    stored("/shop/web", mapped, {
-      namespaces: {
-        policies: new Map([["shop", { ...DEFAULT_WORKLOAD_POLICY, hostNetwork: true }]]),
-        hasClusterNetwork: false,
-      },
-    }),
-  ).toMatchObject({
+  expect(stored("/shop/web", mapped, { namespaces: { ...SHOP, hasClusterNetwork: false } })).toMatchObject({
     networks: [{ mode: "container/bridge" }],
     container: { portMappings: [{ containerPort: 80, hostPort: 0 }] },
   });
@@ -86,14 +79,40 @@ test.each([
   ],
   [{ ...image(), fetch: [{ uri: "/etc/shadow" }] }, /"\/fetch".*rule host-mounts/],
   [{ ...image(), networks: [{ mode: "host" }] }, /"\/networks".*rule host-network/],
-  [{ ...image(), ...BRIDGE }, /"\/networks".*bridge network \(rule host-network/],
   [{ cmd: "sleep 1" }, /"\/container".*rule plain-processes/],
   [{ ...image(), role: "*" }, /"\/role"/],
   [{ ...image(), role: "shopping" }, /"\/role"/],
   [{ ...image(), ...BRIDGE, healthChecks: [{ protocol: "TCP", port: 22 }] }, /"\/healthChecks"/],
+  [
+    { ...image(), labels: { "traefik.http.routers.web.service": "api@internal" } },
+    /"\/labels".*traefik.http.routers.web.service is not allowed in namespace 'shop'/,
+  ],
   [{ ...image(), env: { TOKEN: "(redacted)" } }, /read by a viewer/],
 ])("a definition that breaks a rule is rejected with its field: %j", (body, error) => {
   expect(errorOf(submit("/shop/web", body))).toMatch(error);
+});
+
+test.each([
+  ["bridge", { mode: "container/bridge" }],
+  ["calico", { mode: "container", name: "calico" }],
+] as const)("apps, pods and jobs need the rule host-network for the network %s", (name, network) => {
+  const networks = [network];
+  const container = { name: "c", resources: { cpus: 1, mem: 32 }, image: { kind: "DOCKER", id: "nginx" } };
+  const results = (namespaces: typeof SHOP) =>
+    [
+      submit("/shop/web", { ...image(), networks }, { namespaces }),
+      submit("/shop/pod", { containers: [container], networks }, { namespaces }),
+      admitJob(job("shop.report", { run: { docker: { image: "busybox" }, networks } }), namespaces),
+    ].map(errorOf);
+  const withCni = { ...SHOP, localNetworks: ["calico"] };
+  for (const error of results(withCni))
+    expect(error).toMatch(new RegExp(`/networks".*the network '${name}'.*rule host-network`));
+  const policies = new Map([["shop", { ...DEFAULT_WORKLOAD_POLICY, hostNetwork: true }]]);
+  for (const allowed of [
+    { ...withCni, policies },
+    { ...withCni, hasClusterNetwork: false },
+  ])
+    expect(results(allowed)).toEqual(["accepted", "accepted", "accepted"]);
 });
 
 test("a service that violates the policy can be scaled down, but not up", () => {

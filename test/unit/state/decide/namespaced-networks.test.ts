@@ -14,7 +14,7 @@ import {
   NAMESPACE_NETWORKS_MAX,
   NAMESPACE_VIRTUAL_ADDRESSES_MAX,
 } from "../../../../src/state/network/limits.ts";
-import { scopeOfTask } from "../../../../src/state/network/task-namespace.ts";
+import { localNetworkNames, scopeOfTask } from "../../../../src/state/network/task-namespace.ts";
 import { Cluster, scalars, statusFields, taskSpec } from "../support/cluster.ts";
 import { createNamespace } from "../support/namespaces.ts";
 import { createServicesVolume, joinNetwork, networkReport, networkRequest, vip } from "../support/network.ts";
@@ -177,4 +177,12 @@ test("a namespace adopts the services' older volume, which their other tasks can
   expect([...cluster.state.namedVolumes.values()]).toMatchObject([
     { owner: "namespace:late", persistenceId: before?.persistenceId },
   ]);
+});
+
+test("the list of local networks omits a name that is also an isolated network's", () => {
+  const { cluster, agentId } = setUp();
+  const localNetworks = ["bridge", "calico", "cluster", "db"];
+  cluster.do({ kind: "create-network", name: "shop/db", owner: "namespace:shop" });
+  joinNetwork(cluster, agentId, { ...networkReport("10.0.0.1"), localNetworks });
+  expect(localNetworkNames(cluster.state)).toEqual(["bridge", "calico"]);
 });

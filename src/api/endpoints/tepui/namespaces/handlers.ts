@@ -6,6 +6,7 @@ import type { Permission, Principal } from "../../../../contract/auth/permission
 import { tryDecodeUri } from "../../../../kernel/uri.ts";
 import { isSameMember } from "../../../../state/namespaces/evolve.ts";
 import type { NamespaceCommand } from "../../../../state/namespaces/types.ts";
+import { localNetworkNames } from "../../../../state/network/task-namespace.ts";
 import { type ApiContext, confirmReply, replyToOutcome } from "../../../context.ts";
 import { badRequest, empty, legacyJson, type Reply, text } from "../../../http/reply.ts";
 import type { PathRequest } from "../../request.ts";
@@ -31,7 +32,9 @@ export async function getNamespaces(
 ): Promise<Reply> {
   const { namespaces } = context.master.state();
   if (rest === "" || rest === "/") {
-    const listing = { namespaces: viewNamespaces(context, principal, [...namespaces.values()]) };
+    const visible = viewNamespaces(context, principal, [...namespaces.values()]);
+    const localNetworks = visible.length === 0 ? [] : localNetworkNames(context.master.state());
+    const listing = { namespaces: visible, ...(localNetworks.length > 0 && { localNetworks }) };
     return await confirmReply(context, legacyJson(JSON.stringify(listing), null), target);
   }
   const path = parsePath(rest);

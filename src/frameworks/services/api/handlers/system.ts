@@ -70,7 +70,7 @@ export function setLogLevel({ verbosity }: ApiContext, request: ApiRequest): Rep
 export function getInfo({ services, settings, serverInfo, rights }: ApiContext): Reply {
   const [hostname = "", port = ""] = splitAddress(serverInfo.address);
   const { frameworkId } = services.state();
-  const { policies, hasClusterNetwork } = settings.namespaces;
+  const { policies, ...networks } = settings.namespaces;
   const visible = [...policies].filter(([name]) => rights?.mayView(`/${name}/%`) ?? true);
   return json({
     name: "marathon",
@@ -107,9 +107,7 @@ export function getInfo({ services, settings, serverInfo, rights }: ApiContext):
       zk_timeout: 0,
     },
     http_config: { http_port: Number(port), https_port: 0 },
-    ...(visible.length === 0
-      ? {}
-      : { namespaces: { policies: Object.fromEntries(visible), hasClusterNetwork } }),
+    ...(visible.length === 0 ? {} : { namespaces: { policies: Object.fromEntries(visible), ...networks } }),
   });
 }
 
