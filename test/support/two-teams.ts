@@ -43,10 +43,10 @@ export function headersOf(user: User): Record<string, string> {
 export async function request(user: User, url: string, method = "GET", body?: unknown) {
   const encoded = typeof body === "string" ? body : JSON.stringify(body);
   const response = await fetch(url, { method, headers: headersOf(user), body: encoded ?? null });
-  return { status: response.status, text: await response.text() };
+  return { status: response.status, url: response.url, text: await response.text() };
 }
 
-export async function startTwoTeams() {
+export async function startTwoTeams(masters = 1) {
   const directory = await mkdtemp(join(tmpdir(), "tepui-two-teams-"));
   const members = Object.values(USERS).map((name) => [name, name === "admin" ? "admin" : "member"]);
   const lines = [...members, ["services", "framework"], ["agents", "agent"]].map(
@@ -56,7 +56,7 @@ export async function startTwoTeams() {
   await writeFile(join(directory, "agent"), "agents agents-secret\n", { mode: 0o600 });
   Object.assign(process.env, { TEPUI_PRINCIPAL: "services", TEPUI_SECRET: "services-secret" });
   const cluster = await startTestCluster({
-    masters: 1,
+    masters,
     hasServices: true,
     masterFlags: ["--credentials", join(directory, "credentials")],
     agentFlags: [
@@ -64,8 +64,8 @@ export async function startTwoTeams() {
       ...["--resources", `cpus:4;mem:1024;disk:1000;disk(${MARKER}):100`],
     ],
   });
-  await cluster.ready();
-  const [master, agent, services] = [cluster.masters[0], cluster.agents[0], cluster.services].map(
+  const leader = await cluster.ready();
+  const [master, agent, services] = [leader, cluster.agents[0], cluster.services].map(
     (each) => `http://${each?.api}`,
   ) as [string, string, string];
   const env = { TEPUI_PRINCIPAL: "admin", TEPUI_SECRET: "admin-secret", TEPUI_MASTER: cluster.apis.join() };

@@ -21,7 +21,7 @@ let teams: TwoTeams;
 let work: Work;
 
 beforeAll(async () => {
-  teams = await startTwoTeams();
+  teams = await startTwoTeams(3);
   const { agent_id, container_status } = await teams.scheduler.until("hush-live", "TASK_RUNNING");
   work = {
     agentId: agent_id?.value ?? "",
@@ -96,7 +96,7 @@ async function send(user: User, { name, method, url, body }: Omit<Request, "acce
     text += Buffer.from(chunk).toString();
     if (text.length > Number.parseInt(text, 10)) break;
   }
-  return { status: response.status, text };
+  return { status: response.status, url: response.url, text };
 }
 
 /** Everything that a request could change, as the cluster's admin sees it. */
@@ -190,6 +190,40 @@ test("the services appear with only the member's part, and pages of tasks are fu
   expect((await get("/tasks?limit=1")).tasks).toMatchObject([{ role: "shop" }]);
 });
 
+test("a follower's read replica filters lists and the event stream as the leader does", async () => {
+  const follower = teams.cluster.apis.map((api) => `http://${api}`).find((url) => url !== teams.master);
+  const paths = ["/state", "/state-summary", "/tasks", "/frameworks", "/slaves"];
+  const calls = ["GET_STATE", "GET_TASKS", "GET_FRAMEWORKS", "GET_AGENTS", "GET_EXECUTORS", "SUBSCRIBE"];
+  const reads = [
+    ...paths.map((path) => ({ name: path, method: "GET", url: path })),
+    ...calls.map((type) => ({ name: type, method: "POST", url: "/api/v1", body: { type } })),
+  ];
+  const words = [MARKER, "hush-live", "shop", ENV_VALUE];
+  const wordsIn = ({ text }: { text: string }) => words.filter((word) => text.includes(word));
+  // All users ask at once, because the replica shares a response between identical requests.
+  const check = async (user: User, read: (typeof reads)[number], forbidden: readonly string[]) => {
+    const here = await send(user, { ...read, url: `${follower}${read.url}?from=here` });
+    const fromLeader = await send(user, { ...read, url: teams.master + read.url });
+    const label = `${user} ${read.name}`;
+    expect([here.status, here.url], label).toEqual([200, `${follower}${read.url}?from=here`]);
+    expect(wordsIn(here), label).toEqual(wordsIn(fromLeader));
+    for (const word of forbidden) expect(here.text, label).not.toContain(word);
+  };
+  await Promise.all(
+    reads.flatMap((read) => [
+      check("admin", read, []),
+      check("outsider", read, [MARKER, ENV_VALUE]),
+      check("viewer", read, ["shop", ENV_VALUE]),
+      check("teammate", read, ["shop"]),
+    ]),
+  );
+  for (const { name, url, ...rest } of allRequests().filter(({ url }) => url.includes("/history/"))) {
+    const here = { ...rest, name, url: url.replace(teams.master, `${follower}`) };
+    const { status, text } = await send("outsider", here);
+    expect(status < 400 ? text : withoutEcho(text, here), name).not.toContain(MARKER);
+  }
+});
+
 function subscribe(user: User, info: object, id?: string) {
   const capabilities = [{ type: "MULTI_ROLE" }];
   const withId = id === undefined ? {} : { id: { value: id } };
@@ -275,4 +309,52 @@ test("a teammate reads the logs, runs commands, creates volumes and tears down t
       expect(status, `${each.name}: ${text}`).toBeLessThan(300);
   }
   expect(failures).toEqual([]);
+});
+
+// After the teardown, because the framework held the agent's resources in offers.
+test("pods and the services' event stream show only the member's namespaces", async () => {
+  const { services } = teams;
+  const streams = await Promise.all(
+    (["outsider", "viewer"] as const).map((user) =>
+      fetch(`${services}/v2/events`, { headers: { ...headersOf(user), Accept: "text/event-stream" } }),
+    ),
+  );
+  const pod = (id: string) => ({
+    id,
+    environment: { PASSWORD: id.includes(MARKER) ? ENV_VALUE : "none" },
+    containers: [{ name: "c", resources: { cpus: 0.1, mem: 32 }, exec: { command: { shell: "sleep 600" } } }],
+  });
+  const deploy = async (user: User, id: string) => {
+    expect(await request(user, `${services}/v2/pods`, "POST", pod(id))).toMatchObject({ status: 201 });
+    const status = async () =>
+      JSON.parse((await request(user, `${services}/v2/pods${id}::status`)).text).status;
+    await eventually(`${id} to run`, async () => (await status()) === "STABLE");
+  };
+  await Promise.all([deploy("teammate", "/hush/pod"), deploy("outsider", "/shop/pod")]);
+  const read = async (user: User, path: string) => (await request(user, `${services}/v2/pods${path}`)).text;
+  for (const path of ["", "/::status"]) {
+    expect(await read("outsider", path)).toMatch(/^(?!.*hush).*\/shop\/pod/s);
+    expect(await read("viewer", path)).toMatch(/^(?!.*(shop|swordfish)).*\/hush\/pod/s);
+    expect(await read("teammate", path)).toContain(ENV_VALUE);
+  }
+  for (const path of ["/hush/pod", "/hush/pod::status", "/hush/pod::versions"])
+    expect(await read("outsider", path)).toBe(
+      (await read("outsider", path.replace("pod", "none"))).replace("none", "pod"),
+    );
+  expect((await request("outsider", `${services}/v2/pods`, "POST", pod("/hush/other"))).status).toBe(403);
+  expect((await request("viewer", `${services}/v2/pods/hush/pod`, "DELETE")).status).toBe(403);
+  await request("teammate", `${services}/v2/pods/hush/pod?force=true`, "DELETE");
+  await request("outsider", `${services}/v2/pods/shop/pod?force=true`, "DELETE");
+  const [outsider, viewer] = await Promise.all(
+    streams.map(async ({ body }) => {
+      let text = "";
+      for await (const chunk of body ?? []) {
+        text += Buffer.from(chunk).toString();
+        if (text.includes("pod_deleted_event") && text.includes("Killed")) break;
+      }
+      return text;
+    }),
+  );
+  expect(outsider).toMatch(/^(?!.*hush).*pod_created_event.*\/shop\/pod/s);
+  expect(viewer).toMatch(/^(?!.*(shop|swordfish)).*pod_created_event.*\/hush\/pod/s);
 });

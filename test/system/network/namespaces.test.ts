@@ -127,6 +127,36 @@ test("the team's other frameworks share its network and its volume, which has ke
   await expect(foreign).rejects.toThrow(`cannot mount volume "shop/data"`);
   const onBridge = run(teams.bank, `tepui run ${task.replace("cluster", "bridge")} -- true`);
   await expect(onBridge).rejects.toThrow("does not allow the network 'bridge'");
+  const dryRun = "tepui service run early --image busybox --network bridge --dry-run";
+  await expect(run(teams.bank, dryRun)).rejects.toThrow(
+    /networks: .*the network 'bridge'.*rule host-network/,
+  );
+});
+
+test("a service on the isolated network passes its HTTP health checks and is served by the ingress", async () => {
+  const check = { path: "/hostname", intervalSeconds: 1, timeoutSeconds: 1 };
+  const front = {
+    ...{ id: "/bank/front", cpus: 0.1, mem: 32, labels: { TEPUI_INGRESS: "true" } },
+    cmd: "mkdir /www; echo front > /www/hostname; trap exit TERM; httpd -f -p 80 -h /www & wait",
+    container: { docker: { image: "busybox" }, portMappings: [{ containerPort: 80, servicePort: 9080 }] },
+    healthChecks: ["HTTP", "MESOS_HTTP"].map((protocol) => ({ protocol, ...check })),
+  };
+  // The first service's port is published, and the ingress reaches the second at its container's address.
+  const unpublished = {
+    ...{ ...front, id: "/bank/back", networks: [{ name: "cluster" }] },
+    container: { ...front.container, portMappings: [{ containerPort: 80, servicePort: 9081 }] },
+    healthChecks: [{ protocol: "MESOS_HTTP", ...check }],
+  };
+  await Promise.all([
+    apply(teams.bank, "front", JSON.stringify(front)),
+    apply(teams.bank, "back", JSON.stringify(unpublished)),
+    run(cluster.admin, "tepui ingress --everywhere"),
+  ]);
+  const urls = cluster.servers.flatMap(({ address }) =>
+    [9080, 9081].map((port) => `${address}:${port}/hostname`),
+  );
+  const responses = () => run({}, `curl -fsS -m 2 ${urls.join(" ")} || true`);
+  await expect.poll(responses, { timeout: 15_000 }).toBe("front\n".repeat(urls.length));
 });
 
 test("a team lists, creates and removes only its own networks, addresses and volumes", async () => {
