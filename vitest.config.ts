@@ -69,6 +69,16 @@ export default defineConfig({
       },
       {
         test: {
+          name: "kubernetes",
+          include: ["test/kubernetes/**/*.test.ts"],
+          ...REAL_PROCESSES,
+          hookTimeout: 300_000,
+          maxWorkers: 1,
+          sequence: { groupOrder: 3 },
+        },
+      },
+      {
+        test: {
           name: "system-load",
           include: LOAD_TESTS,
           ...REAL_PROCESSES,

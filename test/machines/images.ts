@@ -15,6 +15,11 @@ function webServer(greeting: string): Readonly<Record<string, unknown>> {
 
 const IMAGES = [
   { name: "busybox", tag: "latest", config: {} },
+  {
+    name: "pause",
+    tag: "latest",
+    config: { Cmd: ["/bin/sh", "-c", "trap exit TERM; sleep 999999d & wait"] },
+  },
   { name: "nginx", tag: "latest", config: webServer("Welcome to nginx") },
   { name: "nginx", tag: "alpine", config: webServer("Welcome to nginx on Alpine") },
 ];
@@ -38,5 +43,6 @@ export async function serveImages(machine: Machine, directory: string): Promise<
   await writeFile(config, JSON.stringify({ version: 0.1, storage, http: { addr: address } }));
   const registry = machine.start("registry", ["docker-registry", "serve", config]);
   await eventually("the registry to listen", () => registry.log().includes("listening on"));
-  return `server = "http://${address}"\n`;
+  // containerd 1.6 ignores a file without a host table, and then contacts the public registry.
+  return `server = "http://${address}"\n[host."http://${address}"]\n`;
 }

@@ -79,7 +79,9 @@ export function launcherScript(command: readonly string[]): string {
 }
 
 async function startContainerd(server: Machine, registry: string): Promise<void> {
-  await server.write("/etc/containerd/certs.d/_default/hosts.toml", registry);
+  // containerd 1.6 does not read _default.
+  for (const name of ["_default", "docker.io"])
+    await server.write(`/etc/containerd/certs.d/${name}/hosts.toml`, registry);
   await server.write(
     "/etc/containerd/config.toml",
     'version = 2\ndisabled_plugins = ["io.containerd.grpc.v1.cri", "io.containerd.internal.v1.opt"]\n',

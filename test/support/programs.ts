@@ -86,26 +86,46 @@ export async function ensurePrograms(
   if (units.length > 0) await succeeds("systemctl", ["disable", ...units], env);
 }
 
-/** Debian has no Traefik package. */
-const TRAEFIK_PACKAGE = "traefik=3.7";
-const TRAEFIK_PREFIX = join(import.meta.dirname, "../../node_modules/.cache/traefik");
+/** Returns the path of Traefik, for which Debian has no package. */
+export async function ensureTraefik(env = process.env): Promise<string> {
+  const advice = "put Traefik 3.7 or newer on the PATH (https://github.com/traefik/traefik/releases)";
+  const [path = ""] = await ensureFromConda("traefik", ["traefik"], ["traefik=3.7"], advice, env);
+  return path;
+}
+
+/** Returns the paths of Kubernetes' programs, Helm and CoreDNS. */
+export function ensureKubernetes(env = process.env): Promise<readonly string[]> {
+  const servers = ["kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet", "kube-proxy"];
+  const programs = [...servers, "kubectl", "helm", "coredns"];
+  const packages = ["kubernetes=1.34", "kubernetes-helm", "coredns"];
+  const advice = "put Kubernetes 1.34, Helm and CoreDNS on the PATH";
+  return ensureFromConda("kubernetes", programs, packages, advice, env);
+}
 
 /**
- * Returns the path of Traefik. If it is not on the PATH, installs it from conda-forge into node_modules.
- * @throws Error that says how to install it by hand
+ * Returns the programs' paths. If one is not on the PATH, installs the packages from conda-forge into node_modules.
+ * @throws Error that says how to install them by hand
  */
-export async function ensureTraefik(env = process.env): Promise<string> {
-  const find = (program: string) => findProgram(program, `${env.PATH}:${TRAEFIK_PREFIX}/bin`, "/", undefined);
-  const create = ["create", "--yes", "--quiet", "--prefix", TRAEFIK_PREFIX, "--override-channels"];
-  if ((await find("traefik")) === undefined && (await find("micromamba")) !== undefined) {
-    process.stderr.write(`Installing ${TRAEFIK_PACKAGE} from conda-forge\n`);
-    await succeeds("micromamba", [...create, "--channel", "conda-forge", TRAEFIK_PACKAGE], env);
+async function ensureFromConda(
+  name: string,
+  programs: readonly string[],
+  packages: readonly string[],
+  advice: string,
+  env: NodeJS.ProcessEnv,
+): Promise<readonly string[]> {
+  const prefix = join(import.meta.dirname, "../../node_modules/.cache", name);
+  const find = (program: string) => findProgram(program, `${env.PATH}:${prefix}/bin`, "/", undefined);
+  const findAll = () => Promise.all(programs.map(find));
+  if ((await findAll()).includes(undefined) && (await find("micromamba")) !== undefined) {
+    process.stderr.write(`Installing ${packages.join(", ")} from conda-forge\n`);
+    const create = ["create", "--yes", "--quiet", "--prefix", prefix, "--override-channels"];
+    await succeeds("micromamba", [...create, "--channel", "conda-forge", ...packages], env);
   }
-  const path = await find("traefik");
-  if (path !== undefined) return path;
+  const paths = await findAll();
+  const missing = programs.filter((_, at) => paths[at] === undefined);
+  if (missing.length === 0) return paths.filter((path) => path !== undefined);
   throw new Error(
-    "missing: traefik; put Traefik 3.7 or newer on the PATH (https://github.com/traefik/traefik/releases), " +
-      "or micromamba, which then installs it from conda-forge",
+    `missing: ${missing.join(", ")}; ${advice}, or micromamba, which then installs it from conda-forge`,
   );
 }
 

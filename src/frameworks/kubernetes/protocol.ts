@@ -1,0 +1,67 @@
+// What the framework and its executors send each other, as JSON. Keys travel only in framework messages, which the
+// masters do not record.
+import type { ClusterSpec } from "./model.ts";
+
+export type ExecutorKind = "control-plane" | "node";
+
+/** `ExecutorInfo.data`. */
+export interface ExecutorData {
+  readonly kind: ExecutorKind;
+  readonly spec: Omit<ClusterSpec, "etcd">;
+}
+
+/** `TaskInfo.data` of the task that represents a control plane replica. Its ports are in its resources. */
+export interface ControlPlaneTaskData {
+  readonly kind: "control-plane";
+}
+
+/** `TaskInfo.data` of the task that represents a node. */
+export interface NodeTaskData {
+  readonly kind: "node";
+  readonly nodeName: string;
+}
+
+/** `TaskInfo.data` of a pod's task. */
+export interface PodTaskData {
+  readonly kind: "pod";
+  readonly namespace: string;
+  readonly name: string;
+  readonly uid: string;
+}
+
+export type TaskData = ControlPlaneTaskData | NodeTaskData | PodTaskData;
+
+/** The offered ports of a control plane replica, in ascending order. */
+export const CONTROL_PLANE_PORTS = ["api", "controller-manager", "scheduler", "extender"] as const;
+
+/** An executor sends this until it is configured, and then periodically. */
+export interface Hello {
+  readonly kind: "hello";
+  readonly executor: ExecutorKind;
+  readonly hostname: string;
+  /** The addresses for its server certificate. The first is the one at which the framework reaches it. */
+  readonly addresses: readonly string[];
+  /** The API server's port, for a control plane replica. */
+  readonly apiPort?: number;
+  /** The Kubernetes version of its programs, such as `v1.34.3`. */
+  readonly version: string;
+  /** The revision of its configuration. Null if it has none. */
+  readonly revision: string | null;
+}
+
+export interface Configure {
+  readonly kind: "configure";
+  /** Changes whenever anything else in this message changes. */
+  readonly revision: string;
+  /**
+   * Certificates and keys in PEM, by file name. A node gets `ca.crt`, and `.crt` and `.key` files for `kubelet-client`,
+   * `kubelet-server`, `kube-proxy`, `coredns` and `executor`.
+   */
+  readonly files: Readonly<Record<string, string>>;
+  /** `host:port` of the framework leader's gateway. */
+  readonly gateway: string;
+  /** `host:port` of each API server. Their certificates are valid for 127.0.0.1, for use through a forwarder. */
+  readonly apiServers: readonly string[];
+  /** Only for the control plane, and only with an external etcd. */
+  readonly etcdServers?: readonly string[];
+}

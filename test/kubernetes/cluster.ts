@@ -1,0 +1,29 @@
+// A secured cluster of three machines without a route out, with Kubernetes' programs on every PATH and a namespace whose policy
+// allows a Kubernetes. The user is a developer of that namespace.
+import { symlink } from "node:fs/promises";
+import { basename, join } from "node:path";
+import type { Environment } from "../machines/machine.ts";
+import { type SetupCluster, type SetupClusterOptions, startSetupCluster } from "../machines/setup-cluster.ts";
+import { ensureKubernetes } from "../support/programs.ts";
+
+const RULES = ["privileged", "root=all", "plain-processes", "host-network", "host-mounts=/"];
+
+/** The test registry serves the pause image under this name. */
+export const CREATE = "tepui kubernetes create dev --pause-image docker.io/library/pause";
+
+export interface KubernetesSite extends SetupCluster {
+  readonly developer: Environment;
+  /** Runs a script on the workstation as the developer, and returns its standard output. */
+  run(script: string): Promise<string>;
+}
+
+export async function startKubernetesSite(options: SetupClusterOptions = {}): Promise<KubernetesSite> {
+  const programs = await ensureKubernetes();
+  const cluster = await startSetupCluster(options);
+  for (const path of programs) await symlink(path, join(cluster.directory, "bin", basename(path)));
+  const allow = RULES.map((rule) => `--allow ${rule}`).join(" ");
+  await cluster.workstation.run(`tepui namespace create platform ${allow}`, { env: cluster.admin });
+  const developer = await cluster.member("kim", "platform", "developer");
+  const run = (script: string) => cluster.workstation.run(`set -e\n${script}`, { env: developer });
+  return { ...cluster, developer, run };
+}
