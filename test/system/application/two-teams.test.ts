@@ -76,7 +76,7 @@ test("neither team reaches the other's containers or the host", async () => {
     expect(await run(shop, `tepui exec ${front} -- ${request}`)).toContain("Welcome");
     await failure(research, `tepui exec ${crunch} -- ${request}`);
   }
-  expect(await failure(research, "tepui run --image busybox -v /:/host -- true")).toContain("host-mounts");
+  expect(await failure(research, "tepui job run peek --image busybox -v /:/host -- true")).toContain("host-mounts");
   expect(await failure(shop, "tepui service run plain -- sleep 600")).toContain("plain-processes");
 });
 
