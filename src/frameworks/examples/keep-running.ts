@@ -5,7 +5,6 @@ export async function keepRunning(masters: string, copies: number, command: stri
   // Offers are suppressed until reconciliation. `idFile` holds the framework id across restarts.
   const framework = new Framework({ masters, name: "keep-running", idFile, suppressedRoles: ["*"] });
   const running = new Set<string>();
-
   async function handleOffer(offer: Offer): Promise<void> {
     const fits = amountOf(offer, "cpus") >= 0.1 && amountOf(offer, "mem") >= 32;
     if (running.size >= copies || !fits) return framework.decline([offer], 3_600);
