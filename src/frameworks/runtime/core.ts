@@ -24,6 +24,8 @@ export interface RuntimePorts<Entry> {
 export interface RunningCore {
   /** Resolves when the resulting changes are persisted. A status update is acknowledged only then. */
   handle(input: SchedulerInput): Promise<void>;
+  /** Only for a framework with custom executors. */
+  handleExecutor?(input: ExecutorInput): void;
   /** Whether a task that waits for an offer has named volumes. Offers then come with the list of volumes. */
   needsVolumes?(): boolean;
   /** The tasks that wait for an offer. The master may preempt other tasks for them. */
@@ -46,6 +48,13 @@ export type SchedulerInput =
   | { readonly kind: "preemption"; readonly notice: PreemptionNotice }
   | { readonly kind: "status"; readonly status: TaskStatus };
 
+/** Events about custom executors. Their delivery is not guaranteed. */
+export type ExecutorInput =
+  | ({ readonly kind: "message"; readonly data: Uint8Array } & ExecutorRef)
+  /** @param status the wait status, if it is known */
+  | ({ readonly kind: "executor-terminated"; readonly status?: number } & ExecutorRef)
+  | { readonly kind: "agent-removed"; readonly agentId: string };
+
 /** Calls of the scheduler API. A call can be lost with the connection, so a core reconciles after every subscription. */
 export type SchedulerAction =
   | {
@@ -56,8 +65,10 @@ export type SchedulerAction =
     }
   | { readonly kind: "decline"; readonly offerIds: readonly string[]; readonly refuseSeconds: number }
   | { readonly kind: "accept-inverse-offers"; readonly offerIds: readonly string[] }
-  /** The task's own kill policy applies. */
-  | ({ readonly kind: "kill" } & TaskRef)
+  /** Without `graceSeconds`, the task's own kill policy applies. */
+  | ({ readonly kind: "kill"; readonly graceSeconds?: number } & TaskRef)
+  | ({ readonly kind: "message"; readonly data: Uint8Array } & ExecutorRef)
+  | ({ readonly kind: "shutdown" } & ExecutorRef)
   /** An empty list requests implicit reconciliation of all tasks. */
   | { readonly kind: "reconcile"; readonly tasks: readonly TaskRef[] }
   /** Sets the framework's roles (UPDATE_FRAMEWORK). Must precede the first `revive` in a new role. */
@@ -68,4 +79,9 @@ export type SchedulerAction =
 export interface TaskRef {
   readonly taskId: string;
   readonly agentId?: string;
+}
+
+export interface ExecutorRef {
+  readonly executorId: string;
+  readonly agentId: string;
 }

@@ -18,7 +18,15 @@ export interface BuiltInFramework<Entry, Core> {
   readonly scheduler: SchedulerSettings;
   encode(entry: Entry): KeyWrite;
   /** Called at the start of every term. @param stored the whole store, including keys that are not the core's */
-  recover(stored: readonly StoreEntry[], ports: RuntimePorts<Entry>): Promise<Recovered<Core>>;
+  recover(stored: readonly StoreEntry[], ports: RuntimePorts<Entry>, term: Term): Promise<Recovered<Core>>;
+}
+
+/** For a framework that writes outside `persist`, or that has parts which can fail by themselves. */
+export interface Term {
+  /** Increases with every leader. Pass it to `StoreWriter.claim` to fence another store. */
+  readonly leaseVersion: number;
+  /** Ends the term. The framework then recovers from its store. */
+  fail(error: unknown): void;
 }
 
 export interface Recovered<Core> extends RunningCore {
@@ -41,7 +49,8 @@ export class FrameworkRunner<Entry, Core> {
   readonly #options: RunnerOptions;
   /** Undefined while this process is not the leader. */
   #leaseVersion: number | undefined;
-  #term: { readonly core: Core; stop(): Promise<void> } | undefined;
+  #term: { readonly core: Core; teardown(): Promise<void>; stop(): Promise<void> } | undefined;
+  #error: string | undefined;
   #restart: Timer | undefined;
   /** Serializes the starts and stops of terms. */
   #transitions: Promise<void> = Promise.resolve();
@@ -56,6 +65,11 @@ export class FrameworkRunner<Entry, Core> {
     return this.#term?.core;
   }
 
+  /** Why the last term failed. Undefined once a term has started. */
+  get error(): string | undefined {
+    return this.#error;
+  }
+
   /** Resolves when the first attempt to start has succeeded or failed. */
   start(leaseVersion: number): Promise<void> {
     this.#leaseVersion = leaseVersion;
@@ -66,6 +80,20 @@ export class FrameworkRunner<Entry, Core> {
     this.#leaseVersion = undefined;
     this.#restart?.cancel();
     return this.#enqueue(() => this.#stopTerm(), undefined);
+  }
+
+  /**
+   * Kills the framework's tasks, removes it from the masters and stops it.
+   * @throws Error if it is not active in this process, or if no master accepts the call; it then restarts
+   */
+  async teardown(): Promise<void> {
+    const [term, leaseVersion] = [this.#term, this.#leaseVersion];
+    if (term === undefined) throw new Error(this.#error ?? "the framework is not active in this process");
+    await term.teardown().catch((error: unknown) => {
+      this.#fail(error, leaseVersion);
+      throw error;
+    });
+    await this.stop();
   }
 
   #enqueue(transition: () => Promise<void>, leaseVersion: number | undefined): Promise<void> {
@@ -87,7 +115,7 @@ export class FrameworkRunner<Entry, Core> {
     const frameworkId = storedId === undefined ? undefined : (JSON.parse(storedId.value) as string);
     let scheduler: Scheduler | undefined;
     let writeError: Error | undefined;
-    const recovered = await this.#framework.recover(entries, {
+    const ports: RuntimePorts<Entry> = {
       clock,
       random,
       persist: (groups, onBehalfOf) =>
@@ -98,6 +126,11 @@ export class FrameworkRunner<Entry, Core> {
         }),
       send: (action) => scheduler?.send(action),
       refreshDemand: () => scheduler?.refreshDemand(),
+    };
+    let isStopped = false;
+    const recovered = await this.#framework.recover(entries, ports, {
+      leaseVersion,
+      fail: (error) => (isStopped ? undefined : this.#fail(error, leaseVersion)),
     });
     const onFatal = (error: FrameworkError): void => void this.#onFatal(error, writer, leaseVersion);
     scheduler = new Scheduler({
@@ -110,11 +143,14 @@ export class FrameworkRunner<Entry, Core> {
     });
     this.#term = {
       core: recovered.core,
+      teardown: () => scheduler.teardown(),
       async stop() {
+        isStopped = true;
         recovered.stop(writeError);
         await scheduler.stop();
       },
     };
+    this.#error = undefined;
     scheduler.start();
     logger.info("framework active", { framework: settings.name, keys: entries.length });
   }
@@ -143,6 +179,7 @@ export class FrameworkRunner<Entry, Core> {
     if (leaseVersion !== this.#leaseVersion) return;
     const { clock, logger, abdicate } = this.#options;
     const framework = this.#framework.scheduler.name;
+    this.#error = errorMessage(error);
     if (error instanceof LeaseLost) logger.info(error.message, { framework });
     else logger.error("framework failed", { framework, error: errorMessage(error) });
     if (leaseVersion === undefined) return;

@@ -9,11 +9,18 @@ import { type BuiltInFramework, FrameworkRunner, type RunnerOptions } from "./ru
 export type RuntimeOptions = Omit<RunnerOptions, "abdicate"> &
   Pick<LeaseOptions, "address" | "newId" | "probe">;
 
+/** Runs while this process is the leader. */
+export interface LeaderTask {
+  /** Must not reject. */
+  start(leaseVersion: number): Promise<void>;
+  stop(): Promise<void>;
+}
+
 export class FrameworkRuntime<Entry, Core> {
   readonly #options: RuntimeOptions;
   readonly #lease: Lease;
   readonly #primary: FrameworkRunner<Entry, Core>;
-  readonly #others: Pick<FrameworkRunner<unknown, unknown>, "start" | "stop">[] = [];
+  readonly #others: LeaderTask[] = [];
   #leaseVersion: number | undefined;
   #watching: Promise<void> = Promise.resolve();
   #stopping: Promise<unknown> = Promise.resolve();
@@ -47,6 +54,11 @@ export class FrameworkRuntime<Entry, Core> {
     const runner = new FrameworkRunner(framework, this.#options);
     this.#others.push(runner);
     return runner;
+  }
+
+  /** For a set of frameworks that changes: `task` owns a `FrameworkRunner` for each. Must be called before `start`. */
+  addLeaderTask(task: LeaderTask): void {
+    this.#others.push(task);
   }
 
   start(): void {

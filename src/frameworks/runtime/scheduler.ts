@@ -1,10 +1,11 @@
 // Adapts the SDK to a core: scheduler events become the core's inputs, and the core's actions become scheduler calls.
-import type { Offer } from "../../contract/types.ts";
+import type { Offer, SchedulerEventFailure } from "../../contract/types.ts";
 import { assertNever } from "../../kernel/assert.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import { Framework, FrameworkError, type FrameworkOptions } from "../sdk/index.ts";
-import type { RunningCore, SchedulerAction, TaskRef } from "./core.ts";
+import { killPolicyWithGrace } from "../sdk/tasks/task-request.ts";
+import type { ExecutorInput, ExecutorRef, RunningCore, SchedulerAction, TaskRef } from "./core.ts";
 
 export type SchedulerSettings = Omit<FrameworkOptions, "frameworkId" | "idFile" | "roles">;
 
@@ -62,6 +63,15 @@ export class Scheduler {
       .on("inverseOffers", (offers) => core.handle({ kind: "inverse-offers", offers }))
       .on("preemption", (notice) => core.handle({ kind: "preemption", notice }))
       .on("update", (status) => core.handle({ kind: "status", status }))
+      .on("message", ({ agent_id, executor_id, data }) =>
+        core.handleExecutor?.({
+          kind: "message",
+          agentId: agent_id.value,
+          executorId: executor_id.value,
+          data,
+        }),
+      )
+      .on("failure", (failure) => core.handleExecutor?.(toExecutorInput(failure)))
       .on("fatal", onFatal)
       .on("error", (error) => logger.debug("failed to handle a scheduler event", { error: error.message }));
     this.refreshDemand();
@@ -88,6 +98,12 @@ export class Scheduler {
   async stop(): Promise<void> {
     this.#waitingOffers.clear();
     await this.#framework.stop();
+  }
+
+  /** Kills all tasks and executors, and removes the framework. @throws FrameworkError if no master accepts the call */
+  async teardown(): Promise<void> {
+    this.#waitingOffers.clear();
+    await this.#framework.stop({ teardown: true });
   }
 
   async #offerWithVolumes(received: readonly Offer[]): Promise<void> {
@@ -119,7 +135,11 @@ export class Scheduler {
         return framework.call({ type: "ACCEPT_INVERSE_OFFERS", accept_inverse_offers });
       }
       case "kill":
-        return framework.call({ type: "KILL", kill: toTaskIds(action) });
+        return framework.call({ type: "KILL", kill: { ...toTaskIds(action), ...toKillPolicy(action) } });
+      case "message":
+        return framework.call({ type: "MESSAGE", message: { ...toExecutorIds(action), data: action.data } });
+      case "shutdown":
+        return framework.call({ type: "SHUTDOWN", shutdown: toExecutorIds(action) });
       case "reconcile":
         return framework.call({ type: "RECONCILE", reconcile: { tasks: action.tasks.map(toTaskIds) } });
       case "roles":
@@ -144,4 +164,19 @@ function toFilters({ refuseSeconds }: { readonly refuseSeconds: number }) {
 
 function toTaskIds({ taskId, agentId }: TaskRef) {
   return { task_id: { value: taskId }, ...(agentId === undefined ? {} : { agent_id: { value: agentId } }) };
+}
+
+function toKillPolicy({ graceSeconds }: { readonly graceSeconds?: number }) {
+  return graceSeconds === undefined ? {} : { kill_policy: killPolicyWithGrace(graceSeconds) };
+}
+
+function toExecutorIds({ executorId, agentId }: ExecutorRef) {
+  return { executor_id: { value: executorId }, agent_id: { value: agentId } };
+}
+
+function toExecutorInput({ agent_id, executor_id, status }: SchedulerEventFailure): ExecutorInput {
+  const agentId = agent_id?.value ?? "";
+  if (executor_id === undefined) return { kind: "agent-removed", agentId };
+  const known = status === undefined ? {} : { status };
+  return { kind: "executor-terminated", agentId, executorId: executor_id.value, ...known };
 }
