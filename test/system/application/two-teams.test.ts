@@ -55,13 +55,12 @@ test("the other team's service runs, and the job's tasks say why they ended", as
 });
 
 test("neither team sees or changes the other's work", async () => {
-  const lists = "tepui ps; tepui service ls; tepui job ls; tepui roles; tepui namespace ls; tepui frameworks list";
+  const lists =
+    "tepui ps; tepui service ls; tepui job ls; tepui roles; tepui namespace ls; tepui frameworks list";
   expect(await run(research, lists)).not.toMatch(/shop|front/);
   expect(await run(shop, lists)).not.toMatch(/research|crunch/);
   const [{ id } = { id: "" }] = await runningTasks(shop);
-  expect(await run(shop, `tepui logs ${id}; tepui exec ${id} -- printenv KEY`)).toMatch(
-    /started.*shop-only/s,
-  );
+  expect(await run(shop, `tepui logs ${id}; tepui exec ${id} -- env`)).toMatch(/started.*shop-only/s);
   for (const command of [`logs ${id}`, `exec ${id} -- true`, `stop ${id}`, "service scale /shop/front 0"])
     await failure(research, `tepui ${command}`);
   await failure(research, "tepui run --role shop --image busybox -- true");
@@ -76,7 +75,9 @@ test("neither team reaches the other's containers or the host", async () => {
     expect(await run(shop, `tepui exec ${front} -- ${request}`)).toContain("Welcome");
     await failure(research, `tepui exec ${crunch} -- ${request}`);
   }
-  expect(await failure(research, "tepui job run peek --image busybox -v /:/host -- true")).toContain("host-mounts");
+  expect(await failure(research, "tepui job run peek --image busybox -v /:/host -- true")).toContain(
+    "host-mounts",
+  );
   expect(await failure(shop, "tepui service run plain -- sleep 600")).toContain("plain-processes");
 });
 
