@@ -3,6 +3,7 @@ import { contains, RegexCache, type Resources, satisfies, without } from "../../
 import { groupBy } from "../../kernel/group-by.ts";
 import type { AgentId, FrameworkId, Millis, RoleName } from "../../kernel/ids.ts";
 import type { ClusterState, Offer } from "../../state/model.ts";
+import { networkAttributesOf } from "../../state/network/offer-attributes.ts";
 import { allowsAgent, demandKey, isSameWork } from "../../state/preemption/demands.ts";
 import type { Demand } from "../../state/preemption/model.ts";
 import { agentPropertiesOf } from "../../state/requirements.ts";
@@ -89,7 +90,9 @@ export class PendingTasks {
   #accepts(demand: Demand, agentId: AgentId): boolean {
     if (!allowsAgent(demand, agentId)) return false;
     if (demand.constraints === null) return true;
-    return satisfies(demand.constraints, agentPropertiesOf(this.#state, agentId), this.#regexes.matches);
+    const agent = agentPropertiesOf(this.#state, agentId);
+    const attributes = [...agent.attributes, ...networkAttributesOf(this.#state.network, agentId)];
+    return satisfies(demand.constraints, { ...agent, attributes }, this.#regexes.matches);
   }
 
   #queueOf(frameworkId: FrameworkId, role: RoleName): PendingTask[] {

@@ -78,6 +78,8 @@ const LIFECYCLE_EVENTS: ReadonlySet<Event["kind"]> = new Set<Event["kind"]>([
   "AgentReactivated",
   "AgentDrainStarted",
   "AgentDrained",
+  "AgentNetworkChanged",
+  "NetworkRangesSet",
   "MaintenanceScheduled",
   "MaintenanceStarted",
   "MaintenanceStopped",

@@ -54,6 +54,16 @@ test("the other team's service runs, and the job's tasks say why they ended", as
   expect(reason).not.toMatch(/shop|front/);
 });
 
+test("whatif simulates the tasks on the namespaces' networks", async () => {
+  const report = await cluster.servers[0]?.run(
+    "tepui whatif --log /var/lib/tepui/master --preemption false --json",
+  );
+  const { recorded, baseline } = JSON.parse(report ?? "");
+  const started = ({ rows }: { rows: { role: string; frameworkId: string | null; started: number }[] }) =>
+    rows.find(({ role, frameworkId }) => role === "research" && frameworkId === null)?.started;
+  expect([started(recorded), started(baseline)]).toEqual([CPUS, CPUS]);
+});
+
 test("neither team sees or changes the other's work", async () => {
   const lists =
     "tepui ps; tepui service ls; tepui job ls; tepui roles; tepui namespace ls; tepui frameworks list";

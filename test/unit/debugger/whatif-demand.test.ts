@@ -4,6 +4,7 @@ import { formatWhatifReport } from "../../../src/cli/commands/explain/whatif-rep
 import { type PolicyOverride, type WhatifReport, whatif } from "../../../src/debugger/index.ts";
 import { createClusterState, encodeSnapshot } from "../../../src/state/snapshot.ts";
 import { Cluster } from "../state/support/cluster.ts";
+import { joinNetwork, networkReport } from "../state/support/network.ts";
 import { quotaOf, WaitingCluster } from "./waiting-cluster.ts";
 
 const FRONT = { framework: "marathon", role: "web", name: "/web/front", protectsOtherTasks: true };
@@ -47,6 +48,17 @@ test("a raised quota starts the instances that the limit blocked", () => {
   expect(report.baseline.utilization.cpus).toBeCloseTo(0.25, 1);
   expect(report.other.utilization.cpus).toBeCloseTo(0.5, 1);
   expect(report.recordsDemand).toBe(true);
+});
+
+test("tasks that need the cluster network start once an agent has joined it", () => {
+  const cluster = limitedService();
+  for (const id of cluster.state.agents.keys()) joinNetwork(cluster, id, networkReport("10.0.0.1"));
+  const selector = { kind: "attribute", name: "tepui.network" } as const;
+  const constraints = [[{ selector, predicate: { kind: "text-equals", value: "cluster" } }]] as const;
+  cluster.start({ ...FRONT, count: 5, demand: { constraints } });
+  cluster.run(2_000);
+  const rows = rowsOf(simulate(cluster, { quotas: [quotaOf("web", { limit: 4 })] }), "web");
+  expect(rows).toMatchObject({ recorded: { started: 2 }, baseline: { started: 2 }, other: { started: 4 } });
 });
 
 test("a task waits from its statement until its withdrawal, across a short gap", () => {
