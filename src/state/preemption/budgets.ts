@@ -1,10 +1,13 @@
 // Counts the healthy tasks of a framework's disruption budgets.
+import type { TaskId } from "../../kernel/ids.ts";
 import type { ClusterState, Framework, Task } from "../model.ts";
 import { protectsOtherTasks } from "./lending.ts";
 
 interface Counter {
   readonly minHealthy: number;
   healthy: number;
+  /** Tasks that were passed while another budget was counted. */
+  readonly uncounted: Task[];
 }
 
 interface Prefix {
@@ -20,16 +23,16 @@ export class Budgets {
   /** The distinct prefix lengths, longest first. */
   readonly #lengths: readonly number[];
   /** Reading all tasks of a large framework is slow, so they are counted only until a budget is met. */
-  readonly #uncounted: Iterator<Task, undefined>;
+  readonly #unread: IterableIterator<[TaskId, Task]>;
   /** Consecutive tasks usually have the same prefix. */
   #last: Prefix | undefined;
 
   constructor(state: ClusterState, framework: Framework) {
-    this.#uncounted = framework.tasks.values();
+    this.#unread = framework.tasks.entries();
     this.#protectsOthers = protectsOtherTasks(state, framework);
     for (const { taskIdPrefixes, minHealthy } of state.preemption.statements.get(framework.id)?.budgets ??
       []) {
-      const counter = { minHealthy, healthy: 0 };
+      const counter = { minHealthy, healthy: 0, uncounted: [] };
       for (const text of taskIdPrefixes) this.#prefixes.set(text, { text, counter, isExtended: false });
     }
     const texts = [...this.#prefixes.keys()];
@@ -56,7 +59,7 @@ export class Budgets {
   /** Whether the budgets of these tasks are met, given that the tasks no longer count as healthy. */
   isKept(victims: readonly Task[]): boolean {
     return victims.every((task) => {
-      const counter = this.#counterOf(task);
+      const counter = this.#counterOf(task.id);
       if (counter === undefined) return !this.#protectsOthers;
       this.#countUntilMet(counter);
       return !isHealthy(task) || counter.healthy >= counter.minHealthy;
@@ -69,19 +72,29 @@ export class Budgets {
   }
 
   #countTask(task: Task, change: 1 | -1): void {
-    const counter = isHealthy(task) ? this.#counterOf(task) : undefined;
+    const counter = isHealthy(task) ? this.#counterOf(task.id) : undefined;
     if (counter !== undefined) counter.healthy += change;
   }
 
   #countUntilMet(counter: Counter): void {
     while (counter.healthy < counter.minHealthy) {
-      const { value: task } = this.#uncounted.next();
+      const task = counter.uncounted.pop() ?? this.#readNextOf(counter);
       if (task === undefined) return;
-      if (task.preempted === undefined) this.#countTask(task, 1);
+      if (task.preempted === undefined && isHealthy(task)) counter.healthy += 1;
     }
   }
 
-  #counterOf({ id }: Task): Counter | undefined {
+  /** Reads only the ids of other budgets' tasks, because loading a task from memory costs most of the time. */
+  #readNextOf(wanted: Counter): Task | undefined {
+    for (const [id, task] of this.#unread) {
+      const counter = this.#counterOf(id);
+      if (counter === wanted) return task;
+      counter?.uncounted.push(task);
+    }
+    return undefined;
+  }
+
+  #counterOf(id: TaskId): Counter | undefined {
     const last = this.#last;
     if (last === undefined || last.isExtended || !id.startsWith(last.text))
       this.#last = this.#longestPrefix(id);
