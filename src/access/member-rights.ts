@@ -117,7 +117,9 @@ export function describeMemberDenial(principal: Principal, action: Action, objec
   if (needed === undefined) return `${action} requires a cluster-wide role`;
   if (object.workloads !== undefined && FRAMEWORK_ACTIONS.has(action))
     return `the framework and store of the built-in ${object.workloads} belong to no namespace`;
-  const [membership] = membershipsFor(principal, object);
+  const isRoleTooLow =
+    namespacesOf(object).length === 0 && !memberships.some(({ role }) => isAtLeast(role, needed));
+  const [membership] = isRoleTooLow ? memberships : membershipsFor(principal, object);
   if (membership === undefined) {
     const names = memberships.map(({ namespace }) => `'${namespace}'`).join(", ");
     return `'${principal.name}' has rights only within ${memberships.length === 1 ? "namespace" : "namespaces"} ${names}`;

@@ -82,3 +82,22 @@ test("a password from the agent's own file gives a confined principal no cluster
     expect.stringContaining("requires a cluster-wide role"),
   ]);
 });
+
+test("a namespace's admin creates tokens without --namespace, and removes them by name", async () => {
+  const boss = { TEPUI_TOKEN: (await run("tokens create boss --namespace bank --role admin")).stdout.trim() };
+  const created = await Promise.all(
+    ["ann", "bo", "cy", "cy"].map((name) => run(`tokens create ${name} --json`, boss)),
+  );
+  expect(created.map(({ stderr }) => stderr).join("")).toBe("");
+  const [plain, listed, ambiguous, mistyped] = await Promise.all([
+    run("namespace remove-member bank ann", boss),
+    run("namespace remove-member bank bank:bo", boss),
+    run("namespace remove-member bank cy", boss),
+    run("service ls --namespace shpo"),
+  ]);
+  expect(plain.stdout + listed.stdout).toMatch(/^(Removed token:\w+ from namespace bank.\n){2}$/);
+  expect(ambiguous.stderr).toMatch(/specify one of token:\w+, token:\w+/);
+  expect(mistyped).toMatchObject({ code: 1, stderr: expect.stringContaining("did you mean shop?") });
+  const { members } = await new Namespaces({ masters: cluster.apis }).get("bank");
+  expect(members.map(({ principal }) => principal)).toEqual(["boss", "bank:cy", "bank:cy"]);
+});

@@ -97,6 +97,12 @@ interface FrameworksResponse {
   }[];
 }
 
+/** Unlike discovery, this does not wait for services that may be starting. */
+export async function hasServicesFramework(target: ClusterTarget): Promise<boolean> {
+  const { frameworks } = (await queryLeader("/state-summary", target)) as FrameworksResponse;
+  return frameworks.some(({ name }) => name === SERVICES_FRAMEWORK);
+}
+
 async function discoverAddress(masters: readonly string[]): Promise<string> {
   for (;;) {
     const target = { masters, deadlineMs: performance.now() };
@@ -165,8 +171,11 @@ export function formatValidationError({ details, message }: RejectionBody): stri
 
 function formatDetail({ errors, path }: Detail): string {
   const messages = errors.map((error) => MESSAGES[error] ?? withFeatureHint(error)).join(", ");
-  return path === "/" ? messages : `${path}: ${messages}`;
+  const rule = path.endsWith("/id") && errors.includes("error.pattern") ? ` (${ID_RULE})` : "";
+  return path === "/" ? messages : `${path}: ${messages}${rule}`;
 }
+
+const ID_RULE = "use lowercase letters and digits, with dashes, dots or slashes between them";
 
 /** Readable versions of Marathon's validation errors. */
 const MESSAGES: Readonly<Record<string, string>> = {

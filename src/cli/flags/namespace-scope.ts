@@ -1,6 +1,8 @@
 // `--namespace`: resolves the relative names that a client command is given. A member's only namespace is the default.
 import { type Command, InvalidArgumentError } from "commander";
 import { type Membership, namespaceNameOf } from "../../contract/auth/namespaces.ts";
+import type { NamespaceInfo } from "../../contract/namespace-listing.ts";
+import { closestMatch } from "../../kernel/suggest.ts";
 import { queryLeader } from "../client/masters.ts";
 import { toOption } from "./setting-values.ts";
 
@@ -17,15 +19,19 @@ export type Qualify = (name: string, flags: NamespaceFlags) => string;
  * Adds `--namespace` to a command that already has its settings, because the default depends on the saved login.
  * @param qualify applied to the command's `name` argument, its `--name`, and the jobs of `--after`
  */
-export function withNamespace(command: Command, qualify?: Qualify): Command {
+export function withNamespace(
+  command: Command,
+  qualify?: Qualify,
+  description = "namespace to work in; names are relative to it",
+): Command {
   const option = toOption({
     flags: "--namespace <name>",
-    description: "namespace to work in; names are relative to it",
+    description,
     defaultText: "your namespace, if you are a member of one",
     parse: parseNamespace,
   });
   return command.addOption(option).hook("preAction", async () => {
-    if (!command.getOptionValue("namespace")) await setDefault(command);
+    await (command.getOptionValue("namespace") ? assertExists(command) : setDefault(command));
     if (qualify !== undefined) qualifyNames(command, (name) => qualify(name, command.opts()));
   });
 }
@@ -40,6 +46,30 @@ function parseNamespace(text: string): string {
   throw new InvalidArgumentError("It must be the name of a namespace, such as shop.");
 }
 
+/** A mistyped name would show empty lists, and create services outside any namespace. */
+async function assertExists(command: Command): Promise<void> {
+  const { namespace, master } = command.opts();
+  const names = needsNoMaster(command) ? undefined : (await fetchNamespaces(master))?.map(({ name }) => name);
+  if (names === undefined || names.includes(namespace)) return;
+  const nearest = closestMatch(namespace, names);
+  const hint = nearest === null ? "see tepui namespace ls" : `did you mean ${nearest}?`;
+  throw new Error(`namespace ${namespace} not found; ${hint}`);
+}
+
+/** Undefined if the masters do not list them. The command itself reports masters that do not respond. */
+export async function fetchNamespaces(
+  masters: readonly string[],
+): Promise<readonly NamespaceInfo[] | undefined> {
+  const target = { masters, deadlineMs: performance.now() };
+  const listing = await queryLeader("/tepui/v1/namespaces", target).catch(() => ({}));
+  return (listing as { readonly namespaces?: readonly NamespaceInfo[] }).namespaces;
+}
+
+function needsNoMaster(command: Command): boolean {
+  const { services, dataDir } = command.opts();
+  return (services ?? dataDir) !== undefined && command.getOptionValueSource("master") === "default";
+}
+
 async function setDefault(command: Command): Promise<void> {
   const namespaces = await fetchOwnNamespaces(command);
   command.setOptionValue("namespace", namespaces.length === 1 ? namespaces[0] : undefined);
@@ -49,10 +79,8 @@ async function setDefault(command: Command): Promise<void> {
 /** Empty for a principal with a cluster-wide role. The command itself reports masters that do not respond. */
 async function fetchOwnNamespaces(command: Command): Promise<readonly string[]> {
   const { TEPUI_TOKEN, TEPUI_PRINCIPAL, TEPUI_CERT } = process.env;
-  const { master, services, dataDir } = command.opts();
-  const needsNoMaster =
-    (services ?? dataDir) !== undefined && command.getOptionValueSource("master") === "default";
-  if (!(TEPUI_TOKEN || TEPUI_PRINCIPAL || TEPUI_CERT) || needsNoMaster) return [];
+  const { master } = command.opts();
+  if (!(TEPUI_TOKEN || TEPUI_PRINCIPAL || TEPUI_CERT) || needsNoMaster(command)) return [];
   const target = { masters: master, deadlineMs: performance.now() };
   const { role, memberships = [] } = (await queryLeader("/tepui/v1/whoami", target).catch(() => ({}))) as {
     readonly role?: string;

@@ -2,7 +2,7 @@
 
 import { namespaceNameOf } from "../../access/namespaces.ts";
 import { DEFAULT_WORKLOAD_POLICY } from "../../access/workload-policy.ts";
-import { workloadsOf } from "../../access/workloads.ts";
+import { pathInId, workloadsOf } from "../../access/workloads.ts";
 import { asId, type RoleName } from "../../kernel/ids.ts";
 import { namespaceOwner } from "../../kernel/namespaced-names.ts";
 import { accepted, type Decision, rejected } from "../decide/decision.ts";
@@ -108,13 +108,22 @@ function describeContents(state: ClusterState, namespace: string): readonly stri
   const namesInside = (items: Iterable<{ readonly name: string }>): readonly string[] =>
     [...items].map(({ name }) => name).filter((name) => name.startsWith(`${namespace}/`));
   const frameworks = [...state.frameworks.values()];
-  const tasks = frameworks.flatMap((each) => [...each.tasks.values(), ...each.unreachableTasks.values()]);
+  const tasks = frameworks.flatMap((each) =>
+    [...each.tasks.values(), ...each.unreachableTasks.values()]
+      .filter(({ role }) => isInside(role))
+      .map(({ id }) => ownerOfTask(each.spec.name, id)),
+  );
+  const namesOf = (kind: string) => [
+    ...new Set(tasks.filter((each) => each.kind === kind).map(({ name }) => name)),
+  ];
   // The built-in frameworks take the role of every namespace that has work for them.
   const own = frameworks.filter(
     ({ spec }) => spec.roles.some(isInside) && workloadsOf(spec.name).workloads === undefined,
   );
   const contents = {
-    tasks: tasks.filter(({ role }) => isInside(role)).map(({ id }) => id),
+    services: namesOf("services"),
+    jobs: namesOf("jobs"),
+    tasks: namesOf("tasks"),
     frameworks: own.map(({ spec }) => spec.name),
     // Deleting the namespace returns the volumes that it has not adopted to the services.
     volumes: namesInside(
@@ -125,6 +134,14 @@ function describeContents(state: ClusterState, namespace: string): readonly stri
   return Object.entries(contents)
     .filter(([, names]) => names.length > 0)
     .map(([kind, names]) => `${kind}: ${listNames(names)}`);
+}
+
+/** Returns the service or job that would relaunch the task, or else the task itself. */
+function ownerOfTask(framework: string, taskId: string): { readonly kind: string; readonly name: string } {
+  const { workloads } = workloadsOf(framework);
+  const path = workloads && pathInId(workloads, taskId);
+  if (workloads === undefined || path === undefined) return { kind: "tasks", name: taskId };
+  return { kind: workloads, name: workloads === "jobs" ? path.slice(1).replaceAll("/", ".") : path };
 }
 
 function listNames(names: readonly string[]): string {

@@ -149,6 +149,31 @@ test("volume and network names are relative to the namespace", async () => {
   expect(await outputOf("developer", "volume", "rm", "data")).toContain("shop/data");
 });
 
+test("errors name the missing role, the client's namespace or a similar service", async () => {
+  const expected: readonly (readonly [User, string, RegExp])[] = [
+    ["viewer", "service scale web 2", /requires the role developer/],
+    ["viewer", "logs web", /require the role developer/],
+    ["viewer", "secret ls", /requires the role developer/],
+    ["developer", "service show /bank/api", /'developer' is a member only of namespace 'shop'\n$/],
+    ["developer", "service show Web", /did you mean \/shop\/web\?/],
+    ["developer", "service run --name My_App -- true", /use lowercase letters/],
+  ];
+  for (const [user, line, message] of expected) {
+    const { stdout, stderr } = await as(user, ...line.split(" "));
+    expect.soft(stdout + stderr, line).toMatch(message);
+  }
+}, 60_000);
+
+test("a new namespace warns about the existing services and jobs that its policy refuses", async () => {
+  await outputOf("admin", "job", "run", "bank.audit", "--", "true");
+  const { code, stderr } = await as("admin", "namespace", "create", "Bank");
+  expect([code, ...stderr.trim().split("\n")]).toEqual([
+    0,
+    expect.stringMatching(/^Warning: service \/bank\/api cannot launch.*rule plain-processes/),
+    expect.stringMatching(/^Warning: job bank.audit cannot launch.*rule plain-processes/),
+  ]);
+}, 60_000);
+
 test("a stricter policy is reported by a dry run, and by the next launch of a running service", async () => {
   await outputOf("admin", "namespace", "update", "shop", "--deny", "plain-processes");
   const dryRun = await as(

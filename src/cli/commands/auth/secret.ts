@@ -5,7 +5,7 @@ import { readFile } from "node:fs/promises";
 import { Command } from "commander";
 import { createServicesClient } from "../../client/services.ts";
 import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
-import { isInScope, qualifyPath, withNamespace } from "../../flags/namespace-scope.ts";
+import { fetchNamespaces, isInScope, qualifyPath, withNamespace } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson } from "../../output/terminal.ts";
@@ -70,7 +70,7 @@ async function list(flags: ServiceFlags): Promise<void> {
   const listing = await client.get<{ readonly secrets: readonly SecretView[] }>(PATH);
   const secrets = listing.secrets.filter(({ name }) => isInScope(name, flags));
   if (flags.json === true) printJson(secrets);
-  else if (secrets.length === 0) print("No secrets. Create one with: tepui secret set NAME");
+  else if (secrets.length === 0) print(await describeEmptyList(flags));
   else
     print(
       table(
@@ -78,6 +78,16 @@ async function list(flags: ServiceFlags): Promise<void> {
         secrets.map(({ name, version }) => [name, `${version}`]),
       ),
     );
+}
+
+/** The API omits the secrets of a viewer's namespace. */
+async function describeEmptyList(flags: ServiceFlags): Promise<string> {
+  const viewed = (await fetchNamespaces(flags.master))?.find(
+    ({ name, yourRole }) => yourRole === "viewer" && isInScope(name, flags),
+  );
+  return viewed === undefined
+    ? "No secrets. Create one with: tepui secret set NAME"
+    : `You are a viewer of namespace ${viewed.name}. Listing its secrets requires the role developer.`;
 }
 
 async function remove(name: string, flags: ServiceFlags): Promise<void> {

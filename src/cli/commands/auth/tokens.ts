@@ -4,6 +4,12 @@ import { Command } from "commander";
 import { PRINCIPAL_ROLES } from "../../../access/principal.ts";
 import { clusterTarget, queryLeader, sendToLeader } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
+import {
+  isScoped,
+  type NamespaceFlags,
+  requireNamespace,
+  withNamespace,
+} from "../../flags/namespace-scope.ts";
 import { wholeNumber, withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson } from "../../output/terminal.ts";
@@ -29,16 +35,15 @@ interface TokenView {
   readonly expiresInMs: number | null;
 }
 
-interface CreateFlags extends OperatorFlags {
+interface CreateFlags extends OperatorFlags, NamespaceFlags {
   readonly role?: string;
-  readonly namespace?: string;
   readonly days?: number;
   readonly hours?: number;
 }
 
 export function tokensCommand(): Command {
   const command = new Command("tokens").description("create, list and revoke API tokens");
-  withSettings(
+  const creation = withSettings(
     command
       .command("create")
       .description("create a token and print it; it cannot be retrieved later")
@@ -52,11 +57,6 @@ export function tokensCommand(): Command {
           "or has the role member once a namespace exists. With --namespace: admin, developer (the default) or viewer",
         variable: "TEPUI_TOKEN_ROLE",
         choices: [...PRINCIPAL_ROLES, "developer"],
-      },
-      {
-        flags: "--namespace <namespace>",
-        description: "make the token a member of this namespace, and valid only there",
-        variable: "TEPUI_NAMESPACE",
       },
       {
         flags: "--days <number>",
@@ -73,6 +73,7 @@ export function tokensCommand(): Command {
       ...operatorSettings,
     ],
   );
+  withNamespace(creation, undefined, "make the token a member of this namespace, and valid only there");
   withSettings(command.command("list").description("list valid tokens").action(withWatch(list)), [
     watchSetting,
     ...operatorSettings,
@@ -91,7 +92,8 @@ export function tokensCommand(): Command {
 async function create(principal: string, flags: CreateFlags): Promise<void> {
   const { days = 0, hours = 0 } = flags;
   const seconds = days * DAY_SECONDS + hours * HOUR_SECONDS || null;
-  const { role = null, namespace } = flags;
+  const { role = null } = flags;
+  const namespace = isScoped(flags) ? requireNamespace(flags) : undefined;
   if (role === "developer" && namespace === undefined)
     throw new Error("the role developer needs --namespace");
   // Older masters ignore `namespace` and would create a cluster-wide token. They have no such route, so this fails first.

@@ -11,8 +11,10 @@ import { type Setting, validated, withSettings } from "../../flags/settings.ts";
 import { print, printJson } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
 import { formatQuotaError } from "../cluster/quota.ts";
+import { resolveMember } from "./member-names.ts";
 import { printNamespace, printNamespaces } from "./output.ts";
 import { parseRuleFlag, policyChanges, RULE_LIST } from "./policy-flags.ts";
+import { policyWarnings } from "./policy-warnings.ts";
 import { assertNoDefinitions, type RemoveFlags, widensSingleSignOn } from "./removal.ts";
 
 const PATH = "/tepui/v1/namespaces";
@@ -120,7 +122,7 @@ export function namespaceCommand(): Command {
     .action(addMember);
   add("remove-member", "remove a member; a token that is valid only in the namespace is revoked")
     .argument("<name>", NAME_HELP)
-    .argument("<member>", MEMBER_HELP)
+    .argument("<member>", `${MEMBER_HELP}, or the name of a token`)
     .action(removeMember);
   add("release", "restore the cluster-wide rights that a principal lost when it became a member")
     .argument("<member>", "a principal or token:ID")
@@ -158,7 +160,9 @@ async function create(name: string, flags: CreateFlags): Promise<void> {
   );
   const namespace: NewNamespace = { name, members, ...changesOf(DEFAULT_WORKLOAD_POLICY, flags) };
   await sendChanges(flags, "POST", PATH, namespace);
-  await show(name, flags);
+  const created = await fetchNamespace(name, flags);
+  printResult(created, flags);
+  for (const warning of await policyWarnings(created.name, flags)) print(warning, process.stderr);
   const client = (await queryLeader("/tepui/v1/whoami", clusterTarget(flags))) as {
     readonly name: string | null;
   };
@@ -202,7 +206,10 @@ async function list(flags: OperatorFlags): Promise<void> {
 }
 
 async function show(name: string, flags: OperatorFlags): Promise<void> {
-  const namespace = await fetchNamespace(name, flags);
+  printResult(await fetchNamespace(name, flags), flags);
+}
+
+function printResult(namespace: NamespaceInfo, flags: OperatorFlags): void {
   if (flags.json === true) printJson(namespace);
   else printNamespace(namespace);
 }
@@ -217,7 +224,8 @@ async function addMember(
   report(flags, { namespace: name, member, role }, `${member} has the role ${role} in namespace ${name}.`);
 }
 
-async function removeMember(name: string, member: string, flags: OperatorFlags): Promise<void> {
+async function removeMember(name: string, text: string, flags: OperatorFlags): Promise<void> {
+  const member = resolveMember(await fetchNamespace(name, flags), text);
   await sendToLeader(clusterTarget(flags), "DELETE", pathOf(name, "members", member));
   report(flags, { namespace: name, removed: member }, `Removed ${member} from namespace ${name}.`);
 }

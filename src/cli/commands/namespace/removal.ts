@@ -3,7 +3,7 @@ import { namespaceNameOf } from "../../../access/namespaces.ts";
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { clusterTarget, queryLeader } from "../../client/masters.ts";
-import { createServicesClient, NotFoundError, SERVICES_FRAMEWORK } from "../../client/services.ts";
+import { createServicesClient, hasServicesFramework, NotFoundError } from "../../client/services.ts";
 import type { OperatorFlags, ServiceFlags } from "../../flags/client-settings.ts";
 
 export type RemoveFlags = OperatorFlags & ServiceFlags & { readonly force?: boolean };
@@ -12,7 +12,7 @@ type Definitions = readonly { readonly id: string }[];
 
 /** @throws Error if the namespace has services, jobs or secrets, or if the services API cannot list them */
 export async function assertNoDefinitions(name: string, flags: RemoveFlags): Promise<void> {
-  if (flags.services === undefined && !(await hasServicesFramework(flags))) return;
+  if (flags.services === undefined && !(await hasServicesFramework(clusterTarget(flags)))) return;
   const contents = await listContents(name, flags).catch((error: unknown) => {
     // The error keeps its class, which decides the exit code.
     if (error instanceof Error)
@@ -24,13 +24,6 @@ export async function assertNoDefinitions(name: string, flags: RemoveFlags): Pro
       `namespace ${name} still has ${contents.join("; ")}. Remove them first, or use --force to keep them; ` +
         "a new namespace of the same name would own them",
     );
-}
-
-async function hasServicesFramework(flags: OperatorFlags): Promise<boolean> {
-  const { frameworks } = (await queryLeader("/state-summary", clusterTarget(flags))) as {
-    readonly frameworks: readonly { readonly name: string }[];
-  };
-  return frameworks.some(({ name }) => name === SERVICES_FRAMEWORK);
 }
 
 async function listContents(namespace: string, flags: ServiceFlags): Promise<readonly string[]> {

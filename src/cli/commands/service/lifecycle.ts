@@ -3,12 +3,13 @@ import type { Command } from "commander";
 import { absolutePath } from "../../../frameworks/services/definitions/index.ts";
 import { RejectedError } from "../../client/http.ts";
 import type { AppView, DeploymentResult, PodView } from "../../client/service-types.ts";
-import { createServicesClient, NotFoundError, type ServicesClient } from "../../client/services.ts";
+import { createServicesClient, type ServicesClient } from "../../client/services.ts";
 import { jsonSetting, serviceSettings } from "../../flags/client-settings.ts";
 import { type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { sendPod } from "./apply.ts";
 import { type FollowFlags, followDeployment, followSettings, waitUntilStopped } from "./follow-deployment.ts";
+import { serviceNotFound } from "./not-found.ts";
 import { fetchCurrentDefinitions } from "./preview.ts";
 import { undefinedIfNotFound } from "./progress.ts";
 import { namedVolumeNotices, reportRetainedVolumes, requireVolumeRetention } from "./volumes.ts";
@@ -86,10 +87,6 @@ function report(deployed: DeploymentResult, flags: FollowFlags, message: string)
   else print(flags.detach === true ? deployed.deploymentId : message);
 }
 
-function notFoundError(id: string): NotFoundError {
-  return new NotFoundError(`service ${id} not found; see tepui service ls`);
-}
-
 async function scale(name: string, instances: number, flags: FollowFlags): Promise<void> {
   const client = await createServicesClient(flags);
   const id = absolutePath(name);
@@ -108,7 +105,7 @@ async function scalePod(
   query: string,
 ): Promise<DeploymentResult> {
   const pod = await undefinedIfNotFound(client.get<PodView>(`/v2/pods${id}`));
-  if (pod === undefined) throw notFoundError(id);
+  if (pod === undefined) throw await serviceNotFound(client, id);
   return await sendPod(client, { ...pod, scaling: { kind: "fixed", instances } }, query);
 }
 
@@ -118,7 +115,8 @@ async function restart(name: string, flags: FollowFlags & { readonly pull?: bool
   const path = `/v2/apps${id}/restart?force=${flags.force === true}${flags.pull === true ? "&pull=true" : ""}`;
   const deployed = await undefinedIfNotFound(client.send<DeploymentResult>("POST", path));
   if (deployed !== undefined) return await finish(client, deployed, flags, `${id} is restarted`);
-  if ((await undefinedIfNotFound(client.get(`/v2/pods${id}`))) === undefined) throw notFoundError(id);
+  if ((await undefinedIfNotFound(client.get(`/v2/pods${id}`))) === undefined)
+    throw await serviceNotFound(client, id);
   throw new RejectedError(
     "pods cannot be restarted; stop individual instances with tepui stop and they will be replaced",
   );
@@ -162,7 +160,7 @@ async function rollbackVersion(
 
 async function rollbackPod(client: ServicesClient, id: string, flags: RollbackFlags): Promise<void> {
   const pod = await undefinedIfNotFound(client.get<PodView>(`/v2/pods${id}`));
-  if (pod === undefined) throw notFoundError(id);
+  if (pod === undefined) throw await serviceNotFound(client, id);
   const list = (query: string) => client.get<readonly string[]>(`/v2/pods${id}::versions${query}`);
   const version = flags.to ?? (await rollbackVersion(id, pod.version, list));
   const older = await client.get<PodView>(`/v2/pods${id}::versions/${version}`);
@@ -186,7 +184,7 @@ async function removeAll(
       (await undefinedIfNotFound(client.send<DeploymentResult>("DELETE", `/v2/apps${id}?${query}`))) ??
       (await undefinedIfNotFound(removePod(client, id, query))) ??
       (await undefinedIfNotFound(client.send<DeploymentResult>("DELETE", `/v2/groups${id}?${query}`)));
-    if (deployed === undefined) throw notFoundError(id);
+    if (deployed === undefined) throw await serviceNotFound(client, id);
     if (flags.detach !== true) await waitUntilStopped(client, deployed, flags);
     report(deployed, flags, `${id} is deleted`);
     if (keepVolumes) await reportRetainedVolumes(client, [id]);

@@ -8,7 +8,7 @@ import type { App, Pod } from "../../../frameworks/services/definitions/types.ts
 import type { LabelError } from "../../../frameworks/services/discovery/ports.ts";
 import { formatAddress } from "../../../kernel/address.ts";
 import type { AppView, PodStatusView, PodView, TaskView } from "../../client/service-types.ts";
-import { createServicesClient, NotFoundError, type ServicesClient } from "../../client/services.ts";
+import { createServicesClient, type ServicesClient } from "../../client/services.ts";
 import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
 import { isInScope } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
@@ -18,6 +18,7 @@ import { watchSetting, withWatch } from "../../output/watch.ts";
 import { fetchDiagnoses, linesWithStderr } from "../explain/diagnosis.ts";
 import { configLines } from "./config-summary.ts";
 import { fetchVirtualAddresses, virtualAddressLines } from "./network.ts";
+import { serviceNotFound } from "./not-found.ts";
 import { isHealthy, undefinedIfNotFound } from "./progress.ts";
 
 export function addListAndShow(parent: Command): void {
@@ -135,7 +136,7 @@ async function show(name: string, flags: ServiceFlags): Promise<void> {
   );
   if (app !== undefined) return await showApp(client, app.app, flags);
   const pod = await undefinedIfNotFound(client.get<PodStatusView>(`/v2/pods${id}::status`));
-  if (pod === undefined) throw new NotFoundError(`service ${id} not found; see tepui service ls`);
+  if (pod === undefined) throw await serviceNotFound(client, id);
   const [diagnosis] = await fetchDiagnoses(flags.master, { search: id });
   const virtualAddresses = await fetchVirtualAddresses(pod.spec as Pod, flags);
   if (flags.json === true) return printJson({ ...pod, diagnosis, virtualAddresses });

@@ -15,7 +15,7 @@ import type {
 import { omitUndefined } from "../../../frameworks/services/placement/task-info/omit-undefined.ts";
 import { RejectedError } from "../../client/http.ts";
 import type { DeploymentResult } from "../../client/service-types.ts";
-import { createServicesClient, NotFoundError } from "../../client/services.ts";
+import { createServicesClient } from "../../client/services.ts";
 import { jsonSetting, serviceSettings } from "../../flags/client-settings.ts";
 import { configFileSetting } from "../../flags/config-files.ts";
 import { addVolume } from "../../flags/container-flags.ts";
@@ -24,6 +24,7 @@ import { positiveNumber, withSettings } from "../../flags/settings.ts";
 import { toMounts } from "../../flags/workload-flags.ts";
 import { print, printJson } from "../../output/terminal.ts";
 import { type FollowFlags, followDeployment, followSettings } from "./follow-deployment.ts";
+import { serviceNotFound } from "./not-found.ts";
 import { fetchCurrentDefinitions } from "./preview.ts";
 
 type Pair = readonly [string, string];
@@ -104,7 +105,7 @@ async function update(
   const client = await createServicesClient(flags);
   const id = absolutePath(name);
   const spec = (await fetchCurrentDefinitions(client)).desired.specs.get(id);
-  if (spec === undefined) throw new NotFoundError(`service ${id} not found; see tepui service ls`);
+  if (spec === undefined) throw await serviceNotFound(client, id);
   if (spec.kind === "pod") throw new RejectedError(`${id} is a pod; change it with tepui service apply`);
   const changes = changedFields(spec.definition, argv, flags);
   if (Object.keys(changes).length === 0 && flags.pull !== true && flags.minHealthy === undefined)

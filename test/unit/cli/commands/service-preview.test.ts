@@ -55,7 +55,7 @@ test("does not report an assigned port as a change", () => {
 test("reports all validation errors at once", () => {
   const items = [item({ id: "A B", cmd: "sleep 9", cpus: "1" }), item({ id: "b" })];
   expect(() => previewChanges(items, currentDefinitions())).toThrow(
-    /f\.json: \/id: contains invalid characters; \/cpus: must be a number\nf\.json: AppDefinition must either/,
+    /f\.json: \/id: contains invalid characters \(use lowercase letters.*\); \/cpus: must be a number\nf\.json: AppDefinition must either/,
   );
 });
 

@@ -66,6 +66,23 @@ test("deletion names the tasks and frameworks that prevent it", () => {
   expect(rejectionOf(cluster, { kind: "delete-namespace", name: "shop" })).toBeNull();
 });
 
+test.each([
+  ["marathon", "shop_web.instance-0123abcd-N", "services: /shop/web"],
+  ["jobs", "shop.report_20260302140510abcde.N.1", "jobs: shop.report"],
+])("the refusal to delete a namespace names what the tasks of %s belong to", (name, id, expected) => {
+  const cluster = clusterAt();
+  cluster.do(createNamespace("shop"));
+  cluster.subscribe({ name, roles: [asId("shop")] });
+  const { agentId } = cluster.register();
+  cluster.accept(
+    cluster.allocate(),
+    ["0", "1"].map((number) => taskSpec(id.replace("N", number), agentId)),
+  );
+  expect(rejectionOf(cluster, { kind: "delete-namespace", name: "shop" })).toMatch(
+    new RegExp(`its ${expected}$`),
+  );
+});
+
 test("deletion removes the quota and revokes the tokens, and former members stay confined", () => {
   const cluster = clusterAt();
   cluster.do(

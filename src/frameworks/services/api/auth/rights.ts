@@ -118,12 +118,24 @@ export class Rights {
 
   #viewDenial(path: string): string | null {
     const { view, change } = this.#options;
-    return denialBy(findViewRule({ view: view.rules, change: change.rules }, path), view);
+    return this.#denial(findViewRule({ view: view.rules, change: change.rules }, path), view, path);
   }
 
   #changeDenial(path: string): string | null {
     const { change } = this.#options;
-    return denialBy(findRule(change.rules, path), change);
+    return this.#denial(findRule(change.rules, path), change, path);
+  }
+
+  /** The masters' reason is about all services, and would mislead a member who asked about one. */
+  #denial(rule: ServiceRule | undefined, grant: Grant, path: string): string | null {
+    const { memberships = [] } = this.#options;
+    if (rule !== undefined || grant.denial === null || memberships.length === 0) return denialBy(rule, grant);
+    const name = namespaceNameOf(path);
+    const own = memberships.find(({ namespace }) => namespace === name);
+    if (own !== undefined)
+      return `'${this.principal}' has the role ${own.role} in namespace '${name}', and this requires the role developer`;
+    const names = memberships.map(({ namespace }) => `'${namespace}'`).join(", ");
+    return `'${this.principal}' is a member only of ${memberships.length === 1 ? "namespace" : "namespaces"} ${names}`;
   }
 }
 
