@@ -51,7 +51,7 @@ export interface Hello {
 
 export interface Configure {
   readonly kind: "configure";
-  /** Changes whenever anything else in this message changes. */
+  /** Identifies `files`. It changes only when the certificates are renewed. */
   readonly revision: string;
   /**
    * Certificates and keys in PEM, by file name. A node gets `ca.crt`, and `.crt` and `.key` files for `kubelet-client`,
@@ -64,4 +64,9 @@ export interface Configure {
   readonly apiServers: readonly string[];
   /** Only for the control plane, and only with an external etcd. */
   readonly etcdServers?: readonly string[];
+}
+
+/** Replaces these fields of the executor's configuration. An executor that is not configured ignores it. */
+export interface Addresses extends Pick<Configure, "gateway" | "apiServers"> {
+  readonly kind: "addresses";
 }

@@ -1,7 +1,7 @@
 // Generates the `cloud-init` directory of `tepui setup`: user data, an invitation and a Heat template.
 import { INVITED_AGENTS } from "../../access/principal.ts";
+import { issueCertificate, type KeyPair } from "../../http/ca.ts";
 import { formatAddress, ipVersionOf } from "../../kernel/address.ts";
-import { issueCertificate, type KeyPair } from "../tls/ca.ts";
 import { formatInvitation } from "../tls/invitation.ts";
 import { certificateDigest } from "../tls/join.ts";
 import type { InstallOptions } from "./boot-script.ts";

@@ -1,7 +1,7 @@
 // Generates the settings, certificates and systemd units for each machine of a new secured cluster.
 import { INSTALLED_AGENT_PORTS } from "../../contract/host-ports.ts";
+import { issueCertificate, type KeyPair } from "../../http/ca.ts";
 import { type Address, DEFAULT_PORTS, formatAddress } from "../../kernel/address.ts";
-import { issueCertificate, type KeyPair } from "../tls/ca.ts";
 import { CONFIG_DIR, SYSTEM_USERS, systemdUnit } from "./units.ts";
 
 export interface Machine {

@@ -1,5 +1,5 @@
 // The invitation that an operator passes to a new agent: the masters' addresses, the CA's digest and a credential.
-import type { KeyPair } from "./ca.ts";
+import type { KeyPair } from "../../http/ca.ts";
 
 interface InvitedCluster {
   /** `host:port` of each. */

@@ -174,7 +174,7 @@ async function renew(
   trust: Trust,
   headers: Readonly<Record<string, string>>,
 ): Promise<void> {
-  const { requestCertificate } = await import("./ca.ts");
+  const { requestCertificate } = await import("../../http/ca.ts");
   const { request, key } = await requestCertificate(self.name);
   const body = JSON.stringify({ request, ...self });
   const cert = await tryEachMaster(masters, (master) =>

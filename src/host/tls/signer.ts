@@ -4,9 +4,9 @@ import { lookup } from "node:dns/promises";
 import { readFile } from "node:fs/promises";
 import { isIP } from "node:net";
 import type { CertificateSigner } from "../../api/index.ts";
+import type { KeyPair } from "../../http/ca.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import { err, ok } from "../../kernel/result.ts";
-import type { KeyPair } from "./ca.ts";
 import type { LiveTlsFiles } from "./live-files.ts";
 
 const ROLE = "agent";
@@ -48,7 +48,7 @@ export async function openSigner(
       for (const host of hosts.filter(isMasterHost))
         if (!(await resolveHost(host)).includes(from.replace(/^::ffff:/, "")))
           return err(`${host} belongs to a master: only an agent on that machine may use this name`);
-      const { signRequest } = await import("./ca.ts");
+      const { signRequest } = await import("../../http/ca.ts");
       try {
         const ca = await loadCa();
         return ok(await signRequest(ca, request, { name, role: ROLE, hosts }, Date.now()));

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { buildBusyboxArchive } from "../../../src/host/containers/busybox-image.ts";
 import { chooseRuntime, type PreparedRuntime } from "../../../src/host/containers/prepare-runtime.ts";
-import { createCa, issueCertificate } from "../../../src/host/tls/ca.ts";
+import { createCa, issueCertificate } from "../../../src/http/ca.ts";
 import { startTestCluster, TEPUI_COMMAND } from "../../support/cluster.ts";
 import { ensurePrograms } from "../../support/programs.ts";
 import { envPrefix, NODES, PROXY_PASSWORD, startProxy, type TestProxy } from "../../support/proxy.ts";

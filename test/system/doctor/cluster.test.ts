@@ -3,7 +3,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { issueCertificate } from "../../../src/host/tls/ca.ts";
+import { issueCertificate } from "../../../src/http/ca.ts";
 import { assertDefined } from "../../../src/kernel/assert.ts";
 import type { Environment, Machine } from "../../machines/machine.ts";
 import { type SetupCluster, startSetupCluster } from "../../machines/setup-cluster.ts";

@@ -13,8 +13,8 @@ import { EVENT_STREAMS_MAX, SERVICES_REQUESTS_MAX } from "../../../src/framework
 import { createServicesApi } from "../../../src/frameworks/services/api/server.ts";
 import { defaultSettings } from "../../../src/frameworks/services/definitions/index.ts";
 import { nodeClock } from "../../../src/host/node/clock.ts";
-import { createCa, issueCertificate } from "../../../src/host/tls/ca.ts";
 import { createTlsPort } from "../../../src/host/tls/port.ts";
+import { createCa, issueCertificate } from "../../../src/http/ca.ts";
 import { createHttpServer } from "../../../src/http/server.ts";
 import { silentLogger } from "../../../src/kernel/ports.ts";
 import { staticTlsFiles } from "../../support/certificates.ts";

@@ -7,7 +7,7 @@ import { connect as connectTls } from "node:tls";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { findLimit } from "../../../scripts/limits.ts";
 import { REQUEST_HEAD_BYTES_MAX } from "../../../src/contract/limits.ts";
-import { createCa, issueCertificate } from "../../../src/host/tls/ca.ts";
+import { createCa, issueCertificate } from "../../../src/http/ca.ts";
 import { eventually, freePorts } from "../../support/cluster.ts";
 import { type RunningCommand, startTepui } from "../../support/tepui.ts";
 

@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type ClientMetadata, Provider } from "oidc-provider";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
-import { createCa, issueCertificate } from "../../../src/host/tls/ca.ts";
+import { createCa, issueCertificate } from "../../../src/http/ca.ts";
 import { createFetch } from "../../../src/http/outgoing/fetch.ts";
 import { eventually, startTestCluster, TEPUI_COMMAND, type TestCluster } from "../../support/cluster.ts";
 import { envPrefix, NODES, startProxy } from "../../support/proxy.ts";

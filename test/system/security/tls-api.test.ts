@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect } from "node:tls";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { createCa, issueCertificate, type KeyPair } from "../../../src/host/tls/ca.ts";
+import { createCa, issueCertificate, type KeyPair } from "../../../src/http/ca.ts";
 import { eventually, freePorts } from "../../support/cluster.ts";
 import { type CommandResult, type RunningCommand, startTepui, tepui } from "../../support/tepui.ts";
 

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { type Browser, chromium, type Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Framework, runTasks } from "../../../src/frameworks/sdk/index.ts";
-import { createCa, issueCertificate } from "../../../src/host/tls/ca.ts";
+import { createCa, issueCertificate } from "../../../src/http/ca.ts";
 import { getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 
 const CHATTY_COMMAND = "echo first; echo begun > note; while true; do echo tick; sleep 0.2; done";

@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { afterAll, expect, onTestFinished, test } from "vitest";
-import { createCa, issueCertificate } from "../../../src/host/tls/ca.ts";
+import { createCa, issueCertificate } from "../../../src/http/ca.ts";
 import { OutgoingClient, type OutgoingRequest } from "../../../src/http/outgoing/client.ts";
 import { proxyFor } from "../../../src/http/outgoing/proxy.ts";
 

@@ -16,7 +16,7 @@ import {
   type Machine,
   masterFiles,
 } from "../../../host/setup/machines.ts";
-import { createCa, type KeyPair } from "../../../host/tls/ca.ts";
+import { createCa, type KeyPair } from "../../../http/ca.ts";
 import { DEFAULT_PORTS, formatAddress, parseAddress } from "../../../kernel/address.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { withSettings } from "../../flags/settings.ts";

@@ -5,7 +5,7 @@ import { parseAcls } from "../../../../src/access/acls.ts";
 import { parseCredentialsJson } from "../../../../src/access/credentials.ts";
 import { createAccessGate } from "../../../../src/api/index.ts";
 import { formatAuthorization } from "../../../../src/contract/auth/authorization-header.ts";
-import { createCa, issueCertificate } from "../../../../src/host/tls/ca.ts";
+import { createCa, issueCertificate } from "../../../../src/http/ca.ts";
 import type { Master } from "../../../../src/master/types.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
 import { call, type Json, RecordStream, sendRequest, subscribe } from "../support/client.ts";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { credentialExpiries } from "../../../../src/api/auth/expiries.ts";
 import { certificateFiles, watchExpiries } from "../../../../src/host/auth/expiries.ts";
-import { createCa, issueCertificate } from "../../../../src/host/tls/ca.ts";
+import { createCa, issueCertificate } from "../../../../src/http/ca.ts";
 import { asWallMillis } from "../../../../src/kernel/ids.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
 import { Cluster } from "../../state/support/cluster.ts";

@@ -2,7 +2,7 @@
 import { X509Certificate } from "node:crypto";
 import { expect, test } from "vitest";
 import { requestCredential } from "../../../../src/contract/auth/request-credential.ts";
-import { createCa, issueCertificate } from "../../../../src/host/tls/ca.ts";
+import { createCa, issueCertificate } from "../../../../src/http/ca.ts";
 
 test("uses the common name as the principal, even if it contains a comma", async () => {
   const ca = await createCa("trial", Date.now());

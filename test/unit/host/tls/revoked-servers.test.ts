@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import { expect, test } from "vitest";
 import { certificateId } from "../../../../src/contract/auth/certificate-info.ts";
 import { createUpgradeDialer } from "../../../../src/host/net/upgrade-dialer.ts";
-import { createCa, issueCertificate } from "../../../../src/host/tls/ca.ts";
+import { createCa, issueCertificate } from "../../../../src/http/ca.ts";
 
 test("an agent disconnects from a master whose certificate is revoked", async () => {
   const ca = await createCa("trial", Date.now());

@@ -5,8 +5,8 @@ import { isIP } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { createCa, issueCertificate, type KeyPair, requestCertificate } from "../../../../src/host/tls/ca.ts";
 import { openSigner } from "../../../../src/host/tls/signer.ts";
+import { createCa, issueCertificate, type KeyPair, requestCertificate } from "../../../../src/http/ca.ts";
 
 const NOW = Date.now();
 const MASTERS = ["m1.example", "fd00::1", "10.0.0.1"];

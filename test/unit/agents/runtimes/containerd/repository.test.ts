@@ -14,7 +14,7 @@ import {
   type Repository,
 } from "../../../../../src/agents/runtimes/containerd/images/registry/repository.ts";
 import { MAX_IMAGE_DOCUMENT_BYTES, REGISTRY_STALL_MS } from "../../../../../src/agents/runtimes/limits.ts";
-import { createCa, issueCertificate } from "../../../../../src/host/tls/ca.ts";
+import { createCa, issueCertificate } from "../../../../../src/http/ca.ts";
 import { OutgoingClient } from "../../../../../src/http/outgoing/client.ts";
 
 type Serve = (request: IncomingMessage, response: ServerResponse) => void;

@@ -1,5 +1,4 @@
-// The cluster's certificate authority (CA). Generates keys and certificates without openssl, and signs certificate
-// requests.
+// A certificate authority (CA). Generates keys and certificates without openssl, and signs certificate requests.
 import "reflect-metadata";
 import type { webcrypto } from "node:crypto";
 import { isIP } from "node:net";
@@ -36,6 +35,8 @@ export interface Subject {
   readonly name: string;
   /** The holder's role. A certificate without one cannot authenticate a client. */
   readonly role?: string;
+  /** The organization, which Kubernetes reads as the holder's group. */
+  readonly group?: string;
   /** The subject alternative names: DNS names and IP addresses. */
   readonly hosts: readonly string[];
   /** The certificate's lifetime; one year by default. */
@@ -128,8 +129,13 @@ function generalName(host: string): JsonGeneralNames[number] {
 function distinguishedName({
   name,
   role,
-}: Pick<Subject, "name" | "role">): Readonly<Record<string, string[]>>[] {
-  return [{ CN: [name] }, ...(role === undefined ? [] : [{ OU: [role] }])];
+  group,
+}: Pick<Subject, "name" | "role" | "group">): Readonly<Record<string, string[]>>[] {
+  return [
+    { CN: [name] },
+    ...(role === undefined ? [] : [{ OU: [role] }]),
+    ...(group === undefined ? [] : [{ O: [group] }]),
+  ];
 }
 
 function lifetime(nowMs: number, days: number) {

@@ -1,0 +1,10 @@
+// The Kubernetes users and groups that certificates name and that the bootstrap objects give rights to.
+
+export const FRAMEWORK_USER = "tepui:framework";
+export const COREDNS_USER = "tepui:coredns";
+/** The API server as a client of kubelets, for logs and exec. */
+export const KUBELET_CLIENT_USER = "kube-apiserver-kubelet-client";
+/** The API server as a client of aggregated API servers. */
+export const FRONT_PROXY_USER = "front-proxy-client";
+/** The holders of kubeconfigs. */
+export const USERS_GROUP = "tepui:users";

@@ -1,0 +1,12 @@
+// The lifetimes of a Kubernetes cluster's certificates.
+
+export const DAY_MS = 86_400_000;
+export const EXECUTOR_CERTIFICATE_DAYS = 90;
+/** The remaining 60 days are the time for which executors keep working without the framework. */
+export const EXECUTOR_RENEWAL_DAYS = 30;
+/** Kubernetes cannot revoke a client certificate, so this is how long a former member keeps access. */
+export const KUBECONFIG_DAYS = 30;
+/** The framework logs warnings for this long before the cluster's CAs expire. */
+export const CA_WARNING_DAYS = 365;
+/** Less than the hour by which certificates are backdated. */
+export const CLOCK_SKEW_MS_MAX = 1_800_000;
