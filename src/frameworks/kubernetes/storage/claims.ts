@@ -1,0 +1,26 @@
+// How a PersistentVolume of the StorageClass `tepui` relates to a named volume, and how a pod's task mounts it.
+import { namedVolume } from "../../../contract/named-volumes.ts";
+import type { ContainerInfo } from "../../../contract/types.ts";
+
+export const STORAGE_CLASS = "tepui";
+/** In the node executor's sandbox. The agent links the volumes of the pods' tasks here. */
+export const SANDBOX_VOLUMES = "volumes";
+/** The PersistentVolumes' paths start with it. In a node's mount namespace, it is a symlink to `SANDBOX_VOLUMES`. */
+export const NODE_VOLUMES = "/var/lib/kubelet/tepui-volumes";
+
+/** A provisioned volume that a pod uses. */
+export interface PodVolume {
+  /** The named volume. */
+  readonly name: string;
+  /** The last segment of the PersistentVolume's path. */
+  readonly directory: string;
+}
+
+/** `TaskInfo.container` of a pod's task. Tepui does not remove a volume while a task mounts it. */
+export function volumesContainer(volumes: readonly PodVolume[]): { readonly container?: ContainerInfo } {
+  if (volumes.length === 0) return {};
+  const mounts = volumes.map(({ name, directory }) =>
+    namedVolume({ name, containerPath: `${SANDBOX_VOLUMES}/${directory}` }),
+  );
+  return { container: { type: "MESOS", volumes: mounts } };
+}
