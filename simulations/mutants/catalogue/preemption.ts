@@ -18,7 +18,7 @@ export const PREEMPTION_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "27b",
-    1,
+    8,
     "Victims are killed although they free only a part of what the task needs.",
     edit("victims", "acceptsLess && chosen.length > 0", "chosen.length > 0"),
     edit("advance", "    checkRoom(all, unused);", ""),
@@ -31,13 +31,13 @@ export const PREEMPTION_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "29a",
-    1,
+    11,
     "A role below its fair share preempts even if that leaves the victim's role with a lower share.",
     edit("claimant", '/ other.weight ? "share" : null', "/ other.weight ? null : null"),
   ),
   mutant(
     "30a",
-    1,
+    8,
     "A guarantee entitles a role to preempt only while the role uses none of it.",
     edit(
       "claimant",
@@ -47,13 +47,13 @@ export const PREEMPTION_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "31a",
-    1,
+    23,
     "A new leader drops the holds of frameworks that have not resubscribed yet.",
     edit("advance", "demandKey !== null && !isAway &&", "demandKey !== null &&"),
   ),
   mutant(
     "32a",
-    1,
+    2,
     "A role's guarantee does not protect its tasks.",
     edit("claimant", 'lacking))) return "guarantee";', "lacking))) return null;"),
   ),
