@@ -72,3 +72,6 @@ export const DEMANDS_MAX = 1_000;
 export const BUDGETS_MAX = 10_000;
 /** A longer name of a demand is truncated. Characters. */
 export const DEMAND_NAME_CHARACTERS_MAX = 1_024;
+
+/** Maximum delay between an executor's attempts to subscribe. A restarted agent waits only briefly. Milliseconds. */
+export const EXECUTOR_RETRY_MS_MAX = 500;

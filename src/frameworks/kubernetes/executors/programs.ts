@@ -1,0 +1,111 @@
+// Finds Kubernetes' programs on an agent, or downloads them.
+import { execFile } from "node:child_process";
+import { createHash } from "node:crypto";
+import { constants, createReadStream, createWriteStream } from "node:fs";
+import { access, mkdir, rename, rm, stat } from "node:fs/promises";
+import { delimiter, join, resolve } from "node:path";
+import type { Readable } from "node:stream";
+import { pipeline } from "node:stream/promises";
+import { promisify } from "node:util";
+import { AGENT_PATH_VARIABLE } from "../../../contract/executor-labels.ts";
+import { redactUri } from "../../../contract/redact-uri.ts";
+import { OutgoingClient } from "../../../http/outgoing/client.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
+import type { ProgramName, ProgramSources } from "../model.ts";
+import { PROGRAM_DOWNLOAD_TIMEOUT_MS, PROGRAM_REDIRECTS_MAX } from "./limits.ts";
+
+export interface ProgramSearch {
+  readonly sources: ProgramSources;
+  /** The agent's hostname, for error messages. */
+  readonly hostname: string;
+  readonly downloadDir: string;
+  /** The source of PATH and the proxy variables. */
+  readonly environment: NodeJS.ProcessEnv;
+}
+
+/**
+ * Returns the programs' absolute paths.
+ * @throws Error that names the agent and every missing program, or the download that failed
+ */
+export async function resolvePrograms<Name extends ProgramName>(
+  names: readonly Name[],
+  search: ProgramSearch,
+): Promise<Record<Name, string>> {
+  const { sources, hostname } = search;
+  const directories = searchPath(sources, search.environment);
+  const paths = new Map<Name, string | null>();
+  for (const name of names)
+    if (sources.downloads[name] === undefined) paths.set(name, await findProgram(name, directories));
+  const missing = names.filter((name) => paths.get(name) === null);
+  if (missing.length > 0) {
+    throw new Error(
+      `Agent ${hostname} does not have ${missing.join(", ")} in ${directories.join(delimiter)}. ` +
+        "Install the missing programs there, or give the cluster a URI and a checksum for each.",
+    );
+  }
+  for (const name of names) {
+    const source = sources.downloads[name];
+    if (source !== undefined) paths.set(name, await download(name, source, search));
+  }
+  return Object.fromEntries(paths) as Record<Name, string>;
+}
+
+/** The directories in which programs are looked up, in order. */
+export function searchPath({ directory }: ProgramSources, environment: NodeJS.ProcessEnv): readonly string[] {
+  const listed = [directory, environment[AGENT_PATH_VARIABLE], environment.PATH];
+  return [...new Set(listed.flatMap((path) => path?.split(delimiter) ?? []).filter((path) => path !== ""))];
+}
+
+export async function findProgram(name: string, directories: readonly string[]): Promise<string | null> {
+  for (const directory of directories) {
+    const path = resolve(directory, name);
+    try {
+      await access(path, constants.X_OK);
+      if ((await stat(path)).isFile()) return path;
+    } catch {
+      // The next directory may have it.
+    }
+  }
+  return null;
+}
+
+/** Returns the version of a Kubernetes program, such as `v1.34.3`. */
+export async function kubernetesVersion(path: string): Promise<string> {
+  const { stdout } = await promisify(execFile)(path, ["--version"]);
+  return /v\d+\.\d+\.\d+/.exec(stdout)?.[0] ?? stdout.trim();
+}
+
+async function download(
+  name: string,
+  { uri, sha256 }: { readonly uri: string; readonly sha256: string },
+  { downloadDir, hostname, environment }: ProgramSearch,
+): Promise<string> {
+  const path = join(downloadDir, name);
+  const partial = `${path}.partial`;
+  try {
+    await mkdir(downloadDir, { recursive: true });
+    await pipeline(await open(new URL(uri), environment), createWriteStream(partial, { mode: 0o755 }));
+    const hash = createHash("sha256");
+    for await (const chunk of createReadStream(partial)) hash.update(chunk);
+    const actual = hash.digest("hex");
+    if (actual !== sha256.trim().toLowerCase()) throw new Error(`its SHA-256 is ${actual}, not ${sha256}`);
+    await rename(partial, path);
+    return path;
+  } catch (error) {
+    await rm(partial, { force: true });
+    throw new Error(`Agent ${hostname} cannot download ${name} from ${redactUri(uri)}: ${errorMessage(error)}`);
+  }
+}
+
+async function open(url: URL, environment: NodeJS.ProcessEnv): Promise<Readable> {
+  if (url.protocol === "file:") return createReadStream(url);
+  const response = await new OutgoingClient(environment).request(url, {
+    method: "GET",
+    headers: { connection: "close" },
+    signal: AbortSignal.timeout(PROGRAM_DOWNLOAD_TIMEOUT_MS),
+    redirectsMax: PROGRAM_REDIRECTS_MAX,
+  });
+  if (response.statusCode === 200) return response;
+  response.destroy();
+  throw new Error(`the server responded with ${response.statusCode}`);
+}
