@@ -1,0 +1,92 @@
+// Admission policies that send every pod through the extender, so that no pod runs without a task of its size.
+import type { Manifest } from "../client/types.ts";
+import { FRAMEWORK_USER } from "../pki/identities.ts";
+
+export const MUTATING_POLICY_API = "admissionregistration.k8s.io/v1beta1";
+const VALIDATING_POLICY_API = "admissionregistration.k8s.io/v1";
+
+export const OTHER_SCHEDULER_MESSAGE =
+  "spec.schedulerName must be default-scheduler: on Tepui, no other scheduler can obtain resources for a pod";
+
+const REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution";
+const NODE_SELECTOR = `object.spec.affinity.nodeAffinity.${REQUIRED}`;
+const NODE_SELECTOR_PATH = `/spec/affinity/nodeAffinity/${REQUIRED}`;
+const NAME_REQUIREMENT =
+  '{"key": dyn("metadata.name"), "operator": dyn("In"), "values": dyn([object.spec.nodeName])}';
+
+/** Each expression sees the result of the one before it. */
+const NODE_NAME_PATCHES = [
+  addIfMissing("object.spec.affinity", "/spec/affinity", "{}"),
+  addIfMissing("object.spec.affinity.nodeAffinity", "/spec/affinity/nodeAffinity", "{}"),
+  addIfMissing(NODE_SELECTOR, NODE_SELECTOR_PATH, '{"nodeSelectorTerms": [{}]}'),
+  // A node has to match only one of the terms, so each of them gets the requirement.
+  `${NODE_SELECTOR}.nodeSelectorTerms.transformList(index, term, JSONPatch{
+    op: "add",
+    path: "${NODE_SELECTOR_PATH}/nodeSelectorTerms/" + string(index) + "/matchFields" + (has(term.matchFields) ? "/-" : ""),
+    value: has(term.matchFields) ? dyn(${NAME_REQUIREMENT}) : dyn([${NAME_REQUIREMENT}])
+  })`,
+  '[JSONPatch{op: "remove", path: "/spec/nodeName"}]',
+];
+
+const nodeNamePolicy = policyWithBinding(MUTATING_POLICY_API, "MutatingAdmissionPolicy", "tepui-node-name", {
+  matchConstraints: { resourceRules: [rule("CREATE", "pods")] },
+  matchConditions: [{ name: "has-node-name", expression: 'object.spec.?nodeName.orValue("") != ""' }],
+  // A webhook may set the field after this policy has run.
+  reinvocationPolicy: "IfNeeded",
+  mutations: NODE_NAME_PATCHES.map((expression) => ({ patchType: "JSONPatch", jsonPatch: { expression } })),
+});
+
+const schedulingPolicy = policyWithBinding(
+  VALIDATING_POLICY_API,
+  "ValidatingAdmissionPolicy",
+  "tepui-scheduling",
+  {
+    matchConstraints: {
+      resourceRules: [rule("CREATE", "pods", "pods/binding", "bindings"), rule("UPDATE", "pods/resize")],
+    },
+    variables: [
+      { name: "isBinding", expression: 'request.kind.kind == "Binding"' },
+      { name: "isResize", expression: 'request.operation == "UPDATE"' },
+    ],
+    validations: [
+      {
+        expression: `!variables.isBinding || (request.userInfo.username == "${FRAMEWORK_USER}" && "system:masters" in request.userInfo.groups)`,
+        message:
+          "only Tepui binds pods, because each pod needs a task; use a node affinity to choose the node",
+      },
+      {
+        expression: "!variables.isResize",
+        message:
+          "a pod cannot be resized in place on Tepui, because its task has a fixed size; replace the pod",
+      },
+      {
+        expression: 'variables.isBinding || object.spec.schedulerName == "default-scheduler"',
+        message: OTHER_SCHEDULER_MESSAGE,
+      },
+    ],
+  },
+  { validationActions: ["Deny"] },
+);
+
+export const ADMISSION_POLICIES: readonly Manifest[] = [...nodeNamePolicy, ...schedulingPolicy];
+
+function addIfMissing(field: string, path: string, value: string): string {
+  return `has(${field}) ? [] : [JSONPatch{op: "add", path: "${path}", value: ${value}}]`;
+}
+
+function rule(operation: string, ...resources: readonly string[]): object {
+  return { apiGroups: [""], apiVersions: ["v1"], operations: [operation], resources };
+}
+
+function policyWithBinding(
+  apiVersion: string,
+  kind: string,
+  name: string,
+  policy: object,
+  binding: object = {},
+): Manifest[] {
+  return [
+    { apiVersion, kind, metadata: { name }, spec: { failurePolicy: "Fail", ...policy } },
+    { apiVersion, kind: `${kind}Binding`, metadata: { name }, spec: { policyName: name, ...binding } },
+  ];
+}

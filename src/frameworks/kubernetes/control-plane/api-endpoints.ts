@@ -1,0 +1,43 @@
+// The endpoints of the `kubernetes` Service. Kubernetes' own reconciler assumes that all API servers have the same port,
+// but each has an offered one. An EndpointSlice has one port too, so there is a slice for each server.
+import { isIPv6 } from "node:net";
+import { type KubernetesClient, withQuery } from "../client/client.ts";
+
+const API_VERSION = "discovery.k8s.io/v1";
+const SLICES = `/apis/${API_VERSION}/namespaces/default/endpointslices`;
+const MANAGED_BY = "endpointslice.kubernetes.io/managed-by";
+const MANAGER = "tepui-api-servers";
+
+/**
+ * Idempotent.
+ * @param apiServers `ip:port` of each API server, as pods reach it. Kubernetes rejects loopback addresses.
+ */
+export async function publishApiServers(
+  client: KubernetesClient,
+  apiServers: readonly string[],
+): Promise<void> {
+  const slices = apiServers.map(sliceOf);
+  await Promise.all(slices.map((slice) => client.apply(slice)));
+  const { items } = await client.list(withQuery(SLICES, { labelSelector: `${MANAGED_BY}=${MANAGER}` }));
+  for (const { metadata } of items) {
+    if (!slices.some((slice) => slice.metadata.name === metadata.name))
+      await client.delete(`${SLICES}/${metadata.name}`);
+  }
+}
+
+function sliceOf(server: string) {
+  const colon = server.lastIndexOf(":");
+  const address = server.slice(0, colon).replaceAll(/[[\]]/g, "");
+  return {
+    apiVersion: API_VERSION,
+    kind: "EndpointSlice",
+    metadata: {
+      namespace: "default",
+      name: `kubernetes-${server.toLowerCase().replaceAll(/[^a-z0-9]/g, "-")}`,
+      labels: { "kubernetes.io/service-name": "kubernetes", [MANAGED_BY]: MANAGER },
+    },
+    addressType: isIPv6(address) ? "IPv6" : "IPv4",
+    endpoints: [{ addresses: [address], conditions: { ready: true } }],
+    ports: [{ name: "https", protocol: "TCP", port: Number(server.slice(colon + 1)) }],
+  };
+}

@@ -1,0 +1,20 @@
+// Timeouts and rates of the control plane.
+
+/** Mutating admission policies are beta, and usable, from this minor version of Kubernetes 1. */
+export const KUBERNETES_MINOR_VERSION_MIN = 34;
+export const BOOTSTRAP_RETRY_MS = 250;
+export const READINESS_POLL_MS = 200;
+export const READINESS_TIMEOUT_MS = 3_000;
+/** Covers a bind, which waits for an offer and for the pod's task to run. */
+export const EXTENDER_TIMEOUT_SECONDS = 60;
+/** The rate of API requests of the scheduler, and of each controller. */
+export const CLIENT_QPS = 500;
+export const CLIENT_BURST = 1_000;
+export const POD_BACKOFF_SECONDS_MAX = 2;
+/** Beyond this number, Kubernetes deletes the oldest terminated pods. */
+export const TERMINATED_PODS_MAX = 2_500;
+/**
+ * Longer than Kubernetes' defaults. A leader keeps its lease through a failover of the framework, during which storage is
+ * unavailable, and each renewal is an entry in the masters' log.
+ */
+export const LEADER_ELECTION = { leaseDuration: "30s", renewDeadline: "25s", retryPeriod: "5s" } as const;
