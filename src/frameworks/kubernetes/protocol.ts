@@ -10,7 +10,7 @@ export interface ExecutorData {
   readonly spec: Omit<ClusterSpec, "etcd">;
 }
 
-/** `TaskInfo.data` of the task that represents a control plane replica. Its ports are in its resources. */
+/** `TaskInfo.data` of the task that represents a control plane replica. The API server's port is in its resources. */
 export interface ControlPlaneTaskData {
   readonly kind: "control-plane";
 }
@@ -30,9 +30,6 @@ export interface PodTaskData {
 }
 
 export type TaskData = ControlPlaneTaskData | NodeTaskData | PodTaskData;
-
-/** The offered ports of a control plane replica, in ascending order. */
-export const CONTROL_PLANE_PORTS = ["api", "controller-manager", "scheduler", "extender"] as const;
 
 /** An executor sends this until it is configured, and then periodically. */
 export interface Hello {

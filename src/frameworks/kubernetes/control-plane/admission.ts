@@ -60,7 +60,7 @@ const schedulingPolicy = policyWithBinding(
           "a pod cannot be resized in place on Tepui, because its task has a fixed size; replace the pod",
       },
       {
-        expression: 'variables.isBinding || object.spec.schedulerName == "default-scheduler"',
+        expression: 'variables.isBinding || dyn(object).spec.schedulerName == "default-scheduler"',
         message: OTHER_SCHEDULER_MESSAGE,
       },
     ],

@@ -6,7 +6,7 @@ export const BOOTSTRAP_RETRY_MS = 250;
 export const READINESS_POLL_MS = 200;
 export const READINESS_TIMEOUT_MS = 3_000;
 /** Covers a bind, which waits for an offer and for the pod's task to run. */
-export const EXTENDER_TIMEOUT_SECONDS = 60;
+export const EXTENDER_TIMEOUT_SECONDS = 30;
 /** The rate of API requests of the scheduler, and of each controller. */
 export const CLIENT_QPS = 500;
 export const CLIENT_BURST = 1_000;
@@ -18,3 +18,5 @@ export const TERMINATED_PODS_MAX = 2_500;
  * unavailable, and each renewal is an entry in the masters' log.
  */
 export const LEADER_ELECTION = { leaseDuration: "30s", renewDeadline: "25s", retryPeriod: "5s" } as const;
+/** An API server that exits this often in quick succession, and has never been ready, fails its task. */
+export const START_FAILURES_MAX = 3;

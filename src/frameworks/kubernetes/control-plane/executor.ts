@@ -1,0 +1,158 @@
+// The executor of a control plane replica: kube-apiserver, kube-controller-manager and kube-scheduler.
+import type { TaskInfo } from "../../../contract/types.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
+import type { PlatformTimer } from "../../sdk/platform.ts";
+import { KubernetesClient } from "../client/client.ts";
+import { writePrivateFiles } from "../executors/configuration.ts";
+import { type Forwarder, forward } from "../executors/forward.ts";
+import { kubernetesVersion } from "../executors/programs.ts";
+import type { ExecutorContext, ExecutorDefinition, ExecutorHandlers } from "../executors/run-executor.ts";
+import type { ProgramExit } from "../executors/supervisor.ts";
+import { CONTROL_PLANE_PROGRAMS } from "../model.ts";
+import { delegatedNetwork } from "../network/pod-network.ts";
+import type { Configure } from "../protocol.ts";
+import {
+  KUBERNETES_MINOR_VERSION_MIN,
+  READINESS_POLL_MS,
+  READINESS_TIMEOUT_MS,
+  START_FAILURES_MAX,
+} from "./limits.ts";
+import {
+  apiServerArgs,
+  configurationFiles,
+  controllerManagerArgs,
+  etcdSocketOf,
+  isLoopback,
+  localApiServerOf,
+  type Replica,
+  schedulerArgs,
+} from "./programs.ts";
+
+type Name = (typeof CONTROL_PLANE_PROGRAMS)[number];
+type Context = ExecutorContext<Name>;
+
+export const controlPlaneExecutor: ExecutorDefinition<Name> = { programs: CONTROL_PLANE_PROGRAMS, start };
+
+async function start(context: Context): Promise<ExecutorHandlers> {
+  const { spec, address, pkiDir } = context;
+  const version = await kubernetesVersion(context.programs["kube-apiserver"]);
+  requireSupported(version, context.agent.hostname);
+  const apiPort = apiPortOf(context.task);
+  // TLS passes through both forwarders, so they give other processes on the host no access.
+  const etcd = await forward({ path: etcdSocketOf(spec.name) });
+  const extender = await forward({ host: "127.0.0.1", port: 0 });
+  const replica = { spec, address, apiPort, directory: pkiDir, extenderPort: extender.port };
+  const forwarders: Forwarder[] = [etcd, extender];
+  // Pods cannot reach a loopback address.
+  const hostAddress = isLoopback(address) ? delegatedNetwork(process.env).hostAddress : undefined;
+  if (hostAddress !== undefined)
+    forwarders.push(await forward({ host: hostAddress, port: apiPort }, [localApiServerOf(replica)]));
+  await writePrivateFiles(pkiDir, configurationFiles(replica));
+  const programs = new ControlPlanePrograms(context, replica);
+  return {
+    hello: () => ({
+      version,
+      apiPort,
+      addresses: hostAddress === undefined ? [address] : [address, hostAddress],
+    }),
+    async configure(configuration) {
+      for (const forwarder of [etcd, extender]) forwarder.setTargets([configuration.gateway]);
+      await programs.configure(configuration);
+    },
+    async stop() {
+      programs.stop();
+      // The scheduler releases its lease as it exits, which needs the API server and its storage.
+      await context.supervisor.stopAll();
+      await Promise.all(forwarders.map((forwarder) => forwarder.close()));
+    },
+  };
+}
+
+/** Starts the API server first: the other two would otherwise spend their backoff waiting for it. */
+class ControlPlanePrograms {
+  readonly #context: Context;
+  readonly #replica: Replica;
+  readonly #client: KubernetesClient;
+  #files: Configure["files"] = {};
+  #state: "unconfigured" | "waiting" | "ready" | "stopped" = "unconfigured";
+  #wasReady = false;
+  #timer: PlatformTimer | undefined;
+
+  constructor(context: Context, replica: Replica) {
+    this.#context = context;
+    this.#replica = replica;
+    const file = (name: string) => this.#files[name] ?? "";
+    this.#client = new KubernetesClient({
+      servers: () => [localApiServerOf(replica)],
+      credentials: () => ({ ca: file("ca.crt"), cert: file("scheduler.crt"), key: file("scheduler.key") }),
+    });
+    context.supervisor.onExit((exit) => this.#onExit(exit));
+  }
+
+  async configure(configuration: Configure): Promise<void> {
+    this.#files = configuration.files;
+    await this.#run("kube-apiserver", apiServerArgs(this.#replica, configuration));
+    if (this.#state === "unconfigured") this.#awaitReadiness();
+  }
+
+  stop(): void {
+    this.#state = "stopped";
+    this.#timer?.cancel();
+    this.#client.close();
+  }
+
+  #run(name: Name, args: readonly string[]): Promise<void> {
+    return this.#context.supervisor.run({ name, path: this.#context.programs[name], args });
+  }
+
+  #onExit({ name, reason, output, failures }: ProgramExit): void {
+    if (name !== "kube-apiserver") return;
+    const message = `${name} ${reason}: ${output.split("\n").at(-1)}`;
+    if (!this.#wasReady && failures >= START_FAILURES_MAX) this.#context.fail(message);
+    else if (!this.#wasReady) this.#context.report("TASK_STARTING", { message });
+    else if (this.#state === "ready") {
+      this.#context.report("TASK_RUNNING", { healthy: false, message });
+      this.#awaitReadiness();
+    }
+  }
+
+  #awaitReadiness(): void {
+    this.#state = "waiting";
+    this.#timer = this.#context.executor.clock.after(READINESS_POLL_MS, () => void this.#probe());
+  }
+
+  async #probe(): Promise<void> {
+    const isReady = await this.#isReady();
+    if (this.#state === "stopped") return;
+    if (!isReady) return this.#awaitReadiness();
+    this.#state = "ready";
+    this.#wasReady = true;
+    this.#context.report("TASK_RUNNING", { healthy: true });
+    await this.#run("kube-controller-manager", controllerManagerArgs(this.#replica));
+    await this.#run("kube-scheduler", schedulerArgs(this.#replica));
+  }
+
+  async #isReady(): Promise<boolean> {
+    try {
+      (await this.#client.open("GET", "/readyz", { timeoutMs: READINESS_TIMEOUT_MS })).resume();
+      return true;
+    } catch (error) {
+      this.#context.logger.debug("the API server is not ready", { reason: errorMessage(error) });
+      return false;
+    }
+  }
+}
+
+function requireSupported(version: string, hostname: string): void {
+  const minor = Number(/^v1\.(\d+)\./.exec(version)?.[1]);
+  if (minor >= KUBERNETES_MINOR_VERSION_MIN) return;
+  throw new Error(
+    `Agent ${hostname} has kube-apiserver ${version}, but Tepui needs v1.${KUBERNETES_MINOR_VERSION_MIN} or newer.`,
+  );
+}
+
+function apiPortOf(task: TaskInfo): number {
+  const port = task.resources?.find(({ name }) => name === "ports")?.ranges?.range?.[0]?.begin;
+  if (port === undefined) throw new Error("The control plane's task has no port for the API server.");
+  return Number(port);
+}
