@@ -1,7 +1,7 @@
 // Fenced writes to a framework's store. Every write is conditional on the version of a fencing key, so a former leader cannot
 // write after a new leader has started.
 import type { UserRequest } from "../../kernel/user-request.ts";
-import type { KeyStore } from "../sdk/index.ts";
+import type { KeyStore, StoreValue } from "../sdk/index.ts";
 import { LEASE_KEY } from "./lease.ts";
 import { CHANGE_CHARACTERS_MAX, CHANGE_KEYS_MAX } from "./limits.ts";
 
@@ -10,6 +10,8 @@ const TERM_KEY = "turn";
 
 /** An undefined value deletes the key. */
 export type KeyWrite = readonly [key: string, value: string | undefined];
+/** Like `KeyWrite`, but the value may be secret. */
+export type StoreWrite = readonly [key: string, value: StoreValue | undefined];
 
 export class LeaseLost extends Error {
   constructor() {
@@ -46,8 +48,17 @@ export class StoreWriter {
     this.#fence = fence;
   }
 
+  /** Checks that no later term has started, without writing to the log. @throws LeaseLost */
+  async confirm(): Promise<void> {
+    for (const [key, version] of Object.entries(this.#fence))
+      if ((await this.#store.get(key))?.version !== version) throw new LeaseLost();
+  }
+
   /** Writes the groups in order, in as few store changes as possible. A group is never split. @throws LeaseLost */
-  async write(groups: Iterable<readonly KeyWrite[]>, onBehalfOf: readonly UserRequest[] = []): Promise<void> {
+  async write(
+    groups: Iterable<readonly StoreWrite[]>,
+    onBehalfOf: readonly UserRequest[] = [],
+  ): Promise<void> {
     let audit = onBehalfOf.length === 0 ? {} : { onBehalfOf };
     for (const writes of packGroups(groups)) {
       const result = await this.#store.change({ expect: this.#fence, ...toChange(writes), ...audit });
@@ -58,11 +69,11 @@ export class StoreWriter {
   }
 }
 
-function* packGroups(groups: Iterable<readonly KeyWrite[]>): Iterable<readonly KeyWrite[]> {
-  const writes = new Map<string, string | undefined>();
+function* packGroups(groups: Iterable<readonly StoreWrite[]>): Iterable<readonly StoreWrite[]> {
+  const writes = new Map<string, StoreValue | undefined>();
   let characters = 0;
   for (const group of groups) {
-    const length = group.reduce((sum, [key, value = ""]) => sum + key.length + value.length, 0);
+    const length = group.reduce((sum, [key, value = ""]) => sum + key.length + textOf(value).length, 0);
     const isFull =
       writes.size + group.length > CHANGE_KEYS_MAX || characters + length > CHANGE_CHARACTERS_MAX;
     if (isFull && writes.size > 0) {
@@ -76,9 +87,13 @@ function* packGroups(groups: Iterable<readonly KeyWrite[]>): Iterable<readonly K
   if (writes.size > 0) yield [...writes];
 }
 
-function toChange(writes: readonly KeyWrite[]) {
+function toChange(writes: readonly StoreWrite[]) {
   return {
-    put: Object.fromEntries(writes.filter((write): write is [string, string] => write[1] !== undefined)),
+    put: Object.fromEntries(writes.filter((write): write is [string, StoreValue] => write[1] !== undefined)),
     delete: writes.flatMap(([key, value]) => (value === undefined ? [key] : [])),
   };
+}
+
+function textOf(value: StoreValue): string {
+  return typeof value === "string" ? value : value.value;
 }

@@ -36,7 +36,12 @@ export type {
   TaskStatus,
 } from "../../contract/types.ts";
 export { FrameworkError, type FrameworkErrorCode, type FrameworkErrorReason } from "./errors.ts";
-export { Executor, type ExecutorEvents, type ExecutorOptions, type StatusDetails } from "./executor/executor.ts";
+export {
+  Executor,
+  type ExecutorEvents,
+  type ExecutorOptions,
+  type StatusDetails,
+} from "./executor/executor.ts";
 export type { Identity } from "./identity.ts";
 export { Namespaces, type NamespacesOptions } from "./namespaces.ts";
 export { Networks, type NetworksOptions } from "./networks.ts";

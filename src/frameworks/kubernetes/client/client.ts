@@ -2,7 +2,12 @@
 import type { IncomingMessage } from "node:http";
 import { Agent, request } from "node:https";
 import { text } from "node:stream/consumers";
-import { CONNECT_TIMEOUT_MS, CONNECTIONS_PER_SERVER_MAX, LIST_PAGE_SIZE, REQUEST_TIMEOUT_MS } from "./limits.ts";
+import {
+  CONNECT_TIMEOUT_MS,
+  CONNECTIONS_PER_SERVER_MAX,
+  LIST_PAGE_SIZE,
+  REQUEST_TIMEOUT_MS,
+} from "./limits.ts";
 import type { KubernetesObject, Manifest } from "./types.ts";
 
 /** PEM. */

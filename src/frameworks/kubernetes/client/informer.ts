@@ -1,7 +1,12 @@
 // Follows a collection: lists it, watches it from that version, and lists it again if the version has been compacted.
 import { setTimeout as sleep } from "node:timers/promises";
 import { hasStatus, type KubernetesClient, KubernetesError, withQuery } from "./client.ts";
-import { REQUEST_TIMEOUT_MS, WATCH_RETRY_MS_MAX, WATCH_RETRY_MS_MIN, WATCH_TIMEOUT_SECONDS } from "./limits.ts";
+import {
+  REQUEST_TIMEOUT_MS,
+  WATCH_RETRY_MS_MAX,
+  WATCH_RETRY_MS_MIN,
+  WATCH_TIMEOUT_SECONDS,
+} from "./limits.ts";
 import type { KubernetesObject } from "./types.ts";
 
 export interface InformerHandlers<Item> {

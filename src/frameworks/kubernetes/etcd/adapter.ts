@@ -1,7 +1,12 @@
 // Serves the subset of etcd's gRPC API that kube-apiserver uses, on a store of the masters.
 import type { Duplex } from "node:stream";
-import type { Clock } from "../../../kernel/ports.ts";
+import type { Clock, Timer } from "../../../kernel/ports.ts";
 import type { KeyStore } from "../../sdk/index.ts";
+import { unaryMethods } from "./calls.ts";
+import { Database } from "./database.ts";
+import { GrpcServer, type ResponseStream, type StreamHandler } from "./grpc.ts";
+import { CONFIRMATION_TIMEOUT_MS, TICK_INTERVAL_MS, WATCH_PROGRESS_INTERVAL_MS } from "./limits.ts";
+import { WatchStream } from "./watch-stream.ts";
 
 export interface EtcdAdapterOptions {
   /** `kubernetes-NAME.data`. Nothing else may write to it. */
@@ -20,7 +25,71 @@ export interface EtcdAdapter {
   stop(): void;
 }
 
-/** Resolves when the data is loaded. @throws LeaseLost if a later term has started */
-export function startEtcdAdapter(_options: EtcdAdapterOptions): Promise<EtcdAdapter> {
-  return Promise.reject(new Error("The etcd adapter is not implemented yet"));
+/**
+ * Resolves when the data is loaded.
+ * @throws LeaseLost if a later term has started
+ * @throws FrameworkError if the masters have no store key, because Secrets are never stored unencrypted
+ */
+export async function startEtcdAdapter({ onFailure, ...options }: EtcdAdapterOptions): Promise<EtcdAdapter> {
+  const { clock } = options;
+  const streams = new Set<WatchStream>();
+  const stopping = new AbortController();
+  const database = await Database.open({
+    ...options,
+    onCommit() {
+      for (const stream of streams) stream.flush();
+    },
+    onFailure(error) {
+      stop();
+      onFailure(error);
+    },
+  });
+  const server = new GrpcServer(
+    unaryMethods(database, clock),
+    new Map([["/etcdserverpb.Watch/Watch", watch]]),
+  );
+
+  function watch(responses: ResponseStream): StreamHandler {
+    const stream = new WatchStream(database, responses);
+    streams.add(stream);
+    return {
+      onMessage: (message) => stream.receive(message),
+      onDrain: () => stream.flush(),
+      onClose: () => streams.delete(stream),
+    };
+  }
+
+  /** Without this check, a deposed adapter that serves only watches would keep them open and silent. */
+  async function checkTerm(): Promise<void> {
+    const timeout = clock.after(CONFIRMATION_TIMEOUT_MS, () => server.closeConnections());
+    await database.confirm().finally(() => timeout.cancel());
+  }
+
+  function stop(): void {
+    stopping.abort();
+    database.close();
+    server.closeConnections();
+  }
+
+  repeat(clock, TICK_INTERVAL_MS, stopping.signal, async () => {
+    await checkTerm();
+    await database.deleteExpired();
+  });
+  repeat(clock, WATCH_PROGRESS_INTERVAL_MS, stopping.signal, async () => {
+    for (const stream of streams) stream.notifyProgress();
+  });
+  return {
+    accept: (connection) => (stopping.signal.aborted ? connection.destroy() : server.accept(connection)),
+    stop,
+  };
+}
+
+/** Ends when the action rejects, which it does only after the database has reported its failure or was closed. */
+function repeat(clock: Clock, intervalMs: number, signal: AbortSignal, action: () => Promise<void>): void {
+  let timer: Timer | undefined;
+  const schedule = (): void => {
+    if (!signal.aborted) timer = clock.after(intervalMs, () => void action().then(schedule, () => undefined));
+  };
+  signal.addEventListener("abort", () => timer?.cancel());
+  schedule();
 }

@@ -45,7 +45,9 @@ export class ConfigurationExchange {
   receive(configuration: Configure): Promise<void> {
     return this.#inOrder.run(async () => {
       if (this.#isStopped || configuration.revision === this.#applied?.revision) return;
-      const changed = Object.entries(configuration.files).filter(([name, text]) => this.#applied?.files[name] !== text);
+      const changed = Object.entries(configuration.files).filter(
+        ([name, text]) => this.#applied?.files[name] !== text,
+      );
       await writePrivateFiles(this.#options.directory, Object.fromEntries(changed));
       await this.#options.apply(configuration, new Set(changed.map(([name]) => name)));
       this.#applied = configuration;
@@ -60,7 +62,10 @@ export class ConfigurationExchange {
 }
 
 /** Replaces each file atomically. All are written before the first is renamed, because certificates and keys pair up. */
-export async function writePrivateFiles(directory: string, files: Readonly<Record<string, string>>): Promise<void> {
+export async function writePrivateFiles(
+  directory: string,
+  files: Readonly<Record<string, string>>,
+): Promise<void> {
   await mkdir(directory, { recursive: true, mode: 0o700 });
   const paths = Object.entries(files).map(([name, text]) => [join(directory, basename(name)), text] as const);
   for (const [path, text] of paths) await writeFile(`${path}.new`, text, { mode: 0o600 });

@@ -46,7 +46,8 @@ export async function forward(listen: ListenAddress, initial: readonly string[] 
     port: typeof address === "string" ? 0 : (address?.port ?? 0),
     setTargets(next) {
       targets = next;
-      for (const [client, target] of clients) if (target !== undefined && !next.includes(target)) client.destroy();
+      for (const [client, target] of clients)
+        if (target !== undefined && !next.includes(target)) client.destroy();
     },
     close() {
       for (const client of clients.keys()) client.destroy();

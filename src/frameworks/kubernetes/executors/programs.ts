@@ -93,7 +93,9 @@ async function download(
     return path;
   } catch (error) {
     await rm(partial, { force: true });
-    throw new Error(`Agent ${hostname} cannot download ${name} from ${redactUri(uri)}: ${errorMessage(error)}`);
+    throw new Error(
+      `Agent ${hostname} cannot download ${name} from ${redactUri(uri)}: ${errorMessage(error)}`,
+    );
   }
 }
 

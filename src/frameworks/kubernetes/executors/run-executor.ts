@@ -88,7 +88,12 @@ class ExecutorRun<Name extends ProgramName> {
   #isResolvingPrograms = false;
   #isStopping = false;
 
-  constructor(definition: ExecutorDefinition<Name>, logger: Logger, options: ExecutorOptions, onEnded: () => void) {
+  constructor(
+    definition: ExecutorDefinition<Name>,
+    logger: Logger,
+    options: ExecutorOptions,
+    onEnded: () => void,
+  ) {
     this.#definition = definition;
     this.#logger = logger;
     this.#environment = options.environment ?? process.env;
@@ -144,7 +149,8 @@ class ExecutorRun<Name extends ProgramName> {
     const { hostname } = agent;
     const environment = this.#environment;
     const privateDir = environment[PRIVATE_DIR_VARIABLE];
-    if (privateDir === undefined) throw new Error(`Agent ${hostname} is too old to run Kubernetes. Upgrade it.`);
+    if (privateDir === undefined)
+      throw new Error(`Agent ${hostname} is too old to run Kubernetes. Upgrade it.`);
     const search = { sources: spec.programs, hostname, downloadDir: join(privateDir, "bin"), environment };
     this.#isResolvingPrograms = true;
     const programs = await resolvePrograms(this.#definition.programs, search);

@@ -117,12 +117,18 @@ export class Supervisor {
     const { directory, clock, logger } = this.#options;
     const { name, path, args, env } = entry.program;
     const { MESOS_EXECUTOR_AUTHENTICATION_TOKEN: _, ...inherited } = process.env;
-    const child = spawn(path, args, { cwd: directory, env: { ...inherited, ...env }, stdio: ["ignore", "pipe", "pipe"] });
+    const child = spawn(path, args, {
+      cwd: directory,
+      env: { ...inherited, ...env },
+      stdio: ["ignore", "pipe", "pipe"],
+    });
     const startedAtMs = clock.monotonicMs();
     let tail = "";
     const onOutput = (bytes: Buffer): void => {
       entry.output.write(bytes);
-      tail = (tail + bytes.subarray(-PROGRAM_TAIL_CHARACTERS_MAX).toString()).slice(-PROGRAM_TAIL_CHARACTERS_MAX);
+      tail = (tail + bytes.subarray(-PROGRAM_TAIL_CHARACTERS_MAX).toString()).slice(
+        -PROGRAM_TAIL_CHARACTERS_MAX,
+      );
     };
     child.stdout.on("data", onOutput);
     child.stderr.on("data", onOutput);

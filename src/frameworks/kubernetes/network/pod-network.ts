@@ -19,9 +19,12 @@ const ROUTE_METRIC = "7453";
 const run = promisify(execFile);
 
 /** @throws Error if the agent has reserved no addresses for this executor */
-export function delegatedNetwork(environment: Readonly<Record<string, string | undefined>>): DelegatedNetwork {
+export function delegatedNetwork(
+  environment: Readonly<Record<string, string | undefined>>,
+): DelegatedNetwork {
   const text = environment[DELEGATED_NETWORK_VARIABLE];
-  if (text === undefined) throw new Error("the agent is too old to put pods on the cluster network: upgrade it");
+  if (text === undefined)
+    throw new Error("the agent is too old to put pods on the cluster network: upgrade it");
   return JSON.parse(text);
 }
 

@@ -173,7 +173,15 @@ export class Executor {
     });
   }
 
-  private dispatch({ type, subscribed, launch, launch_group, kill, acknowledged, message }: ExecutorEvent): void {
+  private dispatch({
+    type,
+    subscribed,
+    launch,
+    launch_group,
+    kill,
+    acknowledged,
+    message,
+  }: ExecutorEvent): void {
     if (subscribed !== undefined) this.onSubscribed(subscribed);
     if (launch !== undefined) this.onLaunch(launch.task);
     for (const task of launch_group?.task_group.tasks ?? []) this.onLaunch(task);

@@ -1,0 +1,164 @@
+// The single writer of a cluster's objects. A write is applied in memory at once, so that later transactions see it,
+// and is committed to the store with the other writes of its batch. Reads and watches see only committed revisions.
+import type { Clock } from "../../../kernel/ports.ts";
+import { StoreWriter } from "../../runtime/store-writer.ts";
+import type { KeyStore } from "../../sdk/index.ts";
+import { Batcher } from "./batcher.ts";
+import { etcdError } from "./errors.ts";
+import { Expiry } from "./expiry.ts";
+import { afterFailover, isHeartbeat } from "./heartbeats.ts";
+import { Keyspace, nameOf, sizeOf } from "./keyspace.ts";
+import {
+  ETCD_QUOTA_BYTES_MAX,
+  EXPIRIES_PER_TICK_MAX,
+  QUOTA_HEADROOM_BYTES,
+  REVISIONS_RESERVED,
+  UNCOMMITTED_BYTES_MAX,
+} from "./limits.ts";
+import type { KeyValue, PutRequest } from "./messages.ts";
+import { RESERVED_KEY, Records, type WriteGroups } from "./records.ts";
+
+/** A secret value that is written at each start, so that masters without a store key fail here and not at the first Secret. */
+const ENCRYPTION_CHECK_KEY = "encryption-check";
+
+export interface DatabaseOptions {
+  readonly store: KeyStore;
+  readonly leaseVersion: number;
+  readonly clock: Clock;
+  readonly onCommit: () => void;
+  /** The database is unusable afterwards, because its memory may be ahead of the store. */
+  readonly onFailure: (error: unknown) => void;
+}
+
+export class Database {
+  readonly keyspace: Keyspace;
+  readonly #options: DatabaseOptions;
+  readonly #writer: StoreWriter;
+  readonly #records: Records;
+  readonly #expiry = new Expiry();
+  readonly #commits = new Batcher(() => this.#guard(() => this.#commitBatch()));
+  readonly #confirmations = new Batcher(() => this.#guard(() => this.#writer.confirm()));
+  #batch: WriteGroups = [];
+  #batchBytes = 0;
+  #committed: number;
+  #reserved: number;
+  #isClosed = false;
+
+  /** @throws LeaseLost if a later term has started */
+  static async open(options: DatabaseOptions): Promise<Database> {
+    const { store, leaseVersion, clock } = options;
+    const writer = await StoreWriter.claim(store, leaseVersion);
+    const { entries } = await store.list();
+    const records = new Records();
+    const { kvs, cleanup } = records.load(entries);
+    const reserved = entries.find(({ key }) => key === RESERVED_KEY);
+    // A watch resumes at the revision after the last one that it saw. That one must be compacted too, so that the
+    // client lists again.
+    const revision = reserved === undefined ? 1 : Number(reserved.value) + 2;
+    await writer.write([
+      ...cleanup,
+      [[RESERVED_KEY, String(revision + REVISIONS_RESERVED)]],
+      [[ENCRYPTION_CHECK_KEY, { value: "ok", secret: true }]],
+    ]);
+    const now = Math.ceil(clock.wallMs());
+    const current = kvs.map((kv) => afterFailover(kv, revision, now));
+    return new Database(options, writer, records, { kvs: current, revision });
+  }
+
+  private constructor(
+    options: DatabaseOptions,
+    writer: StoreWriter,
+    records: Records,
+    { kvs, revision }: { readonly kvs: readonly KeyValue[]; readonly revision: number },
+  ) {
+    this.#options = options;
+    this.#writer = writer;
+    this.#records = records;
+    this.keyspace = new Keyspace(kvs, revision);
+    this.#committed = revision;
+    this.#reserved = revision + REVISIONS_RESERVED;
+    for (const { key, lease } of kvs) this.#expiry.move(nameOf(key), 0, lease);
+  }
+
+  get committed(): number {
+    return this.#committed;
+  }
+
+  /** Resolves when all earlier writes are committed and the masters have confirmed the term. */
+  commit(): Promise<void> {
+    return this.#commits.next();
+  }
+
+  /** Resolves when the masters have confirmed that no later term had started at the time of the call. */
+  confirm(): Promise<void> {
+    return this.#confirmations.next();
+  }
+
+  /** @throws GrpcError */
+  put({ key, value, lease }: PutRequest): void {
+    if (lease !== 0 && lease <= this.#options.clock.wallMs()) throw etcdError("leaseNotFound");
+    if (this.#batchBytes > UNCOMMITTED_BYTES_MAX) throw etcdError("tooManyRequests");
+    const name = nameOf(key);
+    const before = this.keyspace.get(name);
+    const modRevision = this.keyspace.revision + 1;
+    const createRevision = before?.createRevision ?? modRevision;
+    const kv = { key, value, lease, createRevision, modRevision, version: (before?.version ?? 0) + 1 };
+    const isStored = before === undefined || !isHeartbeat(name, before, kv);
+    if (isStored) this.#checkQuota(before, kv);
+    this.#apply(name, kv, isStored);
+  }
+
+  /** Returns whether the key existed. */
+  delete(name: string): boolean {
+    const exists = this.keyspace.get(name) !== undefined;
+    if (exists) this.#apply(name, undefined, true);
+    return exists;
+  }
+
+  async deleteExpired(): Promise<void> {
+    const names = this.#expiry.expired(this.#options.clock.wallMs()).slice(0, EXPIRIES_PER_TICK_MAX);
+    for (const name of names) this.delete(name);
+    if (names.length > 0) await this.commit();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+  }
+
+  #checkQuota(before: KeyValue | undefined, after: KeyValue): void {
+    const growth = sizeOf(after) - sizeOf(before);
+    const quota = ETCD_QUOTA_BYTES_MAX + (before === undefined ? 0 : QUOTA_HEADROOM_BYTES);
+    if (growth > 0 && this.keyspace.bytes + growth > quota) throw etcdError("noSpace");
+  }
+
+  #apply(name: string, kv: KeyValue | undefined, isStored: boolean): void {
+    this.#expiry.move(name, this.keyspace.get(name)?.lease ?? 0, kv?.lease ?? 0);
+    this.keyspace.apply(name, kv);
+    this.#batchBytes += sizeOf(kv);
+    if (this.keyspace.revision > this.#reserved) {
+      this.#reserved += REVISIONS_RESERVED;
+      this.#batch.push([[RESERVED_KEY, String(this.#reserved)]]);
+    }
+    if (isStored) for (const group of this.#records.writesFor(name, kv)) this.#batch.push(group);
+  }
+
+  async #commitBatch(): Promise<void> {
+    const [batch, revision] = [this.#batch, this.keyspace.revision];
+    this.#batch = [];
+    this.#batchBytes = 0;
+    await (batch.length === 0 ? this.#writer.confirm() : this.#writer.write(batch));
+    this.#committed = revision;
+    this.#options.onCommit();
+    this.keyspace.trim(revision);
+  }
+
+  async #guard(roundTrip: () => Promise<void>): Promise<void> {
+    try {
+      if (!this.#isClosed) await roundTrip();
+    } catch (error) {
+      if (!this.#isClosed) this.#options.onFailure(error);
+      this.close();
+    }
+    if (this.#isClosed) throw etcdError("stopped");
+  }
+}

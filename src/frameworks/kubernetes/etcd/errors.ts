@@ -1,0 +1,50 @@
+// gRPC errors. etcd's client recognizes an error by its exact code and message.
+
+export const STATUS = {
+  invalidArgument: 3,
+  notFound: 5,
+  resourceExhausted: 8,
+  outOfRange: 11,
+  unimplemented: 12,
+  internal: 13,
+  unavailable: 14,
+} as const;
+
+export class GrpcError extends Error {
+  readonly code: number;
+
+  constructor(code: number, message: string) {
+    super(message);
+    this.code = code;
+  }
+}
+
+const ETCD_ERRORS = {
+  emptyKey: [STATUS.invalidArgument, "key is not provided"],
+  tooLarge: [STATUS.invalidArgument, "request is too large"],
+  compacted: [STATUS.outOfRange, "mvcc: required revision has been compacted"],
+  futureRevision: [STATUS.outOfRange, "mvcc: required revision is a future revision"],
+  noSpace: [STATUS.resourceExhausted, "mvcc: database space exceeded"],
+  tooManyRequests: [STATUS.resourceExhausted, "too many requests"],
+  leaseNotFound: [STATUS.notFound, "requested lease not found"],
+  ttlTooLarge: [STATUS.outOfRange, "too large lease TTL"],
+  stopped: [STATUS.unavailable, "server stopped"],
+} as const;
+
+export function etcdError(name: keyof typeof ETCD_ERRORS): GrpcError {
+  const [code, message] = ETCD_ERRORS[name];
+  return new GrpcError(code, `etcdserver: ${message}`);
+}
+
+export function unsupported(feature: string): GrpcError {
+  return new GrpcError(STATUS.unimplemented, `Tepui's etcd adapter does not support ${feature}`);
+}
+
+/** @throws GrpcError if one of the fields is set */
+export function refuseFields(message: object, call: string, fields: readonly string[]): void {
+  for (const [name, value] of Object.entries(message)) {
+    const isSet = typeof value === "object" ? value?.length > 0 : Boolean(value);
+    if (isSet && fields.includes(name))
+      throw unsupported(`${name.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)} in ${call}`);
+  }
+}
