@@ -1,0 +1,75 @@
+// The cgroup below which the kubelet puts pods, and the killing of a pod's processes.
+import { existsSync } from "node:fs";
+import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { hasCode } from "../../../kernel/errors.ts";
+import { HOST_POLL_MS } from "./limits.ts";
+import { run } from "./run.ts";
+
+const MOUNT = "/sys/fs/cgroup";
+/** Guaranteed pods are directly below `kubepods`. */
+const QOS_CGROUPS = ["", "burstable", "besteffort"];
+
+export interface NodeCgroup {
+  /** The kubelet's `cgroupRoot`. */
+  readonly root: string;
+  /** Its directory in the hierarchy of the pids controller. */
+  readonly pidsDirectory: string;
+}
+
+/**
+ * On cgroup v2, the kubelet demands every controller of the root cgroup, and enables them in all ancestors of its own. So
+ * the executor has started in a cgroup namespace, and here mounts the delegated cgroup as the root.
+ */
+export async function prepareCgroup(delegated: string): Promise<NodeCgroup> {
+  if (!existsSync(join(MOUNT, "cgroup.controllers")))
+    return { root: delegated, pidsDirectory: join(MOUNT, "pids", delegated) };
+  await run("umount", "--no-mtab", "--lazy", MOUNT);
+  await run("mount", "--no-mtab", "--types", "cgroup2", "cgroup2", MOUNT);
+  // A cgroup that enables controllers for its children cannot contain processes.
+  await mkdir(join(MOUNT, "system"));
+  for (const pid of await pidsIn(MOUNT)) await writeFile(join(MOUNT, "system/cgroup.procs"), String(pid));
+  const controllers = await readFile(join(MOUNT, "cgroup.controllers"), "utf8");
+  await writeFile(join(MOUNT, "cgroup.subtree_control"), controllers.replaceAll(/\S+/g, "+$&"));
+  return { root: "/", pidsDirectory: MOUNT };
+}
+
+/** Needs neither the API server nor the kubelet. With `pids.max` at 0, the kubelet cannot restart the containers. */
+export async function killPodProcesses({ pidsDirectory }: NodeCgroup, uid: string): Promise<void> {
+  for (const qos of QOS_CGROUPS) {
+    const directory = join(pidsDirectory, "kubepods", qos, `pod${uid}`);
+    await writeFile(join(directory, "pids.max"), "0", { flag: "r+" }).catch(ignoreRemoved);
+    for (let pids = await pidsBelow(directory); pids.length > 0; pids = await pidsBelow(directory)) {
+      for (const pid of pids) kill(pid);
+      await sleep(HOST_POLL_MS);
+    }
+  }
+}
+
+function kill(pid: number): void {
+  try {
+    process.kill(pid, "SIGKILL");
+  } catch (error) {
+    if (!hasCode(error, "ESRCH")) throw error;
+  }
+}
+
+async function pidsBelow(directory: string): Promise<readonly number[]> {
+  const entries = (await readdir(directory, { withFileTypes: true }).catch(ignoreRemoved)) ?? [];
+  const children = entries.filter((entry) => entry.isDirectory()).map(({ name }) => join(directory, name));
+  return (await Promise.all([pidsIn(directory), ...children.map(pidsBelow)])).flat();
+}
+
+/** Skips processes outside this PID namespace, which are listed as 0. */
+async function pidsIn(directory: string): Promise<readonly number[]> {
+  const text = (await readFile(join(directory, "cgroup.procs"), "utf8").catch(ignoreRemoved)) ?? "";
+  return text
+    .split("\n")
+    .map(Number)
+    .filter((pid) => pid > 0);
+}
+
+function ignoreRemoved(error: unknown): undefined {
+  if (!hasCode(error, "ENOENT", "ENODEV")) throw error;
+}

@@ -1,0 +1,58 @@
+// The node executor: checks and prepares the host, and then hands over to a `RunningNode`.
+import { lookup } from "node:dns/promises";
+import { readFile } from "node:fs/promises";
+import { delimiter } from "node:path";
+import { CGROUP_VARIABLE } from "../../../contract/executor-labels.ts";
+import { forward } from "../executors/forward.ts";
+import { findProgram, kubernetesVersion, searchPath } from "../executors/programs.ts";
+import { type ExecutorDefinition, type ExecutorHandlers, parseData } from "../executors/run-executor.ts";
+import { NODE_PROGRAMS } from "../model.ts";
+import { delegatedNetwork, setUpServiceRange } from "../network/pod-network.ts";
+import type { NodeTaskData } from "../protocol.ts";
+import { prepareCgroup } from "./cgroups.ts";
+import { claimHost } from "./host.ts";
+import { prepareMounts } from "./mounts.ts";
+import { type NodeContext, type NodeProgram, startContainerd } from "./programs.ts";
+import { RunningNode } from "./running-node.ts";
+
+/** The programs that the executor, containerd and kube-proxy run. */
+const TOOLS = ["containerd-shim-runc-v2", "runc", "nft", "ip", "mount", "umount"];
+
+export const nodeExecutor: ExecutorDefinition<NodeProgram> = { programs: NODE_PROGRAMS, start };
+
+async function start(context: NodeContext): Promise<ExecutorHandlers> {
+  const { spec, agent, sandbox, privateDir, pkiDir } = context;
+  const delegated = process.env[CGROUP_VARIABLE];
+  if (delegated === undefined)
+    throw new Error(`Agent ${agent.hostname} cannot create cgroups, which a node needs. Run tepui doctor there.`);
+  const network = delegatedNetwork(process.env);
+  await requireTools(context);
+  await claimHost({ cluster: spec.name, hostname: agent.hostname, privateDir });
+  await prepareMounts(sandbox, privateDir);
+  const cgroup = await prepareCgroup(delegated);
+  await setUpServiceRange(network, spec.serviceRange);
+  const forwarder = await forward({ host: "127.0.0.1", port: 0 });
+  const { address } = await lookup(context.address, 4);
+  const { nodeName, labels = {} } = parseData<NodeTaskData>(context.task.data);
+  const settings = {
+    ...{ spec, nodeName, network, pkiDir },
+    // The kubelet refuses a loopback address.
+    address: address.startsWith("127.") ? network.hostAddress : address,
+    cgroupRoot: cgroup.root,
+    oomScoreAdj: Number(await readFile("/proc/self/oom_score_adj", "utf8")),
+    apiPort: forwarder.port,
+  };
+  await startContainerd(context, settings);
+  const version = await kubernetesVersion(context.programs.kubelet);
+  return new RunningNode({ context, settings, labels, cgroup, forwarder, version });
+}
+
+/** Also sets the PATH that all programs inherit. */
+async function requireTools({ spec, agent }: NodeContext): Promise<void> {
+  const directories = searchPath(spec.programs, process.env);
+  process.env.PATH = directories.join(delimiter);
+  const paths = await Promise.all(TOOLS.map((name) => findProgram(name, directories)));
+  const missing = TOOLS.filter((_, index) => paths[index] === null);
+  if (missing.length > 0)
+    throw new Error(`Agent ${agent.hostname} does not have ${missing.join(", ")} in ${process.env.PATH}`);
+}

@@ -1,0 +1,22 @@
+// Timeouts and bounds of the node executor.
+
+/** A pod's task ends if the pod has not been bound to the node after this long. */
+export const BIND_TIMEOUT_MS = 30_000;
+/** How often the executor repeats a refused eviction or a failed request. */
+export const POD_RETRY_MS = 1000;
+/** Kubernetes' default `terminationGracePeriodSeconds`. */
+export const POD_GRACE_MS_DEFAULT = 30_000;
+/** After a pod's grace period, the kubelet gets this long to report the pod's end. */
+export const KUBELET_REPORT_MS = 3000;
+export const NODE_READY_TIMEOUT_MS = 120_000;
+/** The cleanup of the previous node may still hold the host's lock. */
+export const HOST_LOCK_TIMEOUT_MS = 5000;
+/** The interval of polls on the host, such as for a cgroup to become empty. */
+export const HOST_POLL_MS = 50;
+/** A node that stops waits this long for the API server to delete its Node. */
+export const DEREGISTER_TIMEOUT_MS = 2000;
+export const UNUSED_IMAGE_HOURS_MAX = 24;
+/** A node that is not ready yet fails after this many exits of one program in quick succession. */
+export const START_FAILURES_MAX = 5;
+/** Processes and threads of one pod, so that a fork bomb spares the node's programs. */
+export const POD_PIDS_MAX = 8192;

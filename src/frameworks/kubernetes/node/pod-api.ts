@@ -1,0 +1,49 @@
+// The requests that a node makes about its own pods, with the rights of `system:node:NAME`.
+import type { Clock } from "../../../kernel/ports.ts";
+import { hasStatus, type KubernetesClient, podPath, withQuery } from "../client/client.ts";
+import type { Pod } from "../client/types.ts";
+import type { PodApi, PodId } from "./pod-tasks.ts";
+
+export function podsOfNode(nodeName: string): string {
+  return withQuery("/api/v1/pods", { fieldSelector: `spec.nodeName=${nodeName}` });
+}
+
+export function createPodApi(client: KubernetesClient, nodeName: string, clock: Clock): PodApi {
+  return {
+    // A node may not GET a pod that is not bound to it.
+    async isBound({ namespace, name, uid }) {
+      const fieldSelector = `spec.nodeName=${nodeName},metadata.name=${name}`;
+      const path = withQuery(`/api/v1/namespaces/${namespace}/pods`, { fieldSelector });
+      const { items } = await client.list<Pod>(path);
+      return items.some((pod) => pod.metadata.uid === uid);
+    },
+    async evict(pod, graceSeconds) {
+      const eviction = {
+        apiVersion: "policy/v1",
+        kind: "Eviction",
+        metadata: { namespace: pod.namespace, name: pod.name },
+        deleteOptions: deleteOptions(pod, graceSeconds),
+      };
+      await client.create(`${podPath(pod)}/eviction`, eviction).catch(ignoreGone);
+    },
+    delete: (pod, graceSeconds) => client.delete(podPath(pod), deleteOptions(pod, graceSeconds)).catch(ignoreGone),
+    async recordEvent({ namespace, name, uid }, reason, message) {
+      const now = new Date(clock.wallMs()).toISOString();
+      await client.create(`/api/v1/namespaces/${namespace}/events`, {
+        metadata: { generateName: `${uid}.` },
+        involvedObject: { apiVersion: "v1", kind: "Pod", namespace, name, uid },
+        source: { component: "tepui", host: nodeName },
+        ...{ type: "Warning", reason, message, count: 1, firstTimestamp: now, lastTimestamp: now },
+      });
+    },
+  };
+}
+
+/** The precondition spares a StatefulSet's new pod of the same name. */
+function deleteOptions({ uid }: PodId, gracePeriodSeconds: number): object {
+  return { gracePeriodSeconds, preconditions: { uid } };
+}
+
+function ignoreGone(error: unknown): void {
+  if (!hasStatus(error, 404, 409)) throw error;
+}

@@ -1,0 +1,155 @@
+// A node on a prepared host: registers its Node, reports its readiness, and passes pods and their tasks to `PodTasks`.
+import { setTimeout as sleep } from "node:timers/promises";
+import { durationMs } from "../../../contract/durations.ts";
+import type { TaskInfo } from "../../../contract/types.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
+import type { Timer } from "../../../kernel/ports.ts";
+import { hasStatus, KubernetesClient, withQuery } from "../client/client.ts";
+import { Informer } from "../client/informer.ts";
+import type { Node, Pod } from "../client/types.ts";
+import type { Forwarder } from "../executors/forward.ts";
+import { type ExecutorHandlers, parseData } from "../executors/run-executor.ts";
+import type { Configure, PodTaskData } from "../protocol.ts";
+import { killPodProcesses, type NodeCgroup } from "./cgroups.ts";
+import type { NodeSettings } from "./configuration.ts";
+import { DEREGISTER_TIMEOUT_MS, NODE_READY_TIMEOUT_MS, POD_RETRY_MS, START_FAILURES_MAX } from "./limits.ts";
+import { createPodApi, podsOfNode } from "./pod-api.ts";
+import { PodTasks } from "./pod-tasks.ts";
+import { type NodeContext, startKubernetesPrograms } from "./programs.ts";
+
+export interface PreparedNode {
+  readonly context: NodeContext;
+  readonly settings: NodeSettings;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly cgroup: NodeCgroup;
+  readonly forwarder: Forwarder;
+  readonly version: string;
+}
+
+export class RunningNode implements ExecutorHandlers {
+  readonly #node: PreparedNode;
+  readonly #client: KubernetesClient;
+  readonly #pods: PodTasks;
+  readonly #informers: { stop(): void }[] = [];
+  readonly #stopping = new AbortController();
+  readonly #startTimeout: Timer;
+  #configuration: Configure | undefined;
+  /** Undefined until the Node is ready for the first time. */
+  #isReady: boolean | undefined;
+  /** Why the Node is not ready. */
+  #obstacle = "the framework has sent no certificates";
+
+  constructor(node: PreparedNode) {
+    const { executor, supervisor, logger, fail } = node.context;
+    const file = (name: string) => this.#configuration?.files[name] ?? "";
+    this.#node = node;
+    this.#client = new KubernetesClient({
+      servers: () => this.#configuration?.apiServers ?? [],
+      credentials: () => ({ ca: file("ca.crt"), cert: file("executor.crt"), key: file("executor.key") }),
+    });
+    this.#pods = new PodTasks({
+      api: createPodApi(this.#client, node.settings.nodeName, executor.clock),
+      clock: executor.clock,
+      logger,
+      killProcesses: (uid) => killPodProcesses(node.cgroup, uid),
+      report: (taskId, { state, message }) => void executor.update(taskId, state, { message }),
+    });
+    this.#startTimeout = executor.clock.after(NODE_READY_TIMEOUT_MS, () =>
+      fail(`The node was not ready after ${NODE_READY_TIMEOUT_MS / 1000} seconds: ${this.#obstacle}`),
+    );
+    supervisor.onExit(({ name, reason, output, failures }) => {
+      if (this.#isReady === undefined && failures >= START_FAILURES_MAX) fail(`${name} ${reason}: ${output}`);
+    });
+  }
+
+  hello() {
+    return { version: this.#node.version, addresses: [this.#node.settings.address] };
+  }
+
+  async configure(configuration: Configure): Promise<void> {
+    const isFirst = this.#configuration === undefined;
+    this.#configuration = configuration;
+    this.#node.forwarder.setTargets(configuration.apiServers);
+    if (isFirst) this.#register().catch((error) => this.#node.context.fail(errorMessage(error)));
+  }
+
+  launch(task: TaskInfo): void {
+    const id = task.task_id.value;
+    const period = task.kill_policy?.grace_period;
+    void this.#node.context.executor.update(id, "TASK_RUNNING");
+    this.#pods.launch(id, parseData<PodTaskData>(task.data), period && durationMs(period, 0));
+  }
+
+  kill(taskId: string, graceMs: number | undefined): void {
+    this.#pods.kill(taskId, graceMs);
+  }
+
+  async stop(graceMs: number | undefined): Promise<void> {
+    this.#startTimeout.cancel();
+    this.#stopping.abort();
+    await this.#pods.killAll(graceMs);
+    this.#pods.stop();
+    for (const informer of this.#informers) informer.stop();
+    await this.#node.context.supervisor.stop("kubelet");
+    // If this fails, the framework deletes the Node.
+    await this.#deleteNode(AbortSignal.timeout(DEREGISTER_TIMEOUT_MS)).catch(() => undefined);
+    this.#client.close();
+    await this.#node.forwarder.close();
+  }
+
+  /** The Node of an earlier executor may still look ready. Its pods have no tasks, so `PodTasks` deletes them. */
+  async #register(): Promise<void> {
+    const { context, settings, labels } = this.#node;
+    const { signal } = this.#stopping;
+    while (!(await this.#tryToDeleteNode())) await sleep(POD_RETRY_MS, undefined, { signal });
+    signal.throwIfAborted();
+    this.#obstacle = "the kubelet has not registered; see kubelet.log in the sandbox";
+    const nodes = withQuery("/api/v1/nodes", { fieldSelector: `metadata.name=${settings.nodeName}` });
+    const failed = (error: unknown) => context.logger.warn("watch failed", { reason: errorMessage(error) });
+    this.#informers.push(
+      new Informer<Pod>(this.#client, podsOfNode(settings.nodeName), {
+        changed: (pod) => this.#pods.podChanged(pod),
+        deleted: (pod) => this.#pods.podDeleted(pod),
+        failed,
+      }),
+      new Informer<Node>(this.#client, nodes, {
+        changed: (node) => this.#onNodeChanged(node),
+        deleted: () => this.#registerAgain(),
+        failed,
+      }),
+    );
+    await startKubernetesPrograms(context, settings, labels, signal);
+  }
+
+  async #tryToDeleteNode(): Promise<boolean> {
+    try {
+      await this.#deleteNode(this.#stopping.signal);
+      return true;
+    } catch (error) {
+      this.#obstacle = errorMessage(error);
+      return false;
+    }
+  }
+
+  async #deleteNode(signal: AbortSignal): Promise<void> {
+    const path = `/api/v1/nodes/${this.#node.settings.nodeName}`;
+    await this.#client.request("DELETE", path, { signal }).catch((error) => {
+      if (!hasStatus(error, 404)) throw error;
+    });
+  }
+
+  #onNodeChanged({ status }: Node): void {
+    const condition = status?.conditions?.find(({ type }) => type === "Ready");
+    const isReady = condition?.status === "True";
+    this.#obstacle = condition?.message ?? this.#obstacle;
+    if (isReady === (this.#isReady ?? false)) return;
+    this.#isReady = isReady;
+    this.#startTimeout.cancel();
+    this.#node.context.report("TASK_RUNNING", { healthy: isReady, message: this.#obstacle });
+  }
+
+  /** The kubelet registers only when it starts. Its pods survive the restart. */
+  #registerAgain(): void {
+    if (!this.#stopping.signal.aborted) void this.#node.context.supervisor.restart("kubelet");
+  }
+}
