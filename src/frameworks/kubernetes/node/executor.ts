@@ -24,7 +24,9 @@ async function start(context: NodeContext): Promise<ExecutorHandlers> {
   const { spec, agent, sandbox, privateDir, pkiDir } = context;
   const delegated = process.env[CGROUP_VARIABLE];
   if (delegated === undefined)
-    throw new Error(`Agent ${agent.hostname} cannot create cgroups, which a node needs. Run tepui doctor there.`);
+    throw new Error(
+      `Agent ${agent.hostname} cannot create cgroups, which a node needs. Run tepui doctor there.`,
+    );
   const network = delegatedNetwork(process.env);
   await requireTools(context);
   await claimHost({ cluster: spec.name, hostname: agent.hostname, privateDir });
@@ -33,7 +35,9 @@ async function start(context: NodeContext): Promise<ExecutorHandlers> {
   await setUpServiceRange(network, spec.serviceRange);
   const forwarder = await forward({ host: "127.0.0.1", port: 0 });
   const { address } = await lookup(context.address, 4);
-  const { nodeName, labels = {} } = parseData<NodeTaskData>(context.task.data);
+  const { nodeName, labels = {} } = parseData<NodeTaskData & { labels?: Record<string, string> }>(
+    context.task.data,
+  );
   const settings = {
     ...{ spec, nodeName, network, pkiDir },
     // The kubelet refuses a loopback address.

@@ -37,7 +37,9 @@ export async function claimHost({ cluster, hostname, privateDir }: HostClaim): P
   if (!(await acquireLock(cluster))) {
     const signal = AbortSignal.timeout(HOST_LOCK_TIMEOUT_MS);
     const holder = await text(connect({ path: LOCK, signal })).catch(() => "");
-    throw new Error(`${rule}, and ${hostname} is a node of ${holder === "" ? "another" : `the cluster ${holder}`}`);
+    throw new Error(
+      `${rule}, and ${hostname} is a node of ${holder === "" ? "another" : `the cluster ${holder}`}`,
+    );
   }
   const probe = createServer();
   if (!(await listen(probe, { port: KUBELET_PORT })))

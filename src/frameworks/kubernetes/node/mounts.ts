@@ -23,7 +23,8 @@ export async function prepareMounts(sandbox: string, privateDir: string): Promis
     throw new Error("A node executor must start in a mount namespace of its own");
   // For the mount propagation of pods' volumes. The mounts remain slaves of the host's.
   await mount("--make-rshared", "/");
-  for (const path of [CONTAINERD_STATE, CNI_CACHE]) await mount("--types=tmpfs", "--options=mode=711", "tmpfs", path);
+  for (const path of [CONTAINERD_STATE, CNI_CACHE])
+    await mount("--types=tmpfs", "--options=mode=711", "tmpfs", path);
   await mkdir(CONTAINERD_ROOT);
   await bindNewDirectory(join(privateDir, "containerd"), CONTAINERD_ROOT);
   await bindNewDirectory(join(privateDir, "kubelet"), KUBELET_ROOT);

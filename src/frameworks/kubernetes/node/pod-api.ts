@@ -1,5 +1,5 @@
 // The requests that a node makes about its own pods, with the rights of `system:node:NAME`.
-import type { Clock } from "../../../kernel/ports.ts";
+import type { PlatformClock } from "../../sdk/platform.ts";
 import { hasStatus, type KubernetesClient, podPath, withQuery } from "../client/client.ts";
 import type { Pod } from "../client/types.ts";
 import type { PodApi, PodId } from "./pod-tasks.ts";
@@ -8,7 +8,7 @@ export function podsOfNode(nodeName: string): string {
   return withQuery("/api/v1/pods", { fieldSelector: `spec.nodeName=${nodeName}` });
 }
 
-export function createPodApi(client: KubernetesClient, nodeName: string, clock: Clock): PodApi {
+export function createPodApi(client: KubernetesClient, nodeName: string, clock: PlatformClock): PodApi {
   return {
     // A node may not GET a pod that is not bound to it.
     async isBound({ namespace, name, uid }) {
@@ -26,7 +26,8 @@ export function createPodApi(client: KubernetesClient, nodeName: string, clock: 
       };
       await client.create(`${podPath(pod)}/eviction`, eviction).catch(ignoreGone);
     },
-    delete: (pod, graceSeconds) => client.delete(podPath(pod), deleteOptions(pod, graceSeconds)).catch(ignoreGone),
+    delete: (pod, graceSeconds) =>
+      client.delete(podPath(pod), deleteOptions(pod, graceSeconds)).catch(ignoreGone),
     async recordEvent({ namespace, name, uid }, reason, message) {
       const now = new Date(clock.wallMs()).toISOString();
       await client.create(`/api/v1/namespaces/${namespace}/events`, {

@@ -2,7 +2,8 @@
 // is deleted. A task's terminal status frees its resources, so it is sent only after the pod's processes have exited.
 import { type Deferred, deferred } from "../../../kernel/deferred.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
-import type { Clock, Logger, Timer } from "../../../kernel/ports.ts";
+import type { Logger } from "../../../kernel/ports.ts";
+import type { PlatformClock, PlatformTimer } from "../../sdk/platform.ts";
 import type { Pod } from "../client/types.ts";
 import { BIND_TIMEOUT_MS, KUBELET_REPORT_MS, POD_GRACE_MS_DEFAULT, POD_RETRY_MS } from "./limits.ts";
 
@@ -29,7 +30,7 @@ export interface Outcome {
 
 export interface PodTaskPorts {
   readonly api: PodApi;
-  readonly clock: Clock;
+  readonly clock: PlatformClock;
   readonly logger: Logger;
   /** Kills the pod's processes without the kubelet, which cannot restart them. Resolves when they have exited. */
   killProcesses(uid: string): Promise<void>;
@@ -64,7 +65,7 @@ export class PodTasks {
   readonly #busy = new Set<string>();
   /** Counts the tasks of each pod, by UID. A pod has two while a failed binding is repeated. */
   readonly #taskCounts = new Map<string, number>();
-  #timer: Timer | undefined;
+  #timer: PlatformTimer | undefined;
 
   constructor(ports: PodTaskPorts) {
     this.#ports = ports;
@@ -154,7 +155,8 @@ export class PodTasks {
       this.#end(task, killed("The pod was killed at the end of its grace period"));
     else if (task.seen === undefined) this.#endIfUnbound(task, killed("Killed before the pod was bound"));
     else if (task.seen.metadata.deletionTimestamp !== undefined) return;
-    else if (nowMs >= deleteAtMs) this.#request(`delete ${task.id}`, () => api.delete(task.pod, graceSeconds));
+    else if (nowMs >= deleteAtMs)
+      this.#request(`delete ${task.id}`, () => api.delete(task.pod, graceSeconds));
     else this.#request(`evict ${task.id}`, () => api.evict(task.pod, graceSeconds));
   }
 
@@ -190,7 +192,11 @@ export class PodTasks {
       // A finalizer can keep a deleted pod.
       if (deletionGracePeriodSeconds === 0) return;
       await this.#ports.api.delete(pod.metadata, 0);
-      this.#recordEvent(pod.metadata, "NoTask", "The pod was deleted because it has no Tepui task on its node");
+      this.#recordEvent(
+        pod.metadata,
+        "NoTask",
+        "The pod was deleted because it has no Tepui task on its node",
+      );
     });
   }
 
@@ -215,7 +221,10 @@ export class PodTasks {
 /** A disruption budget gets the time that the pod does not need to stop, and at least half. */
 function planKill(task: PodTask, requestedMs: number | undefined, nowMs: number): Kill {
   const graceMs = requestedMs ?? task.graceMs ?? podGraceMs(task);
-  return { deleteAtMs: nowMs + Math.max(graceMs - podGraceMs(task), graceMs / 2), deadlineMs: nowMs + graceMs };
+  return {
+    deleteAtMs: nowMs + Math.max(graceMs - podGraceMs(task), graceMs / 2),
+    deadlineMs: nowMs + graceMs,
+  };
 }
 
 function podGraceMs({ seen }: PodTask): number {

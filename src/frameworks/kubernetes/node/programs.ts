@@ -28,7 +28,7 @@ const AGENT_ENVIRONMENT = "/etc/default/tepui";
 export async function startContainerd(context: NodeContext, settings: NodeSettings): Promise<void> {
   const config = await writeConfiguration(context, "containerd.toml", containerdConfiguration(settings));
   const env = pullVariables(await readFile(AGENT_ENVIRONMENT, "utf8").catch(() => ""));
-  await context.supervisor.run({ ...programOf(context, "containerd", `--config=${config}`), env });
+  await context.supervisor.run({ ...programOf(context, "containerd", [`--config=${config}`]), env });
 }
 
 export async function startKubernetesPrograms(
@@ -46,16 +46,23 @@ export async function startKubernetesPrograms(
     `--node-ip=${settings.address}`,
     ...Object.entries(labels).map(([key, value]) => `--node-labels=${key}=${value}`),
   ];
-  const proxy = await write("kube-proxy.json", kubeProxyConfiguration(settings, await kubeconfig("kube-proxy")));
-  const dns = await writeConfiguration(context, "Corefile", corefile(settings.network, await kubeconfig("coredns")));
+  const proxy = await write(
+    "kube-proxy.json",
+    kubeProxyConfiguration(settings, await kubeconfig("kube-proxy")),
+  );
+  const dns = await writeConfiguration(
+    context,
+    "Corefile",
+    corefile(settings.network, await kubeconfig("coredns")),
+  );
   // The kubelet exits if containerd does not listen yet.
   while (!existsSync(CONTAINERD_SOCKET)) await sleep(HOST_POLL_MS, undefined, { signal });
-  await context.supervisor.run(programOf(context, "kubelet", ...kubelet));
-  await context.supervisor.run(programOf(context, "kube-proxy", `--config=${proxy}`));
-  await context.supervisor.run(programOf(context, "coredns", `-conf=${dns}`));
+  await context.supervisor.run(programOf(context, "kubelet", kubelet));
+  await context.supervisor.run(programOf(context, "kube-proxy", [`--config=${proxy}`]));
+  await context.supervisor.run(programOf(context, "coredns", [`-conf=${dns}`]));
 }
 
-function programOf({ programs }: NodeContext, name: NodeProgram, ...args: readonly string[]) {
+function programOf({ programs }: NodeContext, name: NodeProgram, args: readonly string[]) {
   return { name, path: programs[name], args };
 }
 
