@@ -9,6 +9,7 @@ import {
   type JsonGeneralNames,
   KeyUsageFlags,
   KeyUsagesExtension,
+  Name,
   PemConverter,
   Pkcs10CertificateRequest,
   Pkcs10CertificateRequestGenerator,
@@ -126,16 +127,12 @@ function generalName(host: string): JsonGeneralNames[number] {
   return { type: isIP(host) === 0 ? "dns" : "ip", value: host };
 }
 
-function distinguishedName({
-  name,
-  role,
-  group,
-}: Pick<Subject, "name" | "role" | "group">): Readonly<Record<string, string[]>>[] {
-  return [
-    { CN: [name] },
-    ...(role === undefined ? [] : [{ OU: [role] }]),
-    ...(group === undefined ? [] : [{ O: [group] }]),
-  ];
+function distinguishedName({ name, role, group }: Pick<Subject, "name" | "role" | "group">): Name {
+  const attributes = Object.entries({ CN: name, OU: role, O: group });
+  // In a plain string, the library would interpret quotes, backslashes and a leading `#`.
+  return new Name(
+    attributes.flatMap(([type, text]) => (text === undefined ? [] : [{ [type]: [{ utf8String: text }] }])),
+  );
 }
 
 function lifetime(nowMs: number, days: number) {

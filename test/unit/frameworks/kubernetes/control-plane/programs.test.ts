@@ -1,0 +1,62 @@
+// The control plane's flags and files. test/kubernetes runs the programs with them.
+import { describe, expect, it } from "vitest";
+import {
+  apiServerArgs,
+  configurationFiles,
+  controllerManagerArgs,
+  schedulerArgs,
+} from "../../../../../src/frameworks/kubernetes/control-plane/programs.ts";
+import type { ExternalEtcd } from "../../../../../src/frameworks/kubernetes/model.ts";
+import { loadOrCreatePki } from "../../../../../src/frameworks/kubernetes/pki/pki.ts";
+import { MemoryStore } from "../../../../support/memory-store.ts";
+import { configure, SPEC } from "../pki/fixtures.ts";
+
+const pki = await loadOrCreatePki(new MemoryStore(), "dev", Date.now());
+const REPLICA = {
+  spec: SPEC,
+  directory: "/keys",
+  address: "192.0.2.1",
+  apiPort: 31_000,
+  extenderPort: 40_000,
+};
+const configuration = await configure(pki, "control-plane");
+
+async function etcdArgs(etcd: ExternalEtcd): Promise<string[]> {
+  const external = await configure(pki, "control-plane", { spec: { ...SPEC, etcd } });
+  return apiServerArgs(REPLICA, external).filter((arg) => arg.startsWith("--etcd"));
+}
+
+describe("the control plane's programs", () => {
+  it("refer only to files that the executor has", () => {
+    const files = configurationFiles(REPLICA);
+    const uses = [
+      apiServerArgs(REPLICA, configuration),
+      controllerManagerArgs(REPLICA),
+      schedulerArgs(REPLICA),
+      files,
+    ];
+    const used = new Set(JSON.stringify(uses).match(/(?<=\/keys\/)[\w-]+\.\w+/g));
+    expect(used).toEqual(new Set(Object.keys({ ...files, ...configuration.files })));
+  });
+
+  it("keep their arguments, and so keep running, through a renewal and a failover", async () => {
+    const next = await configure(pki, "control-plane", { gateway: "192.0.2.8:8080" });
+    expect(apiServerArgs(REPLICA, next)).toEqual(apiServerArgs(REPLICA, configuration));
+  });
+
+  it("stay on loopback if the agent does", () => {
+    expect(apiServerArgs({ ...REPLICA, address: "127.0.0.1" }, configuration)).toContain(
+      "--bind-address=127.0.0.1",
+    );
+  });
+
+  it("use an external etcd with the credentials that it has", async () => {
+    const servers = ["https://a:2379", "https://b:2379"];
+    expect(await etcdArgs({ servers })).toEqual(["--etcd-servers=https://a:2379,https://b:2379"]);
+    expect((await etcdArgs({ servers, ca: "ca", cert: "cert", key: "key" })).slice(1)).toEqual([
+      "--etcd-cafile=/keys/etcd-ca.crt",
+      "--etcd-certfile=/keys/etcd-client.crt",
+      "--etcd-keyfile=/keys/etcd-client.key",
+    ]);
+  });
+});
