@@ -1,11 +1,12 @@
 // The queue of launches, with limited concurrency. A launch creates the sandbox, joins the network, then calls the
 // runtime. Each result becomes a supervisor input.
 
+import { DELEGATED_NETWORK_VARIABLE } from "../contract/container-options/delegated-network.ts";
 import { errorMessage } from "../kernel/errors.ts";
 import type { AgentOptions } from "./agent-types.ts";
 import { type ContainerRecord, kindOf } from "./checkpoints/records.ts";
 import { LAUNCHES_IN_FLIGHT_MAX } from "./limits.ts";
-import { withNetwork } from "./networks/joined-spec.ts";
+import { delegatedInfos, withNetwork } from "./networks/joined-spec.ts";
 import type { Networks, Sandboxes } from "./ports.ts";
 import { type ContainerSpec, type Runtime, RuntimeFailure } from "./runtime.ts";
 import type { Effect, Input } from "./supervisor/effects.ts";
@@ -129,7 +130,8 @@ export class LaunchQueue {
 
   /** Joining can be slow, because some networks get addresses from an external service. */
   async #joinNetwork(launch: Launch): Promise<ContainerSpec> {
-    const { spec, containerId: id } = launch.container;
+    const { containerId: id } = launch.container;
+    const spec = await this.#withDelegatedNetwork(launch);
     const { network } = spec;
     const { networks } = this.#options;
     if (network === undefined) {
@@ -143,6 +145,15 @@ export class LaunchQueue {
     if (joined === null) throw new Error("the container whose network it shares has terminated");
     this.#options.onInput({ kind: "joined", id, networks: joined.networks });
     return withNetwork(spec, joined);
+  }
+
+  async #withDelegatedNetwork({ container: { spec, containerId: id } }: Launch): Promise<ContainerSpec> {
+    if (spec.delegation === undefined) return spec;
+    const network = await this.#options.networks.delegate?.(id, spec.delegation);
+    if (network === undefined) throw new Error("the agent has no cluster network");
+    this.#options.onInput({ kind: "joined", id, networks: delegatedInfos(network) });
+    const environment = { ...spec.environment, [DELEGATED_NETWORK_VARIABLE]: JSON.stringify(network) };
+    return { ...spec, environment };
   }
 
   /** Releases the launch's slot during the work and reacquires one afterwards, even if the work fails. */

@@ -1,13 +1,14 @@
 // The interfaces through which the agent uses the machine, besides Runtime and the kernel module's: sandboxes, volumes,
 // fetcher, probes, DNS and networks.
 
+import type { DelegatedNetwork } from "../contract/container-options/delegated-network.ts";
 import type {
   AgentNetworkStatus,
   NetworkChangesFrame,
   NetworkConfigFrame,
   NetworkStatusFrame,
 } from "../contract/cluster-network.ts";
-import type { JoinedNetwork, NetworkSpec } from "../contract/container-options/network-types.ts";
+import type { DelegationSpec, JoinedNetwork, NetworkSpec } from "../contract/container-options/network-types.ts";
 import type { CommandInfoURI } from "../contract/types.ts";
 import type { ContainerId } from "../kernel/ids.ts";
 import type { CheckOutcome } from "./checks/outcome.ts";
@@ -95,6 +96,8 @@ export interface DnsServers {
   searchDomains?(scope: string | null): readonly string[];
   /** Resumes serving DNS on these gateways, which containers from an earlier agent process are configured to use. */
   resume(gateways: readonly string[]): Promise<void>;
+  /** Stops serving an address that the host is about to lose. */
+  release?(address: string): void;
 }
 
 /**
@@ -107,6 +110,8 @@ export interface Networks {
    * framework.
    */
   join(owner: ContainerId, options: NetworkSpec): Promise<JoinedNetwork>;
+  /** Reserves addresses for an executor's containers, or returns those that it has. Fails like `join`. */
+  delegate?(owner: ContainerId, spec: DelegationSpec): Promise<DelegatedNetwork>;
   /** Returns the result of an earlier `join`, or null. */
   find(owner: ContainerId): Promise<JoinedNetwork | null>;
   /** Tears down the network, even a partially created one. Succeeds if it does not exist. */

@@ -4,7 +4,7 @@
 
 import type { Readable, Writable } from "node:stream";
 import type { LogRotation } from "../contract/container-options/log-options.ts";
-import type { JoinedNetwork, NetworkSpec } from "../contract/container-options/network-types.ts";
+import type { DelegationSpec, JoinedNetwork, NetworkSpec } from "../contract/container-options/network-types.ts";
 import type { LinuxOptions, Mount } from "../contract/container-options/types.ts";
 import type { ResourceStatistics } from "../contract/types.ts";
 import type { NamespacePolicy } from "../contract/workload-policy/violation.ts";
@@ -161,6 +161,8 @@ export interface ContainerSpec {
   readonly volumes?: readonly VolumeMount[];
   /** Defaults to the host network. */
   readonly network?: NetworkSpec;
+  /** Only for a custom executor on the host network. */
+  readonly delegation?: DelegationSpec;
   /** The network that was set up for `network`. Set at launch. */
   readonly joined?: JoinedNetwork;
   /** On the host's network: the file to mount in place of the host's resolv.conf. Set at launch, like `joined`. */

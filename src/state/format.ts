@@ -31,3 +31,6 @@ export const NAMESPACES_SINCE = 9;
 
 /** The first format with stated demand and preemption. */
 export const PREEMPTION_SINCE = 9;
+
+/** The first format with addresses that are delegated to executors, and backends that frameworks declare. */
+export const DELEGATED_NETWORK_SINCE = 9;

@@ -2,6 +2,7 @@
 // keeps the kernel in step with the table. The host's network is not touched until the cluster has a container on the
 // network or a virtual address.
 
+import type { PreparedHost } from "./delegation.ts";
 import { once } from "node:events";
 import { type FSWatcher, watch } from "node:fs";
 import { rm } from "node:fs/promises";
@@ -12,12 +13,12 @@ import { BRIDGE } from "../../contract/container-options/network-spec.ts";
 import type { NetworkInfo } from "../../contract/types.ts";
 import type { TaskScope } from "../../kernel/namespaced-names.ts";
 import type { Logger } from "../../kernel/ports.ts";
-import { type NetworkConfiguration, readConfigurations } from "../networks/configurations.ts";
+import { readConfigurations } from "../networks/configurations.ts";
 import type { ClusterNetworkLink } from "../ports.ts";
 import { Semaphore } from "../runtimes/semaphore.ts";
 import { DataPath } from "./data-path.ts";
 import { Journal, type NetworkFrame } from "./journal.ts";
-import { cniConfiguration, type Layout } from "./layout.ts";
+import type { Layout } from "./layout.ts";
 import { VXLAN_DEVICE } from "./limits.ts";
 import { readLocalMembers } from "./local-members.ts";
 import {
@@ -102,15 +103,18 @@ export class ClusterNetwork implements ClusterNetworkLink {
   }
 
   /** Sets the host up for a container. Rejects with a message for the framework. */
-  async prepare(hasPortMappings: boolean): Promise<NetworkConfiguration> {
+  async prepare(): Promise<PreparedHost> {
     await this.#lock.run(() => this.#sync(true));
     const layout = this.#layout();
     if (layout === null || this.#problem !== null) {
       const reason = this.#problem ?? "the masters have not assigned it a subnet";
       throw new Error(`the agent cannot join the cluster network: ${reason}`);
     }
-    const leasesDir = join(this.#options.dir, "leases");
-    return cniConfiguration(layout, { mtu: this.#mtu, leasesDir, hasPortMappings });
+    return { layout, mtu: this.#mtu, leasesDir: this.leasesDir };
+  }
+
+  get leasesDir(): string {
+    return join(this.#options.dir, "leases");
   }
 
   /** Resolves when the container's memberships are in effect. @param infos null removes the container */

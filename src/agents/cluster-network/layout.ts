@@ -18,18 +18,27 @@ export function gatewayOf(subnet: string): string {
   return formatAddress(parseSubnet(subnet).address + 1);
 }
 
+interface CniOptions {
+  readonly mtu: number;
+  /** Where host-local records the addresses in use. */
+  readonly leasesDir: string;
+  readonly hasPortMappings: boolean;
+  /** The addresses to assign. The default is the whole subnet. */
+  readonly only?: readonly string[];
+}
+
 /**
  * Uses `ptp` instead of a bridge, so that the host also routes the traffic between its own containers. NAT and
  * isolation then apply to it without br_netfilter, and a container cannot claim its neighbor's address with ARP.
- * @param leasesDir where host-local records the addresses in use
  */
 export function cniConfiguration(
   { subnet, range, virtualRange }: Layout,
-  { mtu, leasesDir, hasPortMappings }: { mtu: number; leasesDir: string; hasPortMappings: boolean },
+  { mtu, leasesDir, hasPortMappings, only }: CniOptions,
 ): NetworkConfiguration {
   // The ranges have their own routes, because another interface of the container may have the default route.
   const routes = [range, virtualRange, "0.0.0.0/0"].map((dst) => ({ dst }));
-  const ipam = { type: "host-local", ranges: [[{ subnet }]], routes, dataDir: leasesDir };
+  const assignable = only?.map((address) => ({ subnet, rangeStart: address, rangeEnd: address }));
+  const ipam = { type: "host-local", ranges: [assignable ?? [{ subnet }]], routes, dataDir: leasesDir };
   return {
     name: CNI_NETWORK,
     versions: ["0.4.0"],

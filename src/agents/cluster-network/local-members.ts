@@ -1,5 +1,6 @@
 // Relates a container's NetworkInfos to its single interface on the cluster network.
 
+import { CLUSTER_NETWORK } from "../../contract/cluster-network.ts";
 import { join } from "node:path";
 import type { NetworkRequest } from "../../contract/container-options/network-types.ts";
 import type { NetworkInfo } from "../../contract/types.ts";
@@ -25,16 +26,17 @@ export function mergeRequests(first: NetworkRequest, all: readonly NetworkReques
   return { ...first, info };
 }
 
-/** Null unless the container is completely set up and on the cluster network. */
-export function membershipOf(record: NetworkRecord | null): LocalMembership | null {
+/** Empty unless the container is completely set up and on the cluster network. */
+export function membershipsOf(record: NetworkRecord | null): readonly LocalMembership[] {
+  if (record?.delegated != null) {
+    const { addresses, nameServer } = record.delegated;
+    return [...addresses, nameServer].map((address) => [address, [{ name: CLUSTER_NETWORK }], record.scope]);
+  }
   const attachment = record?.attachments.find(({ network }) => network === CNI_NETWORK);
   const address = addressesIn(attachment?.result)[0]?.ip_address;
-  if (address === undefined || record?.joined === undefined) return null;
-  return [
-    address,
-    record.joined.networks.filter((info) => info.ip_addresses?.[0]?.ip_address === address),
-    record.scope,
-  ];
+  if (address === undefined || record?.joined === undefined) return [];
+  const infos = record.joined.networks.filter((info) => info.ip_addresses?.[0]?.ip_address === address);
+  return [[address, infos, record.scope]];
 }
 
 /** Reads the memberships of an earlier agent process's containers. */
@@ -43,5 +45,5 @@ export async function readLocalMembers(networksDir: string): Promise<readonly Lo
   const records = await Promise.all(
     owners.map((owner) => readRecord(join(networksDir, owner)).catch(() => null)),
   );
-  return records.map(membershipOf).filter((membership) => membership !== null);
+  return records.flatMap(membershipsOf);
 }

@@ -1,10 +1,13 @@
 // Sets up and tears down container networks with CNI plugins. Each container has a directory under the agent's work
 // directory with its network namespace, its attachment record and its name resolution files.
 
+import type { DelegatedNetwork } from "../../contract/container-options/delegated-network.ts";
+import { type Delegate, delegateAddresses, type PreparedHost, revokeAddresses } from "../cluster-network/delegation.ts";
 import { join, resolve } from "node:path";
 import { CLUSTER_NETWORK } from "../../contract/cluster-network.ts";
 import { BRIDGE, hasPorts } from "../../contract/container-options/network-spec.ts";
 import type {
+  DelegationSpec,
   JoinedNetwork,
   NetworkRequest,
   NetworkSpec,
@@ -13,8 +16,8 @@ import { asId, type ContainerId } from "../../kernel/ids.ts";
 import type { TaskScope } from "../../kernel/namespaced-names.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import type { ClusterNetwork } from "../cluster-network/cluster-network.ts";
-import { CNI_NETWORK } from "../cluster-network/layout.ts";
-import { membershipOf, mergeRequests } from "../cluster-network/local-members.ts";
+import { CNI_NETWORK, cniConfiguration } from "../cluster-network/layout.ts";
+import { membershipsOf, mergeRequests } from "../cluster-network/local-members.ts";
 import { localMember } from "../cluster-network/table.ts";
 import type { DnsServers, Networks } from "../ports.ts";
 import { Semaphore } from "../runtimes/semaphore.ts";
@@ -109,19 +112,18 @@ class CniNetworks implements HostNetworks {
   }
 
   join(owner: ContainerId, spec: NetworkSpec): Promise<JoinedNetwork> {
+    return this.#change(
+      owner,
+      async () => (await this.#find(owner)) ?? this.#setUp(owner, () => this.#create(owner, spec)),
+    );
+  }
+
+  delegate(owner: ContainerId, spec: DelegationSpec): Promise<DelegatedNetwork> {
     return this.#change(owner, async () => {
-      const found = await this.#find(owner);
-      if (found !== null) return found;
-      // Clean up a partial setup left by a crashed agent.
-      await this.#remove(owner);
-      try {
-        return await this.#create(owner, spec);
-      } catch (error) {
-        await this.#remove(owner).catch((cleanupError: unknown) =>
-          this.#logger.warn("network.not-removed", { owner, error: cleanupError }),
-        );
-        throw error;
-      }
+      const found = (await readRecord(this.#dirOf(owner)))?.delegated;
+      const network = found ?? (await this.#setUp(owner, () => this.#delegate(owner, spec)));
+      await this.#nameServers?.serve([network.nameServer], true);
+      return network;
     });
   }
 
@@ -205,6 +207,38 @@ class CniNetworks implements HostNetworks {
     return exists ? (record.joined ?? null) : null;
   }
 
+  async #setUp<T>(owner: ContainerId, create: () => Promise<T>): Promise<T> {
+    // Clean up a partial setup left by a crashed agent.
+    await this.#remove(owner);
+    try {
+      return await create();
+    } catch (error) {
+      await this.#remove(owner).catch((cleanupError: unknown) =>
+        this.#logger.warn("network.not-removed", { owner, error: cleanupError }),
+      );
+      throw error;
+    }
+  }
+
+  async #delegate(owner: ContainerId, { count, scope }: DelegationSpec): Promise<DelegatedNetwork> {
+    const host = await this.#prepareCluster();
+    const record = { version: 1, attachments: [], ...(scope === undefined ? {} : { scope }) } as const;
+    await writeRecord(this.#dirOf(owner), { ...record, delegated: null });
+    const delegated = await delegateAddresses(host, this.#delegateOf(owner), count);
+    await writeRecord(this.#dirOf(owner), { ...record, delegated });
+    await this.#addMembers({ ...record, delegated });
+    return delegated;
+  }
+
+  async #addMembers(record: NetworkRecord): Promise<void> {
+    await Promise.all(membershipsOf(record).map((membership) => this.#cluster?.setLocal(...membership)));
+  }
+
+  async #prepareCluster(): Promise<PreparedHost> {
+    if (this.#cluster === undefined) throw new Error("the agent has no cluster network");
+    return await this.#cluster.prepare();
+  }
+
   async #create(
     owner: ContainerId,
     { networks, hostname = owner, scope }: NetworkSpec,
@@ -231,8 +265,7 @@ class CniNetworks implements HostNetworks {
     const joined = await this.#describe(owner, hostname, planned, record);
     record.joined = joined;
     await writeRecord(dir, record);
-    const membership = membershipOf(record);
-    if (membership !== null) await this.#cluster?.setLocal(membership[0], membership[1], scope);
+    await this.#addMembers(record);
     return joined;
   }
 
@@ -280,8 +313,8 @@ class CniNetworks implements HostNetworks {
   }
 
   async #planCluster(index: number, request: NetworkRequest): Promise<Attachment> {
-    if (this.#cluster === undefined) throw new Error("the agent has no cluster network");
-    const configuration = await this.#cluster.prepare(hasPorts(request.info));
+    const host = await this.#prepareCluster();
+    const configuration = cniConfiguration(host.layout, { ...host, hasPortMappings: hasPorts(request.info) });
     return await planAttachment(index, request, configuration, this.#pluginSearchPath());
   }
 
@@ -357,8 +390,10 @@ class CniNetworks implements HostNetworks {
     const target = this.#targetOf(owner);
     const namespace = (await isNamespace(target.namespace)) ? target.namespace : "";
     // Before the address is released, because the next container may get it.
-    const [address] = membershipOf(record) ?? [];
-    if (address !== undefined) void this.#cluster?.setLocal(address, null);
+    for (const [address] of membershipsOf(record)) void this.#cluster?.setLocal(address, null);
+    if (record?.delegated != null) this.#nameServers?.release?.(record.delegated.nameServer);
+    if (record?.delegated !== undefined && this.#cluster !== undefined)
+      await revokeAddresses(this.#cluster.leasesDir, this.#delegateOf(owner));
     const errors: unknown[] = [];
     for (const attached of record?.attachments.toReversed() ?? []) {
       const dirs = new Set([...attached.pluginFolders, ...this.#pluginSearchPath()]);
@@ -373,6 +408,10 @@ class CniNetworks implements HostNetworks {
 
   #dirOf(owner: ContainerId): string {
     return join(this.#dir, owner);
+  }
+
+  #delegateOf(owner: ContainerId): Delegate {
+    return { owner, dir: this.#dirOf(owner), pluginDirs: this.#pluginSearchPath() };
   }
 
   #targetOf(owner: ContainerId): AttachTarget {

@@ -1,5 +1,6 @@
 // The on-disk record of a container's network, one directory per container. It is written before setup starts.
 
+import type { DelegatedNetwork } from "../../contract/container-options/delegated-network.ts";
 import { mkdir, open, readdir, readFile, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { JoinedNetwork } from "../../contract/container-options/network-types.ts";
@@ -15,6 +16,8 @@ export interface NetworkRecord {
   nameServers?: readonly string[];
   /** Set when setup is complete. */
   joined?: JoinedNetwork;
+  /** For an executor with delegated addresses, which has no attachments. Null until setup is complete. */
+  readonly delegated?: DelegatedNetwork | null;
 }
 
 const FILE = "network.json";

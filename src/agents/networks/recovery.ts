@@ -1,4 +1,5 @@
 // Recovers container networks after an agent restart: keeps those of running containers and removes the rest.
+import { delegatedInfos } from "./joined-spec.ts";
 import type { NetworkInfo } from "../../contract/types.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import type { Logger } from "../../kernel/ports.ts";
@@ -21,6 +22,11 @@ export async function recoverNetwork(
   container: ContainerRecord,
 ): Promise<readonly Input[]> {
   const { containerId: id, spec, networks: known } = container;
+  if (spec.delegation !== undefined) {
+    // This also resumes the executor's name server.
+    const delegated = await networks.delegate?.(id, spec.delegation).catch(() => undefined);
+    return delegated === undefined ? [] : [{ kind: "joined", id, networks: delegatedInfos(delegated) }];
+  }
   if (spec.network === undefined || known !== undefined) return [];
   const joined = await networks.find(spec.network.owner ?? id);
   return joined === null ? [] : [{ kind: "joined", id, networks: joined.networks }];

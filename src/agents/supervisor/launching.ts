@@ -1,6 +1,7 @@
 // Accepts tasks: validates them, assigns each a container or an executor, and starts the launch. Everything is
 // checkpointed before the runtime is called, so that tasks survive a crash of the agent.
 
+import { delegationOf } from "../networks/joined-spec.ts";
 import type { RunTask } from "../../contract/agent-protocol.ts";
 import { durationMs } from "../../contract/durations.ts";
 import type { ExecutorInfo, TaskInfo } from "../../contract/types.ts";
@@ -76,6 +77,13 @@ export function runTask(core: Core, frame: RunTask): void {
   const unsupported = unsupportedFeatures(frame.task, core.settings.runtime);
   if (unsupported.length > 0) {
     rejectTask(core, frameworkId, frame.task, `This agent does not support: ${unsupported.join("; ")}`);
+    return;
+  }
+  const { executor } = frame.task;
+  const startsExecutor = executor !== undefined && findExecutor(core, frameworkId, executor.executor_id.value) === undefined;
+  const delegation = startsExecutor ? {} : delegationOf(frame.task, undefined, frame.scope);
+  if (typeof delegation === "string") {
+    rejectTask(core, frameworkId, frame.task, delegation);
     return;
   }
   const claim = claimVolumes(core, frameworkId, frame.task, frame.scope);
@@ -167,12 +175,12 @@ function startExecutor(
     ...claim.executor,
     ...claim.task,
   ]);
-  const error = validateCommand(spec);
-  if (error !== null) {
-    rejectTask(core, frameworkId, info, `The executor cannot be started: ${error}`);
+  const delegation = validateCommand(spec) ?? delegationOf(info, spec, scope);
+  if (typeof delegation === "string") {
+    rejectTask(core, frameworkId, info, `The executor cannot be started: ${delegation}`);
     return;
   }
-  const container = newContainer(placement, executorId, executor, spec, graceMs);
+  const container = newContainer(placement, executorId, executor, { ...spec, ...delegation }, graceMs);
   const role = allocatedRole(info.resources);
   const record = {
     ...container,

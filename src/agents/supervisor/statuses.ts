@@ -58,11 +58,13 @@ export function agentStatus(core: Core, task: TaskRecord, fields: StatusFields):
 
 /** Adds the agent's fields to an executor's update. `executor_id` is left unchanged. */
 export function executorStatus(core: Core, status: TaskStatus, container: ContainerRecord): TaskStatus {
+  const reported = containerStatus(core, container, status.container_status);
+  const delegated = container.spec.delegation?.taskId === status.task_id.value ? container.networks : undefined;
   return {
     ...status,
     ...agentIdOf(core),
     timestamp: status.timestamp ?? core.now.wallMs / MS_PER_SECOND,
-    container_status: containerStatus(core, container, status.container_status),
+    container_status: delegated === undefined ? reported : { ...reported, network_infos: [...(reported.network_infos ?? []), ...delegated] },
   };
 }
 
@@ -132,7 +134,7 @@ export function containerStatus(
 ): ContainerStatus {
   const { ip } = core.settings;
   return {
-    network_infos: container.networks ?? [
+    network_infos: (container.spec.delegation === undefined ? container.networks : undefined) ?? [
       { ip_addresses: [{ protocol: ipVersionOf(ip) === 6 ? "IPv6" : "IPv4", ip_address: ip }] },
     ],
     ...reported,

@@ -1,6 +1,8 @@
 // Reads the networks, labels and VIPs of a TaskInfo. `decide` checks them against the state.
+import { requestedAddresses } from "../../contract/container-options/delegated-network.ts";
 import {
   ALIAS_LABEL,
+  CLUSTER_NETWORK,
   isDnsName,
   SCOPE_LABEL,
   SERVICE_LABEL,
@@ -27,6 +29,17 @@ const NAME_LABELS: ReadonlySet<string> = new Set([SERVICE_LABEL, ALIAS_LABEL, SC
 const VIP_NAME_LENGTH_MAX = 160;
 const QUOTED_LENGTH_MAX = 256;
 
+/** The agent validates the label. */
+const DELEGATION: NetworkRequest = {
+  networks: [{ name: CLUSTER_NETWORK, aliases: [], services: [], invalid: null }],
+  vips: [],
+  invalidVip: null,
+  sharesExecutorNetwork: false,
+  hasHealthCheck: false,
+  hasHandover: false,
+  isDelegated: true,
+};
+
 /**
  * Returns the `network` field of a task in a command, which is absent for most tasks.
  * @param executor whose network the task shares unless it names its own
@@ -35,6 +48,8 @@ export function networkRequestOf(
   task: TaskInfo,
   executor: ExecutorInfo | undefined,
 ): { readonly network?: NetworkRequest } {
+  const isCustom = executor !== undefined && executor.type !== "DEFAULT";
+  if (isCustom && requestedAddresses(task) !== null) return { network: DELEGATION };
   if (task.container === undefined && task.discovery === undefined && executor?.container === undefined)
     return {};
   const sharesExecutorNetwork = executor !== undefined && networkInfosOf(task.container).length === 0;

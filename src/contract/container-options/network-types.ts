@@ -17,6 +17,14 @@ export interface NetworkSpec {
   readonly scope?: TaskScope;
 }
 
+/** Requests addresses for the containers that a custom executor starts. The executor stays on the host network. */
+export interface DelegationSpec {
+  readonly count: number;
+  /** The task whose statuses report the addresses. */
+  readonly taskId: string;
+  readonly scope?: TaskScope;
+}
+
 export interface NetworkRequest {
   readonly name: string;
   /** The framework's NetworkInfo, including port mappings. Passed to plugins and reported in task statuses. */

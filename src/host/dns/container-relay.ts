@@ -102,6 +102,11 @@ class Relay implements ContainerDnsRelay {
     await Promise.all(gateways.map((gateway) => this.#open(gateway)));
   }
 
+  release(address: string): void {
+    this.#listeners.get(address)?.close();
+    this.#listeners.delete(address);
+  }
+
   close(): void {
     clearInterval(this.#timer);
     for (const listener of this.#listeners.values()) listener?.close();

@@ -25,6 +25,8 @@ export interface Endpoint {
   readonly network: TaskNetwork;
   /** The container's address for a member, and otherwise the agent's. Null until it is known. */
   readonly address: string | null;
+  /** Its addresses on the cluster network. Only an executor with delegated addresses has more than one. */
+  readonly members: readonly string[];
   readonly isReady: boolean;
   /** The namespace of a task that was launched before the namespace existed. */
   readonly adoptedBy: string | undefined;
@@ -55,9 +57,11 @@ export function readEndpoint(
   const isMember = network.networks.length > 0;
   const isShared = isMember && network.sharesExecutorNetwork;
   const container = isShared ? `${frameworkId}/${agentId}/${executorId}` : taskKey(frameworkId, taskId);
-  const address = isMember ? containerAddress(state, agentId, statuses) : agentAddress(state, agentId);
+  const reported = isMember ? containerAddresses(state, agentId, statuses) : [];
+  const members = network.isDelegated ? reported : reported.slice(0, 1);
+  const address = isMember ? (members[0] ?? null) : agentAddress(state, agentId);
   const adoptedBy = network.namespace === undefined ? namespaceOfTask(state, spec.name, task) : undefined;
-  return { frameworkId, taskId, agentId, container, network, address, isReady, adoptedBy };
+  return { frameworkId, taskId, agentId, container, network, address, members, isReady, adoptedBy };
 }
 
 /** Newest first. Statuses that the master generated have neither an address nor a health check's result. */
@@ -69,19 +73,16 @@ function agentStatuses({ statuses }: Task): readonly TaskStatus[] {
 }
 
 /** An address outside the agent's subnet is ignored, so that no status can claim another agent's container. */
-function containerAddress(
+function containerAddresses(
   { network }: ClusterState,
   agentId: AgentId,
   statuses: readonly TaskStatus[],
-): string | null {
+): readonly string[] {
   const subnet = network.agents.get(agentId)?.subnet;
   const addresses = statuses
     .flatMap(({ container_status }) => container_status?.network_infos ?? [])
     .flatMap(({ ip_addresses = [] }) => ip_addresses.map(({ ip_address = "" }) => ip_address));
-  return (
-    addresses.find((each) => subnet !== undefined && ipVersionOf(each) === 4 && overlaps(subnet, each)) ??
-    null
-  );
+  return [...new Set(addresses)].filter((each) => subnet !== undefined && ipVersionOf(each) === 4 && overlaps(subnet, each));
 }
 
 function agentAddress({ network, agents }: ClusterState, agentId: AgentId): string | null {

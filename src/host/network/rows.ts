@@ -102,23 +102,21 @@ export class NetworkRows {
     agentId,
     container,
     network,
-    address,
+    members,
   }: Endpoint): readonly (readonly [Index, string])[] {
     return [
       [this.#byFramework, frameworkId],
       [this.#byAgent, agentId],
       [this.#byContainer, container],
-      ...(address === null || network.networks.length === 0
-        ? []
-        : [[this.#byMemberAddress, address] as const]),
+      ...members.map((address) => [this.#byMemberAddress, address] as const),
       ...virtualAddressNames(network).map((name) => [this.#byVirtualAddress, name] as const),
     ];
   }
 
   /** One task's readiness affects the other tasks of its pod. */
   #markContainer({ container }: Endpoint): void {
-    for (const { address, network } of this.#byContainer.get(container)?.values() ?? []) {
-      if (address !== null && network.networks.length > 0) this.#changedMembers.add(address);
+    for (const { members, network } of this.#byContainer.get(container)?.values() ?? []) {
+      for (const address of members) this.#changedMembers.add(address);
       for (const name of virtualAddressNames(network)) this.#changedAddresses.add(name);
     }
   }

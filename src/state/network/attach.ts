@@ -1,5 +1,6 @@
 // Validates the networks and virtual addresses that launched tasks name, and assigns the addresses that are new.
 
+import { DELEGATED_NETWORK_SINCE } from "../format.ts";
 import { ipVersionOf } from "../../kernel/address.ts";
 import { cidrOf, ipv4ToNumber, isSpecialUse, numberToIpv4, overlaps } from "../../kernel/cidr.ts";
 import type { AgentId, RoleName, TaskId } from "../../kernel/ids.ts";
@@ -98,7 +99,10 @@ function attach(
     hasHealthCheck: request.hasHealthCheck,
     hasHandover: request.hasHandover,
     ...(namespace === undefined ? {} : { namespace }),
+    ...(request.isDelegated ? { isDelegated: true } : {}),
   };
+  if (request.isDelegated && context.state.format < DELEGATED_NETWORK_SINCE)
+    return "The cluster has a master of an older version: upgrade all masters to delegate addresses to an executor";
   const error =
     validateSize(network) ??
     validateInNamespace(context, request, joined) ??

@@ -20,6 +20,7 @@ export interface NetworkRequest {
   readonly sharesExecutorNetwork: boolean;
   readonly hasHealthCheck: boolean;
   readonly hasHandover: boolean;
+  readonly isDelegated?: true;
 }
 
 export interface RequestedNetwork {

@@ -75,6 +75,8 @@ export interface TaskNetwork {
   readonly hasHandover: boolean;
   /** Since format 9. The names of the namespace's own networks start with it, as in `shop/cluster`. */
   readonly namespace?: string;
+  /** Since format 9. The members are the addresses that the agent has reserved for the task's executor. */
+  readonly isDelegated?: true;
 }
 
 export interface TaskVirtualPort {

@@ -1,0 +1,128 @@
+// Reserves addresses of the agent's subnet for an executor that starts containers itself. The agent holds their leases in
+// its own IPAM directory, and the executor's CNI configuration assigns only these addresses. They are therefore members
+// of the executor's network before a container has them, and never belong to another namespace in between.
+import { existsSync } from "node:fs";
+import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import type { DelegatedNetwork } from "../../contract/container-options/delegated-network.ts";
+import { ipVersionOf } from "../../kernel/address.ts";
+import { hasCode } from "../../kernel/errors.ts";
+import { detach } from "../networks/attachment.ts";
+import { formatAddress, parseSubnet } from "../networks/default-bridge.ts";
+import { findPlugin, runOrThrow, runProgram } from "../networks/programs.ts";
+import { CNI_NETWORK, cniConfiguration, gatewayOf, type Layout } from "./layout.ts";
+import { VXLAN_DEVICE } from "./limits.ts";
+
+/** The agent's side of the network, once it is set up. */
+export interface PreparedHost {
+  readonly layout: Layout;
+  readonly mtu: number;
+  readonly leasesDir: string;
+}
+
+export interface Delegate {
+  /** The executor's container id. */
+  readonly owner: string;
+  /** For its CNI configuration and its own leases. */
+  readonly dir: string;
+  readonly pluginDirs: readonly string[];
+}
+
+/** `hostAddress` and `nameServer`. */
+const HOST_ADDRESSES = 2;
+const FIREWALLD_DIR = "/run/firewalld";
+
+/** After a failure, call `revokeAddresses`. */
+export async function delegateAddresses(
+  { layout, mtu, leasesDir }: PreparedHost,
+  { owner, dir, pluginDirs }: Delegate,
+  count: number,
+): Promise<DelegatedNetwork> {
+  const leased = await lease(leasesDir, layout.subnet, owner, count + HOST_ADDRESSES);
+  const [hostAddress = "", nameServer = "", ...descending] = leased;
+  const addresses = descending.toReversed();
+  // The host's connections to one of these addresses have it as their source, which tells the name server who asks.
+  for (const address of [hostAddress, nameServer])
+    await runOrThrow(["ip", "address", "replace", `${address}/32`, "dev", "lo", "scope", "host"]);
+  const { name, versions, plugins } = cniConfiguration(layout, {
+    mtu,
+    leasesDir: join(dir, "leases"),
+    hasPortMappings: true,
+    only: addresses,
+  });
+  // The firewall plugin is slow, and only firewalld needs it.
+  const needed = plugins.filter(({ type }) => type !== "firewall" || existsSync(FIREWALLD_DIR));
+  const cniConfigDir = join(dir, "cni");
+  await mkdir(cniConfigDir, { recursive: true });
+  await writeFile(
+    join(cniConfigDir, `${name}.conflist`),
+    JSON.stringify({ cniVersion: versions[0], name, plugins: needed }),
+  );
+  const cniPluginDir = dirname(await findPlugin("ptp", pluginDirs));
+  const { range } = layout;
+  return { cniConfigDir, cniPluginDir, addresses, hostAddress, nameServer, range, device: VXLAN_DEVICE };
+}
+
+/** Removes the rules that the executor's containers have left, and frees the addresses. Idempotent. */
+export async function revokeAddresses(leasesDir: string, delegate: Delegate): Promise<void> {
+  for (const [address, containerId] of await readLeases(join(delegate.dir, "leases")))
+    await removeRules(address, containerId, delegate.pluginDirs);
+  const own = (await readLeases(leasesDir)).filter(([, holder]) => holder === delegate.owner);
+  // `-force` continues after the addresses that the host does not have.
+  const commands = own.map(([address]) => `address delete ${address}/32 dev lo\n`);
+  await runProgram(["ip", "-force", "-batch", "-"], {}, commands.join(""));
+  for (const [address] of own) await rm(join(leasesDir, CNI_NETWORK, address), { force: true });
+}
+
+/** Takes the highest free addresses. Like host-local, it creates each lease file exclusively. */
+async function lease(leasesDir: string, subnet: string, owner: string, count: number): Promise<string[]> {
+  const dir = join(leasesDir, CNI_NETWORK);
+  await mkdir(dir, { recursive: true });
+  const { address: start, prefix } = parseSubnet(subnet);
+  const leased: string[] = [];
+  for (let next = start + 2 ** (32 - prefix) - 2; leased.length < count; next--) {
+    const address = formatAddress(next);
+    if (address === gatewayOf(subnet))
+      throw new Error(`the executor needs ${count} addresses, but only ${leased.length} of ${subnet} are free`);
+    try {
+      await writeFile(join(dir, address), `${owner}\r\ndelegated`, { flag: "wx" });
+      leased.push(address);
+    } catch (error) {
+      if (!hasCode(error, "EEXIST")) throw error;
+    }
+  }
+  return leased;
+}
+
+/** host-local names each file after its address, and writes the container id into the first line. */
+async function readLeases(leasesDir: string): Promise<(readonly [address: string, holder: string])[]> {
+  const dir = join(leasesDir, CNI_NETWORK);
+  const addresses = (await readdir(dir).catch(() => [])).filter((name) => ipVersionOf(name) === 4);
+  return await Promise.all(
+    addresses.map(async (address) => {
+      const text = await readFile(join(dir, address), "utf8").catch(() => "");
+      return [address, text.split(/\r?\n/)[0] ?? ""] as const;
+    }),
+  );
+}
+
+/** The container's interface has disappeared with its network namespace. */
+function removeRules(address: string, containerId: string, pluginFolders: readonly string[]): Promise<void> {
+  const version = "0.4.0";
+  return detach(
+    {
+      interface: "eth0",
+      network: CNI_NETWORK,
+      version,
+      plugins: [
+        ...(existsSync(FIREWALLD_DIR) ? [{ type: "firewall" }] : []),
+        { type: "portmap", capabilities: { portMappings: true } },
+      ],
+      pluginFolders,
+      // portmap removes all rules of the container, but only if it is given a mapping.
+      capabilities: { portMappings: [{ hostPort: 1, containerPort: 1, protocol: "tcp" }] },
+      result: { cniVersion: version, ips: [{ version: "4", address: `${address}/32` }] },
+    },
+    { containerId, namespace: "", environment: {} },
+  );
+}
