@@ -103,12 +103,13 @@ export interface VirtualAddress {
   readonly address: string;
   /** The container addresses that receive connections to any port, which is not translated. Ready tasks only. */
   readonly backends: readonly string[];
-  /** The ports from `VIP_n` labels that have a ready backend. A virtual address never has both kinds of backends. */
+  /** The ports from `VIP_n` labels, or the declared ones, that have a backend. They take precedence over `backends`. */
   readonly ports: readonly VirtualPort[];
   /** Its name resolves only in this namespace, and for containers that share a network with a backend. */
   readonly namespace?: string;
 }
 
+/** A port of a virtual address, and the backends that receive its connections. */
 export interface VirtualPort {
   readonly protocol: "tcp" | "udp";
   readonly port: number;

@@ -1,7 +1,7 @@
 // Named volumes: how a task requests one, what the masters report about them, and where such a task can launch.
 import { qualifiedName } from "../kernel/namespaced-names.ts";
 import { err, ok, type Result } from "../kernel/result.ts";
-import type { ContainerInfo, Offer, Parameter, Resource, Volume } from "./types.ts";
+import type { ContainerInfo, Offer, Parameter, Resource, TaskInfo, Volume } from "./types.ts";
 
 /** The disk space that a new volume reserves unless its request has a size. */
 export const VOLUME_SIZE_MB_DEFAULT = 128;
@@ -248,4 +248,14 @@ function unreservedDiskMb(resources: readonly Resource[]): number {
     .filter(({ name, disk, revocable }) => name === "disk" && disk === undefined && revocable === undefined)
     .filter(({ role = "*", reservations = [] }) => role === "*" && reservations.length === 0)
     .reduce((all, { scalar }) => all + (scalar?.value ?? 0), 0);
+}
+
+/**
+ * The part of a task's container whose named volumes the agent links into the sandbox of its custom executor: those with a
+ * relative path, if neither the task nor the executor has an image. The executor interprets the rest.
+ */
+export function linkedVolumes({ container, executor }: Pick<TaskInfo, "container" | "executor">): ContainerInfo | undefined {
+  const isPlain = (each?: ContainerInfo) => each?.type !== "DOCKER" && each?.mesos?.image === undefined;
+  if (container === undefined || executor === undefined || !isPlain(container) || !isPlain(executor.container)) return undefined;
+  return { type: "MESOS", volumes: (container.volumes ?? []).filter((each) => !each.container_path.startsWith("/")) };
 }

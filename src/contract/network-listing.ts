@@ -1,4 +1,8 @@
 // The bodies of /tepui/v1/networks and /tepui/v1/virtual-addresses.
+import type { VirtualPort } from "./cluster-network.ts";
+
+/** The declared backends of one virtual address, over all its ports. A port without backends counts as one. */
+export const DECLARED_BACKENDS_MAX = 1_000;
 
 /** The cluster network and its named networks. */
 export interface NetworkListing {
@@ -42,4 +46,6 @@ export interface VirtualAddressInfo {
   readonly owner: string;
   /** The live tasks that name the address, ready or not. */
   readonly tasks: number;
+  /** Present if a client has declared the backends. */
+  readonly ports?: readonly VirtualPort[];
 }

@@ -93,6 +93,7 @@ const PART_BY_EVENT: { readonly [Kind in Event["kind"]]: StatePart | null } = {
   NetworkCreated: null,
   NetworkDeleted: null,
   VirtualAddressAssigned: null,
+  BackendsDeclared: null,
   VirtualAddressesRenewed: null,
   VirtualAddressesReleased: null,
   TaskNetworkAttached: null,

@@ -172,6 +172,7 @@ function dispatch(state: ClusterState, command: Command, context: Context): Deci
     case "create-network":
     case "delete-network":
     case "release-virtual-address":
+    case "declare-backends":
     case "collect-virtual-addresses":
       return decideNetwork(state, command, context);
     case "create-namespace":

@@ -4,7 +4,7 @@
 import { imageOf } from "../../contract/container-options/container-options.ts";
 import { normalizeTarget } from "../../contract/container-options/paths.ts";
 import { mountsInSandbox, resolveSandboxMount } from "../../contract/container-options/sandbox-mounts.ts";
-import { type VolumeRequest, volumeRequests } from "../../contract/named-volumes.ts";
+import { linkedVolumes, type VolumeRequest, volumeRequests } from "../../contract/named-volumes.ts";
 import type { TaskInfo } from "../../contract/types.ts";
 import { namespaceOwner, qualifiedName, type TaskScope } from "../../kernel/namespaced-names.ts";
 import { type ContainerRecord, isTerminal, type TaskRecord } from "../checkpoints/records.ts";
@@ -38,25 +38,24 @@ export function claimVolumes(
   const container = info.executor === undefined ? info.container : info.executor.container;
   const requests = volumeRequests(container);
   if (!requests.ok) return { kind: "invalid", error: requests.error };
-  const namedUses = requests.value.map(({ name, containerPath }) => ({ id: name, containerPath }));
+  const linkedRequests = volumeRequests(linkedVolumes(info));
+  if (!linkedRequests.ok) return { kind: "invalid", error: linkedRequests.error };
+  const namedUses = [...requests.value, ...linkedRequests.value].map(({ name, containerPath }) => ({ id: name, containerPath }));
   const uses = [...executorUses, ...taskUses, ...namedUses];
   if (uses.length === 0) return { kind: "known", task: [], executor: [] };
   const error = validateVolumeUses(uses, imageOf(container) !== undefined);
   if (error !== null) return { kind: "invalid", error };
   const [task, executor] = [resolveUses(core, taskUses), resolveUses(core, executorUses)];
-  const named = resolveRequests(
-    core,
-    core.frameworks.get(frameworkId)?.principal ?? "",
-    scope,
-    requests.value,
-  );
-  if (task === null || executor === null || named === null) {
+  const principal = core.frameworks.get(frameworkId)?.principal ?? "";
+  const named = resolveRequests(core, principal, scope, requests.value);
+  const linked = resolveRequests(core, principal, scope, linkedRequests.value);
+  if (task === null || executor === null || named === null || linked === null) {
     core.logger.warn("task requests unknown volumes", { frameworkId, taskId: info.task_id.value });
     return { kind: "unknown" };
   }
   return info.executor === undefined
     ? { kind: "known", task: [...task, ...named], executor }
-    : { kind: "known", task, executor: [...executor, ...named] };
+    : { kind: "known", task: [...task, ...linked], executor: [...executor, ...named] };
 }
 
 /** A named volume keeps the owner that it got on first use. */

@@ -1,6 +1,7 @@
 // Converts LAUNCH_GROUP to the input of `decide`. Validation that needs no cluster state happens here, with Mesos'
 // order and messages, and `decide` reports the error. One invalid task fails the whole group.
 
+import { linkedVolumes } from "../../contract/named-volumes.ts";
 import { Packr } from "msgpackr";
 import { NO_RESOURCES, type Resources, scalarOf } from "../../allocator/resources/resources.ts";
 import { AGENT_FRAME_BYTES_MAX } from "../../contract/agent-protocol.ts";
@@ -49,9 +50,8 @@ export function toLaunchGroup(
   const infos = task_group.tasks ?? [];
   const taskResources = infos.map((info) => parseResources(info.resources ?? []));
   const executorResources = parseResources(executor.resources ?? []);
-  // A custom executor interprets its tasks' containers itself.
-  const volumes = infos.map(({ container }) =>
-    taskVolumes(executor.container, executor.type === "DEFAULT" ? container : undefined),
+  const volumes = infos.map((info) =>
+    executor.type === "DEFAULT" ? taskVolumes([executor.container, info.container]) : taskVolumes([executor.container], linkedVolumes({ ...info, executor })),
   );
   return {
     kind: "launch-group",

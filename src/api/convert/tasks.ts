@@ -1,6 +1,7 @@
 // Converts a TaskInfo to the input of `decide`. Validation that needs no cluster state happens here, and `decide`
 // reports the error as TASK_ERROR.
 
+import { linkedVolumes } from "../../contract/named-volumes.ts";
 import { NO_RESOURCES, type Resources } from "../../allocator/resources/resources.ts";
 import { encodedTaskInfo } from "../../contract/codec/encoded.ts";
 import type { DurationInfo, ExecutorInfo, TaskInfo } from "../../contract/types.ts";
@@ -40,7 +41,7 @@ export function taskSpec(
   const executorResources =
     info.executor === undefined ? NONE : parseResources(info.executor.resources ?? []);
   const error = validateTaskInfo(info, role, resources, executorResources);
-  const { volumes, error: volumeError } = taskVolumes((info.executor ?? info).container);
+  const { volumes, error: volumeError } = taskVolumes([(info.executor ?? info).container], linkedVolumes(info));
   return {
     taskId: asId<TaskId>(info.task_id.value),
     name: info.name,

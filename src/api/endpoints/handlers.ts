@@ -52,6 +52,7 @@ import {
 } from "./tepui/namespaces/handlers.ts";
 import {
   createNetwork,
+  declareBackends,
   deleteNetwork,
   listNetworks,
   listVirtualAddresses,
@@ -129,6 +130,7 @@ export const PATH_HANDLERS: Readonly<Record<Exclude<PathName, CallPath>, Endpoin
   "POST /tepui/v1/networks": createNetwork,
   "DELETE /tepui/v1/networks": deleteNetwork,
   "GET /tepui/v1/virtual-addresses": listVirtualAddresses,
+  "POST /tepui/v1/virtual-addresses": declareBackends,
   "DELETE /tepui/v1/virtual-addresses": releaseVirtualAddress,
   "GET /tepui/v1/volumes": listVolumes,
   "POST /tepui/v1/volumes": createVolume,

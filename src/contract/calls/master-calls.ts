@@ -212,6 +212,7 @@ export const MASTER_PATHS = {
   "POST /tepui/v1/networks": { servedBy: "leader", needs: [] },
   "DELETE /tepui/v1/networks": { servedBy: "leader", needs: [] },
   "GET /tepui/v1/virtual-addresses": { servedBy: "leader", needs: [] },
+  "POST /tepui/v1/virtual-addresses": { servedBy: "leader", needs: [] },
   "DELETE /tepui/v1/virtual-addresses": { servedBy: "leader", needs: [] },
   /** Named volumes. The handlers authorize each volume by its owner or its path. */
   "GET /tepui/v1/volumes": { servedBy: "leader", needs: [] },

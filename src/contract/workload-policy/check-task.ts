@@ -1,4 +1,5 @@
 // Checks a task against its namespace's workload policy, with the parsers that the agent uses to launch it.
+import { DELEGATED_ADDRESSES_LABEL, requestedAddresses } from "../container-options/delegated-network.ts";
 import type { WorkloadPolicy } from "../../access/workload-policy.ts";
 import { imageOf, parseContainerOptions } from "../container-options/container-options.ts";
 import { DOCKER_PARAMETERS } from "../container-options/docker-parameters.ts";
@@ -22,7 +23,7 @@ const SANDBOXES = { own: "/", parent: "/" };
  */
 export function checkTaskPolicy(
   { name, policy }: NamespacePolicy,
-  task: Launch & Pick<TaskInfo, "executor">,
+  task: Launch & Pick<TaskInfo, "executor" | "labels">,
   executor: ExecutorInfo | undefined,
   frameworkUser: string,
 ): PolicyViolation | null {
@@ -32,7 +33,9 @@ export function checkTaskPolicy(
     runner?.type === "DEFAULT"
       ? (checkPod(policy, runner.container) ?? checkLaunch(policy, task, frameworkUser, runner))
       : checkLaunch(policy, runner ?? task, frameworkUser);
-  return denial === null ? null : violation(name, denial);
+  const delegates = requestedAddresses(task) !== null;
+  const first = denial ?? needsPrivileged(policy, delegates, `the label ${DELEGATED_ADDRESSES_LABEL}`);
+  return first === null ? null : violation(name, first);
 }
 
 /** A pod has no process. Its tasks use its mounts, and are checked for its network and IPC namespace. */

@@ -1,4 +1,5 @@
 // The client of the masters' named networks and virtual addresses. It does not need a subscribed framework.
+import type { VirtualPort } from "../../contract/cluster-network.ts";
 import type { NetworkListing, VirtualAddressInfo } from "../../contract/network-listing.ts";
 import { resolvePlatform } from "./default-platform.ts";
 import { type Identity, identityHeaders, identityTrust } from "./identity.ts";
@@ -62,6 +63,15 @@ export class Networks {
   async addresses(): Promise<readonly VirtualAddressInfo[]> {
     const text = await this.#request("GET", "virtual-addresses");
     return (JSON.parse(text) as { readonly addresses: readonly VirtualAddressInfo[] }).addresses;
+  }
+
+  /**
+   * Gives a service name a virtual address, and replaces its backends. They stay until the next call or `release`. Fails
+   * with status 409 if tasks back the name.
+   * @param name such as `db.shop`, which resolves as `db.shop.svc.mesos`
+   */
+  async declareBackends(name: string, ports: readonly VirtualPort[]): Promise<void> {
+    await this.#request("POST", "virtual-addresses", {}, JSON.stringify({ name, ports }));
   }
 
   /**

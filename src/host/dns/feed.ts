@@ -188,6 +188,7 @@ export class DirtySet {
         this.agents.add(event.agent.id);
         return true;
       case "VirtualAddressAssigned":
+      case "BackendsDeclared":
         this.virtualAddresses.add(event.name);
         return true;
       case "VirtualAddressesReleased":

@@ -157,7 +157,7 @@ export class NetworkRows {
       ...(namespace === undefined ? {} : { namespace }),
       address: record.address,
       backends: [...new Set(backends)].sort().slice(0, BACKENDS_PER_ADDRESS_MAX),
-      ports: virtualPorts(name, ready),
+      ports: record.declared?.filter((each) => each.backends.length > 0) ?? virtualPorts(name, ready),
     };
   }
 }

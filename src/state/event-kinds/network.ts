@@ -1,10 +1,12 @@
 // Events of the cluster network. They have no effects: the leader's network feed derives the agents' tables from the
 // state.
+import { DELEGATED_NETWORK_SINCE } from "../format.ts";
 import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
 import type { EventOf } from "../events.ts";
 import { findTask } from "../lookups.ts";
 import {
   agentNetworkChanged,
+  backendsDeclared,
   networkCreated,
   networkDeleted,
   networkRangesSet,
@@ -49,6 +51,13 @@ export const NETWORK_EVENTS = {
     ...COMMON,
     evolve: virtualAddressAssigned,
     text: (e) => `${e.address} to ${e.name}${ownerText(e.owner)}`,
+  },
+  BackendsDeclared: {
+    ...COMMON,
+    since: DELEGATED_NETWORK_SINCE,
+    evolve: backendsDeclared,
+    text: ({ name, ports }) =>
+      `${name}: ${ports.map((each) => `${each.port}/${each.protocol} (${each.backends.length})`).join(", ") || "none"}`,
   },
   VirtualAddressesRenewed: { ...COMMON, evolve: virtualAddressesRenewed, text: (e) => e.names.join(", ") },
   VirtualAddressesReleased: {

@@ -71,6 +71,8 @@ interface VolumeUse extends VolumeName, VolumeSpec {
   /** The namespace of the tasks. */
   readonly namespace: string | undefined;
   readonly taskIds: ReadonlySet<TaskId>;
+  /** The tasks' executor, if they have one, keeps it mounted after they have ended. */
+  readonly isOfExecutor: boolean;
 }
 
 function resolveUses(
@@ -81,14 +83,15 @@ function resolveUses(
   const uses = new Map<string, VolumeUse>();
   for (const { taskId, volumes = [] } of tasks) {
     const namespace = namespaceOfTask(state, framework.spec.name, { id: taskId, role });
-    for (const { name, sizeMb } of volumes) {
+    for (const { name, sizeMb, isLinked } of volumes) {
       const volume = resolveVolume(state, principal, namespace, name);
       if (typeof volume === "string") return volume;
       const id = namedVolumeId(volume);
       const existing =
         volume.owner === principal ? findNamedVolume(state, volume) : findNamespaceVolume(state, volume.name);
       const taskIds = new Set([...(uses.get(id)?.taskIds ?? []), taskId]);
-      uses.set(id, { ...volume, sizeMb, id, existing, namespace, taskIds });
+      const isOfExecutor = isLinked !== true || uses.get(id)?.isOfExecutor === true;
+      uses.set(id, { ...volume, sizeMb, id, existing, namespace, taskIds, isOfExecutor });
     }
   }
   return [...uses.values()];
@@ -153,13 +156,13 @@ function createVolume(launch: LaunchContext, spec: VolumeUse): readonly Event[] 
 }
 
 function mounted(
-  { owner, name, taskIds }: VolumeUse,
+  { owner, name, taskIds, isOfExecutor }: VolumeUse,
   { frameworkId, executor }: TaskLaunched | TaskGroupLaunched,
 ): Event {
   const users = [...taskIds].map((taskId) => ({
     frameworkId,
     taskId,
-    ...(executor === null ? {} : { executorId: executor.executorId }),
+    ...(executor === null || !isOfExecutor ? {} : { executorId: executor.executorId }),
   }));
   return { kind: "VolumeMounted", owner, name, users };
 }

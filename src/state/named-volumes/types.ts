@@ -11,6 +11,8 @@ export interface VolumeName {
 export interface VolumeSpec {
   readonly name: string;
   readonly sizeMb: number;
+  /** The task of a custom executor uses it, and the executor does not. */
+  readonly isLinked?: true;
 }
 
 export interface VolumeUser {

@@ -60,7 +60,7 @@ export function validateAddressAccess(
 
 /** @param assigned the addresses that are not yet in the state */
 export function validateAddressQuota(
-  { state, namespace }: Requester,
+  { state, namespace }: Omit<Requester, "framework">,
   assigned: readonly { readonly name: string }[],
 ): string | null {
   if (namespace === undefined) return null;

@@ -39,6 +39,7 @@ export interface AttachContext {
 }
 
 type TaskContext = AttachContext & Requester;
+type AssignContext = Pick<TaskContext, "state" | "namespace" | "assigned">;
 
 interface RequestingTask {
   readonly taskId: TaskId;
@@ -209,6 +210,12 @@ function claimAddress(context: TaskContext, allocation: NetworkAllocation, name:
   const existing = state.network.addresses.get(name) ?? assigned.find((each) => each.name === name);
   const denial = validateAddressAccess(context, name, existing?.owner);
   if (denial !== null || existing !== undefined) return denial;
+  return assignAddress(context, allocation, name, framework.spec.principal ?? "");
+}
+
+/** Adds the assignment of a new name to `assigned`. Returns an error message or null. */
+export function assignAddress(context: AssignContext, allocation: NetworkAllocation, name: string, owner: string): string | null {
+  const { state, assigned } = context;
   const excess = validateAddressQuota(context, assigned);
   if (excess !== null) return excess;
   if (state.network.addresses.size + assigned.length >= VIRTUAL_ADDRESSES_MAX)
@@ -216,17 +223,17 @@ function claimAddress(context: TaskContext, allocation: NetworkAllocation, name:
   const address = ipVersionOf(name) === 4 ? name : nextAddress(context, allocation);
   if (address === null) return `No virtual address is left for '${name}' in ${allocation.virtualRange}`;
   if (isTaken(context, address)) return `The VIP ${address} is the virtual address of another name`;
-  assigned.push({ kind: "VirtualAddressAssigned", name, address, owner: framework.spec.principal ?? "" });
+  assigned.push({ kind: "VirtualAddressAssigned", name, address, owner });
   return null;
 }
 
-function isTaken({ state, assigned }: AttachContext, address: string): boolean {
+function isTaken({ state, assigned }: AssignContext, address: string): boolean {
   return state.network.namesByAddress.has(address) || assigned.some((each) => each.address === address);
 }
 
 /** Returns null if the range is exhausted. */
 function nextAddress(
-  context: AttachContext,
+  context: AssignContext,
   { virtualRange, lastAddress }: NetworkAllocation,
 ): string | null {
   const { start, size } = cidrOf(virtualRange);

@@ -1,6 +1,6 @@
 // The commands of the cluster network, and the network settings in a launch.
 import type { AgentId } from "../../kernel/ids.ts";
-import type { AgentNetworkReport } from "./model.ts";
+import type { AgentNetworkReport, DeclaredPort } from "./model.ts";
 
 export type NetworkCommand =
   | { readonly kind: "report-network"; readonly agentId: AgentId; readonly report: AgentNetworkReport }
@@ -8,8 +8,17 @@ export type NetworkCommand =
   /** `owner` is the owner for which the request was authorized. */
   | { readonly kind: "delete-network"; readonly name: string; readonly owner: string }
   | { readonly kind: "release-virtual-address"; readonly name: string; readonly owner: string }
+  | DeclareBackends
   /** Renews the virtual addresses that are in use, and releases those that have been unused for too long. */
   | { readonly kind: "collect-virtual-addresses" };
+
+/** Assigns an address to the name if it has none, and replaces its declared backends. */
+export interface DeclareBackends {
+  readonly kind: "declare-backends";
+  readonly name: string;
+  readonly owner: string;
+  readonly ports: readonly DeclaredPort[];
+}
 
 /** What a TaskInfo asks for. Only the state can tell which of its networks belong to the cluster network. */
 export interface NetworkRequest {

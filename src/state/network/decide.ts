@@ -1,4 +1,5 @@
 // Decides the commands of the cluster network.
+import { declareBackends } from "./declared-backends.ts";
 import { namespacesOfOwner, prefixOf } from "../../kernel/namespaced-names.ts";
 import type { Context } from "../commands.ts";
 import { accepted, type Decision, partiallyAccepted, rejected } from "../decide/decision.ts";
@@ -31,6 +32,8 @@ export function decideNetwork(state: ClusterState, command: NetworkCommand, cont
       return deleteNetwork(state, command);
     case "release-virtual-address":
       return releaseAddress(state, command);
+    case "declare-backends":
+      return declareBackends(state, command);
     case "collect-virtual-addresses":
       return collectAddresses(state, context);
   }
@@ -89,7 +92,8 @@ function collectAddresses(state: ClusterState, { now }: Context): Decision {
   for (const [, network] of attachedTasks(state))
     for (const name of virtualAddressNames(network)) used.add(name);
   const due: string[] = [];
-  for (const { name, usedAt } of state.network.addresses.values()) {
+  for (const { name, usedAt, declared } of state.network.addresses.values()) {
+    if (declared !== undefined) continue;
     if (now - usedAt >= (used.has(name) ? VIRTUAL_ADDRESS_RENEWAL_MS : VIRTUAL_ADDRESS_UNUSED_MS_MAX))
       due.push(name);
     if (due.length === ADDRESSES_PER_EVENT_MAX) break;

@@ -1,6 +1,6 @@
 // The events of the cluster network. Since format 8.
 import type { FrameworkId, TaskId } from "../../kernel/ids.ts";
-import type { NetworkAgent, NetworkRanges, TaskNetwork } from "./model.ts";
+import type { DeclaredPort, NetworkAgent, NetworkRanges, TaskNetwork } from "./model.ts";
 
 export type NetworkEvent =
   /** Frees all subnets and virtual addresses; no task uses them. Null turns the network off. */
@@ -15,6 +15,8 @@ export type NetworkEvent =
       readonly address: string;
       readonly owner: string;
     }
+  /** Since format 9. */
+  | { readonly kind: "BackendsDeclared"; readonly name: string; readonly ports: readonly DeclaredPort[] }
   /** Tasks still name these addresses. */
   | { readonly kind: "VirtualAddressesRenewed"; readonly names: readonly string[] }
   | { readonly kind: "VirtualAddressesReleased"; readonly names: readonly string[] }

@@ -52,6 +52,14 @@ export interface VirtualAddressRecord {
   readonly owner: string;
   /** When a task last named the address, in cluster time, accurate to VIRTUAL_ADDRESS_RENEWAL_MS. */
   readonly usedAt: Millis;
+  /** Since format 9. An address with declared backends does not expire, even if the list is empty. */
+  readonly declared?: readonly DeclaredPort[];
+}
+
+export interface DeclaredPort {
+  readonly protocol: "tcp" | "udp";
+  readonly port: number;
+  readonly backends: readonly { readonly address: string; readonly port: number }[];
 }
 
 export interface NamedNetwork {

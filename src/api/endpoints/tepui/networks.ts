@@ -1,11 +1,13 @@
 // /tepui/v1/networks and /tepui/v1/virtual-addresses: the status of the cluster network, named networks and virtual
 // addresses. Changes are authorized by the object's namespace or owner.
 
+import { parseDeclaredPorts } from "../../network/declared-ports.ts";
 import type { AclObject } from "../../../access/actions.ts";
 import {
   CLUSTER_NETWORK,
   DNS_DOMAIN_DEFAULT,
   dnsNameOf,
+  isDnsName,
   SERVICE_SUBDOMAIN,
 } from "../../../contract/cluster-network.ts";
 import type {
@@ -129,7 +131,7 @@ export function listVirtualAddresses(
   const visible = new Map<string, boolean>();
   const domain = context.advertised().dnsDomain ?? DNS_DOMAIN_DEFAULT;
   const addresses = [...state.network.addresses.values()].flatMap(
-    ({ name, address, owner: first }): VirtualAddressInfo[] => {
+    ({ name, address, owner: first, declared }): VirtualAddressInfo[] => {
       const namespace = namespaceOfAddress(state, name);
       const owner = namespace === undefined ? first : namespaceOwner(namespace);
       const object = aclObject(namespace, owner);
@@ -138,11 +140,27 @@ export function listVirtualAddresses(
         visible.get(owner) ?? context.gate.canView(principal, { permission: "view_frameworks", object }),
       );
       return visible.get(owner)
-        ? [{ name, dnsName: dnsNameOf(name, domain), address, owner, tasks: counts.get(name) ?? 0 }]
+        ? [{ name, dnsName: dnsNameOf(name, domain), address, owner, tasks: counts.get(name) ?? 0, ...(declared === undefined ? {} : { ports: declared }) }]
         : [];
     },
   );
   return confirmReply(context, legacyJson(JSON.stringify({ addresses }), null), target);
+}
+
+/** The name's last label selects the namespace, as for services. */
+export async function declareBackends(context: ApiContext, request: PathRequest): Promise<Reply> {
+  const fields = parseJsonFields(request.body);
+  const service = isString(fields.name) ? fields.name.trim().toLowerCase() : "";
+  if (!isDnsName(service)) return badRequest('"name" must be a service name such as db.shop');
+  const ports = parseDeclaredPorts(fields.ports);
+  if (isString(ports)) return badRequest(ports);
+  const name = `${service}.${SERVICE_SUBDOMAIN}`;
+  const owner = request.principal?.name ?? "";
+  const object = aclObject(namespaceOfAddress(context.master.state(), name), owner);
+  const denial = context.gate.authorize(request.principal, [{ permission: "manage_networks", object }]);
+  if (denial !== null) return denial;
+  const outcome = await context.master.submit({ kind: "declare-backends", name, owner, ports });
+  return await replyToOutcome(context, outcome, empty(200), request.target);
 }
 
 /** Accepts the name, the DNS name, the service name or the address. */
