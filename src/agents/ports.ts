@@ -1,14 +1,18 @@
 // The interfaces through which the agent uses the machine, besides Runtime and the kernel module's: sandboxes, volumes,
 // fetcher, probes, DNS and networks.
 
-import type { DelegatedNetwork } from "../contract/container-options/delegated-network.ts";
 import type {
   AgentNetworkStatus,
   NetworkChangesFrame,
   NetworkConfigFrame,
   NetworkStatusFrame,
 } from "../contract/cluster-network.ts";
-import type { DelegationSpec, JoinedNetwork, NetworkSpec } from "../contract/container-options/network-types.ts";
+import type { DelegatedNetwork } from "../contract/container-options/delegated-network.ts";
+import type {
+  DelegationSpec,
+  JoinedNetwork,
+  NetworkSpec,
+} from "../contract/container-options/network-types.ts";
 import type { CommandInfoURI } from "../contract/types.ts";
 import type { ContainerId } from "../kernel/ids.ts";
 import type { CheckOutcome } from "./checks/outcome.ts";

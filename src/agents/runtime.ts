@@ -4,7 +4,11 @@
 
 import type { Readable, Writable } from "node:stream";
 import type { LogRotation } from "../contract/container-options/log-options.ts";
-import type { DelegationSpec, JoinedNetwork, NetworkSpec } from "../contract/container-options/network-types.ts";
+import type {
+  DelegationSpec,
+  JoinedNetwork,
+  NetworkSpec,
+} from "../contract/container-options/network-types.ts";
 import type { LinuxOptions, Mount } from "../contract/container-options/types.ts";
 import type { ResourceStatistics } from "../contract/types.ts";
 import type { NamespacePolicy } from "../contract/workload-policy/violation.ts";

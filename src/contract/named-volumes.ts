@@ -254,8 +254,20 @@ function unreservedDiskMb(resources: readonly Resource[]): number {
  * The part of a task's container whose named volumes the agent links into the sandbox of its custom executor: those with a
  * relative path, if neither the task nor the executor has an image. The executor interprets the rest.
  */
-export function linkedVolumes({ container, executor }: Pick<TaskInfo, "container" | "executor">): ContainerInfo | undefined {
+export function linkedVolumes({
+  container,
+  executor,
+}: Pick<TaskInfo, "container" | "executor">): ContainerInfo | undefined {
   const isPlain = (each?: ContainerInfo) => each?.type !== "DOCKER" && each?.mesos?.image === undefined;
-  if (container === undefined || executor === undefined || !isPlain(container) || !isPlain(executor.container)) return undefined;
-  return { type: "MESOS", volumes: (container.volumes ?? []).filter((each) => !each.container_path.startsWith("/")) };
+  if (
+    container === undefined ||
+    executor === undefined ||
+    !isPlain(container) ||
+    !isPlain(executor.container)
+  )
+    return undefined;
+  return {
+    type: "MESOS",
+    volumes: (container.volumes ?? []).filter((each) => !each.container_path.startsWith("/")),
+  };
 }

@@ -184,6 +184,7 @@ function useNetwork(cluster: Cluster): boolean {
   cluster.status(offer.frameworkId, "member", "TASK_FINISHED");
   const owner = cluster.state.network.addresses.get("member.svc")?.owner ?? "";
   cluster.do({ kind: "release-virtual-address", name: "member.svc", owner });
+  cluster.do({ kind: "declare-backends", name: "declared.svc", owner, ports: declaredPorts(2) });
   return true;
 }
 

@@ -115,6 +115,7 @@ export interface Bodies {
   MemberRequest: { role: MemberRole };
   NetworkList: NetworkListing;
   NetworkRequest: { name: string };
+  BackendsRequest: { name: string; ports: NonNullable<VirtualAddressInfo["ports"]> };
   VirtualAddressList: { addresses: VirtualAddressInfo[] };
   NamedVolume: VolumeInfo;
   NamedVolumeList: VolumeListing;

@@ -334,6 +334,14 @@ export const NETWORK_DOCS: RouteDocs = {
     "List the virtual addresses that the client may view",
     typed("VirtualAddressList"),
   ),
+  "POST /tepui/v1/virtual-addresses": ok(
+    "Declare the backends of a service name; needs `manage_networks` for its owner or namespace",
+    undefined,
+    {
+      body: typed("BackendsRequest"),
+      responses: { 409: ["Tasks back the name, it has another owner, or a backend is outside the cluster.", TEXT] },
+    },
+  ),
   "DELETE /tepui/v1/virtual-addresses": ok(
     "Release a virtual address; needs `manage_networks` for its owner",
     undefined,

@@ -2,7 +2,6 @@
 // keeps the kernel in step with the table. The host's network is not touched until the cluster has a container on the
 // network or a virtual address.
 
-import type { PreparedHost } from "./delegation.ts";
 import { once } from "node:events";
 import { type FSWatcher, watch } from "node:fs";
 import { rm } from "node:fs/promises";
@@ -17,6 +16,7 @@ import { readConfigurations } from "../networks/configurations.ts";
 import type { ClusterNetworkLink } from "../ports.ts";
 import { Semaphore } from "../runtimes/semaphore.ts";
 import { DataPath } from "./data-path.ts";
+import type { PreparedHost } from "./delegation.ts";
 import { Journal, type NetworkFrame } from "./journal.ts";
 import type { Layout } from "./layout.ts";
 import { VXLAN_DEVICE } from "./limits.ts";

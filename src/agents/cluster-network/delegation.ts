@@ -83,7 +83,9 @@ async function lease(leasesDir: string, subnet: string, owner: string, count: nu
   for (let next = start + 2 ** (32 - prefix) - 2; leased.length < count; next--) {
     const address = formatAddress(next);
     if (address === gatewayOf(subnet))
-      throw new Error(`the executor needs ${count} addresses, but only ${leased.length} of ${subnet} are free`);
+      throw new Error(
+        `the executor needs ${count} addresses, but only ${leased.length} of ${subnet} are free`,
+      );
     try {
       await writeFile(join(dir, address), `${owner}\r\ndelegated`, { flag: "wx" });
       leased.push(address);

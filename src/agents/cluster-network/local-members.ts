@@ -1,7 +1,7 @@
 // Relates a container's NetworkInfos to its single interface on the cluster network.
 
-import { CLUSTER_NETWORK } from "../../contract/cluster-network.ts";
 import { join } from "node:path";
+import { CLUSTER_NETWORK } from "../../contract/cluster-network.ts";
 import type { NetworkRequest } from "../../contract/container-options/network-types.ts";
 import type { NetworkInfo } from "../../contract/types.ts";
 import type { TaskScope } from "../../kernel/namespaced-names.ts";

@@ -1,10 +1,14 @@
 // Adds a joined network to a container spec, and lets a nested container share its parent's network.
 
-import { DELEGATED_ADDRESSES_LABEL, type DelegatedNetwork, requestedAddresses } from "../../contract/container-options/delegated-network.ts";
 import { CLUSTER_NETWORK } from "../../contract/cluster-network.ts";
+import {
+  DELEGATED_ADDRESSES_LABEL,
+  type DelegatedNetwork,
+  requestedAddresses,
+} from "../../contract/container-options/delegated-network.ts";
+import type { JoinedNetwork, NetworkSpec } from "../../contract/container-options/network-types.ts";
 import type { NetworkInfo, TaskInfo } from "../../contract/types.ts";
 import type { TaskScope } from "../../kernel/namespaced-names.ts";
-import type { JoinedNetwork, NetworkSpec } from "../../contract/container-options/network-types.ts";
 import type { ContainerSpec } from "../runtime.ts";
 
 export function withNetwork(spec: ContainerSpec, joined: JoinedNetwork): ContainerSpec {

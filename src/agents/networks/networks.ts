@@ -1,10 +1,9 @@
 // Sets up and tears down container networks with CNI plugins. Each container has a directory under the agent's work
 // directory with its network namespace, its attachment record and its name resolution files.
 
-import type { DelegatedNetwork } from "../../contract/container-options/delegated-network.ts";
-import { type Delegate, delegateAddresses, type PreparedHost, revokeAddresses } from "../cluster-network/delegation.ts";
 import { join, resolve } from "node:path";
 import { CLUSTER_NETWORK } from "../../contract/cluster-network.ts";
+import type { DelegatedNetwork } from "../../contract/container-options/delegated-network.ts";
 import { BRIDGE, hasPorts } from "../../contract/container-options/network-spec.ts";
 import type {
   DelegationSpec,
@@ -16,6 +15,12 @@ import { asId, type ContainerId } from "../../kernel/ids.ts";
 import type { TaskScope } from "../../kernel/namespaced-names.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import type { ClusterNetwork } from "../cluster-network/cluster-network.ts";
+import {
+  type Delegate,
+  delegateAddresses,
+  type PreparedHost,
+  revokeAddresses,
+} from "../cluster-network/delegation.ts";
 import { CNI_NETWORK, cniConfiguration } from "../cluster-network/layout.ts";
 import { membershipsOf, mergeRequests } from "../cluster-network/local-members.ts";
 import { localMember } from "../cluster-network/table.ts";
@@ -231,7 +236,7 @@ class CniNetworks implements HostNetworks {
   }
 
   async #addMembers(record: NetworkRecord): Promise<void> {
-    await Promise.all(membershipsOf(record).map((membership) => this.#cluster?.setLocal(...membership)));
+    await Promise.all(membershipsOf(record).map(([address, infos, scope]) => this.#cluster?.setLocal(address, infos, scope)));
   }
 
   async #prepareCluster(): Promise<PreparedHost> {

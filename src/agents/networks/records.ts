@@ -1,8 +1,8 @@
 // The on-disk record of a container's network, one directory per container. It is written before setup starts.
 
-import type { DelegatedNetwork } from "../../contract/container-options/delegated-network.ts";
 import { mkdir, open, readdir, readFile, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
+import type { DelegatedNetwork } from "../../contract/container-options/delegated-network.ts";
 import type { JoinedNetwork } from "../../contract/container-options/network-types.ts";
 import { hasCode } from "../../kernel/errors.ts";
 import type { TaskScope } from "../../kernel/namespaced-names.ts";

@@ -1,5 +1,5 @@
 // Recovers container networks after an agent restart: keeps those of running containers and removes the rest.
-import { delegatedInfos } from "./joined-spec.ts";
+
 import type { NetworkInfo } from "../../contract/types.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import type { Logger } from "../../kernel/ports.ts";
@@ -7,6 +7,7 @@ import type { ContainerRecord } from "../checkpoints/records.ts";
 import type { Networks } from "../ports.ts";
 import { type Core, saveContainer } from "../supervisor/core.ts";
 import type { Input } from "../supervisor/effects.ts";
+import { delegatedInfos } from "./joined-spec.ts";
 
 /** Records the container's IP addresses. */
 export function networkJoined(core: Core, id: ContainerId, networks: readonly NetworkInfo[]): void {

@@ -1,7 +1,6 @@
 // Accepts tasks: validates them, assigns each a container or an executor, and starts the launch. Everything is
 // checkpointed before the runtime is called, so that tasks survive a crash of the agent.
 
-import { delegationOf } from "../networks/joined-spec.ts";
 import type { RunTask } from "../../contract/agent-protocol.ts";
 import { durationMs } from "../../contract/durations.ts";
 import type { ExecutorInfo, TaskInfo } from "../../contract/types.ts";
@@ -12,6 +11,7 @@ import { commandSpec, executorSpec } from "../container-spec/container-spec.ts";
 import { unsupportedFeatures } from "../container-spec/unsupported.ts";
 import type { LaunchTasks } from "../frames.ts";
 import { EXECUTOR_SHUTDOWN_GRACE_MS, KILL_GRACE_MS } from "../limits.ts";
+import { delegationOf } from "../networks/joined-spec.ts";
 import { allocatedRole } from "../policy/launch-policy.ts";
 import { validateCommand } from "../runtimes/validate-spec.ts";
 import {
@@ -80,7 +80,8 @@ export function runTask(core: Core, frame: RunTask): void {
     return;
   }
   const { executor } = frame.task;
-  const startsExecutor = executor !== undefined && findExecutor(core, frameworkId, executor.executor_id.value) === undefined;
+  const startsExecutor =
+    executor !== undefined && findExecutor(core, frameworkId, executor.executor_id.value) === undefined;
   const delegation = startsExecutor ? {} : delegationOf(frame.task, undefined, frame.scope);
   if (typeof delegation === "string") {
     rejectTask(core, frameworkId, frame.task, delegation);

@@ -135,7 +135,8 @@ function finalizeContainer(core: Core, container: ContainerRecord, outcome: Cont
 
 /** Removes the container from the runtime, and its network if it owns one. */
 function removeFromRuntime(core: Core, { containerId: id, spec }: ContainerRecord): void {
-  const hasNetwork = spec.delegation !== undefined || (spec.network !== undefined && spec.network.owner === undefined);
+  const hasNetwork =
+    spec.delegation !== undefined || (spec.network !== undefined && spec.network.owner === undefined);
   emitEffect(core, { do: "remove-container", id, hasNetwork });
 }
 

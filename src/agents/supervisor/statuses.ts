@@ -59,12 +59,16 @@ export function agentStatus(core: Core, task: TaskRecord, fields: StatusFields):
 /** Adds the agent's fields to an executor's update. `executor_id` is left unchanged. */
 export function executorStatus(core: Core, status: TaskStatus, container: ContainerRecord): TaskStatus {
   const reported = containerStatus(core, container, status.container_status);
-  const delegated = container.spec.delegation?.taskId === status.task_id.value ? container.networks : undefined;
+  const delegated =
+    container.spec.delegation?.taskId === status.task_id.value ? container.networks : undefined;
   return {
     ...status,
     ...agentIdOf(core),
     timestamp: status.timestamp ?? core.now.wallMs / MS_PER_SECOND,
-    container_status: delegated === undefined ? reported : { ...reported, network_infos: [...(reported.network_infos ?? []), ...delegated] },
+    container_status:
+      delegated === undefined
+        ? reported
+        : { ...reported, network_infos: [...(reported.network_infos ?? []), ...delegated] },
   };
 }
 

@@ -40,7 +40,10 @@ export function claimVolumes(
   if (!requests.ok) return { kind: "invalid", error: requests.error };
   const linkedRequests = volumeRequests(linkedVolumes(info));
   if (!linkedRequests.ok) return { kind: "invalid", error: linkedRequests.error };
-  const namedUses = [...requests.value, ...linkedRequests.value].map(({ name, containerPath }) => ({ id: name, containerPath }));
+  const namedUses = [...requests.value, ...linkedRequests.value].map(({ name, containerPath }) => ({
+    id: name,
+    containerPath,
+  }));
   const uses = [...executorUses, ...taskUses, ...namedUses];
   if (uses.length === 0) return { kind: "known", task: [], executor: [] };
   const error = validateVolumeUses(uses, imageOf(container) !== undefined);

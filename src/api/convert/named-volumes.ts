@@ -17,13 +17,17 @@ const NONE: TaskVolumes = {};
  * @param containers the containers that the agent starts for the task
  * @param linked see `linkedVolumes`
  */
-export function taskVolumes(containers: readonly (ContainerInfo | undefined)[], linked?: ContainerInfo): TaskVolumes {
+export function taskVolumes(
+  containers: readonly (ContainerInfo | undefined)[],
+  linked?: ContainerInfo,
+): TaskVolumes {
   const volumes: VolumeSpec[] = [];
   for (const container of [...containers, linked]) {
     if (container === undefined) continue;
     const requests = volumeRequests(container);
     if (!requests.ok) return { error: requests.error };
-    for (const { name, sizeMb = VOLUME_SIZE_MB_DEFAULT } of requests.value) volumes.push({ name, sizeMb, ...(container === linked ? { isLinked: true } : {}) });
+    for (const { name, sizeMb = VOLUME_SIZE_MB_DEFAULT } of requests.value)
+      volumes.push({ name, sizeMb, ...(container === linked ? { isLinked: true } : {}) });
   }
   if (volumes.length > VOLUMES_PER_TASK_MAX)
     return { error: `A task may mount at most ${VOLUMES_PER_TASK_MAX} named volumes` };

@@ -1,11 +1,11 @@
 // Converts LAUNCH_GROUP to the input of `decide`. Validation that needs no cluster state happens here, with Mesos'
 // order and messages, and `decide` reports the error. One invalid task fails the whole group.
 
-import { linkedVolumes } from "../../contract/named-volumes.ts";
 import { Packr } from "msgpackr";
 import { NO_RESOURCES, type Resources, scalarOf } from "../../allocator/resources/resources.ts";
 import { AGENT_FRAME_BYTES_MAX } from "../../contract/agent-protocol.ts";
 import { encodedTaskInfo } from "../../contract/codec/encoded.ts";
+import { linkedVolumes } from "../../contract/named-volumes.ts";
 import type {
   ContainerInfo,
   ExecutorInfo,
@@ -51,7 +51,9 @@ export function toLaunchGroup(
   const taskResources = infos.map((info) => parseResources(info.resources ?? []));
   const executorResources = parseResources(executor.resources ?? []);
   const volumes = infos.map((info) =>
-    executor.type === "DEFAULT" ? taskVolumes([executor.container, info.container]) : taskVolumes([executor.container], linkedVolumes({ ...info, executor })),
+    executor.type === "DEFAULT"
+      ? taskVolumes([executor.container, info.container])
+      : taskVolumes([executor.container], linkedVolumes({ ...info, executor })),
   );
   return {
     kind: "launch-group",

@@ -1,9 +1,9 @@
 // Converts a TaskInfo to the input of `decide`. Validation that needs no cluster state happens here, and `decide`
 // reports the error as TASK_ERROR.
 
-import { linkedVolumes } from "../../contract/named-volumes.ts";
 import { NO_RESOURCES, type Resources } from "../../allocator/resources/resources.ts";
 import { encodedTaskInfo } from "../../contract/codec/encoded.ts";
+import { linkedVolumes } from "../../contract/named-volumes.ts";
 import type { DurationInfo, ExecutorInfo, TaskInfo } from "../../contract/types.ts";
 import type { EncodedMessage } from "../../kernel/encoded-message.ts";
 import { type AgentId, asId, type ExecutorId, type TaskId } from "../../kernel/ids.ts";
@@ -41,7 +41,10 @@ export function taskSpec(
   const executorResources =
     info.executor === undefined ? NONE : parseResources(info.executor.resources ?? []);
   const error = validateTaskInfo(info, role, resources, executorResources);
-  const { volumes, error: volumeError } = taskVolumes([(info.executor ?? info).container], linkedVolumes(info));
+  const { volumes, error: volumeError } = taskVolumes(
+    [(info.executor ?? info).container],
+    linkedVolumes(info),
+  );
   return {
     taskId: asId<TaskId>(info.task_id.value),
     name: info.name,

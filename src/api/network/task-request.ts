@@ -1,5 +1,5 @@
 // Reads the networks, labels and VIPs of a TaskInfo. `decide` checks them against the state.
-import { requestedAddresses } from "../../contract/container-options/delegated-network.ts";
+
 import {
   ALIAS_LABEL,
   CLUSTER_NETWORK,
@@ -9,6 +9,7 @@ import {
   SERVICE_SUBDOMAIN,
   VIP_LABEL_PREFIX,
 } from "../../contract/cluster-network.ts";
+import { requestedAddresses } from "../../contract/container-options/delegated-network.ts";
 import { HANDOVER_LABEL } from "../../contract/handover-label.ts";
 import type {
   ContainerInfo,

@@ -1,7 +1,8 @@
 // Checks a task against its namespace's workload policy, with the parsers that the agent uses to launch it.
-import { DELEGATED_ADDRESSES_LABEL, requestedAddresses } from "../container-options/delegated-network.ts";
+
 import type { WorkloadPolicy } from "../../access/workload-policy.ts";
 import { imageOf, parseContainerOptions } from "../container-options/container-options.ts";
+import { DELEGATED_ADDRESSES_LABEL, requestedAddresses } from "../container-options/delegated-network.ts";
 import { DOCKER_PARAMETERS } from "../container-options/docker-parameters.ts";
 import { parseNetworkSpec } from "../container-options/network-spec.ts";
 import type { NetworkSpec } from "../container-options/network-types.ts";

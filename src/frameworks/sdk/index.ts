@@ -23,6 +23,7 @@ export type {
   NetworkListing,
   VirtualAddressInfo,
 } from "../../contract/network-listing.ts";
+export type { VirtualPort } from "../../contract/cluster-network.ts";
 export type {
   FrameworkInfo,
   KillPolicy,

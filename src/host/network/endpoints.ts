@@ -82,7 +82,9 @@ function containerAddresses(
   const addresses = statuses
     .flatMap(({ container_status }) => container_status?.network_infos ?? [])
     .flatMap(({ ip_addresses = [] }) => ip_addresses.map(({ ip_address = "" }) => ip_address));
-  return [...new Set(addresses)].filter((each) => subnet !== undefined && ipVersionOf(each) === 4 && overlaps(subnet, each));
+  return [...new Set(addresses)].filter(
+    (each) => subnet !== undefined && ipVersionOf(each) === 4 && overlaps(subnet, each),
+  );
 }
 
 function agentAddress({ network, agents }: ClusterState, agentId: AgentId): string | null {

@@ -1,8 +1,9 @@
 // Events of the cluster network. They have no effects: the leader's network feed derives the agents' tables from the
 // state.
-import { DELEGATED_NETWORK_SINCE } from "../format.ts";
+
 import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
 import type { EventOf } from "../events.ts";
+import { DELEGATED_NETWORK_SINCE } from "../format.ts";
 import { findTask } from "../lookups.ts";
 import {
   agentNetworkChanged,

@@ -1,12 +1,12 @@
 // Validates the networks and virtual addresses that launched tasks name, and assigns the addresses that are new.
 
-import { DELEGATED_NETWORK_SINCE } from "../format.ts";
 import { ipVersionOf } from "../../kernel/address.ts";
 import { cidrOf, ipv4ToNumber, isSpecialUse, numberToIpv4, overlaps } from "../../kernel/cidr.ts";
 import type { AgentId, RoleName, TaskId } from "../../kernel/ids.ts";
 import { qualifiedName, qualifiedServiceName } from "../../kernel/namespaced-names.ts";
 import { CLUSTER_NETWORK, VIP_DOMAIN } from "../../kernel/network-names.ts";
 import type { Event, EventOf } from "../events.ts";
+import { DELEGATED_NETWORK_SINCE } from "../format.ts";
 import { agentOf } from "../lookups.ts";
 import type { ClusterState, Framework } from "../model.ts";
 import {
@@ -214,7 +214,12 @@ function claimAddress(context: TaskContext, allocation: NetworkAllocation, name:
 }
 
 /** Adds the assignment of a new name to `assigned`. Returns an error message or null. */
-export function assignAddress(context: AssignContext, allocation: NetworkAllocation, name: string, owner: string): string | null {
+export function assignAddress(
+  context: AssignContext,
+  allocation: NetworkAllocation,
+  name: string,
+  owner: string,
+): string | null {
   const { state, assigned } = context;
   const excess = validateAddressQuota(context, assigned);
   if (excess !== null) return excess;

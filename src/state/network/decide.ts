@@ -1,11 +1,12 @@
 // Decides the commands of the cluster network.
-import { declareBackends } from "./declared-backends.ts";
+
 import { namespacesOfOwner, prefixOf } from "../../kernel/namespaced-names.ts";
 import type { Context } from "../commands.ts";
 import { accepted, type Decision, partiallyAccepted, rejected } from "../decide/decision.ts";
 import type { Event } from "../events.ts";
 import type { ClusterState } from "../model.ts";
 import type { NetworkCommand } from "./commands.ts";
+import { declareBackends } from "./declared-backends.ts";
 import {
   ADDRESSES_PER_EVENT_MAX,
   NAMED_NETWORKS_MAX,

@@ -52,7 +52,9 @@ function validateBackends(
   { range }: NetworkAllocation,
   { ports }: DeclareBackends,
 ): string | null {
-  const outside = ports.flatMap(({ backends }) => backends).filter(({ address }) => !overlaps(range, address));
+  const outside = ports
+    .flatMap(({ backends }) => backends)
+    .filter(({ address }) => !overlaps(range, address));
   if (outside.length === 0) return null;
   const agents = new Set([...network.agents.values()].map(({ address }) => address));
   const foreign = outside.find(({ address }) => !agents.has(address));

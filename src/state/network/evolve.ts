@@ -49,7 +49,10 @@ export function addVirtualAddress(network: NetworkState, record: VirtualAddressR
   network.namesByAddress.set(record.address, record.name);
 }
 
-export function backendsDeclared({ network }: ClusterState, { name, ports }: EventOf<"BackendsDeclared">): void {
+export function backendsDeclared(
+  { network }: ClusterState,
+  { name, ports }: EventOf<"BackendsDeclared">,
+): void {
   network.addresses.set(name, { ...addressOf(network, name), declared: ports });
 }
 

@@ -1,7 +1,6 @@
 // /tepui/v1/networks and /tepui/v1/virtual-addresses: the status of the cluster network, named networks and virtual
 // addresses. Changes are authorized by the object's namespace or owner.
 
-import { parseDeclaredPorts } from "../../network/declared-ports.ts";
 import type { AclObject } from "../../../access/actions.ts";
 import {
   CLUSTER_NETWORK,
@@ -32,6 +31,7 @@ import { attachedTasks } from "../../../state/network/usage.ts";
 import { type ApiContext, confirmReply, replyToOutcome } from "../../context.ts";
 import { badRequest, empty, legacyJson, type Reply, text } from "../../http/reply.ts";
 import { ID_CHARACTERS_MAX } from "../../limits.ts";
+import { parseDeclaredPorts } from "../../network/declared-ports.ts";
 import { withDefaultNamespace } from "../../network/default-namespace.ts";
 import { BUILT_IN_NETWORKS } from "../../network/task-request.ts";
 import { resolveOwner } from "../../store/request.ts";
@@ -140,7 +140,16 @@ export function listVirtualAddresses(
         visible.get(owner) ?? context.gate.canView(principal, { permission: "view_frameworks", object }),
       );
       return visible.get(owner)
-        ? [{ name, dnsName: dnsNameOf(name, domain), address, owner, tasks: counts.get(name) ?? 0, ...(declared === undefined ? {} : { ports: declared }) }]
+        ? [
+            {
+              name,
+              dnsName: dnsNameOf(name, domain),
+              address,
+              owner,
+              tasks: counts.get(name) ?? 0,
+              ...(declared === undefined ? {} : { ports: declared }),
+            },
+          ]
         : [];
     },
   );

@@ -9,3 +9,6 @@ export const LIST_PAGE_SIZE = 500;
 export const WATCH_TIMEOUT_SECONDS = 45;
 export const WATCH_RETRY_MS_MIN = 100;
 export const WATCH_RETRY_MS_MAX = 2000;
+/** The backoff after a controller has failed to reconcile an object. */
+export const RECONCILE_RETRY_MS_MIN = 250;
+export const RECONCILE_RETRY_MS_MAX = 30_000;

@@ -3,7 +3,7 @@ import type { AgentId } from "../../../../src/kernel/ids.ts";
 import type { VolumeSpec } from "../../../../src/state/named-volumes/types.ts";
 import type { NetworkRequest, RequestedVip } from "../../../../src/state/network/commands.ts";
 import { VIRTUAL_ADDRESS_UNUSED_MS_MAX } from "../../../../src/state/network/limits.ts";
-import type { AgentNetworkReport } from "../../../../src/state/network/model.ts";
+import type { AgentNetworkReport, DeclaredPort } from "../../../../src/state/network/model.ts";
 import type { Cluster } from "./cluster.ts";
 
 export function networkReport(address: string, more: Partial<AgentNetworkReport> = {}): AgentNetworkReport {
@@ -35,6 +35,12 @@ export function vip(host: string): RequestedVip {
   return { host, protocol: "tcp", port: 80, containerPort: 8080, hostPort: 31_000 };
 }
 
+/** Port 80 with this many backends in the default range. */
+export function declaredPorts(count: number): readonly DeclaredPort[] {
+  const backends = Array.from({ length: count }, (_, i) => ({ address: "10.240.0.9", port: 8_000 + i }));
+  return [{ protocol: "tcp", port: 80, backends }];
+}
+
 /** The `network` field of a random task. Some requests are refused. */
 export function randomNetworkRequest(n: number): { readonly network?: NetworkRequest } {
   if (n % 3 > 0) return {};
@@ -49,7 +55,9 @@ export function changeNetwork(cluster: Cluster, a: number, b: number): void {
   const agentId = [...agents.keys()][a % agents.size];
   const address = [...network.addresses.values()][a % network.addresses.size];
   const named = { name: `net-${a % 2}`, owner: "", askedBy: "ops" };
-  if (b % 8 < 4 && agentId !== undefined)
+  if (b % 16 === 3)
+    cluster.try({ kind: "declare-backends", name: `s${a % 9}.svc`, owner: "", ports: declaredPorts(a % 3) });
+  else if (b % 8 < 4 && agentId !== undefined)
     joinNetwork(
       cluster,
       agentId,

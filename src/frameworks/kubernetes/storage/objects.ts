@@ -1,0 +1,108 @@
+// The Kubernetes objects of the StorageClass `tepui`.
+import { isDnsName } from "../../../contract/cluster-network.ts";
+import type { KubernetesObject, Manifest } from "../client/types.ts";
+import { type ClusterSpec, frameworkNameOf } from "../model.ts";
+import { NODE_VOLUMES, STORAGE_CLASS } from "./claims.ts";
+
+export const PROVISIONER = "tepui/named-volume";
+/** Kubernetes sets these two on a claim. */
+export const PROVISIONER_ANNOTATION = "volume.kubernetes.io/storage-provisioner";
+export const SELECTED_NODE_ANNOTATION = "volume.kubernetes.io/selected-node";
+/** These two are on a PersistentVolume. */
+export const VOLUME_ANNOTATION = "tepui/volume";
+export const AGENT_ANNOTATION = "tepui/agent-id";
+
+/** Keeps a volume's name within its limit of 200 characters. */
+const CLAIM_NAME_CHARACTERS_MAX = 40;
+
+export interface Claim extends KubernetesObject {
+  readonly metadata: KubernetesObject["metadata"] & { readonly namespace: string };
+  readonly spec: {
+    readonly accessModes: readonly string[];
+    readonly resources: { readonly requests: { readonly storage: string } };
+    readonly storageClassName?: string;
+    readonly volumeName?: string;
+    readonly volumeMode?: string;
+    readonly selector?: object;
+    readonly dataSourceRef?: object;
+  };
+}
+
+export interface ProvisionedVolume extends KubernetesObject {
+  readonly spec: {
+    readonly claimRef?: { readonly namespace: string; readonly name: string; readonly uid?: string };
+    readonly local?: { readonly path: string };
+    readonly persistentVolumeReclaimPolicy?: string;
+  };
+  readonly status?: { readonly phase?: string };
+}
+
+export const DEFAULT_STORAGE_CLASS: Manifest = {
+  apiVersion: "storage.k8s.io/v1",
+  kind: "StorageClass",
+  metadata: { name: STORAGE_CLASS, annotations: { "storageclass.kubernetes.io/is-default-class": "true" } },
+  provisioner: PROVISIONER,
+  volumeBindingMode: "WaitForFirstConsumer",
+  reclaimPolicy: "Delete",
+};
+
+/** All named volumes of the cluster start with it, as in `platform/kubernetes-dev.`. */
+export function volumePrefixOf({ name, role }: Pick<ClusterSpec, "name" | "role">): string {
+  const group = role.split("/")[0] ?? "";
+  return `${isDnsName(group) ? group : "kubernetes"}/${frameworkNameOf(name)}.`;
+}
+
+/** The UID keeps a new claim of the same name from getting retained data. */
+export function volumeNameOf(spec: Pick<ClusterSpec, "name" | "role">, { metadata }: Claim): string {
+  const claim = `${metadata.namespace}.${metadata.name}`.slice(0, CLAIM_NAME_CHARACTERS_MAX);
+  return `${volumePrefixOf(spec)}${claim}.${metadata.uid.replaceAll("-", "").slice(0, 12)}`;
+}
+
+export function persistentVolumeNameOf({ metadata }: Claim): string {
+  return `pvc-${metadata.uid}`;
+}
+
+/** Returns why a named volume cannot satisfy the claim, or null. */
+export function whyUnsupported({ metadata, spec }: Claim): string | null {
+  if (spec.volumeMode === "Block") return "Tepui's named volumes are directories: volumeMode Block is not supported";
+  if (spec.dataSourceRef !== undefined) return "Tepui's named volumes start empty: dataSource is not supported";
+  if (spec.selector !== undefined) return "A claim with a selector cannot be provisioned";
+  return metadata.annotations?.[SELECTED_NODE_ANNOTATION] === undefined
+    ? "Waiting for a node: the StorageClass must have volumeBindingMode WaitForFirstConsumer"
+    : null;
+}
+
+interface Provisioned {
+  readonly volume: string;
+  readonly agentId: string;
+  readonly nodeName: string;
+  readonly reclaimPolicy: string;
+}
+
+/** The type `local`, unlike `hostPath`, lets the kubelet apply `fsGroup`. */
+export function persistentVolumeOf(claim: Claim, { volume, agentId, nodeName, reclaimPolicy }: Provisioned): Manifest {
+  const { namespace, name, uid } = claim.metadata;
+  const { accessModes, resources, storageClassName } = claim.spec;
+  const onNode = { key: "kubernetes.io/hostname", operator: "In", values: [nodeName] };
+  return {
+    apiVersion: "v1",
+    kind: "PersistentVolume",
+    metadata: {
+      name: persistentVolumeNameOf(claim),
+      annotations: {
+        "pv.kubernetes.io/provisioned-by": PROVISIONER,
+        [VOLUME_ANNOTATION]: volume,
+        [AGENT_ANNOTATION]: agentId,
+      },
+    },
+    spec: {
+      accessModes,
+      storageClassName,
+      capacity: { storage: resources.requests.storage },
+      claimRef: { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace, name, uid },
+      local: { path: `${NODE_VOLUMES}/${persistentVolumeNameOf(claim)}` },
+      nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [onNode] }] } },
+      persistentVolumeReclaimPolicy: reclaimPolicy,
+    },
+  };
+}
