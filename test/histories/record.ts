@@ -36,6 +36,7 @@ import { Cluster, frameworkSpec, taskSpec } from "../unit/state/support/cluster.
 import { createMemberToken, createNamespace } from "../unit/state/support/namespaces.ts";
 import {
   createServicesVolume,
+  declaredPorts,
   joinNetwork,
   networkReport,
   networkRequest,

@@ -79,7 +79,7 @@ export interface Pod extends KubernetesObject {
     readonly schedulerName?: string;
     readonly schedulingGates?: readonly unknown[];
     readonly terminationGracePeriodSeconds?: number;
-    readonly volumes?: readonly { readonly persistentVolumeClaim?: { readonly claimName: string } }[];
+    readonly volumes?: readonly { readonly name?: string; readonly persistentVolumeClaim?: { readonly claimName: string }; readonly ephemeral?: object }[];
   };
   readonly status?: {
     readonly phase?: "Pending" | "Running" | "Succeeded" | "Failed" | "Unknown";

@@ -58,6 +58,12 @@ export function volumeNameOf(spec: Pick<ClusterSpec, "name" | "role">, { metadat
   return `${volumePrefixOf(spec)}${claim}.${metadata.uid.replaceAll("-", "").slice(0, 12)}`;
 }
 
+export function sizeMbOf({ spec }: Claim): number {
+  const [, amount = "", unit = "", binary] = /^([\d.e+]+)([kKMGTP]?)(i)?/.exec(spec.resources.requests.storage) ?? [];
+  const bytes = Number(amount) * (binary ? 1_024 : 1_000) ** " KMGTP".indexOf(unit.toUpperCase() || " ");
+  return Math.ceil(bytes / 2 ** 20);
+}
+
 export function persistentVolumeNameOf({ metadata }: Claim): string {
   return `pvc-${metadata.uid}`;
 }

@@ -1,0 +1,201 @@
+// The provisioner of the StorageClass `tepui`: creates a named volume on the agent that kube-scheduler has selected for a
+// claim, and removes it when its PersistentVolume is released with the reclaim policy Delete.
+import { errorMessage } from "../../../kernel/errors.ts";
+import type { Logger } from "../../../kernel/ports.ts";
+import { FrameworkError, type Volumes } from "../../sdk/index.ts";
+import type { KubernetesClient } from "../client/client.ts";
+import { Informer } from "../client/informer.ts";
+import { Reconciler } from "../client/reconciler.ts";
+import type { Pod } from "../client/types.ts";
+import type { ClusterSpec } from "../model.ts";
+import { type PodVolume, STORAGE_CLASS } from "./claims.ts";
+import {
+  AGENT_ANNOTATION,
+  type Claim,
+  DEFAULT_STORAGE_CLASS,
+  PROVISIONER,
+  PROVISIONER_ANNOTATION,
+  type ProvisionedVolume,
+  persistentVolumeNameOf,
+  persistentVolumeOf,
+  SELECTED_NODE_ANNOTATION,
+  sizeMbOf,
+  VOLUME_ANNOTATION,
+  volumeNameOf,
+  volumePrefixOf,
+  whyUnsupported,
+} from "./objects.ts";
+
+const CLASSES = "/apis/storage.k8s.io/v1/storageclasses";
+const PERSISTENT_VOLUMES = "/api/v1/persistentvolumes";
+
+export interface StorageOptions {
+  readonly spec: Pick<ClusterSpec, "name" | "role">;
+  readonly client: KubernetesClient;
+  readonly volumes: Pick<Volumes, "create" | "remove">;
+  readonly logger: Logger;
+  agentOf(nodeName: string): string | undefined;
+}
+
+export interface PodStorage {
+  readonly volumes: readonly PodVolume[];
+  /** The agent that has the volumes, and that needs a node for the pod. Null if it has none yet. */
+  readonly agentId: string | null;
+}
+
+export class Storage {
+  /** Resolves when `volumesOf` knows the existing volumes. */
+  readonly synced: Promise<void>;
+  readonly #options: StorageOptions;
+  /** Its keys are the UIDs of claims and PersistentVolumes, and `STORAGE_CLASS`. */
+  readonly #reconciler: Reconciler;
+  readonly #claims: Informer<Claim>;
+  readonly #persistentVolumes: Informer<ProvisionedVolume>;
+  /** The PersistentVolumes that are not released, by `NAMESPACE/CLAIM`. */
+  readonly #byClaim = new Map<string, ProvisionedVolume>();
+
+  constructor(options: StorageOptions) {
+    const { client, logger } = options;
+    this.#options = options;
+    this.#reconciler = new Reconciler(
+      (key) => this.#reconcile(key),
+      (key, error) => logger.warn("kubernetes.storage-failed", { key, error: errorMessage(error) }),
+    );
+    const changed = ({ metadata }: Claim | ProvisionedVolume) => this.#reconciler.add(metadata.uid);
+    this.#claims = new Informer<Claim>(client, "/api/v1/persistentvolumeclaims", { changed, deleted() {} });
+    let synced = () => {};
+    this.synced = new Promise((resolve) => {
+      synced = resolve;
+    });
+    this.#persistentVolumes = new Informer<ProvisionedVolume>(client, PERSISTENT_VOLUMES, {
+      changed: (volume) => {
+        this.#index(volume, volume.status?.phase !== "Released");
+        changed(volume);
+      },
+      deleted: (volume) => this.#index(volume, false),
+      synced,
+    });
+    void this.synced.then(() => this.#reconciler.add(STORAGE_CLASS));
+  }
+
+  volumesOf({ metadata, spec }: Pod): PodStorage {
+    const claims = (spec.volumes ?? []).flatMap(({ name, persistentVolumeClaim, ephemeral }) =>
+      ephemeral === undefined ? (persistentVolumeClaim?.claimName ?? []) : `${metadata.name}-${name}`,
+    );
+    const found = [...new Set(claims)].flatMap((claim) => this.#byClaim.get(`${metadata.namespace}/${claim}`) ?? []);
+    return {
+      volumes: found.map((volume) => ({
+        name: volume.metadata.annotations?.[VOLUME_ANNOTATION] ?? "",
+        directory: volume.spec.local?.path.split("/").at(-1) ?? "",
+      })),
+      agentId: found[0]?.metadata.annotations?.[AGENT_ANNOTATION] ?? null,
+    };
+  }
+
+  stop(): void {
+    for (const each of [this.#claims, this.#persistentVolumes, this.#reconciler]) each.stop();
+  }
+
+  #index(volume: ProvisionedVolume, isUsable: boolean): void {
+    const { claimRef } = volume.spec;
+    if (claimRef === undefined || volume.metadata.annotations?.[VOLUME_ANNOTATION] === undefined) return;
+    const key = `${claimRef.namespace}/${claimRef.name}`;
+    if (isUsable) this.#byClaim.set(key, volume);
+    else if (this.#byClaim.get(key)?.metadata.uid === volume.metadata.uid) this.#byClaim.delete(key);
+  }
+
+  async #reconcile(key: string): Promise<void> {
+    const [claim, volume] = [this.#claims.items.get(key), this.#persistentVolumes.items.get(key)];
+    if (key === STORAGE_CLASS) await this.#createClass();
+    else if (claim !== undefined) await this.#provision(claim);
+    else if (volume !== undefined) await this.#reclaim(volume);
+  }
+
+  /** An existing class is left alone, because users may have chosen another default. */
+  async #createClass(): Promise<void> {
+    const { client } = this.#options;
+    if ((await client.get(`${CLASSES}/${STORAGE_CLASS}`)) === undefined)
+      await client.create(CLASSES, DEFAULT_STORAGE_CLASS);
+  }
+
+  async #provision(claim: Claim): Promise<void> {
+    const { client } = this.#options;
+    const { annotations = {}, deletionTimestamp } = claim.metadata;
+    const isWaiting = !claim.spec.volumeName && deletionTimestamp === undefined;
+    if (!isWaiting || annotations[PROVISIONER_ANNOTATION] !== PROVISIONER) return;
+    const unsupported = whyUnsupported(claim);
+    if (unsupported !== null) return await this.#warn(claim, unsupported);
+    if ((await client.get(`${PERSISTENT_VOLUMES}/${persistentVolumeNameOf(claim)}`)) !== undefined) return;
+    const nodeName = annotations[SELECTED_NODE_ANNOTATION] ?? "";
+    const refusal = await this.#createVolume(claim, nodeName);
+    if (refusal === null) return;
+    await this.#warn(claim, refusal);
+    // kube-scheduler then selects a node again.
+    await client.patch(claimPath(claim), { metadata: { annotations: { [SELECTED_NODE_ANNOTATION]: null } } });
+  }
+
+  /** Returns why the node's agent cannot have the volume, or null. */
+  async #createVolume(claim: Claim, nodeName: string): Promise<string | null> {
+    const { client, volumes, spec, agentOf } = this.#options;
+    const agentId = agentOf(nodeName);
+    if (agentId === undefined) return `The node ${nodeName} no longer exists`;
+    const found = await client.get<{ reclaimPolicy?: string }>(`${CLASSES}/${claim.spec.storageClassName}`);
+    const volume = volumeNameOf(spec, claim);
+    try {
+      await volumes.create(volume, { size: sizeMbOf(claim), agent: agentId });
+    } catch (error) {
+      if (hasMasterStatus(error, 400, 403, 404, 409)) return errorMessage(error);
+      throw error;
+    }
+    const reclaimPolicy = found?.reclaimPolicy ?? "Delete";
+    await client.create(PERSISTENT_VOLUMES, persistentVolumeOf(claim, { volume, agentId, nodeName, reclaimPolicy }));
+    return null;
+  }
+
+  /** Fails, and is retried, while the pod's task still mounts the volume. */
+  async #reclaim({ metadata, spec, status }: ProvisionedVolume): Promise<void> {
+    const { client, volumes } = this.#options;
+    const name = metadata.annotations?.[VOLUME_ANNOTATION];
+    const isDue = status?.phase === "Released" && spec.persistentVolumeReclaimPolicy === "Delete";
+    // Users can write the annotation, and the framework may remove the volumes of all namespaces.
+    if (!isDue || !name?.startsWith(volumePrefixOf(this.#options.spec))) return;
+    await removeVolume(volumes, name);
+    await client.delete(`${PERSISTENT_VOLUMES}/${metadata.name}`, { preconditions: { uid: metadata.uid } });
+  }
+
+  async #warn({ metadata: { namespace, name, uid } }: Claim, message: string): Promise<void> {
+    await this.#options.client.create(`/api/v1/namespaces/${namespace}/events`, {
+      metadata: { generateName: `${name}.` },
+      involvedObject: { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace, name, uid },
+      type: "Warning",
+      reason: "ProvisioningFailed",
+      source: { component: PROVISIONER },
+      message,
+    });
+  }
+}
+
+/** Removes the volumes that a deleted cluster has provisioned, including retained ones. Fails while a task uses one. */
+export async function removeClusterVolumes(
+  volumes: Pick<Volumes, "list" | "remove">,
+  spec: StorageOptions["spec"],
+): Promise<void> {
+  for (const { name } of (await volumes.list()).volumes)
+    if (name.startsWith(volumePrefixOf(spec))) await removeVolume(volumes, name);
+}
+
+async function removeVolume(volumes: Pick<Volumes, "remove">, name: string): Promise<void> {
+  try {
+    await volumes.remove(name);
+  } catch (error) {
+    if (!hasMasterStatus(error, 404)) throw error;
+  }
+}
+
+function hasMasterStatus(error: unknown, ...statuses: readonly number[]): boolean {
+  return error instanceof FrameworkError && statuses.includes(error.status ?? 0);
+}
+
+function claimPath({ metadata }: Claim): string {
+  return `/api/v1/namespaces/${metadata.namespace}/persistentvolumeclaims/${metadata.name}`;
+}
