@@ -339,7 +339,9 @@ export const NETWORK_DOCS: RouteDocs = {
     undefined,
     {
       body: typed("BackendsRequest"),
-      responses: { 409: ["Tasks back the name, it has another owner, or a backend is outside the cluster.", TEXT] },
+      responses: {
+        409: ["Tasks back the name, it has another owner, or a backend is outside the cluster.", TEXT],
+      },
     },
   ),
   "DELETE /tepui/v1/virtual-addresses": ok(

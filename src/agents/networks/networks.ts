@@ -236,7 +236,9 @@ class CniNetworks implements HostNetworks {
   }
 
   async #addMembers(record: NetworkRecord): Promise<void> {
-    await Promise.all(membershipsOf(record).map(([address, infos, scope]) => this.#cluster?.setLocal(address, infos, scope)));
+    await Promise.all(
+      membershipsOf(record).map(([address, infos, scope]) => this.#cluster?.setLocal(address, infos, scope)),
+    );
   }
 
   async #prepareCluster(): Promise<PreparedHost> {

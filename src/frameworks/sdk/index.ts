@@ -1,4 +1,6 @@
 // `tepui/sdk`: the public API for framework authors.
+
+export type { VirtualPort } from "../../contract/cluster-network.ts";
 export type { MessageInit } from "../../contract/message-init.ts";
 export {
   namedVolume,
@@ -23,7 +25,6 @@ export type {
   NetworkListing,
   VirtualAddressInfo,
 } from "../../contract/network-listing.ts";
-export type { VirtualPort } from "../../contract/cluster-network.ts";
 export type {
   FrameworkInfo,
   KillPolicy,

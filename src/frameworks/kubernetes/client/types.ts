@@ -79,7 +79,11 @@ export interface Pod extends KubernetesObject {
     readonly schedulerName?: string;
     readonly schedulingGates?: readonly unknown[];
     readonly terminationGracePeriodSeconds?: number;
-    readonly volumes?: readonly { readonly name?: string; readonly persistentVolumeClaim?: { readonly claimName: string }; readonly ephemeral?: object }[];
+    readonly volumes?: readonly {
+      readonly name?: string;
+      readonly persistentVolumeClaim?: { readonly claimName: string };
+      readonly ephemeral?: object;
+    }[];
   };
   readonly status?: {
     readonly phase?: "Pending" | "Running" | "Succeeded" | "Failed" | "Unknown";

@@ -42,7 +42,10 @@ export function backendsOf({ spec }: Service, slices: readonly EndpointSlice[]):
 }
 
 /** Kubernetes defines a missing condition as ready. */
-function readyEndpoints({ addressType, ports, endpoints }: EndpointSlice, portName: string): VirtualPort["backends"] {
+function readyEndpoints(
+  { addressType, ports, endpoints }: EndpointSlice,
+  portName: string,
+): VirtualPort["backends"] {
   const port = ports?.find(({ name = "" }) => name === portName)?.port;
   if (addressType !== "IPv4" || port === undefined) return [];
   return (endpoints ?? []).flatMap(({ addresses: [address], conditions }) =>

@@ -114,7 +114,10 @@ export class ServiceNames {
 }
 
 /** Releases the virtual addresses of a cluster that is being deleted. */
-export async function releaseServiceNames(networks: Addresses, spec: ServiceNamesOptions["spec"]): Promise<void> {
+export async function releaseServiceNames(
+  networks: Addresses,
+  spec: ServiceNamesOptions["spec"],
+): Promise<void> {
   for (const name of await declaredNames(networks, spec)) await release(networks, name);
 }
 

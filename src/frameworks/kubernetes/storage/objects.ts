@@ -59,7 +59,8 @@ export function volumeNameOf(spec: Pick<ClusterSpec, "name" | "role">, { metadat
 }
 
 export function sizeMbOf({ spec }: Claim): number {
-  const [, amount = "", unit = "", binary] = /^([\d.e+]+)([kKMGTP]?)(i)?/.exec(spec.resources.requests.storage) ?? [];
+  const [, amount = "", unit = "", binary] =
+    /^([\d.e+]+)([kKMGTP]?)(i)?/.exec(spec.resources.requests.storage) ?? [];
   const bytes = Number(amount) * (binary ? 1_024 : 1_000) ** " KMGTP".indexOf(unit.toUpperCase() || " ");
   return Math.ceil(bytes / 2 ** 20);
 }
@@ -70,8 +71,10 @@ export function persistentVolumeNameOf({ metadata }: Claim): string {
 
 /** Returns why a named volume cannot satisfy the claim, or null. */
 export function whyUnsupported({ metadata, spec }: Claim): string | null {
-  if (spec.volumeMode === "Block") return "Tepui's named volumes are directories: volumeMode Block is not supported";
-  if (spec.dataSourceRef !== undefined) return "Tepui's named volumes start empty: dataSource is not supported";
+  if (spec.volumeMode === "Block")
+    return "Tepui's named volumes are directories: volumeMode Block is not supported";
+  if (spec.dataSourceRef !== undefined)
+    return "Tepui's named volumes start empty: dataSource is not supported";
   if (spec.selector !== undefined) return "A claim with a selector cannot be provisioned";
   return metadata.annotations?.[SELECTED_NODE_ANNOTATION] === undefined
     ? "Waiting for a node: the StorageClass must have volumeBindingMode WaitForFirstConsumer"
@@ -86,7 +89,10 @@ interface Provisioned {
 }
 
 /** The type `local`, unlike `hostPath`, lets the kubelet apply `fsGroup`. */
-export function persistentVolumeOf(claim: Claim, { volume, agentId, nodeName, reclaimPolicy }: Provisioned): Manifest {
+export function persistentVolumeOf(
+  claim: Claim,
+  { volume, agentId, nodeName, reclaimPolicy }: Provisioned,
+): Manifest {
   const { namespace, name, uid } = claim.metadata;
   const { accessModes, resources, storageClassName } = claim.spec;
   const onNode = { key: "kubernetes.io/hostname", operator: "In", values: [nodeName] };

@@ -82,7 +82,9 @@ export class Storage {
     const claims = (spec.volumes ?? []).flatMap(({ name, persistentVolumeClaim, ephemeral }) =>
       ephemeral === undefined ? (persistentVolumeClaim?.claimName ?? []) : `${metadata.name}-${name}`,
     );
-    const found = [...new Set(claims)].flatMap((claim) => this.#byClaim.get(`${metadata.namespace}/${claim}`) ?? []);
+    const found = [...new Set(claims)].flatMap(
+      (claim) => this.#byClaim.get(`${metadata.namespace}/${claim}`) ?? [],
+    );
     return {
       volumes: found.map((volume) => ({
         name: volume.metadata.annotations?.[VOLUME_ANNOTATION] ?? "",
@@ -148,7 +150,10 @@ export class Storage {
       throw error;
     }
     const reclaimPolicy = found?.reclaimPolicy ?? "Delete";
-    await client.create(PERSISTENT_VOLUMES, persistentVolumeOf(claim, { volume, agentId, nodeName, reclaimPolicy }));
+    await client.create(
+      PERSISTENT_VOLUMES,
+      persistentVolumeOf(claim, { volume, agentId, nodeName, reclaimPolicy }),
+    );
     return null;
   }
 
