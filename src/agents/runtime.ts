@@ -184,6 +184,8 @@ export interface ContainerSpec {
     readonly possible?: readonly string[];
   };
   readonly limits: ContainerLimits;
+  /** Set for a custom executor. Its cleanup command runs before its exit is reported. */
+  readonly executor?: { readonly cleanupCommand?: string };
   /** The pod whose limits the container shares. */
   readonly group?: ContainerId;
   /**
@@ -272,6 +274,10 @@ export interface ContainerLimits {
   readonly softMemoryBytes?: number;
   /** Maximum number of processes and threads; 0 = no limit. Defaults to CONTAINER_PIDS_MAX. */
   readonly pids?: number;
+  /** The container gets a delegated cgroup, and an OOM kill ends one process instead of all. */
+  readonly delegates?: true;
+  /** A lower memory limit takes effect once the memory in use fits into it. */
+  readonly shrinks?: true;
 }
 
 export interface ContainerStarted {

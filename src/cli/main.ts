@@ -17,6 +17,11 @@ async function main(args: readonly string[]): Promise<void> {
     return;
   }
   setTimeout(() => module.flushCompileCache?.(), COMPILE_CACHE_FLUSH_MS).unref();
+  // An internal command: agents run it, and it appears in no help.
+  if (args[0] === "kubernetes-executor") {
+    const { runKubernetesExecutor } = await import("./commands/daemons/kubernetes-executor.ts");
+    return await runKubernetesExecutor(args[1]);
+  }
   const { runProgram } = await import("./program.ts");
   await runProgram(args);
 }

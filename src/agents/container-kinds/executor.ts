@@ -26,6 +26,9 @@ export const executorHooks: LifecycleHooks = {
     const { executorRegistrationMsMax, executorReregistrationMsMax } = core.settings;
     const timeoutMs = container.subscribed ? executorReregistrationMsMax : executorRegistrationMsMax;
     awaitSubscription(core, container, timeoutMs);
+    // The previous agent process may have been waiting to shrink the memory limit.
+    const { containerId: id, pid, limits } = container;
+    if (limits?.shrinks === true) emitEffect(core, { do: "resize", id, pid, limits });
     // A GPU change may have been checkpointed but not applied.
     if (container.gpus !== undefined) {
       emitEffect(core, { do: "update-gpus", spec: currentSpec(core, container), pid: container.pid });

@@ -11,6 +11,7 @@ import { mountsInSandbox } from "../../contract/container-options/sandbox-mounts
 import type { LinuxOptions } from "../../contract/container-options/types.ts";
 import type { SandboxPaths } from "../../contract/container-options/volumes.ts";
 import { durationMs, formatMesosDuration } from "../../contract/durations.ts";
+import { parseExecutorLabels } from "../../contract/executor-labels.ts";
 import { labelValue, UNHANDLED_SIGNAL_LABEL } from "../../contract/image-labels.ts";
 import type {
   CommandInfo,
@@ -117,7 +118,15 @@ export function executorSpec(
     MESOS_EXECUTOR_SHUTDOWN_GRACE_PERIOD: formatMesosDuration(grace),
     ...recoveryEnvironment(placement.framework),
   };
-  return buildSpec(placement, command, executor.container, environment, executorLimits(executor, tasks));
+  const { delegatesCgroup, shrinksLimits, pids, cleanupCommand } = parseExecutorLabels(executor);
+  const limits: ContainerLimits = {
+    ...executorLimits(executor, tasks),
+    ...(pids === undefined ? {} : { pids }),
+    ...(delegatesCgroup ? { delegates: true } : {}),
+    ...(shrinksLimits ? { shrinks: true } : {}),
+  };
+  const spec = buildSpec(placement, command, executor.container, environment, limits);
+  return { ...spec, executor: cleanupCommand === undefined ? {} : { cleanupCommand } };
 }
 
 /** The user that a container runs as; null for the agent's own. */

@@ -31,6 +31,7 @@ export function execSpec(
     imageCommand: _imageCommand,
     network: _network,
     terminal: _terminal,
+    executor: _executor,
     ...parentSpec
   } = spec;
   const variables = io?.terminal == null ? spec.environment : { ...TERMINAL_VARIABLES, ...spec.environment };

@@ -4,6 +4,7 @@
 import { imageOf, parseContainerOptions } from "../../contract/container-options/container-options.ts";
 import { parseNetworkSpec } from "../../contract/container-options/network-spec.ts";
 import type { SandboxPaths } from "../../contract/container-options/volumes.ts";
+import { parseExecutorLabels } from "../../contract/executor-labels.ts";
 import { isLocalDriver } from "../../contract/named-volumes.ts";
 import type { CommandInfo, ContainerInfo, ExecutorInfo, Resource, TaskInfo } from "../../contract/types.ts";
 import type { RuntimeName } from "../runtime.ts";
@@ -57,7 +58,8 @@ export function unsupportedFeatures(
 }
 
 /** The same check for an executor of type DEFAULT, which runs no command. */
-export function unsupportedPodFeatures({ resources = [], container }: ExecutorInfo): readonly string[] {
+export function unsupportedPodFeatures(executor: ExecutorInfo): readonly string[] {
+  const { resources = [], container } = executor;
   const suffix = "of the executor of a task group";
   return [
     ...resources.flatMap((resource) => requestedFeatures(resourceRules, resource)),
@@ -65,6 +67,7 @@ export function unsupportedPodFeatures({ resources = [], container }: ExecutorIn
     ...parseNetworkSpec(container, resources).unsupported,
     ...parseContainerOptions({}, container, true, NO_PARENT).unsupported,
     ...(imageOf(container) === undefined ? [] : [`an image ${suffix}`]),
+    ...parseExecutorLabels(executor).used.map((label) => `the label ${label} ${suffix}`),
     ...(container?.tty_info === undefined ? [] : [`tty_info ${suffix}`]),
     ...(Number.isInteger(countGpus(resources)) ? [] : [FRACTIONAL_GPUS]),
   ];
@@ -75,8 +78,11 @@ function unsupportedExecutor(
   task: Pick<TaskInfo, "resources">,
   runtime: RuntimeName,
 ): readonly string[] {
+  const { used, invalid } = parseExecutorLabels(executor);
+  const hasImage = imageOf(executor.container) !== undefined;
   return [
     ...requestedFeatures(executorRules, executor),
+    ...(hasImage ? used.map((label) => `the label ${label} of an executor with an image`) : invalid),
     ...(executor.resources ?? []).flatMap((resource) => requestedFeatures(resourceRules, resource)),
     ...(executor.command === undefined
       ? []

@@ -7,6 +7,7 @@ import { isArchivePath } from "../../contract/container-options/image-reference.
 import type { Mount } from "../../contract/container-options/types.ts";
 import type { Resource } from "../../contract/types.ts";
 import { checkContainer, checkMounts, checkUris } from "../../contract/workload-policy/check-container.ts";
+import { checkExecutorLabels } from "../../contract/workload-policy/check-task.ts";
 import { needsPrivileged } from "../../contract/workload-policy/linux-options.ts";
 import { type Denial, type NamespacePolicy, violation } from "../../contract/workload-policy/violation.ts";
 import { type ContainerRecord, kindOf } from "../checkpoints/records.ts";
@@ -74,7 +75,7 @@ function checkRecord(core: Core, { policy }: NamespacePolicy, container: Contain
   if (kindOf(container) === "nested" && hasOwnNetwork && !policy.hostNetwork) {
     return { rule: "host-network", what: "a nested container with its own network" };
   }
-  return checkContainer(policy, { ...spec, mounts }) ?? checkSandboxAccess(core, policy, container);
+  return checkExecutorLabels(policy, container.executor) ?? checkContainer(policy, { ...spec, mounts }) ?? checkSandboxAccess(core, policy, container);
 }
 
 /**

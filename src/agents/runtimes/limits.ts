@@ -116,3 +116,10 @@ export const STREAM_RETENTION_MS = 10_000;
 
 /** An image used within this period is not pruned, because a container may be about to be created from it. */
 export const IMAGE_IN_USE_MS = 60_000;
+
+/** An executor's cleanup command is killed after this time. */
+export const CLEANUP_TIMEOUT_MS = 60_000;
+/** A memory limit shrinks only if this much remains free. */
+export const SHRINK_HEADROOM_BYTES = 16 * 1024 * 1024;
+/** Interval between attempts to shrink a memory limit. */
+export const SHRINK_RETRY_MS = 1_000;

@@ -47,7 +47,7 @@ function resizeToFitTasks(
   const tasks = tasksWithin(core, container.containerId).filter(({ state }) => !isTerminal(state));
   const infos = tasks.map(({ info }) => info);
   const desired = computeLimits(container.executor ?? {}, infos);
-  resize(core, container, withoutShrinking(desired, currentLimits(container)));
+  resize(core, container, nextLimits(desired, currentLimits(container)));
 }
 
 function resize(core: Core, container: ContainerRecord, limits: ContainerLimits): void {
@@ -62,17 +62,20 @@ function currentLimits({ limits, spec }: ContainerRecord): ContainerLimits {
 }
 
 /**
- * The hard memory limit never shrinks: a finished task's memory may still be in use, and the executor would be
- * OOM-killed. A container without a limit stays unlimited.
+ * The hard memory limit shrinks only on request: a finished task's memory may still be in use, and the executor would
+ * be OOM-killed. Without that request, a container without a limit stays unlimited.
  */
-function withoutShrinking(desired: ContainerLimits, before: ContainerLimits): ContainerLimits {
+function nextLimits(desired: ContainerLimits, before: ContainerLimits): ContainerLimits {
   const isUnlimited = before.memoryBytes === 0 || desired.memoryBytes === 0;
-  const { pids } = before;
+  const grownBytes = isUnlimited ? 0 : Math.max(before.memoryBytes, desired.memoryBytes);
+  const { pids, delegates, shrinks } = before;
   return {
     ...desired,
-    memoryBytes: isUnlimited ? 0 : Math.max(before.memoryBytes, desired.memoryBytes),
+    memoryBytes: shrinks === true ? desired.memoryBytes : grownBytes,
     softMemoryBytes: softMemoryLimit(desired),
     ...(pids === undefined ? {} : { pids }),
+    ...(delegates === undefined ? {} : { delegates }),
+    ...(shrinks === undefined ? {} : { shrinks }),
   };
 }
 

@@ -6,6 +6,7 @@ import { DELEGATED_ADDRESSES_LABEL, requestedAddresses } from "../container-opti
 import { DOCKER_PARAMETERS } from "../container-options/docker-parameters.ts";
 import { parseNetworkSpec } from "../container-options/network-spec.ts";
 import type { NetworkSpec } from "../container-options/network-types.ts";
+import { parseExecutorLabels } from "../executor-labels.ts";
 import type { ContainerInfo, ExecutorInfo, TaskInfo } from "../types.ts";
 import { checkContainer, checkMounts, checkUris, firstDenial } from "./check-container.ts";
 import { checkImage } from "./images.ts";
@@ -35,8 +36,19 @@ export function checkTaskPolicy(
       ? (checkPod(policy, runner.container) ?? checkLaunch(policy, task, frameworkUser, runner))
       : checkLaunch(policy, runner ?? task, frameworkUser);
   const delegates = requestedAddresses(task) !== null;
-  const first = denial ?? needsPrivileged(policy, delegates, `the label ${DELEGATED_ADDRESSES_LABEL}`);
+  const first =
+    denial ??
+    checkExecutorLabels(policy, runner) ??
+    needsPrivileged(policy, delegates, `the label ${DELEGATED_ADDRESSES_LABEL}`);
   return first === null ? null : violation(name, first);
+}
+
+export function checkExecutorLabels(
+  policy: WorkloadPolicy,
+  executor: ExecutorInfo | null | undefined,
+): Denial | null {
+  const [label] = parseExecutorLabels(executor).used;
+  return needsPrivileged(policy, label !== undefined, `the executor label ${label}`);
 }
 
 /** A pod has no process. Its tasks use its mounts, and are checked for its network and IPC namespace. */

@@ -2,7 +2,7 @@
 // HTTP server.
 import { chmod, mkdir } from "node:fs/promises";
 import type { IncomingMessage } from "node:http";
-import { join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { type Agent, createAgent } from "../../agents/agent.ts";
 import type { AgentOptions, AgentStatus } from "../../agents/agent-types.ts";
 import type { MachineIdentity } from "../../agents/checkpoints/records.ts";
@@ -39,6 +39,7 @@ import { openClusterNetwork } from "../containers/cluster-network.ts";
 import { type ImageGcOptions, startImageCollector } from "../containers/image-collector.ts";
 import { openContainerDnsRelay } from "../dns/container-relay.ts";
 import { EXIT } from "../exit-codes.ts";
+import { launcherCommand } from "../launcher.ts";
 import { lockDir, warnIfNoFlock } from "../lock/dir-lock.ts";
 import { createUpgradeDialer } from "../net/upgrade-dialer.ts";
 import { nodeClock } from "../node/clock.ts";
@@ -352,6 +353,8 @@ export async function buildRuntime(
     logger,
     clock: nodeClock,
     switchUser,
+    // Other users cannot reach the runtime's own directory.
+    executorFiles: { directory: join(dirname(directory), "executors"), command: launcherCommand([]), path: process.env.PATH ?? "" },
   });
   if (runtime.kind === "process") return processRuntime;
   const { createContainerdRuntime } = await import("../../agents/runtimes/containerd/containerd-runtime.ts");

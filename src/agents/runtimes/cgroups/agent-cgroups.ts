@@ -16,6 +16,7 @@ import {
   removeEmptyParents,
   writeSettings,
 } from "./cgroups.ts";
+import { type Delegation, planDelegation } from "./delegation.ts";
 import { type Hierarchy, parseCgroupMounts } from "./mounts.ts";
 import {
   findPlacement,
@@ -26,7 +27,8 @@ import {
   TEPUI_CGROUP,
 } from "./placement.ts";
 import { resizeCgroup } from "./resize.ts";
-import { appliesToPods, settingsFor, updateSettingsFor } from "./settings.ts";
+import { appliesToPods, isHardMemoryLimit, settingsFor, updateSettingsFor } from "./settings.ts";
+import { isSafeMemoryLimit } from "./shrinking.ts";
 import { cgroupsOf } from "./statistics.ts";
 import { startScope, stopScope } from "./systemd-scope.ts";
 
@@ -101,6 +103,15 @@ export class AgentCgroups {
     return this.#usable().map((subtree) => taskDir(subtree, id, pod));
   }
 
+  /** @throws Error if the agent cannot create cgroups */
+  delegation(id: ContainerId): Delegation {
+    const { primary } = this;
+    if (primary === undefined) throw new Error("this machine has no cgroups to delegate");
+    if (primary.placement.kind === "unavailable") throw new Error(primary.placement.reason);
+    const limited = this.#usable().map(({ parent }) => ({ base: dirname(dirname(parent)), dir: join(parent, id) }));
+    return planDelegation(limited, relative(primary.mount, join(primary.parent, id)));
+  }
+
   /** A pod's directory in every hierarchy, because runc also creates it in unused ones. */
   podDirs(pod: ContainerId): readonly string[] {
     const { primary } = this;
@@ -145,16 +156,20 @@ export class AgentCgroups {
    * Updates the limits of a running container in either runtime. Rejects if the kernel rejects a limit. A no-op for a
    * container without its own cgroups.
    * @param pid any of the container's processes; 0 for a pod
+   * @returns false if a limit that `shrinks` cannot be applied yet
    */
-  async resize(id: ContainerId, pid: number, limits: ContainerLimits): Promise<void> {
+  async resize(id: ContainerId, pid: number, limits: ContainerLimits): Promise<boolean> {
+    let isComplete = true;
     const found = pid === 0 ? null : await cgroupsOf(id, pid);
     for (const subtree of this.#subtrees) {
       const key = subtree.version === 2 ? "" : (subtree.controllers[0] ?? "");
       const dir = found === null ? podDir(subtree, id) : found.get(key);
       if (dir === undefined || !existsSync(dir)) continue;
       const settings = updateSettingsFor(subtree, limits);
-      await resizeCgroup(dir, found === null ? settings.filter(appliesToPods) : settings);
+      if (limits.shrinks === true) isComplete = (await shrinkCgroup(subtree, dir, limits)) && isComplete;
+      else await resizeCgroup(dir, found === null ? settings.filter(appliesToPods) : settings);
     }
+    return isComplete;
   }
 
   #usable(): readonly Subtree[] {
@@ -210,6 +225,16 @@ export class AgentCgroups {
 
 function taskDir(subtree: Subtree, id: ContainerId, pod: ContainerId | undefined): string {
   return join(pod === undefined ? subtree.parent : podDir(subtree, pod), id);
+}
+
+/** Returns false if a limit has to wait. cgroup v1 also rejects a CPU quota that is lower than a descendant's. */
+function shrinkCgroup(subtree: Subtree, dir: string, limits: ContainerLimits): Promise<boolean> {
+  const isSafe = isSafeMemoryLimit(subtree.version, dir, limits.memoryBytes);
+  const settings = updateSettingsFor(subtree, limits).filter((setting) => isSafe || !isHardMemoryLimit(setting));
+  return resizeCgroup(dir, settings).then(
+    () => isSafe,
+    () => false,
+  );
 }
 
 function createInnerCgroup(hierarchy: Hierarchy, dir: string): void {

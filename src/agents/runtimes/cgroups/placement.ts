@@ -111,7 +111,7 @@ export function localCgroupHost(): CgroupHost {
   };
 }
 
-function canWrite(dir: string): boolean {
+export function canWrite(dir: string): boolean {
   try {
     accessSync(dir, constants.W_OK);
     return true;

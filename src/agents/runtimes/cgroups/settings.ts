@@ -48,6 +48,10 @@ export function appliesToPods({ file }: Setting): boolean {
   return file !== "memory.oom.group";
 }
 
+export function isHardMemoryLimit({ file }: Setting): boolean {
+  return ["memory.limit_in_bytes", "memory.memsw.limit_in_bytes", "memory.max"].includes(file);
+}
+
 /** The settings for the hierarchy's controllers, in write order. */
 export function settingsFor(hierarchy: Hierarchy, limits: ContainerLimits): readonly Setting[] {
   const cpu = hierarchy.controllers.includes("cpu") ? cpuSettings(hierarchy.version, limits) : [];
@@ -95,7 +99,8 @@ function cpuSettings(version: 1 | 2, limits: ContainerLimits): Setting[] {
   return [required("cpu.shares", `${cpuShares(cpuMillis)}`), ...hard];
 }
 
-function memorySettings(version: 1 | 2, { memoryBytes, softMemoryBytes = 0 }: ContainerLimits): Setting[] {
+function memorySettings(version: 1 | 2, limits: ContainerLimits): Setting[] {
+  const { memoryBytes, softMemoryBytes = 0, delegates } = limits;
   const softFile = version === 1 ? "memory.soft_limit_in_bytes" : "memory.low";
   const soft = softMemoryBytes > 0 ? [optional(softFile, `${softMemoryBytes}`)] : [];
   if (memoryBytes <= 0) return soft;
@@ -110,7 +115,7 @@ function memorySettings(version: 1 | 2, { memoryBytes, softMemoryBytes = 0 }: Co
   return [
     required("memory.max", bytes),
     optional("memory.swap.max", "0"),
-    optional("memory.oom.group", "1"),
+    optional("memory.oom.group", delegates === true ? "0" : "1"),
     ...soft,
   ];
 }

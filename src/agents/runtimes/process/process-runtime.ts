@@ -4,6 +4,7 @@
 import { ChildProcess } from "node:child_process";
 import { mkdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
+import { CGROUP_VARIABLE } from "../../../contract/executor-labels.ts";
 import { asId, type ContainerId } from "../../../kernel/ids.ts";
 import type { Clock, Logger } from "../../../kernel/ports.ts";
 import { assertHostPaths, assertUser } from "../../policy/host-checks.ts";
@@ -22,6 +23,7 @@ import {
 } from "../../runtime.ts";
 import { AgentCgroups } from "../cgroups/agent-cgroups.ts";
 import { outOfMemoryKills, removeEmptyCgroups } from "../cgroups/cgroups.ts";
+import { createDelegation, type Delegation } from "../cgroups/delegation.ts";
 import { containerStatistics } from "../cgroups/statistics.ts";
 import { diskUsage } from "../disk-usage.ts";
 import { SETTLE_POLL_MS, SETTLE_ROUNDS, SHIM_RECOVERY_GRACE_MS } from "../limits.ts";
@@ -43,7 +45,9 @@ import { assertEnoughGpus, assertValidSpec } from "../validate-spec.ts";
 import { linkMounts, linkVolumes, prepareVolumes } from "../volumes.ts";
 import { WAIT_STATUS_KILLED, waitStatusOfCode } from "../wait-status.ts";
 import { type AttachedPipes, attachedStreams, attachPipes, resize } from "./attached-streams.ts";
+import { Cleanups, saveCleanup } from "./cleanup.ts";
 import { ExecCommands } from "./exec-commands.ts";
+import { createExecutorFiles, type ExecutorFilesOptions, executorVariables, removePrivateDir, updateCommand } from "./executor-files.ts";
 import { type ExitWatch, type WatchedTask, watchExit } from "./exit-watch.ts";
 import { networkPrefix } from "./network-prefix.ts";
 import {
@@ -53,6 +57,7 @@ import {
   type RecordStore,
   type StartedRecord,
 } from "./records.ts";
+import { ResizeQueue } from "./resize-queue.ts";
 import { ShimLauncher } from "./shim-launcher.ts";
 import { startShim } from "./shim-process.ts";
 import { type CommandOptions, shimScript } from "./shim-script.ts";
@@ -69,6 +74,8 @@ export interface ProcessRuntimeOptions {
   readonly clock: Clock;
   /** If false, every task runs as the agent's user, like Mesos' `--no-switch_user`. Defaults to true. */
   readonly switchUser?: boolean;
+  /** Without it, executors get neither the agent's `tepui` nor a private directory. */
+  readonly executorFiles?: ExecutorFilesOptions;
 }
 
 /** Has no side effects until `start`. */
@@ -110,6 +117,9 @@ class ProcessRuntime implements Runtime {
   readonly #cleared = new Map<ContainerId, readonly string[]>();
   /** PIDs that /proc scans can skip: running commands and their shims. */
   readonly #skippablePids = new Set<number>();
+  readonly #executorFiles: ExecutorFilesOptions | undefined;
+  readonly #cleanups: Cleanups;
+  readonly #resizes: ResizeQueue;
   readonly #streams: RetainedStreams;
   readonly #spawnThrottle = new SpawnThrottle();
   readonly #table = new ProcessTable((pid) => this.#skippablePids.has(pid));
@@ -120,6 +130,9 @@ class ProcessRuntime implements Runtime {
     this.#logger = options.logger;
     this.#clock = options.clock;
     this.#switchUser = options.switchUser ?? true;
+    this.#executorFiles = options.executorFiles;
+    this.#cleanups = new Cleanups(options.clock, options.logger);
+    this.#resizes = new ResizeQueue(options.clock);
     this.#streams = new RetainedStreams(options.clock);
     this.#cgroups = options.cgroups ?? new AgentCgroups(this.#directory, options.logger);
   }
@@ -134,6 +147,11 @@ class ProcessRuntime implements Runtime {
     const tools = await findTools();
     const records = await openRecordStore(this.#directory);
     await this.#cgroups.start();
+    try {
+      if (this.#executorFiles !== undefined) updateCommand(this.#executorFiles);
+    } catch (error) {
+      this.#logger.warn("runtime.executor-command-not-updated", { error });
+    }
     const execs = new ExecCommands({
       dir: join(this.#directory, EXEC_DIR),
       env: tools.env,
@@ -176,22 +194,46 @@ class ProcessRuntime implements Runtime {
       const command = this.#command(spec, state, program, identity, network);
       return await state.execs.launch(spec.id, { ...command, cgroups, sandbox: spec.sandbox });
     }
-    const cgroups = await this.#cgroupsOf(spec, state);
+    const delegation = spec.limits.delegates && (await withLimits(async () => this.#cgroups.delegation(spec.id)));
+    const cgroups = delegation?.cgroups.map(({ dir }) => dir) ?? (await this.#cgroupsOf(spec, state));
+    const leaves = delegation === undefined ? {} : { leaves: delegation.leaves };
     const inside = spec.inside === undefined ? {} : ({ inside: true } as const);
-    const launch: LaunchRecord = { version: 1, bootId: state.bootId, cgroups, ...inside };
-    const script = this.#script(spec, state, cgroups, program, identity, network);
+    const launch: LaunchRecord = { version: 1, bootId: state.bootId, cgroups, ...leaves, ...inside };
+    const withVariables = { ...spec, environment: this.#environmentOf(spec, delegation) };
+    const command = this.#command(withVariables, state, program, identity, network);
+    const dir = state.records.dirOf(spec.id);
+    const script = shimScript({ id: spec.id, dir, cgroups: ownCgroups(launch), ...command });
     if (!(await state.records.create(spec.id, launch, script))) {
       throw new RuntimeFailure("launch-failed", `container ${spec.id} already exists`);
     }
     try {
       await this.#createCgroups(spec, cgroups);
+      if (delegation !== undefined) await withLimits(async () => createDelegation(delegation, identity?.account));
       await this.#linkVolumes(spec, identity);
       await linkMounts(spec, identity?.account);
+      await this.#prepareExecutor(spec, dir, command);
       return await this.#run(spec, state, launch, identity);
     } catch (error) {
       await this.remove(spec.id);
       throw error;
     }
+  }
+
+  #environmentOf({ id, executor, environment }: ContainerSpec, delegation: Delegation | undefined): ContainerSpec["environment"] {
+    if (executor === undefined) return environment;
+    return {
+      ...(this.#executorFiles === undefined ? {} : executorVariables(this.#executorFiles, id)),
+      ...(delegation === undefined ? {} : { [CGROUP_VARIABLE]: delegation.path }),
+      ...environment,
+    };
+  }
+
+  /** The cleanup command uses the host network, because the executor's own does not survive a reboot. */
+  async #prepareExecutor({ id, executor, sandbox }: ContainerSpec, dir: string, command: CommandOptions): Promise<void> {
+    if (executor === undefined) return;
+    if (this.#executorFiles !== undefined) createExecutorFiles(this.#executorFiles, id, command.runAs?.account);
+    const { network: _network, terminal: _terminal, ...options } = command;
+    if (executor.cleanupCommand !== undefined) await saveCleanup(dir, executor.cleanupCommand, sandbox, options);
   }
 
   /** Links the pod's volumes into its sandbox, as for tasks. */
@@ -264,7 +306,7 @@ class ProcessRuntime implements Runtime {
   }
 
   resize(id: ContainerId, pid: number, limits: ContainerLimits): Promise<void> {
-    return this.#cgroups.resize(id, pid, limits);
+    return this.#resizes.add(id, () => this.#cgroups.resize(id, pid, limits));
   }
 
   diskUsage({ sandbox }: ContainerSpec): Promise<number> {
@@ -277,11 +319,14 @@ class ProcessRuntime implements Runtime {
     this.#watches.get(id)?.stop();
     this.#watches.delete(id);
     this.#streams.release(id);
+    this.#resizes.cancel(id);
     const known = this.#tasks.get(id);
     this.#tasks.delete(id);
     const cgroups = this.#cleared.get(id) ?? (await this.#clear(id, known, state));
     this.#cleared.delete(id);
+    await this.#cleanups.run(state.records.dirOf(id), state.bootId);
     if (cgroups.length > 0) await removeTaskCgroups(cgroups, this.#clock, this.#logger);
+    if (this.#executorFiles !== undefined) await removePrivateDir(this.#executorFiles, id);
     await state.records.remove(id);
   }
 
@@ -304,6 +349,7 @@ class ProcessRuntime implements Runtime {
   async stop(): Promise<void> {
     const state = this.#state;
     this.#state = undefined;
+    this.#resizes.stop();
     state?.execs.stop();
     state?.shimLauncher.stop();
     for (const watch of this.#watches.values()) watch.stop();
@@ -328,10 +374,9 @@ class ProcessRuntime implements Runtime {
 
   async #parentCgroups(inside: ContainerId, { records }: RuntimeState): Promise<readonly string[]> {
     const launch = this.#tasks.get(inside)?.launch ?? (await records.readLaunch(inside));
-    const cgroups = launch?.cgroups;
-    if (cgroups === undefined)
+    if (launch === undefined)
       throw new RuntimeFailure("launch-failed", `container ${inside} does not exist`);
-    return cgroups;
+    return ownCgroups(launch);
   }
 
   async #createCgroups(spec: ContainerSpec, cgroups: readonly string[]): Promise<void> {
@@ -342,23 +387,6 @@ class ProcessRuntime implements Runtime {
         return;
       }
       await this.#cgroups.createTask(spec.id, spec.group, spec.limits);
-    });
-  }
-
-  #script(
-    spec: ContainerSpec,
-    state: RuntimeState,
-    cgroups: readonly string[],
-    program: string,
-    identity: Identity | undefined,
-    network: readonly string[] | undefined,
-  ): string {
-    const dir = state.records.dirOf(spec.id);
-    return shimScript({
-      id: spec.id,
-      dir,
-      cgroups,
-      ...this.#command(spec, state, program, identity, network),
     });
   }
 
@@ -449,7 +477,7 @@ class ProcessRuntime implements Runtime {
   }
 
   async #report(id: ContainerId, task: Task, state: RuntimeState, exit: ExitStatus): Promise<void> {
-    const outOfMemory = (await outOfMemoryKills(task.launch.cgroups)) > 0;
+    const outOfMemory = (await outOfMemoryKills(ownCgroups(task.launch))) > 0;
     // After a reboot, or on another host, the recorded PIDs belong to other processes.
     if (task.launch.bootId === state.bootId) {
       // Keep the cgroups until the exit is checkpointed, so that a restarted agent can still detect the OOM kill.
@@ -457,6 +485,7 @@ class ProcessRuntime implements Runtime {
       await this.#kill(id, { ...this.#processesOf(task), cgroups });
       if (this.#tasks.has(id)) this.#cleared.set(id, cgroups);
     }
+    await this.#cleanups.run(state.records.dirOf(id), state.bootId);
     await waitUntilFlushed(state.records.dirOf(id), this.#clock);
     if (this.#state === state && this.#watches.has(id)) state.handler({ id, ...exit, outOfMemory });
   }
@@ -519,9 +548,14 @@ class ProcessRuntime implements Runtime {
   }
 }
 
-async function withLimits(work: () => Promise<void>): Promise<void> {
+/** Excludes a delegated cgroup, whose processes and OOM kills are not the command's own. */
+function ownCgroups({ cgroups, leaves = cgroups }: LaunchRecord): readonly string[] {
+  return leaves;
+}
+
+async function withLimits<T>(work: () => Promise<T>): Promise<T> {
   try {
-    await work();
+    return await work();
   } catch (error) {
     const text = `cannot set limits: ${(error as Error).message}`;
     throw new RuntimeFailure("launch-failed", text, { cause: error });

@@ -13,6 +13,8 @@ export interface LaunchRecord {
   /** The host's boot ID at launch. If it has changed, none of the task's processes can still be running. */
   readonly bootId: string;
   readonly cgroups: readonly string[];
+  /** The cgroups of the command's own processes, if they are below `cgroups` because of a delegation. */
+  readonly leaves?: readonly string[];
   /** The process runs inside another container, whose removal kills everything in its cgroups. */
   readonly inside?: true;
 }

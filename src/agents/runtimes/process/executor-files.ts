@@ -1,0 +1,51 @@
+// The files that the agent provides to custom executors outside their sandboxes: a script that runs the agent's own
+// `tepui`, and a private directory for each executor.
+import { chmodSync, chownSync, existsSync, mkdirSync, renameSync, writeFileSync } from "node:fs";
+import { rm } from "node:fs/promises";
+import { join } from "node:path";
+import { AGENT_PATH_VARIABLE, COMMAND_VARIABLE, PRIVATE_DIR_VARIABLE } from "../../../contract/executor-labels.ts";
+import type { ContainerId } from "../../../kernel/ids.ts";
+import type { Account } from "../accounts.ts";
+import { quote } from "./shim-script.ts";
+
+export interface ExecutorFilesOptions {
+  /** Absolute path of a directory that every user can reach. */
+  readonly directory: string;
+  /** The program and the first arguments that run the agent's `tepui`. */
+  readonly command: readonly string[];
+  /** The agent's PATH. */
+  readonly path: string;
+}
+
+/** Returns the executor's additional environment variables. */
+export function executorVariables({ directory, path }: ExecutorFilesOptions, id: ContainerId): Record<string, string> {
+  return {
+    [COMMAND_VARIABLE]: join(directory, "tepui"),
+    [PRIVATE_DIR_VARIABLE]: join(directory, id),
+    [AGENT_PATH_VARIABLE]: path,
+  };
+}
+
+export function createExecutorFiles(options: ExecutorFilesOptions, id: ContainerId, owner: Account | undefined): void {
+  const privateDir = join(options.directory, id);
+  mkdirSync(privateDir, { recursive: true, mode: 0o700 });
+  if (owner !== undefined) chownSync(privateDir, owner.uid, owner.gid);
+  chmodSync(options.directory, 0o711);
+  writeCommand(options);
+}
+
+/** An upgrade may have moved the agent's `tepui` since the running executors were launched. */
+export function updateCommand(options: ExecutorFilesOptions): void {
+  if (existsSync(options.directory)) writeCommand(options);
+}
+
+export async function removePrivateDir({ directory }: ExecutorFilesOptions, id: ContainerId): Promise<void> {
+  if (existsSync(join(directory, id))) await rm(join(directory, id), { recursive: true, force: true });
+}
+
+function writeCommand({ directory, command }: ExecutorFilesOptions): void {
+  const path = join(directory, "tepui");
+  writeFileSync(`${path}.new`, `#!/bin/sh\nexec ${command.map(quote).join(" ")} "$@"\n`);
+  chmodSync(`${path}.new`, 0o755);
+  renameSync(`${path}.new`, path);
+}
