@@ -1,8 +1,15 @@
 // Lists the host's mount points from /proc/self/mountinfo.
-import { readFile } from "node:fs/promises";
+import { readFile, realpath } from "node:fs/promises";
 
 export async function isMountPoint(path: string): Promise<boolean> {
   return mountPoints(await readFile("/proc/self/mountinfo", "utf8")).has(path);
+}
+
+/** Call it before a recursive removal: rm does not follow symlinks, but it would descend into a mounted volume. */
+export async function rejectIfMounted(dir: string, mounts: ReadonlySet<string>, what = "the sandbox"): Promise<void> {
+  const prefix = `${await realpath(dir).catch(() => dir)}/`;
+  const mount = [...mounts].find((path) => path.startsWith(prefix));
+  if (mount !== undefined) throw new Error(`cannot remove ${what} while ${mount} is mounted`);
 }
 
 /** The mount point is the fifth field, with whitespace escaped in octal. */

@@ -1,12 +1,12 @@
 // Sandboxes as host directories, owned by the task's user, with a `latest` symlink beside them.
 import { chownSync, mkdirSync, readFileSync, renameSync, symlinkSync } from "node:fs";
-import { readFile, realpath, rm, statfs } from "node:fs/promises";
+import { readFile, rm, statfs } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { assert } from "../../kernel/assert.ts";
 import type { ContainerLogs, Sandboxes } from "../ports.ts";
 import { RuntimeFailure } from "../runtime.ts";
 import { currentUserName, findAccount } from "../runtimes/accounts.ts";
-import { mountPoints } from "../runtimes/mount-points.ts";
+import { mountPoints, rejectIfMounted } from "../runtimes/mount-points.ts";
 
 const DIR_MODE = 0o755;
 
@@ -44,13 +44,6 @@ export function createHostSandboxes(workDir: string, logs?: ContainerLogs): Sand
       return blocks === 0 ? 1 : bavail / blocks;
     },
   };
-}
-
-/** rm does not follow symlinks, but it would descend into a mounted volume. */
-async function rejectIfMounted(sandbox: string, mounts: ReadonlySet<string>): Promise<void> {
-  const prefix = `${await realpath(sandbox).catch(() => sandbox)}/`;
-  const mount = [...mounts].find((path) => path.startsWith(prefix));
-  if (mount !== undefined) throw new Error(`cannot remove the sandbox while ${mount} is mounted`);
 }
 
 /** Uses synchronous calls: they do not wait for the disk, and the thread pool would cost ten times as much. */

@@ -2,7 +2,7 @@
 // HTTP server.
 import { chmod, mkdir } from "node:fs/promises";
 import type { IncomingMessage } from "node:http";
-import { dirname, join, resolve } from "node:path";
+import { join, resolve } from "node:path";
 import { type Agent, createAgent } from "../../agents/agent.ts";
 import type { AgentOptions, AgentStatus } from "../../agents/agent-types.ts";
 import type { MachineIdentity } from "../../agents/checkpoints/records.ts";
@@ -354,7 +354,7 @@ export async function buildRuntime(
     clock: nodeClock,
     switchUser,
     // Other users cannot reach the runtime's own directory.
-    executorFiles: { directory: join(dirname(directory), "executors"), command: launcherCommand([]), path: process.env.PATH ?? "" },
+    executorFiles: { directory: `${directory}-executors`, command: launcherCommand([]), path: process.env.PATH ?? "" },
   });
   if (runtime.kind === "process") return processRuntime;
   const { createContainerdRuntime } = await import("../../agents/runtimes/containerd/containerd-runtime.ts");

@@ -320,8 +320,8 @@ class ContainerdRuntime implements Runtime {
     return (await readImageRecord(state.session, id))?.image;
   }
 
-  resize(id: ContainerId, pid: number, limits: ContainerLimits): Promise<void> {
-    return this.#guarded(({ session }) => session.cgroups.resize(id, pid, limits));
+  async resize(id: ContainerId, pid: number, limits: ContainerLimits): Promise<void> {
+    await this.#guarded(({ session }) => session.cgroups.resize(id, pid, limits));
   }
 
   diskUsage({ id, sandbox }: ContainerSpec): Promise<number> {

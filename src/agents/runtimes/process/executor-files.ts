@@ -1,11 +1,12 @@
 // The files that the agent provides to custom executors outside their sandboxes: a script that runs the agent's own
 // `tepui`, and a private directory for each executor.
 import { chmodSync, chownSync, existsSync, mkdirSync, renameSync, writeFileSync } from "node:fs";
-import { rm } from "node:fs/promises";
+import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { AGENT_PATH_VARIABLE, COMMAND_VARIABLE, PRIVATE_DIR_VARIABLE } from "../../../contract/executor-labels.ts";
 import type { ContainerId } from "../../../kernel/ids.ts";
 import type { Account } from "../accounts.ts";
+import { mountPoints, rejectIfMounted } from "../mount-points.ts";
 import { quote } from "./shim-script.ts";
 
 export interface ExecutorFilesOptions {
@@ -40,7 +41,10 @@ export function updateCommand(options: ExecutorFilesOptions): void {
 }
 
 export async function removePrivateDir({ directory }: ExecutorFilesOptions, id: ContainerId): Promise<void> {
-  if (existsSync(join(directory, id))) await rm(join(directory, id), { recursive: true, force: true });
+  const dir = join(directory, id);
+  if (!existsSync(dir)) return;
+  await rejectIfMounted(dir, mountPoints(await readFile("/proc/self/mountinfo", "utf8")), dir);
+  await rm(dir, { recursive: true, force: true });
 }
 
 function writeCommand({ directory, command }: ExecutorFilesOptions): void {

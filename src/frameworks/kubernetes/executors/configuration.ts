@@ -1,10 +1,11 @@
 // The executor's side of the hello and configure exchange.
 import { mkdir, rename, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import type { Executor } from "../../sdk/executor/executor.ts";
 import type { PlatformTimer } from "../../sdk/platform.ts";
 import { Semaphore } from "../../sdk/semaphore.ts";
-import type { Configure, Hello } from "../protocol.ts";
+import type { Addresses, Configure, Hello } from "../protocol.ts";
 import { HELLO_INTERVAL_MS, HELLO_RETRY_MS } from "./limits.ts";
 
 export interface ConfigurationOptions {
@@ -41,17 +42,15 @@ export class ConfigurationExchange {
     this.#timer = executor.clock.after(delayMs, () => this.sendHello());
   }
 
-  /** If this fails, the next hello still reports the old revision, and the framework sends the configuration again. */
-  receive(configuration: Configure): Promise<void> {
+  /** If this fails, the configuration stays as it was, and the response to the next hello is applied instead. */
+  receive(message: Configure | Addresses): Promise<void> {
     return this.#inOrder.run(async () => {
-      if (this.#isStopped || configuration.revision === this.#applied?.revision) return;
-      const changed = Object.entries(configuration.files).filter(
-        ([name, text]) => this.#applied?.files[name] !== text,
-      );
+      const configuration = message.kind === "configure" ? message : withAddresses(this.#applied, message);
+      if (this.#isStopped || configuration === undefined || isDeepStrictEqual(configuration, this.#applied)) return;
+      const changed = Object.entries(configuration.files).filter(([name, text]) => this.#applied?.files[name] !== text);
       await writePrivateFiles(this.#options.directory, Object.fromEntries(changed));
       await this.#options.apply(configuration, new Set(changed.map(([name]) => name)));
       this.#applied = configuration;
-      this.sendHello();
     });
   }
 
@@ -61,11 +60,12 @@ export class ConfigurationExchange {
   }
 }
 
+function withAddresses(current: Configure | undefined, { gateway, apiServers }: Addresses): Configure | undefined {
+  return current && { ...current, gateway, apiServers };
+}
+
 /** Replaces each file atomically. All are written before the first is renamed, because certificates and keys pair up. */
-export async function writePrivateFiles(
-  directory: string,
-  files: Readonly<Record<string, string>>,
-): Promise<void> {
+export async function writePrivateFiles(directory: string, files: Readonly<Record<string, string>>): Promise<void> {
   await mkdir(directory, { recursive: true, mode: 0o700 });
   const paths = Object.entries(files).map(([name, text]) => [join(directory, basename(name)), text] as const);
   for (const [path, text] of paths) await writeFile(`${path}.new`, text, { mode: 0o600 });

@@ -7,7 +7,7 @@ import { errorMessage } from "../../../kernel/errors.ts";
 import type { Logger } from "../../../kernel/ports.ts";
 import { Executor, type ExecutorOptions, type StatusDetails } from "../../sdk/executor/executor.ts";
 import type { ProgramName } from "../model.ts";
-import type { Configure, ExecutorData, Hello, TaskData } from "../protocol.ts";
+import type { Addresses, Configure, ExecutorData, Hello, TaskData } from "../protocol.ts";
 import { ConfigurationExchange } from "./configuration.ts";
 import { resolvePrograms } from "./programs.ts";
 import { Supervisor } from "./supervisor.ts";
@@ -38,7 +38,7 @@ export interface ExecutorContext<Name extends ProgramName> {
 export interface ExecutorHandlers {
   hello(): Pick<Hello, "version" | "addresses" | "apiPort">;
   /**
-   * Called once per revision, never concurrently, after the files are written. An error in the first call fails the
+   * Called whenever files or addresses change, never concurrently, after the files are written. An error in the first call fails the
    * executor's task; later ones are retried.
    */
   configure(configuration: Configure, changedFiles: ReadonlySet<string>): Promise<void>;
@@ -115,7 +115,7 @@ class ExecutorRun<Name extends ProgramName> {
         if (taskId === this.#taskId) await this.#stop("TASK_KILLED", "The task was killed", graceMs);
         else (await this.#started)?.handlers.kill?.(taskId, graceMs);
       })
-      .on("message", (data) => this.#onMessage(parseData<Configure>(data)))
+      .on("message", (data) => this.#onMessage(parseData<Configure | Addresses>(data)))
       .on("shutdown", ({ reason }) => this.#stop("TASK_KILLED", `The executor shut down: ${reason}`))
       .on("disconnected", ({ reason }) => this.#logger.warn("disconnected from the agent", { reason }))
       .on("error", (error) => this.#logger.error("event handler failed", { reason: error.message }))
@@ -179,9 +179,11 @@ class ExecutorRun<Name extends ProgramName> {
     return { handlers, exchange };
   }
 
-  async #onMessage(message: Configure): Promise<void> {
+  async #onMessage(message: Configure | Addresses): Promise<void> {
     const exchange = (await this.#started)?.exchange;
-    if (exchange === undefined || message.kind !== "configure") return;
+    if (exchange === undefined) return;
+    // A newer framework may send other kinds.
+    if (message.kind !== "configure" && message.kind !== "addresses") return;
     try {
       await exchange.receive(message);
     } catch (error) {
