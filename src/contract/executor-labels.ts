@@ -36,7 +36,9 @@ export interface ExecutorLabels {
   readonly cleanupCommand: string | undefined;
 }
 
-export function parseExecutorLabels(executor: Pick<ExecutorInfo, "labels"> | null | undefined): ExecutorLabels {
+export function parseExecutorLabels(
+  executor: Pick<ExecutorInfo, "labels"> | null | undefined,
+): ExecutorLabels {
   const labels = (executor?.labels?.labels ?? []).filter(({ key }) => LABELS.includes(key));
   const values = new Map(labels.map(({ key, value = "" }) => [key, value.trim()]));
   const word = (key: string): string | undefined => values.get(key)?.toLowerCase();

@@ -75,7 +75,11 @@ function checkRecord(core: Core, { policy }: NamespacePolicy, container: Contain
   if (kindOf(container) === "nested" && hasOwnNetwork && !policy.hostNetwork) {
     return { rule: "host-network", what: "a nested container with its own network" };
   }
-  return checkExecutorLabels(policy, container.executor) ?? checkContainer(policy, { ...spec, mounts }) ?? checkSandboxAccess(core, policy, container);
+  return (
+    checkExecutorLabels(policy, container.executor) ??
+    checkContainer(policy, { ...spec, mounts }) ??
+    checkSandboxAccess(core, policy, container)
+  );
 }
 
 /**

@@ -6,7 +6,11 @@ export async function isMountPoint(path: string): Promise<boolean> {
 }
 
 /** Call it before a recursive removal: rm does not follow symlinks, but it would descend into a mounted volume. */
-export async function rejectIfMounted(dir: string, mounts: ReadonlySet<string>, what = "the sandbox"): Promise<void> {
+export async function rejectIfMounted(
+  dir: string,
+  mounts: ReadonlySet<string>,
+  what = "the sandbox",
+): Promise<void> {
   const prefix = `${await realpath(dir).catch(() => dir)}/`;
   const mount = [...mounts].find((path) => path.startsWith(prefix));
   if (mount !== undefined) throw new Error(`cannot remove ${what} while ${mount} is mounted`);

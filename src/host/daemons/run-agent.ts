@@ -354,7 +354,11 @@ export async function buildRuntime(
     clock: nodeClock,
     switchUser,
     // Other users cannot reach the runtime's own directory.
-    executorFiles: { directory: `${directory}-executors`, command: launcherCommand([]), path: process.env.PATH ?? "" },
+    executorFiles: {
+      directory: `${directory}-executors`,
+      command: launcherCommand([]),
+      path: process.env.PATH ?? "",
+    },
   });
   if (runtime.kind === "process") return processRuntime;
   const { createContainerdRuntime } = await import("../../agents/runtimes/containerd/containerd-runtime.ts");

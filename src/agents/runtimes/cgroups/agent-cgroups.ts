@@ -108,7 +108,10 @@ export class AgentCgroups {
     const { primary } = this;
     if (primary === undefined) throw new Error("this machine has no cgroups to delegate");
     if (primary.placement.kind === "unavailable") throw new Error(primary.placement.reason);
-    const limited = this.#usable().map(({ parent }) => ({ base: dirname(dirname(parent)), dir: join(parent, id) }));
+    const limited = this.#usable().map(({ parent }) => ({
+      base: dirname(dirname(parent)),
+      dir: join(parent, id),
+    }));
     return planDelegation(limited, relative(primary.mount, join(primary.parent, id)));
   }
 
@@ -230,7 +233,9 @@ function taskDir(subtree: Subtree, id: ContainerId, pod: ContainerId | undefined
 /** Returns false if a limit has to wait. cgroup v1 also rejects a CPU quota that is lower than a descendant's. */
 function shrinkCgroup(subtree: Subtree, dir: string, limits: ContainerLimits): Promise<boolean> {
   const isSafe = isSafeMemoryLimit(subtree.version, dir, limits.memoryBytes);
-  const settings = updateSettingsFor(subtree, limits).filter((setting) => isSafe || !isHardMemoryLimit(setting));
+  const settings = updateSettingsFor(subtree, limits).filter(
+    (setting) => isSafe || !isHardMemoryLimit(setting),
+  );
   return resizeCgroup(dir, settings).then(
     () => isSafe,
     () => false,

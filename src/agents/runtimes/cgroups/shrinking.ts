@@ -15,7 +15,8 @@ export function isSafeMemoryLimit(version: 1 | 2, dir: string, limitBytes: numbe
   // "max" is not a number, so the comparison is false.
   if (limitBytes === 0 || limitBytes >= Number(read(limit))) return true;
   const stat = read("memory.stat");
-  const statValue = (key: string): number => Number(new RegExp(`^${prefix}${key} (\\d+)$`, "m").exec(stat)?.[1] ?? 0);
+  const statValue = (key: string): number =>
+    Number(new RegExp(`^${prefix}${key} (\\d+)$`, "m").exec(stat)?.[1] ?? 0);
   const unreclaimable = Number(read(usage)) - statValue("active_file") - statValue("inactive_file");
   return unreclaimable + SHRINK_HEADROOM_BYTES <= limitBytes;
 }

@@ -58,7 +58,9 @@ export class Cleanups {
     await killEarlierRun(dir, bootId);
     const child = spawn("/bin/sh", [join(dir, SCRIPT)], { cwd: "/", env: {}, stdio: "ignore" });
     const exited = new Promise<string | number | null>((resolve) => {
-      child.once("error", ({ message }) => resolve(message)).once("exit", (code, signal) => resolve(signal ?? code));
+      child
+        .once("error", ({ message }) => resolve(message))
+        .once("exit", (code, signal) => resolve(signal ?? code));
     });
     const { pid } = child;
     if (pid === undefined) throw new Error(String(await exited));
@@ -77,6 +79,9 @@ export class Cleanups {
 }
 
 async function killEarlierRun(dir: string, bootId: string): Promise<void> {
-  const [boot, pid, startTicks = ""] = (await readFile(join(dir, PROCESS), "latin1").catch(() => "")).split(" ");
-  if (boot === bootId && (await isAlive({ pid: Number(pid), startTicks }))) sendSignal([-Number(pid)], "SIGKILL");
+  const [boot, pid, startTicks = ""] = (await readFile(join(dir, PROCESS), "latin1").catch(() => "")).split(
+    " ",
+  );
+  if (boot === bootId && (await isAlive({ pid: Number(pid), startTicks })))
+    sendSignal([-Number(pid)], "SIGKILL");
 }

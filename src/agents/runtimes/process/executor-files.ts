@@ -3,7 +3,11 @@
 import { chmodSync, chownSync, existsSync, mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { AGENT_PATH_VARIABLE, COMMAND_VARIABLE, PRIVATE_DIR_VARIABLE } from "../../../contract/executor-labels.ts";
+import {
+  AGENT_PATH_VARIABLE,
+  COMMAND_VARIABLE,
+  PRIVATE_DIR_VARIABLE,
+} from "../../../contract/executor-labels.ts";
 import type { ContainerId } from "../../../kernel/ids.ts";
 import type { Account } from "../accounts.ts";
 import { mountPoints, rejectIfMounted } from "../mount-points.ts";
@@ -19,7 +23,10 @@ export interface ExecutorFilesOptions {
 }
 
 /** Returns the executor's additional environment variables. */
-export function executorVariables({ directory, path }: ExecutorFilesOptions, id: ContainerId): Record<string, string> {
+export function executorVariables(
+  { directory, path }: ExecutorFilesOptions,
+  id: ContainerId,
+): Record<string, string> {
   return {
     [COMMAND_VARIABLE]: join(directory, "tepui"),
     [PRIVATE_DIR_VARIABLE]: join(directory, id),
@@ -27,7 +34,11 @@ export function executorVariables({ directory, path }: ExecutorFilesOptions, id:
   };
 }
 
-export function createExecutorFiles(options: ExecutorFilesOptions, id: ContainerId, owner: Account | undefined): void {
+export function createExecutorFiles(
+  options: ExecutorFilesOptions,
+  id: ContainerId,
+  owner: Account | undefined,
+): void {
   const privateDir = join(options.directory, id);
   mkdirSync(privateDir, { recursive: true, mode: 0o700 });
   if (owner !== undefined) chownSync(privateDir, owner.uid, owner.gid);

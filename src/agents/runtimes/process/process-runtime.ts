@@ -47,7 +47,13 @@ import { WAIT_STATUS_KILLED, waitStatusOfCode } from "../wait-status.ts";
 import { type AttachedPipes, attachedStreams, attachPipes, resize } from "./attached-streams.ts";
 import { Cleanups, saveCleanup } from "./cleanup.ts";
 import { ExecCommands } from "./exec-commands.ts";
-import { createExecutorFiles, type ExecutorFilesOptions, executorVariables, removePrivateDir, updateCommand } from "./executor-files.ts";
+import {
+  createExecutorFiles,
+  type ExecutorFilesOptions,
+  executorVariables,
+  removePrivateDir,
+  updateCommand,
+} from "./executor-files.ts";
 import { type ExitWatch, type WatchedTask, watchExit } from "./exit-watch.ts";
 import { networkPrefix } from "./network-prefix.ts";
 import {
@@ -194,7 +200,8 @@ class ProcessRuntime implements Runtime {
       const command = this.#command(spec, state, program, identity, network);
       return await state.execs.launch(spec.id, { ...command, cgroups, sandbox: spec.sandbox });
     }
-    const delegation = spec.limits.delegates && (await withLimits(async () => this.#cgroups.delegation(spec.id)));
+    const delegation =
+      spec.limits.delegates && (await withLimits(async () => this.#cgroups.delegation(spec.id)));
     const cgroups = delegation?.cgroups.map(({ dir }) => dir) ?? (await this.#cgroupsOf(spec, state));
     const leaves = delegation === undefined ? {} : { leaves: delegation.leaves };
     const inside = spec.inside === undefined ? {} : ({ inside: true } as const);
@@ -208,7 +215,8 @@ class ProcessRuntime implements Runtime {
     }
     try {
       await this.#createCgroups(spec, cgroups);
-      if (delegation !== undefined) await withLimits(async () => createDelegation(delegation, identity?.account));
+      if (delegation !== undefined)
+        await withLimits(async () => createDelegation(delegation, identity?.account));
       await this.#linkVolumes(spec, identity);
       await linkMounts(spec, identity?.account);
       await this.#prepareExecutor(spec, dir, command);
@@ -219,7 +227,10 @@ class ProcessRuntime implements Runtime {
     }
   }
 
-  #environmentOf({ id, executor, environment }: ContainerSpec, delegation: Delegation | undefined): ContainerSpec["environment"] {
+  #environmentOf(
+    { id, executor, environment }: ContainerSpec,
+    delegation: Delegation | undefined,
+  ): ContainerSpec["environment"] {
     if (executor === undefined) return environment;
     return {
       ...(this.#executorFiles === undefined ? {} : executorVariables(this.#executorFiles, id)),
@@ -229,11 +240,17 @@ class ProcessRuntime implements Runtime {
   }
 
   /** The cleanup command uses the host network, because the executor's own does not survive a reboot. */
-  async #prepareExecutor({ id, executor, sandbox }: ContainerSpec, dir: string, command: CommandOptions): Promise<void> {
+  async #prepareExecutor(
+    { id, executor, sandbox }: ContainerSpec,
+    dir: string,
+    command: CommandOptions,
+  ): Promise<void> {
     if (executor === undefined) return;
-    if (this.#executorFiles !== undefined) createExecutorFiles(this.#executorFiles, id, command.runAs?.account);
+    if (this.#executorFiles !== undefined)
+      createExecutorFiles(this.#executorFiles, id, command.runAs?.account);
     const { network: _network, terminal: _terminal, ...options } = command;
-    if (executor.cleanupCommand !== undefined) await saveCleanup(dir, executor.cleanupCommand, sandbox, options);
+    if (executor.cleanupCommand !== undefined)
+      await saveCleanup(dir, executor.cleanupCommand, sandbox, options);
   }
 
   /** Links the pod's volumes into its sandbox, as for tasks. */
@@ -374,8 +391,7 @@ class ProcessRuntime implements Runtime {
 
   async #parentCgroups(inside: ContainerId, { records }: RuntimeState): Promise<readonly string[]> {
     const launch = this.#tasks.get(inside)?.launch ?? (await records.readLaunch(inside));
-    if (launch === undefined)
-      throw new RuntimeFailure("launch-failed", `container ${inside} does not exist`);
+    if (launch === undefined) throw new RuntimeFailure("launch-failed", `container ${inside} does not exist`);
     return ownCgroups(launch);
   }
 

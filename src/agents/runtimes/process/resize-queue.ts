@@ -26,7 +26,10 @@ export class ResizeQueue {
     const attempt = async (): Promise<void> => {
       await previous?.done.catch(() => undefined);
       if (this.#latest.get(id) !== resize || (await apply()) || this.#latest.get(id) !== resize) return;
-      resize.retry = this.#clock.after(SHRINK_RETRY_MS, () => void this.add(id, apply).catch(() => undefined));
+      resize.retry = this.#clock.after(
+        SHRINK_RETRY_MS,
+        () => void this.add(id, apply).catch(() => undefined),
+      );
     };
     const resize: Resize = { done: attempt() };
     this.#latest.set(id, resize);

@@ -11,7 +11,9 @@ const KINDS = new Map<string, (logger: Logger) => Promise<void>>([
   [
     "control-plane",
     async (logger) => {
-      const { controlPlaneExecutor } = await import("../../../frameworks/kubernetes/control-plane/executor.ts");
+      const { controlPlaneExecutor } = await import(
+        "../../../frameworks/kubernetes/control-plane/executor.ts"
+      );
       await runExecutor(controlPlaneExecutor, logger);
     },
   ],
@@ -26,7 +28,9 @@ const KINDS = new Map<string, (logger: Logger) => Promise<void>>([
     "node-cleanup",
     async () => {
       const { cleanUpNode } = await import("../../../frameworks/kubernetes/node/host.ts");
-      await cleanUpNode(assertDefined(process.env[PRIVATE_DIR_VARIABLE], `${PRIVATE_DIR_VARIABLE} is not set`));
+      await cleanUpNode(
+        assertDefined(process.env[PRIVATE_DIR_VARIABLE], `${PRIVATE_DIR_VARIABLE} is not set`),
+      );
     },
   ],
 ]);

@@ -46,8 +46,11 @@ export class ConfigurationExchange {
   receive(message: Configure | Addresses): Promise<void> {
     return this.#inOrder.run(async () => {
       const configuration = message.kind === "configure" ? message : withAddresses(this.#applied, message);
-      if (this.#isStopped || configuration === undefined || isDeepStrictEqual(configuration, this.#applied)) return;
-      const changed = Object.entries(configuration.files).filter(([name, text]) => this.#applied?.files[name] !== text);
+      if (this.#isStopped || configuration === undefined || isDeepStrictEqual(configuration, this.#applied))
+        return;
+      const changed = Object.entries(configuration.files).filter(
+        ([name, text]) => this.#applied?.files[name] !== text,
+      );
       await writePrivateFiles(this.#options.directory, Object.fromEntries(changed));
       await this.#options.apply(configuration, new Set(changed.map(([name]) => name)));
       this.#applied = configuration;
@@ -60,12 +63,18 @@ export class ConfigurationExchange {
   }
 }
 
-function withAddresses(current: Configure | undefined, { gateway, apiServers }: Addresses): Configure | undefined {
+function withAddresses(
+  current: Configure | undefined,
+  { gateway, apiServers }: Addresses,
+): Configure | undefined {
   return current && { ...current, gateway, apiServers };
 }
 
 /** Replaces each file atomically. All are written before the first is renamed, because certificates and keys pair up. */
-export async function writePrivateFiles(directory: string, files: Readonly<Record<string, string>>): Promise<void> {
+export async function writePrivateFiles(
+  directory: string,
+  files: Readonly<Record<string, string>>,
+): Promise<void> {
   await mkdir(directory, { recursive: true, mode: 0o700 });
   const paths = Object.entries(files).map(([name, text]) => [join(directory, basename(name)), text] as const);
   for (const [path, text] of paths) await writeFile(`${path}.new`, text, { mode: 0o600 });

@@ -95,7 +95,7 @@ export class AgentConnection {
         Accept: "application/json",
         ...(token === undefined ? {} : { Authorization: `Bearer ${token}` }),
       },
-      body: encodeJson(messageTypes.ExecutorCall, { ...call, ...ids }),
+      body: encodeJson<ExecutorCall>(messageTypes.ExecutorCall, { ...call, ...ids }),
       ...(call.type === "SUBSCRIBE" ? { isStream: true, signal: this.subscribing.signal } : {}),
       ...timeoutFields(REQUEST_TIMEOUT_MS),
     });
