@@ -79,7 +79,12 @@ async function launch(id: string, mem: number, info: Partial<TaskInfo> = {}): Pr
 }
 
 /** Reads a file of the cgroup that limits the executor and its delegated cgroup. */
-function limit({ TEPUI_CGROUP }: Report, controller: "memory" | "pids", v1File: string, v2File = v1File): number {
+function limit(
+  { TEPUI_CGROUP }: Report,
+  controller: "memory" | "pids",
+  v1File: string,
+  v2File = v1File,
+): number {
   const found = hierarchies.find(({ controllers }) => controllers.includes(controller));
   const { mount, version } = assertDefined(found, "the controller exists");
   return Number(readFileSync(join(mount, dirname(TEPUI_CGROUP), version === 1 ? v1File : v2File), "utf8"));
@@ -156,10 +161,18 @@ test("the cleanup runs for an executor that ended while the agent was down, and 
   const record = join(rebooted.TEPUI_PRIVATE_DIR.replace("-executors/", "/process/"), "launch.json");
   const launched = JSON.parse(readFileSync(record, "utf8"));
   writeFileSync(record, JSON.stringify({ ...launched, bootId: "another" }));
-  await eventually("the cgroups to be removed", () => removeCgroups(launched.cgroups).then(() => true, () => false));
+  await eventually("the cgroups to be removed", () =>
+    removeCgroups(launched.cgroups).then(
+      () => true,
+      () => false,
+    ),
+  );
   agent().start();
 
-  for (const [id, report] of [["down.own", down], ["rebooted.own", rebooted]] as const) {
+  for (const [id, report] of [
+    ["down.own", down],
+    ["rebooted.own", rebooted],
+  ] as const) {
     await scheduler.until(id, "TASK_FAILED");
     expect(cleaned(report)).toBe("state\n");
     await untilRemoved(report);

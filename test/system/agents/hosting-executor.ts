@@ -14,7 +14,9 @@ executor
     const message = JSON.stringify({ ...process.env, version, pid: process.pid });
     return executor.update(task_id.value, "TASK_RUNNING", { message });
   })
-  .on("kill", ({ taskId, graceMs }) => executor.update(taskId, "TASK_KILLED", { message: `grace ${graceMs}` }))
+  .on("kill", ({ taskId, graceMs }) =>
+    executor.update(taskId, "TASK_KILLED", { message: `grace ${graceMs}` }),
+  )
   .on("disconnected", async () => {
     const taskId = process.env.FINISH_WHEN_DISCONNECTED;
     if (taskId !== undefined) await executor.update(taskId, "TASK_FINISHED");
