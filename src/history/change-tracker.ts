@@ -1,6 +1,7 @@
 // Tracks which parts of the cluster state have changed, so that the web UI refetches only the affected views.
 import type { Event } from "../state/events.ts";
 import type { LogFollower } from "./follower.ts";
+import { writesKubernetesObjects } from "./kubernetes-objects.ts";
 import { toMark } from "./marks.ts";
 
 type StatePart =
@@ -36,6 +37,7 @@ export class ChangeTracker {
   constructor(follower: LogFollower) {
     this.#follower = follower;
     follower.watch((event) => {
+      if (writesKubernetesObjects(event)) return;
       const part = PART_BY_EVENT[event.kind];
       if (part !== null) this.#touched.add(part);
       const isMark = !this.#touched.has("marks") && toMark(event, NO_POSITION, follower.state) !== null;

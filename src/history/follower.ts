@@ -1,11 +1,12 @@
 // Applies the log entry by entry, holds the latest state, and splits the applied entries into history segments.
 import { decodeLogEntry } from "../debugger/index.ts";
 import { assert } from "../kernel/assert.ts";
-import type { Entry } from "../state/codec.ts";
+import { type Entry, encodeEntry } from "../state/codec.ts";
 import type { Event } from "../state/events.ts";
 import { evolve } from "../state/evolve.ts";
 import type { ClusterState } from "../state/model.ts";
 import { decodeAnchor, encodeAnchor } from "./anchor.ts";
+import { removeKubernetesObjects, withoutKubernetesObjects } from "./kubernetes-objects.ts";
 import { MARKS_PER_SEGMENT_MAX, SEGMENT_EVENTS_MIN, SEGMENT_EVENTS_PER_OBJECT } from "./limits.ts";
 import { downsampleMarks, type Mark, toMark } from "./marks.ts";
 import type { LoggedEntry, Segment } from "./segment.ts";
@@ -41,6 +42,7 @@ export class LogFollower {
 
   /** @param state the state after the entry at `index`; the follower takes ownership of it */
   constructor(state: ClusterState, index: number) {
+    removeKubernetesObjects(state);
     this.state = state;
     this.index = index;
   }
@@ -65,8 +67,9 @@ export class LogFollower {
   /** @throws Error if a newer version wrote the entry */
   apply(entry: LoggedEntry): void {
     this.index = entry.index;
-    const content = decodeLogEntry(entry);
-    if (content === null) return;
+    const logged = decodeLogEntry(entry);
+    if (logged === null) return;
+    const content = withoutKubernetesObjects(logged);
     const at = { index: entry.index, wall: content.wall };
     for (const event of content.events) {
       for (const before of this.#watchers) before(event);
@@ -75,7 +78,10 @@ export class LogFollower {
       evolve(this.state, event, content.time, content.wall);
       for (const after of this.#afterWatchers) after(event);
     }
-    if (this.#currentSegment !== null) appendEntry(this.#currentSegment, entry, content);
+    if (this.#currentSegment === null) return;
+    const retained =
+      content === logged ? entry : { index: entry.index, payload: encodeEntry(content, this.state.format) };
+    appendEntry(this.#currentSegment, retained, content);
   }
 
   /** Returns the entries since the last cut. */

@@ -1,4 +1,5 @@
 // Reads the history: the state at any point in time, the events in a range, and the timeline's marks.
+
 import { decodeLogEntry, describeEvent, mentionsAnyId, toWallClockEvent } from "../debugger/index.ts";
 import { pushAll } from "../kernel/lists.ts";
 import type { Entry } from "../state/codec.ts";
@@ -7,6 +8,7 @@ import type { ClusterState } from "../state/model.ts";
 import { encodeSnapshot } from "../state/snapshot.ts";
 import { Cursor } from "./cursor.ts";
 import type { LogFollower, MemorySegment } from "./follower.ts";
+import { writesKubernetesObjects } from "./kubernetes-objects.ts";
 import { EVENTS_PER_RESPONSE_MAX, MARKS_PER_RESPONSE_MAX, SEGMENTS_SEARCHED_MAX } from "./limits.ts";
 import { downsampleMarks, type Mark } from "./marks.ts";
 import type { LoggedEntry, Segment } from "./segment.ts";
@@ -265,6 +267,7 @@ function collectEvents(
     const { wall } = content;
     if (isBefore(entry.index, wall, from) || isAfter(entry.index, wall, to)) continue;
     for (const event of [...content.events].reverse()) {
+      if (writesKubernetesObjects(event)) continue;
       if (without.has(event.kind) || (ids !== null && !mentionsAnyId(event, ids))) continue;
       if (isVisible?.(event) === false) continue;
       const wallClockEvent = toWallClockEvent(event, content);

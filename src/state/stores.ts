@@ -73,6 +73,11 @@ export function findStore({ all }: Stores, { owner, name }: StoreName): Store | 
   return all.get(storeIdOf({ owner, name })) ?? all.get(storeIdOf({ owner: "", name }));
 }
 
+/** Whether this is the store behind a Kubernetes cluster's etcd API. Its values are encoded and change often. */
+export function holdsKubernetesObjects({ name }: StoreName): boolean {
+  return name.startsWith("kubernetes-") && name.endsWith(".data");
+}
+
 /** Returns the entry's size in characters, including a fixed overhead. */
 export function entrySize({ key, value }: StoreValue): number {
   return STORE_ENTRY_CHARACTERS + key.length + value.length;

@@ -17,7 +17,7 @@ import { connectTo, EtcdClient, ifUnchanged, keyRange, type Watch } from "../sup
 import { fc, SEED } from "../support/seeded.ts";
 
 const OPERATIONS_PER_ROUND = 120;
-const ROUNDS_PER_PHASE = 3;
+const ROUNDS_PER_PHASE = 2;
 /** Together they are in every watched range. */
 const SENTINELS = ["/registry/pods/a", "/registry/secrets/a"];
 const WATCHED = [...SENTINELS, "/registry/", "/registry/pods/", "/registry/secrets/"];

@@ -5,7 +5,7 @@ import type { Effect } from "../effects.ts";
 import type { StoreChanged } from "../events.ts";
 import { storeAdopted, storeChanged, storeRemoved } from "../evolve/stores.ts";
 import type { ClusterState } from "../model.ts";
-import { changeIdOf, type StoreName, type StoreValue, storeIdOf } from "../stores.ts";
+import { changeIdOf, holdsKubernetesObjects, type StoreName, type StoreValue, storeIdOf } from "../stores.ts";
 import type { EventKinds } from "./event-kind.ts";
 
 /** The maximum number of keys listed in a description; the rest are counted. */
@@ -22,7 +22,9 @@ export const STORE_EVENTS = {
       [
         `${formatStoreName(store)}:`,
         ...(onBehalfOf === undefined ? [] : [`[${onBehalfOf.map(formatUserRequest).join("; ")}]`]),
-        ...(put.length === 0 ? [] : [`put ${formatList(put.map(valueText))}`]),
+        ...(put.length === 0
+          ? []
+          : [`put ${formatList(put.map(holdsKubernetesObjects(store) ? ({ key }) => key : valueText))}`]),
         ...(deleted.length === 0 ? [] : [`delete ${formatList(deleted)}`]),
       ].join(" "),
   },
