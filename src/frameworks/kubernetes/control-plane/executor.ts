@@ -12,6 +12,7 @@ import { CONTROL_PLANE_PROGRAMS } from "../model.ts";
 import { delegatedNetwork } from "../network/pod-network.ts";
 import type { Configure } from "../protocol.ts";
 import {
+  ETCD_CONNECT_MS_MAX,
   KUBERNETES_MINOR_VERSION_MIN,
   READINESS_POLL_MS,
   READINESS_TIMEOUT_MS,
@@ -39,7 +40,7 @@ async function start(context: Context): Promise<ExecutorHandlers> {
   requireSupported(version, context.agent.hostname);
   const apiPort = apiPortOf(context.task);
   // TLS passes through both forwarders, so they give other processes on the host no access.
-  const etcd = await forward({ path: etcdSocketOf(spec.name) });
+  const etcd = await forward({ path: etcdSocketOf(spec.name) }, [], ETCD_CONNECT_MS_MAX);
   const extender = await forward({ host: "127.0.0.1", port: 0 });
   const replica = { spec, address, apiPort, directory: pkiDir, extenderPort: extender.port };
   const forwarders: Forwarder[] = [etcd, extender];
@@ -107,7 +108,9 @@ class ControlPlanePrograms {
 
   #onExit({ name, reason, output, failures }: ProgramExit): void {
     if (name !== "kube-apiserver") return;
-    const message = `${name} ${reason}: ${output.split("\n").at(-1)}`;
+    // The last line of output has the cause, unless a signal ended the program.
+    const cause = reason.includes("SIG") ? "" : `: ${output.split("\n").at(-1)}`;
+    const message = `${name} ${reason}${cause}`;
     if (!this.#wasReady && failures >= START_FAILURES_MAX) this.#context.fail(message);
     else if (!this.#wasReady) this.#context.report("TASK_STARTING", { message });
     else if (this.#state === "ready") {

@@ -1,8 +1,9 @@
 // A local TCP or Unix socket forwarder. It gives Kubernetes' programs a fixed address for servers that move.
 import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
 import { parseAddress } from "../../../kernel/address.ts";
-import { FORWARD_CONNECT_TIMEOUT_MS, FORWARD_KEEPALIVE_MS } from "./limits.ts";
+import { FORWARD_CONNECT_TIMEOUT_MS, FORWARD_KEEPALIVE_MS, FORWARD_RETRY_MS } from "./limits.ts";
 
 /** Port 0 selects a free port. */
 export type ListenAddress = { readonly host: string; readonly port: number } | { readonly path: string };
@@ -15,8 +16,16 @@ export interface Forwarder {
   close(): Promise<void>;
 }
 
-/** Each connection goes to the first target that accepts it, starting with the one that accepted the last. */
-export async function forward(listen: ListenAddress, initial: readonly string[] = []): Promise<Forwarder> {
+/**
+ * Each connection goes to the first target that accepts it, starting with the one that accepted the last.
+ * @param retryForMs how long to hold a connection that no target responds to, and to resend its first message. For TLS
+ *   clients whose own backoff would prolong an outage: gRPC's grows to two minutes.
+ */
+export async function forward(
+  listen: ListenAddress,
+  initial: readonly string[] = [],
+  retryForMs = 0,
+): Promise<Forwarder> {
   let targets = initial;
   let preferred: string | undefined;
   /** The target of each client; undefined while it connects. */
@@ -25,18 +34,31 @@ export async function forward(listen: ListenAddress, initial: readonly string[] 
   async function serve(client: Socket): Promise<void> {
     clients.set(client, undefined);
     client.on("error", () => client.destroy()).once("close", () => clients.delete(client));
+    const deadlineMs = performance.now() + retryForMs;
+    const greeting = retryForMs === 0 ? undefined : await firstMessage(client);
+    while (greeting !== null && !client.destroyed) {
+      if (await connectToTarget(client, greeting)) return;
+      if (performance.now() >= deadlineMs) break;
+      await sleep(FORWARD_RETRY_MS);
+    }
+    client.destroy();
+  }
+
+  async function connectToTarget(client: Socket, greeting: Buffer | undefined): Promise<boolean> {
     for (const target of targets.toSorted((a, b) => Number(b === preferred) - Number(a === preferred))) {
       const upstream = await dial(target);
       if (upstream === null) continue;
-      if (client.destroyed || !targets.includes(target)) {
-        upstream.destroy();
-        break;
+      const isUsable = () => !client.destroyed && targets.includes(target);
+      if (isUsable()) clients.set(client, target);
+      if (isUsable() && (greeting === undefined || (await exchange(client, upstream, greeting)))) {
+        preferred = target;
+        splice(client, upstream);
+        return true;
       }
-      preferred = target;
-      clients.set(client, target);
-      return splice(client, upstream);
+      upstream.destroy();
+      if (!client.destroyed) clients.set(client, undefined);
     }
-    client.destroy();
+    return false;
   }
 
   const server = createServer({ allowHalfOpen: true, noDelay: true }, (client) => void serve(client));
@@ -68,6 +90,24 @@ async function dial(target: string): Promise<Socket | null> {
     socket.destroy();
     return null;
   }
+}
+
+/** Null if the socket ends without data. */
+function firstMessage(socket: Socket): Promise<Buffer | null> {
+  return new Promise((resolve) => {
+    socket.once("readable", () => resolve(socket.read())).once("close", () => resolve(null));
+  });
+}
+
+/** Sends the client's first message upstream, and the response to the client. False if there is no response. */
+async function exchange(client: Socket, upstream: Socket, greeting: Buffer): Promise<boolean> {
+  const abort = () => upstream.destroy();
+  client.once("close", abort);
+  upstream.write(greeting);
+  const response = await firstMessage(upstream);
+  client.off("close", abort);
+  if (response !== null) client.write(response);
+  return response !== null;
 }
 
 function splice(client: Socket, upstream: Socket): void {

@@ -22,3 +22,5 @@ export const PROGRAM_REDIRECTS_MAX = 10;
 export const FORWARD_CONNECT_TIMEOUT_MS = 2_000;
 /** Idle time before TCP keep-alive probes start on a forwarded connection. Milliseconds. */
 export const FORWARD_KEEPALIVE_MS = 5_000;
+/** Between the attempts of a forwarder that holds a connection. Milliseconds. */
+export const FORWARD_RETRY_MS = 250;
