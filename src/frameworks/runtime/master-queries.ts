@@ -38,7 +38,8 @@ export function namespacesFetcher(masters: readonly string[], platform: Platform
   const get = async <Body>(path: string): Promise<Body | undefined> => {
     const options = { masters, headers: identityHeaders({}), transport, platform, route };
     const client = new LeaderClient({ ...options, timeoutMs: NAMESPACES_TIMEOUT_MS });
-    const { status, text } = await client.requestText({ method: "GET", path });
+    // A master of an older release responds with 404. Its cluster cannot have namespaces.
+    const { status, text } = await client.requestText({ method: "GET", path, mayBeMissing: true });
     if (status === 404 || status === 403) return undefined;
     if (status !== 200) throw new Error(`the masters responded with ${status} ${text}`);
     return JSON.parse(text) as Body;

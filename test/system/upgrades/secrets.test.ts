@@ -59,10 +59,11 @@ async function runWithSecret(name: string): Promise<string> {
     join(directory, `${name}.${ending}`),
   ) as [string, string, string];
   await writeFile(value, `sesame-${name}`);
-  await eventually(
-    "the secret to be set",
-    async () => (await tepui(["secret", "set", name, "--from-file", value], { env })).code === 0,
-  );
+  await eventually("the secret to be set", async () => {
+    const { code, stderr } = await tepui(["secret", "set", name, "--from-file", value], { env });
+    if (code !== 0) throw new Error(stderr);
+    return true;
+  });
   const app = {
     ...{ id: name, cpus: 0.1, mem: 32, cmd: `printf %s "$PASSWORD" > ${seen}; sleep 600` },
     ...{ secrets: { password: { source: name } }, env: { PASSWORD: { secret: "password" } } },
