@@ -50,7 +50,8 @@ export function createDelegation(
 ): void {
   for (const { base, dir } of cgroups) {
     const delegated = join(dir, DELEGATED);
-    createPath(base, delegated);
+    // The agent enables no controllers in a hierarchy that it does not use, such as v2 on a hybrid host.
+    createPath(base, delegated, leaves.includes(join(dir, LEAF)));
     if (owner === undefined) continue;
     // On cgroup v2, moving a process needs write access to the common ancestor's cgroup.procs.
     const files = [join(dir, "cgroup.procs"), ...DELEGATED_FILES.map((name) => join(delegated, name))];
@@ -59,11 +60,11 @@ export function createDelegation(
   for (const leaf of leaves) mkdirSync(leaf);
 }
 
-function createPath(base: string, dir: string): void {
+function createPath(base: string, dir: string, enablesControllers: boolean): void {
   let parent = base;
   for (const name of relative(base, dir).split("/")) {
     const child = join(parent, name);
-    enableAllControllers(parent);
+    if (enablesControllers) enableAllControllers(parent);
     mkdirSync(child, { recursive: true });
     inheritCpuset(parent, child);
     parent = child;
