@@ -63,6 +63,7 @@ const pure = [
   ...["kernel", "access", "log", "raft", "allocator", "state", "master", "debugger", "history"],
   "frameworks/diagnosis",
   "frameworks/jobs/core",
+  "frameworks/kubernetes/core",
   "frameworks/services/core",
   "frameworks/services/definitions",
 ];

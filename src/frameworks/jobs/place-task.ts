@@ -13,8 +13,8 @@ import { agentConstraintsOf } from "../services/placement/demand.ts";
 import { canJoinNetworks, identityOfJob, withNetworkIdentity } from "../services/placement/networks.ts";
 import { placeOf } from "../services/placement/place-of.ts";
 import { takeScalars } from "../services/placement/resources/requests.ts";
-import { ownerOf, roleOf, UNRESERVED } from "../services/placement/resources/reservations.ts";
-import { type Preference, ResourcePool } from "../services/placement/resources/resource-pool.ts";
+import { preferPlainResources } from "../services/placement/resources/reservations.ts";
+import { ResourcePool } from "../services/placement/resources/resource-pool.ts";
 import { type FindSecret, type SecretOf, secretsOf } from "../services/placement/secrets.ts";
 import { killPolicyOf } from "../services/placement/task-info/app-task.ts";
 import { commandOfApp } from "../services/placement/task-info/command.ts";
@@ -47,7 +47,7 @@ export function newTaskPlacement(secret: FindSecret): PlaceTask {
     const place = placeOf(offer);
     if (!canJoinNetworks(app.networks, place)) return { kind: "rejected" };
     if (!constraints.areMet({ kind: "app", definition: app }, place, NO_PEERS)) return { kind: "rejected" };
-    const pool = new ResourcePool(resources, resourcePreference);
+    const pool = new ResourcePool(resources, preferPlainResources);
     const taken = takeScalars(pool, [request.work]);
     if (typeof taken === "string") return { kind: "rejected" };
     const task: TaskInfo = {
@@ -66,16 +66,6 @@ export function newTaskPlacement(secret: FindSecret): PlaceTask {
 export function constraintsOfJob(runSpec: RunSpec): readonly OfferConstraint[] {
   return agentConstraintsOf({ kind: "app", definition: toApp(runSpec) });
 }
-
-/**
- * Jobs do not use reservations of service instances, special disks, or shared or revocable resources. They prefer the
- * role's reserved resources to unreserved ones.
- */
-const resourcePreference: Preference = (resource) => {
-  const { disk, shared, revocable } = resource;
-  if ((disk ?? shared ?? revocable ?? ownerOf(resource)) !== undefined) return undefined;
-  return roleOf(resource) === UNRESERVED ? 1 : 0;
-};
 
 function taskOf(
   app: AppDefinition,

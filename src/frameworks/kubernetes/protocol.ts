@@ -19,6 +19,8 @@ export interface ControlPlaneTaskData {
 export interface NodeTaskData {
   readonly kind: "node";
   readonly nodeName: string;
+  /** The Node's labels: the agent's zone, region and attributes. */
+  readonly labels?: Readonly<Record<string, string>>;
 }
 
 /** `TaskInfo.data` of a pod's task. */

@@ -74,6 +74,9 @@ export interface Pod extends KubernetesObject {
     readonly nodeSelector?: Readonly<Record<string, string>>;
     readonly affinity?: {
       readonly nodeAffinity?: { readonly requiredDuringSchedulingIgnoredDuringExecution?: NodeSelector };
+      readonly podAntiAffinity?: {
+        readonly requiredDuringSchedulingIgnoredDuringExecution?: readonly unknown[];
+      };
     };
     readonly priority?: number;
     readonly schedulerName?: string;

@@ -50,3 +50,13 @@ function labelsOf({ frameworkId, instanceId }: Owner): Labels {
     ],
   };
 }
+
+/**
+ * Ranks resources for a task that uses no reservations of service instances, special disks, or shared or revocable
+ * resources. The role's reserved resources come before unreserved ones.
+ */
+export function preferPlainResources(resource: Resource): number | undefined {
+  const { disk, shared, revocable } = resource;
+  if ((disk ?? shared ?? revocable ?? ownerOf(resource)) !== undefined) return undefined;
+  return roleOf(resource) === UNRESERVED ? 1 : 0;
+}

@@ -1,0 +1,136 @@
+// Responds to kube-scheduler's filter and bind requests. Binds that arrive while an ACCEPT is in flight are launched
+// together with the next offer, and meanwhile the filter counts on what the last offer had left.
+import type { Resource } from "../../../contract/types.ts";
+import {
+  BIND_LAUNCH_TIMEOUT_MS,
+  OFFER_FRESH_MS,
+  OFFER_WAIT_MS,
+  POD_RETRY_MS_MIN,
+  REVIVE_INTERVAL_MS_MIN,
+} from "./limits.ts";
+import { isActive, nodesByName } from "./lookups.ts";
+import type { Bind, Executor, PodTask, State, Step } from "./model.ts";
+import { addPodTask } from "./pod-tasks.ts";
+import { take } from "./resources.ts";
+import { newId, POD_TASK_PREFIX, podTaskOf } from "./task-info.ts";
+
+type Filter = State["filters"][number];
+type Nodes = ReadonlyMap<string, Executor>;
+
+export function serveExtender(step: Step): void {
+  const { state } = step;
+  if (state.binds.length + state.filters.length === 0) return;
+  const nodes = nodesByName(state);
+  state.binds = state.binds.filter((bind) => !serveBind(step, bind, nodes.get(bind.nodeName)));
+  state.filters = state.filters.filter((filter) => !serveFilter(step, filter, nodes));
+}
+
+/** Until then, offers may still follow the last REVIVE or ACCEPT. */
+export function filterDeadline(state: State, { since }: Filter): number {
+  const awaitedSince = state.needsRevive
+    ? since + REVIVE_INTERVAL_MS_MIN
+    : Math.max(state.revivedAt, state.acceptedAt);
+  return Math.min(awaitedSince + OFFER_WAIT_MS, since + OFFER_FRESH_MS);
+}
+
+/** What the node's agent offered within `maxAgeMs`, less what waiting binds will take. */
+export function freeOn(
+  { state, now }: Step,
+  node: Executor,
+  name: string,
+  maxAgeMs: number,
+): readonly Resource[] {
+  const offers = state.offers.get(node.record.agentId);
+  if (offers === undefined || now > offers.offeredAt + maxAgeMs) return [];
+  let { free } = offers;
+  for (const { nodeName, task, uid } of state.binds) {
+    const size = nodeName === name && task === undefined ? state.pending.get(uid)?.size : undefined;
+    if (size !== undefined) free = take(free, size)?.remaining ?? free;
+  }
+  return free;
+}
+
+/** @returns whether it has responded */
+function serveFilter(step: Step, filter: Filter, nodes: Nodes): boolean {
+  const { state, now } = step;
+  const nodeNames = fittingNodes(step, filter, nodes);
+  if (nodeNames.length === 0) {
+    const areOffersStale = state.isSuppressed || filter.since > state.revivedAt + OFFER_FRESH_MS;
+    state.needsRevive ||= areOffersStale;
+    if (now < filterDeadline(state, filter)) return false;
+    refuse(step, filter, nodes);
+  } else delete state.pending.get(filter.pod.metadata.uid)?.refusedOn;
+  step.actions.push({ kind: "filtered", requestId: filter.requestId, nodeNames });
+  return true;
+}
+
+function fittingNodes(step: Step, { pod, size, nodeNames }: Filter, nodes: Nodes): readonly string[] {
+  const task = step.state.latestTasks.get(pod.metadata.uid);
+  const active = nodeNames.flatMap((name) => {
+    const node = nodes.get(name);
+    return node !== undefined && isActive(node) ? [{ name, node }] : [];
+  });
+  // An earlier bind has launched a task but has not bound the pod.
+  const launched = active.find(({ node }) => node.record.agentId === task?.agentId);
+  if (launched !== undefined) return [launched.name];
+  return active
+    .filter(({ name, node }) => take(freeOn(step, node, name, OFFER_FRESH_MS), size))
+    .map(({ name }) => name);
+}
+
+function refuse({ state, now }: Step, { pod, nodeNames }: Filter, nodes: Nodes): void {
+  // These agents were not offered again, so their earlier offers must not cause a retry.
+  for (const name of nodeNames) {
+    const offers = state.offers.get(nodes.get(name)?.record.agentId ?? "");
+    if (offers?.heldIds.length === 0 && now > offers.offeredAt + OFFER_FRESH_MS) offers.free = [];
+  }
+  const pending = state.pending.get(pod.metadata.uid);
+  if (pending === undefined) return;
+  pending.refusedOn = nodeNames;
+  pending.retryAt = pending.retriedAt + POD_RETRY_MS_MIN;
+  pending.retries = 0;
+}
+
+/** @returns whether it has responded */
+function serveBind(step: Step, bind: Bind, node: Executor | undefined): boolean {
+  const respond = (error?: string): boolean => {
+    step.actions.push({
+      kind: "launched",
+      requestId: bind.requestId,
+      ...(error === undefined ? {} : { error }),
+    });
+    return true;
+  };
+  if (node === undefined || !isActive(node))
+    return respond(`the node ${bind.nodeName} is stopping or unreachable`);
+  if (bind.task === undefined) {
+    const task = taskFor(step, bind, node);
+    if (task === undefined)
+      return step.now >= bind.deadline && respond(`Tepui no longer offers its resources on ${bind.nodeName}`);
+    bind.task = task;
+    bind.deadline = step.now + BIND_LAUNCH_TIMEOUT_MS;
+  }
+  if (bind.task.endMessage !== undefined) return respond(`its task has ended: ${bind.task.endMessage}`);
+  if (bind.task.isRunning) return respond();
+  return step.now >= bind.deadline && respond("its task has not started yet");
+}
+
+/** Undefined while there is no fitting offer. */
+function taskFor(step: Step, { uid }: Bind, { record }: Executor): PodTask | undefined {
+  const { state, ports } = step;
+  const earlier = state.latestTasks.get(uid);
+  if (earlier?.agentId === record.agentId) return earlier;
+  const [pending, offers] = [state.pending.get(uid), state.offers.get(record.agentId)];
+  if (pending === undefined || offers === undefined) return undefined;
+  state.needsRevive ||= offers.isFiltered;
+  const { pod, size } = pending;
+  const taken = offers.heldIds.length === 0 ? undefined : take(offers.free, size);
+  if (taken === undefined) return undefined;
+  const id = newId(POD_TASK_PREFIX + uid, ports.random);
+  const { volumes } = ports.volumesOf(pod);
+  offers.free = taken.remaining;
+  offers.launches.push(
+    podTaskOf(record, { id, pod, limits: size.limits, resources: taken.resources, volumes }),
+  );
+  return addPodTask(step, { id, uid, agentId: record.agentId });
+}

@@ -1,0 +1,61 @@
+// Defaults, timeouts and backoffs of the Kubernetes framework's core.
+
+/** For a pod that requests no CPU or no memory. */
+export const POD_CPUS_DEFAULT = 0.1;
+export const POD_MEM_MB_DEFAULT = 128;
+/** A pod without a memory limit adds twice its request to its node's limit, and at least this much. */
+export const POD_MEM_LIMIT_MB_MIN = 512;
+
+export const TICK_MS = 1000;
+/** How long an offer is held for a pod that kube-scheduler is about to place. */
+export const OFFER_HOLD_MS = 250;
+/** How long the extender's filter waits for the offers that follow a REVIVE or an ACCEPT. */
+export const OFFER_WAIT_MS = 300;
+/** For this long after an offer, the filter assumes that its unused resources are still free. */
+export const OFFER_FRESH_MS = 1000;
+export const DECLINE_SECONDS = 5;
+/** While pods wait, an agent with free resources is offered again within this time. */
+export const OFFER_RECENT_MS = (DECLINE_SECONDS + 3) * 1000;
+export const REVIVE_INTERVAL_MS_MIN = 100;
+
+/** How long a bind waits for an offer, and then for its task to run. */
+export const BIND_OFFER_TIMEOUT_MS = 2000;
+export const BIND_LAUNCH_TIMEOUT_MS = 20_000;
+/** The backoff between requests to kube-scheduler to try a pod again. */
+export const POD_RETRY_MS_MIN = 1000;
+export const POD_RETRY_MS_MAX = 300_000;
+/** How long the resources of a pod that kube-scheduler tries again are not promised to another pod. */
+export const POD_RETRY_CLAIM_MS = 2000;
+/** A pod that has waited this long for its nodes' agents also states demand for a new node. */
+export const POD_NEW_NODE_DEMAND_MS = 10_000;
+/** Calls can be lost. Kills, reconciliation and deletions are repeated at this interval until they take effect. */
+export const REPEAT_MS = 10_000;
+
+export const LAUNCH_BACKOFF_MS_MIN = 1000;
+export const LAUNCH_BACKOFF_MS_MAX = 60_000;
+/** How long a replica waits for an agent that has no replica yet. */
+export const REPLICA_SPREAD_WAIT_MS = 2000;
+/** If no agent has room for an additional replica for this long, one of three old replicas is stopped first. */
+export const REPLICA_SURGE_WAIT_MS = 30_000;
+
+export const NODE_START_TIMEOUT_MS = 300_000;
+/** The time that kube-scheduler gets to place waiting pods on a new node. */
+export const NODE_SETTLE_MS = 5000;
+/** An empty node is kept at least this long while pods wait that may fit on it, for example for their volumes. */
+export const NODE_UNUSED_MS_MIN = 30_000;
+/** The backoff of a pod that kube-scheduler did not place on an empty node, before it starts another. */
+export const NODE_BACKOFF_MS_MIN = 120_000;
+export const NODE_BACKOFF_MS_MAX = 3_600_000;
+/** How long the pods of an unreachable agent are kept. */
+export const NODE_UNREACHABLE_MS = 60_000;
+/** How long a new node waits for the previous executor on its agent to terminate. */
+export const NODE_CLEANUP_TIMEOUT_MS = 30_000;
+/** How long disruption budgets can delay a drain or an upgrade of a node. */
+export const EVICTION_SECONDS = 600;
+/** Executors leave an agent this long before its maintenance starts. */
+export const MAINTENANCE_LEAD_MS = EVICTION_SECONDS * 1000;
+
+/** @param attempts the number of earlier attempts */
+export function backoffMs(attempts: number, minMs: number, maxMs: number): number {
+  return Math.min(minMs * 2 ** attempts, maxMs);
+}

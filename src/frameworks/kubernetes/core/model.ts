@@ -1,0 +1,194 @@
+// The state, inputs and actions of the core. Only executors are stored. Pods come from the API server's list, and their
+// tasks from reconciliation. Times are monotonic.
+import type { ExecutorInfo, Resource, TaskInfo } from "../../../contract/types.ts";
+import type { ExecutorInput, RuntimePorts, SchedulerAction, SchedulerInput } from "../../runtime/core.ts";
+import type { Place } from "../../services/model.ts";
+import type { Node, Pod } from "../client/types.ts";
+import type { ClusterSpec } from "../model.ts";
+import type { ExecutorKind } from "../protocol.ts";
+import type { PodVolume } from "../storage/claims.ts";
+import type { PodSize } from "./pod-size.ts";
+import type { Labels } from "./selectors.ts";
+
+/** A store key and its new value as JSON, or undefined to delete it. */
+export type Entry = readonly [key: string, value: string | undefined];
+
+export interface CorePorts extends RuntimePorts<Entry> {
+  /** An action can fail silently. The core repeats it while it is needed. */
+  act(action: KubernetesAction): void;
+  /** The agents that run a node of another cluster. An agent can run only one node. */
+  foreignAgents(): readonly string[];
+  /** The pod's named volumes, and their agent. */
+  volumesOf(pod: Pod): { readonly volumes: readonly PodVolume[]; readonly agentId: string | null };
+}
+
+export type KubernetesInput =
+  | { readonly kind: "spec"; readonly spec: ClusterSpec }
+  | { readonly kind: "pod" | "pod-deleted"; readonly pod: Pod }
+  | { readonly kind: "node" | "node-deleted"; readonly node: Node }
+  | { readonly kind: "listed"; readonly collection: "pods" | "nodes" }
+  | ({ readonly kind: "filter" } & FilterRequest)
+  | ({ readonly kind: "bind" } & BindRequest);
+
+export type Input = SchedulerInput | ExecutorInput | KubernetesInput | { readonly kind: "timer" };
+
+export type KubernetesAction =
+  | { readonly kind: "filtered"; readonly requestId: number; readonly nodeNames: readonly string[] }
+  /** Without an error, the pod's task is running and the pod can be bound. */
+  | { readonly kind: "launched"; readonly requestId: number; readonly error?: string }
+  /** Makes kube-scheduler try the pod again. */
+  | { readonly kind: "retry-pod"; readonly pod: Pod }
+  /** The pod's node no longer exists. */
+  | { readonly kind: "remove-pod"; readonly pod: Pod }
+  | { readonly kind: "remove-node"; readonly node: Node };
+
+export interface FilterRequest {
+  readonly requestId: number;
+  readonly pod: Pod;
+  readonly nodeNames: readonly string[];
+}
+
+export interface BindRequest {
+  readonly requestId: number;
+  readonly uid: string;
+  readonly nodeName: string;
+}
+
+export interface Bind extends BindRequest {
+  deadline: number;
+  task?: PodTask;
+}
+
+/** The stored part of a control plane replica or a node. Its executor and the executor's own task have the same id. */
+export interface ExecutorRecord {
+  readonly id: string;
+  readonly kind: ExecutorKind;
+  readonly agentId: string;
+  readonly hostname: string;
+  readonly generation: number;
+  /** `host:port`, for a replica. */
+  readonly apiServer?: string;
+  readonly labels: Labels;
+  /** Every pod's task must repeat it exactly, also after an upgrade of Tepui. `data` is JSON. */
+  readonly info: Omit<ExecutorInfo, "data"> & { readonly data: string };
+  /** `leaving`: its agent is draining. `stopping`: its task is being killed. */
+  readonly goal: "running" | "leaving" | "stopping";
+}
+
+/** What status updates have told about a task. */
+export interface Observed {
+  /** When to reconcile a task that has had no status update, or to repeat a kill. */
+  repeatAt: number;
+  isConfirmed: boolean;
+  isRunning: boolean;
+}
+
+export interface Executor extends Observed {
+  record: ExecutorRecord;
+  /** The launch, or the start of this term. */
+  readonly knownSince: number;
+  isHealthy: boolean;
+  hasTerminated?: boolean;
+  /** The message of its latest status update. */
+  message?: string | undefined;
+  unreachableSince?: number | undefined;
+  /** When its Node became ready. */
+  readySince?: number | undefined;
+  /** Since when the node has had only DaemonSets' pods. */
+  idleSince?: number | undefined;
+}
+
+export interface PodTask extends Observed {
+  readonly id: string;
+  readonly uid: string;
+  readonly agentId: string;
+  /** Set when the task has ended. */
+  endMessage?: string;
+  /** Since when the task's pod has been gone or finished. */
+  orphanedSince?: number;
+}
+
+/** A pod that kube-scheduler has yet to bind. */
+export interface PendingPod {
+  pod: Pod;
+  readonly size: PodSize;
+  readonly since: number;
+  /** The nodes that suit the pod but had no fitting offer. */
+  refusedOn?: readonly string[];
+  /** Retries since the extender last saw the pod. */
+  retries: number;
+  retryAt: number;
+  retriedAt: number;
+  /** The number of empty nodes that kube-scheduler did not place it on. */
+  unusedNodes: number;
+  nextNodeAt: number;
+}
+
+/** The latest offers of an agent. */
+export interface AgentOffers {
+  readonly place: Place;
+  /** Empty once the offers are accepted or declined. */
+  heldIds: string[];
+  heldSince: number;
+  offeredAt: number;
+  /** What launches have left of them. */
+  free: readonly Resource[];
+  launches: TaskInfo[];
+  /** Whether a DECLINE's filter keeps the master from offering `free` again. */
+  isFiltered: boolean;
+}
+
+export interface Failure {
+  readonly kind: ExecutorKind;
+  readonly hostname: string;
+  readonly message: string;
+  readonly count: number;
+  readonly retryAt: number;
+  /** Whether an executor of that kind has become ready on another agent since. */
+  isSuperseded?: boolean;
+}
+
+export interface State {
+  spec: ClusterSpec;
+  frameworkId: string | undefined;
+  isSubscribed: boolean;
+  isSuppressed: boolean;
+  needsRevive: boolean;
+  revivedAt: number;
+  acceptedAt: number;
+  tickAt: number;
+  /** Since when a replica has been waiting for an offer. */
+  replicaWantedSince: number | undefined;
+  readonly executors: Map<string, Executor>;
+  /** By `failureKey`. An entry is removed when an executor of that kind works on that agent. */
+  readonly failures: Map<string, Failure>;
+  /** By agent id: node executors whose task has ended, but which may still be cleaning up. */
+  readonly terminating: Map<string, { readonly executorId: string; readonly until: number }>;
+  /** By agent id. `startsAt` is a wall-clock time. */
+  readonly maintenance: Map<string, { readonly startsAt: number; readonly inverseOfferIds: string[] }>;
+  readonly offers: Map<string, AgentOffers>;
+  readonly listed: Set<"pods" | "nodes">;
+  /** By name. */
+  readonly nodeObjects: Map<string, Node>;
+  /** By UID, as are the next three. */
+  readonly pods: Map<string, Pod>;
+  readonly pending: Map<string, PendingPod>;
+  readonly latestTasks: Map<string, PodTask>;
+  /** When the deletion of a pod or a Node was last requested. */
+  readonly removedAt: Map<string, number>;
+  /** By task id. */
+  readonly podTasks: Map<string, PodTask>;
+  filters: (FilterRequest & { readonly size: PodSize; readonly since: number })[];
+  binds: Bind[];
+}
+
+/** The handling of one input. */
+export interface Step {
+  readonly state: State;
+  readonly ports: Pick<CorePorts, "random" | "volumesOf" | "foreignAgents">;
+  readonly now: number;
+  readonly wallMs: number;
+  readonly entries: Entry[];
+  readonly calls: SchedulerAction[];
+  readonly actions: KubernetesAction[];
+}

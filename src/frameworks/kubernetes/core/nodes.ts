@@ -1,0 +1,124 @@
+// Removes nodes that are idle, outdated or leaving, and the Kubernetes objects of nodes that no longer exist.
+import type { Node, Pod } from "../client/types.ts";
+import { clearFailures, recordFailure, stopExecutor } from "./executors.ts";
+import {
+  backoffMs,
+  NODE_BACKOFF_MS_MAX,
+  NODE_BACKOFF_MS_MIN,
+  NODE_START_TIMEOUT_MS,
+  NODE_UNUSED_MS_MIN,
+  REPEAT_MS,
+} from "./limits.ts";
+import {
+  executorsOf,
+  hasEnded,
+  isActive,
+  isDaemon,
+  nameOf,
+  nodesByName,
+  suitsNode,
+  waitingPods,
+} from "./lookups.ts";
+import type { Executor, State, Step } from "./model.ts";
+import { isControlPlaneUpToDate } from "./replicas.ts";
+
+export function superviseNodes(step: Step): void {
+  const { state } = step;
+  const nodes = executorsOf(state, "node");
+  for (const node of nodes) if (node.record.goal === "leaving") stopExecutor(step, node);
+  if (state.listed.size < 2) return;
+  const busy = busyAgents(state);
+  for (const node of nodes.filter(isActive)) {
+    observeReadiness(step, node);
+    if (busy.has(node.record.agentId)) node.idleSince = undefined;
+    else stopIfIdle(step, node);
+  }
+  upgradeNextNode(step, nodes);
+  removeOrphans(step);
+}
+
+/** The names that a new node cannot have yet, because its kubelet would start the previous node's pods. */
+export function nodeNamesInUse(state: State): ReadonlySet<string> {
+  const names = new Set([...nodesByName(state).keys(), ...state.nodeObjects.keys()]);
+  for (const pod of state.pods.values()) if (!hasEnded(pod)) names.add(pod.spec.nodeName ?? "");
+  return names;
+}
+
+function observeReadiness(step: Step, node: Executor): void {
+  const { state, now } = step;
+  if (node.readySince !== undefined) return;
+  const conditions = state.nodeObjects.get(nameOf(node))?.status?.conditions ?? [];
+  const ready = conditions.find(({ type }) => type === "Ready");
+  if (ready?.status === "True") {
+    node.readySince = now;
+    clearFailures(state, node.record);
+  } else if (now >= node.knownSince + NODE_START_TIMEOUT_MS) {
+    recordFailure(
+      step,
+      node.record,
+      `the node is not ready: ${ready?.message ?? node.message ?? "it has not registered"}`,
+    );
+    stopExecutor(step, node);
+  }
+}
+
+/** The agents with a pod that is not a DaemonSet's. */
+function busyAgents(state: State): ReadonlySet<string> {
+  const nodes = nodesByName(state);
+  const agentIds = new Set<string | undefined>(
+    state.binds.map(({ nodeName }) => nodes.get(nodeName)?.record.agentId),
+  );
+  for (const pod of state.pods.values()) {
+    if (isDaemon(pod) || hasEnded(pod)) continue;
+    agentIds.add(
+      nodes.get(pod.spec.nodeName ?? "")?.record.agentId ?? state.latestTasks.get(pod.metadata.uid)?.agentId,
+    );
+  }
+  return new Set([...agentIds].filter((agentId) => agentId !== undefined));
+}
+
+function stopIfIdle(step: Step, node: Executor): void {
+  const { state, now } = step;
+  if (node.readySince === undefined) return;
+  node.idleSince ??= now;
+  if (now < node.idleSince + state.spec.nodeIdleTimeoutMs) return;
+  const unplaced = waitingPods(state).filter(({ pod }) => !isDaemon(pod) && suitsNode(step, pod, node));
+  if (unplaced.length > 0 && now < node.idleSince + NODE_UNUSED_MS_MIN) return;
+  for (const pending of unplaced) {
+    // If only resources were missing, a new node will help as soon as an offer fits.
+    if (pending.refusedOn?.includes(nameOf(node)) || now < pending.since + NODE_UNUSED_MS_MIN) continue;
+    pending.nextNodeAt = now + backoffMs(pending.unusedNodes++, NODE_BACKOFF_MS_MIN, NODE_BACKOFF_MS_MAX);
+  }
+  stopExecutor(step, node);
+}
+
+/** Waits until the previous node is gone and its pods run again, so that a broken version takes only one node. */
+function upgradeNextNode(step: Step, nodes: readonly Executor[]): void {
+  const { state, now } = step;
+  const outdated = nodes.find(({ record }) => record.generation !== state.spec.generation);
+  if (outdated === undefined || !isControlPlaneUpToDate(state)) return;
+  if (!nodes.every((node) => isActive(node) && node.readySince !== undefined)) return;
+  const hasUnplacedPods = [...state.pending.values()].some(({ since }) => now < since + NODE_UNUSED_MS_MIN);
+  const areNodesFailing =
+    state.pending.size > 0 &&
+    [...state.failures.values()].some(({ kind }) => kind === "node") &&
+    nodes.every(({ record }) => record.generation !== state.spec.generation);
+  if (!hasUnplacedPods && !areNodesFailing) stopExecutor(step, outdated);
+}
+
+function removeOrphans({ state, now, actions }: Step): void {
+  const nodes = nodesByName(state);
+  const isDue = ({ metadata: { uid } }: Pod | Node): boolean => {
+    if (now < (state.removedAt.get(uid) ?? Number.NEGATIVE_INFINITY) + REPEAT_MS) return false;
+    state.removedAt.set(uid, now);
+    return true;
+  };
+  for (const [name, node] of state.nodeObjects)
+    if (!nodes.has(name) && isDue(node)) actions.push({ kind: "remove-node", node });
+  for (const pod of state.pods.values()) {
+    const { nodeName = "" } = pod.spec;
+    const awaitsKubelet = !hasEnded(pod) || (pod.metadata.deletionGracePeriodSeconds ?? 0) > 0;
+    if (nodeName !== "" && !nodes.has(nodeName) && awaitsKubelet && isDue(pod))
+      actions.push({ kind: "remove-pod", pod });
+  }
+}

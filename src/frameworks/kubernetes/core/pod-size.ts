@@ -1,0 +1,88 @@
+// The resources of a pod's task: the pod's effective request, as kube-scheduler and the kubelet compute it.
+import type { Container, Pod, ResourceRequirements } from "../client/types.ts";
+import { POD_CPUS_DEFAULT, POD_MEM_LIMIT_MB_MIN, POD_MEM_MB_DEFAULT } from "./limits.ts";
+import { parseQuantity } from "./quantity.ts";
+
+export interface Size {
+  /** `mem` and `disk` are in MB. */
+  readonly scalars: Readonly<Record<string, number>>;
+  /** 0 stands for any port. */
+  readonly ports: readonly number[];
+}
+
+export interface PodSize extends Size {
+  readonly limits: { readonly cpus: number; readonly mem: number };
+}
+
+type Spec = Pod["spec"];
+
+const BYTES_PER_MB = 1024 * 1024;
+
+export function sizeOf(spec: Spec): PodSize {
+  const cpus = roundUp(effective(spec, "cpu", requestOf)) || POD_CPUS_DEFAULT;
+  const mem = toMb(effective(spec, "memory", requestOf)) || POD_MEM_MB_DEFAULT;
+  const disk = toMb(effective(spec, "ephemeral-storage", requestOf));
+  const gpus = effective(spec, "nvidia.com/gpu", requestOf) + effective(spec, "amd.com/gpu", requestOf);
+  const limits = {
+    cpus: Math.max(cpus, roundUp(effective(spec, "cpu", limitOf, Number.POSITIVE_INFINITY))),
+    mem: Math.max(mem, memoryLimitOf(spec, mem)),
+  };
+  return { scalars: { cpus, mem, disk, gpus }, ports: hostPortsOf(spec), limits };
+}
+
+export function sumOf(a: Size, b: Size): Size {
+  const scalars = { ...a.scalars };
+  for (const [name, amount] of Object.entries(b.scalars))
+    scalars[name] = roundUp((scalars[name] ?? 0) + amount);
+  return { scalars, ports: [...a.ports, ...b.ports] };
+}
+
+function memoryLimitOf(spec: Spec, requestMb: number): number {
+  const limitMb = toMb(effective(spec, "memory", limitOf, Number.POSITIVE_INFINITY));
+  if (Number.isFinite(limitMb)) return limitMb;
+  const statedMb = toMb(effective(spec, "memory", limitOf));
+  return Math.max(2 * requestMb, statedMb + POD_MEM_LIMIT_MB_MIN);
+}
+
+type Read = (resources: ResourceRequirements | undefined, name: string) => number | undefined;
+
+/** A missing request defaults to the limit. */
+const requestOf: Read = (resources, name) =>
+  parseQuantity(resources?.requests?.[name] ?? resources?.limits?.[name]);
+
+/** A limit of 0 means no limit. */
+const limitOf: Read = (resources, name) => parseQuantity(resources?.limits?.[name]) || undefined;
+
+/** The pod-level amount, or else the peak of the containers that run at the same time, plus the overhead. */
+function effective(spec: Spec, name: string, read: Read, missing = 0): number {
+  const amountOf = ({ resources }: Container) => read(resources, name) ?? missing;
+  let [sidecars, initPeak] = [0, 0];
+  for (const container of spec.initContainers ?? []) {
+    if (isSidecar(container)) sidecars += amountOf(container);
+    else initPeak = Math.max(initPeak, sidecars + amountOf(container));
+  }
+  const running = spec.containers.reduce((sum, container) => sum + amountOf(container), sidecars);
+  return (
+    (read(spec.resources, name) ?? Math.max(running, initPeak)) + (parseQuantity(spec.overhead?.[name]) ?? 0)
+  );
+}
+
+function hostPortsOf({ containers, initContainers = [] }: Spec): readonly number[] {
+  const ports = [...containers, ...initContainers.filter(isSidecar)].flatMap(
+    (container) => container.ports ?? [],
+  );
+  return [...new Set(ports.flatMap(({ hostPort = 0 }) => (hostPort === 0 ? [] : [hostPort])))];
+}
+
+function isSidecar({ restartPolicy }: Container): boolean {
+  return restartPolicy === "Always";
+}
+
+function toMb(bytes: number): number {
+  return Math.ceil(bytes / BYTES_PER_MB);
+}
+
+/** Rounds up to thousandths, the master's precision, ignoring floating-point error. */
+function roundUp(amount: number): number {
+  return Math.ceil(Math.round(amount * 1e9) / 1e6) / 1000;
+}

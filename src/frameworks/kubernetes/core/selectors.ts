@@ -1,0 +1,85 @@
+// The labels of an agent's node, and whether a pod's node selector and required node affinity allow that node.
+import type { OfferConstraint } from "../../sdk/scheduler/offer-preferences.ts";
+import type { Place } from "../../services/model.ts";
+import type { NodeSelectorRequirement, Pod } from "../client/types.ts";
+import { nodeNameOf } from "../model.ts";
+
+export type Labels = Readonly<Record<string, string>>;
+
+const NAME = "metadata.name";
+const HOSTNAME = "kubernetes.io/hostname";
+const ZONE = "topology.kubernetes.io/zone";
+const REGION = "topology.kubernetes.io/region";
+const AGENT_FIELDS = new Map<string, "hostname" | "zone" | "region">([
+  [NAME, "hostname"],
+  [HOSTNAME, "hostname"],
+  [ZONE, "zone"],
+  [REGION, "region"],
+]);
+/** The kubelet sets them. An offer does not tell their values. */
+const PLATFORM_LABEL = /^(beta\.)?kubernetes\.io\/(os|arch)$/;
+const LABEL_TEXT = /^[A-Za-z0-9]([\w.-]{0,61}[A-Za-z0-9])?$/;
+
+/** The agent's zone, region and attributes, as far as they are valid labels. */
+export function nodeLabelsOf({ attributes, zone, region }: Place): Labels {
+  const labels = [
+    ...attributes.filter(({ name }) => LABEL_TEXT.test(name)),
+    { name: ZONE, text: zone ?? "" },
+    { name: REGION, text: region ?? "" },
+  ];
+  return Object.fromEntries(
+    labels.filter(({ text }) => LABEL_TEXT.test(text)).map(({ name, text }) => [name, text]),
+  );
+}
+
+export function allowsNode(pod: Pod, hostname: string, labels: Labels): boolean {
+  const name = nodeNameOf(hostname);
+  const labelOf = (key: string) => (key === NAME || key === HOSTNAME ? name : labels[key]);
+  const isMet = (requirement: NodeSelectorRequirement): boolean => {
+    const value = labelOf(requirement.key);
+    return (value === undefined && PLATFORM_LABEL.test(requirement.key)) || accepts(requirement, value);
+  };
+  return termsOf(pod).some((term) => term.every(isMet));
+}
+
+/** The pod's requirements for a label to have one of some values, for the master's choice of an agent to preempt on. */
+export function constraintsOf(pod: Pod): readonly (readonly OfferConstraint[])[] {
+  return termsOf(pod).map((term) =>
+    term
+      .filter(({ key, operator }) => operator === "In" && !PLATFORM_LABEL.test(key))
+      .map(({ key, values = [] }) => {
+        const agent = AGENT_FIELDS.get(key);
+        const matches = `(?i)${values.join("|").replaceAll(".", "\\.")}`;
+        return agent === undefined ? { attribute: key, matches } : { agent, matches };
+      }),
+  );
+}
+
+/** A node must meet all requirements of one term. */
+function termsOf({ spec }: Pod): readonly (readonly NodeSelectorRequirement[])[] {
+  const selector = Object.entries(spec.nodeSelector ?? {}).map(([key, value]) => {
+    return { key, operator: "In", values: [value] };
+  });
+  const required = spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
+  return (required?.nodeSelectorTerms ?? [{}]).map(({ matchExpressions = [], matchFields = [] }) => [
+    ...selector,
+    ...matchExpressions,
+    ...matchFields,
+  ]);
+}
+
+function accepts({ operator, values = [] }: NodeSelectorRequirement, value: string | undefined): boolean {
+  if (value === undefined) return operator === "NotIn" || operator === "DoesNotExist";
+  switch (operator) {
+    case "In":
+      return values.includes(value);
+    case "NotIn":
+      return !values.includes(value);
+    case "Gt":
+      return Number(value) > Number(values[0]);
+    case "Lt":
+      return Number(value) < Number(values[0]);
+    default:
+      return operator === "Exists";
+  }
+}

@@ -1,0 +1,139 @@
+// Applies one input to the state, and tells when the next timer is due.
+import type { TaskStatus } from "../../../contract/types.ts";
+import { onExecutorStatus, onExecutorTerminated, superviseExecutors } from "./executors.ts";
+import { filterDeadline, serveExtender } from "./extender.ts";
+import {
+  BIND_OFFER_TIMEOUT_MS,
+  OFFER_HOLD_MS,
+  REPEAT_MS,
+  REVIVE_INTERVAL_MS_MIN,
+  TICK_MS,
+} from "./limits.ts";
+import { heldOffers } from "./lookups.ts";
+import type { Input, State, Step } from "./model.ts";
+import { superviseNodes } from "./nodes.ts";
+import { forgetOldOffers, onInverseOffers, onOffers, onRescinded, returnOffers } from "./offers.ts";
+import { sizeOf } from "./pod-size.ts";
+import {
+  endUnknownTask,
+  isTerminal,
+  onPod,
+  onPodDeleted,
+  onPodTaskStatus,
+  supervisePodTasks,
+} from "./pod-tasks.ts";
+import { convergeReplicas } from "./replicas.ts";
+import { podUidOf } from "./task-info.ts";
+import { placeWaitingPods } from "./waiting-pods.ts";
+
+export const FRAMEWORK_KEY = "framework";
+
+export function runStep(step: Step, input: Input): void {
+  const { state, now } = step;
+  apply(step, input);
+  serveExtender(step);
+  // Only a tick visits all pods, so that the cost of an event does not grow with the cluster.
+  const isTick = now >= state.tickAt;
+  if (isTick) state.tickAt = now + TICK_MS;
+  if (!state.isSubscribed) return;
+  if (isTick) {
+    forgetOldOffers(step);
+    superviseExecutors(step);
+    superviseNodes(step);
+    supervisePodTasks(step);
+  }
+  if (isTick || input.kind === "offers") {
+    convergeReplicas(step);
+    placeWaitingPods(step);
+  }
+  returnOffers(step);
+}
+
+export function nextTimerAt(state: State): number {
+  const reviveAt = state.needsRevive && state.isSubscribed ? [state.revivedAt + REVIVE_INTERVAL_MS_MIN] : [];
+  return [
+    ...reviveAt,
+    ...heldOffers(state).map(({ heldSince }) => heldSince + OFFER_HOLD_MS),
+    ...state.filters.map((filter) => filterDeadline(state, filter)),
+  ].reduce((earliest, at) => Math.min(earliest, at), state.tickAt);
+}
+
+function apply(step: Step, input: Input): unknown {
+  const { state, now } = step;
+  switch (input.kind) {
+    case "subscribed":
+      return onSubscribed(step, input.frameworkId);
+    case "disconnected":
+      state.isSubscribed = false;
+      return state.offers.clear();
+    case "offers":
+      return onOffers(step, input.offers);
+    case "rescinded":
+      return onRescinded(step, input.offerId);
+    case "inverse-offers":
+      return onInverseOffers(step, input.offers);
+    case "status":
+      return onStatus(step, input.status);
+    case "executor-terminated":
+      return onExecutorTerminated(step, input.agentId, input.executorId);
+    case "spec":
+      state.spec = input.spec;
+      state.failures.clear();
+      return tickNow(step);
+    case "pod":
+      return onPod(step, input.pod);
+    case "pod-deleted":
+      return onPodDeleted(step, input.pod);
+    case "node":
+      return state.nodeObjects.set(input.node.metadata.name, input.node);
+    case "node-deleted":
+      state.needsRevive = true;
+      state.removedAt.delete(input.node.metadata.uid);
+      return state.nodeObjects.delete(input.node.metadata.name);
+    case "listed":
+      state.listed.add(input.collection);
+      state.needsRevive = true;
+      return tickNow(step);
+    case "filter":
+      return state.filters.push({ ...input, size: sizeOf(input.pod.spec), since: now });
+    case "bind":
+      return state.binds.push({ ...input, deadline: now + BIND_OFFER_TIMEOUT_MS });
+    default:
+      // A preempted pod is evicted when the master kills its task. Status updates report a removed agent.
+      return undefined;
+  }
+}
+
+function tickNow({ state, now }: Step): void {
+  state.tickAt = now;
+}
+
+function onStatus(step: Step, status: TaskStatus): void {
+  const uid = podUidOf(status.task_id.value);
+  const executor = step.state.executors.get(status.task_id.value);
+  if (uid !== undefined) onPodTaskStatus(step, uid, status);
+  else if (executor !== undefined) {
+    onExecutorStatus(step, executor, status);
+    tickNow(step);
+  } else if (!isTerminal(status)) endUnknownTask(step, { ...status, executor_id: status.task_id });
+}
+
+/** Earlier offers are invalid, and earlier calls may have been lost. */
+function onSubscribed(step: Step, frameworkId: string): void {
+  const { state, now, entries, calls } = step;
+  if (state.frameworkId !== frameworkId) entries.push([FRAMEWORK_KEY, JSON.stringify(frameworkId)]);
+  Object.assign(state, { frameworkId, isSubscribed: true, isSuppressed: false, needsRevive: true });
+  state.offers.clear();
+  state.maintenance.clear();
+  const [executors, podTasks] = [[...state.executors.values()], [...state.podTasks.values()]];
+  for (const task of [...executors, ...podTasks])
+    Object.assign(task, { isConfirmed: false, repeatAt: now + REPEAT_MS });
+  const tasks = [...executors.map(({ record }) => record), ...podTasks].map(({ id, agentId }) => ({
+    taskId: id,
+    agentId,
+  }));
+  if (tasks.length > 0) calls.push({ kind: "reconcile", tasks });
+  // Implicit reconciliation finds the pods' tasks of earlier terms.
+  calls.push({ kind: "reconcile", tasks: [] });
+  tickNow(step);
+}

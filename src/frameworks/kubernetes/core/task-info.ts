@@ -1,0 +1,117 @@
+// Builds the tasks of control plane replicas, nodes and pods.
+import { HANDOVER_LABEL } from "../../../contract/handover-label.ts";
+import { PRIORITY_LABEL } from "../../../contract/priority-label.ts";
+import type { ExecutorInfo, KillPolicy, Resource, TaskInfo } from "../../../contract/types.ts";
+import type { Random } from "../../../kernel/ports.ts";
+import type { Pod } from "../client/types.ts";
+import { CONTROL_PLANE_COMMAND, CONTROL_PLANE_RESOURCES } from "../control-plane/definition.ts";
+import { type ClusterSpec, nodeNameOf } from "../model.ts";
+import { networkLabel } from "../network/labels.ts";
+import { NODE_RESOURCES, nodeExecutorDefinition } from "../node/definition.ts";
+import type { ExecutorData, ExecutorKind, TaskData } from "../protocol.ts";
+import { type PodVolume, volumesContainer } from "../storage/claims.ts";
+import { EVICTION_SECONDS } from "./limits.ts";
+import { podNameOf } from "./lookups.ts";
+import type { ExecutorRecord } from "./model.ts";
+import type { PodSize, Size } from "./pod-size.ts";
+
+export const POD_TASK_PREFIX = "pod.";
+
+/** The part of `EXECUTOR_SIZES` that an executor keeps after its tasks have ended. */
+export const EXECUTOR_OWN_SIZE: Size = { scalars: { cpus: 0.05, mem: 192 }, ports: [] };
+
+/** An executor together with its own task. */
+export const EXECUTOR_SIZES: Readonly<Record<ExecutorKind, Size>> = {
+  "control-plane": { scalars: CONTROL_PLANE_RESOURCES, ports: [0] },
+  node: { scalars: NODE_RESOURCES, ports: [] },
+};
+
+/** Kubernetes' default. */
+const POD_GRACE_SECONDS_DEFAULT = 30;
+const HANDOVER = { key: HANDOVER_LABEL, value: String(EVICTION_SECONDS) };
+
+export function newId(prefix: string, random: Random): string {
+  return `${prefix}.${random.uint32().toString(16).padStart(8, "0")}`;
+}
+
+/** Undefined unless the task is a pod's. */
+export function podUidOf(taskId: string): string | undefined {
+  return taskId.startsWith(POD_TASK_PREFIX) ? taskId.split(".")[1] : undefined;
+}
+
+export function executorInfoOf(
+  id: string,
+  kind: ExecutorKind,
+  { etcd: _, ...spec }: ClusterSpec,
+  resources: readonly Resource[],
+): ExecutorRecord["info"] {
+  const { command, labels } =
+    kind === "node" ? nodeExecutorDefinition() : { command: CONTROL_PLANE_COMMAND, labels: {} };
+  return {
+    type: "CUSTOM",
+    executor_id: { value: id },
+    name: `Kubernetes ${spec.name} ${kind}`,
+    command,
+    resources,
+    labels: { labels: Object.entries(labels).map(([key, value]) => ({ key, value })) },
+    data: JSON.stringify({ kind, spec } satisfies ExecutorData),
+  };
+}
+
+export function executorTaskOf(record: ExecutorRecord, resources: readonly Resource[]): TaskInfo {
+  const { id, kind, hostname, labels } = record;
+  const data: TaskData = kind === "node" ? { kind, nodeName: nodeNameOf(hostname), labels } : { kind };
+  return {
+    ...taskOn(record, id, data, resources),
+    name: kind,
+    labels: { labels: [HANDOVER, networkLabel(kind)] },
+  };
+}
+
+export interface PodLaunch {
+  readonly id: string;
+  readonly pod: Pod;
+  readonly limits: PodSize["limits"];
+  readonly resources: readonly Resource[];
+  readonly volumes: readonly PodVolume[];
+}
+
+export function podTaskOf(
+  node: ExecutorRecord,
+  { id, pod, limits, resources, volumes }: PodLaunch,
+): TaskInfo {
+  const { namespace, name, uid } = pod.metadata;
+  const { priority = 0, terminationGracePeriodSeconds = POD_GRACE_SECONDS_DEFAULT } = pod.spec;
+  return {
+    ...taskOn(node, id, { kind: "pod", namespace, name, uid }, resources),
+    ...volumesContainer(volumes),
+    name: podNameOf(pod),
+    limits: { cpus: { value: limits.cpus }, mem: { value: limits.mem } },
+    labels: { labels: [HANDOVER, { key: PRIORITY_LABEL, value: String(priority) }] },
+    kill_policy: killPolicyOf(Math.min(Math.max(terminationGracePeriodSeconds, 0), EVICTION_SECONDS)),
+  };
+}
+
+function taskOn(
+  { agentId, info }: ExecutorRecord,
+  id: string,
+  data: TaskData,
+  resources: readonly Resource[],
+) {
+  const executor: ExecutorInfo = { ...info, data: bytesOf(info.data) };
+  const ids = { task_id: { value: id }, agent_id: { value: agentId } };
+  return { ...ids, resources, executor, data: bytesOf(JSON.stringify(data)) };
+}
+
+function killPolicyOf(graceSeconds: number): KillPolicy {
+  return { grace_period: { nanoseconds: BigInt(graceSeconds) * 1_000_000_000n } };
+}
+
+/** Pure code has no TextEncoder, so other characters than ASCII are escaped. */
+function bytesOf(json: string): Uint8Array {
+  const ascii = json.replaceAll(
+    /[^ -~]/g,
+    (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
+  return Uint8Array.from(ascii, (character) => character.charCodeAt(0));
+}

@@ -1,0 +1,44 @@
+// The API calls for the core's actions.
+import { type KubernetesClient, podPath } from "../client/client.ts";
+import type { Node, Pod } from "../client/types.ts";
+
+const RETRY_ANNOTATION = "tepui.io/offered-at";
+
+/** Any change of a pod makes kube-scheduler try it again. */
+export async function retryPod(client: KubernetesClient, { metadata }: Pod, wallMs: number): Promise<void> {
+  const annotations = { [RETRY_ANNOTATION]: new Date(wallMs).toISOString() };
+  await client.patch(podPath(metadata), { metadata: { uid: metadata.uid, annotations } });
+}
+
+/** Does what Kubernetes' pod garbage collector would do a minute later. */
+export async function removePod(client: KubernetesClient, { metadata, status }: Pod): Promise<void> {
+  const { uid, resourceVersion } = metadata;
+  if (status?.phase !== "Succeeded" && status?.phase !== "Failed") {
+    const cause = { reason: "NodeLost", message: "The node's executor or agent is gone" };
+    const conditions = [{ type: "DisruptionTarget", status: "True", ...cause }];
+    await client.request("PATCH", `${podPath(metadata)}/status`, {
+      // The version keeps a pod that has just succeeded from being marked as failed.
+      body: { metadata: { resourceVersion }, status: { phase: "Failed", conditions, ...cause } },
+      contentType: "application/strategic-merge-patch+json",
+    });
+  }
+  await client.delete(podPath(metadata), { gracePeriodSeconds: 0, preconditions: { uid } });
+}
+
+export function removeNode(client: KubernetesClient, { metadata: { name, uid } }: Node): Promise<void> {
+  return client.delete(`/api/v1/nodes/${name}`, { preconditions: { uid } });
+}
+
+export async function bindPod(
+  client: KubernetesClient,
+  metadata: Pick<Pod["metadata"], "namespace" | "name" | "uid">,
+  nodeName: string,
+): Promise<void> {
+  const target = { apiVersion: "v1", kind: "Node", name: nodeName };
+  await client.create(`${podPath(metadata)}/binding`, {
+    apiVersion: "v1",
+    kind: "Binding",
+    metadata,
+    target,
+  });
+}

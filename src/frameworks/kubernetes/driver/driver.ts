@@ -1,0 +1,182 @@
+// Connects the core to Kubernetes: informers and the extender's requests become inputs, and actions become API calls.
+import type { Duplex } from "node:stream";
+import { type Deferred, deferred } from "../../../kernel/deferred.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
+import type { Logger, Timer } from "../../../kernel/ports.ts";
+import type { ExecutorInput, RunningCore, RuntimePorts, SchedulerInput } from "../../runtime/core.ts";
+import type { Demand, DisruptionBudgets } from "../../sdk/scheduler/demand.ts";
+import { Semaphore } from "../../sdk/semaphore.ts";
+import { hasStatus, type KubernetesClient } from "../client/client.ts";
+import { Informer } from "../client/informer.ts";
+import type { Node, Pod } from "../client/types.ts";
+import { KubernetesCore } from "../core/core.ts";
+import { BUDGETS } from "../core/demand.ts";
+import type { CorePorts, Entry, Input, KubernetesAction } from "../core/model.ts";
+import { type CoreStatus, statusOf, waitingPodsOf } from "../core/status.ts";
+import type { ClusterSpec } from "../model.ts";
+import type { ExecutorKind } from "../protocol.ts";
+import { bindPod, removeNode, removePod, retryPod } from "./actions.ts";
+import { createExtenderServer } from "./extender-server.ts";
+import { ACTIONS_IN_FLIGHT_MAX, EXPLAIN_INTERVAL_MS } from "./limits.ts";
+import { type Explain, WaitingEvents } from "./waiting-events.ts";
+
+export interface DriverOptions {
+  readonly spec: ClusterSpec;
+  readonly stored: readonly { readonly key: string; readonly value: string }[];
+  readonly ports: RuntimePorts<Entry>;
+  readonly client: KubernetesClient;
+  readonly logger: Logger;
+  readonly volumesOf: CorePorts["volumesOf"];
+  /** No node or pod is launched before it resolves: the bootstrap objects exist, and `volumesOf` knows all volumes. */
+  readonly ready?: Promise<unknown>;
+  /** The other cluster's name, for each agent that runs a node of another cluster. */
+  foreignNodes?(): ReadonlyMap<string, string>;
+  readonly explain?: Explain;
+}
+
+export function startDriver(options: DriverOptions): Driver {
+  return new Driver(options);
+}
+
+export class Driver implements RunningCore {
+  readonly #options: DriverOptions;
+  readonly #core: KubernetesCore;
+  #informers: readonly { stop(): void }[] = [];
+  readonly #calls = new Semaphore(ACTIONS_IN_FLIGHT_MAX);
+  readonly #sockets = new Set<Duplex>();
+  /** The extender's requests that wait for the core. */
+  readonly #requests = new Map<number, Deferred<readonly string[]>>();
+  #nextRequestId = 0;
+  #explainTimer: Timer | undefined;
+  #isStopped = false;
+
+  readonly #extender = createExtenderServer({
+    filter: (pod, nodeNames) => this.#ask((requestId) => ({ kind: "filter", requestId, pod, nodeNames })),
+    bind: async (pod, nodeName) => {
+      await this.#ask((requestId) => ({ kind: "bind", requestId, uid: pod.uid, nodeName }));
+      await bindPod(this.#options.client, pod, nodeName);
+    },
+  });
+
+  constructor(options: DriverOptions) {
+    const { spec, stored, ports, volumesOf, ready } = options;
+    this.#options = options;
+    this.#core = new KubernetesCore(spec, stored, {
+      ...ports,
+      volumesOf,
+      foreignAgents: () => [...(options.foreignNodes?.().keys() ?? [])],
+      act: (action) => this.#act(action),
+    });
+    void Promise.resolve(ready).then(() => this.#watch());
+  }
+
+  #watch(): void {
+    const { client, ports, logger, explain } = this.#options;
+    if (this.#isStopped) return;
+    this.#informers = [
+      new Informer<Pod>(client, "/api/v1/pods", {
+        changed: (pod) => this.#input({ kind: "pod", pod }),
+        deleted: (pod) => this.#input({ kind: "pod-deleted", pod }),
+        synced: () => this.#input({ kind: "listed", collection: "pods" }),
+        failed: (error) => logger.debug("cannot watch pods", { error: errorMessage(error) }),
+      }),
+      new Informer<Node>(client, "/api/v1/nodes", {
+        changed: (node) => this.#input({ kind: "node", node }),
+        deleted: (node) => this.#input({ kind: "node-deleted", node }),
+        synced: () => this.#input({ kind: "listed", collection: "nodes" }),
+      }),
+    ];
+    if (explain !== undefined) this.#explainLater(new WaitingEvents(client, ports.clock, explain));
+  }
+
+  handle(input: SchedulerInput): Promise<void> {
+    return this.#core.handle(input);
+  }
+
+  handleExecutor(input: ExecutorInput): void {
+    this.#input(input);
+  }
+
+  demand(): readonly Demand[] {
+    return this.#core.demand();
+  }
+
+  budgets(): DisruptionBudgets {
+    return BUDGETS;
+  }
+
+  update(spec: ClusterSpec): void {
+    this.#input({ kind: "spec", spec });
+  }
+
+  status(): CoreStatus {
+    return statusOf(this.#core.state);
+  }
+
+  /** Undefined unless the framework runs this executor on this agent. */
+  kindOf(executorId: string, agentId: string): ExecutorKind | undefined {
+    const record = this.#core.state.executors.get(executorId)?.record;
+    return record?.agentId === agentId ? record.kind : undefined;
+  }
+
+  /** @param socket a connection from kube-scheduler, after TLS and authentication */
+  acceptExtender(socket: Duplex): void {
+    this.#sockets.add(socket);
+    socket.once("close", () => this.#sockets.delete(socket));
+    this.#extender.emit("connection", socket);
+    if (this.#isStopped) socket.destroy();
+  }
+
+  stop(cause?: Error): void {
+    this.#isStopped = true;
+    this.#core.stop(cause);
+    this.#explainTimer?.cancel();
+    for (const informer of this.#informers) informer.stop();
+    for (const socket of this.#sockets) socket.destroy();
+  }
+
+  /** The core rejects input only when the term is ending. */
+  #input(input: Input): void {
+    this.#core.handle(input).catch(() => undefined);
+  }
+
+  #ask(inputOf: (requestId: number) => Input): Promise<readonly string[]> {
+    const [requestId, response] = [this.#nextRequestId++, deferred<readonly string[]>()];
+    this.#requests.set(requestId, response);
+    this.#input(inputOf(requestId));
+    return response.promise.finally(() => this.#requests.delete(requestId));
+  }
+
+  #act(action: KubernetesAction): void {
+    const { client, ports } = this.#options;
+    if (action.kind === "filtered") this.#requests.get(action.requestId)?.resolve(action.nodeNames);
+    else if (action.kind === "launched") {
+      const response = this.#requests.get(action.requestId);
+      if (action.error === undefined) response?.resolve([]);
+      else response?.reject(new Error(action.error));
+    } else if (action.kind === "retry-pod")
+      this.#call(action.kind, () => retryPod(client, action.pod, ports.clock.wallMs()));
+    else if (action.kind === "remove-pod") this.#call(action.kind, () => removePod(client, action.pod));
+    else this.#call(action.kind, () => removeNode(client, action.node));
+  }
+
+  #call(action: string, call: () => Promise<void>): void {
+    this.#calls
+      .run(async () => (this.#isStopped ? undefined : await call()))
+      .catch((error) => this.#report(action, error));
+  }
+
+  #report(action: string, error: unknown): void {
+    // The object has changed or is gone, which its informer will report.
+    if (this.#isStopped || hasStatus(error, 404, 409)) return;
+    const { logger, spec } = this.#options;
+    logger.warn("a Kubernetes API call failed", { cluster: spec.name, action, error: errorMessage(error) });
+  }
+
+  #explainLater(events: WaitingEvents): void {
+    this.#explainTimer = this.#options.ports.clock.after(EXPLAIN_INTERVAL_MS, async () => {
+      await events.update(waitingPodsOf(this.#core.state)).catch((error) => this.#report("explain", error));
+      if (!this.#isStopped) this.#explainLater(events);
+    });
+  }
+}
