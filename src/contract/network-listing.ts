@@ -1,9 +1,6 @@
 // The bodies of /tepui/v1/networks and /tepui/v1/virtual-addresses.
 import type { VirtualPort } from "./cluster-network.ts";
 
-/** The declared backends of one virtual address, over all its ports. A port without backends counts as one. */
-export const DECLARED_BACKENDS_MAX = 1_000;
-
 /** The cluster network and its named networks. */
 export interface NetworkListing {
   /** The range of container addresses; null if the cluster network is turned off. */

@@ -1,6 +1,6 @@
 // Parses the ports and backends that a client declares for a virtual address.
 import type { VirtualPort } from "../../contract/cluster-network.ts";
-import { DECLARED_BACKENDS_MAX } from "../../contract/network-listing.ts";
+import { DECLARED_BACKENDS_MAX } from "../../contract/limits.ts";
 import { ipVersionOf } from "../../kernel/address.ts";
 import { isObject } from "../../kernel/is-object.ts";
 

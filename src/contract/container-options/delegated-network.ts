@@ -1,5 +1,7 @@
 // Lends addresses of the cluster network to a custom executor that starts containers with a runtime of its own.
+
 import { err, ok, type Result } from "../../kernel/result.ts";
+import { DELEGATED_ADDRESSES_MAX } from "../limits.ts";
 import type { TaskInfo } from "../types.ts";
 
 /**
@@ -9,8 +11,6 @@ import type { TaskInfo } from "../types.ts";
 export const DELEGATED_ADDRESSES_LABEL = "tepui.network-addresses";
 /** The executor's environment variable with the `DelegatedNetwork`, as JSON. */
 export const DELEGATED_NETWORK_VARIABLE = "TEPUI_NETWORK";
-/** An agent has 253 addresses. */
-export const DELEGATED_ADDRESSES_MAX = 240;
 
 /** The addresses that an agent has reserved for an executor, and what a container runtime needs to use them. */
 export interface DelegatedNetwork {

@@ -1,6 +1,8 @@
 // The cluster network through the API: agent connections, the feed, and the SDK's client.
+
 import { expect, onTestFinished, test } from "vitest";
 import { AgentLinks } from "../../../src/api/index.ts";
+import { DECLARED_BACKENDS_MAX } from "../../../src/contract/limits.ts";
 import { Networks } from "../../../src/frameworks/sdk/index.ts";
 import { startNetworkFeed } from "../../../src/host/network/feed.ts";
 import { ReceivedTable } from "../../support/network-table.ts";
@@ -29,7 +31,7 @@ async function setUp() {
       address === null ? {} : { clusterNetwork: { problem, address, localNetworks: [] } },
     );
     await agent.nextOf("registered");
-    return { agent, peers: () => table.current?.peers.size };
+    return { agent, table, peers: () => table.current?.peers.size };
   }
   return { networks, connect };
 }
@@ -74,4 +76,32 @@ test("the SDK creates, lists and deletes named networks", async () => {
   await expect(networks.remove("back")).rejects.toMatchObject({ status: 404 });
   await expect(networks.release("db")).rejects.toMatchObject({ status: 404 });
   expect(await networks.addresses()).toEqual([]);
+});
+
+test("the SDK declares up to DECLARED_BACKENDS_MAX backends, which agents receive until the release", async () => {
+  const { networks, connect } = await setUp();
+  const { table } = await connect("10.0.0.1");
+  const received = () => table.current?.addresses.get("web.dev.svc")?.ports;
+  const ports = (count: number, address = "10.9.0.7") =>
+    [
+      {
+        protocol: "tcp",
+        port: 80,
+        backends: Array.from({ length: count }, (_, i) => ({ address, port: 1_000 + i })),
+      },
+    ] as const;
+  await networks.declareBackends(" Web.Dev ", ports(DECLARED_BACKENDS_MAX));
+  await expect.poll(received, POLL).toEqual(ports(DECLARED_BACKENDS_MAX));
+  await expect(networks.declareBackends("web.dev", ports(DECLARED_BACKENDS_MAX + 1))).rejects.toThrow(
+    "DECLARED_BACKENDS_MAX",
+  );
+  await expect(networks.declareBackends("web.dev", ports(1, "192.0.2.1"))).rejects.toThrow(
+    "192.0.2.1 is neither",
+  );
+  await networks.declareBackends("web.dev", ports(1, "10.0.0.1"));
+  await networks.declareBackends("web.dev", ports(0));
+  await expect.poll(received, POLL).toEqual([]);
+  expect(await networks.addresses()).toMatchObject([{ dnsName: "web.dev.svc.mesos", ports: ports(0) }]);
+  await networks.release("web.dev");
+  await expect.poll(received, POLL).toBeUndefined();
 });

@@ -240,3 +240,8 @@ test("the message names the namespace, the rule and the command that allows it",
       "Ask a cluster operator to run: tepui namespace update shop --allow privileged",
   );
 });
+
+test("delegated addresses need the rule privileged", () => {
+  const task = { ...mesos(), labels: { labels: [{ key: "tepui.network-addresses", value: "1" }] } };
+  expect([ruleOf(task), ruleOf(task, { privileged: true })]).toEqual(["privileged", null]);
+});

@@ -236,3 +236,19 @@ test("the work for a change is the same with 10 and with 10,000 services", async
   expect(few).toEqual({ calls: [expect.any(Number), 0, 0, 1, 0, 0], rows: 2 });
   expect(await workForOneInstance(10_000)).toEqual(few);
 });
+
+test("all reported addresses are members only for a task with delegated addresses", async () => {
+  const { cluster, frameworkId, launch, run } = setUp();
+  const { table } = startFeed(cluster).subscribe();
+  const members = () => [...(table.current?.members.keys() ?? [])].sort();
+  const reporting = (...addresses: readonly string[]) => ({
+    container_status: { network_infos: [{ ip_addresses: addresses.map((ip_address) => ({ ip_address })) }] },
+  });
+  launch("node", networkRequest("cluster", [], { isDelegated: true }));
+  launch("other", networkRequest("cluster"));
+  run("node", "", reporting("10.0.0.1", "10.240.0.2", "10.240.0.3"));
+  run("other", "", reporting("10.240.0.4", "10.240.0.5"));
+  await expect.poll(members, POLL).toEqual(["10.240.0.2", "10.240.0.3", "10.240.0.4"]);
+  cluster.status(frameworkId, "node", "TASK_FAILED");
+  await expect.poll(members, POLL).toEqual(["10.240.0.4"]);
+});

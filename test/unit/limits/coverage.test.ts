@@ -13,6 +13,8 @@ const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
   CONFIG_FILES_MAX: "frameworks/services/definitions/mounts.test.ts",
   CONTAINER_PIDS_MAX: "agents/runtimes/system-files.test.ts",
   CONVERSIONS_PER_ACCEPT_MAX: "state/decide/operations.test.ts",
+  DECLARED_BACKENDS_MAX: "api/networks.test.ts",
+  DELEGATED_ADDRESSES_MAX: "agents/networks/delegation.test.ts",
   DEFINITION_CHARACTERS_MAX: "frameworks/services/api/server.test.ts",
   DEMANDS_MAX: "api/scheduler/request.test.ts",
   DEMAND_NAME_CHARACTERS_MAX: "api/scheduler/request.test.ts",

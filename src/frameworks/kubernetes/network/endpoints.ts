@@ -1,6 +1,6 @@
 // Translates a Kubernetes Service into the name and the backends of a virtual address.
 import { isDnsName, type VirtualPort } from "../../../contract/cluster-network.ts";
-import { DECLARED_BACKENDS_MAX } from "../../../contract/network-listing.ts";
+import { DECLARED_BACKENDS_MAX } from "../../../contract/limits.ts";
 import type { KubernetesObject } from "../client/types.ts";
 import type { ClusterSpec } from "../model.ts";
 

@@ -15,6 +15,8 @@ const TABLE = "ip tepui-kubernetes";
 const DELETE_TABLE = `add table ${TABLE}; delete table ${TABLE};`;
 /** Marks the route, so that the cleanup removes no other. */
 const ROUTE_METRIC = "7453";
+/** A firewall reload may remove the table. */
+const REPAIR_INTERVAL_MS = 10_000;
 
 const run = promisify(execFile);
 
@@ -33,6 +35,14 @@ export function delegatedNetwork(
  * host. kube-proxy translates a cluster IP for any client, and the cluster network would take it for a published port.
  */
 export async function setUpServiceRange(network: DelegatedNetwork, serviceRange: string): Promise<void> {
+  await applyServiceRange(network, serviceRange);
+  setInterval(
+    () => void applyServiceRange(network, serviceRange).catch(() => undefined),
+    REPAIR_INTERVAL_MS,
+  ).unref();
+}
+
+async function applyServiceRange(network: DelegatedNetwork, serviceRange: string): Promise<void> {
   const { hostAddress, addresses, device } = network;
   const rule = `ip daddr { ${serviceRange}, ${hostAddress} } iifname != "lo" ip saddr != { ${addresses.join(", ")} } drop`;
   const chain = `chain isolate { type filter hook prerouting priority -150; ${rule}; }`;

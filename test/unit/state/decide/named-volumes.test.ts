@@ -11,6 +11,7 @@ import {
   agentMessages,
   agentSpec,
   Cluster,
+  customExecutor,
   frameworkSpec,
   launchGroup,
   scalars,
@@ -165,4 +166,13 @@ test("create-volume rescinds offers, picks the agent with the most free disk, an
   expect(create("third", 60).decision).toMatchObject({
     rejection: { message: expect.stringContaining("40 MB free") },
   });
+});
+
+test("a volume that is linked for an executor's task is free when that task has ended", () => {
+  const { cluster, frameworkId, agents, launch } = setUp();
+  const volumes = [{ name: "shop/data", sizeMb: 30, isLinked: true }] as const;
+  launch("pod", agents[0], { volumes, executor: customExecutor("node") });
+  expect(cluster.try(REMOVE).decision.kind).toBe("rejected");
+  cluster.status(frameworkId, "pod", "TASK_FINISHED");
+  expect(cluster.try(REMOVE).decision.kind).toBe("accepted");
 });

@@ -15,7 +15,7 @@ import { networkAttributesOf } from "../../../../src/state/network/offer-attribu
 import { rangesProblem } from "../../../../src/state/network/subnets.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../../../src/state/snapshot.ts";
 import { agentSpec, Cluster, launchGroup, taskSpec } from "../support/cluster.ts";
-import { joinNetwork, networkReport, networkRequest, vip } from "../support/network.ts";
+import { declaredPorts, joinNetwork, networkReport, networkRequest, vip } from "../support/network.ts";
 
 const SMALL = { range: "10.9.0.0/22", virtualRange: "10.8.0.0/30" };
 
@@ -309,5 +309,47 @@ describe("limits", () => {
       null,
       expect.stringContaining("NETWORK_NAMES_PER_TASK_MAX"),
     ]);
+  });
+});
+
+describe("declared backends", () => {
+  const declare = {
+    kind: "declare-backends",
+    name: "web.svc",
+    owner: "ada",
+    ports: declaredPorts(1),
+  } as const;
+
+  it("are recorded once, survive a snapshot, and keep the address from expiring", () => {
+    const { cluster } = withAgent();
+    cluster.do(declare);
+    expect(cluster.try(declare).decision).toMatchObject({ kind: "accepted", events: [] });
+    cluster.wait(VIRTUAL_ADDRESS_UNUSED_MS_MAX);
+    cluster.do({ kind: "collect-virtual-addresses" });
+    const restored = decodeSnapshot(encodeSnapshot(cluster.state));
+    expect(restored.ok && restored.value.network.addresses.get("web.svc")?.declared).toEqual(declare.ports);
+  });
+
+  it("do not take over the name of tasks or of another principal", () => {
+    const { cluster, frameworkId } = withAgent();
+    launch(cluster, frameworkId, { db: networkRequest("cluster", ["db.svc"]) });
+    cluster.do(declare);
+    expect(JSON.stringify(cluster.try({ ...declare, name: "db.svc" }).decision)).toContain(
+      "in use by task db",
+    );
+    expect(JSON.stringify(cluster.try({ ...declare, owner: "bob" }).decision)).toContain(
+      "the principal 'ada'",
+    );
+  });
+
+  it("need format 9, as delegated addresses do", () => {
+    const cluster = new Cluster();
+    cluster.do({ kind: "raise-format", format: 8 });
+    register(cluster, 1);
+    const node = networkRequest("cluster", [], { isDelegated: true });
+    expect(launch(cluster, cluster.subscribe(), { node })).toEqual([
+      expect.stringContaining("upgrade all masters"),
+    ]);
+    expect(JSON.stringify(cluster.try(declare).decision)).toContain("upgrade all masters");
   });
 });
