@@ -63,6 +63,11 @@ export interface Condition {
   readonly message?: string;
 }
 
+interface ContainerStatus {
+  readonly name: string;
+  readonly state?: { readonly terminated?: { readonly exitCode: number; readonly reason?: string } };
+}
+
 export interface Pod extends KubernetesObject {
   readonly metadata: ObjectMeta & { readonly namespace: string };
   readonly spec: {
@@ -93,6 +98,8 @@ export interface Pod extends KubernetesObject {
     readonly reason?: string;
     readonly message?: string;
     readonly podIP?: string;
+    readonly initContainerStatuses?: readonly ContainerStatus[];
+    readonly containerStatuses?: readonly ContainerStatus[];
     readonly conditions?: readonly Condition[];
   };
 }

@@ -35,9 +35,7 @@ async function start(context: NodeContext): Promise<ExecutorHandlers> {
   await setUpServiceRange(network, spec.serviceRange);
   const forwarder = await forward({ host: "127.0.0.1", port: 0 });
   const { address } = await lookup(context.address, 4);
-  const { nodeName, labels = {} } = parseData<NodeTaskData & { labels?: Record<string, string> }>(
-    context.task.data,
-  );
+  const { nodeName, labels = {} } = parseData<NodeTaskData>(context.task.data);
   const settings = {
     ...{ spec, nodeName, network, pkiDir },
     // The kubelet refuses a loopback address.

@@ -242,8 +242,16 @@ function outcomeOf({ seen, kill }: PodTask, exists: boolean): Outcome | undefine
   const isDeleted = !hasEnded(seen) || seen.metadata.deletionTimestamp !== undefined;
   if (isDeleted) return killed(kill === undefined ? "The pod was deleted" : "The pod was evicted");
   if (seen.status?.phase === "Succeeded") return { state: "TASK_FINISHED", message: "The pod succeeded" };
-  const parts = ["The pod failed", seen.status?.reason, seen.status?.message];
-  return { state: "TASK_FAILED", message: parts.filter(Boolean).join(": ") };
+  return { state: "TASK_FAILED", message: describeFailure(seen) };
+}
+
+function describeFailure({ status = {} }: Pod): string {
+  const containers = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
+  const exits = containers.flatMap(({ name, state }) => {
+    const { exitCode = 0, reason = "Error" } = state?.terminated ?? {};
+    return exitCode === 0 ? [] : [`container ${name} exited with status ${exitCode} (${reason})`];
+  });
+  return ["The pod failed", status.reason, status.message ?? exits.join(", ")].filter(Boolean).join(": ");
 }
 
 function killed(message: string): Outcome {
