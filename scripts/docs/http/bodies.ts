@@ -20,6 +20,11 @@ import type {
   RunSpec,
   Schedule,
 } from "../../../src/frameworks/jobs/definitions/types.ts";
+import type {
+  ClusterView,
+  CreateRequest,
+  UpgradeRequest,
+} from "../../../src/frameworks/kubernetes/api/types.ts";
 import type { StoreChange, StoreChanged, StoreListing } from "../../../src/frameworks/sdk/store-types.ts";
 import type { VolumeView } from "../../../src/frameworks/services/api/handlers/volumes.ts";
 import type { AppRenderer } from "../../../src/frameworks/services/api/render/apps.ts";
@@ -185,6 +190,11 @@ export interface Bodies {
   SecretValue: { value: string };
   SecretVersion: { name: string; version: number };
   SecretList: { secrets: Bodies["SecretVersion"][] };
+  Kubernetes: ClusterView;
+  Kubeconfig: { kubeconfig: string; expiresAtMs: number };
+  KubernetesList: { clusters: Bodies["Kubernetes"][] };
+  KubernetesCreate: CreateRequest;
+  KubernetesUpgrade: UpgradeRequest;
   Leader: { leader: string };
   LogLevel: {
     logger: string;

@@ -151,6 +151,25 @@ export const SERVICES_DOCS: RouteDocs = {
     },
   }),
   "DELETE /v2/secrets/{name}": ok("Delete a secret", typed("SecretVersion")),
+  "GET /v2/kubernetes": ok("List Kubernetes clusters", typed("KubernetesList")),
+  "POST /v2/kubernetes": {
+    summary: "Create a Kubernetes cluster",
+    body: typed("KubernetesCreate"),
+    responses: {
+      201: ["The cluster is starting.", typed("Kubernetes")],
+      409: ["The name or the service range is in use, or the cluster network is off.", typed("Message")],
+    },
+  },
+  "GET /v2/kubernetes/{name}": ok("Get a Kubernetes cluster and its status", typed("Kubernetes")),
+  "PUT /v2/kubernetes/{name}": ok("Upgrade a Kubernetes cluster", typed("Kubernetes"), {
+    body: typed("KubernetesUpgrade"),
+  }),
+  "DELETE /v2/kubernetes/{name}": {
+    summary: "Delete a Kubernetes cluster",
+    query: { volumes: [BOOLEAN, "Also deletes the volumes of its claims."] },
+    responses: { 202: ["The deletion has started.", typed("Kubernetes")] },
+  },
+  "POST /v2/kubernetes/{name}/kubeconfig": ok("Issue an administrator's kubeconfig", typed("Kubeconfig")),
   "GET /v2/events": ok("Stream server-sent events", content("text/event-stream"), {
     description: "The request must accept `text/event-stream`.",
     query: { event_type: [arrayOf(STRING), "Selects these event types."] },

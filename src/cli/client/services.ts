@@ -145,7 +145,10 @@ function parseResponse<T>({ status, text }: HttpResponse): T {
   if (status < 300) return (text === "" ? undefined : JSON.parse(text)) as T;
   if (isAccessDenied(status)) throw new AccessDeniedError(errorMessage(text));
   const message = errorMessage(text);
-  throw status === 404 ? new NotFoundError(message) : new RejectedError(message);
+  // Like Marathon, the API responds with 500 to an unknown route, such as one of a newer release.
+  throw status === 404 || message === "URI not found"
+    ? new NotFoundError(message)
+    : new RejectedError(message);
 }
 
 function errorMessage(text: string): string {

@@ -164,6 +164,23 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ["Give web four times the share of batch", "tepui weights set web=2 batch=0.5"],
     ["Restore the default weight", "tepui weights set web=1"],
   ],
+  "kubernetes create": [
+    ["Create a cluster from the programs on the agents' PATH", "tepui kubernetes create dev"],
+    [
+      "Create one with three API servers in a namespace",
+      "tepui kubernetes create prod --replicas 3 --namespace platform",
+    ],
+  ],
+  "kubernetes ls": [["List the Kubernetes clusters", "tepui kubernetes ls"]],
+  "kubernetes show": [["Show a cluster's control plane and nodes", "tepui kubernetes show dev"]],
+  "kubernetes kubeconfig": [["Add a cluster to your kubeconfig", "tepui kubernetes kubeconfig dev --merge"]],
+  "kubernetes upgrade": [
+    [
+      "Switch to the programs in another directory",
+      "tepui kubernetes upgrade dev --bin-dir /opt/kubernetes/1.34.4",
+    ],
+  ],
+  "kubernetes delete": [["Delete a cluster and its volumes", "tepui kubernetes delete dev --volumes"]],
   "secret set": [
     ["Enter the value at a prompt", "tepui secret set shop/db-password"],
     ["Read the value from a file", "tepui secret set shop/tls-key --from-file key.pem"],

@@ -53,6 +53,11 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
         load: async () => (await import("./job/job.ts")).jobCommand(),
       },
       {
+        name: "kubernetes",
+        summary: "run Kubernetes clusters on the shared agents",
+        load: async () => (await import("./kubernetes/kubernetes.ts")).kubernetesCommand(),
+      },
+      {
         name: "network",
         summary: "manage networks and virtual addresses",
         load: async () => (await import("./cluster/network.ts")).networkCommand(),

@@ -2,6 +2,7 @@
 
 import type { NamespaceInfo } from "../../contract/namespace-listing.ts";
 import type { NetworkListing } from "../../contract/network-listing.ts";
+import { FrameworkError } from "../sdk/errors.ts";
 import { type Identity, identityHeaders, identityTrust } from "../sdk/identity.ts";
 import { STORE_TIMEOUT_MS } from "../sdk/limits.ts";
 import type { Platform } from "../sdk/platform.ts";
@@ -29,6 +30,41 @@ export async function resolvesSecrets(masters: readonly string[], platform: Plat
   return (
     status === 200 && (JSON.parse(text) as { readonly resolvesSecrets?: boolean }).resolvesSecrets === true
   );
+}
+
+/** Empty for older masters. @throws FrameworkError if no master responds */
+export async function fetchNetworks(
+  masters: readonly string[],
+  platform: Platform,
+): Promise<Partial<NetworkListing>> {
+  const { status, text } = await query(masters, platform, {}, { method: "GET", path: "/tepui/v1/networks" });
+  if (status === 200) return JSON.parse(text) as NetworkListing;
+  if (status === 404) return {};
+  throw new FrameworkError("refused", text, status);
+}
+
+/** The reports of `tepui why`, as JSON values. @throws FrameworkError */
+export async function fetchWhy(
+  masters: readonly string[],
+  platform: Platform,
+  subject: string,
+): Promise<readonly unknown[]> {
+  const path = `/tepui/v1/why?${new URLSearchParams({ subject })}`;
+  const { status, text } = await query(masters, platform, {}, { method: "GET", path });
+  if (status === 200) return JSON.parse(text) as readonly unknown[];
+  if (status === 404) return [];
+  throw new FrameworkError("refused", text, status);
+}
+
+/** Succeeds if the store does not exist. @throws FrameworkError */
+export async function removeStore(
+  masters: readonly string[],
+  platform: Platform,
+  name: string,
+): Promise<void> {
+  const path = `${STORES.path}/${encodeURIComponent(name)}`;
+  const { status, text } = await query(masters, platform, {}, { method: "DELETE", path });
+  if (status >= 300 && status !== 404) throw new FrameworkError("refused", text, status);
 }
 
 /** Returns a function that lists the namespaces. Older masters have none. It throws if no master responds. */
@@ -68,7 +104,7 @@ async function query(
   masters: readonly string[],
   platform: Platform,
   identity: Identity,
-  request: typeof CAN_I | typeof STORES,
+  request: Parameters<LeaderClient["requestText"]>[0],
 ): ReturnType<LeaderClient["requestText"]> {
   const transport = platform.connect(identityTrust(identity));
   try {

@@ -2,7 +2,7 @@
 
 import { errorMessage } from "../../kernel/errors.ts";
 import type { Clock, Logger, Random, Timer } from "../../kernel/ports.ts";
-import type { FrameworkError, KeyStore, StoreEntry } from "../sdk/index.ts";
+import { Framework, FrameworkError, type KeyStore, type StoreEntry } from "../sdk/index.ts";
 import { ConfigStore } from "./config-store.ts";
 import type { RunningCore, RuntimePorts } from "./core.ts";
 import { RESTART_DELAY_MS } from "./limits.ts";
@@ -49,7 +49,7 @@ export class FrameworkRunner<Entry, Core> {
   readonly #options: RunnerOptions;
   /** Undefined while this process is not the leader. */
   #leaseVersion: number | undefined;
-  #term: { readonly core: Core; teardown(): Promise<void>; stop(): Promise<void> } | undefined;
+  #term: { readonly core: Core; stop(): Promise<void> } | undefined;
   #error: string | undefined;
   #restart: Timer | undefined;
   /** Serializes the starts and stops of terms. */
@@ -80,20 +80,6 @@ export class FrameworkRunner<Entry, Core> {
     this.#leaseVersion = undefined;
     this.#restart?.cancel();
     return this.#enqueue(() => this.#stopTerm(), undefined);
-  }
-
-  /**
-   * Kills the framework's tasks, removes it from the masters and stops it.
-   * @throws Error if it is not active in this process, or if no master accepts the call; it then restarts
-   */
-  async teardown(): Promise<void> {
-    const [term, leaseVersion] = [this.#term, this.#leaseVersion];
-    if (term === undefined) throw new Error(this.#error ?? "the framework is not active in this process");
-    await term.teardown().catch((error: unknown) => {
-      this.#fail(error, leaseVersion);
-      throw error;
-    });
-    await this.stop();
   }
 
   #enqueue(transition: () => Promise<void>, leaseVersion: number | undefined): Promise<void> {
@@ -143,7 +129,6 @@ export class FrameworkRunner<Entry, Core> {
     });
     this.#term = {
       core: recovered.core,
-      teardown: () => scheduler.teardown(),
       async stop() {
         isStopped = true;
         recovered.stop(writeError);
@@ -191,5 +176,27 @@ export class FrameworkRunner<Entry, Core> {
     this.#restart?.cancel();
     if (!(error instanceof LeaseLost))
       this.#restart = clock.after(RESTART_DELAY_MS, () => void this.start(leaseVersion));
+  }
+}
+
+/**
+ * Kills the tasks of a framework that is not running, and removes it from the masters. It needs only the stored id, so
+ * it also works for a framework that cannot recover.
+ * @throws FrameworkError
+ */
+export async function tearDown(
+  { store, scheduler }: Pick<BuiltInFramework<unknown, unknown>, "store" | "scheduler">,
+  roles: readonly string[],
+): Promise<void> {
+  const storedId = await store.get(FRAMEWORK_ID_KEY);
+  if (storedId === undefined) return;
+  const frameworkId = JSON.parse(storedId.value) as string;
+  const framework = new Framework({ ...scheduler, frameworkId, roles, suppressedRoles: roles });
+  try {
+    await framework.on("error", () => undefined).start();
+    await framework.stop({ teardown: true });
+  } catch (error) {
+    await framework.stop();
+    if (!(error instanceof FrameworkError && error.reason === "framework-removed")) throw error;
   }
 }

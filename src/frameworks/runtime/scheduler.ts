@@ -100,12 +100,6 @@ export class Scheduler {
     await this.#framework.stop();
   }
 
-  /** Kills all tasks and executors, and removes the framework. @throws FrameworkError if no master accepts the call */
-  async teardown(): Promise<void> {
-    this.#waitingOffers.clear();
-    await this.#framework.stop({ teardown: true });
-  }
-
   async #offerWithVolumes(received: readonly Offer[]): Promise<void> {
     const { core, logger } = this.#options;
     for (const { id } of received) this.#waitingOffers.add(id.value);

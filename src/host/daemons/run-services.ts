@@ -1,4 +1,4 @@
-// Runs the services process: wires the services and jobs frameworks to the real clock, network and certificates, and
+// Runs the services process: wires the services, jobs and Kubernetes frameworks to the real clock, network and certificates, and
 // starts their REST API.
 
 import { randomUUID } from "node:crypto";
@@ -6,8 +6,11 @@ import { hostname } from "node:os";
 import type { RunningJobs } from "../../frameworks/jobs/core/ports.ts";
 import { jobsFramework } from "../../frameworks/jobs/framework.ts";
 import { JOBS_STORE } from "../../frameworks/jobs/place-task.ts";
+import { Clusters } from "../../frameworks/kubernetes/hosting/clusters.ts";
+import { withGateway } from "../../frameworks/kubernetes/hosting/gateway.ts";
 import {
   fetchPrincipal,
+  fetchWhy,
   namespacesFetcher,
   resolvesSecrets,
 } from "../../frameworks/runtime/master-queries.ts";
@@ -30,6 +33,7 @@ import type { AllowedHost } from "../../http/origin-guard.ts";
 import type { Verbosity } from "../../http/verbosity.ts";
 import { formatAddress } from "../../kernel/address.ts";
 import type { Logger } from "../../kernel/ports.ts";
+import type { Readable, WhyReport } from "../../state/why.ts";
 import { nodeClock } from "../node/clock.ts";
 import { nodeRandom } from "../node/random.ts";
 import { type ApiTls, openApiTls } from "../tls/api-tls.ts";
@@ -71,7 +75,19 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     clock: nodeClock,
     logger,
   });
+  const random = nodeRandom();
+  const kubernetes = new Clusters({
+    masters,
+    platform,
+    clock: nodeClock,
+    random,
+    logger,
+    gateway: () => address,
+    explainDemand: async (framework, demand) =>
+      explainDemand(await fetchWhy(masters, platform, demand), framework),
+  });
   const api = createServicesApi({
+    kubernetes,
     namespaces,
     secretStore: store,
     leadership: { now: () => leadership.now(), abdicate: () => leadership.abdicate() },
@@ -81,12 +97,12 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     logger,
     authorizer: createMasterAuthorizer(platform, masters),
     trust: tls === null ? null : caOnly(trust),
-    ...(tls === null ? {} : { tls: tls.port }),
+    tls: withGateway(tls?.port, kubernetes),
     allowedHosts: config.allowedHosts,
     verbosity: config.verbosity,
     jobs: () => jobs?.core,
   });
-  const address = await listen(api, config);
+  const address: string = await listen(api, config);
   const scheme = tls === null ? "http" : "https";
   namespaces.start();
   const secrets = new SecretCache({
@@ -112,7 +128,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
   });
   const runtime = new FrameworkRuntime(services, {
     clock: nodeClock,
-    random: nodeRandom(),
+    random,
     logger,
     address,
     newId: randomUUID,
@@ -125,11 +141,14 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     now: () => ({ services: runtime.core, address: runtime.leader }),
     abdicate: () => runtime.abdicate(),
   };
+  runtime.addLeaderTask(kubernetes);
+  kubernetes.open();
   runtime.start();
   logger.info("services started", { api: address });
   return {
     address,
     async stop() {
+      kubernetes.close();
       secrets.stop();
       namespaces.stop();
       await runtime.stop();
@@ -149,6 +168,15 @@ async function listen(
     if ((error as NodeJS.ErrnoException).code !== "EADDRINUSE") throw error;
     throw new Error(`port ${port} for the services API is in use; choose another with --port`);
   }
+}
+
+/** Imports the formatting on demand, because it loads the allocator. */
+async function explainDemand(reports: readonly unknown[], framework: string): Promise<string | undefined> {
+  const { pendingReason } = await import("../format/pending-reason.ts");
+  const report = (reports as readonly Readable<WhyReport>[]).find(
+    (each) => each.framework.name === framework,
+  );
+  return report && pendingReason(report)?.text;
 }
 
 function reachableHost(listenHost: string): string {

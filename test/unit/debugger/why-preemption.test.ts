@@ -1,10 +1,10 @@
 // Tests how `why` explains both sides of preemption, and what it hides from a member of one namespace.
 import { describe, expect, test } from "vitest";
 import type { Principal } from "../../../src/access/principal.ts";
-import { pendingReason } from "../../../src/cli/commands/explain/pending-reason.ts";
 import { reportLines } from "../../../src/frameworks/diagnosis/format.ts";
 import { pendingView } from "../../../src/history/views/pending.ts";
 import { whyBrief } from "../../../src/history/views/why-brief.ts";
+import { pendingReason } from "../../../src/host/format/pending-reason.ts";
 import { findDiagnoses } from "../../../src/host/format/pending-workloads.ts";
 import { describeAgent, formatWhyReport } from "../../../src/host/format/why-report.ts";
 import type { ClusterState } from "../../../src/state/model.ts";

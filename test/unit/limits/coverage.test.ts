@@ -19,6 +19,8 @@ const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
   DEMANDS_MAX: "api/scheduler/request.test.ts",
   DEMAND_NAME_CHARACTERS_MAX: "api/scheduler/request.test.ts",
   BUDGET_PREFIXES_MAX: "api/scheduler/request.test.ts",
+  KUBERNETES_CLUSTERS_MAX: "frameworks/kubernetes/hosting/api.test.ts",
+  KUBERNETES_NAME_CHARACTERS_MAX: "frameworks/kubernetes/hosting/api.test.ts",
   MEMBERS_MAX: "raft/membership/changes.test.ts",
   NAMED_NETWORKS_MAX: "state/decide/network.test.ts",
   NAMESPACES_MAX: "state/decide/namespaces.test.ts",

@@ -72,6 +72,11 @@ const settings: readonly Setting[] = [
     parse: parsePort,
   },
   { flags: "--no-services", description: "do not start the scheduler for services and jobs" },
+  {
+    flags: "--kubernetes",
+    description:
+      "create the Kubernetes cluster dev, with one agent and no example job by default; needs root and Kubernetes' programs",
+  },
   ...preemptionSettings,
   { flags: "--once", description: "exit when the example job finishes, with code 0 if it succeeded" },
   {
@@ -92,6 +97,7 @@ interface UpFlags {
   readonly example: "pi" | "none";
   readonly services: boolean;
   readonly servicesPort?: number;
+  readonly kubernetes?: boolean;
   readonly once?: boolean;
   readonly preemption?: boolean;
   readonly preemptionNotice: number;
@@ -103,8 +109,9 @@ export function upCommand(): Command {
   return withSettings(command, settings).action(up);
 }
 
-async function up(flags: UpFlags): Promise<void> {
+async function up(given: UpFlags, command: Command): Promise<void> {
   const startedMs = performance.now();
+  const flags = given.kubernetes === true ? await forKubernetes(given, command) : given;
   const stopRequested = untilStopped();
   const dataDirectory =
     flags.dataDir === undefined ? await mkdtemp(join(tmpdir(), "tepui-")) : resolve(flags.dataDir);
@@ -119,6 +126,17 @@ async function up(flags: UpFlags): Promise<void> {
       await rm(dataDirectory, { recursive: true, force: true });
   }
   process.exit();
+}
+
+/** A node uses the machine's network namespace, so only one agent can serve as one. */
+async function forKubernetes(flags: UpFlags, command: Command): Promise<UpFlags> {
+  const isDefault = (name: string) => command.getOptionValueSource(name) === "default";
+  if (!flags.services || flags.once === true)
+    command.error("error: --kubernetes cannot be used with --no-services or --once");
+  if (!isDefault("agents") && flags.agents !== 1)
+    command.error("error: --kubernetes needs --agents 1, because a machine can be only one Kubernetes node");
+  await (await import("./up-kubernetes.ts")).assertCanRunKubernetes();
+  return { ...flags, agents: 1, example: isDefault("example") ? "none" : flags.example };
 }
 
 interface UpRun {
@@ -166,12 +184,13 @@ async function runCluster(
     }
     if (outcome !== "done") process.exitCode = EXIT.interrupted;
   } catch (error) {
-    print(["", `The job failed: ${errorMessage(error)}`]);
+    print(["", `${flags.kubernetes === true ? "Startup" : "The job"} failed: ${errorMessage(error)}`]);
     print(`The logs of the masters and agents are in ${dataDirectory}/logs.`);
     process.exitCode = EXIT.failed;
   }
   print(["", "Stopping …"]);
   const killed = await cluster.stop({ keepTasks: false });
+  if (flags.kubernetes === true) await (await import("./up-kubernetes.ts")).removeKubernetesContext();
   const names = killed.map(({ name }) => name).join(", ");
   print(
     killed.length === 0
@@ -201,6 +220,10 @@ async function runExample(
     cluster.services?.start();
   }
   if (cluster.services !== undefined) await waitForResponse(`http://${cluster.services.api}/ping`);
+  if (cluster.services !== undefined && flags.kubernetes === true) {
+    const masters = cluster.masters.map(({ api }) => api);
+    await (await import("./up-kubernetes.ts")).startKubernetes(masters, cluster.services.api);
+  }
   return "done";
 }
 
@@ -228,6 +251,8 @@ async function chooseServicesPort(flags: UpFlags): Promise<number | undefined> {
   if (!flags.services || flags.once === true) return undefined;
   const port = flags.servicesPort ?? flags.port + SERVICES_PORT_OFFSET;
   if (await isPortFree("127.0.0.1", port)) return port;
+  if (flags.kubernetes === true)
+    throw new Error(`port ${port} for the services API is in use; choose another with --services-port`);
   print(`Port ${port} is in use, so services are disabled. Choose another port with --services-port.`);
   return undefined;
 }
@@ -254,7 +279,11 @@ function clusterOptions(
     port: flags.port,
     dataDirectory,
     masterFlags: [...logFlags, ...preemptionFlags, "--store-key", storeKeyPath(dataDirectory)],
-    agentFlags: [...logFlags, ...runtime.agentFlags],
+    agentFlags: [
+      ...logFlags,
+      ...runtime.agentFlags,
+      ...(flags.kubernetes === true ? ["--cluster-network", "on"] : []),
+    ],
     ...(servicesPort === undefined ? {} : { services: { port: servicesPort, flags: logFlags } }),
     cpus: Math.max(2, cpus().length),
     mem: Math.floor(totalmem() / 1024 / 1024 / 2 / Math.max(1, flags.agents)),

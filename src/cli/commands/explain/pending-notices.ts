@@ -1,9 +1,9 @@
 // Prints why a task is pending: after a short delay, and again whenever the reason changes.
 import type { Framework } from "../../../frameworks/sdk/index.ts";
+import { pendingReason } from "../../../host/format/pending-reason.ts";
 import type { Readable, WhyReport } from "../../../state/why.ts";
 import { requestJson } from "../../client/http.ts";
 import { printNotice } from "../../output/terminal.ts";
-import { pendingReason } from "./pending-reason.ts";
 
 const POLL_MS_MIN = 2_000;
 /** Maximum poll interval. Each query costs the leader as much as an allocation round. */

@@ -28,23 +28,27 @@ export async function assertNoDefinitions(name: string, flags: RemoveFlags): Pro
 
 async function listContents(namespace: string, flags: ServiceFlags): Promise<readonly string[]> {
   const client = await createServicesClient(flags);
-  // Jobs and secrets can be absent from the services API.
+  // Jobs, secrets and Kubernetes can be absent from the services API.
   const get = <Body>(path: string) =>
     client.get<Body>(path).catch((error: unknown) => {
       if (error instanceof NotFoundError) return undefined;
       throw error;
     });
-  const [apps, pods = [], jobs = [], secrets] = await Promise.all([
+  const [apps, pods = [], jobs = [], secrets, kubernetes] = await Promise.all([
     client.get<{ readonly apps: Definitions }>("/v2/apps"),
     get<Definitions>("/v2/pods"),
     get<Definitions>("/v1/jobs"),
     get<{ readonly secrets: readonly { readonly name: string }[] }>("/v2/secrets"),
+    get<{ readonly clusters: readonly { readonly name: string; readonly role: string }[] }>("/v2/kubernetes"),
   ]);
   const isInside = (path: string) => namespaceNameOf(path) === namespace;
   return Object.entries({
     services: [...apps.apps, ...pods].map(({ id }) => id).filter(isInside),
     jobs: jobs.map(({ id }) => id).filter((id) => isInside(pathOfJob(id))),
     secrets: (secrets?.secrets ?? []).map(({ name }) => name).filter(isInside),
+    "Kubernetes clusters": (kubernetes?.clusters ?? []).flatMap(({ name, role }) =>
+      isInside(role) ? name : [],
+    ),
   }).flatMap(([kind, names]) => (names.length === 0 ? [] : `the ${kind} ${names.join(", ")}`));
 }
 

@@ -3,6 +3,7 @@
 import type { Verbosity } from "../../../http/verbosity.ts";
 import type { Logger } from "../../../kernel/ports.ts";
 import type { JobsApiContext } from "../../jobs/api/context.ts";
+import type { KubernetesClusters } from "../../kubernetes/api/types.ts";
 import type { KeyStore } from "../../sdk/index.ts";
 import type { PlatformClock } from "../../sdk/platform.ts";
 import type { DefinitionSettings } from "../definitions/index.ts";
@@ -17,6 +18,7 @@ export interface ApiContext extends JobsApiContext {
   readonly services: HandlerServices;
   /** The client's rights, on routes that are authorized by path. */
   readonly rights?: Rights;
+  readonly kubernetes?: KubernetesClusters;
   readonly secretStore?: KeyStore;
   readonly namespaces?: Pick<NamespaceCache, "current" | "refresh">;
   readonly settings: DefinitionSettings;

@@ -1,5 +1,7 @@
 // The API's route table: method, path, required permission and handler.
+
 import { JOB_ROUTES } from "../../jobs/api/routes.ts";
+import { KUBERNETES_ROUTES } from "../../kubernetes/api/routes.ts";
 import type { ApiContext } from "./context.ts";
 import { deleteApp, postApp, restartApp, updateApp, updateApps } from "./handlers/app-changes.ts";
 import { getAppOrApps, listApps } from "./handlers/apps.ts";
@@ -151,4 +153,5 @@ export const ROUTES: readonly Route[] = [
   { method: "GET", path: "/v2/discovery/prometheus", permission: "view", handle: listPrometheusTargets },
   { method: "GET", path: "/v2/discovery/errors", permission: "view", handle: listLabelErrors },
   ...JOB_ROUTES,
+  ...KUBERNETES_ROUTES,
 ];

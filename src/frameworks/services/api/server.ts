@@ -37,6 +37,7 @@ export interface ServicesApiOptions {
   readonly jobs?: () => RunningJobs | undefined;
   /** The store behind /v2/secrets. */
   readonly secretStore?: KeyStore;
+  readonly kubernetes?: ApiContext["kubernetes"];
   readonly namespaces?: ApiContext["namespaces"];
   /** If absent, every request is allowed. */
   readonly authorizer?: Authorizer;
@@ -225,6 +226,7 @@ class HttpApi implements ServicesApi {
       ...(jobs === undefined ? {} : { jobs }),
       ...(this.#options.secretStore === undefined ? {} : { secretStore: this.#options.secretStore }),
       ...(this.#options.namespaces === undefined ? {} : { namespaces: this.#options.namespaces }),
+      ...(this.#options.kubernetes === undefined ? {} : { kubernetes: this.#options.kubernetes }),
       settings,
       clock,
       logger,

@@ -1,6 +1,6 @@
 // The messages of `tepui run` while its task is pending, based on reports from the real allocator.
 import { expect, it } from "vitest";
-import { pendingReason } from "../../../../src/cli/commands/explain/pending-reason.ts";
+import { pendingReason } from "../../../../src/host/format/pending-reason.ts";
 import { type AgentId, asId, asMillis, type FrameworkId } from "../../../../src/kernel/ids.ts";
 import type { Readable, WhyReport } from "../../../../src/state/why.ts";
 

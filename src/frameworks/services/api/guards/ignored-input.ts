@@ -4,7 +4,7 @@ import type { Edit } from "../../definitions/edits/edit.ts";
 import { toFieldWarnings } from "../../definitions/validation/field-warnings.ts";
 import { message, type Reply } from "../reply.ts";
 
-const BOOLEANS = ["dryRun", "force", "partialUpdate", "scale", "stopCurrentJobRuns", "wipe"];
+const BOOLEANS = ["dryRun", "force", "partialUpdate", "scale", "stopCurrentJobRuns", "volumes", "wipe"];
 const WARNED_FIELDS_MAX = 10;
 const WARNING_CHARACTERS_MAX = 1_000;
 

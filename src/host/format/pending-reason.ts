@@ -1,10 +1,10 @@
 // Summarizes a `tepui why` report as one sentence on why a task is pending.
 
-import { parseResources } from "../../../allocator/index.ts";
-import { noAgentOffersPort } from "../../../contract/host-ports.ts";
-import { agentName, quotaBoundText, rejectionText } from "../../../host/format/why-report.ts";
-import { minOf } from "../../../kernel/lists.ts";
-import type { Readable, WhyReport } from "../../../state/why.ts";
+import { parseResources } from "../../allocator/index.ts";
+import { noAgentOffersPort } from "../../contract/host-ports.ts";
+import { minOf } from "../../kernel/lists.ts";
+import type { Readable, WhyReport } from "../../state/why.ts";
+import { agentName, quotaBoundText, rejectionText } from "./why-report.ts";
 
 type Report = Readable<WhyReport>;
 type Agent = Report["agents"][number];

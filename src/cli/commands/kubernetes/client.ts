@@ -1,0 +1,46 @@
+// Requests to /v2/kubernetes.
+import type { ClusterView } from "../../../frameworks/kubernetes/api/types.ts";
+import type { IssuedKubeconfig } from "../../../frameworks/kubernetes/pki/kubeconfig.ts";
+import { NotFoundError, type ServicesClient } from "../../client/services.ts";
+import { isInScope, type NamespaceFlags } from "../../flags/namespace-scope.ts";
+import { type Kubeconfig, parseKubeconfig } from "./kubeconfig-file.ts";
+
+export const KUBERNETES_PATH = "/v2/kubernetes";
+
+export function clusterPath(name: string): string {
+  return `${KUBERNETES_PATH}/${encodeURIComponent(name)}`;
+}
+
+export async function fetchClusters(
+  client: ServicesClient,
+  flags: NamespaceFlags,
+): Promise<readonly ClusterView[]> {
+  const { clusters } = await client.get<{ readonly clusters: readonly ClusterView[] }>(KUBERNETES_PATH);
+  return clusters.filter(({ role }) => isInScope(role, flags));
+}
+
+/** @throws NotFoundError */
+export async function fetchCluster(
+  client: ServicesClient,
+  name: string,
+  flags: NamespaceFlags,
+): Promise<ClusterView> {
+  const cluster = (await fetchClusters(client, flags)).find(
+    (each) => each.name === name.trim().toLowerCase(),
+  );
+  if (cluster !== undefined) return cluster;
+  throw new NotFoundError(`Kubernetes ${name} not found; see tepui kubernetes ls`);
+}
+
+/** @param server replaces the address of the services API */
+export async function fetchKubeconfig(
+  client: ServicesClient,
+  name: string,
+  server?: string,
+): Promise<Kubeconfig> {
+  type Issued = Kubeconfig & { readonly clusters: readonly { readonly cluster: { server: string } }[] };
+  const { kubeconfig } = await client.send<IssuedKubeconfig>("POST", `${clusterPath(name)}/kubeconfig`);
+  const config = parseKubeconfig(kubeconfig) as Issued;
+  if (server !== undefined) for (const { cluster } of config.clusters) cluster.server = `https://${server}`;
+  return config;
+}

@@ -1,0 +1,120 @@
+// `tepui kubernetes`: manages the Kubernetes clusters that run on the shared agents.
+import { Command } from "commander";
+import type { ClusterView, MemberStatus } from "../../../frameworks/kubernetes/api/types.ts";
+import { createServicesClient } from "../../client/services.ts";
+import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
+import { withNamespace } from "../../flags/namespace-scope.ts";
+import { type Setting, withSettings } from "../../flags/settings.ts";
+import { table } from "../../output/table.ts";
+import { print, printJson } from "../../output/terminal.ts";
+import { fetchCluster, fetchClusters, fetchKubeconfig } from "./client.ts";
+import { contextNameOf, formatKubeconfig, kubeconfigPath, mergeKubeconfig } from "./kubeconfig-file.ts";
+import { create, remove, upgrade } from "./lifecycle.ts";
+import { createSettings, serverSetting, timeoutSetting, upgradeSettings } from "./settings.ts";
+
+export function kubernetesCommand(): Command {
+  const command = new Command("kubernetes").description(
+    "run Kubernetes clusters whose pods share the agents with other tasks",
+  );
+  const add = (name: string, description: string, settings: readonly Setting[] = []) => {
+    const subcommand = command.command(name).description(description);
+    if (name !== "ls") subcommand.argument("<name>", "name of the Kubernetes cluster");
+    withSettings(subcommand, [...settings, ...serviceSettings, jsonSetting]);
+    return withNamespace(subcommand, undefined, "namespace of the Kubernetes cluster");
+  };
+  add("create", "create a cluster, wait for its API, and add it to your kubeconfig", createSettings).action(
+    create,
+  );
+  add("ls", "list the clusters").alias("list").action(list);
+  add("show", "show a cluster's control plane, its nodes and what it waits for").action(show);
+  add("kubeconfig", "print an administrator's kubeconfig", [
+    serverSetting,
+    { flags: "--merge", description: "add it to your kubeconfig instead, and select its context" },
+  ]).action(kubeconfig);
+  add("upgrade", "replace the control plane and then the nodes, one at a time", upgradeSettings).action(
+    upgrade,
+  );
+  add("delete", "stop a cluster's pods and delete its objects", [
+    {
+      flags: "--volumes",
+      description: "also delete the volumes of its claims",
+      variable: "TEPUI_KUBERNETES_VOLUMES",
+    },
+    timeoutSetting,
+  ])
+    .alias("rm")
+    .action(remove);
+  return command;
+}
+
+async function list(flags: ServiceFlags): Promise<void> {
+  const clusters = await fetchClusters(await createServicesClient(flags), flags);
+  if (flags.json === true) printJson(clusters);
+  else if (clusters.length === 0)
+    print("No Kubernetes clusters. Create one with: tepui kubernetes create NAME");
+  else
+    print(
+      table(
+        ["NAME", "NAMESPACE", "VERSION", "CONTROL PLANE", "NODES", "PODS", "STATUS"],
+        clusters.map(toRow),
+      ),
+    );
+}
+
+function toRow(cluster: ClusterView): readonly string[] {
+  const { name, namespace, replicas, status } = cluster;
+  return [
+    name,
+    namespace ?? "-",
+    status.version ?? "-",
+    `${status.controlPlane.filter(({ state }) => state === "ready").length}/${replicas}`,
+    `${status.nodes.length}`,
+    `${status.pods.running}`,
+    describeStatus(cluster),
+  ];
+}
+
+async function show(name: string, flags: ServiceFlags): Promise<void> {
+  const cluster = await fetchCluster(await createServicesClient(flags), name, flags);
+  if (flags.json === true) return printJson(cluster);
+  const { status, programs } = cluster;
+  const downloads = Object.entries(programs.downloads).map(([program, { uri }]) => `${program} from ${uri}`);
+  const facts = {
+    Name: cluster.name,
+    Namespace: cluster.namespace ?? "-",
+    Status: describeStatus(cluster),
+    Version: status.version ?? "-",
+    Pods: `${status.pods.running} running, ${status.pods.waiting} waiting`,
+    Storage: cluster.etcdServers.join(", ") || "Tepui's store",
+    Programs: [...downloads, programs.directory ?? [], "the agents' PATH"].flat().join(", "),
+    "Service range": cluster.serviceRange,
+    "Node ports": cluster.nodePortRange,
+    "Idle timeout": `${cluster.nodeIdleTimeoutMs / 1_000} s`,
+  };
+  print(Object.entries(facts).map(([label, value]) => `${label.padEnd(15)}${value}`));
+  const stateOf = ({ state, generation }: MemberStatus) =>
+    `${state}${generation < cluster.generation ? ", to be replaced" : ""}`;
+  const members = [
+    ...status.controlPlane.map((each) => ["control plane", each.hostname, stateOf(each)]),
+    ...status.nodes.map((each) => ["node", each.hostname, stateOf(each)]),
+  ];
+  if (members.length > 0) print(["", ...table(["KIND", "AGENT", "STATUS"], members)]);
+}
+
+async function kubeconfig(
+  given: string,
+  flags: ServiceFlags & { readonly server?: string; readonly merge?: boolean },
+): Promise<void> {
+  const client = await createServicesClient(flags);
+  const { name } = await fetchCluster(client, given, flags);
+  const config = await fetchKubeconfig(client, name, flags.server);
+  if (flags.merge === true) await mergeKubeconfig(kubeconfigPath(), config);
+  if (flags.json === true) printJson(config);
+  else if (flags.merge === true)
+    print(`kubectl's current context is now ${contextNameOf(name)}, in ${kubeconfigPath()}.`);
+  else print(formatKubeconfig(config).trimEnd().split("\n"));
+}
+
+function describeStatus({ status: { phase, reason } }: ClusterView): string {
+  return reason === null ? phase : `${phase}: ${reason}`;
+}

@@ -1,0 +1,158 @@
+// The flags of `tepui kubernetes create` and `upgrade`, and the requests that they stand for.
+import { readFile } from "node:fs/promises";
+import type { CreateRequest, UpgradeRequest } from "../../../frameworks/kubernetes/api/types.ts";
+import type { ExternalEtcd, ProgramSources } from "../../../frameworks/kubernetes/model.ts";
+import type { ServiceFlags } from "../../flags/client-settings.ts";
+import { parseApiAddress } from "../../flags/common-settings.ts";
+import { isScoped, requireNamespace } from "../../flags/namespace-scope.ts";
+import { type Setting, wholeNumber } from "../../flags/settings.ts";
+
+export interface UpgradeFlags extends ServiceFlags {
+  readonly replicas?: "1" | "3";
+  readonly binDir?: string;
+  readonly download?: readonly string[];
+  readonly sha256?: readonly string[];
+  readonly pauseImage?: string;
+  readonly nodeIdleTimeout?: number;
+  readonly timeout: number;
+}
+
+export interface CreateFlags extends UpgradeFlags {
+  readonly etcdServers?: readonly string[];
+  readonly etcdCa?: string;
+  readonly etcdCert?: string;
+  readonly etcdKey?: string;
+  readonly serviceRange?: string;
+  readonly nodePortRange?: string;
+  readonly server?: string;
+}
+
+export const TIMEOUT_SECONDS_DEFAULT = 600;
+
+export const timeoutSetting: Setting = {
+  flags: "--timeout <seconds>",
+  description: "how long to wait; the change continues afterwards",
+  variable: "TEPUI_KUBERNETES_TIMEOUT",
+  default: TIMEOUT_SECONDS_DEFAULT,
+  parse: wholeNumber(1, 86_400),
+};
+
+export const serverSetting: Setting = {
+  flags: "--server <host:port>",
+  description: "address for the kubeconfig: any services process, or a TCP load balancer in front of them",
+  variable: "TEPUI_KUBERNETES_SERVER",
+  defaultText: "the services API's address",
+  parse: parseApiAddress,
+};
+
+export const upgradeSettings: readonly Setting[] = [
+  {
+    flags: "--replicas <n>",
+    description: "number of control plane replicas; a new cluster has 1",
+    choices: ["1", "3"],
+  },
+  {
+    flags: "--bin-dir <path>",
+    description: "directory on the agents with Kubernetes' programs, searched before their PATH",
+  },
+  {
+    flags: "--download <program=uri>",
+    description: "download a program, such as kubelet, instead; repeatable, and needs --sha256",
+    separator: ",",
+  },
+  { flags: "--sha256 <program=checksum>", description: "checksum of a download; repeatable", separator: "," },
+  {
+    flags: "--pause-image <image>",
+    description: "image of the pods' sandbox containers; a new cluster uses registry.k8s.io/pause",
+  },
+  {
+    flags: "--node-idle-timeout <seconds>",
+    description:
+      "remove a node that has had no pods, apart from DaemonSets', for this long; a new cluster uses 300",
+    parse: wholeNumber(1, 604_800),
+  },
+  timeoutSetting,
+];
+
+export const createSettings: readonly Setting[] = [
+  ...upgradeSettings,
+  {
+    flags: "--service-range <range>",
+    description: "IPv4 range of the Services' cluster IPs",
+    defaultText: "10.96.0.0/16, or the next free /16",
+  },
+  {
+    flags: "--node-port-range <first-last>",
+    description: "ports of NodePort Services; agents must not offer them",
+    defaultText: "30000-30999",
+  },
+  {
+    flags: "--etcd-servers <urls>",
+    description: "keep Kubernetes' objects in this etcd instead of Tepui's store",
+    separator: ",",
+  },
+  { flags: "--etcd-ca <path>", description: "CA certificate of the etcd servers" },
+  { flags: "--etcd-cert <path>", description: "client certificate for etcd" },
+  { flags: "--etcd-key <path>", description: "key of the client certificate for etcd" },
+  serverSetting,
+];
+
+export function toUpgradeRequest(flags: UpgradeFlags): UpgradeRequest {
+  const { replicas, pauseImage, nodeIdleTimeout } = flags;
+  const programs = toPrograms(flags);
+  return {
+    ...(replicas === undefined ? {} : { replicas: replicas === "1" ? 1 : 3 }),
+    ...(programs === undefined ? {} : { programs }),
+    ...(pauseImage === undefined ? {} : { pauseImage }),
+    ...(nodeIdleTimeout === undefined ? {} : { nodeIdleTimeoutMs: nodeIdleTimeout * 1_000 }),
+  };
+}
+
+export async function toCreateRequest(name: string, flags: CreateFlags): Promise<CreateRequest> {
+  const { serviceRange, nodePortRange } = flags;
+  const etcd = await toEtcd(flags);
+  return {
+    name,
+    ...(isScoped(flags) ? { namespace: requireNamespace(flags) } : {}),
+    ...toUpgradeRequest(flags),
+    ...(etcd === undefined ? {} : { etcd }),
+    ...(serviceRange === undefined ? {} : { serviceRange }),
+    ...(nodePortRange === undefined ? {} : { nodePortRange }),
+  };
+}
+
+function toPrograms({ binDir, download = [], sha256 = [] }: UpgradeFlags): ProgramSources | undefined {
+  const [uris, checksums] = [byProgram("--download", download), byProgram("--sha256", sha256)];
+  for (const program of [...uris.keys(), ...checksums.keys()])
+    if (!uris.has(program) || !checksums.has(program))
+      throw new Error(`${program} needs both --download ${program}=URI and --sha256 ${program}=CHECKSUM`);
+  if (binDir === undefined && uris.size === 0) return undefined;
+  const downloads = [...uris].map(([program, uri]) => [program, { uri, sha256: checksums.get(program) }]);
+  return { ...(binDir === undefined ? {} : { directory: binDir }), downloads: Object.fromEntries(downloads) };
+}
+
+function byProgram(flag: string, pairs: readonly string[]): ReadonlyMap<string, string> {
+  return new Map(
+    pairs.map((pair) => {
+      const [, program, value] = /^([\w-]+)\s*=(.+)$/.exec(pair) ?? [];
+      if (program === undefined || value === undefined)
+        throw new Error(`${flag} must start with a program, as in kubelet=${pair}`);
+      return [program.toLowerCase(), value];
+    }),
+  );
+}
+
+async function toEtcd({
+  etcdServers,
+  etcdCa,
+  etcdCert,
+  etcdKey,
+}: CreateFlags): Promise<ExternalEtcd | undefined> {
+  const files: Record<string, string> = {};
+  for (const [name, path] of Object.entries({ ca: etcdCa, cert: etcdCert, key: etcdKey })) {
+    if (path === undefined) continue;
+    if (etcdServers === undefined) throw new Error(`--etcd-${name} needs --etcd-servers`);
+    files[name] = await readFile(path, "utf8");
+  }
+  return etcdServers && { servers: etcdServers, ...files };
+}

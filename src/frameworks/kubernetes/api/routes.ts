@@ -1,0 +1,116 @@
+// /v2/kubernetes: creates, lists, upgrades and deletes Kubernetes clusters, and issues kubeconfigs.
+import type { UserRequest } from "../../../kernel/user-request.ts";
+import { FrameworkError } from "../../sdk/index.ts";
+import type { ApiContext } from "../../services/api/context.ts";
+import { errorReply, json, message, type Reply } from "../../services/api/reply.ts";
+import { type ApiRequest, bodyOf, queryFlag } from "../../services/api/request.ts";
+import type { ClusterSpec } from "../model.ts";
+import { checkAdministration, mayView, namespaceOfCluster, pathOfCluster } from "./authorization.ts";
+import type { ApiFailure, ClusterView, KubernetesClusters } from "./types.ts";
+import { InvalidField, parseCreateRequest, parseUpgradeRequest } from "./validate.ts";
+
+type Context = ApiContext & { readonly kubernetes: KubernetesClusters };
+type Handler = (context: Context, request: ApiRequest) => Promise<Reply>;
+
+const ALL = "/v2/kubernetes";
+const ONE = "/v2/kubernetes/{name}";
+
+export const KUBERNETES_ROUTES = [
+  { method: "GET", path: ALL, permission: "view", handle: guarded(list) },
+  { method: "POST", path: ALL, permission: "change", handle: guarded(create), body: "json" },
+  { method: "GET", path: ONE, permission: "view", handle: withCluster(show) },
+  { method: "PUT", path: ONE, permission: "change", handle: withCluster(upgrade), body: "json" },
+  { method: "DELETE", path: ONE, permission: "change", handle: withCluster(remove) },
+  { method: "POST", path: `${ONE}/kubeconfig`, permission: "change", handle: withCluster(kubeconfig) },
+] as const;
+
+async function list(context: Context): Promise<Reply> {
+  const visible = (await context.kubernetes.specs()).filter((spec) => mayView(spec, context.rights));
+  return json({ clusters: visible.map((spec) => toView(context, spec)) });
+}
+
+async function create(context: Context, request: ApiRequest): Promise<Reply> {
+  const body = bodyOf(request);
+  if (!body.ok) return errorReply(body.error);
+  const spec = parseCreateRequest(body.value, await context.kubernetes.specs());
+  const denied = await checkAdministration(spec, context.rights, context.settings.namespaces);
+  if (denied !== undefined) return errorReply(denied);
+  const failure = await context.kubernetes.create(spec, audit(context, "created Kubernetes", spec));
+  return toReply(failure) ?? json(toView(context, spec), 201);
+}
+
+function show(context: Context, _request: ApiRequest, spec: ClusterSpec): Reply {
+  return json(toView(context, spec));
+}
+
+async function upgrade(context: Context, request: ApiRequest, current: ClusterSpec): Promise<Reply> {
+  const denied = await checkAdministration(current, context.rights, context.settings.namespaces);
+  if (denied !== undefined) return errorReply(denied);
+  const body = bodyOf(request);
+  if (!body.ok) return errorReply(body.error);
+  const spec = parseUpgradeRequest(body.value, current);
+  const failure = await context.kubernetes.update(spec, audit(context, "upgraded Kubernetes", spec));
+  return toReply(failure) ?? json(toView(context, spec));
+}
+
+async function remove(context: Context, request: ApiRequest, spec: ClusterSpec): Promise<Reply> {
+  const denied = context.rights?.checkChange(pathOfCluster(spec));
+  if (denied !== undefined) return errorReply(denied);
+  const record = audit(context, "deleted Kubernetes", spec);
+  const failure = await context.kubernetes.delete(spec.name, queryFlag(request, "volumes"), record);
+  return toReply(failure) ?? json(toView(context, spec), 202);
+}
+
+async function kubeconfig(context: Context, request: ApiRequest, spec: ClusterSpec): Promise<Reply> {
+  const denied = await checkAdministration(spec, context.rights, context.settings.namespaces);
+  if (denied !== undefined) return errorReply(denied);
+  const issued = await context.kubernetes.kubeconfig(
+    spec.name,
+    context.rights?.principal ?? "admin",
+    request.origin.replace(/^https?:\/\//, ""),
+    audit(context, "got a kubeconfig for Kubernetes", spec),
+  );
+  return issued.ok ? json(issued.value) : message(issued.error.status, issued.error.message);
+}
+
+/** A cluster that the client may not view does not exist. */
+function withCluster(
+  handle: (context: Context, request: ApiRequest, spec: ClusterSpec) => Reply | Promise<Reply>,
+) {
+  return guarded(async (context, request) => {
+    const name = (request.params.name ?? "").trim().toLowerCase();
+    const spec = (await context.kubernetes.specs()).find((each) => each.name === name);
+    return spec === undefined || !mayView(spec, context.rights)
+      ? message(404, `Kubernetes '${name}' does not exist`)
+      : await handle(context, request, spec);
+  });
+}
+
+function guarded(handle: Handler) {
+  return async (context: ApiContext, request: ApiRequest): Promise<Reply> => {
+    const { kubernetes } = context;
+    if (kubernetes === undefined) return message(501, "This process does not host Kubernetes");
+    try {
+      return await handle({ ...context, kubernetes }, request);
+    } catch (error) {
+      if (error instanceof InvalidField) return message(422, error.message);
+      if (!(error instanceof FrameworkError)) throw error;
+      return message(error.code === "refused" ? 409 : 503, error.message);
+    }
+  };
+}
+
+function toView({ kubernetes }: Context, { etcd, ...spec }: ClusterSpec): ClusterView {
+  const status = kubernetes.statusOf(spec.name);
+  return { ...spec, namespace: namespaceOfCluster(spec), etcdServers: etcd?.servers ?? [], status };
+}
+
+function toReply(failure: ApiFailure | undefined): Reply | undefined {
+  return failure && message(failure.status, failure.message);
+}
+
+function audit({ rights }: Context, action: string, spec: ClusterSpec): readonly UserRequest[] {
+  const principal = rights?.principal ?? null;
+  const path = namespaceOfCluster(spec) === null ? spec.name : pathOfCluster(spec);
+  return principal === null ? [] : [{ principal, action, about: [path] }];
+}

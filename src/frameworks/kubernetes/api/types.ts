@@ -1,0 +1,70 @@
+// The bodies of /v2/kubernetes, and the interface behind its handlers.
+import type { Result } from "../../../kernel/result.ts";
+import type { UserRequest } from "../../../kernel/user-request.ts";
+import type { ClusterSpec, ExternalEtcd, ProgramSources } from "../model.ts";
+import type { IssuedKubeconfig } from "../pki/kubeconfig.ts";
+
+/** Omitted fields keep their values. `programs` is replaced as a whole. */
+export interface UpgradeRequest {
+  readonly replicas?: 1 | 3;
+  readonly programs?: Partial<ProgramSources>;
+  readonly pauseImage?: string;
+  readonly nodeIdleTimeoutMs?: number;
+}
+
+export interface CreateRequest extends UpgradeRequest {
+  readonly name: string;
+  readonly namespace?: string;
+  readonly etcd?: ExternalEtcd;
+  readonly serviceRange?: string;
+  readonly nodePortRange?: string;
+}
+
+/** A control plane replica or a node. */
+export interface MemberStatus {
+  readonly hostname: string;
+  readonly state: "starting" | "ready" | "stopping" | "unreachable";
+  readonly generation: number;
+}
+
+export interface ClusterStatus {
+  /** A `failed` cluster keeps retrying. */
+  readonly phase: "starting" | "ready" | "upgrading" | "failed" | "deleting";
+  /** What the cluster waits for, or why it has failed. */
+  readonly reason: string | null;
+  /** The control plane's Kubernetes version. */
+  readonly version: string | null;
+  readonly controlPlane: readonly MemberStatus[];
+  readonly nodes: readonly MemberStatus[];
+  readonly pods: { readonly running: number; readonly waiting: number };
+}
+
+export interface ClusterView extends Omit<ClusterSpec, "etcd"> {
+  readonly namespace: string | null;
+  /** Empty if Kubernetes' objects are in Tepui's store. */
+  readonly etcdServers: readonly string[];
+  readonly status: ClusterStatus;
+}
+
+export interface ApiFailure {
+  readonly status: number;
+  readonly message: string;
+}
+
+/** The Kubernetes clusters of the leading services process. */
+export interface KubernetesClusters {
+  /** Resolves once the list of clusters is loaded. */
+  specs(): Promise<readonly ClusterSpec[]>;
+  statusOf(name: string): ClusterStatus;
+  create(spec: ClusterSpec, audit: readonly UserRequest[]): Promise<ApiFailure | undefined>;
+  update(spec: ClusterSpec, audit: readonly UserRequest[]): Promise<ApiFailure | undefined>;
+  /** Resolves when the deletion has started. */
+  delete(name: string, volumes: boolean, audit: readonly UserRequest[]): Promise<ApiFailure | undefined>;
+  /** @param gateway `host:port` of a services process */
+  kubeconfig(
+    name: string,
+    user: string,
+    gateway: string,
+    audit: readonly UserRequest[],
+  ): Promise<Result<IssuedKubeconfig, ApiFailure>>;
+}

@@ -1,0 +1,139 @@
+// Assembles one Kubernetes cluster for the framework runtime: storage, certificates, scheduling, volumes and names.
+import type { Socket } from "node:net";
+import type { RuntimePorts } from "../runtime/core.ts";
+import type { BuiltInFramework, Recovered, Term } from "../runtime/runner.ts";
+import type { KeyWrite } from "../runtime/store-writer.ts";
+import { Networks, Store, type StoreEntry, Volumes } from "../sdk/index.ts";
+import type { ClusterStatus } from "./api/types.ts";
+import { KubernetesClient } from "./client/client.ts";
+import { type Driver, startDriver } from "./driver/driver.ts";
+import { startEtcdAdapter } from "./etcd/adapter.ts";
+import { ApiServers } from "./hosting/api-servers.ts";
+import { Configurator } from "./hosting/configurator.ts";
+import type { InternalEndpoint } from "./hosting/gateway.ts";
+import { InternalEndpoints } from "./hosting/internal-endpoints.ts";
+import type { ClusterOptions } from "./hosting/options.ts";
+import { apiServersOf, membersOf, statusOf } from "./hosting/status.ts";
+import { type ClusterSpec, frameworkNameOf, nodeNameOf } from "./model.ts";
+import { ServiceNames } from "./network/service-names.ts";
+import { type IssuedKubeconfig, issueKubeconfig } from "./pki/kubeconfig.ts";
+import { frameworkCredentials, gatewayTlsOptions, loadOrCreatePki } from "./pki/pki.ts";
+import { Storage } from "./storage/storage.ts";
+
+/** A cluster during one term. */
+export interface ActiveCluster {
+  accept(endpoint: InternalEndpoint, socket: Socket): void;
+  update(spec: ClusterSpec): void;
+  status(): ClusterStatus;
+  nodeAgents(): readonly string[];
+  kubeconfig(principal: string, gateway: string): Promise<IssuedKubeconfig>;
+}
+
+interface TermContext extends ClusterOptions {
+  readonly store: Store;
+  readonly stored: readonly StoreEntry[];
+  readonly ports: RuntimePorts<KeyWrite>;
+  readonly term: Term;
+  spec(): ClusterSpec;
+}
+
+/** The store with Kubernetes' objects. */
+export function dataStoreOf(cluster: string): string {
+  return `${frameworkNameOf(cluster)}.data`;
+}
+
+/** @param spec returns the latest definition */
+export function kubernetesFramework(
+  spec: () => ClusterSpec,
+  options: ClusterOptions,
+): BuiltInFramework<KeyWrite, ActiveCluster> {
+  const { masters } = options;
+  const name = frameworkNameOf(spec().name);
+  const store = new Store({ masters, name });
+  return {
+    store,
+    scheduler: { masters, name, gpus: true },
+    encode: (entry) => entry,
+    recover: (stored, ports, term) => recover({ ...options, spec, store, stored, ports, term }),
+  };
+}
+
+async function recover(context: TermContext): Promise<Recovered<ActiveCluster>> {
+  const { spec, store, clock, logger, ports, masters, registry } = context;
+  const { name, role } = spec();
+  const pki = await loadOrCreatePki(store, name, clock.wallMs());
+  const credentials = await frameworkCredentials(pki, name, clock.wallMs());
+  const tls = await gatewayTlsOptions(pki, name, clock.wallMs());
+  const etcd = await startEtcd(context);
+  let servers: readonly string[] = [];
+  const client = new KubernetesClient({ servers: () => servers, credentials: () => credentials });
+  const [volumes, networks] = [new Volumes({ masters }), new Networks({ masters })];
+  const agentOf = (node: string): string | undefined =>
+    driver.status().nodes.find((each) => nodeNameOf(each.hostname) === node)?.agentId;
+  const storage = new Storage({ spec: spec(), client, volumes, logger, agentOf });
+  const names = new ServiceNames({ spec: spec(), client, networks, logger });
+  const configurator = new Configurator({
+    ...{ pki, clock, logger, spec, send: ports.send },
+    addresses: () => ({ gateway: context.gateway(), apiServers: servers }),
+    members: () => membersOf(driver.status()),
+  });
+  const apiServers = new ApiServers({
+    clock,
+    client,
+    current: () => apiServersOf(driver.status()),
+    forPods: () => servers,
+    async announce(current) {
+      servers = current;
+      configurator.announceAddresses();
+      if (registry.apiServersOf(name).join() === current.join()) return;
+      if (!(await registry.setApiServers(name, current))) throw new Error("the cluster's entry has changed");
+    },
+  });
+  const driver: Driver = startDriver({
+    ...context,
+    spec: spec(),
+    client,
+    ready: Promise.all([apiServers.bootstrapped, storage.synced]),
+    volumesOf: (pod) => storage.volumesOf(pod),
+    explain: (demand) => context.explainDemand(frameworkNameOf(name), demand),
+  });
+  const endpoints = new InternalEndpoints(tls, {
+    etcd: (socket) => (etcd === undefined ? socket.destroy() : etcd.accept(socket)),
+    extender: (socket) => driver.acceptExtender(socket),
+  });
+  apiServers.start();
+  return {
+    demand: () => driver.demand(),
+    budgets: () => driver.budgets(),
+    roles: [role],
+    core: {
+      accept: (endpoint, socket) => endpoints.accept(endpoint, socket),
+      update: (next) => driver.update(next),
+      status: () => statusOf(spec(), driver.status(), configurator.version, apiServers.waitsFor),
+      nodeAgents: () => driver.status().nodes.map(({ agentId }) => agentId),
+      kubeconfig: (principal, gateway) =>
+        issueKubeconfig(pki, { cluster: name, gateway, principal }, clock.wallMs()),
+    },
+    handle(input) {
+      // Messages are dropped while the scheduler is disconnected.
+      if (input.kind === "subscribed") configurator.announceAddresses();
+      return driver.handle(input);
+    },
+    handleExecutor(input) {
+      if (input.kind === "message") void configurator.onMessage(input, input.data);
+      else driver.handleExecutor(input);
+    },
+    stop(cause) {
+      driver.stop(cause);
+      for (const part of [apiServers, storage, names, etcd]) part?.stop();
+      for (const part of [endpoints, client, volumes, networks]) part.close();
+    },
+  };
+}
+
+/** Undefined with an external etcd. */
+async function startEtcd({ spec, masters, clock, term }: TermContext) {
+  if (spec().etcd !== undefined) return undefined;
+  const store = new Store({ masters, name: dataStoreOf(spec().name) });
+  return await startEtcdAdapter({ store, clock, leaseVersion: term.leaseVersion, onFailure: term.fail });
+}

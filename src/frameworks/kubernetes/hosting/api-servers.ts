@@ -1,0 +1,90 @@
+// Follows a cluster's API servers: bootstraps the cluster once one is ready, and publishes their addresses to the
+// executors, the gateways and the `kubernetes` Service. A step that fails is repeated.
+import { deferred } from "../../../kernel/deferred.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
+import type { Clock, Timer } from "../../../kernel/ports.ts";
+import type { KubernetesClient } from "../client/client.ts";
+import { publishApiServers } from "../control-plane/api-endpoints.ts";
+import { bootstrap } from "../control-plane/bootstrap.ts";
+import { BOOTSTRAP_RETRY_MS } from "../control-plane/limits.ts";
+import { BOOTSTRAP_QUIET_MS } from "./limits.ts";
+
+export interface ApiServersOptions {
+  readonly clock: Clock;
+  readonly client: KubernetesClient;
+  /** `host:port` of the API servers that should receive requests. */
+  current(): readonly string[];
+  /** The same servers, as pods reach them. */
+  forPods(): readonly string[];
+  /** Called when `current` has changed. */
+  announce(servers: readonly string[]): Promise<void>;
+}
+
+const WAITING = "waiting for Kubernetes' controllers and admission policies";
+
+export class ApiServers {
+  /** Null once the cluster is usable. */
+  waitsFor: string | null = WAITING;
+  readonly #options: ApiServersOptions;
+  readonly #timers = new Map<() => Promise<void>, Timer>();
+  #announced: string | undefined;
+  #published: string | undefined;
+  #failingSince: number | undefined;
+  #isStopped = false;
+  readonly #bootstrapped = deferred();
+
+  constructor(options: ApiServersOptions) {
+    this.#options = options;
+  }
+
+  get bootstrapped(): Promise<void> {
+    return this.#bootstrapped.promise;
+  }
+
+  /** Two loops, so that an API server that hangs does not delay the announcement of its replacement. */
+  start(): void {
+    void this.#repeat(() => this.#announce());
+    void this.#repeat(() => this.#publish());
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    for (const timer of this.#timers.values()) timer.cancel();
+  }
+
+  async #repeat(step: () => Promise<void>): Promise<void> {
+    await step().catch((error: unknown) => this.#onFailure(error));
+    if (!this.#isStopped)
+      this.#timers.set(
+        step,
+        this.#options.clock.after(BOOTSTRAP_RETRY_MS, () => void this.#repeat(step)),
+      );
+  }
+
+  /** Errors are normal while the control plane starts, so only a lasting one is shown. */
+  #onFailure(error: unknown): void {
+    const now = this.#options.clock.monotonicMs();
+    this.#failingSince ??= now;
+    if (this.waitsFor !== null && now > this.#failingSince + BOOTSTRAP_QUIET_MS)
+      this.waitsFor = `${WAITING}: ${errorMessage(error)}`;
+  }
+
+  async #announce(): Promise<void> {
+    const servers = this.#options.current();
+    if (servers.join() === this.#announced) return;
+    await this.#options.announce(servers);
+    this.#announced = servers.join();
+  }
+
+  async #publish(): Promise<void> {
+    const { client, forPods } = this.#options;
+    const servers = forPods();
+    if (servers.length === 0 || servers.join() === this.#published) return;
+    // Repeated for new servers, which may run a newer version or have an empty external etcd.
+    await bootstrap(client);
+    await publishApiServers(client, servers);
+    this.#published = servers.join();
+    this.waitsFor = null;
+    this.#bootstrapped.resolve();
+  }
+}

@@ -1,0 +1,167 @@
+// The Kubernetes clusters of a services process. While it is the leader, it runs those that the registry lists.
+import type { Socket } from "node:net";
+import { errorMessage } from "../../../kernel/errors.ts";
+import { err, ok } from "../../../kernel/result.ts";
+import type { UserRequest } from "../../../kernel/user-request.ts";
+import { fetchNetworks } from "../../runtime/master-queries.ts";
+import type { LeaderTask } from "../../runtime/runtime.ts";
+import { Store } from "../../sdk/index.ts";
+import { findConflict } from "../api/conflicts.ts";
+import type { ApiFailure, ClusterStatus, KubernetesClusters } from "../api/types.ts";
+import type { ClusterSpec } from "../model.ts";
+import type { GatewayRoutes, InternalEndpoint } from "./gateway.ts";
+import type { HostedCluster } from "./hosted-cluster.ts";
+import type { HostingOptions } from "./options.ts";
+import { type ClusterRecord, REGISTRY_STORE, Registry } from "./registry.ts";
+
+type Audit = readonly UserRequest[];
+
+export class Clusters implements KubernetesClusters, GatewayRoutes, LeaderTask {
+  readonly #options: HostingOptions;
+  readonly #registry: Registry;
+  readonly #hosted = new Map<string, HostedCluster>();
+  #leaseVersion: number | undefined;
+  /** Serializes the API's changes, whose checks span all clusters. */
+  #changes: Promise<unknown> = Promise.resolve();
+
+  constructor(options: HostingOptions) {
+    const { masters, clock, logger } = options;
+    this.#options = options;
+    this.#registry = new Registry({
+      store: new Store({ masters, name: REGISTRY_STORE }),
+      clock,
+      onChange: () => void this.#reconcile(),
+      onError: (error) => logger.debug("cannot list the Kubernetes clusters", { error: errorMessage(error) }),
+    });
+  }
+
+  /** Watches the registry until `close`. A standby needs it for the gateway. */
+  open(): void {
+    void this.#registry.run();
+  }
+
+  close(): void {
+    this.#registry.stop();
+  }
+
+  start(leaseVersion: number): Promise<void> {
+    this.#leaseVersion = leaseVersion;
+    return this.#reconcile();
+  }
+
+  async stop(): Promise<void> {
+    this.#leaseVersion = undefined;
+    const hosted = [...this.#hosted.values()];
+    this.#hosted.clear();
+    await Promise.all(hosted.map((cluster) => cluster.stop()));
+  }
+
+  apiServersOf(name: string): readonly string[] {
+    return this.#registry.apiServersOf(name);
+  }
+
+  accept(name: string, endpoint: InternalEndpoint, socket: Socket): void {
+    const active = this.#hosted.get(name)?.active;
+    if (active === undefined) socket.destroy();
+    else active.accept(endpoint, socket);
+  }
+
+  async specs(): Promise<readonly ClusterSpec[]> {
+    await this.#registry.loaded();
+    return this.#registry.clusters.map(({ spec }) => spec);
+  }
+
+  statusOf(name: string): ClusterStatus {
+    const hosted = this.#hosted.get(name);
+    if (this.#registry.find(name)?.deletion !== undefined)
+      return inactiveStatus("deleting", hosted?.deletionStep ?? "stopping its tasks");
+    if (hosted?.active !== undefined) return hosted.active.status();
+    const error = hosted?.error;
+    return error === undefined
+      ? inactiveStatus("starting", "loading its state")
+      : inactiveStatus("failed", error);
+  }
+
+  create(spec: ClusterSpec, audit: Audit): Promise<ApiFailure | undefined> {
+    return this.#change(async () => {
+      const networks = await fetchNetworks(this.#options.masters, this.#options.platform);
+      return findConflict(spec, await this.specs(), networks) ?? (await this.#put({ spec }, audit));
+    });
+  }
+
+  update(spec: ClusterSpec, audit: Audit): Promise<ApiFailure | undefined> {
+    return this.#change(async () => {
+      const current = this.#registry.find(spec.name);
+      if (current?.deletion !== undefined) return `Kubernetes '${spec.name}' is being deleted`;
+      return current?.spec.generation === spec.generation - 1
+        ? await this.#put({ spec }, audit)
+        : changed(spec);
+    });
+  }
+
+  delete(name: string, volumes: boolean, audit: Audit): Promise<ApiFailure | undefined> {
+    return this.#change(async () => {
+      const current = this.#registry.find(name);
+      return current && (await this.#put({ spec: current.spec, deletion: { volumes } }, audit));
+    });
+  }
+
+  async kubeconfig(name: string, principal: string, gateway: string, audit: Audit) {
+    const active = this.#hosted.get(name)?.active;
+    if (active !== undefined && (await this.#registry.recordKubeconfig(name, principal, audit)))
+      return ok(await active.kubeconfig(principal, gateway));
+    const { phase, reason } = this.statusOf(name);
+    return err({
+      status: 409,
+      message: `Kubernetes '${name}' cannot issue a kubeconfig now (${phase}: ${reason})`,
+    });
+  }
+
+  /** @param change resolves to a conflict, if there is one */
+  async #change(change: () => Promise<string | undefined>): Promise<ApiFailure | undefined> {
+    const result = this.#changes.then(change);
+    this.#changes = result.catch(() => undefined);
+    const message = await result;
+    return message === undefined ? undefined : { status: 409, message };
+  }
+
+  async #put(record: ClusterRecord, audit: Audit): Promise<string | undefined> {
+    return (await this.#registry.put(record, audit)) ? undefined : changed(record.spec);
+  }
+
+  async #reconcile(): Promise<void> {
+    for (const [name, hosted] of this.#hosted)
+      if (this.#registry.find(name) === undefined && this.#hosted.delete(name)) void hosted.stop();
+    if (this.#leaseVersion === undefined || this.#registry.clusters.length === 0) return;
+    try {
+      // A process without clusters does not load the framework.
+      const { HostedCluster } = await import("./hosted-cluster.ts");
+      const leaseVersion = this.#leaseVersion;
+      if (leaseVersion === undefined) return;
+      const shared = { ...this.#options, registry: this.#registry, leaseVersion };
+      for (const record of this.#registry.clusters) {
+        const { name } = record.spec;
+        const hosted = this.#hosted.get(name);
+        const foreignNodes = () => this.#nodesExcept(name);
+        if (hosted === undefined)
+          this.#hosted.set(name, new HostedCluster(record, { ...shared, foreignNodes }));
+        else hosted.update(record);
+      }
+    } catch (error) {
+      this.#options.logger.error("cannot start the Kubernetes clusters", { error: errorMessage(error) });
+    }
+  }
+
+  #nodesExcept(name: string): ReadonlyMap<string, string> {
+    const others = [...this.#hosted].filter(([other]) => other !== name);
+    return new Map(others.flatMap(([other, { nodeAgents }]) => nodeAgents.map((id) => [id, other] as const)));
+  }
+}
+
+function inactiveStatus(phase: ClusterStatus["phase"], reason: string): ClusterStatus {
+  return { phase, reason, version: null, controlPlane: [], nodes: [], pods: { running: 0, waiting: 0 } };
+}
+
+function changed({ name }: ClusterSpec): string {
+  return `Kubernetes '${name}' was changed by another request; try again`;
+}

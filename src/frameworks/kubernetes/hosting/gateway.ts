@@ -1,0 +1,81 @@
+// Routes the TLS connections of the services port by their server name. `api.NAME.kubernetes.tepui` is passed through
+// to an API server. The leader terminates the cluster's other names. Everything else reaches the services API.
+import { once } from "node:events";
+import { connect, type Socket } from "node:net";
+import type { TlsPort } from "../../../http/server.ts";
+import { parseAddress } from "../../../kernel/address.ts";
+import { GATEWAY_CONNECT_TIMEOUT_MS } from "./limits.ts";
+import { peekServerName } from "./server-name.ts";
+
+export type InternalEndpoint = "etcd" | "extender";
+
+export interface GatewayRoutes {
+  /** `host:port` of the cluster's API servers. */
+  apiServersOf(cluster: string): readonly string[];
+  /** Takes over a connection before its TLS handshake. */
+  accept(cluster: string, endpoint: InternalEndpoint, socket: Socket): void;
+}
+
+const SERVER_NAME = /^(api|etcd|extender)\.([^.]+)\.kubernetes\.tepui$/;
+
+/** @param port undefined if the services API has no TLS */
+export function withGateway(port: TlsPort | undefined, routes: GatewayRoutes): TlsPort {
+  let connections = 0;
+  const route = (socket: Socket, endpoint: string, cluster: string): void => {
+    if (endpoint === "api") void passThrough(socket, rotate(routes.apiServersOf(cluster), connections++));
+    else routes.accept(cluster, endpoint as InternalEndpoint, socket);
+  };
+  return {
+    allowsPlain: (request) => port?.allowsPlain(request) ?? true,
+    open(serve) {
+      const acceptor = port?.open(serve) ?? { accept: serve, close: () => undefined };
+      const sockets = new Set<Socket>();
+      return {
+        accept(socket) {
+          sockets.add(socket);
+          socket.on("error", () => socket.destroy()).once("close", () => sockets.delete(socket));
+          peekServerName(socket, (name) => {
+            const [, endpoint, cluster] = SERVER_NAME.exec(name ?? "") ?? [];
+            if (endpoint === undefined || cluster === undefined) acceptor.accept(socket);
+            else route(socket, endpoint, cluster);
+          });
+        },
+        close() {
+          acceptor.close();
+          for (const socket of sockets) socket.destroy();
+        },
+      };
+    },
+  };
+}
+
+async function passThrough(client: Socket, servers: readonly string[]): Promise<void> {
+  for (const address of servers) {
+    const server = await connectTo(address);
+    if (server === undefined) continue;
+    if (client.destroyed) return void server.destroy();
+    client.once("close", () => server.destroy());
+    server.once("close", () => client.destroySoon());
+    client.pipe(server).pipe(client);
+    return;
+  }
+  client.destroy();
+}
+
+async function connectTo(text: string): Promise<Socket | undefined> {
+  const address = parseAddress(text, null);
+  if (!address.ok) return undefined;
+  const socket = connect({ ...address.value, noDelay: true, keepAlive: true });
+  socket.on("error", () => socket.destroy());
+  try {
+    await once(socket, "connect", { signal: AbortSignal.timeout(GATEWAY_CONNECT_TIMEOUT_MS) });
+    return socket;
+  } catch {
+    return void socket.destroy();
+  }
+}
+
+function rotate(servers: readonly string[], by: number): readonly string[] {
+  const first = by % Math.max(1, servers.length);
+  return [...servers.slice(first), ...servers.slice(0, first)];
+}

@@ -1,0 +1,81 @@
+// Derives from the core's state what a cluster waits for, and which API servers to use.
+import type { ClusterStatus, MemberStatus } from "../api/types.ts";
+import type { CoreStatus, ExecutorStatus } from "../core/status.ts";
+import type { ClusterSpec } from "../model.ts";
+import type { Member } from "./configurator.ts";
+
+type Progress = Pick<ClusterStatus, "phase" | "reason">;
+
+/** The core prefers agents without failures, so a second failure on one agent means that no other is available. */
+const FAILURES_MIN = 2;
+
+/** @param bootstrapWait null once the cluster is bootstrapped */
+export function statusOf(
+  spec: ClusterSpec,
+  core: CoreStatus,
+  version: string | null,
+  bootstrapWait: string | null,
+): ClusterStatus {
+  return {
+    ...progressOf(spec, core, bootstrapWait),
+    version,
+    controlPlane: core.replicas.map(toMemberStatus),
+    nodes: core.nodes.map(toMemberStatus),
+    pods: core.pods,
+  };
+}
+
+/** Prefers the servers that are ready. Any other is better than none, because the health is unknown after a failover. */
+export function apiServersOf({ replicas }: CoreStatus): readonly string[] {
+  const ready = replicas.filter(({ state }) => state === "ready");
+  return (ready.length > 0 ? ready : replicas).flatMap(({ apiServer }) => apiServer ?? []).sort();
+}
+
+export function membersOf({ replicas, nodes }: CoreStatus): readonly Member[] {
+  return [
+    ...replicas.map((replica) => ({ ...replica, kind: "control-plane" as const })),
+    ...nodes.map((node) => ({ ...node, kind: "node" as const })),
+  ];
+}
+
+function progressOf(spec: ClusterSpec, core: CoreStatus, bootstrapWait: string | null): Progress {
+  const { replicas, nodes, failures } = core;
+  const isOutdated = ({ generation }: ExecutorStatus) => generation !== spec.generation;
+  const phase = [...replicas, ...nodes].some(isOutdated) ? "upgrading" : "starting";
+  const ready = replicas.filter((replica) => replica.state === "ready" && !isOutdated(replica)).length;
+  if (ready < spec.replicas) {
+    const failure = failures.findLast(({ kind, count }) => kind === "control-plane" && count >= FAILURES_MIN);
+    if (failure !== undefined) return { phase: "failed", reason: describeFailure(failure) };
+    return {
+      phase,
+      reason: `${ready} of ${spec.replicas} control plane replicas are ready; ${replicaWait(core)}`,
+    };
+  }
+  if (bootstrapWait !== null) return { phase, reason: bootstrapWait };
+  const failure = failures.findLast(({ kind }) => kind === "node");
+  const reason = failure === undefined ? null : describeFailure(failure);
+  if (phase === "starting") return { phase: "ready", reason };
+  const outdated = nodes.filter(isOutdated).map(({ hostname }) => hostname);
+  const replacing =
+    outdated.length === 0
+      ? "stopping the old control plane"
+      : `replacing the nodes on ${outdated.join(", ")}`;
+  return { phase, reason: reason ?? replacing };
+}
+
+function replicaWait({ replicas, failures }: CoreStatus): string {
+  const starting = replicas.find(({ state }) => state === "starting");
+  const failure = failures.findLast(({ kind }) => kind === "control-plane");
+  if (starting !== undefined)
+    return `starting on ${starting.hostname}${starting.message === undefined ? "" : `: ${starting.message}`}`;
+  if (failure !== undefined) return describeFailure(failure);
+  return "waiting for an offer from an agent on the cluster network (see tepui why)";
+}
+
+function describeFailure({ kind, hostname, message }: CoreStatus["failures"][number]): string {
+  return `the ${kind === "node" ? "node" : "control plane"} failed on ${hostname}: ${message.replace(/\.$/, "")}`;
+}
+
+function toMemberStatus({ hostname, state, generation }: ExecutorStatus): MemberStatus {
+  return { hostname, state, generation };
+}

@@ -1,0 +1,102 @@
+// Validation and authorization of the requests that create and upgrade a Kubernetes cluster.
+import { expect, it } from "vitest";
+import { DEFAULT_WORKLOAD_POLICY } from "../../../../../src/access/workload-policy.ts";
+import { checkAdministration, mayView } from "../../../../../src/frameworks/kubernetes/api/authorization.ts";
+import { findConflict } from "../../../../../src/frameworks/kubernetes/api/conflicts.ts";
+import {
+  KUBERNETES_CLUSTERS_MAX,
+  KUBERNETES_NAME_CHARACTERS_MAX,
+} from "../../../../../src/frameworks/kubernetes/api/limits.ts";
+import {
+  parseCreateRequest,
+  parseUpgradeRequest,
+} from "../../../../../src/frameworks/kubernetes/api/validate.ts";
+import type { ClusterSpec } from "../../../../../src/frameworks/kubernetes/model.ts";
+import { Rights } from "../../../../../src/frameworks/services/api/auth/rights.ts";
+
+const NETWORKS = { range: "10.240.0.0/12", virtualRange: "198.18.0.0/15" };
+const parse = (fields: object, others: readonly ClusterSpec[] = []) =>
+  parseCreateRequest({ name: "dev", ...fields }, others);
+
+it("accepts case, spaces and numbers as text", () => {
+  expect(parse({ name: " Dev\r\n", namespace: "Shop", replicas: "3" })).toEqual(
+    parse({ namespace: "shop", replicas: 3 }),
+  );
+});
+
+it.each<[object, string]>([
+  [{ name: "dev.data" }, "name must be"],
+  [{ replica: 3 }, "unknown field 'replica'"],
+  [{ replicas: 2 }, "replicas must be 1 or 3"],
+  [{ programs: { directory: "bin" } }, "an absolute path"],
+  [{ programs: { downloads: { kubectl: {} } } }, "unknown field 'kubectl'"],
+  [{ programs: { downloads: { kubelet: { uri: "https://example.com/kubelet" } } } }, "The sha256 of kubelet"],
+  [{ etcd: { servers: ["etcd:2379"] } }, "a URL"],
+  [{ etcd: { servers: ["https://etcd:2379"], ca: "ca.crt" } }, "etcd.ca is not valid PEM"],
+  [{ serviceRange: "10.96.0.1/16" }, "serviceRange must be"],
+  [{ nodePortRange: "31000-30000" }, "nodePortRange must be"],
+  [{ nodeIdleTimeoutMs: 0 }, "nodeIdleTimeoutMs must be"],
+])("rejects %j", (fields, message) => {
+  expect(() => parse(fields)).toThrow(message);
+});
+
+it("limits the name", () => {
+  const name = "a".repeat(KUBERNETES_NAME_CHARACTERS_MAX);
+  expect(parse({ name }).name).toBe(name);
+  expect(() => parse({ name: `${name}a` })).toThrow("KUBERNETES_NAME_CHARACTERS_MAX");
+});
+
+it("gives each cluster a service range of its own, up to the limit", () => {
+  const specs: ClusterSpec[] = [];
+  while (specs.length < KUBERNETES_CLUSTERS_MAX) {
+    const spec = parse({ name: `k${specs.length}` }, specs);
+    expect(findConflict(spec, specs, NETWORKS)).toBeUndefined();
+    specs.push(spec);
+  }
+  expect(findConflict(parse({}, specs), specs, NETWORKS)).toContain("KUBERNETES_CLUSTERS_MAX");
+});
+
+it("names a conflict", () => {
+  expect(findConflict(parse({}), [parse({})], NETWORKS)).toContain("already exists");
+  expect(findConflict(parse({ name: "b" }), [parse({})], NETWORKS)).toContain("another Kubernetes");
+  expect(findConflict(parse({ serviceRange: "10.241.0.0/16" }), [], NETWORKS)).toContain("cluster network");
+  expect(findConflict(parse({}), [], {})).toContain("which is off");
+});
+
+it("keeps what an upgrade omits, and refuses what it cannot change", () => {
+  const spec = parse({ programs: { directory: "/opt/bin" } });
+  expect(parseUpgradeRequest({ replicas: 3 }, spec)).toEqual({ ...spec, replicas: 3, generation: 2 });
+  expect(() => parseUpgradeRequest({ serviceRange: "10.1.0.0/16" }, spec)).toThrow("serviceRange");
+});
+
+it("lets a member administer only in its own namespace, and only if the policy allows it", async () => {
+  const grant = { rules: [{ paths: ["/shop", "/shop/%"], isAllowed: true }], denial: "it is a member" };
+  const rights = new Rights({ principal: "kim", view: grant, change: grant, runAs: async () => undefined });
+  const open = {
+    ...DEFAULT_WORKLOAD_POLICY,
+    root: "all",
+    privileged: true,
+    plainProcesses: true,
+    hostNetwork: true,
+    hostMounts: ["/"],
+  } as const;
+  const check = async (name: string, role: string, shop: typeof DEFAULT_WORKLOAD_POLICY = open) => {
+    const policies = new Map([
+      ["shop", shop],
+      ["bank", open],
+    ]);
+    return (await checkAdministration({ name, role }, rights, { policies, hasClusterNetwork: true }))?.body
+      .message;
+  };
+  expect(await check("dev", "shop")).toBeUndefined();
+  expect(await check("dev", "bank")).toContain("Permission denied");
+  expect(await check("shop", "*")).toContain("Permission denied");
+  expect(await check("dev", "shop", { ...open, hostMounts: ["/data"] })).toMatch(
+    /update shop --allow host-mounts=\/$/,
+  );
+  expect(["shop", "bank", "*"].map((role) => mayView({ name: "shop", role }, rights))).toEqual([
+    true,
+    false,
+    false,
+  ]);
+});
