@@ -4,7 +4,11 @@ import { PRIORITY_LABEL } from "../../../contract/priority-label.ts";
 import type { ExecutorInfo, KillPolicy, Resource, TaskInfo } from "../../../contract/types.ts";
 import type { Random } from "../../../kernel/ports.ts";
 import type { Pod } from "../client/types.ts";
-import { CONTROL_PLANE_COMMAND, CONTROL_PLANE_RESOURCES } from "../control-plane/definition.ts";
+import {
+  CONTROL_PLANE_COMMAND,
+  CONTROL_PLANE_LIMITS,
+  CONTROL_PLANE_RESOURCES,
+} from "../control-plane/definition.ts";
 import { type ClusterSpec, nodeNameOf } from "../model.ts";
 import { networkLabel } from "../network/labels.ts";
 import { NODE_RESOURCES, nodeExecutorDefinition } from "../node/definition.ts";
@@ -64,6 +68,7 @@ export function executorTaskOf(record: ExecutorRecord, resources: readonly Resou
   return {
     ...taskOn(record, id, data, resources),
     name: kind,
+    ...(kind === "control-plane" ? { limits: CONTROL_PLANE_LIMITS } : {}),
     labels: { labels: [HANDOVER, networkLabel(kind)] },
   };
 }
