@@ -142,8 +142,8 @@ const RUN_PREFIX = "run ";
 
 /**
  * Resolves a search text to frameworks and tasks. Id matches and framework name matches come first, then tasks and runs
- * with that name, live ones before completed ones. If nothing matches, returns the frameworks that have stated a
- * waiting task of that name, or else the frameworks in the role of that name.
+ * with that name, live ones before completed ones. The frameworks that have stated a waiting task of that name take
+ * the place of completed tasks. If nothing matches, returns the frameworks in the role of that name.
  * @param hasName returns true if the text is the task's name
  */
 export function findSubjects(
@@ -167,7 +167,17 @@ export function findSubjects(
     if (matching.length === 0 && spec.name === `${RUN_PREFIX}${text}`) byName.push({ frameworkId: id });
   }
   const found = [...exact, ...byName];
-  return [found, waitingFor(state, text), inRole(state, text)].find((each) => each.length > 0) ?? [];
+  // A waiting task may have the name of a completed one, as a StatefulSet's pod does.
+  const haveAllEnded = found.every((each) => "taskId" in each && !isLiveTask(state, each));
+  const waiting = haveAllEnded && exact.length === 0 ? waitingFor(state, text) : [];
+  return [waiting, found, inRole(state, text)].find((each) => each.length > 0) ?? [];
+}
+
+function isLiveTask(
+  state: ClusterState,
+  { frameworkId, taskId }: Extract<WhySubject, { taskId: TaskId }>,
+): boolean {
+  return state.frameworks.get(frameworkId)?.tasks.has(taskId) === true;
 }
 
 function waitingFor(state: ClusterState, demandName: string): readonly WhySubject[] {

@@ -93,6 +93,14 @@ test("lists the preemptions of a demand that is served only in part", () => {
   expect(demand?.text).toMatch(/^preempting render-\d on host; .*; for the next task, no task is preempted/);
 });
 
+test("finds a waiting task that has the name of a completed one", () => {
+  const cluster = preempting();
+  cluster.run(3_000);
+  const hasEnded = ({ state }: { readonly state: string }) => state === "TASK_KILLED";
+  expect(findSubjects(cluster.state, "other", hasEnded)).toMatchObject([{ taskId: "render-0" }]);
+  expect(findSubjects(cluster.state, "render", hasEnded)).toMatchObject([{ demandName: "render" }]);
+});
+
 test("names resources that are held for another role", () => {
   expect(textOn(preempting().state, "renderer")).toContain(
     "cpus:1; mem:64 is held for a waiting task of role web",
