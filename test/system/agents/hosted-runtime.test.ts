@@ -5,12 +5,13 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { detectHierarchies, removeCgroups } from "../../../src/agents/runtimes/cgroups/cgroups.ts";
-import { parseCgroupMounts } from "../../../src/agents/runtimes/cgroups/mounts.ts";
+import { type Controller, parseCgroupMounts } from "../../../src/agents/runtimes/cgroups/mounts.ts";
+import { cpuShares, cpuWeight } from "../../../src/agents/runtimes/cgroups/settings.ts";
 import type { TaskInfo } from "../../../src/frameworks/sdk/index.ts";
 import { packageVersion } from "../../../src/host/version.ts";
 import { assertDefined } from "../../../src/kernel/assert.ts";
 import { eventually, postJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import { ManualScheduler } from "../../support/manual-scheduler.ts";
+import { ManualScheduler, offeredAmount } from "../../support/manual-scheduler.ts";
 
 const MB = 1024 * 1024;
 const EXECUTOR_MB = 192;
@@ -58,8 +59,9 @@ const scalar = (name: string, value: number) => ({ name, type: "SCALAR", scalar:
 /** The task's id is `EXECUTOR.NAME`. */
 async function launch(id: string, mem: number, info: Partial<TaskInfo> = {}): Promise<Report> {
   const [executorId = ""] = id.split(".");
-  const offer = await scheduler.takeWhole(`an offer for ${id}`, ({ resources = [] }) =>
-    resources.some(({ name, scalar }) => name === "mem" && (scalar?.value ?? 0) >= 2_048),
+  const offer = await scheduler.takeWhole(
+    `an offer for ${id}`,
+    (each) => offeredAmount(each, "mem") >= 2_048,
   );
   const executor = {
     executor_id: { value: executorId },
@@ -79,12 +81,7 @@ async function launch(id: string, mem: number, info: Partial<TaskInfo> = {}): Pr
 }
 
 /** Reads a file of the cgroup that limits the executor and its delegated cgroup. */
-function limit(
-  { TEPUI_CGROUP }: Report,
-  controller: "memory" | "pids",
-  v1File: string,
-  v2File = v1File,
-): number {
+function limit({ TEPUI_CGROUP }: Report, controller: Controller, v1File: string, v2File = v1File): number {
   const found = hierarchies.find(({ controllers }) => controllers.includes(controller));
   const { mount, version } = assertDefined(found, "the controller exists");
   return Number(readFileSync(join(mount, dirname(TEPUI_CGROUP), version === 1 ? v1File : v2File), "utf8"));
@@ -140,14 +137,16 @@ test("limits add up, and shrink once the memory is free, also across a restart o
     kill: { task_id: { value: "sized.limited" }, kill_policy: { grace_period: { nanoseconds: 7e9 } } },
   });
   expect((await scheduler.until("sized.limited", "TASK_KILLED")).message).toBe("grace 7000");
-  const softMb = () => limit(report, "memory", "memory.soft_limit_in_bytes", "memory.low") / MB;
-  await eventually("the soft limit to shrink", () => softMb() === EXECUTOR_MB + 16 + 8);
-  expect(memoryMb(report)).toBe(EXECUTOR_MB + 16 + 400 + 8);
+  const weights = [cpuShares(300), cpuWeight(300)];
+  await eventually("the CPU weight to shrink", () =>
+    weights.includes(limit(report, "cpu", "cpu.shares", "cpu.weight")),
+  );
 
   await agent().stop("SIGKILL");
   agent().start();
   // The executor sent this update while the agent was down.
   await scheduler.until("sized.offline", "TASK_FINISHED");
+  expect(memoryMb(report)).toBe(EXECUTOR_MB + 16 + 400 + 8);
   await send(report, "sized", "release");
   await eventually("the limit to shrink", () => memoryMb(report) === EXECUTOR_MB + 16);
   expect(new Set(scheduler.states("sized.own"))).toEqual(new Set(["TASK_RUNNING"]));

@@ -21,15 +21,19 @@ export class ResizeQueue {
    * @param apply resolves to false if it must be retried
    */
   add(id: ContainerId, apply: () => Promise<boolean>): Promise<void> {
-    const previous = this.#latest.get(id);
-    previous?.retry?.cancel();
+    this.#latest.get(id)?.retry?.cancel();
+    const previous = this.#latest.get(id)?.done.catch(() => undefined);
+    const isLatest = (): boolean => this.#latest.get(id) === resize;
+    const retry = (): void => void this.add(id, apply).catch(() => undefined);
     const attempt = async (): Promise<void> => {
-      await previous?.done.catch(() => undefined);
-      if (this.#latest.get(id) !== resize || (await apply()) || this.#latest.get(id) !== resize) return;
-      resize.retry = this.#clock.after(
-        SHRINK_RETRY_MS,
-        () => void this.add(id, apply).catch(() => undefined),
-      );
+      await previous;
+      try {
+        if (!isLatest() || (await apply())) return;
+        if (isLatest()) resize.retry = this.#clock.after(SHRINK_RETRY_MS, retry);
+      } finally {
+        // Nothing cancels the resizes of another runtime's containers.
+        if (isLatest() && resize.retry === undefined) this.#latest.delete(id);
+      }
     };
     const resize: Resize = { done: attempt() };
     this.#latest.set(id, resize);

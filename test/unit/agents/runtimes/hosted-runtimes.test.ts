@@ -7,11 +7,17 @@ import { DEFAULT_WORKLOAD_POLICY } from "../../../../src/access/workload-policy.
 import { unsupportedFeatures } from "../../../../src/agents/container-spec/unsupported.ts";
 import { settingsFor } from "../../../../src/agents/runtimes/cgroups/settings.ts";
 import { isSafeMemoryLimit } from "../../../../src/agents/runtimes/cgroups/shrinking.ts";
-import { CLEANUP_TIMEOUT_MS, SHRINK_HEADROOM_BYTES } from "../../../../src/agents/runtimes/limits.ts";
+import {
+  CLEANUP_TIMEOUT_MS,
+  SHRINK_HEADROOM_BYTES,
+  SHRINK_RETRY_MS,
+} from "../../../../src/agents/runtimes/limits.ts";
 import { Cleanups, saveCleanup } from "../../../../src/agents/runtimes/process/cleanup.ts";
+import { ResizeQueue } from "../../../../src/agents/runtimes/process/resize-queue.ts";
 import { findTools } from "../../../../src/agents/runtimes/process/tools.ts";
 import type { ExecutorInfo } from "../../../../src/contract/types.ts";
 import { checkTaskPolicy } from "../../../../src/contract/workload-policy/check-task.ts";
+import { asId, type ContainerId } from "../../../../src/kernel/ids.ts";
 import { silentLogger } from "../../../../src/kernel/ports.ts";
 import { VirtualClock } from "../rig/virtual-clock.ts";
 
@@ -55,10 +61,14 @@ test("a cleanup is killed at its timeout, or by the restarted agent that runs it
   const output = () => readFileSync(join(dir, "stdout"), "utf8");
   // The restarted agent gets a copy of the state, because this one would remove the script.
   const first = new Cleanups(new VirtualClock(), silentLogger).run(dir, "boot");
-  await vi.waitFor(() => expect([output(), existsSync(join(dir, "cleanup.pid"))]).toEqual(["ran\n", true]), WAIT);
+  await vi.waitFor(
+    () => expect([output(), existsSync(join(dir, "cleanup.pid"))]).toEqual(["ran\n", true]),
+    WAIT,
+  );
   const restarted = temporaryDir();
   await vi.waitFor(() => expect(readFileSync(join(dir, "cleanup.pid"), "utf8")).not.toBe(""), WAIT);
-  for (const name of ["cleanup.sh", "cleanup.pid"]) writeFileSync(join(restarted, name), readFileSync(join(dir, name)));
+  for (const name of ["cleanup.sh", "cleanup.pid"])
+    writeFileSync(join(restarted, name), readFileSync(join(dir, name)));
 
   const cleanups = new Cleanups(clock, silentLogger);
   const second = cleanups.run(restarted, "boot");
@@ -72,10 +82,18 @@ test("a cleanup is killed at its timeout, or by the restarted agent that runs it
 
 test("on cgroup v2 a limit shrinks only above the unreclaimable memory", () => {
   const dir = temporaryDir();
-  const files = { "memory.max": "max", "memory.current": "900", "memory.stat": "inactive_file 300\nactive_file 100" };
+  const files = {
+    "memory.max": "max",
+    "memory.current": "900",
+    "memory.stat": "inactive_file 300\nactive_file 100",
+  };
   for (const [name, text] of Object.entries(files)) writeFileSync(join(dir, name), `${text}\n`);
   const lowest = 500 + SHRINK_HEADROOM_BYTES;
-  expect([lowest - 1, lowest, 0].map((bytes) => isSafeMemoryLimit(2, dir, bytes))).toEqual([false, true, true]);
+  expect([lowest - 1, lowest, 0].map((bytes) => isSafeMemoryLimit(2, dir, bytes))).toEqual([
+    false,
+    true,
+    true,
+  ]);
   writeFileSync(join(dir, "memory.max"), "900\n");
   expect(isSafeMemoryLimit(2, dir, 901)).toBe(true);
 });
@@ -84,4 +102,17 @@ test("an OOM kill does not end the whole of a cgroup that delegates", () => {
   const limits = { cpuMillis: 0, cpuHard: false, memoryBytes: 1, delegates: true } as const;
   const settings = settingsFor({ version: 2, mount: "/", controllers: ["memory"] }, limits);
   expect(settings.find(({ file }) => file === "memory.oom.group")?.value).toBe("0");
+});
+
+test("an incomplete resize is retried until a newer one replaces it", async () => {
+  const clock = new VirtualClock();
+  const queue = new ResizeQueue(clock);
+  const attempts: string[] = [];
+  const resize = (name: string, isComplete: boolean) =>
+    queue.add(asId<ContainerId>("c"), async () => attempts.push(name) > 0 && isComplete);
+  await resize("shrink", false);
+  await clock.advance(2 * SHRINK_RETRY_MS);
+  await resize("grow", true);
+  await clock.advance(2 * SHRINK_RETRY_MS);
+  expect(attempts).toEqual(["shrink", "shrink", "shrink", "grow"]);
 });
