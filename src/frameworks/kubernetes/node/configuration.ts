@@ -19,6 +19,8 @@ export interface NodeSettings {
   /** The executor's own. The programs' defaults would make the kernel kill the agent before them. */
   readonly oomScoreAdj: number;
   readonly pkiDir: string;
+  /** The host's resolver configuration, for pods with `dnsPolicy: Default`. */
+  readonly resolvConf: string;
   /** The port of the local forwarder to the API servers. */
   readonly apiPort: number;
 }
@@ -39,6 +41,8 @@ export function containerdConfiguration({ spec, network, oomScoreAdj }: NodeSett
         stream_server_address: "127.0.0.1",
         // No pod gets a lower OOM score than the node.
         restrict_oom_score_adj: true,
+        // For device plugins. containerd 1.6 ignores it.
+        enable_cdi: true,
         netns_mounts_under_state_dir: true,
         // On cgroup v2, the agent does not delegate this controller.
         disable_hugetlb_controller: true,
@@ -71,6 +75,7 @@ export function kubeletConfiguration(settings: NodeSettings): object {
     volumePluginDir: join(KUBELET_ROOT, "volume-plugins"),
     clusterDomain: CLUSTER_DOMAIN,
     clusterDNS: [network.hostAddress],
+    resolvConf: settings.resolvConf,
     maxPods: PODS_PER_NODE_MAX,
     podPidsLimit: POD_PIDS_MAX,
     cgroupDriver: "cgroupfs",

@@ -1,5 +1,6 @@
 // The node executor: checks and prepares the host, and then hands over to a `RunningNode`.
 import { lookup } from "node:dns/promises";
+import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { delimiter } from "node:path";
 import { CGROUP_VARIABLE } from "../../../contract/executor-labels.ts";
@@ -17,6 +18,8 @@ import { RunningNode } from "./running-node.ts";
 
 /** The programs that the executor, containerd and kube-proxy run. */
 const TOOLS = ["containerd-shim-runc-v2", "runc", "nft", "ip", "mount", "umount"];
+/** With systemd-resolved, /etc/resolv.conf names a loopback address, which pods cannot reach. */
+const UPSTREAM_RESOLV_CONF = "/run/systemd/resolve/resolv.conf";
 
 export const nodeExecutor: ExecutorDefinition<NodeProgram> = { programs: NODE_PROGRAMS, start };
 
@@ -42,6 +45,7 @@ async function start(context: NodeContext): Promise<ExecutorHandlers> {
     address: address.startsWith("127.") ? network.hostAddress : address,
     cgroupRoot: cgroup.root,
     oomScoreAdj: Number(await readFile("/proc/self/oom_score_adj", "utf8")),
+    resolvConf: existsSync(UPSTREAM_RESOLV_CONF) ? UPSTREAM_RESOLV_CONF : "/etc/resolv.conf",
     apiPort: forwarder.port,
   };
   await startContainerd(context, settings);

@@ -25,6 +25,7 @@ const SETTINGS: NodeSettings = {
   cgroupRoot: "/tepui/node",
   oomScoreAdj: 100,
   pkiDir: "/private/pki",
+  resolvConf: "/etc/resolv.conf",
   apiPort: 40_000,
 };
 
