@@ -10,6 +10,7 @@ const NAME = "metadata.name";
 const HOSTNAME = "kubernetes.io/hostname";
 const ZONE = "topology.kubernetes.io/zone";
 const REGION = "topology.kubernetes.io/region";
+const AGENT_ID = "tepui/agent-id";
 const AGENT_FIELDS = new Map<string, "hostname" | "zone" | "region">([
   [NAME, "hostname"],
   [HOSTNAME, "hostname"],
@@ -20,10 +21,11 @@ const AGENT_FIELDS = new Map<string, "hostname" | "zone" | "region">([
 const PLATFORM_LABEL = /^(beta\.)?kubernetes\.io\/(os|arch)$/;
 const LABEL_TEXT = /^[A-Za-z0-9]([\w.-]{0,61}[A-Za-z0-9])?$/;
 
-/** The agent's zone, region and attributes, as far as they are valid labels. */
-export function nodeLabelsOf({ attributes, zone, region }: Place): Labels {
+/** The agent's ID, zone, region and attributes, as far as they are valid labels. */
+export function nodeLabelsOf({ agentId, attributes, zone, region }: Place): Labels {
   const labels = [
     ...attributes.filter(({ name }) => LABEL_TEXT.test(name)),
+    { name: AGENT_ID, text: agentId },
     { name: ZONE, text: zone ?? "" },
     { name: REGION, text: region ?? "" },
   ];

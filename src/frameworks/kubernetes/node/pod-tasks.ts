@@ -5,6 +5,7 @@ import { errorMessage } from "../../../kernel/errors.ts";
 import type { Logger } from "../../../kernel/ports.ts";
 import type { PlatformClock, PlatformTimer } from "../../sdk/platform.ts";
 import type { Pod } from "../client/types.ts";
+import { isDaemon } from "../core/lookups.ts";
 import { BIND_TIMEOUT_MS, KUBELET_REPORT_MS, POD_GRACE_MS_DEFAULT, POD_RETRY_MS } from "./limits.ts";
 
 export interface PodId {
@@ -91,11 +92,16 @@ export class PodTasks {
     this.#advance(task);
   }
 
-  /** Resolves when all tasks have ended. */
-  async killAll(graceMsMax = Number.POSITIVE_INFINITY): Promise<void> {
-    const tasks = [...this.#tasks.values()];
-    for (const task of tasks) this.kill(task.id, Math.min(graceMsMax, task.graceMs ?? podGraceMs(task)));
-    await Promise.all(tasks.map((task) => task.ended.promise));
+  /** Resolves when all tasks have ended. DaemonSets' pods go last, because others may need them to stop. */
+  async killAll(graceMs?: number): Promise<void> {
+    const { clock } = this.#ports;
+    const startMs = clock.monotonicMs();
+    const all = [...this.#tasks.values()];
+    for (const tasks of [all.filter((task) => !isOfDaemonSet(task)), all.filter(isOfDaemonSet)]) {
+      const remainingMs = graceMs && Math.max(0, graceMs - (clock.monotonicMs() - startMs));
+      for (const task of tasks) this.kill(task.id, remainingMs);
+      await Promise.all(tasks.map((task) => task.ended.promise));
+    }
   }
 
   podChanged(pod: Pod): void {
@@ -230,6 +236,10 @@ function planKill(task: PodTask, requestedMs: number | undefined, nowMs: number)
 function podGraceMs({ seen }: PodTask): number {
   const seconds = seen?.spec.terminationGracePeriodSeconds;
   return seconds === undefined ? POD_GRACE_MS_DEFAULT : seconds * 1000;
+}
+
+function isOfDaemonSet({ seen }: PodTask): boolean {
+  return seen !== undefined && isDaemon(seen);
 }
 
 function hasEnded({ status }: Pod): boolean {

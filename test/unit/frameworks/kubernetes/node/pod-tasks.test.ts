@@ -165,10 +165,21 @@ test("a pod without a task is killed and deleted, unless it has ended", async ()
   expect([calls, events]).toEqual([["SIGKILL stray", "delete stray 0"], ["NoTask"]]);
 });
 
-test("killAll caps the grace period and resolves after the last report", async () => {
-  const { tasks, clock, calls, reports } = node();
-  const reportsAtEnd = tasks.killAll(4000).then(() => reports.length);
-  await clock.advance(4000 + KUBELET_REPORT_MS);
-  expect(calls[0]).toBe("evict 4");
-  expect(await reportsAtEnd).toBe(1);
+test("killAll gives disruption budgets the node's grace period, and evicts DaemonSets' pods last", async () => {
+  const { tasks, clock, world, calls, reports } = node();
+  const daemon = pod(undefined, { uid: "u2", ownerReferences: [{ kind: "DaemonSet", name: "logs" }] });
+  tasks.launch("daemon", daemon.metadata);
+  tasks.podChanged(daemon);
+  world.hasBudget = true;
+  const reportsAtEnd = tasks.killAll(600_000).then(() => reports.length);
+  await clock.advance(500_000);
+  expect(calls).toEqual([]);
+  world.hasBudget = false;
+  await clock.advance(1000);
+  expect(calls).toEqual(["evict 10"]);
+  tasks.podDeleted(pod());
+  await clock.advance(0);
+  expect(calls).toEqual(["evict 10", "SIGKILL u1", "evict 10"]);
+  tasks.podDeleted(daemon);
+  expect(await reportsAtEnd).toBe(2);
 });
