@@ -172,11 +172,11 @@ async function listen(
 
 /** Imports the formatting on demand, because it loads the allocator. */
 async function explainDemand(reports: readonly unknown[], framework: string): Promise<string | undefined> {
-  const { pendingReason } = await import("../format/pending-reason.ts");
+  const { demandReason } = await import("../format/pending-reason.ts");
   const report = (reports as readonly Readable<WhyReport>[]).find(
     (each) => each.framework.name === framework,
   );
-  return report && pendingReason(report)?.text;
+  return report && demandReason(report);
 }
 
 function reachableHost(listenHost: string): string {

@@ -33,22 +33,28 @@ const UNINFORMATIVE_VERDICTS: ReadonlySet<string> = new Set([
 ]);
 
 /** Returns null if nothing is known to block the task, because an offer is outstanding or due. */
-export function pendingReason(report: Report): PendingReason | null {
-  const reason = placementReason(report);
+export function pendingReason(report: Report, countsOwnTasks = false): PendingReason | null {
+  const reason = placementReason(report, countsOwnTasks);
   const [demand] = report.demands ?? [];
   if (demand === undefined || UNINFORMATIVE_VERDICTS.has(demand.verdict.kind)) return reason;
   const parts = [reason, { key: demand.verdict.kind, text: demand.text }].filter((part) => part !== null);
   return { key: parts.map(({ key }) => key).join(), text: parts.map(({ text }) => text).join("; ") };
 }
 
-function placementReason(report: Report): PendingReason | null {
+/** The reason for the report's first stated demand. Unlike `pendingReason`, it also blames the framework's own tasks. */
+export function demandReason(report: Report): string | undefined {
+  if (report.demands === undefined) return undefined;
+  return pendingReason(report, true)?.text;
+}
+
+function placementReason(report: Report, countsOwnTasks: boolean): PendingReason | null {
   const { agents, wanted } = report;
   if (agents.length === 0) return { key: "no-agents", text: "no agent is registered" };
   const largeEnough = agents.filter(({ lacksTotal }) => lacksTotal === "");
   if (largeEnough.length === 0) return missingPort(agents) ?? tooLarge(agents, parseScalars(wanted));
   const causes = new Map<string, { readonly text: string; more: number }>();
   for (const agent of largeEnough) {
-    const cause = causeAt(agent, report);
+    const cause = causeAt(agent, report, countsOwnTasks);
     if (cause === "offer-due") return null;
     if (cause === null) continue;
     const known = causes.get(cause.key);
@@ -122,8 +128,9 @@ function parseScalars(resources: string): ReadonlyMap<string, number> {
 function causeAt(
   { verdict, lacksFree, holders, keptOut }: Agent,
   { framework, at }: Report,
+  countsOwnTasks: boolean,
 ): PendingReason | "offer-due" | null {
-  const others = holders.filter(({ frameworkId }) => frameworkId !== framework.id);
+  const others = holders.filter(({ frameworkId }) => countsOwnTasks || frameworkId !== framework.id);
   if (verdict.kind === "closed" && verdict.reason.kind === "inactive") {
     const state = keptOut === null ? "not connected" : keptOut.kind;
     return { key: state, text: `is ${state}` };

@@ -4,7 +4,7 @@ import type { Principal } from "../../../src/access/principal.ts";
 import { reportLines } from "../../../src/frameworks/diagnosis/format.ts";
 import { pendingView } from "../../../src/history/views/pending.ts";
 import { whyBrief } from "../../../src/history/views/why-brief.ts";
-import { pendingReason } from "../../../src/host/format/pending-reason.ts";
+import { demandReason, pendingReason } from "../../../src/host/format/pending-reason.ts";
 import { findDiagnoses } from "../../../src/host/format/pending-workloads.ts";
 import { describeAgent, formatWhyReport } from "../../../src/host/format/why-report.ts";
 import type { ClusterState } from "../../../src/state/model.ts";
@@ -99,6 +99,12 @@ test("finds a waiting task that has the name of a completed one", () => {
   const hasEnded = ({ state }: { readonly state: string }) => state === "TASK_KILLED";
   expect(findSubjects(cluster.state, "other", hasEnded)).toMatchObject([{ taskId: "render-0" }]);
   expect(findSubjects(cluster.state, "render", hasEnded)).toMatchObject([{ demandName: "render" }]);
+});
+
+test("tells a waiting task that its framework's own tasks use the resources", () => {
+  expect(demandReason(reportOn(fullCluster(false, { count: 5 }).state, "render"))).toBe(
+    'cpus:1; mem:64 would fit on one agent, but host is in use by "renderer"',
+  );
 });
 
 test("names resources that are held for another role", () => {

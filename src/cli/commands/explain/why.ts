@@ -4,6 +4,7 @@
 import { Command } from "commander";
 import { parseResources } from "../../../allocator/index.ts";
 import { type DiagnosisReport, reportLines } from "../../../frameworks/diagnosis/format.ts";
+import { demandReason } from "../../../host/format/pending-reason.ts";
 import {
   BUILT_IN_FRAMEWORKS,
   findDiagnoses,
@@ -96,7 +97,10 @@ async function explain(name: string, flags: WhyFlags): Promise<void> {
   );
   if (diagnoses.length === 0) {
     if (flags.json === true) return printJson(reports);
-    return print(joinReports((await promptForMatch(subject, preferActive(reports))).map(formatWhyReport)));
+    const selected = await promptForMatch(subject, preferActive(reports));
+    return print(
+      joinReports(selected.map((each) => [...waitingLines(subject, each), ...formatWhyReport(each)])),
+    );
   }
   if (flags.json === true)
     return printJson((reports.length === 0 ? [{}] : reports).map((report) => ({ ...report, diagnoses })));
@@ -112,6 +116,12 @@ async function explain(name: string, flags: WhyFlags): Promise<void> {
   );
   if (relevant.length > 0) print(["", ...joinReports(relevant.map(formatWhyReport))]);
   await reportDelayedRemovals(diagnoses, flags);
+}
+
+/** For a task that its framework has stated as demand, such as a Kubernetes pod, whose event has the same text. */
+function waitingLines(subject: string, report: Report): readonly string[] {
+  const reason = report.demands?.[0]?.name === subject ? demandReason(report) : undefined;
+  return reason === undefined ? [] : [`${subject} is waiting: ${reason}.`, ""];
 }
 
 /** A relative name is a service or a job of the namespace if there is one, and otherwise a task, framework or role. */

@@ -37,7 +37,7 @@ export function demandOf(context: Context): readonly Demand[] {
   for (const pending of waitingPods(state).slice(0, DEMANDS_MAX)) {
     const candidates = nodes.filter((node) => isCandidate(context, pending, node));
     if (candidates.length > 0) demands.push(demandOnNodes(pending, candidates));
-    if (!mayStartNode(now, pending)) continue;
+    if (!mayStartNode(now, pending) || nodes.some((node) => isUnusedBy(context, pending, node))) continue;
     if (candidates.length === 0) demands.push(demandWithNode(context, pending, nodes));
     else if (now >= pending.since + POD_NEW_NODE_DEMAND_MS) longWaiting ??= pending;
   }
@@ -52,6 +52,12 @@ export function demandOf(context: Context): readonly Demand[] {
 
 function isCandidate(context: Context, { pod, refusedOn = [] }: PendingPod, node: Executor): boolean {
   return node.readySince === undefined ? suitsNode(context, pod, node) : refusedOn.includes(nameOf(node));
+}
+
+/** kube-scheduler has rejected an empty node for a reason of its own, so the pod will start no other. */
+function isUnusedBy(context: Context, pending: PendingPod, node: Executor): boolean {
+  const isEmpty = node.idleSince !== undefined;
+  return isEmpty && !isCandidate(context, pending, node) && suitsNode(context, pending.pod, node);
 }
 
 function demandOnNodes(pending: PendingPod, nodes: readonly Executor[]): Demand {

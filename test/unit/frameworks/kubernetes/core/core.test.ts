@@ -139,7 +139,9 @@ describe("nodes", () => {
     const rig = await started({ a: 4, b: 4, c: 4 });
     rig.isFeasible = () => false;
     for (const name of ["x", "y"]) rig.createPod(name, "1");
-    await rig.run(400_000);
+    await rig.run(10_000);
+    expect(rig.core.demand().filter(({ count }) => count !== 0)).toEqual([]);
+    await rig.run(390_000);
     expect(launchesOf(rig, "node")).toBe(2);
   });
 
