@@ -33,6 +33,7 @@ import { badRequest, empty, legacyJson, type Reply, text } from "../../http/repl
 import { ID_CHARACTERS_MAX } from "../../limits.ts";
 import { parseDeclaredPorts } from "../../network/declared-ports.ts";
 import { withDefaultNamespace } from "../../network/default-namespace.ts";
+import { withFrameworkRights } from "../../network/framework-rights.ts";
 import { BUILT_IN_NETWORKS } from "../../network/task-request.ts";
 import { resolveOwner } from "../../store/request.ts";
 import { isString, parseJsonFields } from "../json-body.ts";
@@ -137,7 +138,11 @@ export function listVirtualAddresses(
       const object = aclObject(namespace, owner);
       visible.set(
         owner,
-        visible.get(owner) ?? context.gate.canView(principal, { permission: "view_frameworks", object }),
+        visible.get(owner) ??
+          context.gate.canView(withFrameworkRights(context.gate, principal, namespace), {
+            permission: "view_frameworks",
+            object,
+          }),
       );
       return visible.get(owner)
         ? [
@@ -165,8 +170,11 @@ export async function declareBackends(context: ApiContext, request: PathRequest)
   if (isString(ports)) return badRequest(ports);
   const name = `${service}.${SERVICE_SUBDOMAIN}`;
   const owner = request.principal?.name ?? "";
-  const object = aclObject(namespaceOfAddress(context.master.state(), name), owner);
-  const denial = context.gate.authorize(request.principal, [{ permission: "manage_networks", object }]);
+  const namespace = namespaceOfAddress(context.master.state(), name);
+  const object = aclObject(namespace, owner);
+  const denial = context.gate.authorize(withFrameworkRights(context.gate, request.principal, namespace), [
+    { permission: "manage_networks", object },
+  ]);
   if (denial !== null) return denial;
   const outcome = await context.master.submit({ kind: "declare-backends", name, owner, ports });
   return await replyToOutcome(context, outcome, empty(200), request.target);
@@ -185,7 +193,14 @@ export async function releaseVirtualAddress(context: ApiContext, request: PathRe
   const namespace = record && namespaceOfAddress(state, record.name);
   if (record === undefined || isHidden(request, [namespace]))
     return await notFound(context, request, `Virtual address '${given}' does not exist`);
-  return await submitAsOwner(context, request, "release-virtual-address", record, namespace);
+  const principal = withFrameworkRights(context.gate, request.principal, namespace);
+  return await submitAsOwner(
+    context,
+    { ...request, principal },
+    "release-virtual-address",
+    record,
+    namespace,
+  );
 }
 
 async function submitAsOwner(

@@ -35,6 +35,7 @@ import { confirmReply, replyToOutcome } from "../../context.ts";
 import { badRequest, empty, forbidden, legacyJson, type Reply, text } from "../../http/reply.ts";
 import { ID_CHARACTERS_MAX } from "../../limits.ts";
 import { withDefaultNamespace } from "../../network/default-namespace.ts";
+import { withFrameworkRights } from "../../network/framework-rights.ts";
 import { resolveOwner } from "../../store/request.ts";
 import { isString, parseJsonFields } from "../json-body.ts";
 import type { PathRequest } from "../request.ts";
@@ -61,7 +62,7 @@ export function listVolumes(
   const isVisible = (volume: VolumeName, namespace: string | undefined): boolean =>
     volume.owner === (principal?.name ?? "") ||
     context.gate.canView(
-      principal,
+      withFrameworkRights(context.gate, principal, namespace),
       namespace !== undefined || servicesOwners.includes(volume.owner)
         ? { permission: "view_services", object: { path: volumePath(volume.name) } }
         : { permission: "view_frameworks", object: { principal: volume.owner } },
@@ -163,7 +164,9 @@ function authorize(
     const path = volumePath(name);
     const denial = path === "/" ? firstDenial(serviceRulesOf(gate.acls(), principal).change) : undefined;
     return denial === undefined
-      ? gate.authorize(principal, [{ permission: "change_services", object: { path } }])
+      ? gate.authorize(withFrameworkRights(gate, principal, namespacesOfOwner(owner)[0]), [
+          { permission: "change_services", object: { path } },
+        ])
       : forbidden(
           `Volume "${name}" has no scope, so only a user who may change all services may ${action} it`,
         );

@@ -1,6 +1,7 @@
 // The Kubernetes objects of the StorageClass `tepui`.
 import { isDnsName } from "../../../contract/cluster-network.ts";
 import type { KubernetesObject, Manifest } from "../client/types.ts";
+import { parseQuantity } from "../core/quantity.ts";
 import { type ClusterSpec, frameworkNameOf } from "../model.ts";
 import { NODE_VOLUMES, STORAGE_CLASS } from "./claims.ts";
 
@@ -59,10 +60,7 @@ export function volumeNameOf(spec: Pick<ClusterSpec, "name" | "role">, { metadat
 }
 
 export function sizeMbOf({ spec }: Claim): number {
-  const [, amount = "", unit = "", binary] =
-    /^([\d.e+]+)([kKMGTP]?)(i)?/.exec(spec.resources.requests.storage) ?? [];
-  const bytes = Number(amount) * (binary ? 1_024 : 1_000) ** " KMGTP".indexOf(unit.toUpperCase() || " ");
-  return Math.ceil(bytes / 2 ** 20);
+  return Math.ceil((parseQuantity(spec.resources.requests.storage) ?? 0) / 2 ** 20);
 }
 
 export function persistentVolumeNameOf({ metadata }: Claim): string {

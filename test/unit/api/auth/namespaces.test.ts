@@ -1,6 +1,8 @@
 // The tokens of members: no way of obtaining a token gives more rights than the client has.
+
 import { createHash } from "node:crypto";
 import { expect, test } from "vitest";
+import { type Acls, parseAcls } from "../../../../src/access/acls.ts";
 import { parseCredentialsJson } from "../../../../src/access/credentials.ts";
 import { TOKEN_GROUPS_MAX } from "../../../../src/access/limits.ts";
 import { createMembershipLookup } from "../../../../src/access/memberships.ts";
@@ -26,7 +28,7 @@ function password(name: string): string {
   return formatAuthorization({ kind: "basic", principal: name, secret: name });
 }
 
-async function start() {
+async function start(acls: Acls | null = null) {
   const digest = (text: string): string => createHash("sha256").update(text).digest("hex");
   const credentials = parseCredentialsJson(CREDENTIALS, digest);
   if (!credentials.ok) throw new Error(credentials.error);
@@ -40,7 +42,7 @@ async function start() {
         principalFromIdToken({ sub: "sam", groups: GROUPS }, { principal: "sub", roles: [] }),
       withMemberships: createMembershipLookup(() => fixture.master.state()),
     },
-    acls: () => null,
+    acls: () => acls,
     requiresAuthentication: { readonly: true, readwrite: true, frameworks: true, agents: false },
   });
   const fixture: Fixture = await startApi({}, undefined, { gate });
@@ -179,4 +181,21 @@ test.each([
 ])("creating %j is refused with the cause", async (body, cause) => {
   const { send } = await start();
   expect((await send(ROOT, "POST namespaces", body)).text).toContain(cause);
+});
+
+test("a framework manages volumes and virtual addresses only where it may register", async () => {
+  const acls = parseAcls({
+    register_frameworks: [{ principals: { type: "NONE" }, roles: { values: ["bank"] } }],
+  });
+  if (!acls.ok) throw new Error(acls.error);
+  const { send, bearer } = await start(acls.value);
+  const statuses = async (authorization: string, namespace: string) => [
+    (await send(authorization, `DELETE volumes?name=${namespace}/data`)).status,
+    (await send(authorization, "POST virtual-addresses", { name: `web.${namespace}`, ports: [] })).status,
+  ];
+  // The volume does not exist, and no agent has joined the network.
+  expect(await statuses(password("services"), "shop")).toEqual([404, 409]);
+  expect(await statuses(password("services"), "bank")).toEqual([403, 403]);
+  const viewer = await bearer(ROOT, "POST tokens", { principal: "lee", namespace: "shop", role: "viewer" });
+  expect(await statuses(viewer, "shop")).toEqual([403, 403]);
 });
