@@ -123,19 +123,14 @@ test("each running pod has a task of its name, also in a DaemonSet or with nodeN
 });
 
 test("a pod that fits nowhere says why, and runs when there is room", async () => {
-  await run("tepui service run hog --image nginx --cpus 2.1 --mem 32");
-  await run("kubectl scale deployment/site --replicas 3");
-  const reasons =
-    "kubectl get events --field-selector reason=FailedScheduling -o custom-columns=:.involvedObject.name,:.message";
-  const pending = await until(
-    "a pending pod",
-    async () => (await pods("app=site")).find(({ spec }) => spec.nodeName === undefined) ?? false,
-  );
-  await until("its reason", async () =>
-    new RegExp(`${pending.metadata.name}.*cpu`, "i").test(await run(reasons)),
-  );
-  await run(`tepui service rm hog; kubectl rollout status deployment/site ${WAIT}`);
-  expect(await nodesOf("site")).toHaveLength(3);
+  // Each agent has 4 CPUs.
+  await run("tepui service run hog --image nginx --instances 3 --cpus 2.6 --mem 32");
+  const containers = [{ name: "large", image: "pause", resources: { requests: { cpu: "1500m" } } }];
+  await run(`kubectl run large --image pause --overrides '${JSON.stringify({ spec: { containers } })}'`);
+  const events = "kubectl get events --field-selector involvedObject.name=large,reason=WaitingForResources";
+  await until("the pod's event", async () => (await run(events)).includes('in use by "marathon"'));
+  expect(await run("tepui why default/large")).toContain("marathon");
+  await run(`tepui service rm hog; kubectl wait --for=condition=Ready pod/large ${WAIT}`);
 }, 300_000);
 
 test("the namespace cannot be removed, and other namespaces do not see the cluster", async () => {

@@ -12,12 +12,16 @@ spec:
   template:
     metadata: { labels: { app: {{ .Release.Name }} } }
     spec:
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector: { matchLabels: { app: {{ .Release.Name }} } }
       containers:
         - name: httpd
           image: busybox
           command: [sh, -c, "echo listening; trap exit TERM; httpd -f -p 80 -h /www & wait"]
-          # More than half of an agent, so the replicas need a node each.
-          resources: { requests: { cpu: 2100m, memory: 32Mi } }
+          resources: { requests: { cpu: 100m, memory: 32Mi } }
           readinessProbe: { httpGet: { port: 80 }, periodSeconds: 1, timeoutSeconds: 5 }
           volumeMounts: [{ name: pages, mountPath: /www }]
       volumes: [{ name: pages, configMap: { name: {{ .Release.Name }} } }]
