@@ -8,6 +8,8 @@ import { CREATE, type KubernetesSite, startKubernetesSite } from "./cluster.ts";
 
 const TIMEOUT_MS = 120_000;
 const WAIT = "--timeout=120s";
+/** Each agent has 4 CPUs. */
+const FILL_AGENTS = "tepui service run hog --image nginx --instances 3 --cpus 2.6 --mem 32";
 const SYSCTLS = [
   "vm/overcommit_memory",
   "vm/panic_on_oom",
@@ -55,9 +57,9 @@ async function podTasks(): Promise<readonly string[]> {
 
 beforeAll(async () => {
   site = await startKubernetesSite();
-  await until("the agents to join the cluster network", async () =>
-    (await hostStates()).every((state) => state.includes("table")),
-  );
+  // An agent sets up the cluster network for its first container, and keeps it.
+  await run(`${FILL_AGENTS}; tepui service rm hog`);
+  await until("the service to stop", async () => !(await hostStates()).join().includes("containerd-shim"));
   before = await hostStates();
 });
 
@@ -123,8 +125,7 @@ test("each running pod has a task of its name, also in a DaemonSet or with nodeN
 });
 
 test("a pod that fits nowhere says why, and runs when there is room", async () => {
-  // Each agent has 4 CPUs.
-  await run("tepui service run hog --image nginx --instances 3 --cpus 2.6 --mem 32");
+  await run(FILL_AGENTS);
   const containers = [{ name: "large", image: "pause", resources: { requests: { cpu: "1500m" } } }];
   await run(`kubectl run large --image pause --overrides '${JSON.stringify({ spec: { containers } })}'`);
   const events = "kubectl get events --field-selector involvedObject.name=large,reason=WaitingForResources";

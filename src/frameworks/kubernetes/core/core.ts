@@ -72,7 +72,13 @@ function restore(spec: ClusterSpec, stored: Stored, now: number): State {
   const never = Number.NEGATIVE_INFINITY;
   const state: State = {
     ...{ spec, frameworkId: undefined, isSubscribed: false, isSuppressed: true, needsRevive: false },
-    ...{ revivedAt: never, acceptedAt: never, tickAt: now, replicaWantedSince: undefined },
+    ...{
+      revivedAt: never,
+      acceptedAt: never,
+      tickAt: now,
+      replicaWantedSince: undefined,
+      replicaEndedAt: now,
+    },
     ...{ executors: new Map(), failures: new Map(), terminating: new Map(), maintenance: new Map() },
     ...{ offers: new Map(), listed: new Set(), nodeObjects: new Map(), removedAt: new Map() },
     ...{ pods: new Map(), pending: new Map(), latestTasks: new Map(), podTasks: new Map() },

@@ -165,7 +165,10 @@ function forgetExecutor(
   state.needsRevive = true;
   entries.push([EXECUTOR_KEY_PREFIX + executorId, undefined]);
   if (!hasTerminated) calls.push({ kind: "shutdown", executorId, agentId });
-  if (kind !== "node") return;
+  if (kind !== "node") {
+    state.replicaEndedAt = now;
+    return;
+  }
   if (isConfirmed && !hasTerminated)
     state.terminating.set(agentId, { executorId, until: now + NODE_CLEANUP_TIMEOUT_MS });
   for (const task of state.podTasks.values())

@@ -43,6 +43,10 @@ export const NODE_START_TIMEOUT_MS = 300_000;
 export const NODE_SETTLE_MS = 5000;
 /** An empty node is kept at least this long while pods wait that may fit on it, for example for their volumes. */
 export const NODE_UNUSED_MS_MIN = 30_000;
+/** After a replica's end, another kube-controller-manager must wait for its lease to expire, and then fill its caches. */
+export const CONTROLLERS_TAKEOVER_MS = 50_000;
+/** How long an upgrade waits for a new pod to become ready before it replaces the next node. */
+export const UPGRADE_POD_READY_MS = 120_000;
 /** The backoff of a pod that kube-scheduler did not place on an empty node, before it starts another. */
 export const NODE_BACKOFF_MS_MIN = 120_000;
 export const NODE_BACKOFF_MS_MAX = 3_600_000;

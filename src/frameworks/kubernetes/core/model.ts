@@ -159,6 +159,8 @@ export interface State {
   tickAt: number;
   /** Since when a replica has been waiting for an offer. */
   replicaWantedSince: number | undefined;
+  /** When a replica last ended, or the start of this term. */
+  replicaEndedAt: number;
   readonly executors: Map<string, Executor>;
   /** By `failureKey`. An entry is removed when an executor of that kind works on that agent. */
   readonly failures: Map<string, Failure>;

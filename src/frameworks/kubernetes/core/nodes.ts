@@ -1,13 +1,16 @@
 // Removes nodes that are idle, outdated or leaving, and the Kubernetes objects of nodes that no longer exist.
+import { parseTimestamp } from "../../../kernel/timestamps.ts";
 import type { Node, Pod } from "../client/types.ts";
 import { clearFailures, recordFailure, stopExecutor } from "./executors.ts";
 import {
   backoffMs,
+  CONTROLLERS_TAKEOVER_MS,
   NODE_BACKOFF_MS_MAX,
   NODE_BACKOFF_MS_MIN,
   NODE_START_TIMEOUT_MS,
   NODE_UNUSED_MS_MIN,
   REPEAT_MS,
+  UPGRADE_POD_READY_MS,
 } from "./limits.ts";
 import {
   executorsOf,
@@ -97,6 +100,7 @@ function upgradeNextNode(step: Step, nodes: readonly Executor[]): void {
   const { state, now } = step;
   const outdated = nodes.find(({ record }) => record.generation !== state.spec.generation);
   if (outdated === undefined || !isControlPlaneUpToDate(state)) return;
+  if (!areControllersRunning(step) || [...state.pods.values()].some((pod) => isStarting(step, pod))) return;
   if (!nodes.every((node) => isActive(node) && node.readySince !== undefined)) return;
   const hasUnplacedPods = [...state.pending.values()].some(({ since }) => now < since + NODE_UNUSED_MS_MIN);
   const areNodesFailing =
@@ -104,6 +108,20 @@ function upgradeNextNode(step: Step, nodes: readonly Executor[]): void {
     [...state.failures.values()].some(({ kind }) => kind === "node") &&
     nodes.every(({ record }) => record.generation !== state.spec.generation);
   if (!hasUnplacedPods && !areNodesFailing) stopExecutor(step, outdated);
+}
+
+/** Without controllers, nothing would replace the evicted pods, and all nodes would look safe to stop. */
+function areControllersRunning({ state, now }: Step): boolean {
+  const isStopping = executorsOf(state, "control-plane").some(({ record }) => record.goal === "stopping");
+  return !isStopping && now >= state.replicaEndedAt + CONTROLLERS_TAKEOVER_MS;
+}
+
+function isStarting({ wallMs }: Step, pod: Pod): boolean {
+  const isUnready =
+    pod.status?.conditions?.some(({ type, status }) => type === "Ready" && status === "True") !== true;
+  const createdAt = parseTimestamp(pod.metadata.creationTimestamp?.replace(/Z$/, ".000Z") ?? "");
+  const isRecent = wallMs < createdAt + UPGRADE_POD_READY_MS;
+  return pod.spec.nodeName !== undefined && isUnready && isRecent && !hasEnded(pod);
 }
 
 function removeOrphans({ state, now, actions }: Step): void {

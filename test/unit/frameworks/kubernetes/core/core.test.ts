@@ -71,8 +71,13 @@ describe("the control plane", () => {
     for (const name of ["x", "y", "z"]) rig.createPod(name, "2");
     await rig.run(10_000);
     rig.update({ generation: 2 });
-    await rig.run(60_000, () => {
+    let sinceOldReplica = 0;
+    await rig.run(120_000, () => {
       const { replicas, nodes } = rig.status;
+      if (replicas.some(({ generation }) => generation === 1)) sinceOldReplica = rig.clock.monotonicMs();
+      // The old controller manager's lease has not expired yet.
+      if (rig.clock.monotonicMs() < sinceOldReplica + 30_000)
+        expect(nodes.filter(({ state }) => state === "ready")).toHaveLength(3);
       expect(replicas.filter(({ state }) => state === "ready").length).toBeGreaterThanOrEqual(3);
       const isUpgradingReplicas = replicas.some(
         ({ generation, state }) => generation === 1 && state === "ready",
