@@ -56,7 +56,7 @@ it("passes connections through to the API server that is running", async () => {
 
 it("hands over the other endpoints, and closes connections to unknown clusters", async () => {
   expect(await read(ETCD)).toBe("etcd");
-  await expect(read("api.other.kubernetes.tepui")).rejects.toThrow(/disconnected|ECONNRESET/);
+  expect(await read("api.other.kubernetes.tepui").catch(() => "")).toBe("");
 });
 
 it("reads a ClientHello that arrives in pieces", async () => {
