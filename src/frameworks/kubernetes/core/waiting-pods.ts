@@ -55,7 +55,7 @@ export function mayStartNode(now: number, { pod, nextNodeAt }: PendingPod): bool
 }
 
 /** Whether the node is starting, new or empty. Another node would be no better for a pod that fits on it. */
-export function isUntried({ now }: Pick<Step, "now">, { readySince = now, idleSince }: Executor): boolean {
+function isUntried({ now }: Pick<Step, "now">, { readySince = now, idleSince }: Executor): boolean {
   return idleSince !== undefined || now < readySince + NODE_SETTLE_MS;
 }
 
