@@ -4,6 +4,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { assertDefined } from "../../src/kernel/assert.ts";
 import type { Machine } from "../machines/machine.ts";
 import { eventually } from "../support/cluster.ts";
+import { testAdmission } from "./admission-cases.ts";
 import { CREATE, type KubernetesSite, startKubernetesSite } from "./cluster.ts";
 
 const TIMEOUT_MS = 120_000;
@@ -70,6 +71,8 @@ test("create writes a working kubeconfig, and starts no node", async () => {
   expect(await run("stat -c %a ~/.kube/config; kubectl get nodes -o name")).toBe("600\n");
   expect(await run("tepui kubernetes ls")).toMatch(/^dev +platform +v1\.34\.\d+ +1\/1 +0 +0 +ready$/m);
 });
+
+testAdmission(() => site);
 
 test("every services process is a gateway", async () => {
   for (const { address } of site.servers) {

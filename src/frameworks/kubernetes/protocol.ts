@@ -40,8 +40,8 @@ export interface Hello {
   readonly hostname: string;
   /** The addresses for its server certificate. The first is the one at which the framework reaches it. */
   readonly addresses: readonly string[];
-  /** The API server's port, for a control plane replica. */
-  readonly apiPort?: number;
+  /** From a control plane replica on a loopback address: the address at which pods reach it instead. */
+  readonly addressForPods?: string | undefined;
   /** The Kubernetes version of its programs, such as `v1.34.3`. */
   readonly version: string;
   /** The revision of its configuration. Null if it has none. */

@@ -51,11 +51,7 @@ async function start(context: Context): Promise<ExecutorHandlers> {
   await writePrivateFiles(pkiDir, configurationFiles(replica));
   const programs = new ControlPlanePrograms(context, replica);
   return {
-    hello: () => ({
-      version,
-      apiPort,
-      addresses: hostAddress === undefined ? [address] : [address, hostAddress],
-    }),
+    hello: () => ({ version, addresses: [address], addressForPods: hostAddress }),
     async configure(configuration) {
       for (const forwarder of [etcd, extender]) forwarder.setTargets([configuration.gateway]);
       await programs.configure(configuration);

@@ -26,6 +26,8 @@ export interface ConfiguratorOptions {
 export class Configurator {
   /** The Kubernetes version that a control plane replica reported last. */
   version: string | null = null;
+  /** Where pods reach the API servers of a single machine that uses loopback addresses. */
+  addressForPods: string | undefined;
   readonly #options: ConfiguratorOptions;
 
   constructor(options: ConfiguratorOptions) {
@@ -39,7 +41,10 @@ export class Configurator {
     try {
       const hello = JSON.parse(new TextDecoder().decode(data)) as Hello;
       if (hello.kind !== "hello") return;
-      if (member.kind === "control-plane") this.version = hello.version;
+      if (member.kind === "control-plane") {
+        this.version = hello.version;
+        this.addressForPods = hello.addressForPods ?? this.addressForPods;
+      }
       const context = { pki, spec: spec(), ...addresses(), logger, nowMs: clock.wallMs() };
       // The addresses can change while the certificates are issued.
       this.#send(member, { ...(await configurationFor(context, member, hello)), ...addresses() });
