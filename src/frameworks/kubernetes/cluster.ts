@@ -6,6 +6,7 @@ import type { KeyWrite } from "../runtime/store-writer.ts";
 import { Networks, Store, type StoreEntry, Volumes } from "../sdk/index.ts";
 import type { ClusterStatus } from "./api/types.ts";
 import { KubernetesClient } from "./client/client.ts";
+import { endpointsForPods } from "./control-plane/api-endpoints.ts";
 import { type Driver, startDriver } from "./driver/driver.ts";
 import { startEtcdAdapter } from "./etcd/adapter.ts";
 import { ApiServers } from "./hosting/api-servers.ts";
@@ -62,7 +63,7 @@ async function recover(context: TermContext): Promise<Recovered<ActiveCluster>> 
   const { spec, store, clock, logger, ports, masters, registry } = context;
   const { name, role } = spec();
   const pki = await loadOrCreatePki(store, name, clock.wallMs());
-  const credentials = await frameworkCredentials(pki, name, clock.wallMs());
+  const credentials = await frameworkCredentials(pki, clock.wallMs());
   const tls = await gatewayTlsOptions(pki, name, clock.wallMs());
   const etcd = await startEtcd(context);
   let servers: readonly string[] = [];
@@ -81,7 +82,7 @@ async function recover(context: TermContext): Promise<Recovered<ActiveCluster>> 
     clock,
     client,
     current: () => apiServersOf(driver.status()),
-    forPods: () => servers,
+    forPods: () => endpointsForPods(servers, configurator.addressForPods),
     async announce(current) {
       servers = current;
       configurator.announceAddresses();

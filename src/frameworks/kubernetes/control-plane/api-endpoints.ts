@@ -1,16 +1,27 @@
 // The endpoints of the `kubernetes` Service. Kubernetes' own reconciler assumes that all API servers have the same port,
 // but each has an offered one. An EndpointSlice has one port too, so there is a slice for each server.
 import { isIPv6 } from "node:net";
+import { type Address, formatAddress, parseAddress } from "../../../kernel/address.ts";
 import { type KubernetesClient, withQuery } from "../client/client.ts";
+import { isLoopback } from "./programs.ts";
 
 const API_VERSION = "discovery.k8s.io/v1";
 const SLICES = `/apis/${API_VERSION}/namespaces/default/endpointslices`;
 const MANAGED_BY = "endpointslice.kubernetes.io/managed-by";
 const MANAGER = "tepui-api-servers";
 
+/** Pods cannot reach a loopback address, so `hostAddress` replaces it. Without one, such a server is omitted. */
+export function endpointsForPods(apiServers: readonly string[], hostAddress: string | undefined): string[] {
+  return apiServers.flatMap((server) => {
+    const { host, port } = split(server);
+    if (!isLoopback(host)) return server;
+    return hostAddress === undefined ? [] : formatAddress({ host: hostAddress, port });
+  });
+}
+
 /**
  * Idempotent.
- * @param apiServers `ip:port` of each API server, as pods reach it. Kubernetes rejects loopback addresses.
+ * @param apiServers `ip:port` of each API server, from `endpointsForPods`
  */
 export async function publishApiServers(
   client: KubernetesClient,
@@ -26,8 +37,7 @@ export async function publishApiServers(
 }
 
 function sliceOf(server: string) {
-  const colon = server.lastIndexOf(":");
-  const address = server.slice(0, colon).replaceAll(/[[\]]/g, "");
+  const { host, port } = split(server);
   return {
     apiVersion: API_VERSION,
     kind: "EndpointSlice",
@@ -36,8 +46,14 @@ function sliceOf(server: string) {
       name: `kubernetes-${server.toLowerCase().replaceAll(/[^a-z0-9]/g, "-")}`,
       labels: { "kubernetes.io/service-name": "kubernetes", [MANAGED_BY]: MANAGER },
     },
-    addressType: isIPv6(address) ? "IPv6" : "IPv4",
-    endpoints: [{ addresses: [address], conditions: { ready: true } }],
-    ports: [{ name: "https", protocol: "TCP", port: Number(server.slice(colon + 1)) }],
+    addressType: isIPv6(host) ? "IPv6" : "IPv4",
+    endpoints: [{ addresses: [host], conditions: { ready: true } }],
+    ports: [{ name: "https", protocol: "TCP", port }],
   };
+}
+
+function split(server: string): Address {
+  const address = parseAddress(server, null);
+  if (!address.ok) throw new Error(address.error);
+  return address.value;
 }

@@ -14,7 +14,7 @@ export interface ApiServersOptions {
   readonly client: KubernetesClient;
   /** `host:port` of the API servers that should receive requests. */
   current(): readonly string[];
-  /** The same servers, as pods reach them. */
+  /** The same servers, as pods reach them. Empty while that is unknown. */
   forPods(): readonly string[];
   /** Called when `current` has changed. */
   announce(servers: readonly string[]): Promise<void>;
@@ -77,12 +77,12 @@ export class ApiServers {
   }
 
   async #publish(): Promise<void> {
-    const { client, forPods } = this.#options;
+    const { client, current, forPods } = this.#options;
     const servers = forPods();
-    if (servers.length === 0 || servers.join() === this.#published) return;
+    if (current().length === 0 || servers.join() === this.#published) return;
     // Repeated for new servers, which may run a newer version or have an empty external etcd.
     await bootstrap(client);
-    await publishApiServers(client, servers);
+    if (servers.length > 0) await publishApiServers(client, servers);
     this.#published = servers.join();
     this.waitsFor = null;
     this.#bootstrapped.resolve();

@@ -65,12 +65,11 @@ export async function gatewayTlsOptions(pki: Pki, cluster: string, nowMs: number
 /** The framework as a client of the API servers. It bypasses RBAC, because it creates the first bindings. */
 export async function frameworkCredentials(
   pki: Pki,
-  cluster: string,
   nowMs: number,
-): Promise<KeyPair & { readonly ca: string; readonly servername: string }> {
+): Promise<KeyPair & { readonly ca: string }> {
   const subject = { name: FRAMEWORK_USER, group: "system:masters", hosts: [] };
   const pair = await issueInProcess(pki, pki.clusterCa, subject, nowMs);
-  return { ...pair, ca: pki.clusterCa.cert, servername: serverNameOf("api", cluster) };
+  return { ...pair, ca: pki.clusterCa.cert };
 }
 
 /** A key that stays in the process that holds the CA's key gains nothing from renewal. */

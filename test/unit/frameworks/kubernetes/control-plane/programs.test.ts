@@ -1,5 +1,6 @@
 // The control plane's flags and files. test/kubernetes runs the programs with them.
 import { describe, expect, it } from "vitest";
+import { endpointsForPods } from "../../../../../src/frameworks/kubernetes/control-plane/api-endpoints.ts";
 import {
   apiServerArgs,
   configurationFiles,
@@ -58,5 +59,17 @@ describe("the control plane's programs", () => {
       "--etcd-certfile=/keys/etcd-client.crt",
       "--etcd-keyfile=/keys/etcd-client.key",
     ]);
+  });
+});
+
+describe("the kubernetes Service", () => {
+  it("has the host's address on the cluster network in place of a loopback address", () => {
+    const servers = ["127.0.0.1:31000", "[::1]:31001", "192.0.2.1:31002"];
+    expect(endpointsForPods(servers, "10.1.0.2")).toEqual([
+      "10.1.0.2:31000",
+      "10.1.0.2:31001",
+      "192.0.2.1:31002",
+    ]);
+    expect(endpointsForPods(servers, undefined)).toEqual(["192.0.2.1:31002"]);
   });
 });

@@ -171,7 +171,7 @@ describe("renewal", async () => {
   });
 
   it("is not needed for the framework's own certificate", async () => {
-    const { cert } = await frameworkCredentials(pki, "dev", NOW);
+    const { cert } = await frameworkCredentials(pki, NOW);
     expect(caExpiryOf(pki) - Date.parse(certificate(cert).validTo)).toBeLessThanOrEqual(1_000);
   });
 });
