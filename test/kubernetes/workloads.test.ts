@@ -6,6 +6,7 @@ import type { Machine } from "../machines/machine.ts";
 import { eventually } from "../support/cluster.ts";
 import { testAdmission } from "./admission-cases.ts";
 import { CREATE, type KubernetesSite, startKubernetesSite } from "./cluster.ts";
+import { testNetworkAndVolumes } from "./network-cases.ts";
 
 const TIMEOUT_MS = 120_000;
 const WAIT = "--timeout=120s";
@@ -67,12 +68,13 @@ beforeAll(async () => {
 afterAll(() => site?.destroy());
 
 test("create writes a working kubeconfig, and starts no node", async () => {
-  expect(await run(CREATE)).toContain("current context is now tepui-dev");
+  expect(await run(`${CREATE} --node-idle-timeout 5`)).toContain("current context is now tepui-dev");
   expect(await run("stat -c %a ~/.kube/config; kubectl get nodes -o name")).toBe("600\n");
   expect(await run("tepui kubernetes ls")).toMatch(/^dev +platform +v1\.34\.\d+ +1\/1 +0 +0 +ready$/m);
 });
 
 testAdmission(() => site);
+testNetworkAndVolumes(() => site);
 
 test("every services process is a gateway", async () => {
   for (const { address } of site.servers) {
