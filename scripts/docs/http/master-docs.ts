@@ -93,6 +93,7 @@ export const CLUSTER_DOCS: RouteDocs = {
       query: {
         subject: [STRING, "The ID or name of a framework, task or role."],
         needs: [STRING, "The resources to check for, such as `cpus:2;mem:1024`."],
+        namespace: [STRING, "Also hide what the members of this namespace may not view."],
       },
       required: ["subject"],
       responses: { 404: ["No such subject.", TEXT] },

@@ -96,7 +96,7 @@ async function recover(context: TermContext): Promise<Recovered<ActiveCluster>> 
     client,
     ready: Promise.all([apiServers.bootstrapped, storage.synced]),
     volumesOf: (pod) => storage.volumesOf(pod),
-    explain: (demand) => context.explainDemand(frameworkNameOf(name), demand),
+    explain: (demand) => context.explainDemand(frameworkNameOf(name), demand, spec().role),
   });
   const endpoints = new InternalEndpoints(tls, {
     etcd: (socket) => (etcd === undefined ? socket.destroy() : etcd.accept(socket)),

@@ -48,8 +48,9 @@ export async function fetchWhy(
   masters: readonly string[],
   platform: Platform,
   subject: string,
+  namespace: string,
 ): Promise<readonly unknown[]> {
-  const path = `/tepui/v1/why?${new URLSearchParams({ subject })}`;
+  const path = `/tepui/v1/why?${new URLSearchParams({ subject, namespace })}`;
   const { status, text } = await query(masters, platform, {}, { method: "GET", path });
   if (status === 200) return JSON.parse(text) as readonly unknown[];
   if (status === 404) return [];

@@ -3,6 +3,7 @@
 
 import { randomUUID } from "node:crypto";
 import { hostname } from "node:os";
+import { namespaceNameOf } from "../../access/namespaces.ts";
 import type { RunningJobs } from "../../frameworks/jobs/core/ports.ts";
 import { jobsFramework } from "../../frameworks/jobs/framework.ts";
 import { JOBS_STORE } from "../../frameworks/jobs/place-task.ts";
@@ -83,8 +84,8 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     random,
     logger,
     gateway: () => address,
-    explainDemand: async (framework, demand) =>
-      explainDemand(await fetchWhy(masters, platform, demand), framework),
+    explainDemand: async (framework, demand, role) =>
+      explainDemand(await fetchWhy(masters, platform, demand, namespaceNameOf(role)), framework),
   });
   const api = createServicesApi({
     kubernetes,

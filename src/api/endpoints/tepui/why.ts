@@ -21,13 +21,26 @@ export async function whyReply(context: ApiContext, { query, principal }: PathRe
   const resources = parseNeeds(query.get("needs") ?? query.get("wanted"));
   if (typeof resources === "string") return badRequest(`Invalid 'needs': ${resources}`);
   if (!(await context.master.confirmRead())) return text(503, "Leadership was lost; try again");
-  const state = visibleState(context.master.state(), context.gate.acls(), principal);
+  const visible = visibleState(context.master.state(), context.gate.acls(), principal);
+  const namespace = query.get("namespace") ?? "";
+  const state = context.master.state().namespaces.has(namespace)
+    ? withinNamespace(visible, namespace)
+    : visible;
   const matchesName = taskNameMatcher(subject);
   const found = findSubjects(state, subject, (task) => matchesName(task.wire)).slice(0, WHY_SUBJECTS_MAX);
   if (found.length === 0) return text(404, notFoundMessage(state, subject));
   const now = context.master.now();
   const reports = found.flatMap((each) => why(state, now, each, resources) ?? []);
   return legacyJson(`[${reports.map(whyJson).join(",")}]`, null);
+}
+
+/** Narrows the client's view, so that a framework can pass the report on to the members of a namespace. */
+function withinNamespace(state: ClusterState, namespace: string): ClusterState {
+  return visibleState(state, null, {
+    name: "",
+    role: "member",
+    memberships: [{ namespace, role: "viewer" }],
+  });
 }
 
 function notFoundMessage(state: ClusterState, subject: string): string {

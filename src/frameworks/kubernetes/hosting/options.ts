@@ -12,7 +12,7 @@ export interface HostingOptions {
   /** `host:port` of this process's API, which is known once it listens. */
   gateway(): string;
   /** The reason that `tepui why` gives for a framework's demand, if it knows one. */
-  explainDemand(framework: string, demand: string): Promise<string | undefined>;
+  explainDemand(framework: string, demand: string, role: string): Promise<string | undefined>;
 }
 
 export interface ClusterOptions extends HostingOptions {

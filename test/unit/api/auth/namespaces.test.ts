@@ -170,6 +170,19 @@ test("a member registers frameworks only in its namespace, and not under a built
   expect(takeover.error.message).toBe("Framework has been removed");
 });
 
+test("why hides other namespaces from a framework that asks on behalf of one", async () => {
+  const { port, send } = await start();
+  const services = password("services");
+  for (const role of ["shop", "bank"]) {
+    const info = { user: "app", name: `of-${role}`, roles: [role], capabilities: [{ type: "MULTI_ROLE" }] };
+    await (await subscribe(port, info, {}, { Authorization: services })).nextOf("SUBSCRIBED");
+  }
+  const why = async (query: string) => JSON.stringify(await send(services, `GET why?${query}`));
+  expect(await why("subject=of-shop")).toContain("bank");
+  expect(await why("subject=of-shop&namespace=shop")).toContain("of-shop");
+  expect(await why("subject=of-shop&namespace=shop")).not.toContain("bank");
+});
+
 test.each([
   [{ name: "shop_eu" }, "letters, digits and dashes"],
   [{ name: "cluster" }, "reserved"],
