@@ -19,7 +19,7 @@ export interface Rule {
   readonly until?: string;
   /** Runs the block as an admin. */
   readonly admin?: true;
-  /** The block removes a part of the cluster. Such blocks run after all others, in this order. */
+  /** The block removes or reserves a part of the cluster. Such blocks run after all others, in this order. */
   readonly last?: number;
 }
 
@@ -34,6 +34,12 @@ export const RULES: readonly Rule[] = [
     skip: "needs the README's files; see tutorial.test.ts",
   },
   { command: /build:java|pyspark|spark-submit/, skip: "downloads Spark; `npm run test:spark` runs it" },
+  {
+    command: /^tepui kubernetes |^helm |^kubectl /,
+    skip: "needs Kubernetes; `npm run test:kubernetes` runs it",
+  },
+  { command: /^tepui namespace create |^tepui tokens create .*--namespace/, admin: true, last: 1 },
+  { command: /^tepui tokens create .*--namespace/, on: "up", skip: NO_AUTHENTICATION },
   { command: /^tepui (master|agent) [^#]*…/, skip: "a fragment of a server's command line" },
   { command: /login --sso/, skip: "needs an identity provider and a browser; sign-in.test.ts has both" },
   { command: /^tepui (login|certificates|agents release) /, on: "up", skip: NO_AUTHENTICATION },
