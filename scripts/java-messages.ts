@@ -26,6 +26,9 @@ const FILES: Readonly<Record<string, JavaFile>> = {
 const OMITTED =
   /^message (?:\w+Statistics|Metric|FileInfo|Flag|Role|VersionInfo|WeightInfo) \{\n[\s\S]*?^\}\n+/gm;
 
+/** A field whose type is in scheduler.proto, which mesos.proto cannot import because protoc rejects cycles. */
+const CYCLIC_FIELD = /^ +optional scheduler\..*\n/gm;
+
 /** The return value of driver methods. It is never sent. */
 const STATUS = `
 enum Status {
@@ -67,7 +70,10 @@ function renderProto({ package: name, imports, parts }: JavaFile): string {
 /** Returns the file's definitions without its header. */
 function definitionsIn(part: string): string {
   const text = readFileSync(join(CONTRACT, `${part}.proto`), "utf8");
-  return text.slice(text.indexOf("\n", text.indexOf("\npackage ") + 1) + 1).replaceAll(OMITTED, "");
+  return text
+    .slice(text.indexOf("\n", text.indexOf("\npackage ") + 1) + 1)
+    .replaceAll(OMITTED, "")
+    .replaceAll(CYCLIC_FIELD, "");
 }
 
 function toV0Names(text: string): string {
