@@ -4,6 +4,8 @@ import type { CheckFailure } from "./checkers/check.ts";
 import { BENCH_TICKS, type BenchKind, benchOptions } from "./worlds/cluster/bench.ts";
 import { formatOptions, swarmOptions, TICK_MS } from "./worlds/cluster/options.ts";
 import { type Printer, type RunResult, World } from "./worlds/cluster/world.ts";
+import { KUBERNETES_TICKS, kubernetesSwarm } from "./worlds/kubernetes/options.ts";
+import { KubernetesWorld } from "./worlds/kubernetes/world.ts";
 import { PREEMPTION_TICKS, preemptionSwarm } from "./worlds/preemption/options.ts";
 import { PreemptionWorld } from "./worlds/preemption/world.ts";
 import { DEFAULT_TICKS, raftSwarm } from "./worlds/raft/options.ts";
@@ -16,8 +18,8 @@ const HELP = `Usage: npm run sim -- [options]
   --ticks N     length of the fault phase, in ticks of ${TICK_MS} ms of virtual time (default: derived from the seed)
   --runs N      number of consecutive seeds: S, S+1, … (default: 1)
   --world W     cluster: a whole cluster; raft: Raft members with register clients; services: a cluster
-                that runs the services framework; preemption: roles that compete for a full cluster
-                (default: cluster)
+                that runs the services framework; preemption: roles that compete for a full cluster;
+                kubernetes: the Kubernetes framework with a model of Kubernetes (default: cluster)
   --verbose     print every line of the trace
   --bench       run the fixed speed benchmark (default: ${BENCH_TICKS} ticks, one hour)
   --idle        with --bench: almost no load
@@ -33,9 +35,9 @@ interface Arguments {
   readonly world: WorldName;
 }
 
-const WORLDS = ["cluster", "raft", "services", "preemption"] as const;
+const WORLDS = ["cluster", "raft", "services", "preemption", "kubernetes"] as const;
 type WorldName = (typeof WORLDS)[number];
-type AnyWorld = World | RaftWorld | ServicesWorld | PreemptionWorld;
+type AnyWorld = World | RaftWorld | ServicesWorld | PreemptionWorld | KubernetesWorld;
 
 interface Totals {
   runs: number;
@@ -81,6 +83,8 @@ function createWorld(seed: string, { ticks, bench, world, verbose }: Arguments):
   if (world === "services") return new ServicesWorld(servicesSwarm(seed, ticks ?? SERVICES_TICKS), printer);
   if (world === "preemption")
     return new PreemptionWorld(preemptionSwarm(seed, ticks ?? PREEMPTION_TICKS), printer);
+  if (world === "kubernetes")
+    return new KubernetesWorld(kubernetesSwarm(seed, ticks ?? KUBERNETES_TICKS), printer);
   const options = bench === null ? swarmOptions(seed, ticks) : benchOptions(ticks ?? BENCH_TICKS, bench);
   return new World(options, printer);
 }
@@ -158,6 +162,7 @@ function report(seed: string, world: AnyWorld, result: RunResult, failure: Check
 function flagOf(world: AnyWorld): string {
   if (world instanceof World) return "";
   if (world instanceof PreemptionWorld) return " --world preemption";
+  if (world instanceof KubernetesWorld) return " --world kubernetes";
   return world instanceof RaftWorld ? " --world raft" : " --world services";
 }
 

@@ -1,4 +1,4 @@
-// Bugs that have occurred in real Raft implementations and preempting schedulers. A mutant's id starts with the number
+// Bugs of Raft implementations, preempting schedulers and the Kubernetes framework. A mutant's id starts with the number
 // of the bug that it injects.
 
 export const BUGS = {
@@ -34,6 +34,9 @@ export const BUGS = {
   30: "a guarantee is never reclaimed although victims exist",
   31: "a leader change causes a second round of victims",
   32: "preemption takes a role below its guarantee or a group below its minimum",
+  33: "a Kubernetes pod is bound to a node that does not have its task",
+  34: "a Kubernetes pod waits although it fits",
+  35: "an idle Kubernetes node keeps its resources",
 } as const;
 
 export type BugNumber = keyof typeof BUGS;

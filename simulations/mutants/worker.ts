@@ -70,6 +70,11 @@ async function loadWorld(world: string, likely: Mutant["likely"]): Promise<Run> 
     const { PreemptionWorld } = await import("../worlds/preemption/world.ts");
     return (seed, ticks) => new PreemptionWorld(preemptionSwarm(seed, ticks)).run();
   }
+  if (world === "kubernetes") {
+    const { kubernetesSwarm } = await import("../worlds/kubernetes/options.ts");
+    const { KubernetesWorld } = await import("../worlds/kubernetes/world.ts");
+    return (seed, ticks) => new KubernetesWorld(kubernetesSwarm(seed, ticks)).run();
+  }
   const { swarmOptions } = await import("../worlds/cluster/options.ts");
   const { World } = await import("../worlds/cluster/world.ts");
   return (seed, ticks) => new World(swarmOptions(seed, ticks)).run();

@@ -3,7 +3,7 @@
 import { describeEvent } from "../../src/debugger/describe.ts";
 import { seededRandom } from "../../src/kernel/random.ts";
 import type { HistoryEntry } from "../../src/master/types.ts";
-import { AgentMachine } from "../../src/testkit/machines/agent-machine.ts";
+import { AgentMachine, type AgentMachineOptions } from "../../src/testkit/machines/agent-machine.ts";
 import type { ClusterEnvironment, Machine } from "../../src/testkit/machines/machine.ts";
 import { MasterMachine } from "../../src/testkit/machines/master-machine.ts";
 import { EventLoop, type LoopWatcher } from "../../src/testkit/virtual/event-loop.ts";
@@ -25,6 +25,8 @@ const TICK_US = TICK_MS * 1_000;
 const BOOTSTRAP_TICKS_MAX = 3_000;
 const POLL_TICKS = 100;
 
+type AgentOptionsOf = (options: SimOptions, observer: ContainerObserver, name: string) => AgentMachineOptions;
+
 export abstract class FrameworkWorld {
   readonly options: SimOptions;
   readonly loop = new EventLoop();
@@ -40,7 +42,11 @@ export abstract class FrameworkWorld {
   readonly #faultContext: FaultContext;
   readonly #faults: Faults;
 
-  constructor(options: SimOptions, print: Printer | null = null) {
+  constructor(
+    options: SimOptions,
+    print: Printer | null = null,
+    agentOptions: AgentOptionsOf = agentMachineOptions,
+  ) {
     const { seed } = options;
     const { loop } = this;
     const trace = new Trace(print === null ? null : (...line) => print(this.tick(), ...line));
@@ -62,7 +68,7 @@ export abstract class FrameworkWorld {
     this.agents = named(
       "a",
       options.agents,
-      (name) => new AgentMachine(name, environment, agentMachineOptions(options, this.#observer())),
+      (name) => new AgentMachine(name, environment, agentOptions(options, this.#observer(), name)),
     );
     const { masters, agents, frameworks } = this;
     const shared = { loop, trace, masters };

@@ -65,7 +65,7 @@ export class ServicesMachine extends Machine {
   }
 }
 
-function probe(network: Network, clock: Clock, address: string): Promise<ProbeResult> {
+export function probe(network: Network, clock: Clock, address: string): Promise<ProbeResult> {
   return new Promise((resolve) => {
     const connection = network.dial(address, {
       onFrame: () => end("alive"),

@@ -16,7 +16,7 @@ const MISCONFIGURED_CPUS = 0.1;
 
 export interface AgentMachineOptions
   extends Pick<SimRuntimeOptions, "name" | "observer" | "faults" | "behavior">,
-    Pick<AgentOptions, "fetcher" | "networks" | "probes"> {
+    Pick<AgentOptions, "fetcher" | "networks" | "clusterNetwork" | "probes"> {
   /** The agent's resources, attributes and domain. */
   readonly info: Omit<AgentSettings["info"], "hostname" | "port" | "id">;
   /** The advertised HTTP port. A simulated agent does not listen on it. */
@@ -55,7 +55,7 @@ export class AgentMachine extends Machine {
 
   protected run(life: Incarnation, clock: Clock, random: Random): void {
     const { options, network } = this.world;
-    const { fetcher, networks, probes } = this.#deps;
+    const { fetcher, networks, clusterNetwork, probes } = this.#deps;
     const agent = createAgent({
       clock,
       steadyMs: () => steadyMs(this.world.loop.now, this.oscillator),
@@ -70,6 +70,7 @@ export class AgentMachine extends Machine {
       },
       volumes: this.volumes.mount(life),
       ...{ fetcher, networks, probes },
+      ...(clusterNetwork === undefined ? {} : { clusterNetwork }),
       logger: this.logger(),
       masters: membersOf(options).map(({ apiAddress }) => apiAddress),
       version: "0.0.0",

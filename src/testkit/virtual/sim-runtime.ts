@@ -143,6 +143,11 @@ export class SimRuntime {
     return [...this.containers.values()].filter(({ waitStatus }) => waitStatus === null);
   }
 
+  /** For a container whose program is simulated too. */
+  exit(container: SimContainer, exitCode: number): void {
+    this.#end(container, exitCode * 256);
+  }
+
   /** A pending launch is dropped if the agent process dies. */
   #launch(mounted: Mounted, spec: ContainerSpec): Promise<ContainerStarted> {
     const { loop, random, faults } = this.#options;
@@ -175,7 +180,7 @@ export class SimRuntime {
     this.containers.set(spec.id, container);
     mounted.watched.add(spec.id);
     observer.started(container);
-    const end = (): void => this.#end(container, container.behavior.exitCode * 256);
+    const end = (): void => this.exit(container, container.behavior.exitCode);
     if (Number.isFinite(runMs)) loop.schedule(runMs * 1_000, container.life, end);
     if (this.bugs.losesContainer?.(container)) this.#vanish(container);
     if (this.bugs.startsTwice?.(container)) observer.started(container);

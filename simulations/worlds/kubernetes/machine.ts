@@ -1,0 +1,145 @@
+// A machine that runs the Kubernetes framework's core on the production runtime. `SimDriver` replaces driver/.
+import type { Pod } from "../../../src/frameworks/kubernetes/client/types.ts";
+import { KubernetesCore } from "../../../src/frameworks/kubernetes/core/core.ts";
+import { BUDGETS } from "../../../src/frameworks/kubernetes/core/demand.ts";
+import type { Entry, Input, KubernetesAction } from "../../../src/frameworks/kubernetes/core/model.ts";
+import { type ClusterSpec, frameworkNameOf } from "../../../src/frameworks/kubernetes/model.ts";
+import type { RuntimePorts } from "../../../src/frameworks/runtime/core.ts";
+import type { BuiltInFramework } from "../../../src/frameworks/runtime/runner.ts";
+import { FrameworkRuntime } from "../../../src/frameworks/runtime/runtime.ts";
+import { Store, type StoreEntry } from "../../../src/frameworks/sdk/index.ts";
+import { type Deferred, deferred } from "../../../src/kernel/deferred.ts";
+import type { Clock, Random } from "../../../src/kernel/ports.ts";
+import { type ClusterEnvironment, Machine } from "../../../src/testkit/machines/machine.ts";
+import { membersOf } from "../../../src/testkit/machines/master-machine.ts";
+import { SimTransport } from "../../../src/testkit/machines/sdk-transport.ts";
+import type { Incarnation } from "../../../src/testkit/virtual/event-loop.ts";
+import type { ApiServer } from "../../actors/kubernetes/api-server.ts";
+import type { Extender } from "../../actors/kubernetes/kube-scheduler.ts";
+import { probe } from "../services/machine.ts";
+
+const API_PORT = 8080;
+
+export class KubernetesMachine extends Machine {
+  readonly #api: ApiServer;
+  readonly #spec: () => ClusterSpec;
+  #process: FrameworkRuntime<Entry, SimDriver> | null = null;
+
+  constructor(name: string, world: ClusterEnvironment, api: ApiServer, spec: () => ClusterSpec) {
+    super(name, world);
+    this.#api = api;
+    this.#spec = spec;
+  }
+
+  /** Undefined unless this process is the leader. */
+  get driver(): SimDriver | undefined {
+    return this.#process?.core;
+  }
+
+  protected run(life: Incarnation, clock: Clock, random: Random): void {
+    const network = this.world.network.port(this.name, life);
+    const platform = { clock, random, connect: () => new SimTransport(network, clock) };
+    const masters = membersOf(this.world.options).map(({ apiAddress }) => apiAddress);
+    const [address, name] = [`${this.name}:${API_PORT}`, frameworkNameOf(this.#spec().name)];
+    void network.listen(address, (connection) => ({
+      onFrame: (frame) => connection.send(frame),
+      onClose: () => undefined,
+    }));
+    const framework: BuiltInFramework<Entry, SimDriver> = {
+      store: new Store({ masters, name, platform }),
+      scheduler: { masters, name, platform, user: "root" },
+      encode: (entry) => entry,
+      recover: async (stored, ports) => {
+        const spec = this.#spec();
+        const driver = new SimDriver({ spec, stored, ports, api: this.#api, life: this.thread() });
+        return {
+          ...{ core: driver, roles: [spec.role], budgets: () => BUDGETS },
+          handle: (input) => driver.core.handle(input),
+          handleExecutor: (input) => driver.input(input),
+          demand: () => driver.core.demand(),
+          stop: (cause) => driver.stop(cause),
+        };
+      },
+    };
+    this.#process = new FrameworkRuntime(framework, {
+      ...{ clock, random, address, logger: this.logger() },
+      newId: () => `${this.name}-${random.uint32()}`,
+      probe: (other) => probe(network, clock, other),
+    });
+    this.#process.start();
+  }
+
+  protected async close(): Promise<void> {
+    await this.#process?.stop();
+  }
+
+  protected releaseProcess(): void {
+    this.#process = null;
+  }
+}
+
+interface DriverOptions {
+  readonly spec: ClusterSpec;
+  readonly stored: readonly StoreEntry[];
+  readonly ports: RuntimePorts<Entry>;
+  readonly api: ApiServer;
+  /** Ends with the term. */
+  readonly life: Incarnation;
+}
+
+export class SimDriver implements Extender {
+  readonly core: KubernetesCore;
+  readonly life: Incarnation;
+  readonly #api: ApiServer;
+  readonly #requests: Deferred<readonly string[]>[] = [];
+
+  constructor({ spec, stored, ports, api, life }: DriverOptions) {
+    this.life = life;
+    this.#api = api;
+    this.core = new KubernetesCore(spec, stored, {
+      ...ports,
+      act: (action) => this.#act(action),
+      foreignAgents: () => [],
+      volumesOf: () => ({ volumes: [], agentId: null }),
+    });
+    api.watch(life, (event) => this.input(event));
+  }
+
+  input(input: Input): void {
+    this.core.handle(input).catch(() => undefined);
+  }
+
+  filter(pod: Pod, nodeNames: readonly string[]): Promise<readonly string[]> {
+    return this.#ask((requestId) => ({ kind: "filter", requestId, pod, nodeNames }));
+  }
+
+  async bind({ metadata: { uid } }: Pod, nodeName: string): Promise<void> {
+    await this.#ask((requestId) => ({ kind: "bind", requestId, uid, nodeName }));
+    if (!(await this.#api.request(this.life, () => this.#api.bind(uid, nodeName))))
+      throw new Error("conflict");
+  }
+
+  stop(cause?: Error): void {
+    this.life.alive = false;
+    this.core.stop(cause);
+  }
+
+  #ask(inputOf: (requestId: number) => Input): Promise<readonly string[]> {
+    const response = deferred<readonly string[]>();
+    this.input(inputOf(this.#requests.push(response) - 1));
+    return response.promise;
+  }
+
+  #act(action: KubernetesAction): void {
+    const [api, life] = [this.#api, this.life];
+    if (action.kind === "filtered") this.#requests[action.requestId]?.resolve(action.nodeNames);
+    else if (action.kind === "launched") {
+      const response = this.#requests[action.requestId];
+      if (action.error === undefined) response?.resolve([]);
+      else response?.reject(new Error(action.error));
+    } else if (action.kind === "retry-pod") api.send(life, () => api.annotate(action.pod.metadata.uid, {}));
+    else if (action.kind === "remove-pod")
+      api.send(life, () => api.disrupt(action.pod.metadata.uid, 0, "the framework deleted it"));
+    else api.send(life, () => api.deleteNode(action.node.metadata.name, action.node.metadata.uid));
+  }
+}
