@@ -31,7 +31,7 @@ export interface ClusterSpec {
   readonly role: string;
   readonly replicas: 1 | 3;
   readonly programs: ProgramSources;
-  /** Incremented by each upgrade. Control plane replicas of an older generation are replaced first, then nodes. */
+  /** Incremented by each upgrade, except scaling. Control plane replicas of an older generation are replaced first, then nodes. */
   readonly generation: number;
   /** Absent if Kubernetes' objects are in Tepui's store. */
   readonly etcd?: ExternalEtcd;

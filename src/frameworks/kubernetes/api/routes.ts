@@ -49,7 +49,7 @@ async function upgrade(context: Context, request: ApiRequest, current: ClusterSp
   const body = bodyOf(request);
   if (!body.ok) return errorReply(body.error);
   const spec = parseUpgradeRequest(body.value, current);
-  const failure = await context.kubernetes.update(spec, audit(context, "upgraded Kubernetes", spec));
+  const failure = await context.kubernetes.update(current, spec, audit(context, "upgraded Kubernetes", spec));
   return toReply(failure) ?? json(toView(context, spec));
 }
 

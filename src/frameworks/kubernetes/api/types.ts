@@ -57,7 +57,12 @@ export interface KubernetesClusters {
   specs(): Promise<readonly ClusterSpec[]>;
   statusOf(name: string): ClusterStatus;
   create(spec: ClusterSpec, audit: readonly UserRequest[]): Promise<ApiFailure | undefined>;
-  update(spec: ClusterSpec, audit: readonly UserRequest[]): Promise<ApiFailure | undefined>;
+  /** Fails if the cluster is no longer `previous`. */
+  update(
+    previous: ClusterSpec,
+    spec: ClusterSpec,
+    audit: readonly UserRequest[],
+  ): Promise<ApiFailure | undefined>;
   /** Resolves when the deletion has started. */
   delete(name: string, volumes: boolean, audit: readonly UserRequest[]): Promise<ApiFailure | undefined>;
   /** @param gateway `host:port` of a services process */

@@ -25,6 +25,7 @@ const DEFAULTS = {
 } as const;
 /** Ends below the ports that agents offer by default. */
 const NODE_PORT_RANGE_DEFAULT = "30000-30999";
+const SCALING_FIELDS = ["replicas", "nodeIdleTimeoutMs"];
 const DAY_MS = 86_400_000;
 
 /** @throws InvalidField */
@@ -42,10 +43,17 @@ export function parseCreateRequest(body: unknown, others: readonly ClusterSpec[]
   };
 }
 
-/** Every upgrade starts a new generation, because the programs on the agents' PATH may have changed. @throws InvalidField */
+/**
+ * An upgrade starts a new generation even without fields, because the programs on the agents' PATH may have changed.
+ * A request that only scales the cluster starts none, so that no pod is evicted.
+ * @throws InvalidField
+ */
 export function parseUpgradeRequest(body: unknown, spec: ClusterSpec): ClusterSpec {
   const fields = fieldsOf(body, "The body", UPGRADE_FIELDS);
-  return { ...spec, ...parseChangeable({ ...spec, ...fields }), generation: spec.generation + 1 };
+  const names = Object.keys(fields);
+  const isScaling = names.length > 0 && names.every((name) => SCALING_FIELDS.includes(name));
+  const generation = isScaling ? spec.generation : spec.generation + 1;
+  return { ...spec, ...parseChangeable({ ...spec, ...fields }), generation };
 }
 
 function parseChangeable({ replicas, programs, pauseImage, nodeIdleTimeoutMs }: Fields) {

@@ -1,5 +1,7 @@
 // The Kubernetes clusters of a services process. While it is the leader, it runs those that the registry lists.
+
 import type { Socket } from "node:net";
+import { isDeepStrictEqual } from "node:util";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { err, ok } from "../../../kernel/result.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
@@ -89,13 +91,11 @@ export class Clusters implements KubernetesClusters, GatewayRoutes, LeaderTask {
     });
   }
 
-  update(spec: ClusterSpec, audit: Audit): Promise<ApiFailure | undefined> {
+  update(previous: ClusterSpec, spec: ClusterSpec, audit: Audit): Promise<ApiFailure | undefined> {
     return this.#change(async () => {
       const current = this.#registry.find(spec.name);
       if (current?.deletion !== undefined) return `Kubernetes '${spec.name}' is being deleted`;
-      return current?.spec.generation === spec.generation - 1
-        ? await this.#put({ spec }, audit)
-        : changed(spec);
+      return isDeepStrictEqual(current?.spec, previous) ? await this.#put({ spec }, audit) : changed(spec);
     });
   }
 

@@ -1,4 +1,5 @@
 // One Kubernetes cluster while this process is the leader: runs its framework, or deletes it.
+import { isDeepStrictEqual } from "node:util";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { removeStore } from "../../runtime/master-queries.ts";
 import { FrameworkRunner, tearDown } from "../../runtime/runner.ts";
@@ -43,9 +44,9 @@ export class HostedCluster {
   }
 
   update(record: ClusterRecord): void {
-    const isUpgrade = record.spec.generation !== this.#record.spec.generation;
+    const hasChanged = !isDeepStrictEqual(record.spec, this.#record.spec);
     this.#record = record;
-    if (isUpgrade) this.active?.update(record.spec);
+    if (hasChanged) this.active?.update(record.spec);
     if (record.deletion !== undefined && this.deletionStep === undefined) void this.#delete();
   }
 

@@ -65,7 +65,9 @@ it("names a conflict", () => {
 
 it("keeps what an upgrade omits, and refuses what it cannot change", () => {
   const spec = parse({ programs: { directory: "/opt/bin" } });
-  expect(parseUpgradeRequest({ replicas: 3 }, spec)).toEqual({ ...spec, replicas: 3, generation: 2 });
+  expect(parseUpgradeRequest({ replicas: 3 }, spec)).toEqual({ ...spec, replicas: 3 });
+  for (const body of [{}, { replicas: 3, pauseImage: "pause" }])
+    expect(parseUpgradeRequest(body, spec)).toEqual({ ...spec, ...body, generation: 2 });
   expect(() => parseUpgradeRequest({ serviceRange: "10.1.0.0/16" }, spec)).toThrow("serviceRange");
 });
 
