@@ -84,6 +84,11 @@ async function route(
     sendText(response, { status: 403, text: rejection });
     return;
   }
+  // Authentication needs the executor's record, and an executor that is rejected exits.
+  if (path === EXECUTOR_PATH && api.agent.isRecovering) {
+    sendText(response, RECOVERING);
+    return;
+  }
   const authenticated =
     api.access === undefined
       ? null

@@ -141,7 +141,7 @@ test("serves the agent's log file, if it has one, like a sandbox file", async ()
   expect((await sendRequest(without.port, { path: "/files/download?path=/slave/log" })).status).toBe(404);
 });
 
-test("does not report containers during recovery", async () => {
+test("neither reports containers nor rejects executors during recovery", async () => {
   const rig = new Rig();
   const agent = rig.newAgent();
   const options = { agent, version: "0.1.0", logger: silentLogger, host: "127.0.0.1", port: 0 };
@@ -155,6 +155,8 @@ test("does not report containers during recovery", async () => {
     return (await Promise.all(responses)).map(({ status }) => status);
   };
   expect(await statuses()).toEqual([503, 503]);
+  const heartbeat = { type: "HEARTBEAT", framework_id: { value: "f" }, executor_id: { value: "e" } };
+  expect((await call(http.port, "/api/v1/executor", heartbeat)).status).toBe(503);
   expect((await call(http.port, "/api/v1", { type: "GET_HEALTH" })).status).toBe(200);
   const started = agent.start();
   await rig.clock.advance(10);
