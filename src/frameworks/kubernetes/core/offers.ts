@@ -6,6 +6,7 @@ import {
   OFFER_HOLD_MS,
   OFFER_RECENT_MS,
   POD_RETRY_CLAIM_MS,
+  REPEAT_MS,
   REPLICA_SPREAD_WAIT_MS,
   REVIVE_INTERVAL_MS_MIN,
 } from "./limits.ts";
@@ -13,6 +14,9 @@ import { executorsOf, heldOffers, isActive, isWaiting } from "./lookups.ts";
 import type { AgentOffers, PendingPod, State, Step } from "./model.ts";
 
 export function onOffers({ state, now }: Step, offers: readonly Offer[]): void {
+  // The SUPPRESS was lost, or a delayed REVIVE arrived after it. This step repeats one of the two calls.
+  if (state.isSuppressed && now >= state.revivedAt + REPEAT_MS)
+    Object.assign(state, { isSuppressed: false, needsRevive: true });
   for (const offer of offers) {
     const place = placeOf(offer);
     const earlier = state.offers.get(place.agentId);
