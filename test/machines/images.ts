@@ -24,9 +24,8 @@ const IMAGES = [
   { name: "nginx", tag: "alpine", config: webServer("Welcome to nginx on Alpine") },
 ];
 
-/** @returns a `hosts.toml` that redirects all pulls to this registry */
-export async function serveImages(machine: Machine, directory: string): Promise<string> {
-  // The test cannot reach the machine's network, so it fills the storage through a registry on its own loopback.
+/** Fills a registry's storage in `directory`/data, through a registry on the test's own loopback. */
+export async function storeImages(directory: string): Promise<void> {
   const loader = await startRegistry(directory);
   try {
     for (const { name, tag, config } of IMAGES) {
@@ -37,6 +36,11 @@ export async function serveImages(machine: Machine, directory: string): Promise<
   } finally {
     await loader.stop();
   }
+}
+
+/** @returns a `hosts.toml` that redirects all pulls to this registry */
+export async function serveImages(machine: Machine, directory: string): Promise<string> {
+  await storeImages(directory);
   const address = `${machine.address}:${PORT}`;
   const storage = { filesystem: { rootdirectory: join(directory, "data") } };
   const config = join(directory, "serve.yml");

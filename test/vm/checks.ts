@@ -1,24 +1,34 @@
-// The checks of the VM test. Each depends on the ones before it.
+// The checks of the VM test. Each depends on the ones before it in its part.
 import * as firstBoot from "./first-boot.ts";
 import type { Guest } from "./guest.ts";
+import * as kubernetes from "./kubernetes.ts";
 import * as lifecycle from "./lifecycle.ts";
 import { checkVirtualAddress } from "./network.ts";
 import * as resources from "./resources.ts";
 
 /** A check may return a measurement, which is printed. */
 type Check = (guest: Guest) => Promise<unknown>;
+type Checks = Readonly<Record<string, Check>>;
 
 function survives(script: string, unit: string): Check {
   return (guest) => lifecycle.checkTasksSurvive(guest, script, [unit]);
 }
 
-export const CHECKS: Readonly<Record<string, Check>> = {
+const FIRST_BOOT: Checks = {
   "cloud-init installs the package": firstBoot.checkCloudInit,
   "the agent joins, with the config drive's zone and instance ID": firstBoot.checkAgentJoined,
+};
+
+const SERVICES: Checks = {
+  ...FIRST_BOOT,
   "the cluster is secured and its units are hardened": firstBoot.checkSecured,
   "a container service and a process service run": firstBoot.deployServices,
   "tepui doctor finds no failure": firstBoot.checkDoctor,
   "a container reaches a service by its short name and virtual address": checkVirtualAddress,
+};
+
+const RESOURCES: Checks = {
+  ...SERVICES,
   "processes, containers and a pod start": resources.deployWorkloads,
   "they are siblings in one delegated cgroup": resources.checkHierarchy,
   "the kernel kills tasks before the agent": resources.checkOomOrder,
@@ -30,6 +40,10 @@ export const CHECKS: Readonly<Record<string, Check>> = {
   "a CPU limit holds": resources.checkCpuLimit,
   "memory limits hold in both runtimes": resources.checkMemoryLimits,
   "deleted tasks leave no cgroup": resources.checkCleanup,
+};
+
+const LIFECYCLE: Checks = {
+  ...SERVICES,
   "tasks survive a restart of the master": survives("systemctl restart tepui-master", "tepui-master"),
   "tasks survive a restart of the services": survives("systemctl restart tepui-services", "tepui-services"),
   "tasks survive a restart of the agent": survives(
@@ -44,8 +58,29 @@ export const CHECKS: Readonly<Record<string, Check>> = {
   "purging the package keeps the data": lifecycle.checkRemoval,
 };
 
-export async function runChecks(guest: Guest, checks = Object.entries(CHECKS)): Promise<void> {
-  for (const [name, check] of checks) {
+const KUBERNETES: Checks = {
+  ...FIRST_BOOT,
+  "a registry serves the pods' images": kubernetes.startRegistry,
+  "tepui kubernetes create starts a control plane": kubernetes.checkCreate,
+  "a pod runs below its executor's cgroup, with its limit and weight": kubernetes.checkPodCgroup,
+  "a pod is OOM-killed, the node keeps running, and its limits shrink": kubernetes.checkOomKill,
+  "a pod reaches a Service by its DNS name": kubernetes.checkServiceName,
+  "pods survive a restart of the agent": kubernetes.checkAgentRestart,
+  "tepui kubernetes delete leaves the host as it was": kubernetes.checkDelete,
+};
+
+export const PARTS = {
+  services: SERVICES,
+  resources: RESOURCES,
+  lifecycle: LIFECYCLE,
+  kubernetes: KUBERNETES,
+} as const;
+
+export type Part = keyof typeof PARTS;
+
+/** A check that several parts share runs once. */
+export async function runChecks(guest: Guest, parts: readonly Part[]): Promise<void> {
+  for (const [name, check] of new Map(parts.flatMap((part) => Object.entries(PARTS[part])))) {
     const start = performance.now();
     process.stdout.write(`… ${name}\n`);
     const measurement = await check(guest);

@@ -9,6 +9,7 @@ export const SERVICES = `https://${VM_ADDRESS}:8080`;
 export const IMAGE = `${FILES_DIR}/busybox.tar`;
 export const ADMIN_DIR = `${FILES_DIR}/admin`;
 export const CURL = `curl --silent --show-error --max-time 100 --cacert ${ADMIN_DIR}/ca.pem`;
+export const TEPUI = `TEPUI_CA=${ADMIN_DIR}/ca.pem TEPUI_CERT=${ADMIN_DIR}/tls.pem TEPUI_KEY=${ADMIN_DIR}/tls.key TEPUI_MASTER=${VM_ADDRESS} tepui`;
 
 const TIMEOUT_MS = 20 * 60_000;
 const POLL_MS = 5_000;

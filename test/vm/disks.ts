@@ -1,11 +1,15 @@
-// Builds the two disks that the VM is given: a config drive with the generated user data, and a disk with the .deb.
+// Builds the disks that the VM is given: a config drive with the generated user data, a disk with the .deb, and one
+// with Kubernetes.
 import { execFile } from "node:child_process";
-import { copyFile, cp, mkdir, readdir, readFile, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { copyFile, cp, mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { basename, join } from "node:path";
 import { promisify } from "node:util";
+import { findInstalled } from "../../src/agents/runtimes/programs.ts";
 import { buildBusyboxArchive } from "../../src/host/containers/busybox-image.ts";
+import { storeImages } from "../machines/images.ts";
+import { ensureKubernetes, ensurePrograms } from "../support/programs.ts";
 import { INSTANCE } from "./first-boot.ts";
-import { FILES_LABEL, VM_ADDRESS, writeIso } from "./image.ts";
+import { FILES_LABEL, KUBERNETES_LABEL, VM_ADDRESS, writeIso } from "./image.ts";
 import { DEB } from "./lifecycle.ts";
 
 const run = promisify(execFile);
@@ -50,5 +54,19 @@ async function writeFilesDisk(dir: string, cluster: string): Promise<string> {
   await copyFile(join(release, deb), join(root, "tepui.deb"));
   await buildBusyboxArchive(join(root, "busybox.tar"));
   await writeIso(iso, FILES_LABEL, root);
+  return iso;
+}
+
+/** Writes a disk with Kubernetes' programs in `bin`, and a registry with its storage in `images/data`. */
+export async function writeKubernetesDisk(dir: string): Promise<string> {
+  const [root, iso] = [join(dir, "kubernetes"), join(dir, "kubernetes.iso")];
+  await ensurePrograms(["docker-registry"]);
+  const registry = (await findInstalled("docker-registry")) ?? "docker-registry";
+  await mkdir(join(root, "bin"), { recursive: true });
+  for (const path of [...(await ensureKubernetes()), registry])
+    await copyFile(path, join(root, "bin", basename(path)));
+  await storeImages(join(root, "images"));
+  await writeIso(iso, KUBERNETES_LABEL, root);
+  await rm(root, { recursive: true });
   return iso;
 }

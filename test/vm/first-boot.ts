@@ -1,7 +1,6 @@
 // Checks the cluster that cloud-init created, and deploys the two services that the other checks expect.
 import assert from "node:assert/strict";
 import {
-  ADMIN_DIR,
   AGENT,
   activeAgent,
   CURL,
@@ -11,6 +10,7 @@ import {
   request,
   SERVICES,
   sleeperPid,
+  TEPUI,
   unitProperty,
   waitFor,
 } from "./cluster.ts";
@@ -83,6 +83,5 @@ export async function servicesRunning(guest: Guest): Promise<readonly string[]> 
 }
 
 export async function checkDoctor(guest: Guest): Promise<void> {
-  const admin = `TEPUI_CA=${ADMIN_DIR}/ca.pem TEPUI_CERT=${ADMIN_DIR}/tls.pem TEPUI_KEY=${ADMIN_DIR}/tls.key`;
-  process.stdout.write(`${await guest.run(`${admin} TEPUI_MASTER=${VM_ADDRESS} tepui doctor`)}\n`);
+  process.stdout.write(`${await guest.run(`${TEPUI} doctor`)}\n`);
 }

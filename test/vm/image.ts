@@ -14,6 +14,7 @@ export const VM_ADDRESS = "10.0.0.1";
 /** The VM mounts the disk with this label at `FILES_DIR`. */
 export const FILES_LABEL = "files";
 export const FILES_DIR = "/media/files";
+export const KUBERNETES_LABEL = "kubernetes";
 
 const PACKAGES = [
   ...["linux-image-cloud-amd64", "systemd", "systemd-sysv", "udev", "dbus", "kmod", "e2fsprogs"],
@@ -36,6 +37,8 @@ const FILES: Readonly<Record<string, string>> = {
   "etc/hosts": "127.0.0.1 localhost debian\n",
   "etc/resolv.conf": "",
   "etc/fstab": `LABEL=${FILES_LABEL} ${FILES_DIR} iso9660 ro,nofail 0 0\n`,
+  // One virtual CPU is too little to offer.
+  "etc/default/tepui": "TEPUI_RESOURCES=cpus:4\n",
   // With only this data source, cloud-init never contacts a metadata address.
   "etc/cloud/cloud.cfg.d/90-test.cfg":
     "datasource_list: [ConfigDrive]\nnetwork: {config: disabled}\nssh_genkeytypes: []\n",
