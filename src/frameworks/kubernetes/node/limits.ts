@@ -8,7 +8,8 @@ export const POD_RETRY_MS = 1000;
 export const POD_GRACE_MS_DEFAULT = 30_000;
 /** After a pod's grace period, the kubelet gets this long to report the pod's end. */
 export const KUBELET_REPORT_MS = 3000;
-export const NODE_READY_TIMEOUT_MS = 120_000;
+/** On an overloaded host, a start has taken two minutes. Below the framework's own timeout, which knows no reason. */
+export const NODE_READY_TIMEOUT_MS = 240_000;
 /** The cleanup of the previous node may still hold the host's lock. */
 export const HOST_LOCK_TIMEOUT_MS = 5000;
 /** The interval of polls on the host, such as for a cgroup to become empty. */
