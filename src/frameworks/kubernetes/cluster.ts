@@ -110,7 +110,7 @@ async function recover(context: TermContext): Promise<Recovered<ActiveCluster>> 
     core: {
       accept: (endpoint, socket) => endpoints.accept(endpoint, socket),
       update: (next) => driver.update(next),
-      status: () => statusOf(spec(), driver.status(), configurator.version, apiServers.waitsFor),
+      status: () => statusOf(spec(), driver.status(), configurator, apiServers.waitsFor),
       nodeAgents: () => driver.status().nodes.map(({ agentId }) => agentId),
       kubeconfig: (principal, gateway) =>
         issueKubeconfig(pki, { cluster: name, gateway, principal }, clock.wallMs()),

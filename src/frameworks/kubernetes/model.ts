@@ -6,6 +6,8 @@ export const CONTROL_PLANE_PROGRAMS = [
   "kube-scheduler",
 ] as const;
 export const NODE_PROGRAMS = ["kubelet", "kube-proxy", "coredns", "containerd"] as const;
+/** The programs that a node's executor, containerd and kube-proxy run. They cannot be downloaded. */
+export const NODE_TOOLS = ["containerd-shim-runc-v2", "runc", "nft", "ip", "mount", "umount"] as const;
 
 export type ProgramName = (typeof CONTROL_PLANE_PROGRAMS)[number] | (typeof NODE_PROGRAMS)[number];
 

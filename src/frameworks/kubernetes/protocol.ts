@@ -42,6 +42,8 @@ export interface Hello {
   readonly addresses: readonly string[];
   /** From a control plane replica on a loopback address: the address at which pods reach it instead. */
   readonly addressForPods?: string | undefined;
+  /** From a control plane replica: the programs that its agent lacks for a node. */
+  readonly missingNodePrograms?: readonly string[];
   /** The Kubernetes version of its programs, such as `v1.34.3`. */
   readonly version: string;
   /** The revision of its configuration. Null if it has none. */

@@ -36,7 +36,7 @@ export async function connect(client: ServicesClient, name: string, flags: Creat
     print([
       `Kubernetes ${cluster.name} is ready (${cluster.status.version}). Nodes start when pods need them.`,
       `kubectl's current context is now ${contextNameOf(cluster.name)}, in ${path}.`,
-      ...(cluster.status.reason === null ? [] : [`Warning: ${cluster.status.reason}.`]),
+      ...warningsOf(cluster),
     ]);
 }
 
@@ -47,7 +47,11 @@ export async function upgrade(name: string, flags: UpgradeFlags): Promise<void> 
   const changed = await client.send<ClusterView>("PUT", clusterPath(current.name), request);
   const cluster = await untilReady(client, changed.name, flags);
   if (flags.json === true) printJson(cluster);
-  else print(`Kubernetes ${cluster.name} is upgraded (${cluster.status.version}).`);
+  else print([`Kubernetes ${cluster.name} is upgraded (${cluster.status.version}).`, ...warningsOf(cluster)]);
+}
+
+function warningsOf({ status: { reason } }: ClusterView): readonly string[] {
+  return reason === null ? [] : [`Warning: ${reason}.`];
 }
 
 export async function remove(

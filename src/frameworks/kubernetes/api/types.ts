@@ -30,7 +30,7 @@ export interface MemberStatus {
 export interface ClusterStatus {
   /** A `failed` cluster keeps retrying. */
   readonly phase: "starting" | "ready" | "upgrading" | "failed" | "deleting";
-  /** What the cluster waits for, or why it has failed. */
+  /** What the cluster waits for, or why it has failed. For a `ready` cluster, why nodes may not start. */
   readonly reason: string | null;
   /** The control plane's Kubernetes version. */
   readonly version: string | null;

@@ -5,7 +5,7 @@ import type { PlatformTimer } from "../../sdk/platform.ts";
 import { KubernetesClient } from "../client/client.ts";
 import { writePrivateFiles } from "../executors/configuration.ts";
 import { type Forwarder, forward } from "../executors/forward.ts";
-import { kubernetesVersion } from "../executors/programs.ts";
+import { kubernetesVersion, missingNodePrograms } from "../executors/programs.ts";
 import type { ExecutorContext, ExecutorDefinition, ExecutorHandlers } from "../executors/run-executor.ts";
 import type { ProgramExit } from "../executors/supervisor.ts";
 import { CONTROL_PLANE_PROGRAMS } from "../model.ts";
@@ -50,8 +50,15 @@ async function start(context: Context): Promise<ExecutorHandlers> {
     forwarders.push(await forward({ host: hostAddress, port: apiPort }, [localApiServerOf(replica)]));
   await writePrivateFiles(pkiDir, configurationFiles(replica));
   const programs = new ControlPlanePrograms(context, replica);
+  let missing = await missingNodePrograms(spec.programs, process.env);
   return {
-    hello: () => ({ version, addresses: [address], addressForPods: hostAddress }),
+    hello() {
+      // The next hello then reports a program that has been installed since.
+      void missingNodePrograms(spec.programs, process.env).then((names) => {
+        missing = names;
+      });
+      return { version, addresses: [address], addressForPods: hostAddress, missingNodePrograms: missing };
+    },
     async configure(configuration) {
       for (const forwarder of [etcd, extender]) forwarder.setTargets([configuration.gateway]);
       await programs.configure(configuration);

@@ -11,7 +11,7 @@ import { AGENT_PATH_VARIABLE } from "../../../contract/executor-labels.ts";
 import { redactUri } from "../../../contract/redact-uri.ts";
 import { OutgoingClient } from "../../../http/outgoing/client.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
-import type { ProgramName, ProgramSources } from "../model.ts";
+import { NODE_PROGRAMS, NODE_TOOLS, type ProgramName, type ProgramSources } from "../model.ts";
 import { PROGRAM_DOWNLOAD_TIMEOUT_MS, PROGRAM_REDIRECTS_MAX } from "./limits.ts";
 
 export interface ProgramSearch {
@@ -48,6 +48,17 @@ export async function resolvePrograms<Name extends ProgramName>(
     if (source !== undefined) paths.set(name, await download(name, source, search));
   }
   return Object.fromEntries(paths) as Record<Name, string>;
+}
+
+/** The programs that a node needs and that are neither installed here nor downloaded. */
+export async function missingNodePrograms(
+  sources: ProgramSources,
+  environment: NodeJS.ProcessEnv,
+): Promise<readonly string[]> {
+  const directories = searchPath(sources, environment);
+  const names = [...NODE_PROGRAMS.filter((name) => sources.downloads[name] === undefined), ...NODE_TOOLS];
+  const paths = await Promise.all(names.map((name) => findProgram(name, directories)));
+  return names.filter((_, index) => paths[index] === null);
 }
 
 /** The directories in which programs are looked up, in order. */

@@ -28,6 +28,8 @@ export class Configurator {
   version: string | null = null;
   /** Where pods reach the API servers of a single machine that uses loopback addresses. */
   addressForPods: string | undefined;
+  /** The programs that a control plane replica's agent lacks for a node, by executor id. */
+  readonly missingNodePrograms = new Map<string, readonly string[]>();
   readonly #options: ConfiguratorOptions;
 
   constructor(options: ConfiguratorOptions) {
@@ -44,6 +46,7 @@ export class Configurator {
       if (member.kind === "control-plane") {
         this.version = hello.version;
         this.addressForPods = hello.addressForPods ?? this.addressForPods;
+        this.missingNodePrograms.set(executorId, hello.missingNodePrograms ?? []);
       }
       const context = { pki, spec: spec(), ...addresses(), logger, nowMs: clock.wallMs() };
       // The addresses can change while the certificates are issued.

@@ -2,8 +2,9 @@
 import type { ClusterStatus, MemberStatus } from "../api/types.ts";
 import type { CoreStatus, ExecutorStatus } from "../core/status.ts";
 import type { ClusterSpec } from "../model.ts";
-import type { Member } from "./configurator.ts";
+import type { Configurator, Member } from "./configurator.ts";
 
+type Reported = Pick<Configurator, "version" | "missingNodePrograms">;
 type Progress = Pick<ClusterStatus, "phase" | "reason">;
 
 /** The core prefers agents without failures, so a second failure on one agent means that no other is available. */
@@ -13,12 +14,14 @@ const FAILURES_MIN = 2;
 export function statusOf(
   spec: ClusterSpec,
   core: CoreStatus,
-  version: string | null,
+  reported: Reported,
   bootstrapWait: string | null,
 ): ClusterStatus {
+  const { phase, reason } = progressOf(spec, core, bootstrapWait);
   return {
-    ...progressOf(spec, core, bootstrapWait),
-    version,
+    phase,
+    reason: reason ?? missingProgramsWarning(core, reported),
+    version: reported.version,
     controlPlane: core.replicas.map(toMemberStatus),
     nodes: core.nodes.map(toMemberStatus),
     pods: core.pods,
@@ -61,6 +64,18 @@ function progressOf(spec: ClusterSpec, core: CoreStatus, bootstrapWait: string |
       ? "stopping the old control plane"
       : `replacing the nodes on ${outdated.join(", ")}`;
   return { phase, reason: reason ?? replacing };
+}
+
+/** Only the control plane's agents are checked before a node starts. A ready node shows that other agents have the programs. */
+function missingProgramsWarning({ replicas, nodes }: CoreStatus, reported: Reported): string | null {
+  if (nodes.some(({ state }) => state === "ready")) return null;
+  const warnings = replicas.flatMap(({ executorId, hostname }) => {
+    const missing = reported.missingNodePrograms.get(executorId) ?? [];
+    return missing.length === 0
+      ? []
+      : `agent ${hostname} cannot run pods, because it does not have ${missing.join(", ")}`;
+  });
+  return warnings.length === 0 ? null : [...new Set(warnings)].join("; ");
 }
 
 function replicaWait({ replicas, failures }: CoreStatus): string {

@@ -5,7 +5,7 @@ import { readFile } from "node:fs/promises";
 import { delimiter } from "node:path";
 import { CGROUP_VARIABLE } from "../../../contract/executor-labels.ts";
 import { forward } from "../executors/forward.ts";
-import { findProgram, kubernetesVersion, searchPath } from "../executors/programs.ts";
+import { kubernetesVersion, missingNodePrograms, searchPath } from "../executors/programs.ts";
 import { type ExecutorDefinition, type ExecutorHandlers, parseData } from "../executors/run-executor.ts";
 import { NODE_PROGRAMS } from "../model.ts";
 import { delegatedNetwork, setUpServiceRange } from "../network/pod-network.ts";
@@ -16,8 +16,6 @@ import { prepareMounts } from "./mounts.ts";
 import { type NodeContext, type NodeProgram, startContainerd } from "./programs.ts";
 import { RunningNode } from "./running-node.ts";
 
-/** The programs that the executor, containerd and kube-proxy run. */
-const TOOLS = ["containerd-shim-runc-v2", "runc", "nft", "ip", "mount", "umount"];
 /** With systemd-resolved, /etc/resolv.conf names a loopback address, which pods cannot reach. */
 const UPSTREAM_RESOLV_CONF = "/run/systemd/resolve/resolv.conf";
 
@@ -55,10 +53,8 @@ async function start(context: NodeContext): Promise<ExecutorHandlers> {
 
 /** Also sets the PATH that all programs inherit. */
 async function requireTools({ spec, agent }: NodeContext): Promise<void> {
-  const directories = searchPath(spec.programs, process.env);
-  process.env.PATH = directories.join(delimiter);
-  const paths = await Promise.all(TOOLS.map((name) => findProgram(name, directories)));
-  const missing = TOOLS.filter((_, index) => paths[index] === null);
+  process.env.PATH = searchPath(spec.programs, process.env).join(delimiter);
+  const missing = await missingNodePrograms(spec.programs, process.env);
   if (missing.length > 0)
     throw new Error(`Agent ${agent.hostname} does not have ${missing.join(", ")} in ${process.env.PATH}`);
 }
