@@ -5,6 +5,7 @@ import { canViewRole } from "../../state/visibility/hidden-roles.ts";
 import { jobRows } from "./jobs.ts";
 import { serviceRows } from "./services.ts";
 import type { Inflate } from "./store-records.ts";
+import { taskTitle } from "./tasks.ts";
 
 export interface SearchHit {
   readonly kind: "service" | "job" | "framework" | "agent" | "role" | "task";
@@ -67,9 +68,8 @@ function* roles(state: ClusterState): Generator<SearchHit> {
 function* tasks(state: ClusterState): Generator<SearchHit> {
   for (const framework of [...state.frameworks.values(), ...state.completedFrameworks.values()]) {
     const { id: frameworkId } = framework;
-    for (const { id, state: name } of framework.tasks.values())
-      yield { kind: "task", id, name: id, state: name, frameworkId };
-    for (const { id, state: name } of framework.completedTasks.toReversed())
-      yield { kind: "task", id, name: id, state: name, frameworkId };
+    for (const list of [framework.tasks.values(), framework.completedTasks.toReversed()])
+      for (const task of list)
+        yield { kind: "task", id: task.id, name: taskTitle(framework, task), state: task.state, frameworkId };
   }
 }

@@ -1,4 +1,5 @@
 // The task list and details views, covering active, unreachable and recently completed tasks.
+import { isKubernetes } from "../../state/lookups.ts";
 import type { ClusterState, Framework, Task } from "../../state/model.ts";
 import { amountsOf } from "./amounts.ts";
 import { type Cell, type ListQuery, paginateItems } from "./paginate.ts";
@@ -13,6 +14,7 @@ interface TaskContext {
 /** One getter per field, because filtering and sorting a long list reads only a few fields. */
 const TEXT_FIELDS = {
   id: ({ task }) => task.id,
+  title: ({ framework, task }) => taskTitle(framework, task),
   state: ({ task }) => task.state,
   frameworkId: ({ framework }) => framework.id,
   framework: ({ framework }) => framework.spec.name,
@@ -27,6 +29,12 @@ const FIELDS = {
   launchedAt: ({ task }) => task.launchedAt,
   changedAt: ({ task }) => (task.unacknowledged ?? task.statuses.at(-1))?.at ?? task.launchedAt,
 } satisfies Readonly<Record<string, (context: TaskContext) => Cell>>;
+
+/** A Kubernetes task's id is generated, while its name is the pod's, as in `default/web-0`. */
+export function taskTitle(framework: Framework, { id, wire }: Task): string {
+  // The TaskInfo of a custom executor's task is stored as an object.
+  return typeof wire !== "string" && isKubernetes(framework.spec.name) ? String(wire.name) : id;
+}
 
 export function taskList(state: ClusterState, query: ListQuery) {
   const fields: Readonly<Record<string, (context: TaskContext) => Cell>> = FIELDS;

@@ -241,6 +241,18 @@ test("filters and sorts tasks by their row fields", async () => {
   expect(await request("tasks", { toString: "x" })).toMatchObject({ total: 0 });
 });
 
+test("lists and finds a Kubernetes task by its pod's name", async () => {
+  const cluster = new Cluster();
+  const agentId = cluster.agent();
+  cluster.subscribe({ name: "kubernetes-dev" });
+  const task = taskSpec("pod.1", agentId);
+  cluster.accept([cluster.offer()], [{ ...task, wire: { name: "default/web-0" } }]);
+  const { request } = await followCluster(cluster);
+  const rows = [{ id: "pod.1", title: "default/web-0" }];
+  expect(await request("tasks", { search: "web-0" })).toMatchObject({ rows });
+  expect(JSON.stringify(await request("find", { search: "web-0" }))).toContain('"id":"pod.1"');
+});
+
 test("marks operator actions, but not their effects or file reads", async () => {
   const cluster = new Cluster();
   cluster.do({ kind: "raise-format", format: FORMAT_VERSION });

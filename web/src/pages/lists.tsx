@@ -27,6 +27,8 @@ const MEMORY_COLUMN: Column<{ readonly mem: number }> = {
 
 interface TaskRow {
   readonly id: string;
+  /** The id, or a pod's name. Older masters omit it. */
+  readonly title?: string;
   readonly state: string;
   readonly frameworkId: string;
   readonly framework: string;
@@ -43,8 +45,8 @@ const TASK_COLUMNS: readonly Column<TaskRow>[] = [
     field: "id",
     title: "Task",
     width: 2.4,
-    render: ({ id, frameworkId }) => (
-      <Link page={`tasks/${encodeURIComponent(frameworkId)}/${encodeURIComponent(id)}`}>{id}</Link>
+    render: ({ id, title = id, frameworkId }) => (
+      <Link page={`tasks/${encodeURIComponent(frameworkId)}/${encodeURIComponent(id)}`}>{title}</Link>
     ),
   },
   { field: "state", title: "State", render: ({ state }) => <StateLabel name={state} /> },

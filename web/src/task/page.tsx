@@ -17,6 +17,7 @@ import "./task.css";
 
 interface Task {
   readonly id: string;
+  readonly title?: string;
   readonly state: string;
   readonly framework: string;
   readonly frameworkId: string;
@@ -55,7 +56,7 @@ function TaskDetails({ task, at }: { readonly task: Task; readonly at: string })
     <section>
       <header className="task-header">
         <h1>
-          {task.id} <StateLabel name={task.state} />
+          {task.title ?? task.id} <StateLabel name={task.state} />
         </h1>
         {taskLocation !== null && <StopTask {...task} {...taskLocation} isRunning={isRunning} />}
       </header>
