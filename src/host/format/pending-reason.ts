@@ -3,6 +3,7 @@
 import { parseResources } from "../../allocator/index.ts";
 import { noAgentOffersPort } from "../../contract/host-ports.ts";
 import { minOf } from "../../kernel/lists.ts";
+import { isKubernetes } from "../../state/lookups.ts";
 import type { Readable, WhyReport } from "../../state/why.ts";
 import { agentName, quotaBoundText, rejectionText } from "./why-report.ts";
 
@@ -24,6 +25,8 @@ const UNITS: Readonly<Record<string, (amount: number) => string>> = {
 /** Maximum number of frameworks listed as using the resources that the task needs. */
 const NAMES_LISTED_MAX = 3;
 
+const OCCUPIED_BY_NODE = "already runs a Kubernetes node, and an agent can be a node of only one cluster";
+
 /** The verdicts on stated demand that add nothing to the placement reason. */
 const UNINFORMATIVE_VERDICTS: ReadonlySet<string> = new Set([
   "preemption-off",
@@ -33,30 +36,31 @@ const UNINFORMATIVE_VERDICTS: ReadonlySet<string> = new Set([
 ]);
 
 /** Returns null if nothing is known to block the task, because an offer is outstanding or due. */
-export function pendingReason(report: Report, countsOwnTasks = false): PendingReason | null {
-  const reason = placementReason(report, countsOwnTasks);
+export function pendingReason(report: Report, isForDemand = false): PendingReason | null {
+  const reason = placementReason(report, isForDemand);
   const [demand] = report.demands ?? [];
   if (demand === undefined || UNINFORMATIVE_VERDICTS.has(demand.verdict.kind)) return reason;
   const parts = [reason, { key: demand.verdict.kind, text: demand.text }].filter((part) => part !== null);
   return { key: parts.map(({ key }) => key).join(), text: parts.map(({ text }) => text).join("; ") };
 }
 
-/** The reason for the report's first stated demand. Unlike `pendingReason`, it also blames the framework's own tasks. */
+/** The reason for the report's first stated demand. It also blames the framework's own tasks and excluded agents. */
 export function demandReason(report: Report): string | undefined {
   if (report.demands === undefined) return undefined;
   return pendingReason(report, true)?.text;
 }
 
-function placementReason(report: Report, countsOwnTasks: boolean): PendingReason | null {
+function placementReason(report: Report, isForDemand: boolean): PendingReason | null {
   const { agents, wanted } = report;
   if (agents.length === 0) return { key: "no-agents", text: "no agent is registered" };
   const largeEnough = agents.filter(({ lacksTotal }) => lacksTotal === "");
   if (largeEnough.length === 0) return missingPort(agents) ?? tooLarge(agents, parseScalars(wanted));
   const causes = new Map<string, { readonly text: string; more: number }>();
   for (const agent of largeEnough) {
-    const cause = causeAt(agent, report, countsOwnTasks);
-    if (cause === "offer-due") return null;
-    if (cause === null) continue;
+    const cause = causeAt(agent, report, isForDemand);
+    // A demand's constraints may rule out the agent whose offer is due.
+    if (cause === "offer-due" && !isForDemand) return null;
+    if (cause === "offer-due" || cause === null) continue;
     const known = causes.get(cause.key);
     if (known === undefined)
       causes.set(cause.key, { text: `${agentName(agent, agents)} ${cause.text}`, more: 0 });
@@ -126,11 +130,16 @@ function parseScalars(resources: string): ReadonlyMap<string, number> {
  * framework has just declined the resources.
  */
 function causeAt(
-  { verdict, lacksFree, holders, keptOut }: Agent,
-  { framework, at }: Report,
-  countsOwnTasks: boolean,
+  { agentId, verdict, lacksFree, holders, keptOut }: Agent,
+  { framework, at, demands }: Report,
+  isForDemand: boolean,
 ): PendingReason | "offer-due" | null {
-  const others = holders.filter(({ frameworkId }) => countsOwnTasks || frameworkId !== framework.id);
+  if (isForDemand && demands?.[0]?.excludedAgentIds?.includes(agentId) === true) {
+    // Kubernetes excludes only such agents, from the demand of a pod that needs a new node.
+    const text = isKubernetes(framework.name) ? OCCUPIED_BY_NODE : "is excluded by the framework";
+    return { key: "excluded", text };
+  }
+  const others = holders.filter(({ frameworkId }) => isForDemand || frameworkId !== framework.id);
   if (verdict.kind === "closed" && verdict.reason.kind === "inactive") {
     const state = keptOut === null ? "not connected" : keptOut.kind;
     return { key: state, text: `is ${state}` };

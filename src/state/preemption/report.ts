@@ -51,6 +51,7 @@ export function reportDemand(
     preemptions,
     preemptionCount: active.length,
     verdict,
+    ...(demand.excludedAgentIds.length === 0 ? {} : { excludedAgentIds: demand.excludedAgentIds }),
   };
   return { ...report, text: demandText(report) };
 }

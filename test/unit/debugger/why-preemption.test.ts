@@ -107,6 +107,13 @@ test("tells a waiting task that its framework's own tasks use the resources", ()
   );
 });
 
+test("tells a waiting task that its framework excludes an agent with room", () => {
+  const cluster = new WaitingCluster(4, false);
+  cluster.start({ ...FRONT, demand: { excludedAgentIds: [...cluster.state.agents.keys()] } });
+  cluster.run(1_000);
+  expect(demandReason(reportOn(cluster.state, FRONT.name))).toMatch(/but host is excluded by the framework$/);
+});
+
 test("names resources that are held for another role", () => {
   expect(textOn(preempting().state, "renderer")).toContain(
     "cpus:1; mem:64 is held for a waiting task of role web",
