@@ -111,10 +111,3 @@ export interface Node extends KubernetesObject {
   };
   readonly status?: { readonly conditions?: readonly Condition[] };
 }
-
-export interface PersistentVolume extends KubernetesObject {
-  readonly spec: {
-    readonly claimRef?: { readonly namespace: string; readonly name: string };
-    readonly nodeAffinity?: { readonly required?: NodeSelector };
-  };
-}
