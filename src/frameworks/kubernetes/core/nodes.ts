@@ -100,9 +100,17 @@ function upgradeNextNode(step: Step, nodes: readonly Executor[]): void {
   const { state, now } = step;
   const outdated = nodes.find(({ record }) => record.generation !== state.spec.generation);
   if (outdated === undefined || !isControlPlaneUpToDate(state)) return;
-  if (!areControllersRunning(step) || [...state.pods.values()].some((pod) => isStarting(step, pod))) return;
+  if (!areControllersRunning(step)) return;
   if (!nodes.every((node) => isActive(node) && node.readySince !== undefined)) return;
-  const hasUnplacedPods = [...state.pending.values()].some(({ since }) => now < since + NODE_UNUSED_MS_MIN);
+  // The time that a new node takes to start does not count against its pods.
+  const nodeAgeMs = nodes.reduce(
+    (least, { readySince = now }) => Math.min(least, now - readySince),
+    Infinity,
+  );
+  if ([...state.pods.values()].some((pod) => isStarting(step, pod, nodeAgeMs))) return;
+  const hasUnplacedPods = [...state.pending.values()].some(
+    ({ since }) => Math.min(now - since, nodeAgeMs) < NODE_UNUSED_MS_MIN,
+  );
   const areNodesFailing =
     state.pending.size > 0 &&
     [...state.failures.values()].some(({ kind }) => kind === "node") &&
@@ -116,11 +124,11 @@ function areControllersRunning({ state, now }: Step): boolean {
   return !isStopping && now >= state.replicaEndedAt + CONTROLLERS_TAKEOVER_MS;
 }
 
-function isStarting({ wallMs }: Step, pod: Pod): boolean {
+function isStarting({ wallMs }: Step, pod: Pod, nodeAgeMs: number): boolean {
   const isUnready =
     pod.status?.conditions?.some(({ type, status }) => type === "Ready" && status === "True") !== true;
   const createdAt = parseTimestamp(pod.metadata.creationTimestamp?.replace(/Z$/, ".000Z") ?? "");
-  const isRecent = wallMs < createdAt + UPGRADE_POD_READY_MS;
+  const isRecent = nodeAgeMs < UPGRADE_POD_READY_MS || wallMs < createdAt + UPGRADE_POD_READY_MS;
   return pod.spec.nodeName !== undefined && isUnready && isRecent && !hasEnded(pod);
 }
 

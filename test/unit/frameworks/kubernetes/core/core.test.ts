@@ -91,6 +91,19 @@ describe("the control plane", () => {
     expectOneTaskPerPod(rig);
   });
 
+  test("is upgraded without evicting a second pod while the first waits for a slow node", async () => {
+    const rig = await started({ a: 4, b: 4 });
+    for (const name of ["x", "y"]) rig.createPod(name, "2");
+    await rig.run(10_000);
+    rig.executorStartMs = 45_000;
+    rig.nodeNoticeMs = 2000;
+    rig.update({ generation: 2 });
+    await rig.run(240_000, () => {
+      expect([...rig.pods.keys()].some((name) => nodeOf(rig, name) !== undefined)).toBe(true);
+    });
+    expect(rig.status.isUpToDate).toBe(true);
+  });
+
   test("keeps the old replica and the nodes while an upgrade fails", async () => {
     const rig = await withPod({ a: 4 });
     rig.failureOf = () => "checksum mismatch";

@@ -16,6 +16,7 @@ import { ManualClock } from "../../../api/support/manual-clock.ts";
 
 const ROUND_MS = 50;
 const UNSCHEDULABLE = { conditions: [{ type: "PodScheduled", status: "False", reason: "Unschedulable" }] };
+const RUNNING = { phase: "Running", conditions: [{ type: "Ready", status: "True" }] } as const;
 const SPEC: ClusterSpec = {
   ...{ name: "dev", role: "dev", replicas: 1, generation: 1, programs: { downloads: {} } },
   ...{
@@ -52,6 +53,9 @@ export class Rig {
   isFeasible: (pod: Pod, node: string) => boolean = () => true;
   volumeAgent: string | null = null;
   losesAccepts = false;
+  executorStartMs = 1000;
+  /** How long kube-scheduler takes to try its pods on a Node that has become ready. */
+  nodeNoticeMs = 0;
   writes = 0;
   spec: ClusterSpec;
   core: KubernetesCore;
@@ -248,7 +252,7 @@ export class Rig {
     const failure = this.failureOf(info.name, task.agent);
     if (failure !== undefined) this.report(task, "TASK_FAILED", { message: failure });
     else if (task.id.startsWith("pod.")) this.report(task, "TASK_RUNNING");
-    else this.clock.after(1000, () => this.#becomeReady(task));
+    else this.clock.after(this.executorStartMs, () => this.#becomeReady(task));
   }
 
   #becomeReady(task: Task): void {
@@ -259,7 +263,9 @@ export class Rig {
     const node = { metadata, status: { conditions: [{ type: "Ready", status: "True" }] } };
     this.nodes.set(task.agent, node);
     this.input({ kind: "node", node });
-    for (const uid of this.pods.keys()) this.#queue.add(uid);
+    this.clock.after(this.nodeNoticeMs, () => {
+      for (const uid of this.pods.keys()) this.#queue.add(uid);
+    });
   }
 
   /** A controller replaces the pods that a node evicts. */
@@ -311,7 +317,7 @@ export class Rig {
     if (pod === undefined) return;
     if (action.kind === "launched") {
       if (action.error !== undefined) this.#queue.add(uid);
-      else this.#putPod({ ...pod, spec: { ...pod.spec, nodeName: node }, status: { phase: "Running" } });
+      else this.#putPod({ ...pod, spec: { ...pod.spec, nodeName: node }, status: RUNNING });
       return;
     }
     const [nodeName] = action.nodeNames;
