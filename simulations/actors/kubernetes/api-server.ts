@@ -119,7 +119,8 @@ export class ApiServer {
 
   setPhase(uid: string, phase: "Running" | "Succeeded"): void {
     const pod = this.pods.get(uid);
-    if (pod !== undefined && !hasEnded(pod)) this.#put({ ...pod, status: { phase } });
+    const conditions = [{ type: "Ready", status: phase === "Running" ? "True" : "False" }];
+    if (pod !== undefined && !hasEnded(pod)) this.#put({ ...pod, status: { phase, conditions } });
   }
 
   /** With a grace period, the kubelet completes the deletion of a bound pod. */
