@@ -61,10 +61,10 @@ export function authorize(
     : decision;
 }
 
-/** Whoever may view an object sees its environment, unless only the role viewer in its namespace shows the object. */
+/** A client that may view an object sees its environment, unless only the role viewer in its namespace shows the object. */
 function authorizeEnvironment(acls: Acls | null, principal: Principal | null, object: AclObject): Decision {
   if (principal === null || !hasMemberRestrictions(principal))
-    return { isAllowed: true, reason: "whoever may view an object may view its environment" };
+    return { isAllowed: true, reason: "a client that may view an object may view its environment" };
   const memberships = membershipsFor(principal, object);
   const grant = memberships.find(({ role }) => role !== "viewer");
   if (grant !== undefined) return { isAllowed: true, reason: describeGrant(grant, "view_environment") };

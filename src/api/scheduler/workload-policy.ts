@@ -1,4 +1,4 @@
-// Enforces the workload policy of the offers' namespace on the launches of an ACCEPT, whoever sends it.
+// Enforces the workload policy of the offers' namespace on the launches of an ACCEPT, for every framework.
 import { namespaceNameOf } from "../../access/namespaces.ts";
 import type { ExecutorInfo, TaskInfo } from "../../contract/types.ts";
 import { checkTaskPolicy } from "../../contract/workload-policy/check-task.ts";

@@ -63,7 +63,7 @@ export async function cleanUpNode(privateDir: string): Promise<void> {
   await rm(claim);
 }
 
-/** The lock tells whoever connects the name of its holder. */
+/** The lock sends each client the name of its holder. */
 async function acquireLock(holder: string): Promise<boolean> {
   const server = createServer((socket) => socket.on("error", () => socket.destroy()).end(holder)).unref();
   for (let waitedMs = 0; waitedMs < HOST_LOCK_TIMEOUT_MS; waitedMs += HOST_POLL_MS) {
