@@ -6,6 +6,7 @@ const SCRIPTS = {
   mount: "findmnt --list --noheadings --output TARGET | grep -v -e ^/run/credentials -e binfmt_misc",
   // The set has the addresses of the containers and pods on the cluster network.
   rule: `nft list tables; nft list chains | grep -i kube || true
+    for family in ip ip6; do nft list table $family nat | grep '^\\s' || true; done
     nft list set ip tepui cluster | grep -Eo '[0-9.]{7,}' || true`,
   route: "ip -4 route show table all",
   link: "ls /sys/class/net",
@@ -19,6 +20,8 @@ const EXPECTED_CHANGES = [
   /^\+ route .* dev tepui-vxlan .* src /,
   /^\+ link tepui-vxlan$/,
   /^- sysctl net\.ipv4\.(ip_forward|conf\.\w+\.forwarding|conf\.all\.accept_redirects) /,
+  // The CNI plugins leave these tables behind, and they must be empty.
+  /^\+ rule table ip6? nat$/,
   // The kernel's counters.
   /^- sysctl fs\.(aio-nr|dentry-state|file-nr|inode-|quota)/,
   /^- sysctl (kernel\.(ns_last_pid|random\.|pty\.nr)|net\.netfilter\.nf_conntrack_count)/,
