@@ -37,7 +37,12 @@ export async function fetchNetworks(
   masters: readonly string[],
   platform: Platform,
 ): Promise<Partial<NetworkListing>> {
-  const { status, text } = await query(masters, platform, {}, { method: "GET", path: "/tepui/v1/networks" });
+  const { status, text } = await query(
+    masters,
+    platform,
+    {},
+    { method: "GET", path: "/tepui/v1/networks", mayBeMissing: true },
+  );
   if (status === 200) return JSON.parse(text) as NetworkListing;
   if (status === 404) return {};
   throw new FrameworkError("refused", text, status);
@@ -51,7 +56,7 @@ export async function fetchWhy(
   namespace: string,
 ): Promise<readonly unknown[]> {
   const path = `/tepui/v1/why?${new URLSearchParams({ subject, namespace })}`;
-  const { status, text } = await query(masters, platform, {}, { method: "GET", path });
+  const { status, text } = await query(masters, platform, {}, { method: "GET", path, mayBeMissing: true });
   if (status === 200) return JSON.parse(text) as readonly unknown[];
   if (status === 404) return [];
   throw new FrameworkError("refused", text, status);
@@ -64,7 +69,7 @@ export async function removeStore(
   name: string,
 ): Promise<void> {
   const path = `${STORES.path}/${encodeURIComponent(name)}`;
-  const { status, text } = await query(masters, platform, {}, { method: "DELETE", path });
+  const { status, text } = await query(masters, platform, {}, { method: "DELETE", path, mayBeMissing: true });
   if (status >= 300 && status !== 404) throw new FrameworkError("refused", text, status);
 }
 

@@ -3,7 +3,12 @@ import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
-import { fetchPrincipal, resolvesSecrets } from "../../../../src/frameworks/runtime/master-queries.ts";
+import {
+  fetchPrincipal,
+  fetchWhy,
+  removeStore,
+  resolvesSecrets,
+} from "../../../../src/frameworks/runtime/master-queries.ts";
 import { probe } from "../../../../src/frameworks/runtime/probe.ts";
 import { resolvePlatform } from "../../../../src/frameworks/sdk/default-platform.ts";
 
@@ -51,4 +56,10 @@ it.each([
 ])("after the response %i %j, tasks may refer to secrets: %s", async (status, body, expected) => {
   const { address } = await responding(status, body);
   expect(await resolvesSecrets([address], resolvePlatform())).toBe(expected);
+});
+
+it("does not retry the removal of a missing store, or why for an unknown subject", async () => {
+  const { address } = await responding(404, {});
+  await expect(removeStore([address], resolvePlatform(), "gone")).resolves.toBeUndefined();
+  expect(await fetchWhy([address], resolvePlatform(), "default/web", "shop")).toEqual([]);
 });
