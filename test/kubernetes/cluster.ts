@@ -11,6 +11,24 @@ const RULES = ["privileged", "root=all", "plain-processes", "host-network", "hos
 /** The test registry serves the pause image under this name. */
 export const CREATE = "tepui kubernetes create dev --pause-image docker.io/library/pause";
 
+const SYSCTLS = [
+  "vm/overcommit_memory",
+  "vm/panic_on_oom",
+  "kernel/panic",
+  "kernel/panic_on_oops",
+  "kernel/keys/root_maxkeys",
+  "net/netfilter/nf_conntrack_max",
+  "net/ipv4/conf/all/route_localnet",
+];
+/** A script that prints what a node could leave behind. iptables never deletes its tables, so only their rules count. */
+export const HOST_STATE = `
+cut -d ' ' -f 5 /proc/self/mountinfo | grep -v '^/run/netns/tepui-lab-' | sort
+ip route; ip rule; ip -brief link | cut -d ' ' -f 1
+nft list tables | grep -Ev ' ip6? (filter|nat)$' | sort
+(iptables-save; ip6tables-save) | grep -e '^-A' | sort
+ps -e -o args= | grep -E '[k]ube|[c]oredns|[c]ontainerd-shim' || true
+cd /proc/sys; grep . ${SYSCTLS.join(" ")}`;
+
 export interface KubernetesSite extends SetupCluster {
   readonly developer: Environment;
   /** Runs a script on the workstation as the developer, and returns its standard output. */

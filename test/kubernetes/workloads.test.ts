@@ -5,29 +5,16 @@ import { assertDefined } from "../../src/kernel/assert.ts";
 import type { Machine } from "../machines/machine.ts";
 import { eventually } from "../support/cluster.ts";
 import { testAdmission } from "./admission-cases.ts";
-import { CREATE, type KubernetesSite, startKubernetesSite } from "./cluster.ts";
+import { CREATE, HOST_STATE, type KubernetesSite, startKubernetesSite } from "./cluster.ts";
 import { testNetworkAndVolumes } from "./network-cases.ts";
+import { testSecondCluster, USE_SECOND } from "./second-cluster-cases.ts";
 
 const TIMEOUT_MS = 120_000;
 const WAIT = "--timeout=120s";
+const CURL = "curl -sS --cacert $TEPUI_CA --oauth2-bearer $TEPUI_TOKEN";
+const POLL = { timeout: TIMEOUT_MS, interval: 500 };
 /** Each agent has 4 CPUs. */
 const FILL_AGENTS = "tepui service run hog --image nginx --instances 3 --cpus 2.6 --mem 32";
-const SYSCTLS = [
-  "vm/overcommit_memory",
-  "vm/panic_on_oom",
-  "kernel/panic",
-  "kernel/panic_on_oops",
-  "kernel/keys/root_maxkeys",
-  "net/netfilter/nf_conntrack_max",
-  "net/ipv4/conf/all/route_localnet",
-];
-/** What a node could leave behind. */
-const HOST_STATE = `
-cut -d ' ' -f 5 /proc/self/mountinfo | sort
-ip route; ip rule; ip -brief link | cut -d ' ' -f 1
-nft list tables | sort
-ps -e -o args= | grep -E '[k]ube|[c]oredns|[c]ontainerd-shim' || true
-cd /proc/sys; grep . ${SYSCTLS.join(" ")}`;
 
 interface Pod {
   readonly metadata: { readonly name: string };
@@ -39,6 +26,7 @@ let site: KubernetesSite;
 let before: readonly string[];
 
 const run = (script: string) => site.run(script);
+const asAdmin = (script: string) => site.workstation.run(script, { env: site.admin });
 const hostStates = () => Promise.all(site.servers.map((server) => server.run(HOST_STATE)));
 const until = <Value>(description: string, probe: () => Promise<Value | false>) =>
   eventually(description, probe, TIMEOUT_MS);
@@ -55,6 +43,25 @@ async function nodesOf(app: string): Promise<readonly Machine[]> {
 async function podTasks(): Promise<readonly string[]> {
   const tasks: readonly { readonly name: string }[] = JSON.parse(await run("tepui ps --json"));
   return tasks.flatMap(({ name }) => (name.startsWith("default/") ? name : [])).sort();
+}
+
+async function volumeNames(): Promise<readonly string[]> {
+  const volumes: readonly { readonly name: string }[] = JSON.parse(await run("tepui volume ls --json"));
+  return volumes.map(({ name }) => name).sort();
+}
+
+/** The cgroups of the node that runs a pod, one per hierarchy. All machines share one cgroup tree. */
+async function nodeCgroupsOf(uid: string): Promise<readonly string[]> {
+  const found = await run(`find /sys/fs/cgroup -path '*/kubepods/*' -name pod${uid} 2> /dev/null || true`);
+  expect(found).not.toBe("");
+  return found
+    .trimEnd()
+    .split("\n")
+    .map((path) => path.replace(/\/kubepods\/.*/, ""));
+}
+
+function untilRemoved(paths: readonly string[]): Promise<void> {
+  return expect.poll(() => run(`ls -d ${paths.join(" ")} 2> /dev/null || true`), POLL).toBe("");
 }
 
 beforeAll(async () => {
@@ -84,6 +91,8 @@ test("every services process is a gateway", async () => {
 });
 
 test("helm installs and tests a chart with a Deployment and a Service", async () => {
+  // A node takes the logs of its completed pods with it.
+  await run("tepui kubernetes upgrade dev --node-idle-timeout 3600");
   await run(`kubectl apply -f ${join(import.meta.dirname, "workloads.yaml")}`);
   await run(`helm install site ${join(import.meta.dirname, "chart")} --set greeting=Welcome --wait ${WAIT}`);
   expect(await run(`helm test site ${WAIT}`)).toMatch(/Phase: +Succeeded/);
@@ -122,11 +131,16 @@ test("each running pod has a task of its name, also in a DaemonSet or with nodeN
     `kubectl wait --for=condition=Ready pod/pinned ${WAIT}; kubectl rollout status daemonset/collector ${WAIT}`,
   );
   expect((await nodesOf("collector")).length).toBeGreaterThanOrEqual(2);
-  const running = (await pods()).filter(({ status }) => status.phase === "Running");
-  expect(running.find(({ metadata }) => metadata.name === "pinned")?.spec.nodeName).toBe(hostname);
-  await expect
-    .poll(podTasks, { timeout: TIMEOUT_MS })
-    .toEqual(running.map(({ metadata }) => `default/${metadata.name}`).sort());
+  expect(await run("kubectl get pod pinned -o jsonpath={.spec.nodeName}")).toBe(hostname);
+  await until("the tasks to match the pods", async () => {
+    const running = (await pods()).filter(({ status }) => status.phase === "Running");
+    expect(await podTasks()).toEqual(running.map(({ metadata }) => `default/${metadata.name}`).sort());
+    return true;
+  });
+  const view = `https://${site.servers[0]?.address}:5050/tepui/v1/history/tasks?search=pinned`;
+  await until("the web UI's task list", async () =>
+    (await run(`${CURL} '${view}'`)).includes('"title":"default/pinned"'),
+  );
 });
 
 test("a pod that fits nowhere says why, and runs when there is room", async () => {
@@ -140,40 +154,37 @@ test("a pod that fits nowhere says why, and runs when there is room", async () =
 }, 300_000);
 
 test("the namespace cannot be removed, and other namespaces do not see the cluster", async () => {
-  const { workstation, admin } = site;
-  await expect(workstation.run("tepui namespace rm platform", { env: admin })).rejects.toThrow(
-    "the Kubernetes clusters dev",
-  );
-  await workstation.run("tepui namespace create shop", { env: admin });
+  const { workstation } = site;
+  await expect(asAdmin("tepui namespace rm platform")).rejects.toThrow("the Kubernetes clusters dev");
+  await asAdmin("tepui namespace create shop");
   const env = await site.member("lee", "shop", "developer");
-  const curl = "curl -sS --cacert $TEPUI_CA --oauth2-bearer $TEPUI_TOKEN";
   const url = `https://${site.servers[0]?.address}:8080/v2/kubernetes`;
-  expect(await workstation.run(`${curl} ${url}`, { env })).toBe('{"clusters":[]}');
-  expect(await workstation.run(`${curl} -X POST ${url}/dev/kubeconfig`, { env })).toContain("does not exist");
+  expect(await workstation.run(`${CURL} ${url}`, { env })).toBe('{"clusters":[]}');
+  expect(await workstation.run(`${CURL} -X POST ${url}/dev/kubeconfig`, { env })).toContain("does not exist");
   await expect(workstation.run("tepui kubernetes create mine", { env })).rejects.toThrow(
     "--allow privileged",
   );
 });
 
-test("delete leaves only the volumes", async () => {
-  const uid = await run("kubectl get pod db-0 -o jsonpath={.metadata.uid}");
-  const [server] = site.servers;
-  const found = await server?.run(
-    `find /sys/fs/cgroup -path '*/kubepods/*' -name pod${uid} 2> /dev/null || true`,
-  );
-  const cgroups = (found ?? "")
-    .split("\n")
-    .flatMap((path) => (path === "" ? [] : path.replace(/\/kubepods\/.*/, "")));
-  expect(cgroups).not.toEqual([]);
+testSecondCluster(() => site);
+
+test("delete keeps the volumes, and gives the agents to another cluster", async () => {
+  const cgroups = await nodeCgroupsOf(await run("kubectl get pod db-0 -o jsonpath={.metadata.uid}"));
   expect(await run("tepui kubernetes delete dev")).toContain("Removed the context tepui-dev");
-  await expect.poll(hostStates, { timeout: TIMEOUT_MS }).toEqual(before);
-  await until(
-    "the cgroups to go",
-    async () => (await server?.run(`ls -d ${cgroups.join(" ")} 2> /dev/null || true`)) === "",
-  );
-  expect(await run("tepui ps --json")).toBe("[]\n");
-  const asAdmin = (script: string) => site.workstation.run(script, { env: site.admin });
+  await untilRemoved(cgroups);
   expect(await asAdmin("tepui store ls")).not.toContain("kubernetes-dev");
   expect(await asAdmin("tepui state")).toMatch(/kim.*deleted Kubernetes.*\/platform\/dev/);
-  expect(JSON.parse(await run("tepui volume ls --json"))).toHaveLength(1);
+  await run(`${USE_SECOND}; kubectl wait --for=condition=Ready pod/blocked ${WAIT}`);
+  expect(await volumeNames()).toEqual([expect.stringContaining("dev"), expect.stringContaining("second")]);
+}, 300_000);
+
+test("delete --volumes leaves only another cluster's volumes, and unchanged hosts", async () => {
+  const cgroups = await nodeCgroupsOf(
+    await run(`${USE_SECOND}; kubectl get pod blocked -o jsonpath={.metadata.uid}`),
+  );
+  await run("tepui kubernetes delete second --volumes");
+  await expect.poll(hostStates, POLL).toEqual(before);
+  await untilRemoved(cgroups);
+  expect(await run("tepui ps --json")).toBe("[]\n");
+  await expect.poll(volumeNames, POLL).toEqual([expect.stringContaining("dev")]);
 }, 300_000);

@@ -13,13 +13,12 @@ function webServer(greeting: string): Readonly<Record<string, unknown>> {
   return { Cmd: ["/bin/sh", "-c", script] };
 }
 
+const PAUSE = { Cmd: ["/bin/sh", "-c", "trap exit TERM; sleep 999999d & wait"] };
+
 const IMAGES = [
   { name: "busybox", tag: "latest", config: {} },
-  {
-    name: "pause",
-    tag: "latest",
-    config: { Cmd: ["/bin/sh", "-c", "trap exit TERM; sleep 999999d & wait"] },
-  },
+  { name: "pause", tag: "latest", config: PAUSE },
+  { name: "pause", tag: "3.10.1", config: PAUSE },
   { name: "nginx", tag: "latest", config: webServer("Welcome to nginx") },
   { name: "nginx", tag: "alpine", config: webServer("Welcome to nginx on Alpine") },
 ];
