@@ -38,6 +38,7 @@ export const RULES: readonly Rule[] = [
     command: /^tepui kubernetes |^helm |^kubectl /,
     skip: "needs Kubernetes; `npm run test:kubernetes` runs it",
   },
+  { command: /^tepui service run web .*--cpus 0\.1 -p 80$/, skip: "part of the Kubernetes example" },
   { command: /^tepui namespace create |^tepui tokens create .*--namespace/, admin: true, last: 1 },
   { command: /^tepui tokens create .*--namespace/, on: "up", skip: NO_AUTHENTICATION },
   { command: /^tepui (master|agent) [^#]*…/, skip: "a fragment of a server's command line" },
