@@ -31,17 +31,24 @@ export interface SetupClusterOptions {
   readonly command?: readonly string[];
   /** The port ranges that the agents offer, such as `[80-80,31000-32000]`. */
   readonly ports?: string;
+  /** How many of the servers run an agent; all by default. */
+  readonly agents?: number;
+  /** What each agent offers, apart from ports. */
+  readonly resources?: string;
 }
 
-export async function startSetupCluster({ command, ports }: SetupClusterOptions = {}): Promise<SetupCluster> {
-  const site = await createSite("setup", 3, command);
+export async function startSetupCluster(options: SetupClusterOptions = {}): Promise<SetupCluster> {
+  const site = await createSite("setup", 3, options.command);
   const { servers, workstation } = site;
-  const addresses = servers.map(({ address }) => address).join(",");
-  const steps = await workstation.run(`tepui setup production --masters ${addresses} --agents ${addresses}`);
+  const agents = servers.slice(0, options.agents);
+  const list = (machines: readonly Machine[]) => machines.map(({ address }) => address).join(",");
+  const steps = await workstation.run(
+    `tepui setup production --masters ${list(servers)} --agents ${list(agents)}`,
+  );
   const production = join(workstation.home, "production");
-  for (const [i, server] of servers.entries()) {
+  for (const [i, server] of agents.entries()) {
     const file = join(production, `a${i + 1}`, "agent.json");
-    const settings = { ...JSON.parse(await workstation.read(file)), ...agentSettings(site, server, ports) };
+    const settings = { ...JSON.parse(await workstation.read(file)), ...agentSettings(site, server, options) };
     await workstation.write(file, JSON.stringify(settings, null, 2));
   }
   const units = await followSteps(site, steps);
@@ -62,7 +69,7 @@ export async function startSetupCluster({ command, ports }: SetupClusterOptions 
       for (const server of servers) await removeCgroups(workDirectory(site, server));
     },
   };
-  const isUp = async () => JSON.parse(await asAdmin("tepui agents list --json")).length === servers.length;
+  const isUp = async () => JSON.parse(await asAdmin("tepui agents list --json")).length === agents.length;
   try {
     await eventually("all agents to register", isUp, START_TIMEOUT_MS);
     await eventually("the services to start", () => asAdmin("tepui service ls"), START_TIMEOUT_MS);
@@ -73,8 +80,9 @@ export async function startSetupCluster({ command, ports }: SetupClusterOptions 
   return cluster;
 }
 
-function agentSettings(site: Site, server: Machine, ports: string | undefined): object {
-  const resources = `cpus:4;mem:4096${ports === undefined ? "" : `;ports:${ports}`}`;
+function agentSettings(site: Site, server: Machine, options: SetupClusterOptions): object {
+  const { ports, resources: scalars = "cpus:4;mem:4096" } = options;
+  const resources = `${scalars}${ports === undefined ? "" : `;ports:${ports}`}`;
   return { runtime: "containerd", resources, "work-dir": workDirectory(site, server) };
 }
 

@@ -1,13 +1,16 @@
 // `npm run test:spark` runs the commands of docs/guides/spark.md in one shell against a real cluster, and kills the leader
 // during the first program. It is separate from the other tests because pip downloads and builds over 300 MB.
+// With `--kubernetes` it runs kubernetes.ts instead.
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { parseArgs } from "node:util";
 import { chooseRuntime } from "../../src/host/containers/prepare-runtime.ts";
 import { startTestCluster, type TestCluster } from "../support/cluster.ts";
+import { shareWithKubernetes } from "./kubernetes.ts";
 
 const root = join(import.meta.dirname, "..", "..");
 /** The virtual environment, cached between runs. */
@@ -67,7 +70,7 @@ async function runBlocks(
 /** Setup that the document does not have: the `tepui` command, cleanup of background jobs and a retry helper. */
 const preparation = `
 tepui() { '${join(root, "bin/tepui.mjs")}' "$@"; }
-trap 'kill $(jobs -p)' EXIT
+trap 'jobs -p | xargs -r kill' EXIT
 eventually() { for i in $(seq ${TIMEOUT_S}); do if "$@" 2> /dev/null; then return 0; fi; sleep 1; done; return 1; }
 [ -d '${PYTHON}' ] || python3 -m venv '${PYTHON}'
 hash -r # the shell remembers the python3 that made it`;
@@ -115,20 +118,28 @@ eventually grep '^tepui:.*/nowhere/./bin/spark-class.*not found' ${directory}/wh
   assert.match(outputs[4] ?? "", PI);
 }
 
-const directory = await mkdtemp(join(tmpdir(), "tepui-spark-"));
-const runtime = await chooseRuntime("containerd", directory);
-const cluster = await startTestCluster({
-  masters: 3,
-  agents: 2,
-  cpus: 4,
-  mem: 4096,
-  agentFlags: runtime.agentFlags,
-});
-try {
-  await runGuide(cluster, directory);
-  process.stdout.write("All commands in docs/guides/spark.md passed.\n");
-} finally {
-  await cluster.destroy();
-  await runtime.close();
-  await rm(directory, { recursive: true, force: true });
+async function testGuide(): Promise<void> {
+  const directory = await mkdtemp(join(tmpdir(), "tepui-spark-"));
+  const runtime = await chooseRuntime("containerd", directory);
+  const cluster = await startTestCluster({
+    masters: 3,
+    agents: 2,
+    cpus: 4,
+    mem: 4096,
+    agentFlags: runtime.agentFlags,
+  });
+  try {
+    await runGuide(cluster, directory);
+    process.stdout.write("All commands in docs/guides/spark.md passed.\n");
+  } finally {
+    await cluster.destroy();
+    await runtime.close();
+    await rm(directory, { recursive: true, force: true });
+  }
 }
+
+const { values } = parseArgs({ options: { kubernetes: { type: "boolean" } } });
+if (values.kubernetes === true) {
+  await runBlocks([`${preparation}\npip install 'pyspark==3.5.*'\ntepui spark setup`], root, () => undefined);
+  await shareWithKubernetes(PYTHON, SHORT_LIVED);
+} else await testGuide();
