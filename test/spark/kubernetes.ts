@@ -16,7 +16,7 @@ const AGENT_CPUS = 3.5;
 /** The README's example. */
 const CREATE = "tepui kubernetes create dev";
 const INSTALL = "helm install shop ./chart --set replicas=4 --wait";
-const RUN_SERVICE = "tepui service run web --image nginx --cpus 0.1";
+const RUN_SERVICE = "tepui service run web --image nginx --cpus 0.1 -p 80";
 const SUBMIT = "spark-submit --master mesos://$TEPUI_MASTER pi.py 10000";
 const SCALE_DOWN = "kubectl scale deployment shop --replicas 1";
 
