@@ -32,6 +32,7 @@ const SPEC: ClusterSpec = {
     role: "*",
     replicas: 1,
     programs: { downloads: {} },
+    createdAt: 0,
     generation: 1,
     nodeIdleTimeoutMs: 0,
   },

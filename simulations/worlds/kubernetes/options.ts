@@ -54,7 +54,7 @@ export function kubernetesSwarm(seed: string, ticks: number): KubernetesOptions 
     raft: { ...options.raft, tickMs: 100, heartbeatMs: 200, electionMinMs: 1_000, electionMaxMs: 2_000 },
     drainEveryMs: pick(random, [null, null, 8_000]),
     spec: {
-      ...{ name: "dev", role: KUBERNETES_ROLE, generation: 1, programs: { downloads: {} } },
+      ...{ name: "dev", role: KUBERNETES_ROLE, createdAt: 0, generation: 1, programs: { downloads: {} } },
       ...{ serviceRange: "10.96.0.0/16", nodePortRange: "30000-30999", pauseImage: "pause" },
       replicas: pick(random, [1, 3] as const),
       nodeIdleTimeoutMs: pick(random, [1_000, 5_000]),

@@ -29,6 +29,8 @@ export interface ExternalEtcd {
 export interface ClusterSpec {
   /** A DNS label, unique among all Kubernetes clusters. */
   readonly name: string;
+  /** Unix milliseconds. It distinguishes this cluster from deleted ones of the same name. */
+  readonly createdAt: number;
   /** The role of all its tasks. It decides the namespace. */
   readonly role: string;
   readonly replicas: 1 | 3;

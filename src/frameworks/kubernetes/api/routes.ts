@@ -32,7 +32,7 @@ async function list(context: Context): Promise<Reply> {
 async function create(context: Context, request: ApiRequest): Promise<Reply> {
   const body = bodyOf(request);
   if (!body.ok) return errorReply(body.error);
-  const spec = parseCreateRequest(body.value, await context.kubernetes.specs());
+  const spec = parseCreateRequest(body.value, await context.kubernetes.specs(), context.clock.wallMs());
   const denied = await checkAdministration(spec, context.rights, context.settings.namespaces);
   if (denied !== undefined) return errorReply(denied);
   const failure = await context.kubernetes.create(spec, audit(context, "created Kubernetes", spec));

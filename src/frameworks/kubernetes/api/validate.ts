@@ -29,12 +29,17 @@ const SCALING_FIELDS = ["replicas", "nodeIdleTimeoutMs"];
 const DAY_MS = 86_400_000;
 
 /** @throws InvalidField */
-export function parseCreateRequest(body: unknown, others: readonly ClusterSpec[]): ClusterSpec {
+export function parseCreateRequest(
+  body: unknown,
+  others: readonly ClusterSpec[],
+  nowMs: number,
+): ClusterSpec {
   const fields = fieldsOf(body, "The body", CREATE_FIELDS);
   const { name, namespace = null, etcd, serviceRange, nodePortRange = NODE_PORT_RANGE_DEFAULT } = fields;
   return {
     name: parseName(name),
     role: namespace === null ? "*" : parseText(namespace, "namespace", /^[\w-]+$/, "a name").toLowerCase(),
+    createdAt: nowMs,
     generation: 1,
     ...parseChangeable({ ...DEFAULTS, ...fields }),
     ...(etcd === undefined ? {} : { etcd: parseEtcd(etcd) }),

@@ -14,7 +14,7 @@ export const VOLUME_ANNOTATION = "tepui/volume";
 export const AGENT_ANNOTATION = "tepui/agent-id";
 
 /** Keeps a volume's name within its limit of 200 characters. */
-const CLAIM_NAME_CHARACTERS_MAX = 40;
+const CLAIM_NAME_CHARACTERS_MAX = 36;
 
 export interface Claim extends KubernetesObject {
   readonly metadata: KubernetesObject["metadata"] & { readonly namespace: string };
@@ -47,16 +47,27 @@ export const DEFAULT_STORAGE_CLASS: Manifest = {
   reclaimPolicy: "Delete",
 };
 
-/** All named volumes of the cluster start with it, as in `platform/kubernetes-dev.`. */
-export function volumePrefixOf({ name, role }: Pick<ClusterSpec, "name" | "role">): string {
+export type VolumeOwner = Pick<ClusterSpec, "name" | "role" | "createdAt">;
+
+/** False for the volumes that an earlier cluster of the same name has left. */
+export function isVolumeOf(cluster: VolumeOwner, name: string): boolean {
+  return name.startsWith(volumePrefixOf(cluster)) && name.endsWith(volumeSuffixOf(cluster));
+}
+
+function volumeSuffixOf({ createdAt }: VolumeOwner): string {
+  return `-${createdAt.toString(36)}`;
+}
+
+/** As in `platform/kubernetes-dev.`. */
+function volumePrefixOf({ name, role }: VolumeOwner): string {
   const group = role.split("/")[0] ?? "";
   return `${isDnsName(group) ? group : "kubernetes"}/${frameworkNameOf(name)}.`;
 }
 
 /** The UID keeps a new claim of the same name from getting retained data. */
-export function volumeNameOf(spec: Pick<ClusterSpec, "name" | "role">, { metadata }: Claim): string {
+export function volumeNameOf(spec: VolumeOwner, { metadata }: Claim): string {
   const claim = `${metadata.namespace}.${metadata.name}`.slice(0, CLAIM_NAME_CHARACTERS_MAX);
-  return `${volumePrefixOf(spec)}${claim}.${metadata.uid.replaceAll("-", "").slice(0, 12)}`;
+  return `${volumePrefixOf(spec)}${claim}.${metadata.uid.replaceAll("-", "").slice(0, 12)}${volumeSuffixOf(spec)}`;
 }
 
 export function sizeMbOf({ spec }: Claim): number {

@@ -7,12 +7,12 @@ import type { KubernetesClient } from "../client/client.ts";
 import { Informer } from "../client/informer.ts";
 import { Reconciler } from "../client/reconciler.ts";
 import type { Pod } from "../client/types.ts";
-import type { ClusterSpec } from "../model.ts";
 import { type PodVolume, STORAGE_CLASS } from "./claims.ts";
 import {
   AGENT_ANNOTATION,
   type Claim,
   DEFAULT_STORAGE_CLASS,
+  isVolumeOf,
   PROVISIONER,
   PROVISIONER_ANNOTATION,
   type ProvisionedVolume,
@@ -21,8 +21,8 @@ import {
   SELECTED_NODE_ANNOTATION,
   sizeMbOf,
   VOLUME_ANNOTATION,
+  type VolumeOwner,
   volumeNameOf,
-  volumePrefixOf,
   whyUnsupported,
 } from "./objects.ts";
 
@@ -30,7 +30,7 @@ const CLASSES = "/apis/storage.k8s.io/v1/storageclasses";
 const PERSISTENT_VOLUMES = "/api/v1/persistentvolumes";
 
 export interface StorageOptions {
-  readonly spec: Pick<ClusterSpec, "name" | "role">;
+  readonly spec: VolumeOwner;
   readonly client: KubernetesClient;
   readonly volumes: Pick<Volumes, "create" | "remove">;
   readonly logger: Logger;
@@ -163,7 +163,7 @@ export class Storage {
     const name = metadata.annotations?.[VOLUME_ANNOTATION];
     const isDue = status?.phase === "Released" && spec.persistentVolumeReclaimPolicy === "Delete";
     // Users can write the annotation, and the framework may remove the volumes of all namespaces.
-    if (!isDue || !name?.startsWith(volumePrefixOf(this.#options.spec))) return;
+    if (!isDue || name === undefined || !isVolumeOf(this.#options.spec, name)) return;
     await removeVolume(volumes, name);
     await client.delete(`${PERSISTENT_VOLUMES}/${metadata.name}`, { preconditions: { uid: metadata.uid } });
   }
@@ -186,7 +186,7 @@ export async function removeClusterVolumes(
   spec: StorageOptions["spec"],
 ): Promise<void> {
   for (const { name } of (await volumes.list()).volumes)
-    if (name.startsWith(volumePrefixOf(spec))) await removeVolume(volumes, name);
+    if (isVolumeOf(spec, name)) await removeVolume(volumes, name);
 }
 
 async function removeVolume(volumes: Pick<Volumes, "remove">, name: string): Promise<void> {

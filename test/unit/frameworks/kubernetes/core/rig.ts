@@ -18,7 +18,7 @@ const ROUND_MS = 50;
 const UNSCHEDULABLE = { conditions: [{ type: "PodScheduled", status: "False", reason: "Unschedulable" }] };
 const RUNNING = { phase: "Running", conditions: [{ type: "Ready", status: "True" }] } as const;
 const SPEC: ClusterSpec = {
-  ...{ name: "dev", role: "dev", replicas: 1, generation: 1, programs: { downloads: {} } },
+  ...{ name: "dev", role: "dev", replicas: 1, createdAt: 0, generation: 1, programs: { downloads: {} } },
   ...{
     serviceRange: "10.96.0.0/16",
     nodePortRange: "30000-30999",

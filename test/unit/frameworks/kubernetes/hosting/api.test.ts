@@ -16,7 +16,7 @@ import { Rights } from "../../../../../src/frameworks/services/api/auth/rights.t
 
 const NETWORKS = { range: "10.240.0.0/12", virtualRange: "198.18.0.0/15" };
 const parse = (fields: object, others: readonly ClusterSpec[] = []) =>
-  parseCreateRequest({ name: "dev", ...fields }, others);
+  parseCreateRequest({ name: "dev", ...fields }, others, 0);
 
 it("accepts case, spaces and numbers as text", () => {
   expect(parse({ name: " Dev\r\n", namespace: "Shop", replicas: "3" })).toEqual(

@@ -1,4 +1,5 @@
 // How Kubernetes' Services and claims translate to virtual addresses and named volumes.
+
 import { expect, test } from "vitest";
 import { parseDeclaredPorts } from "../../../../../src/api/network/declared-ports.ts";
 import { validateVolumeName } from "../../../../../src/contract/named-volumes.ts";
@@ -13,6 +14,7 @@ import {
   volumeNameOf,
   whyUnsupported,
 } from "../../../../../src/frameworks/kubernetes/storage/objects.ts";
+import { removeClusterVolumes } from "../../../../../src/frameworks/kubernetes/storage/storage.ts";
 
 const metadata = { name: "web", namespace: "default", uid: "12345678-9abc-def0", resourceVersion: "1" };
 
@@ -68,11 +70,11 @@ test("the masters accept the backends of a Service that exceeds their limit", ()
 test("names start with the role's namespace, and the longest one is valid", () => {
   expect(serviceGroupOf({ name: "dev", role: "platform/batch" })).toBe("dev.platform");
   expect(serviceGroupOf({ name: "dev", role: "*" })).toBe("dev");
-  expect(volumeNameOf({ name: "dev", role: "platform" }, claim("1Gi"))).toBe(
-    "platform/kubernetes-dev.default.data.123456789abc",
+  expect(volumeNameOf({ name: "dev", role: "platform", createdAt: 36 }, claim("1Gi"))).toBe(
+    "platform/kubernetes-dev.default.data.123456789abc-10",
   );
   const longest = volumeNameOf(
-    { name: "c".repeat(63), role: "n".repeat(63) },
+    { name: "c".repeat(63), role: "n".repeat(63), createdAt: 2 ** 43 },
     claim("1Gi", {}, "x".repeat(253)),
   );
   expect(validateVolumeName(longest)).toBeNull();
@@ -85,4 +87,16 @@ test("sizes are rounded up to megabytes, and what a directory cannot do is refus
   expect(whyUnsupported(claim("1Gi", { volumeMode: "Block" }))).toContain("volumeMode Block");
   expect(whyUnsupported(claim("1Gi", { dataSourceRef: {} }))).toContain("dataSource");
   expect(whyUnsupported(claim("1Gi"))).toContain("WaitForFirstConsumer");
+});
+
+test("deleting a cluster's volumes spares those of an earlier cluster of the same name", async () => {
+  const earlier = { name: "dev", role: "platform", createdAt: 1 };
+  const later = { ...earlier, createdAt: 2 };
+  const names = new Set([earlier, later].map((cluster) => volumeNameOf(cluster, claim("1Gi"))));
+  const volumes = {
+    list: async () => ({ volumes: [...names].map((name) => ({ name })) }),
+    remove: async (name: string) => void names.delete(name),
+  };
+  await removeClusterVolumes(volumes as never, later);
+  expect([...names]).toEqual([volumeNameOf(earlier, claim("1Gi"))]);
 });

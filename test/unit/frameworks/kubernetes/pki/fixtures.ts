@@ -13,6 +13,7 @@ export const SPEC: ClusterSpec = {
   role: "platform",
   replicas: 1,
   programs: { downloads: {} },
+  createdAt: 0,
   generation: 1,
   serviceRange: "10.96.0.0/16",
   nodePortRange: "30000-30999",
