@@ -38,6 +38,9 @@ const TABS = [
   ["shell", "Shell"],
 ] as const;
 
+/** The task of a Kubernetes pod has the container and sandbox of its node, so Stop would kill the whole node. */
+const POD_TASK_ID = /^pod\.[0-9a-f-]{36}\.[0-9a-f]{8}$/;
+
 export function TaskPage({ frameworkId, id }: { readonly frameworkId: string; readonly id: string }) {
   const { at } = useUiLocation();
   const path = `tasks/${encodeURIComponent(frameworkId)}/${encodeURIComponent(id)}`;
@@ -50,7 +53,8 @@ function TaskDetails({ task, at }: { readonly task: Task; readonly at: string })
   const { page, query } = useUiLocation();
   const tab = query.show ?? "";
   const { taskLocation, error } = useTaskLocation(task);
-  const hasAgentTabs = useIsOffered([["read", "task", task.id]]);
+  const isPod = POD_TASK_ID.test(task.id);
+  const hasAgentTabs = useIsOffered([["read", "task", task.id]]) && !isPod;
   const isRunning = at === "" && /RUNNING|STARTING|KILLING/.test(task.state);
   return (
     <section>
@@ -58,8 +62,14 @@ function TaskDetails({ task, at }: { readonly task: Task; readonly at: string })
         <h1>
           {task.title ?? task.id} <StateLabel name={task.state} />
         </h1>
-        {taskLocation !== null && <StopTask {...task} {...taskLocation} isRunning={isRunning} />}
+        {taskLocation !== null && !isPod && <StopTask {...task} {...taskLocation} isRunning={isRunning} />}
       </header>
+      {isPod && (
+        <p className="muted">
+          This task only holds the resources of a Kubernetes pod. Use kubectl to read its logs, open a shell
+          or delete it.
+        </p>
+      )}
       <nav aria-label="Task" className="tabs">
         {TABS.filter(([name]) => name === "" || hasAgentTabs)
           .filter(([name]) => name !== "terminal" || taskLocation?.hasTerminal === true)
@@ -70,7 +80,7 @@ function TaskDetails({ task, at }: { readonly task: Task; readonly at: string })
           ))}
       </nav>
       {tab === "" || !hasAgentTabs ? (
-        <Overview task={task} at={at} taskLocation={isRunning ? taskLocation : null} />
+        <Overview task={task} at={at} taskLocation={isRunning && !isPod ? taskLocation : null} />
       ) : (
         <AgentTab
           tab={tab}

@@ -21,6 +21,7 @@ import { isTerminal } from "../../../state/statuses.ts";
 import { findSubjects, type Readable, type WhyReport, why, whyJson } from "../../../state/why.ts";
 import { RejectedError } from "../../client/http.ts";
 import { queryLeader, sendToLeader } from "../../client/masters.ts";
+import { isPodTask, kubectlCommand } from "../../client/pod-tasks.ts";
 import { mastersSetting } from "../../flags/common-settings.ts";
 import {
   type LogPosition,
@@ -99,7 +100,13 @@ async function explain(name: string, flags: WhyFlags): Promise<void> {
     if (flags.json === true) return printJson(reports);
     const selected = await promptForMatch(subject, preferActive(reports));
     return print(
-      joinReports(selected.map((each) => [...waitingLines(subject, each), ...formatWhyReport(each)])),
+      joinReports(
+        selected.map((each) => [
+          ...waitingLines(subject, each),
+          ...formatWhyReport(each),
+          ...podLines(subject, each),
+        ]),
+      ),
     );
   }
   if (flags.json === true)
@@ -122,6 +129,14 @@ async function explain(name: string, flags: WhyFlags): Promise<void> {
 function waitingLines(subject: string, report: Report): readonly string[] {
   const reason = report.demands?.[0]?.name === subject ? demandReason(report) : undefined;
   return reason === undefined ? [] : [`${subject} is waiting: ${reason}.`, ""];
+}
+
+/** A pod's task is TASK_RUNNING even while the pod's containers fail to start. */
+function podLines(subject: string, { task }: Report): readonly string[] {
+  if (task === null || !isPodTask(task) || isTerminal(task.state)) return [];
+  return [
+    `The task only holds the pod's resources. To see its containers, run: ${kubectlCommand("describe pod", subject)}`,
+  ];
 }
 
 /** A relative name is a service or a job of the namespace if there is one, and otherwise a task, framework or role. */

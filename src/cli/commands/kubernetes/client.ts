@@ -19,14 +19,19 @@ export async function fetchClusters(
   return clusters.filter(({ role }) => isInScope(role, flags));
 }
 
-/** @throws NotFoundError */
+/**
+ * @param name `NAME` or `NAMESPACE/NAME`
+ * @throws NotFoundError
+ */
 export async function fetchCluster(
   client: ServicesClient,
   name: string,
   flags: NamespaceFlags,
 ): Promise<ClusterView> {
+  const wanted = name.trim().toLowerCase().replace(/^\//, "");
   const cluster = (await fetchClusters(client, flags)).find(
-    (each) => each.name === name.trim().toLowerCase(),
+    (each) =>
+      each.name === wanted || (each.namespace !== null && `${each.namespace}/${each.name}` === wanted),
   );
   if (cluster !== undefined) return cluster;
   throw new NotFoundError(`Kubernetes ${name} not found; see tepui kubernetes ls`);

@@ -99,6 +99,11 @@ async function show(name: string, flags: ServiceFlags): Promise<void> {
     ...status.nodes.map((each) => ["node", each.hostname, stateOf(each)]),
   ];
   if (members.length > 0) print(["", ...table(["KIND", "AGENT", "STATUS"], members)]);
+  if (status.pods.waiting > 0)
+    print([
+      "",
+      "List the waiting pods with kubectl get pods -A. For the reason, run: tepui why NAMESPACE/POD",
+    ]);
 }
 
 async function kubeconfig(

@@ -8,6 +8,7 @@ import { basename, dirname, resolve } from "node:path";
 import { PassThrough } from "node:stream";
 import { Command } from "commander";
 import { clusterTarget } from "../../client/masters.ts";
+import { assertNotPod } from "../../client/pod-tasks.ts";
 import { type ClusterTask, fetchTasks, findTask } from "../../client/tasks.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { withNamespace } from "../../flags/namespace-scope.ts";
@@ -52,6 +53,7 @@ async function copy(from: string, to: string, flags: OperatorFlags): Promise<voi
     throw new Error("exactly one of the two paths must be in a task, such as web:logs");
   }
   const task = findTask(taskPath.task, await fetchTasks(clusterTarget(flags)));
+  assertNotPod(task, "cp");
   if (task.isOver || task.agent.address === null)
     throw new Error(`task ${task.id} is not running (${task.state})`);
   if (source !== null && to === "-") await runScript(task, PACK_SCRIPT, [source.path], null, process.stdout);

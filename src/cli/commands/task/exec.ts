@@ -4,6 +4,7 @@ import { Command, InvalidArgumentError } from "commander";
 import type { CommandInfo } from "../../../contract/types.ts";
 import { EXIT, toShellExitCode } from "../../../host/exit-codes.ts";
 import { clusterTarget } from "../../client/masters.ts";
+import { assertNotPod } from "../../client/pod-tasks.ts";
 import { fetchTasks, findTask } from "../../client/tasks.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { withNamespace } from "../../flags/namespace-scope.ts";
@@ -53,6 +54,7 @@ function parseVariable(text: string, before: unknown): readonly string[] {
 
 async function exec(taskName: string, args: readonly string[], flags: ExecFlags): Promise<void> {
   const task = findTask(taskName, await fetchTasks(clusterTarget(flags)));
+  assertNotPod(task, "exec");
   if (task.isOver) throw new Error(`task ${task.id} is no longer running (${task.state})`);
   if (task.agent.address === null) throw new Error(`the agent of task ${task.id} is not registered`);
   if (task.containers.length === 0) throw new Error(`task ${task.id} has no container yet (${task.state})`);

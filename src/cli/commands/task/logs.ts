@@ -7,6 +7,7 @@ import { errorMessage } from "../../../kernel/errors.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
 import { queryAgent } from "../../client/agents.ts";
 import { clusterTarget } from "../../client/masters.ts";
+import { assertNotPod } from "../../client/pod-tasks.ts";
 import { AgentTooOldError, TaskLogReader } from "../../client/task-log.ts";
 import { type ClusterTask, fetchTasks, findTask } from "../../client/tasks.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
@@ -54,6 +55,7 @@ export function logsCommand(): Command {
 async function logs(taskName: string, flags: LogsFlags): Promise<void> {
   const tasks = await fetchTasks(clusterTarget(flags));
   const task = flags.previous === true ? findPreviousTask(taskName, tasks) : findTask(taskName, tasks);
+  assertNotPod(task, "logs");
   const { address } = task.agent;
   if (address === null)
     throw new Error(`the output of task ${task.id} is unavailable because its agent has left the cluster`);

@@ -4,6 +4,7 @@ import { Command } from "commander";
 import { EXIT } from "../../../host/exit-codes.ts";
 import { agentCall } from "../../client/agent-calls.ts";
 import { clusterTarget } from "../../client/masters.ts";
+import { assertNotPod } from "../../client/pod-tasks.ts";
 import { type ClusterTask, fetchTasks, findTask } from "../../client/tasks.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { withNamespace } from "../../flags/namespace-scope.ts";
@@ -43,9 +44,25 @@ async function stop(names: readonly string[], flags: StopFlags): Promise<void> {
       process.exitCode = EXIT.failed;
     }
   });
+  const stopped = tasks.filter((_, at) => results[at]?.status === "fulfilled");
+  for (const task of stopped) {
+    const others = all.filter((other) => !stopped.includes(other) && runsInContainerOf(task, other));
+    if (others.length > 0)
+      printNotice(
+        `${task.id}: also stopped the other tasks of its executor: ${others.map(({ name }) => name).join(", ")}`,
+      );
+  }
 }
 
-async function stopOne({ agent, containers, isOver, state }: ClusterTask, signal: number): Promise<void> {
+function runsInContainerOf({ agent, containers }: ClusterTask, other: ClusterTask): boolean {
+  return (
+    !other.isOver && other.agent.id === agent.id && containers.every((id, at) => other.containers[at] === id)
+  );
+}
+
+async function stopOne(task: ClusterTask, signal: number): Promise<void> {
+  assertNotPod(task, "delete pod");
+  const { agent, containers, isOver, state } = task;
   if (isOver) throw new Error(`the task is not running (${state})`);
   if (agent.address === null) throw new Error("the task's agent is not available");
   if (containers.length === 0) throw new Error(`the task has no container yet (${state})`);

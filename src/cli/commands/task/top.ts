@@ -4,6 +4,7 @@ import { Command } from "commander";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { queryAgent } from "../../client/agents.ts";
 import { clusterTarget } from "../../client/masters.ts";
+import { isPodTask } from "../../client/pod-tasks.ts";
 import { type ClusterTask, fetchTasks, formatAgentAddress, matchesAll } from "../../client/tasks.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { withSettings } from "../../flags/settings.ts";
@@ -129,7 +130,7 @@ export function computeUsage(
   now: Pick<Sample, "tasks" | "statistics">,
 ): readonly TaskUsage[] {
   const usage = now.tasks.map((task) => {
-    const id = task.containers.at(-1) ?? "";
+    const id = isPodTask(task) ? "" : (task.containers.at(-1) ?? "");
     const statistics = now.statistics.get(id);
     return {
       id: task.id,
