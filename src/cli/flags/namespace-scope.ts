@@ -108,6 +108,11 @@ export function qualifyPath(name: string, flags: NamespaceFlags): string {
   return `${requireNamespace(flags)}/${text}`;
 }
 
+/** For volumes and networks, whose names have one scope at most, so that a name with a slash is complete. */
+export function qualifyScopedName(name: string, flags: NamespaceFlags): string {
+  return name.includes("/") ? name.trim().replace(/^\//, "") : qualifyPath(name, flags);
+}
+
 /** `report`, `shop/report` and `/shop/report` are all `shop.report`. */
 export function qualifyJob(name: string, flags: NamespaceFlags): string {
   if (!isScoped(flags) || startsWithNamespace(name, ".", flags)) return name;

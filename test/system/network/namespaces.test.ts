@@ -168,8 +168,8 @@ test("a team lists, creates and removes only its own networks, addresses and vol
   const refusals = {
     "network rm shop/backend": "does not exist",
     "network release web.shop": "does not exist",
-    "network create shop/more": "namespace 'bank'",
-    "volume rm shop/spare": "namespace 'bank'",
+    "network create shop/more": "only within namespace 'bank'",
+    "volume rm shop/spare": "only within namespace 'bank'",
   };
   await Promise.all(
     Object.entries(refusals).map(([command, message]) =>

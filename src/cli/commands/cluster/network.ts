@@ -7,7 +7,7 @@ import { namespaceOwner } from "../../../kernel/namespaced-names.ts";
 import { splitList } from "../../../kernel/split-list.ts";
 import { clusterTarget, queryLeader, sendToLeader } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
-import { qualifyPath, withNamespace } from "../../flags/namespace-scope.ts";
+import { qualifyScopedName, withNamespace } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
@@ -58,7 +58,7 @@ export function networkCommand(): Command {
   ];
   for (const subcommand of subcommands) withSettings(subcommand, operatorSettings);
   for (const subcommand of subcommands.filter((each) => ["create", "rm"].includes(each.name())))
-    withNamespace(subcommand, (name, flags) => qualifyPath(name, flags).replace(/^\//, ""));
+    withNamespace(subcommand, qualifyScopedName);
   return command;
 }
 

@@ -4,7 +4,12 @@ import { Command } from "commander";
 import type { VolumeInfo, VolumeListing } from "../../../contract/named-volumes.ts";
 import { clusterTarget, queryLeader, sendToLeader } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
-import { isInScope, type NamespaceFlags, qualifyPath, withNamespace } from "../../flags/namespace-scope.ts";
+import {
+  isInScope,
+  type NamespaceFlags,
+  qualifyScopedName,
+  withNamespace,
+} from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
@@ -46,7 +51,7 @@ export function volumeCommand(): Command {
       .action(remove),
   ];
   for (const subcommand of subcommands)
-    withNamespace(withSettings(subcommand, operatorSettings), qualifyPath);
+    withNamespace(withSettings(subcommand, operatorSettings), qualifyScopedName);
   return command;
 }
 
