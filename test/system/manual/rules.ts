@@ -40,6 +40,8 @@ export const RULES: readonly Rule[] = [
   },
   { command: /^tepui service run web .*--cpus 0\.1 -p 80$/, skip: "part of the Kubernetes example" },
   { command: /^tepui namespace create |^tepui tokens create .*--namespace/, admin: true, last: 1 },
+  // An unused guarantee would keep the later examples from getting offers.
+  { command: /^tepui namespace create shop /, fill: [/$/, " && tepui quota remove shop"] },
   { command: /^tepui tokens create .*--namespace/, on: "up", skip: NO_AUTHENTICATION },
   { command: /^tepui (master|agent) [^#]*…/, skip: "a fragment of a server's command line" },
   { command: /login --sso/, skip: "needs an identity provider and a browser; sign-in.test.ts has both" },
