@@ -134,7 +134,7 @@ export function masterPaths(work: Work): Probes {
     ...all("other", "POST /tepui/v1/login, DELETE /tepui/v1/login, POST /tepui/v1/tickets"),
     ...all("other", "GET /tepui/v1/tokens, POST /tepui/v1/tokens, DELETE /tepui/v1/tokens"),
     ...all("other", "GET /tepui/v1/authority, POST /tepui/v1/networks, DELETE /tepui/v1/networks"),
-    ...all("other", "POST /tepui/v1/virtual-addresses"),
+    "POST /tepui/v1/virtual-addresses": { access: "other", body: { name: `db.${MARKER}`, ports: [] } },
     ...all("other", "DELETE /tepui/v1/virtual-addresses, POST /tepui/v1/volumes, DELETE /tepui/v1/volumes"),
     ...all("cluster", "ANY /flags, ANY /logging/toggle, ANY /files/browse, ANY /files/read"),
     ...all("cluster", "ANY /files/download, POST /tepui/v1/members, ANY /tepui/v1/agent"),
