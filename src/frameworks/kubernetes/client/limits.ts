@@ -1,5 +1,6 @@
 // Bounds of the Kubernetes API client.
 
+/** For one request to an API server, other than a watch. */
 export const REQUEST_TIMEOUT_MS = 15_000;
 /** A server whose machine is down sends no reset, so the client must give up early to try the next one. */
 export const CONNECT_TIMEOUT_MS = 3000;

@@ -6,6 +6,7 @@ export const POD_MEM_MB_DEFAULT = 128;
 /** A pod without a memory limit adds twice its request to its node's limit, and at least this much. */
 export const POD_MEM_LIMIT_MB_MIN = 512;
 
+/** How often the core checks its deadlines. */
 export const TICK_MS = 1000;
 /** How long an offer is held for a pod that kube-scheduler is about to place. */
 export const OFFER_HOLD_MS = 250;
@@ -31,13 +32,16 @@ export const POD_NEW_NODE_DEMAND_MS = 10_000;
 /** Calls can be lost. Kills, reconciliation and deletions are repeated at this interval until they take effect. */
 export const REPEAT_MS = 10_000;
 
+/** The first delay before a failed replica or node is launched again on the same agent. */
 export const LAUNCH_BACKOFF_MS_MIN = 1000;
+/** The launch backoff doubles up to this delay. */
 export const LAUNCH_BACKOFF_MS_MAX = 60_000;
 /** How long a replica waits for an agent that has no replica yet. */
 export const REPLICA_SPREAD_WAIT_MS = 2000;
 /** If no agent has room for an additional replica for this long, one of three old replicas is stopped first. */
 export const REPLICA_SURGE_WAIT_MS = 30_000;
 
+/** How long the framework waits for a new node to run. */
 export const NODE_START_TIMEOUT_MS = 300_000;
 /** The time that kube-scheduler gets to place waiting pods on a new node. */
 export const NODE_SETTLE_MS = 5000;

@@ -1,6 +1,8 @@
 // The lifetimes of a Kubernetes cluster's certificates.
 
+/** Converts the lifetimes below to milliseconds. */
 export const DAY_MS = 86_400_000;
+/** The lifetime of the certificates of nodes and control plane replicas. */
 export const EXECUTOR_CERTIFICATE_DAYS = 90;
 /** The remaining 60 days are the time for which executors keep working without the framework. */
 export const EXECUTOR_RENEWAL_DAYS = 30;
