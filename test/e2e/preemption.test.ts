@@ -28,6 +28,11 @@ async function succeed(line: string, script?: string): Promise<string> {
   return stdout;
 }
 
+async function taskIdsOfService(): Promise<readonly string[]> {
+  const { tasks } = JSON.parse(await succeed("service show web/front --json")) as { tasks: { id: string }[] };
+  return tasks.map(({ id }) => id);
+}
+
 test("a guaranteed service preempts a job, and a higher priority takes only what the service can spare", async () => {
   const [starts, go] = [join(cluster.dataDirectory, "starts"), join(cluster.dataDirectory, "go")];
   const started = async (name: string) =>
@@ -44,9 +49,9 @@ test("a guaranteed service preempts a job, and a higher priority takes only what
 
   // Two tasks wait, but the service can spare one instance. So they run in turn, each in the room of that instance.
   const urgent = `mkdir ${go}.lock && sleep 0.5 && rmdir ${go}.lock`;
+  const before = await taskIdsOfService();
   await succeed("job run --name urgent --role web --priority 1 --instances 2 --cpus 1 --retries 0", urgent);
-  const { tasks } = JSON.parse(await succeed("service show web/front --json")) as { tasks: { id: string }[] };
-  expect(tasks.filter(({ id }) => id.endsWith(".1"))).toHaveLength(2);
+  expect((await taskIdsOfService()).filter((id) => before.includes(id))).toHaveLength(2);
 
   await writeFile(go, "");
   await eventually("the job to succeed", async () => / succeeded /.test(await succeed("job runs fill")));

@@ -14,14 +14,11 @@ export const POD_BACKOFF_SECONDS_MAX = 2;
 /** Beyond this number, Kubernetes deletes the oldest terminated pods. */
 export const TERMINATED_PODS_MAX = 2_500;
 /** Longer than Kubernetes' defaults, so that a leader keeps its lease through a failover of the framework. */
-export const LEADER_ELECTION = {
-  /** How long candidates wait after the last renewal. */
-  leaseDuration: "30s",
-  /** A leader that cannot renew its lease for this long exits. */
-  renewDeadline: "25s",
-  /** Between attempts to acquire or renew the lease. */
-  retryPeriod: "2s",
-} as const;
+export const ELECTION_LEASE_SECONDS = 30;
+/** A leader that cannot renew its lease for this long exits. */
+export const ELECTION_RENEW_SECONDS = 25;
+/** Between attempts to acquire or renew the lease. */
+export const ELECTION_RETRY_SECONDS = 2;
 /** An API server that exits this often in quick succession, and has never been ready, fails its task. */
 export const START_FAILURES_MAX = 3;
 /** How long the API server's connection to the etcd adapter waits for a framework leader. gRPC gives up after this long. */

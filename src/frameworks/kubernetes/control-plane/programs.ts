@@ -10,11 +10,19 @@ import { MUTATING_POLICY_API } from "./admission.ts";
 import {
   CLIENT_BURST,
   CLIENT_QPS,
+  ELECTION_LEASE_SECONDS,
+  ELECTION_RENEW_SECONDS,
+  ELECTION_RETRY_SECONDS,
   EXTENDER_TIMEOUT_SECONDS,
-  LEADER_ELECTION,
   POD_BACKOFF_SECONDS_MAX,
   TERMINATED_PODS_MAX,
 } from "./limits.ts";
+
+const LEADER_ELECTION = {
+  leaseDuration: `${ELECTION_LEASE_SECONDS}s`,
+  renewDeadline: `${ELECTION_RENEW_SECONDS}s`,
+  retryPeriod: `${ELECTION_RETRY_SECONDS}s`,
+};
 
 const ISSUER = `https://kubernetes.default.svc.${CLUSTER_DOMAIN}`;
 
