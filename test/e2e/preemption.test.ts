@@ -28,9 +28,12 @@ async function succeed(line: string, script?: string): Promise<string> {
   return stdout;
 }
 
-async function taskIdsOfService(): Promise<readonly string[]> {
-  const { tasks } = JSON.parse(await succeed("service show web/front --json")) as { tasks: { id: string }[] };
-  return tasks.map(({ id }) => id);
+async function runningTasksOfService(): Promise<readonly string[]> {
+  const { tasks } = JSON.parse(await succeed("service show web/front --json")) as {
+    tasks: { id: string; state: string }[];
+  };
+  // A preempted task stays in the list until its replacement is launched.
+  return tasks.filter(({ state }) => state === "TASK_RUNNING").map(({ id }) => id);
 }
 
 test("a guaranteed service preempts a job, and a higher priority takes only what the service can spare", async () => {
@@ -49,9 +52,9 @@ test("a guaranteed service preempts a job, and a higher priority takes only what
 
   // Two tasks wait, but the service can spare one instance. So they run in turn, each in the room of that instance.
   const urgent = `mkdir ${go}.lock && sleep 0.5 && rmdir ${go}.lock`;
-  const before = await taskIdsOfService();
+  const before = await runningTasksOfService();
   await succeed("job run --name urgent --role web --priority 1 --instances 2 --cpus 1 --retries 0", urgent);
-  expect((await taskIdsOfService()).filter((id) => before.includes(id))).toHaveLength(2);
+  expect((await runningTasksOfService()).filter((id) => before.includes(id))).toHaveLength(2);
 
   await writeFile(go, "");
   await eventually("the job to succeed", async () => / succeeded /.test(await succeed("job runs fill")));
