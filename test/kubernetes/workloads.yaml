@@ -19,7 +19,12 @@ spec:
       containers:
         - name: report
           image: busybox
-          command: [sh, -c, "echo $(cat /work/state) $PASSWORD $(cat /var/run/secrets/kubernetes.io/serviceaccount/namespace)"]
+          command:
+            [
+              sh,
+              -c,
+              "echo $(cat /work/state) $PASSWORD $(cat /var/run/secrets/kubernetes.io/serviceaccount/namespace)",
+            ]
           env: [{ name: PASSWORD, valueFrom: { secretKeyRef: { name: password, key: value } } }]
           volumeMounts: [{ name: work, mountPath: /work }]
 ---

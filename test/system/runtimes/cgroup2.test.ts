@@ -92,23 +92,26 @@ test.runIf(hierarchy !== null)(
   },
 );
 
-test.runIf(hierarchy !== null)("a delegated cgroup gets every controller, and its parent has a leaf", async () => {
-  if (hierarchy === null) return;
-  const name = `tepui-test-${newContainerId()}`;
-  const [base, dir] = [join(hierarchy.mount, name), join(hierarchy.mount, name, "task")];
-  const read = async (...path: string[]) => (await readFile(join(...path), "latin1")).trim();
-  await mkdir(base);
-  onTestFinished(() => removeCgroups([base]));
-  enableControllers(hierarchy, hierarchy.mount);
-  const planned = planDelegation([{ base, dir }], join(name, "task"));
+test.runIf(hierarchy !== null)(
+  "a delegated cgroup gets every controller, and its parent has a leaf",
+  async () => {
+    if (hierarchy === null) return;
+    const name = `tepui-test-${newContainerId()}`;
+    const [base, dir] = [join(hierarchy.mount, name), join(hierarchy.mount, name, "task")];
+    const read = async (...path: string[]) => (await readFile(join(...path), "latin1")).trim();
+    await mkdir(base);
+    onTestFinished(() => removeCgroups([base]));
+    enableControllers(hierarchy, hierarchy.mount);
+    const planned = planDelegation([{ base, dir }], join(name, "task"));
 
-  createDelegation({ ...planned, cgroups: [{ base, dir }] }, { uid: 65_534, gid: 65_534 });
-  writeSettings(dir, settingsFor(hierarchy, { ...LIMITS, delegates: true }));
+    createDelegation({ ...planned, cgroups: [{ base, dir }] }, { uid: 65_534, gid: 65_534 });
+    writeSettings(dir, settingsFor(hierarchy, { ...LIMITS, delegates: true }));
 
-  const delegated = join(hierarchy.mount, planned.path);
-  expect(await read(delegated, "cgroup.controllers")).toBe(await read(base, "cgroup.controllers"));
-  expect(await read(delegated, "cgroup.subtree_control")).toBe("");
-  expect((await stat(join(delegated, "cgroup.subtree_control"))).uid).toBe(65_534);
-  expect(await read(planned.leaves[0] ?? "", "cgroup.type")).toBe("domain");
-  if (hierarchy.controllers.includes("memory")) expect(await read(dir, "memory.oom.group")).toBe("0");
-});
+    const delegated = join(hierarchy.mount, planned.path);
+    expect(await read(delegated, "cgroup.controllers")).toBe(await read(base, "cgroup.controllers"));
+    expect(await read(delegated, "cgroup.subtree_control")).toBe("");
+    expect((await stat(join(delegated, "cgroup.subtree_control"))).uid).toBe(65_534);
+    expect(await read(planned.leaves[0] ?? "", "cgroup.type")).toBe("domain");
+    if (hierarchy.controllers.includes("memory")) expect(await read(dir, "memory.oom.group")).toBe("0");
+  },
+);

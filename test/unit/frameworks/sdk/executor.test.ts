@@ -19,7 +19,10 @@ test("names a missing environment variable", () => {
 
 test("sends valid updates in order, with its token", async () => {
   const { agent, executor } = await start({ MESOS_EXECUTOR_AUTHENTICATION_TOKEN: "token" });
-  await Promise.all([executor.update("a", "TASK_RUNNING"), executor.update("a", "TASK_FAILED", { message: "why" })]);
+  await Promise.all([
+    executor.update("a", "TASK_RUNNING"),
+    executor.update("a", "TASK_FAILED", { message: "why" }),
+  ]);
   expect(agent.updates()).toEqual(["a TASK_RUNNING", "a TASK_FAILED why"]);
   expect(agent.calls.map(validateExecutorCall)).toEqual([null, null, null]);
   expect([...agent.authorizations]).toEqual(["Bearer token"]);

@@ -2,7 +2,6 @@
 import { decodeJson, encodeJson } from "../../../../src/contract/codec/codec.ts";
 import { messageTypes } from "../../../../src/contract/message-types.ts";
 import type { ExecutorCall, ExecutorEvent } from "../../../../src/contract/types.ts";
-import { assertDefined } from "../../../../src/kernel/assert.ts";
 import {
   type BodyReader,
   type ExecutorOptions,
@@ -11,6 +10,7 @@ import {
   type TransportRequest,
   type TransportResponse,
 } from "../../../../src/frameworks/sdk/index.ts";
+import { assertDefined } from "../../../../src/kernel/assert.ts";
 import { VirtualClock } from "../../agents/rig/virtual-clock.ts";
 
 export class ScriptedAgent {
@@ -26,9 +26,17 @@ export class ScriptedAgent {
   #stream: BodyReader | undefined;
 
   options(variables: Readonly<Record<string, string>> = {}): ExecutorOptions {
-    const transport = { request: async (request: TransportRequest) => this.#respond(request), close: () => undefined };
+    const transport = {
+      request: async (request: TransportRequest) => this.#respond(request),
+      close: () => undefined,
+    };
     return {
-      environment: { MESOS_AGENT_ENDPOINT: "agent:5051", MESOS_FRAMEWORK_ID: "f", MESOS_EXECUTOR_ID: "e", ...variables },
+      environment: {
+        MESOS_AGENT_ENDPOINT: "agent:5051",
+        MESOS_FRAMEWORK_ID: "f",
+        MESOS_EXECUTOR_ID: "e",
+        ...variables,
+      },
       platform: { clock: this.clock, connect: () => transport },
     };
   }
@@ -40,7 +48,10 @@ export class ScriptedAgent {
 
   launch(id: string, data: object = {}): void {
     const ids = { task_id: { value: id }, agent_id: { value: "a" } };
-    this.send({ type: "LAUNCH", launch: { task: { name: id, ...ids, data: Buffer.from(JSON.stringify(data)) } } });
+    this.send({
+      type: "LAUNCH",
+      launch: { task: { name: id, ...ids, data: Buffer.from(JSON.stringify(data)) } },
+    });
   }
 
   crash(): void {
@@ -67,7 +78,9 @@ export class ScriptedAgent {
       else reader.onEnd(undefined);
       const updates = call.update === undefined ? call.subscribe?.unacknowledged_updates : [call.update];
       if (!this.acknowledges || this.errorStatus !== undefined) return;
-      for (const { status: { task_id, uuid = Buffer.of() } } of updates ?? [])
+      for (const {
+        status: { task_id, uuid = Buffer.of() },
+      } of updates ?? [])
         this.send({ type: "ACKNOWLEDGED", acknowledged: { task_id, uuid } });
     };
     return { status, header: () => undefined, read, close: () => undefined };

@@ -9,7 +9,10 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { forward } from "../../../../../src/frameworks/kubernetes/executors/forward.ts";
 import { OutputFile } from "../../../../../src/frameworks/kubernetes/executors/output-file.ts";
 import { resolvePrograms } from "../../../../../src/frameworks/kubernetes/executors/programs.ts";
-import { type ProgramExit, Supervisor } from "../../../../../src/frameworks/kubernetes/executors/supervisor.ts";
+import {
+  type ProgramExit,
+  Supervisor,
+} from "../../../../../src/frameworks/kubernetes/executors/supervisor.ts";
 import { silentLogger } from "../../../../../src/kernel/ports.ts";
 import { VirtualClock } from "../../../agents/rig/virtual-clock.ts";
 import { temporaryDir } from "./support.ts";
@@ -83,7 +86,12 @@ test("programs come from the directory before the agent's PATH, and all missing 
     writeFileSync(path, "", { mode: 0o755 });
   writeFileSync(join(directory, "containerd"), "", { mode: 0o644 });
   const sources = { directory, downloads: {} };
-  const search = { sources, hostname: "a1", downloadDir: directory, environment: { TEPUI_AGENT_PATH: onPath } };
+  const search = {
+    sources,
+    hostname: "a1",
+    downloadDir: directory,
+    environment: { TEPUI_AGENT_PATH: onPath },
+  };
   expect(await resolvePrograms(["kubelet", "coredns"], search)).toEqual({
     kubelet: join(directory, "kubelet"),
     coredns: join(onPath, "coredns"),
@@ -107,7 +115,13 @@ test("a download is kept only if its checksum matches", async () => {
 });
 
 test("a forwarder skips a target that is down, and closes connections to a removed target", async () => {
-  const greeter = (name: string) => createServer((socket) => socket.on("error", () => undefined).resume().write(name));
+  const greeter = (name: string) =>
+    createServer((socket) =>
+      socket
+        .on("error", () => undefined)
+        .resume()
+        .write(name),
+    );
   const stopped = greeter("");
   const [down, a, b] = [await listen(stopped), await listen(greeter("a")), await listen(greeter("b"))];
   const path = join(temporaryDir(), "socket");

@@ -9,9 +9,18 @@ import { ScriptedAgent } from "../../sdk/scripted-agent.ts";
 import { temporaryDir } from "./support.ts";
 
 const WAIT = { timeout: 20_000, interval: 5 };
-const CONFIGURE = { kind: "configure", revision: "1", files: { "a.key": "secret" }, gateway: "g1", apiServers: [] };
+const CONFIGURE = {
+  kind: "configure",
+  revision: "1",
+  files: { "a.key": "secret" },
+  gateway: "g1",
+  apiServers: [],
+};
 
-async function start(programs: readonly ProgramName[] = [], configure = async (): Promise<void> => undefined) {
+async function start(
+  programs: readonly ProgramName[] = [],
+  configure = async (): Promise<void> => undefined,
+) {
   const [agent, privateDir] = [new ScriptedAgent(), temporaryDir()];
   agent.data = JSON.stringify({ kind: "node", spec: { programs: { downloads: {} } } });
   const seen: string[] = [];
@@ -20,7 +29,8 @@ async function start(programs: readonly ProgramName[] = [], configure = async ()
       programs,
       start: async () => ({
         hello: () => ({ version: "v1", addresses: [] }),
-        configure: ({ gateway }, changed) => configure().then(() => void seen.push(`${gateway} [${[...changed]}]`)),
+        configure: ({ gateway }, changed) =>
+          configure().then(() => void seen.push(`${gateway} [${[...changed]}]`)),
         launch: ({ name }) => void seen.push(`launch ${name}`),
         stop: async () => void seen.push("stop"),
       }),
@@ -33,7 +43,9 @@ async function start(programs: readonly ProgramName[] = [], configure = async ()
   const send = (message: object) =>
     agent.send({ type: "MESSAGE", message: { data: Buffer.from(JSON.stringify(message)) } });
   const revisions = () =>
-    agent.calls.flatMap(({ message }) => (message ? [JSON.parse(Buffer.from(message.data).toString()).revision] : []));
+    agent.calls.flatMap(({ message }) =>
+      message ? [JSON.parse(Buffer.from(message.data).toString()).revision] : [],
+    );
   return { agent, privateDir, seen, ended, send, revisions };
 }
 
@@ -43,7 +55,8 @@ test("an executor asks until it is configured, applies only changes, and stops w
   await agent.clock.advance(500);
   expect(revisions()).toEqual([null, null]);
   const addresses = (gateway: string) => ({ kind: "addresses", gateway, apiServers: [] });
-  for (const message of [addresses("early"), CONFIGURE, CONFIGURE, addresses("g1"), addresses("g2")]) send(message);
+  for (const message of [addresses("early"), CONFIGURE, CONFIGURE, addresses("g1"), addresses("g2")])
+    send(message);
   await vi.waitFor(() => expect(seen).toEqual(["launch pod", "g1 [a.key]", "g2 []"]), WAIT);
   const key = join(privateDir, "pki", "a.key");
   expect([readFileSync(key, "utf8"), statSync(key).mode & 0o777]).toEqual(["secret", 0o600]);
