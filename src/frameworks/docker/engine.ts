@@ -1,0 +1,164 @@
+// The parts of the Docker framework during one leadership term, as the Engine API's handlers see them. Methods reject
+// with an EngineError that has Docker's status and message, and resolve when their change is persisted.
+import type { Clock, Logger, Random } from "../../kernel/ports.ts";
+import type { Platform } from "../sdk/platform.ts";
+import type { NamespaceCache } from "../services/store/namespace-cache.ts";
+import type { ContainerConfig, EndpointSettings } from "./containers/api-types.ts";
+import type { Caller } from "./http/route.ts";
+import type {
+  Container,
+  ContainerDefinition,
+  Endpoint,
+  EngineEvent,
+  Health,
+  PublishedPort,
+} from "./model.ts";
+
+/** What every part is built from. */
+export interface EngineBase {
+  readonly masters: readonly string[];
+  readonly platform: Platform;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  readonly namespaces: NamespaceCache;
+  readonly events: Events;
+  readonly agents: Agents;
+  /** Aborted when the term ends. */
+  readonly signal: AbortSignal;
+  /** Undefined until the framework has subscribed for the first time. */
+  frameworkId(): string | undefined;
+  /** Returns the persistent objects of one kind, such as `networks`. */
+  table<Value>(kind: string): Table<Value>;
+}
+
+export interface Engine extends EngineBase {
+  readonly containers: Containers;
+  readonly images: Images;
+  readonly networks: Networks;
+  readonly volumes: Volumes;
+  readonly ports: Ports;
+}
+
+/** JSON values in the store under `KIND/NAMESPACE/KEY`. Reads see a write at once. */
+export interface Table<Value> {
+  get(namespace: string, key: string): Value | undefined;
+  list(namespace: string): readonly Value[];
+  all(): readonly Value[];
+  put(namespace: string, key: string, value: Value, options?: { readonly secret?: boolean }): Promise<void>;
+  delete(namespace: string, key: string): Promise<void>;
+}
+
+export interface Events {
+  emit(event: EngineEvent): void;
+  /** @returns a function that unsubscribes */
+  listen(listener: (event: EngineEvent) => void): () => void;
+}
+
+export interface AgentSummary {
+  readonly id: string;
+  readonly hostname: string;
+  /** `host:port` of the agent's API. */
+  readonly address: string;
+  readonly isActive: boolean;
+  readonly cpus: number;
+  readonly memoryMb: number;
+  readonly attributes: Readonly<Record<string, string>>;
+}
+
+export interface Agents {
+  /** The registered agents, at most a few seconds old. */
+  list(): Promise<readonly AgentSummary[]>;
+}
+
+export interface NewContainer {
+  readonly id: string;
+  /** Generated if absent. */
+  readonly name?: string;
+  readonly definition: ContainerDefinition;
+  readonly endpoints: readonly Endpoint[];
+}
+
+export interface Containers {
+  list(namespace: string): readonly Container[];
+  /** Finds a container by id, name or unique id prefix, or throws 404. */
+  find(namespace: string, reference: string): Container;
+  get(id: string): Container | undefined;
+  /**
+   * Calls the listener after each persisted change of any container; `after` is undefined once it is removed.
+   * @returns a function that unsubscribes
+   */
+  watch(listener: (before: Container | undefined, after: Container | undefined) => void): () => void;
+  create(caller: Caller, container: NewContainer): Promise<Container>;
+  /** Resolves when the command runs and its ports are forwarded; to false if it was running already. */
+  start(caller: Caller, id: string): Promise<boolean>;
+  /** Resolves when the container has exited; to false if it was not running. */
+  stop(
+    caller: Caller,
+    id: string,
+    options: { readonly signal?: string; readonly seconds?: number },
+  ): Promise<boolean>;
+  remove(
+    caller: Caller,
+    id: string,
+    options: { readonly force: boolean; readonly volumes: boolean },
+  ): Promise<void>;
+  /** Places the container and creates its writable layer, unless it has one. @returns the address of the layer's agent */
+  ensureLayer(caller: Caller, id: string): Promise<string>;
+  /** Changes fields that do not affect the container's lifecycle. */
+  update(id: string, change: Partial<Pick<Container, "name" | "definition" | "endpoints">>): Promise<void>;
+  /** Persists the result only if the status has changed. */
+  setHealth(id: string, taskId: string, health: Health): void;
+}
+
+export interface ResolvedImage {
+  /** `sha256:…` */
+  readonly id: string;
+  /** The reference by which agents find exactly this image. */
+  readonly reference: string;
+  readonly config: Partial<ContainerConfig> & { readonly Volumes?: Readonly<Record<string, object>> };
+}
+
+export interface Images {
+  /** Finds an image by name, id or id prefix, or rejects with 404. */
+  resolve(namespace: string, reference: string): Promise<ResolvedImage>;
+}
+
+export interface Networks {
+  /** Validates the networks of a create request. `mode` is `HostConfig.NetworkMode`. */
+  endpointsFor(
+    namespace: string,
+    mode: string,
+    requested: Readonly<Record<string, EndpointSettings>>,
+  ): Promise<readonly Endpoint[]>;
+}
+
+export interface Volumes {
+  /** Creates the volume unless it exists. Without a name, it is anonymous. @returns its name */
+  ensure(
+    caller: Caller,
+    volume: { readonly name?: string; readonly labels?: Readonly<Record<string, string>> },
+  ): Promise<string>;
+  /** Removes those of a removed container's anonymous volumes that no other container uses. */
+  removeAnonymous(container: Container): Promise<void>;
+}
+
+/** A container that a published port forwards to. */
+export interface PortBackend {
+  readonly agentAddress: string;
+  readonly containerId: string;
+  readonly ipAddress: string;
+}
+
+/** The owner of ports is a container or a service, by its id. */
+export interface Ports {
+  /** Replaces the owner's ports and listens on them. Host port 0 picks a free one. Rejects if a port is taken. */
+  reserve(
+    namespace: string,
+    owner: string,
+    ports: readonly PublishedPort[],
+  ): Promise<readonly PublishedPort[]>;
+  setBackends(namespace: string, owner: string, backends: readonly PortBackend[]): Promise<void>;
+  /** Idempotent. */
+  release(namespace: string, owner: string): Promise<void>;
+}

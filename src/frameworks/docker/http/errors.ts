@@ -1,0 +1,11 @@
+// An error that the Engine API reports as `{"message": …}` with an HTTP status.
+
+export class EngineError extends Error {
+  readonly status: number;
+
+  constructor(status: number, message: string) {
+    super(message);
+    this.name = "EngineError";
+    this.status = status;
+  }
+}

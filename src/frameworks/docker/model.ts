@@ -1,0 +1,103 @@
+// The state of the Docker framework. Every object belongs to a namespace, which is "" outside namespaces. Times are
+// milliseconds since the epoch.
+import type { ContainerConfig, EndpointSettings, HostConfig, MountPoint } from "./containers/api-types.ts";
+
+/** What a create request defines, after validation and merging with the image's configuration. */
+export interface ContainerDefinition {
+  /** `sha256:…` */
+  readonly imageId: string;
+  /** The reference by which agents find exactly that image. */
+  readonly imageReference: string;
+  readonly config: ContainerConfig;
+  readonly hostConfig: HostConfig;
+  readonly mounts: readonly MountPoint[];
+  /** The container runs only on one of these agents, because it mounts a path of the client's machine. */
+  readonly agentIds?: readonly string[];
+  /** Set for the builder, which clients neither see nor get events for. */
+  readonly isInternal?: true;
+}
+
+/** A container's membership of a network. */
+export interface Endpoint {
+  readonly networkId: string;
+  /** The name that clients use. */
+  readonly name: string;
+  /** The name of the network in tasks. */
+  readonly taskNetwork: string;
+  readonly settings: EndpointSettings;
+}
+
+/** A port that the API's hosts forward to a running container. */
+export interface PublishedPort {
+  readonly containerPort: number;
+  readonly protocol: "tcp" | "udp";
+  readonly hostIp: string;
+  readonly hostPort: number;
+}
+
+/** One start of a container, which is one task. */
+export interface Run {
+  readonly taskId: string;
+  readonly agentId: string;
+  /** `host:port` of the agent's API. */
+  readonly agentAddress: string;
+  /** The agent's id of the task's container. Absent until the first status update. */
+  readonly containerId?: string;
+  readonly ipAddress?: string;
+  readonly pid?: number;
+}
+
+export type ContainerStatus =
+  | "created"
+  | "running"
+  | "paused"
+  | "restarting"
+  | "removing"
+  | "exited"
+  | "dead";
+
+export interface HealthResult {
+  readonly start: number;
+  readonly end: number;
+  readonly exitCode: number;
+  readonly output: string;
+}
+
+export interface Health {
+  readonly status: "starting" | "healthy" | "unhealthy";
+  readonly failingStreak: number;
+  readonly log: readonly HealthResult[];
+}
+
+export interface Container {
+  /** 64 hexadecimal digits. Also the id of the writable layer. */
+  readonly id: string;
+  readonly namespace: string;
+  /** Without the leading slash. */
+  readonly name: string;
+  readonly createdAt: number;
+  readonly createdBy: string | null;
+  readonly definition: ContainerDefinition;
+  readonly endpoints: readonly Endpoint[];
+  readonly status: ContainerStatus;
+  readonly exitCode: number;
+  readonly error: string;
+  readonly isOomKilled: boolean;
+  readonly startedAt?: number;
+  readonly finishedAt?: number;
+  readonly restartCount: number;
+  readonly health?: Health;
+  readonly ports: readonly PublishedPort[];
+  /** The agent that has the writable layer. Absent until the first start or archive request. */
+  readonly layerAgentId?: string;
+  /** The latest runs, oldest first. Their sandboxes hold the container's logs. */
+  readonly runs: readonly Run[];
+}
+
+export interface EngineEvent {
+  readonly namespace: string;
+  readonly type: "container" | "image" | "network" | "volume" | "service" | "secret" | "config";
+  readonly action: string;
+  readonly id: string;
+  readonly attributes: Readonly<Record<string, string>>;
+}
