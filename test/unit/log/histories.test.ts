@@ -14,7 +14,9 @@ import { FORMAT_VERSION, OLDEST_FORMAT_WRITTEN } from "../../../src/state/format
 import { digest } from "../../../src/state/snapshot.ts";
 
 const dir = join(import.meta.dirname, "../../histories");
-const versions = (await readdir(dir)).filter((name) => /^v\d+$/.test(name)).sort();
+const versions = (await readdir(dir))
+  .filter((name) => /^v\d+$/.test(name))
+  .sort((a, b) => Number(a.slice(1)) - Number(b.slice(1)));
 
 interface Expected {
   readonly logFormat: number;
@@ -45,7 +47,7 @@ async function withCopy(version: string, action: (copy: string) => Promise<void>
 
 it("there is a history for every log and event format version", async () => {
   const all = await Promise.all(versions.map(expectedOf));
-  expect(all.map(({ logFormat }) => logFormat)).toEqual([2, 2, 2, 2, 2, 2, 2]);
+  expect(all.map(({ logFormat }) => logFormat)).toEqual([2, 2, 2, 2, 2, 2, 2, 2]);
   expect(new Set(all.map(({ eventFormat }) => eventFormat))).toEqual(
     new Set(
       Array.from(
