@@ -1,6 +1,7 @@
 // The parts of the Docker framework during one leadership term, as the Engine API's handlers see them. Methods reject
 // with an EngineError that has Docker's status and message, and resolve when their change is persisted.
 import type { Clock, Logger, Random } from "../../kernel/ports.ts";
+import type { AgentClient } from "../sdk/agent/client.ts";
 import type { Platform } from "../sdk/platform.ts";
 import type { NamespaceCache } from "../services/store/namespace-cache.ts";
 import type { ContainerConfig, EndpointSettings } from "./containers/api-types.ts";
@@ -24,6 +25,8 @@ export interface EngineBase {
   readonly namespaces: NamespaceCache;
   readonly events: Events;
   readonly agents: Agents;
+  /** Sends requests to agents with the identity of the process. */
+  readonly agentClient: AgentClient;
   /** Aborted when the term ends. */
   readonly signal: AbortSignal;
   /** Undefined until the framework has subscribed for the first time. */

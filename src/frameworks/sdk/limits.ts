@@ -75,3 +75,12 @@ export const DEMAND_NAME_CHARACTERS_MAX = 1_024;
 
 /** Maximum delay between an executor's attempts to subscribe. A restarted agent waits only briefly. Milliseconds. */
 export const EXECUTOR_RETRY_MS_MAX = 500;
+
+/** The TCP handshake with an agent. Milliseconds. */
+export const AGENT_CONNECT_TIMEOUT_MS = 5_000;
+/** The idle timeout of a JSON request to an agent. Milliseconds. */
+export const AGENT_REQUEST_TIMEOUT_MS = 60_000;
+/** How long an unused connection to an agent stays open. Shorter than the agent's own timeout. Milliseconds. */
+export const AGENT_IDLE_CONNECTION_MS = 8_000;
+/** The largest response of an agent that is read into memory. Bytes. */
+export const AGENT_RESPONSE_BYTES_MAX = 512 * 1024 * 1024;
