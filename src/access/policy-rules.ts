@@ -85,7 +85,7 @@ function parseList(field: ListField, json: unknown): Result<readonly string[], s
   return invalid === undefined ? ok(values) : err(`has the value '${invalid}'; expecting ${expected}`);
 }
 
-export function formatRuleValue(value: WorkloadPolicy[PolicyField]): string {
+export function formatRuleValue(value: WorkloadPolicy[PolicyField] = false): string {
   if (typeof value === "boolean") return value ? "allowed" : "denied";
   return typeof value === "string" ? value : value.join(",") || "none";
 }

@@ -16,6 +16,8 @@ export interface WorkloadPolicy {
   readonly plainProcesses: boolean;
   /** Registries or repository prefixes, such as `docker.io/library`. `*` allows every one. */
   readonly registries: readonly string[];
+  /** The seccomp profile `user-namespaces`, which image builds need. Absent means false. */
+  readonly userNamespaces?: boolean;
 }
 
 /** Allows ordinary containers and no access to the host. */
@@ -40,4 +42,5 @@ export const RULE_NAMES = {
   hostNetwork: "host-network",
   plainProcesses: "plain-processes",
   registries: "registries",
+  userNamespaces: "user-namespaces",
 } as const satisfies Readonly<Record<keyof WorkloadPolicy, string>>;

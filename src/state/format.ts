@@ -34,3 +34,6 @@ export const PREEMPTION_SINCE = 9;
 
 /** The first format with addresses that are delegated to executors, and backends that frameworks declare. */
 export const DELEGATED_NETWORK_SINCE = 9;
+
+/** The first format with the workload policy rule user-namespaces. */
+export const USER_NAMESPACES_SINCE = 10;

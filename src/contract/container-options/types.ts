@@ -120,3 +120,6 @@ export interface DeviceMapping {
   /** A subset of `rwm`: read, write, mknod. */
   readonly access: string;
 }
+
+/** The built-in seccomp profile that lets a container create user namespaces and mount file systems in them. */
+export const USER_NAMESPACES_PROFILE = "user-namespaces";

@@ -1,7 +1,12 @@
 // Classifies each Linux option of a container under the rule that governs it.
 import type { WorkloadPolicy } from "../../access/workload-policy.ts";
 import { DEFAULT_CAPABILITIES, parseCapability } from "../container-options/capabilities.ts";
-import type { Capabilities, LinuxOptions, ResourceLimit } from "../container-options/types.ts";
+import {
+  type Capabilities,
+  type LinuxOptions,
+  type ResourceLimit,
+  USER_NAMESPACES_PROFILE,
+} from "../container-options/types.ts";
 import type { Denial } from "./violation.ts";
 
 type Check = (linux: LinuxOptions, policy: WorkloadPolicy, hasHostNetwork: boolean) => Denial | null;
@@ -16,7 +21,9 @@ const CHECKS: Readonly<Record<keyof LinuxOptions, Check | typeof HARMLESS>> = {
   sharesIpc: ({ sharesIpc }, policy) => needsPrivileged(policy, sharesIpc, "the host's IPC namespace"),
   // A named profile may be weaker than the agent's default.
   seccomp: ({ seccomp }, policy) =>
-    needsPrivileged(policy, seccomp !== undefined, `the seccomp profile '${seccomp}'`),
+    seccomp === USER_NAMESPACES_PROFILE
+      ? checkUserNamespaces(policy)
+      : needsPrivileged(policy, seccomp !== undefined, `the seccomp profile '${seccomp}'`),
   sysctls: ({ sysctls = {} }, policy, hasHostNetwork) => {
     const name = Object.keys(sysctls).find((each) => !isNamespacedSysctl(each, hasHostNetwork));
     return needsPrivileged(policy, name !== undefined, `the sysctl '${name}'`);
@@ -61,6 +68,12 @@ export function needsPrivileged(
   what: string,
 ): Denial | null {
   return isRequested === true && !policy.privileged ? { rule: "privileged", what } : null;
+}
+
+function checkUserNamespaces({ userNamespaces, privileged }: WorkloadPolicy): Denial | null {
+  return userNamespaces === true || privileged
+    ? null
+    : { rule: "user-namespaces", what: "containers that create user namespaces, as image builds do" };
 }
 
 function needsDevices(policy: WorkloadPolicy, device: string | undefined): Denial | null {

@@ -6,8 +6,10 @@ import { pathInId, workloadsOf } from "../../access/workloads.ts";
 import { asId, type RoleName } from "../../kernel/ids.ts";
 import { namespaceOwner } from "../../kernel/namespaced-names.ts";
 import { accepted, type Decision, rejected } from "../decide/decision.ts";
+import { mastersTooOld } from "../decide/format.ts";
 import { decideUpdateQuotas } from "../decide/quotas.ts";
 import type { Event } from "../events.ts";
+import { USER_NAMESPACES_SINCE } from "../format.ts";
 import type { ClusterState } from "../model.ts";
 import { unlistedRoles } from "../policy.ts";
 import { NAMESPACE_MEMBERS_MAX, NAMESPACES_MAX } from "./limits.ts";
@@ -25,6 +27,12 @@ import type { NamespaceCommand, NamespaceSettings } from "./types.ts";
 const NAMES_SHOWN = 5;
 
 export function decideNamespace(state: ClusterState, command: NamespaceCommand): Decision {
+  if (
+    "policy" in command &&
+    command.policy.userNamespaces !== undefined &&
+    state.format < USER_NAMESPACES_SINCE
+  )
+    return mastersTooOld();
   switch (command.kind) {
     case "create-namespace":
       return decideCreate(state, command);

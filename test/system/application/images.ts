@@ -7,7 +7,7 @@ import { promisify } from "node:util";
 import { writeImageArchive } from "../../../src/host/containers/busybox-image.ts";
 import { startRegistry } from "../../support/registry.ts";
 
-interface Recipe {
+export interface Recipe {
   readonly name: string;
   readonly tag: string;
   /** Shell commands that fill the current directory. `add PROGRAM…` copies programs with their libraries. */
@@ -93,11 +93,15 @@ function webApp(version: string): Recipe {
   };
 }
 
+export function pushShopImages(directory: string): Promise<void> {
+  return pushImages(directory, [POSTGRES, REDIS, NGINX, webApp("1"), webApp("2")]);
+}
+
 /** Pushes the images into the storage of the registry in `directory`. */
-export async function pushShopImages(directory: string): Promise<void> {
+export async function pushImages(directory: string, recipes: readonly Recipe[]): Promise<void> {
   const registry = await startRegistry(directory);
   try {
-    for (const recipe of [POSTGRES, REDIS, NGINX, webApp("1"), webApp("2")]) {
+    for (const recipe of recipes) {
       const archive = join(directory, "shop.tar");
       await buildImage(recipe, join(directory, "root"), archive);
       await registry.push(archive, recipe.name, recipe.tag);

@@ -349,6 +349,15 @@ test("the default seccomp filter denies io_uring, AF_ALG, AF_VSOCK and disabling
   expect(await denied({ "security-opt": "seccomp=unconfined" })).not.toMatch(/alg|vsock|noAslr/);
 });
 
+test("the seccomp profile user-namespaces permits mounts in a new user namespace, and nowhere else", async () => {
+  const value =
+    "unshare -rm mount -t tmpfs none /tmp && echo inside; mount -t tmpfs none /tmp && echo outside";
+  expect((await run({ value }, docker({}))).output).toBe("");
+  expect((await run({ value }, docker({ "security-opt": "seccomp=user-namespaces" }))).output).toBe(
+    "inside\n",
+  );
+});
+
 test("a program with threads, child processes and sockets runs under the default seccomp filter", async () => {
   const script = [
     'fs.promises.writeFile("file", child_process.execSync("echo hello")).then(() => {',

@@ -147,6 +147,12 @@ test.each<[string, Task, string, Changes]>([
     "privileged",
     PRIVILEGED,
   ],
+  [
+    "user namespaces",
+    docker("security-opt", "seccomp=user-namespaces"),
+    "user-namespaces",
+    { userNamespaces: true },
+  ],
   ["an unknown parameter", docker("userns", "host"), "privileged", PRIVILEGED],
   ["a sysctl that leaves net", docker("sysctl", "net/../kernel/panic=1"), "privileged", PRIVILEGED],
   ["one capability", docker("cap-add", "cap_net_admin"), "capabilities", { capabilities: ["NET_ADMIN"] }],

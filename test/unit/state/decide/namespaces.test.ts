@@ -35,6 +35,12 @@ test("with an older master, namespaces and member tokens are rejected", () => {
   expect(rejectionOf(cluster, { kind: "create-token", token, lifeMs: null })).toContain("older version");
 });
 
+test("with an older master, the rule user-namespaces is rejected", () => {
+  const command = createNamespace("shop", { policy: { userNamespaces: true } });
+  expect(rejectionOf(clusterAt(NAMESPACES_SINCE), command)).toContain("older version");
+  expect(rejectionOf(clusterAt(), command)).toBeNull();
+});
+
 test("a namespace whose quota is refused is not created", () => {
   const cluster = clusterAt();
   const quota = { guarantees: [["cpus", 1_000]], limits: [] } as const;

@@ -3,12 +3,17 @@ import { readFile } from "node:fs/promises";
 import { arch } from "node:os";
 import { join } from "node:path";
 import { capabilitiesOf } from "../../../../contract/container-options/capabilities.ts";
-import type { DeviceMapping, LinuxOptions } from "../../../../contract/container-options/types.ts";
+import {
+  type DeviceMapping,
+  type LinuxOptions,
+  USER_NAMESPACES_PROFILE,
+} from "../../../../contract/container-options/types.ts";
 import { RuntimeFailure } from "../../../runtime.ts";
 import type { ContainerEdits } from "../devices/cdi.ts";
 import { allDevices, devicesAt, type OciDevice } from "../devices/host-devices.ts";
 import { defaultFilter, type SeccompFilter } from "./seccomp.ts";
 import { filterOfProfile } from "./seccomp-profile.ts";
+import { NAMESPACE_SYSCALLS } from "./seccomp-syscalls.ts";
 
 export interface Isolation {
   /** Directory of seccomp profiles in Docker's format. The file name is the profile name. */
@@ -55,6 +60,7 @@ export async function seccompFilterFor(
   if (profile === "unconfined" || !(await supportsSeccomp())) return undefined;
   const capabilities = capabilitiesOf(linux);
   if (profile === undefined) return defaultFilter(capabilities, arch());
+  if (profile === USER_NAMESPACES_PROFILE) return defaultFilter(capabilities, arch(), NAMESPACE_SYSCALLS);
   if (seccompDir === undefined || !/^[\w][\w.-]*$/.test(profile)) {
     const hint = seccompDir === undefined ? ": --seccomp-config-dir is not set" : "";
     throw new RuntimeFailure("launch-failed", `this agent has no seccomp profile "${profile}"${hint}`);

@@ -93,6 +93,11 @@ export const ALLOWED_SYSCALLS: readonly string[] = [
   ARCHITECTURE_SPECIFIC,
 ].flatMap(words);
 
+/** Without CAP_SYS_ADMIN, the kernel permits these calls only to create a user namespace, or inside one. */
+export const NAMESPACE_SYSCALLS: readonly string[] = words(`
+  clone clone3 unshare setns sethostname setdomainname pivot_root
+  mount umount umount2 mount_setattr open_tree move_mount fsopen fspick fsconfig fsmount`);
+
 /** The additional system calls of a container that has the capability. */
 export const SYSCALLS_BY_CAPABILITY: Readonly<Record<string, readonly string[]>> = {
   CAP_BPF: ["bpf"],

@@ -49,8 +49,16 @@ const ARCHITECTURES: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** @param nodeArch a value of `os.arch()` */
-export function defaultFilter(capabilities: readonly string[], nodeArch: string): SeccompFilter {
-  const names = [...ALLOWED_SYSCALLS, ...capabilities.flatMap((name) => SYSCALLS_BY_CAPABILITY[name] ?? [])];
+export function defaultFilter(
+  capabilities: readonly string[],
+  nodeArch: string,
+  additional: readonly string[] = [],
+): SeccompFilter {
+  const names = [
+    ...ALLOWED_SYSCALLS,
+    ...additional,
+    ...capabilities.flatMap((name) => SYSCALLS_BY_CAPABILITY[name] ?? []),
+  ];
   return {
     defaultAction: "SCMP_ACT_ERRNO",
     defaultErrnoRet: EPERM,
