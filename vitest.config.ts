@@ -79,6 +79,15 @@ export default defineConfig({
       },
       {
         test: {
+          name: "docker",
+          include: ["test/docker/**/*.test.ts"],
+          ...REAL_PROCESSES,
+          hookTimeout: 300_000,
+          sequence: { groupOrder: 4 },
+        },
+      },
+      {
+        test: {
           name: "system-load",
           include: LOAD_TESTS,
           ...REAL_PROCESSES,

@@ -35,6 +35,8 @@ export interface SetupClusterOptions {
   readonly agents?: number;
   /** What each agent offers, apart from ports. */
   readonly resources?: string;
+  /** Runs before the daemons start. `production` is the directory that `tepui setup` created. */
+  readonly prepare?: (site: Site, production: string) => Promise<void>;
 }
 
 export async function startSetupCluster(options: SetupClusterOptions = {}): Promise<SetupCluster> {
@@ -51,6 +53,7 @@ export async function startSetupCluster(options: SetupClusterOptions = {}): Prom
     const settings = { ...JSON.parse(await workstation.read(file)), ...agentSettings(site, server, options) };
     await workstation.write(file, JSON.stringify(settings, null, 2));
   }
+  await options.prepare?.(site, production);
   const units = await followSteps(site, steps);
   const exports = (await workstation.read(join(production, "admin/env"))).matchAll(/^export (\w+)='(.*)'$/gm);
   const admin: Environment = Object.fromEntries([...exports].map(([, name, value]) => [name, value]));
@@ -123,7 +126,7 @@ export async function removeCgroups(workDir: string): Promise<void> {
     for (const root of await cgroupDirs(join(workDir, "runtime", runtime))) await removeCgroup(root);
 }
 
-async function removeCgroup(path: string): Promise<void> {
+export async function removeCgroup(path: string): Promise<void> {
   for (const entry of await readdir(path, { withFileTypes: true }))
     if (entry.isDirectory()) await removeCgroup(join(path, entry.name));
   await rmdir(path);

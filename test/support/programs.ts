@@ -8,6 +8,7 @@ import { DEFAULT_PATH, findProgram } from "../../src/agents/runtimes/programs.ts
 
 /** A program's name, or the absolute path of a file, and the Debian package that provides it. */
 const PACKAGES = {
+  buildah: "buildah",
   busybox: "busybox-static",
   bzip2: "bzip2",
   conntrack: "conntrack",
@@ -37,6 +38,7 @@ const PACKAGES = {
   "qemu-system-x86_64": "qemu-system-x86",
   "redis-server": "redis-server",
   runc: "runc",
+  "tini-static": "tini",
   tinyproxy: "tinyproxy-bin",
   xorrisofs: "xorriso",
   "systemd-analyze": "systemd",
@@ -100,6 +102,18 @@ export function ensureKubernetes(env = process.env): Promise<readonly string[]> 
   const packages = ["kubernetes=1.34", "kubernetes-helm", "coredns"];
   const advice = "put Kubernetes 1.34, Helm and CoreDNS on the PATH";
   return ensureFromConda("kubernetes", programs, packages, advice, env);
+}
+
+/** Returns the paths of the docker CLI and of Compose. */
+export function ensureDockerClients(env = process.env): Promise<readonly string[]> {
+  const advice = "put the docker CLI and docker-compose 5 on the PATH";
+  return ensureFromConda(
+    "docker",
+    ["docker", "docker-compose"],
+    ["docker-cli", "docker-compose=5"],
+    advice,
+    env,
+  );
 }
 
 /**

@@ -1,0 +1,70 @@
+// Installs Docker's clients and the reference dockerd into node_modules/.cache.
+import { execFile } from "node:child_process";
+import { existsSync } from "node:fs";
+import { mkdir, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { unpackDebianPackages } from "../support/debian-packages.ts";
+import { ensureDockerClients, ensurePrograms } from "../support/programs.ts";
+
+const run = promisify(execFile);
+const CACHE = process.env.TEPUI_TEST_DOCKER_CACHE ?? join(import.meta.dirname, "../../node_modules/.cache");
+const PYTHON_PACKAGES = ["docker==7.2.*", "testcontainers==4.15.*"];
+const NODE_PACKAGES = ["dockerode@5.0", "testcontainers@10.28"];
+
+export interface DockerPrograms {
+  readonly docker: string;
+  readonly compose: string;
+  /** The files of Debian 13's package, which has API 1.45. Installing it would replace the machine's Docker. */
+  readonly dockerdRoot: string;
+  /** A Python with docker-py and Testcontainers. */
+  readonly python: string;
+  /** A directory with dockerode and Testcontainers. */
+  readonly nodeModules: string;
+}
+
+export async function ensureDocker(): Promise<DockerPrograms> {
+  await ensurePrograms([
+    ...([
+      "containerd",
+      "runc",
+      "busybox",
+      "docker-registry",
+      "curl",
+      "buildah",
+      "tini-static",
+      "python3",
+    ] as const),
+    ...(["ip", "nft", "conntrack", "iptables", "/usr/lib/cni/bridge"] as const),
+    ...(["nginx", "redis-server", "pg_ctlcluster"] as const),
+  ]);
+  const [[docker = "", compose = ""], dockerdRoot, python, node] = await Promise.all([
+    ensureDockerClients(),
+    installOnce("dockerd", (to) => unpackDebianPackages(["docker.io"], to, "trixie")),
+    installOnce("docker-python", async (to) => {
+      await run("/usr/bin/python3", ["-m", "venv", to]);
+      await run(join(to, "bin/pip"), ["install", "--quiet", ...PYTHON_PACKAGES]);
+    }),
+    installOnce("docker-node", (to) =>
+      run("npm", ["install", "--ignore-scripts", "--no-audit", "--prefix", to, ...NODE_PACKAGES]),
+    ),
+  ]);
+  return {
+    docker,
+    compose,
+    dockerdRoot,
+    python: join(python, "bin/python"),
+    nodeModules: join(node, "node_modules"),
+  };
+}
+
+async function installOnce(name: string, install: (directory: string) => Promise<unknown>): Promise<string> {
+  const directory = join(CACHE, name);
+  const marker = join(directory, ".installed");
+  if (existsSync(marker)) return directory;
+  await rm(directory, { recursive: true, force: true });
+  await mkdir(directory, { recursive: true });
+  await install(directory);
+  await writeFile(marker, "");
+  return directory;
+}
