@@ -176,8 +176,11 @@ export function buildSpec(
   const image = imageOf(container);
   const network = networkOf(placement, container);
   const terminal = requestedTerminal(container);
-  const environment = terminal === null ? agentEnvironment : { ...TERMINAL_VARIABLES, ...agentEnvironment };
   const options = parseContainerOptions(command, container, image !== undefined, sandboxesOf(placement));
+  const environment = {
+    ...(terminal === null ? {} : TERMINAL_VARIABLES),
+    ...(options.linux.isBare === true ? {} : agentEnvironment),
+  };
   // As in Mesos, a Docker container ignores the framework's user.
   const user = options.user ?? (container?.type === "DOCKER" ? command.user : userOf(command, framework));
   return {

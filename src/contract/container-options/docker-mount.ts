@@ -5,7 +5,9 @@ import type { OptionsDraft } from "./draft.ts";
 import { normalizeTarget } from "./paths.ts";
 
 const KEYS: ReadonlySet<string> = new Set(
-  "type source src target destination dst readonly ro bind-propagation tmpfs-size tmpfs-mode".split(" "),
+  "type source src target destination dst readonly ro bind-propagation bind-create-src tmpfs-size tmpfs-mode".split(
+    " ",
+  ),
 );
 
 /** @returns a description of the expected format if the value is invalid */
@@ -33,5 +35,9 @@ export function parseMountOption(value: string, draft: OptionsDraft): string | u
   const source = fields.get("source") ?? fields.get("src") ?? "";
   if (fields.get("type") !== "bind" || source.includes(":")) return expected;
   const flags = [isReadOnly ? "ro" : "rw", fields.get("bind-propagation") ?? "rprivate"];
-  return parseVolumeOption(`${source}:${path}:${flags.join(",")}`, draft);
+  return parseVolumeOption(
+    `${source}:${path}:${flags.join(",")}`,
+    draft,
+    fields.get("bind-create-src") !== "false",
+  );
 }

@@ -24,6 +24,7 @@ const IGNORED_PARAMETERS = ["annotation", "label", "log-driver", "name", "pull",
 const parsers: ReadonlyMap<string, Parser> = new Map<string, Parser>([
   ...IGNORED_PARAMETERS.map((key) => [key, () => undefined] as const),
   ["add-host", parseAddHost],
+  ["bare", flagParser("isBare")],
   ["cap-add", (value, draft) => parseCapabilityList(value, draft.addedCapabilities)],
   ["cap-drop", (value, draft) => parseCapabilityList(value, draft.droppedCapabilities)],
   ["cpus", parseCpus],
@@ -88,7 +89,7 @@ function stringParser(key: "entrypoint" | "user"): Parser {
   };
 }
 
-function flagParser(key: "hasInit" | "privileged" | "hasReadOnlyRoot"): Parser {
+function flagParser(key: "hasInit" | "isBare" | "privileged" | "hasReadOnlyRoot"): Parser {
   return (value, { linux }) => {
     const isOn = parseBoolean(value);
     if (isOn === undefined) return "true or false";

@@ -17,8 +17,15 @@ const PROPAGATION: Readonly<Record<string, HostMount["propagation"]>> = {
   rslave: "slave",
 };
 
-/** `/host:/container`, optionally followed by flags such as `:ro`. */
-export function parseVolumeOption(value: string, { mounts }: OptionsDraft): string | undefined {
+/**
+ * `/host:/container`, optionally followed by flags such as `:ro`.
+ * @param isMade whether a missing source is created
+ */
+export function parseVolumeOption(
+  value: string,
+  { mounts }: OptionsDraft,
+  isMade = true,
+): string | undefined {
   const [source = "", path = "", flagList = ""] = value.trim().split(":");
   const target = normalizeTarget(path);
   const flags = flagList.split(",").filter((flag) => flag !== "");
@@ -39,7 +46,7 @@ export function parseVolumeOption(value: string, { mounts }: OptionsDraft): stri
     source,
     target,
     readOnly: flags.includes("ro"),
-    isMade: true,
+    isMade,
     ...(propagation === undefined ? {} : { propagation }),
   });
   return undefined;

@@ -79,6 +79,8 @@ export interface LinuxOptions {
   /** Container Device Interface names: `vendor.com/class=name`. */
   readonly cdiDevices?: readonly string[];
   readonly hasReadOnlyRoot?: boolean;
+  /** The container has no sandbox mount, and only the environment variables of its command. */
+  readonly isBare?: boolean;
   /** Run an init process that reaps orphaned processes. */
   readonly hasInit?: boolean;
   /** Supplementary groups: names from the image, or ids. */

@@ -45,6 +45,7 @@ const CHECKS: Readonly<Record<keyof LinuxOptions, Check | typeof HARMLESS>> = {
   shmBytes: HARMLESS,
   hasReadOnlyRoot: HARMLESS,
   hasInit: HARMLESS,
+  isBare: HARMLESS,
   groups: HARMLESS,
   hosts: HARMLESS,
   dns: HARMLESS,

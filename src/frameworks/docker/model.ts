@@ -2,6 +2,20 @@
 // milliseconds since the epoch.
 import type { ContainerConfig, EndpointSettings, HostConfig, MountPoint } from "./containers/api-types.ts";
 
+/** A mount, with the options that Docker does not report. */
+export interface ContainerMount extends MountPoint {
+  readonly options?: {
+    /** A bind mount's source is created as a directory if it is missing. */
+    readonly createsSource?: boolean;
+    /** A new volume is not filled from the image. */
+    readonly noCopy?: boolean;
+    /** The disk space that a new volume reserves. */
+    readonly sizeMb?: number;
+    /** A tmpfs mount's options, as in mount(8). */
+    readonly tmpfs?: string;
+  };
+}
+
 /** What a create request defines, after validation and merging with the image's configuration. */
 export interface ContainerDefinition {
   /** `sha256:…` */
@@ -10,7 +24,11 @@ export interface ContainerDefinition {
   readonly imageReference: string;
   readonly config: ContainerConfig;
   readonly hostConfig: HostConfig;
-  readonly mounts: readonly MountPoint[];
+  readonly mounts: readonly ContainerMount[];
+  /** The address that `host-gateway` stands for in ExtraHosts. */
+  readonly hostGateway?: string;
+  /** The workload policy ruled out root at creation, so setuid programs have no effect. */
+  readonly hasNoNewPrivileges?: true;
   /** The container runs only on one of these agents, because it mounts a path of the client's machine. */
   readonly agentIds?: readonly string[];
   /** Set for the builder, which clients neither see nor get events for. */

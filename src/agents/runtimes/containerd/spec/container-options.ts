@@ -36,6 +36,7 @@ export async function containerOptions(
   const { sandbox, sandboxMount } = spec;
   const requested = withAllCapabilities(spec.linux ?? {}, await readFile("/proc/self/status", "latin1"));
   const linux = spec.gpus?.possible === undefined ? requested : withoutMknod(requested);
+  const isBare = linux.isBare === true;
   const command = argvOf(spec, image);
   await chownSandbox(sandbox, account);
   const cdiNames = [...(linux.cdiDevices ?? []), ...(spec.gpus?.devices ?? [])];
@@ -50,7 +51,7 @@ export async function containerOptions(
   return {
     argv,
     env: [
-      ...mergeEnvironment(image.settings.env, spec.environment, spec.agentVariables),
+      ...mergeEnvironment(isBare ? [] : image.settings.env, spec.environment, spec.agentVariables),
       ...edits.flatMap(({ env = [] }) => env),
     ],
     account: withIds(
@@ -59,7 +60,7 @@ export async function containerOptions(
     ),
     sandbox,
     sandboxMount,
-    workingDir: spec.workingFolder ?? (image.settings.workingDir || sandboxMount),
+    workingDir: spec.workingFolder ?? (image.settings.workingDir || (isBare ? "/" : sandboxMount)),
     volumes: spec.volumes ?? [],
     imageVolumes: linux.hasReadOnlyRoot === true ? imageVolumes : [],
     mounts: [

@@ -175,7 +175,7 @@ function mountsOf(options: OciOptions): readonly OciMount[] {
   const containerMounts = [
     ...hostFiles.map((path) => bind(path, path === "/etc/resolv.conf" ? (resolvConf ?? path) : path, true)),
     ...(network?.files ?? []).map(({ source, target }) => bind(target, source, false)),
-    bind(sandboxMount, sandbox, false),
+    ...(options.linux.isBare === true ? [] : [bind(sandboxMount, sandbox, false)]),
     ...volumes.map(({ source, target, readOnly }) =>
       bind(target.startsWith("/") ? target : `${sandboxMount}/${target}`, source, readOnly),
     ),

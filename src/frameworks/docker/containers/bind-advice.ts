@@ -1,0 +1,32 @@
+// What to tell a user whose bind mount cannot work on a cluster.
+import type { Container } from "../model.ts";
+
+export const BIND_ALTERNATIVES =
+  "Instead of a bind mount, use a named volume for data, `configs` with `content` in a Compose file, " +
+  "an image that is built with the files, or `docker cp` into the created container";
+
+const SOCKET_ADVICE =
+  "Agents have no Docker socket. For Testcontainers, set TESTCONTAINERS_RYUK_DISABLED=true";
+
+export function isDockerSocket(path: string): boolean {
+  return path.endsWith("/docker.sock");
+}
+
+export function missingSourceMessage(source: string): string {
+  return `invalid mount config for type "bind": bind source path does not exist: ${source}`;
+}
+
+/** Returns Docker's message and the alternatives if a launch failed because the agent lacks a bind mount's source. */
+export function explainMissingBind(
+  { definition }: Pick<Container, "definition">,
+  failure: string,
+): string | undefined {
+  const source = definition.mounts.find(
+    ({ Type, Source }) => Type === "bind" && failure.includes("ENOENT") && failure.includes(`'${Source}'`),
+  )?.Source;
+  if (source === undefined) return undefined;
+  const message = missingSourceMessage(source);
+  if (isDockerSocket(source)) return `${message}. ${SOCKET_ADVICE}`;
+  if (definition.agentIds !== undefined) return message;
+  return `${message}. The container runs on an agent, which does not have the client's files. ${BIND_ALTERNATIVES}`;
+}

@@ -1,0 +1,50 @@
+// Converts Docker's resource options to the requests and limits of a task. A limit is also the request, unless the
+// container has a reservation.
+import type { TaskInfo } from "../../../contract/types.ts";
+import type { DeviceRequest, HostConfig } from "./api-types.ts";
+import { CONTAINER_CPUS_DEFAULT, CONTAINER_MEMORY_MB_DEFAULT } from "./limits.ts";
+
+const BYTES_PER_MB = 2 ** 20;
+const CPU_SHARES_DEFAULT = 1_024;
+const CPU_PERIOD_US_DEFAULT = 100_000;
+
+/** Memory and disk are in megabytes. */
+export interface Requests {
+  readonly cpus: number;
+  readonly mem: number;
+  readonly disk: number;
+  readonly gpus: number;
+}
+
+export function resourceRequests(host: HostConfig): Requests {
+  const { CpuShares = CPU_SHARES_DEFAULT, Memory, MemoryReservation = Memory, DeviceRequests = [] } = host;
+  const mem =
+    MemoryReservation === undefined ? CONTAINER_MEMORY_MB_DEFAULT : MemoryReservation / BYTES_PER_MB;
+  return {
+    // Shares are relative in Docker, so they scale the default request.
+    cpus: cpuLimit(host) ?? toScalar((CONTAINER_CPUS_DEFAULT * CpuShares) / CPU_SHARES_DEFAULT),
+    mem: Math.floor(mem),
+    disk: 0,
+    gpus: DeviceRequests.reduce((sum, request) => sum + gpuCount(request), 0),
+  };
+}
+
+export function resourceLimits(host: HostConfig): NonNullable<TaskInfo["limits"]> {
+  const cpus = cpuLimit(host);
+  const mem = (host.Memory ?? Number.POSITIVE_INFINITY) / BYTES_PER_MB;
+  return { mem: { value: mem }, ...(cpus === undefined ? {} : { cpus: { value: cpus } }) };
+}
+
+function cpuLimit({ NanoCpus, CpuQuota = 0, CpuPeriod = CPU_PERIOD_US_DEFAULT }: HostConfig) {
+  if (NanoCpus !== undefined) return toScalar(NanoCpus / 1e9);
+  return CpuQuota > 0 ? toScalar(CpuQuota / CpuPeriod) : undefined;
+}
+
+/** Scalar resources have three decimals. */
+function toScalar(amount: number): number {
+  return Math.max(1, Math.round(amount * 1_000)) / 1_000;
+}
+
+function gpuCount({ Driver, Count = 0 }: DeviceRequest): number {
+  return Driver === "cdi" ? 0 : Math.abs(Count);
+}

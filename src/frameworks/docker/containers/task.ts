@@ -1,0 +1,199 @@
+// Builds the task that runs a container once, and checks that the user may launch it.
+import { taskUser } from "../../../contract/auth/service-rules.ts";
+import { ALIAS_LABEL, CLUSTER_NETWORK, isDnsName } from "../../../contract/cluster-network.ts";
+import { layerParameters } from "../../../contract/layers/request.ts";
+import { namedVolume, type VolumeRequest } from "../../../contract/named-volumes.ts";
+import type { CommandInfo, ContainerInfo, Labels, NetworkInfo, TaskInfo } from "../../../contract/types.ts";
+import { checkTaskPolicy } from "../../../contract/workload-policy/check-task.ts";
+import { killPolicyWithGrace } from "../../sdk/tasks/task-request.ts";
+import type { EngineBase } from "../engine.ts";
+import { EngineError } from "../http/errors.ts";
+import type { Caller } from "../http/route.ts";
+import type { Container, ContainerDefinition, Endpoint } from "../model.ts";
+import { clusterVolumeName } from "../volumes/names.ts";
+import type { ContainerConfig } from "./api-types.ts";
+import { BIND_ALTERNATIVES } from "./bind-advice.ts";
+import { STOP_SECONDS_DEFAULT } from "./limits.ts";
+import { parametersByField } from "./parameters.ts";
+import { type Requests, resourceLimits, resourceRequests } from "./resources.ts";
+
+const DEFAULT_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+/** Stands for a negative StopTimeout, which waits forever. */
+const STOP_SECONDS_FOREVER = 20 * 86_400;
+
+/** The part of a container that determines its tasks. */
+export type Launchable = Pick<
+  Container,
+  "id" | "namespace" | "name" | "createdBy" | "definition" | "endpoints"
+>;
+
+export interface TaskOptions {
+  readonly taskId: string;
+  /** The task only creates the writable layer. */
+  readonly isLayerOnly: boolean;
+  /** The launch fails if the agent does not have the writable layer. */
+  readonly hasLayer: boolean;
+}
+
+export function taskOf(
+  container: Launchable,
+  options: TaskOptions,
+): Omit<TaskInfo, "agent_id" | "resources"> {
+  const { config, hostConfig } = container.definition;
+  const seconds = config.StopTimeout ?? STOP_SECONDS_DEFAULT;
+  return {
+    name: container.name,
+    task_id: { value: options.taskId },
+    command: commandOf(config),
+    container: containerInfoOf(container, options),
+    labels: labelsOf(container),
+    limits: resourceLimits(hostConfig),
+    kill_policy: killPolicyWithGrace(
+      seconds < 0 ? STOP_SECONDS_FOREVER : Math.min(seconds, STOP_SECONDS_FOREVER),
+    ),
+  };
+}
+
+export function requestsOf({ definition }: Pick<Container, "definition">): Requests {
+  return resourceRequests(definition.hostConfig);
+}
+
+/** The names are those of the masters' listing. */
+export function volumeRequestsOf({
+  namespace,
+  definition,
+}: Pick<Container, "namespace" | "definition">): readonly VolumeRequest[] {
+  return definition.mounts.flatMap(({ Name, Destination, RW, options: { noCopy, sizeMb } = {} }) =>
+    Name === undefined
+      ? []
+      : {
+          name: clusterVolumeName(namespace, Name),
+          containerPath: Destination,
+          readOnly: !RW,
+          ...(noCopy === undefined ? {} : { noCopy }),
+          ...(sizeMb === undefined ? {} : { sizeMb }),
+        },
+  );
+}
+
+export function argvOf({ Entrypoint, Cmd }: ContainerConfig): readonly string[] {
+  return [...(Entrypoint ?? []), ...(Cmd ?? [])];
+}
+
+/** Rejects with 403 if the user's permissions or the namespace's workload policy rule the container out. */
+export async function authorizeLaunch(
+  engine: EngineBase,
+  { rights }: Caller,
+  container: Launchable,
+): Promise<void> {
+  const requirements = {
+    users: [taskUser(container.definition.config.User || "root")],
+    secrets: [],
+    volumes: volumeRequestsOf(container).map(({ name }) => name),
+  };
+  await rights?.loadUserVerdicts(requirements);
+  const rejection = rights?.checkLaunch(requirements);
+  if (rejection !== undefined) throw new EngineError(rejection.status, rejection.body.message);
+  if (policyViolation(engine, container) === null) return;
+  // An operator may have relaxed the policy a moment ago.
+  await engine.namespaces.refresh();
+  const violation = policyViolation(engine, container);
+  if (violation === null) return;
+  const advice = violation.rule === "host-mounts" ? `. ${BIND_ALTERNATIVES}` : "";
+  throw new EngineError(403, violation.message + advice);
+}
+
+function policyViolation({ namespaces }: EngineBase, container: Launchable) {
+  const policy = namespaces.current.policies.get(container.namespace);
+  if (policy === undefined) return null;
+  const task = taskOf(container, { taskId: container.id, isLayerOnly: false, hasLayer: false });
+  return checkTaskPolicy({ name: container.namespace, policy }, task, undefined, "root");
+}
+
+/** Variables are secrets, which the masters encrypt in the log and show to nobody. */
+function commandOf(config: ContainerConfig): CommandInfo {
+  const argv = argvOf(config);
+  const variables = [...environmentOf(config)].map(([name, value]) =>
+    value === ""
+      ? { name, value }
+      : ({ name, type: "SECRET", secret: { type: "VALUE", value: { data: Buffer.from(value) } } } as const),
+  );
+  return {
+    shell: false,
+    value: argv[0] ?? "",
+    arguments: argv,
+    environment: { variables },
+    ...(config.User === "" ? {} : { user: config.User }),
+  };
+}
+
+/** An entry without `=` unsets the variable. The runtime adds HOME, and TERM for a terminal. */
+function environmentOf({ Env, Hostname }: ContainerConfig): ReadonlyMap<string, string> {
+  const variables = new Map([["PATH", DEFAULT_PATH]]);
+  if (Hostname !== "") variables.set("HOSTNAME", Hostname);
+  for (const entry of Env ?? []) {
+    const at = entry.indexOf("=");
+    if (at < 0) variables.delete(entry);
+    else variables.set(entry.slice(0, at), entry.slice(at + 1));
+  }
+  return variables;
+}
+
+function containerInfoOf(container: Launchable, { isLayerOnly, hasLayer }: TaskOptions): ContainerInfo {
+  const { id, definition, endpoints } = container;
+  const { config, imageReference } = definition;
+  const network = networkModeOf(container);
+  return {
+    type: "DOCKER",
+    docker: {
+      image: imageReference,
+      network,
+      parameters: [
+        { key: "bare", value: "true" },
+        ...Object.values(parametersByField(definition)).flat(),
+        ...layerParameters({ id, mustExist: hasLayer, isLayerOnly }),
+      ],
+    },
+    volumes: volumeRequestsOf(container).map(namedVolume),
+    ...(network === "USER" ? { network_infos: endpoints.map((each) => networkInfoOf(container, each)) } : {}),
+    ...(config.Hostname === "" ? {} : { hostname: config.Hostname }),
+    ...terminalOf(definition),
+  };
+}
+
+function networkModeOf({ definition, endpoints }: Launchable): "HOST" | "NONE" | "BRIDGE" | "USER" {
+  const names = endpoints.map(({ taskNetwork }) => taskNetwork);
+  if (definition.config.NetworkDisabled === true || names.length === 0 || names[0] === "none") return "NONE";
+  if (names[0] === "host") return "HOST";
+  return names[0] === "bridge" && names.length === 1 ? "BRIDGE" : "USER";
+}
+
+/** As in Docker, the default network resolves no container names. They could shadow those of services. */
+export function networkInfoOf(container: Launchable, endpoint: Endpoint): NetworkInfo {
+  const name = endpoint.taskNetwork;
+  if (name === CLUSTER_NETWORK || name === "bridge") return { name };
+  const aliases = dnsNamesOf(container, endpoint).filter(isDnsName);
+  return { name, labels: { labels: aliases.map((value) => ({ key: ALIAS_LABEL, value })) } };
+}
+
+export function dnsNamesOf({ id, name, definition }: Launchable, { settings }: Endpoint): readonly string[] {
+  const names = [name, ...(settings.Aliases ?? []), id.slice(0, 12), definition.config.Hostname];
+  return [...new Set(names)].filter((each) => each !== "");
+}
+
+function terminalOf({ config, hostConfig }: ContainerDefinition): Pick<ContainerInfo, "tty_info"> {
+  if (!config.Tty) return {};
+  const [rows = 0, columns = 0] = hostConfig.ConsoleSize ?? [];
+  return { tty_info: rows > 0 && columns > 0 ? { window_size: { rows, columns } } : {} };
+}
+
+function labelsOf({ id, createdBy, definition }: Launchable): Labels {
+  const { Labels: labels } = definition.config;
+  const entries = Object.entries({
+    "tepui.docker.container": id,
+    "tepui.docker.created-by": createdBy ?? undefined,
+    "com.docker.compose.project": labels["com.docker.compose.project"],
+    "com.docker.compose.service": labels["com.docker.compose.service"],
+  });
+  return { labels: entries.flatMap(([key, value]) => (value === undefined ? [] : { key, value })) };
+}
