@@ -1,6 +1,7 @@
 // The parts of the Docker framework during one leadership term, as the Engine API's handlers see them. Methods reject
 // with an EngineError that has Docker's status and message, and resolve when their change is persisted.
 import type { Clock, Logger, Random } from "../../kernel/ports.ts";
+import type { UserRequest } from "../../kernel/user-request.ts";
 import type { AgentClient } from "../sdk/agent/client.ts";
 import type { Platform } from "../sdk/platform.ts";
 import type { NamespaceCache } from "../services/store/namespace-cache.ts";
@@ -11,6 +12,7 @@ import type {
   ContainerDefinition,
   Endpoint,
   EngineEvent,
+  RecordedEvent,
   Health,
   PublishedPort,
 } from "./model.ts";
@@ -48,14 +50,23 @@ export interface Table<Value> {
   get(namespace: string, key: string): Value | undefined;
   list(namespace: string): readonly Value[];
   all(): readonly Value[];
-  put(namespace: string, key: string, value: Value, options?: { readonly secret?: boolean }): Promise<void>;
-  delete(namespace: string, key: string): Promise<void>;
+  /** Rejects with 413 if the key or the value is too large for the store. */
+  put(namespace: string, key: string, value: Value, options?: WriteOptions): Promise<void>;
+  delete(namespace: string, key: string, options?: WriteOptions): Promise<void>;
+}
+
+export interface WriteOptions {
+  readonly secret?: boolean;
+  /** For the audit log; see `userRequestOf`. */
+  readonly request?: UserRequest | undefined;
 }
 
 export interface Events {
   emit(event: EngineEvent): void;
   /** @returns a function that unsubscribes */
-  listen(listener: (event: EngineEvent) => void): () => void;
+  listen(listener: (event: RecordedEvent) => void): () => void;
+  /** The namespace's latest events of this term, oldest first. */
+  recent(namespace: string): readonly RecordedEvent[];
 }
 
 export interface AgentSummary {

@@ -119,3 +119,7 @@ export interface EngineEvent {
   readonly id: string;
   readonly attributes: Readonly<Record<string, string>>;
 }
+
+export interface RecordedEvent extends EngineEvent {
+  readonly time: number;
+}

@@ -3,7 +3,7 @@
 import { createHash } from "node:crypto";
 import { isObject } from "../../kernel/is-object.ts";
 import type { StoreEntry } from "../sdk/index.ts";
-import type { KeyWrite } from "./store-writer.ts";
+import type { KeyWrite, StoreWrite } from "./store-writer.ts";
 
 const KEY_PREFIX = "config/";
 
@@ -51,12 +51,12 @@ export class ConfigStore {
   }
 
   /** Returns groups that write new files before the entries that refer to them, and delete unused files afterwards. */
-  *split(group: readonly KeyWrite[]): Iterable<readonly KeyWrite[]> {
+  *split(group: readonly StoreWrite[]): Iterable<readonly StoreWrite[]> {
     const added: KeyWrite[] = [];
     let mayHaveUnused = false;
-    const writes = group.map(([key, value]): KeyWrite => {
+    const writes = group.map(([key, value]): StoreWrite => {
       if (this.#references.delete(key)) mayHaveUnused = true;
-      return [key, value !== undefined && hasConfigs(value) ? this.#extract(key, value, added) : value];
+      return [key, typeof value === "string" && hasConfigs(value) ? this.#extract(key, value, added) : value];
     });
     for (const write of added) yield [write];
     yield writes;

@@ -48,6 +48,27 @@ export async function fetchNetworks(
   throw new FrameworkError("refused", text, status);
 }
 
+/** An agent as `/slaves` lists it. */
+export interface ListedAgent {
+  readonly id: string;
+  readonly hostname: string;
+  /** `slave(1)@HOST:PORT` */
+  readonly pid: string;
+  readonly active: boolean;
+  readonly resources: { readonly cpus?: number; readonly mem?: number };
+  readonly attributes: Readonly<Record<string, string | number>>;
+}
+
+/** The registered agents, without unreachable ones. @throws FrameworkError */
+export async function fetchAgents(
+  masters: readonly string[],
+  platform: Platform,
+): Promise<readonly ListedAgent[]> {
+  const { status, text } = await query(masters, platform, {}, { method: "GET", path: "/slaves" });
+  if (status !== 200) throw new FrameworkError("refused", text, status);
+  return (JSON.parse(text) as { readonly slaves: readonly ListedAgent[] }).slaves;
+}
+
 /** The reports of `tepui why`, as JSON values. @throws FrameworkError */
 export async function fetchWhy(
   masters: readonly string[],

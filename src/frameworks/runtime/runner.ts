@@ -7,7 +7,7 @@ import { ConfigStore } from "./config-store.ts";
 import type { RunningCore, RuntimePorts } from "./core.ts";
 import { RESTART_DELAY_MS } from "./limits.ts";
 import { Scheduler, type SchedulerSettings } from "./scheduler.ts";
-import { type KeyWrite, LeaseLost, StoreWriter } from "./store-writer.ts";
+import { LeaseLost, type StoreWrite, StoreWriter } from "./store-writer.ts";
 
 /** A core must persist the id from the `subscribed` input under this key, as JSON. */
 const FRAMEWORK_ID_KEY = "framework";
@@ -16,7 +16,7 @@ const FRAMEWORK_ID_KEY = "framework";
 export interface BuiltInFramework<Entry, Core> {
   readonly store: KeyStore;
   readonly scheduler: SchedulerSettings;
-  encode(entry: Entry): KeyWrite;
+  encode(entry: Entry): StoreWrite;
   /** Called at the start of every term. @param stored the whole store, including keys that are not the core's */
   recover(stored: readonly StoreEntry[], ports: RuntimePorts<Entry>, term: Term): Promise<Recovered<Core>>;
 }
@@ -141,7 +141,7 @@ export class FrameworkRunner<Entry, Core> {
   }
 
   /** Lazy, so that a large write does not block the event loop for all of its store changes at once. */
-  *#encode(groups: readonly (readonly Entry[])[], configs: ConfigStore): Iterable<readonly KeyWrite[]> {
+  *#encode(groups: readonly (readonly Entry[])[], configs: ConfigStore): Iterable<readonly StoreWrite[]> {
     for (const group of groups) yield* configs.split(group.map((entry) => this.#framework.encode(entry)));
   }
 

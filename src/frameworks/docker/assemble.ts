@@ -1,0 +1,17 @@
+// Builds the parts of the engine for one leadership term.
+import type { Containers, Engine, EngineBase } from "./engine.ts";
+
+type Parts = Omit<Engine, keyof EngineBase>;
+
+/**
+ * The parts refer to each other through the engine, so a constructor must not use another part. A part stops when
+ * `engine.signal` is aborted.
+ */
+export function assemble(base: EngineBase, containersOf: (engine: Engine) => Containers): Engine {
+  const engine = { ...base } as Engine;
+  Object.assign(engine, {
+    containers: containersOf(engine),
+  } satisfies Partial<Parts>);
+  // Background work that uses other parts starts here.
+  return engine;
+}

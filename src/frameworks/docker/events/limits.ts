@@ -1,0 +1,6 @@
+// Limits of Docker's event stream.
+
+/** Events retained per namespace for `since`, as in dockerd. */
+export const EVENTS_RETAINED_MAX = 256;
+/** A client that leaves more bytes unread is disconnected. */
+export const EVENTS_UNREAD_BYTES_MAX = 8 * 1024 * 1024;

@@ -1,0 +1,29 @@
+// A cache of the masters' list of agents.
+import type { Clock } from "../../../kernel/ports.ts";
+import type { ListedAgent } from "../../runtime/master-queries.ts";
+import type { AgentSummary, Agents } from "../engine.ts";
+import { AGENTS_CACHE_MS } from "./limits.ts";
+
+export function cachedAgents(fetch: () => Promise<readonly ListedAgent[]>, clock: Clock): Agents {
+  let cached: { readonly until: number; readonly agents: Promise<readonly AgentSummary[]> } | undefined;
+  return {
+    list() {
+      if (cached !== undefined && clock.monotonicMs() < cached.until) return cached.agents;
+      const agents = fetch().then((listed) => listed.map(summaryOf));
+      cached = { until: clock.monotonicMs() + AGENTS_CACHE_MS, agents };
+      return agents;
+    },
+  };
+}
+
+function summaryOf({ id, hostname, pid, active, resources, attributes }: ListedAgent): AgentSummary {
+  return {
+    id,
+    hostname,
+    address: pid.slice(pid.indexOf("@") + 1),
+    isActive: active,
+    cpus: resources.cpus ?? 0,
+    memoryMb: resources.mem ?? 0,
+    attributes: Object.fromEntries(Object.entries(attributes).map(([name, value]) => [name, String(value)])),
+  };
+}

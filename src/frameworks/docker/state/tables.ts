@@ -1,0 +1,61 @@
+// The persistent objects of the Docker framework other than containers: JSON values under `KIND/NAMESPACE/KEY`.
+import type { UserRequest } from "../../../kernel/user-request.ts";
+import type { StoreWrite } from "../../runtime/store-writer.ts";
+import type { StoreEntry } from "../../sdk/index.ts";
+import type { Table } from "../engine.ts";
+import { EngineError } from "../http/errors.ts";
+import { DOCKER_OBJECT_CHARACTERS_MAX, KEY_CHARACTERS_MAX } from "./limits.ts";
+
+/** Resolves when the write is persisted. */
+type Write = (write: StoreWrite, request: UserRequest | undefined) => Promise<void>;
+
+/** Returns the function that opens a table. A table is parsed when it is first opened. */
+export function openTables(
+  stored: readonly StoreEntry[],
+  write: Write,
+): <Value>(kind: string) => Table<Value> {
+  const tables = new Map<string, Table<unknown>>();
+  return <Value>(kind: string) => {
+    const table = tables.get(kind) ?? openTable(kind, stored, write);
+    tables.set(kind, table);
+    return table as Table<Value>;
+  };
+}
+
+/** A write that the store rejects would end the term. @throws EngineError 413 */
+export function toStoredJson(value: unknown): string {
+  const json = JSON.stringify(value);
+  if (json.length <= DOCKER_OBJECT_CHARACTERS_MAX) return json;
+  throw new EngineError(
+    413,
+    `the object has ${json.length} characters as JSON; the limit is ${DOCKER_OBJECT_CHARACTERS_MAX}`,
+  );
+}
+
+function openTable(kind: string, stored: readonly StoreEntry[], write: Write): Table<unknown> {
+  const namespaces = new Map<string, Map<string, unknown>>();
+  const set = (namespace: string, key: string, value: unknown): void =>
+    void namespaces.set(namespace, (namespaces.get(namespace) ?? new Map()).set(key, value));
+  for (const { key, value } of stored) {
+    if (!key.startsWith(`${kind}/`)) continue;
+    const [namespace = "", ...rest] = key.slice(kind.length + 1).split("/");
+    set(namespace, rest.join("/"), JSON.parse(value));
+  }
+  const list = (namespace: string) => [...(namespaces.get(namespace)?.values() ?? [])];
+  return {
+    get: (namespace, key) => namespaces.get(namespace)?.get(key),
+    list,
+    all: () => [...namespaces.keys()].flatMap(list),
+    async put(namespace, key, value, { secret = false, request } = {}) {
+      const storeKey = `${kind}/${namespace}/${key}`;
+      if (storeKey.length > KEY_CHARACTERS_MAX) throw new EngineError(400, "the name is too long");
+      const json = toStoredJson(value);
+      set(namespace, key, value);
+      await write([storeKey, secret ? { value: json, secret } : json], request);
+    },
+    async delete(namespace, key, { request } = {}) {
+      if (namespaces.get(namespace)?.delete(key) === true)
+        await write([`${kind}/${namespace}/${key}`, undefined], request);
+    },
+  };
+}
