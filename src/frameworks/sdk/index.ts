@@ -1,6 +1,13 @@
 // `tepui/sdk`: the public API for framework authors.
 
 export type { VirtualPort } from "../../contract/cluster-network.ts";
+export type {
+  AddedImage,
+  ImageDetails,
+  ImageInfo,
+  ImageProgress,
+  RegistryImage,
+} from "../../contract/images/api.ts";
 export type { MessageInit } from "../../contract/message-init.ts";
 export {
   namedVolume,
@@ -45,6 +52,13 @@ export {
   type StatusDetails,
 } from "./executor/executor.ts";
 export type { Identity } from "./identity.ts";
+export {
+  type ImageLoadOptions,
+  type ImagePullOptions,
+  type ImageScope,
+  Images,
+  type ImagesOptions,
+} from "./images.ts";
 export { Namespaces, type NamespacesOptions } from "./namespaces.ts";
 export { Networks, type NetworksOptions } from "./networks.ts";
 export type {

@@ -1,0 +1,225 @@
+// The client of the cluster's images. It does not need a subscribed framework.
+import type { Readable } from "node:stream";
+import type {
+  AddedImage,
+  ImageDetails,
+  ImageInfo,
+  ImageProgress,
+  RegistryImage,
+  TicketRequest,
+  TicketResponse,
+} from "../../contract/images/api.ts";
+import type { Trust } from "../../http/client.ts";
+import { resolvePlatform } from "./default-platform.ts";
+import { FrameworkError } from "./errors.ts";
+import { type Identity, identityHeaders, identityTrust } from "./identity.ts";
+import { STORE_TIMEOUT_MS } from "./limits.ts";
+import type { Platform, Transport } from "./platform.ts";
+import { readResult, startTransfer } from "./transport/image-transfer.ts";
+import { LeaderClient } from "./transport/leader-client.ts";
+import { parseMasters } from "./transport/master-addresses.ts";
+
+/** Options of an `Images` client. */
+export interface ImagesOptions extends Identity {
+  /** `host:port` of one or more masters, as an array or comma-separated. The SDK follows redirects to the leader. */
+  readonly masters: string | readonly string[];
+  /** How long a call is retried until a leader responds, in milliseconds. Default: one minute. */
+  readonly timeoutMs?: number;
+  /** Replaces the clock, randomness or the network to the masters, for tests. */
+  readonly platform?: Partial<Platform>;
+}
+
+/** Whose images a call concerns. Default: those of a member's only namespace, or else of the authenticated principal. */
+export interface ImageScope {
+  /** The namespace; "" is none. */
+  readonly namespace?: string;
+  /** Without a namespace, the principal whose frameworks launch the images. */
+  readonly owner?: string;
+  /** The user for the audit log, when `tepui services` acts for one. Other principals cannot set it. */
+  readonly user?: string | null;
+  /** Aborts the call. */
+  readonly signal?: AbortSignal;
+}
+
+/** Options of a call that contacts a registry. */
+export interface ImagePullOptions extends ImageScope {
+  /** The contents of a Docker config.json with the registry's credentials. Default: the agent's own. */
+  readonly dockerConfig?: string;
+  /** Receives the progress of a pull. */
+  readonly onProgress?: (progress: ImageProgress) => void;
+}
+
+/** Options of a call that sends an archive. */
+export interface ImageLoadOptions extends ImageScope {
+  /** Replaces the archive's tags. The archive must then contain one image. */
+  readonly tags?: readonly string[];
+}
+
+/**
+ * Manages cluster images. A reference is a tag, `NAME@sha256:…`, an image id or a unique prefix of one. The methods
+ * throw a FrameworkError whose `status` is 400 for invalid input, 403 if the caller or the workload policy does not
+ * allow the call, 404 for an unknown image, 409 for a conflict and 413 for an archive that is too large.
+ */
+export class Images {
+  readonly #trust: Trust | null;
+  readonly #transport: Transport;
+  readonly #client: LeaderClient;
+
+  /** @throws Error if `masters` is empty or contains an invalid address */
+  constructor(options: ImagesOptions) {
+    const platform = resolvePlatform(options.platform);
+    const masters = parseMasters(options.masters);
+    this.#trust = identityTrust(options);
+    this.#transport = platform.connect(this.#trust);
+    this.#client = new LeaderClient({
+      masters,
+      headers: identityHeaders(options),
+      transport: this.#transport,
+      platform,
+      timeoutMs: options.timeoutMs ?? STORE_TIMEOUT_MS,
+    });
+  }
+
+  /** Lists the images, without their configurations. */
+  async list(scope: ImageScope = {}): Promise<readonly ImageInfo[]> {
+    return (await this.#request<{ images: ImageInfo[] }>("GET", "", scope)).images;
+  }
+
+  /** Returns one image with its configuration. */
+  inspect(reference: string, scope: ImageScope = {}): Promise<ImageDetails> {
+    return this.#request("GET", "/inspect", scope, { reference });
+  }
+
+  /** Pulls an image from its registry on one agent, and adds it to the catalog. */
+  async pull(reference: string, options: ImagePullOptions = {}): Promise<AddedImage> {
+    const { receipt } = await this.#askRegistry({ action: "pull", reference }, options);
+    return only(await this.#register(receipt, options));
+  }
+
+  /** Asks the registry about an image without pulling it. */
+  async lookUp(reference: string, options: ImagePullOptions = {}): Promise<RegistryImage> {
+    const { found } = await this.#askRegistry({ action: "look-up", reference }, options);
+    return only(found === undefined ? [] : [found]);
+  }
+
+  /**
+   * Loads an archive in the OCI layout or in the format of `docker save`, optionally compressed with gzip. Resolves
+   * when a second agent has a copy, if there is one that can make it.
+   */
+  load(archive: Readable, options: ImageLoadOptions = {}): Promise<readonly AddedImage[]> {
+    return this.#upload("load", archive, undefined, options);
+  }
+
+  /**
+   * Makes an image of one layer from a tar archive of a file system.
+   * @param config the OCI image configuration without `rootfs`, such as `{ config: { Cmd: ["sh"] } }`
+   */
+  async import(
+    archive: Readable,
+    config: Readonly<Record<string, unknown>> = {},
+    options: ImageLoadOptions = {},
+  ): Promise<AddedImage> {
+    return only(await this.#upload("import", archive, config, options));
+  }
+
+  /** Returns a tar archive that is both an OCI layout and in the format of `docker save`. */
+  async save(references: readonly string[], scope: ImageScope = {}): Promise<Readable> {
+    const grant = await this.#ticket({ action: "save", references }, scope);
+    return await startTransfer(grant, { images: grant.images }, this.#trust, scope.signal);
+  }
+
+  /** Gives the image a tag, which is taken from any other image that has it. */
+  tag(reference: string, tag: string, scope: ImageScope = {}): Promise<ImageInfo> {
+    return this.#request("PUT", "/tags", scope, { reference, tag });
+  }
+
+  /** Removes a tag and keeps the image. */
+  async untag(tag: string, scope: ImageScope = {}): Promise<void> {
+    await this.#request("DELETE", "/tags", scope, { tag });
+  }
+
+  /** Removes an image with all its tags, and frees the agents' disks. Fails with 409 while a task runs it, unless forced. */
+  async remove(reference: string, options: ImageScope & { readonly force?: boolean } = {}): Promise<void> {
+    await this.#request("DELETE", "", options, { reference, force: `${options.force === true}` });
+  }
+
+  /**
+   * Removes the images that no task runs and no stored version of a service is pinned to.
+   * @param options `all` includes images that have tags; `only` limits the call to these image ids
+   * @returns the removed images
+   */
+  async prune(
+    options: ImageScope & { readonly all?: boolean; readonly only?: readonly string[] } = {},
+  ): Promise<readonly ImageInfo[]> {
+    const body = { all: options.all === true, only: options.only };
+    return (await this.#request<{ images: ImageInfo[] }>("POST", "/prune", options, {}, body)).images;
+  }
+
+  /** Aborts the requests to the masters. Optional: an idle client does not keep the process alive. */
+  close(): void {
+    this.#transport.close();
+  }
+
+  async #askRegistry(request: TicketRequest, options: ImagePullOptions) {
+    const { dockerConfig, signal, onProgress } = options;
+    const grant = await this.#ticket(request, options);
+    return await readResult(await startTransfer(grant, { dockerConfig }, this.#trust, signal), onProgress);
+  }
+
+  async #upload(
+    action: "load" | "import",
+    archive: Readable,
+    config: Readonly<Record<string, unknown>> | undefined,
+    options: ImageLoadOptions,
+  ): Promise<readonly AddedImage[]> {
+    const { tags, signal } = options;
+    const grant = await this.#ticket({ action, ...(tags === undefined ? {} : { tags }) }, options);
+    const { receipt } = await readResult(
+      await startTransfer(grant, { config }, this.#trust, signal, archive),
+    );
+    const added = await this.#register(receipt, options);
+    return await Promise.all(added.map((each) => this.#awaitCopy(each, options)));
+  }
+
+  async #awaitCopy(added: AddedImage, scope: ImageScope): Promise<AddedImage> {
+    let { image } = added;
+    while (image.isCopying)
+      image = await this.#request<ImageInfo>("GET", "/inspect", scope, { reference: image.id, wait: "true" });
+    return { ...added, image };
+  }
+
+  #ticket(request: TicketRequest, scope: ImageScope): Promise<TicketResponse> {
+    return this.#request("POST", "/tickets", scope, {}, request);
+  }
+
+  async #register(receipt: string | undefined, scope: ImageScope): Promise<readonly AddedImage[]> {
+    return (await this.#request<{ added: AddedImage[] }>("POST", "", scope, {}, { receipt })).added;
+  }
+
+  async #request<Response>(
+    method: "GET" | "POST" | "PUT" | "DELETE",
+    path: string,
+    { namespace, owner, user, signal }: ImageScope,
+    parameters: Readonly<Record<string, string>> = {},
+    body?: object,
+  ): Promise<Response> {
+    const query = new URLSearchParams(parameters);
+    if (namespace) query.set("namespace", namespace);
+    if (owner !== undefined) query.set("owner", owner);
+    if (user) query.set("user", user);
+    const { status, text } = await this.#client.requestText({
+      method,
+      path: `/tepui/v1/images${path}?${query}`,
+      mayBeMissing: true,
+      ...(signal === undefined ? {} : { signal }),
+      ...(body === undefined ? {} : { body: JSON.stringify(body) }),
+    });
+    if (status !== 200) throw new FrameworkError("refused", text, status);
+    return JSON.parse(text) as Response;
+  }
+}
+
+function only<Item>([item]: readonly Item[]): Item {
+  if (item === undefined) throw new FrameworkError("connection-lost", "the response contains no image");
+  return item;
+}
