@@ -1,5 +1,10 @@
 // Joins each server's route table with its documentation, and fails if they do not list the same routes.
-import { AGENT_CALLS, AGENT_PATHS, EXECUTOR_CALLS } from "../../../src/contract/calls/agent-calls.ts";
+import {
+  AGENT_CALLS,
+  AGENT_PATHS,
+  type AgentPathSpec,
+  EXECUTOR_CALLS,
+} from "../../../src/contract/calls/agent-calls.ts";
 import type { CallSpec } from "../../../src/contract/calls/call-spec.ts";
 import { MASTER_CALLS, MASTER_PATHS, SCHEDULER_CALLS } from "../../../src/contract/calls/master-calls.ts";
 import { DNS_HTTP_PATHS } from "../../../src/dns/http-api.ts";
@@ -206,7 +211,9 @@ function agentRoutes(): Routes {
   const byType = (calls: typeof AGENT_CALLS | typeof EXECUTOR_CALLS): Calls =>
     calls.map((call) => [call.type, call]);
   return new Map(
-    AGENT_PATHS.map((each) => [`GET ${each.path}`, mesosRoute(each.needs, "isPublic" in each, false)]),
+    AGENT_PATHS.flatMap(({ path, methods = ["GET"], needs, isPublic = false }: AgentPathSpec) =>
+      methods.map((method) => [`${method} ${path}`, mesosRoute(needs, isPublic, false)] as const),
+    ),
   )
     .set("POST /api/v1", { ...route, calls: callTable(byType(AGENT_CALLS), AGENT_SUMMARIES) })
     .set("POST /api/v1/executor", { ...route, calls: callTable(byType(EXECUTOR_CALLS), EXECUTOR_SUMMARIES) });

@@ -141,8 +141,10 @@ async function servePath(
 ): Promise<void> {
   const row = AGENT_PATHS.find((candidate) => candidate.path === path);
   const { method = "" } = request;
+  const methods = (row as AgentPathSpec | undefined)?.methods ?? ["GET"];
   if (row === undefined) sendText(response, PATH_NOT_FOUND);
-  else if (method !== "GET" && method !== "HEAD") sendText(response, methodNotAllowed("GET", method));
+  else if (!methods.includes(method === "HEAD" ? "GET" : method))
+    sendText(response, methodNotAllowed(methods.join(", "), method));
   else if (isBlockedByRecovery(api, row)) sendText(response, RECOVERING);
   else {
     const rejection = api.client?.authorize(permissionsForPath(row)) ?? null;

@@ -72,6 +72,8 @@ export const EXECUTOR_CALLS: readonly AgentCallSpec<ExecutorCallName>[] = [
 /** A legacy GET endpoint, also served under `/slave(1)`. */
 export interface AgentPathSpec extends AgentSpec {
   readonly path: string;
+  /** Default: GET, which includes HEAD. */
+  readonly methods?: readonly string[];
   /** Requires no authentication. */
   readonly isPublic?: true;
 }
