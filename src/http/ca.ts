@@ -3,6 +3,7 @@ import "reflect-metadata";
 import type { webcrypto } from "node:crypto";
 import { isIP } from "node:net";
 import {
+  AuthorityKeyIdentifierExtension,
   BasicConstraintsExtension,
   ExtendedKeyUsage,
   ExtendedKeyUsageExtension,
@@ -14,6 +15,7 @@ import {
   Pkcs10CertificateRequest,
   Pkcs10CertificateRequestGenerator,
   SubjectAlternativeNameExtension,
+  SubjectKeyIdentifierExtension,
   X509Certificate,
   X509CertificateGenerator,
 } from "@peculiar/x509";
@@ -40,6 +42,10 @@ export interface Subject {
   readonly group?: string;
   /** The subject alternative names: DNS names and IP addresses. */
   readonly hosts: readonly string[];
+  /** A further subject alternative name. */
+  readonly uri?: string;
+  /** The certificate cannot authenticate a server. */
+  readonly isClientOnly?: boolean;
   /** The certificate's lifetime; one year by default. */
   readonly days?: number;
 }
@@ -55,6 +61,7 @@ export async function createCa(name: string, nowMs: number): Promise<KeyPair> {
     extensions: [
       new BasicConstraintsExtension(true, 0, true),
       new KeyUsagesExtension(KeyUsageFlags.keyCertSign | KeyUsageFlags.cRLSign, true),
+      await SubjectKeyIdentifierExtension.create(keys.publicKey),
     ],
   });
   return { cert: pem(certificate), key: await keyPem(keys.privateKey) };
@@ -104,6 +111,11 @@ async function sign(
   const [der] = PemConverter.decode(ca.key);
   if (der === undefined) throw new Error("the CA key is not in PEM format");
   const signingKey = await crypto.subtle.importKey("pkcs8", der, ALGORITHM, false, ["sign"]);
+  // Strict verifiers such as Python 3.13 require the key identifiers of RFC 5280. A CA of an earlier release has none.
+  const issuerKeyId = issuer.getExtension(SubjectKeyIdentifierExtension)?.keyId;
+  const names = subject.hosts.map(generalName);
+  if (subject.uri !== undefined) names.push({ type: "url", value: subject.uri });
+  const serverAuth = subject.isClientOnly === true ? [] : [ExtendedKeyUsage.serverAuth];
   const certificate = await X509CertificateGenerator.create({
     ...lifetime(nowMs, subject.days ?? CERTIFICATE_DAYS),
     subject: distinguishedName(subject),
@@ -114,10 +126,9 @@ async function sign(
     extensions: [
       new BasicConstraintsExtension(false, undefined, true),
       new KeyUsagesExtension(KeyUsageFlags.digitalSignature, true),
-      new ExtendedKeyUsageExtension([ExtendedKeyUsage.serverAuth, ExtendedKeyUsage.clientAuth]),
-      ...(subject.hosts.length === 0
-        ? []
-        : [new SubjectAlternativeNameExtension(subject.hosts.map(generalName))]),
+      new ExtendedKeyUsageExtension([...serverAuth, ExtendedKeyUsage.clientAuth]),
+      ...(names.length === 0 ? [] : [new SubjectAlternativeNameExtension(names)]),
+      ...(issuerKeyId === undefined ? [] : [new AuthorityKeyIdentifierExtension(issuerKeyId)]),
     ],
   });
   return pem(certificate);

@@ -15,7 +15,7 @@ import { IncomingMessage, Server, ServerResponse, STATUS_CODES } from "./node-ht
 const HTTPS_ONLY =
   "this port accepts HTTPS only: use https://, or for Tepui's own programs set TEPUI_CA to the cluster's CA certificate file\n";
 
-export interface HttpServerOptions extends Pick<ServerOptions, "shouldUpgradeCallback"> {
+export interface HttpServerOptions extends Pick<ServerOptions, "shouldUpgradeCallback" | "IncomingMessage"> {
   readonly connections: ConnectionLimit;
   /** Replaces both request timeouts, for tests. Milliseconds. */
   readonly timeoutMs?: number;

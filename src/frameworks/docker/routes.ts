@@ -1,4 +1,4 @@
-// All routes of the Engine API. The first route that matches a request handles it.
+// The routes of the Engine API's objects.
 import type { Route } from "./http/route.ts";
 
 const groups: readonly (readonly Route[])[] = [

@@ -1,9 +1,10 @@
-// Runs the services process: wires the services, jobs and Kubernetes frameworks to the real clock, network and certificates, and
-// starts their REST API.
+// Runs the services process: wires the services, jobs, Kubernetes and Docker frameworks to the real clock, network and
+// certificates, and starts their REST API.
 
 import { randomUUID } from "node:crypto";
 import { hostname } from "node:os";
 import { namespaceNameOf } from "../../access/namespaces.ts";
+import type { DockerListeners } from "../../frameworks/docker/hosting/docker-api.ts";
 import type { RunningJobs } from "../../frameworks/jobs/core/ports.ts";
 import { jobsFramework } from "../../frameworks/jobs/framework.ts";
 import { JOBS_STORE } from "../../frameworks/jobs/place-task.ts";
@@ -49,6 +50,8 @@ export interface ServicesConfig {
   readonly port: number;
   /** The host name advertised to other processes and in the web UI. Derived from `listenHost` if omitted. */
   readonly advertisedHost?: string;
+  /** Docker's Engine API is not served if omitted. */
+  readonly docker?: DockerListeners;
   readonly apiTls: ApiTls;
   readonly allowedHosts: readonly AllowedHost[];
   readonly verbosity: Verbosity;
@@ -87,8 +90,19 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     explainDemand: async (framework, demand, role) =>
       explainDemand(await fetchWhy(masters, platform, demand, namespaceNameOf(role)), framework),
   });
+  const authorizer = createMasterAuthorizer(platform, masters);
+  const advertisedHost = config.advertisedHost ?? reachableHost(config.listenHost);
+  const docker =
+    config.docker &&
+    (await import("./docker-hosting.ts")).hostDocker({
+      ...{ masters, platform, logger, namespaces, authorizer, advertisedHost },
+      listeners: config.docker,
+      listenHost: config.listenHost,
+      tlsFiles: tls?.files,
+    });
   const api = createServicesApi({
     kubernetes,
+    docker: docker?.api,
     namespaces,
     secretStore: store,
     leadership: { now: () => leadership.now(), abdicate: () => leadership.abdicate() },
@@ -96,14 +110,14 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     serverInfo: { version: packageVersion(), masters },
     clock: nodeClock,
     logger,
-    authorizer: createMasterAuthorizer(platform, masters),
+    authorizer,
     trust: tls === null ? null : caOnly(trust),
-    tls: withGateway(tls?.port, kubernetes),
+    tls: withGateway(docker?.api.sharePort(tls?.port) ?? tls?.port, kubernetes),
     allowedHosts: config.allowedHosts,
     verbosity: config.verbosity,
     jobs: () => jobs?.core,
   });
-  const address: string = await listen(api, config);
+  const address: string = formatAddress({ host: advertisedHost, port: await listen(api, config) });
   const scheme = tls === null ? "http" : "https";
   namespaces.start();
   const secrets = new SecretCache({
@@ -143,12 +157,14 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     abdicate: () => runtime.abdicate(),
   };
   runtime.addLeaderTask(kubernetes);
+  await docker?.start(runtime, scheduler, address);
   kubernetes.open();
   runtime.start();
   logger.info("services started", { api: address });
   return {
     address,
     async stop() {
+      docker?.stop();
       kubernetes.close();
       secrets.stop();
       namespaces.stop();
@@ -158,13 +174,10 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
   };
 }
 
-async function listen(
-  api: ServicesApi,
-  { listenHost, port, advertisedHost }: ServicesConfig,
-): Promise<string> {
+/** @returns the bound port */
+async function listen(api: ServicesApi, { listenHost, port }: ServicesConfig): Promise<number> {
   try {
-    const bound = await api.listen(listenHost, port);
-    return formatAddress({ host: advertisedHost ?? reachableHost(listenHost), port: bound.port });
+    return (await api.listen(listenHost, port)).port;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "EADDRINUSE") throw error;
     throw new Error(`port ${port} for the services API is in use; choose another with --port`);

@@ -66,7 +66,9 @@ ${SANDBOX}`,
 # The credentials with which the services authenticate to the masters.
 Environment=${SERVICES_VARIABLES}
 ${GRANT_ACCESS}
-CapabilityBoundingSet=
+# For Docker's published ports below 1024.
+AmbientCapabilities=CAP_NET_BIND_SERVICE
+CapabilityBoundingSet=CAP_NET_BIND_SERVICE
 ${SANDBOX}`,
   agent: `Environment=TEPUI_STATE_DIRECTORY=/var/lib/tepui/agent
 # An agent that left the cluster on SIGUSR1 stays stopped. During startup, the signal itself terminates it.

@@ -41,6 +41,16 @@ export const settings: readonly Setting[] = [
     parse: parseHostFlag,
   },
   {
+    flags: "--docker-port <port>",
+    description: "serve Docker's Engine API on this port, with mutual TLS; usually 2376",
+    parse: parsePort,
+  },
+  {
+    flags: "--docker-socket <path>",
+    description:
+      "serve Docker's Engine API on this Unix socket, which grants this process's user all of its permissions",
+  },
+  {
     flags: "--enable-features <list>",
     description:
       "comma-separated features that definitions may use: gpu_resources, secrets (enabled by default)",
@@ -66,6 +76,8 @@ export interface ServicesFlags extends TlsSettings {
   readonly listen: string;
   readonly port: number;
   readonly hostname?: string;
+  readonly dockerPort?: number;
+  readonly dockerSocket?: string;
   readonly enableFeatures?: ReadonlySet<Feature>;
   readonly disableFeatures?: ReadonlySet<Feature>;
   readonly mesosRole: string;
@@ -120,6 +132,9 @@ async function run(flags: ServicesFlags): Promise<void> {
     listenHost: flags.listen,
     port: flags.port,
     ...(flags.hostname === undefined ? {} : { advertisedHost: flags.hostname }),
+    ...((flags.dockerPort ?? flags.dockerSocket) === undefined
+      ? {}
+      : { docker: { port: flags.dockerPort, socketPath: flags.dockerSocket } }),
     apiTls: toApiTls(flags),
     allowedHosts,
     verbosity: createVerbosity(logger.setLevel, flags.logLevel, nodeClock),

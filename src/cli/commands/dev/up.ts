@@ -77,6 +77,16 @@ const settings: readonly Setting[] = [
     description:
       "create the Kubernetes cluster dev, with one agent and no example job by default; needs root and Kubernetes' programs",
   },
+  {
+    flags: "--docker",
+    description:
+      "serve Docker's Engine API on a Unix socket, with one agent and no example job by default; needs root and containerd",
+  },
+  {
+    flags: "--docker-socket <path>",
+    description: "path of that socket; implies --docker",
+    defaultText: "docker.sock in the data directory",
+  },
   ...preemptionSettings,
   { flags: "--once", description: "exit when the example job finishes, with code 0 if it succeeded" },
   {
@@ -98,6 +108,8 @@ interface UpFlags {
   readonly services: boolean;
   readonly servicesPort?: number;
   readonly kubernetes?: boolean;
+  readonly docker?: boolean;
+  readonly dockerSocket?: string;
   readonly once?: boolean;
   readonly preemption?: boolean;
   readonly preemptionNotice: number;
@@ -111,7 +123,7 @@ export function upCommand(): Command {
 
 async function up(given: UpFlags, command: Command): Promise<void> {
   const startedMs = performance.now();
-  const flags = given.kubernetes === true ? await forKubernetes(given, command) : given;
+  const flags = await forClusterNetwork(given, command);
   const stopRequested = untilStopped();
   const dataDirectory =
     flags.dataDir === undefined ? await mkdtemp(join(tmpdir(), "tepui-")) : resolve(flags.dataDir);
@@ -128,15 +140,37 @@ async function up(given: UpFlags, command: Command): Promise<void> {
   process.exit();
 }
 
-/** A node uses the machine's network namespace, so only one agent can serve as one. */
-async function forKubernetes(flags: UpFlags, command: Command): Promise<UpFlags> {
+/** Returns the flag that needs the services and an agent in the cluster network, if any. */
+function clusterNetworkFlag(flags: UpFlags): "--kubernetes" | "--docker" | undefined {
+  if (flags.kubernetes === true) return "--kubernetes";
+  return hasDocker(flags) ? "--docker" : undefined;
+}
+
+function hasDocker({ docker, dockerSocket }: UpFlags): boolean {
+  return docker === true || dockerSocket !== undefined;
+}
+
+function dockerSocketOf(flags: UpFlags, dataDirectory: string): string | undefined {
+  return hasDocker(flags) ? resolve(flags.dockerSocket ?? join(dataDirectory, "docker.sock")) : undefined;
+}
+
+/** The cluster network and a Kubernetes node use the machine's network namespace, so only one agent can have them. */
+async function forClusterNetwork(flags: UpFlags, command: Command): Promise<UpFlags> {
+  const flag = clusterNetworkFlag(flags);
+  if (flag === undefined) return flags;
   const isDefault = (name: string) => command.getOptionValueSource(name) === "default";
   if (!flags.services || flags.once === true)
-    command.error("error: --kubernetes cannot be used with --no-services or --once");
+    command.error(`error: ${flag} cannot be used with --no-services or --once`);
+  const limit = flag === "--docker" ? "join the cluster network only once" : "be only one Kubernetes node";
   if (!isDefault("agents") && flags.agents !== 1)
-    command.error("error: --kubernetes needs --agents 1, because a machine can be only one Kubernetes node");
-  await (await import("./up-kubernetes.ts")).assertCanRunKubernetes();
-  return { ...flags, agents: 1, example: isDefault("example") ? "none" : flags.example };
+    command.error(`error: ${flag} needs --agents 1, because a machine can ${limit}`);
+  if (hasDocker(flags) && flags.runtime === "process")
+    command.error("error: --docker cannot be used with --runtime process");
+  if (flags.kubernetes === true) await (await import("./up-kubernetes.ts")).assertCanRunKubernetes();
+  if (hasDocker(flags) && process.getuid?.() !== 0)
+    throw new Error("--docker needs root, because the agent runs containers and joins the cluster network");
+  const runtime = hasDocker(flags) ? "containerd" : flags.runtime;
+  return { ...flags, runtime, agents: 1, example: isDefault("example") ? "none" : flags.example };
 }
 
 interface UpRun {
@@ -171,7 +205,7 @@ async function runCluster(
   );
   try {
     const outcome = await Promise.race([
-      runExample(flags, cluster, runtime, run.startedMs),
+      runExample(flags, cluster, runtime, run.startedMs).then(() => announce(flags, dataDirectory)),
       run.stopRequested,
     ]);
     if (outcome === "done" && flags.once !== true) {
@@ -184,7 +218,10 @@ async function runCluster(
     }
     if (outcome !== "done") process.exitCode = EXIT.interrupted;
   } catch (error) {
-    print(["", `${flags.kubernetes === true ? "Startup" : "The job"} failed: ${errorMessage(error)}`]);
+    print([
+      "",
+      `${clusterNetworkFlag(flags) === undefined ? "The job" : "Startup"} failed: ${errorMessage(error)}`,
+    ]);
     print(`The logs of the masters and agents are in ${dataDirectory}/logs.`);
     process.exitCode = EXIT.failed;
   }
@@ -205,7 +242,7 @@ async function runExample(
   cluster: LocalCluster,
   runtime: PreparedRuntime,
   startedMs: number,
-): Promise<"done"> {
+): Promise<void> {
   if (flags.example === "pi" && flags.agents > 0)
     await runPiJob({
       cluster,
@@ -224,6 +261,11 @@ async function runExample(
     const masters = cluster.masters.map(({ api }) => api);
     await (await import("./up-kubernetes.ts")).startKubernetes(masters, cluster.services.api);
   }
+}
+
+async function announce(flags: UpFlags, dataDirectory: string): Promise<"done"> {
+  const socket = dockerSocketOf(flags, dataDirectory);
+  if (socket !== undefined) await (await import("./up-docker.ts")).announceDocker(socket);
   return "done";
 }
 
@@ -251,7 +293,7 @@ async function chooseServicesPort(flags: UpFlags): Promise<number | undefined> {
   if (!flags.services || flags.once === true) return undefined;
   const port = flags.servicesPort ?? flags.port + SERVICES_PORT_OFFSET;
   if (await isPortFree("127.0.0.1", port)) return port;
-  if (flags.kubernetes === true)
+  if (clusterNetworkFlag(flags) !== undefined)
     throw new Error(`port ${port} for the services API is in use; choose another with --services-port`);
   print(`Port ${port} is in use, so services are disabled. Choose another port with --services-port.`);
   return undefined;
@@ -272,6 +314,8 @@ function clusterOptions(
   ];
   const preemptionFlags =
     flags.preemption === true ? ["--preemption", "--preemption-notice", String(flags.preemptionNotice)] : [];
+  const socket = dockerSocketOf(flags, dataDirectory);
+  const servicesFlags = [...logFlags, ...(socket === undefined ? [] : ["--docker-socket", socket])];
   return {
     command: launcherCommand(),
     masters: flags.masters,
@@ -282,9 +326,9 @@ function clusterOptions(
     agentFlags: [
       ...logFlags,
       ...runtime.agentFlags,
-      ...(flags.kubernetes === true ? ["--cluster-network", "on"] : []),
+      ...(clusterNetworkFlag(flags) === undefined ? [] : ["--cluster-network", "on"]),
     ],
-    ...(servicesPort === undefined ? {} : { services: { port: servicesPort, flags: logFlags } }),
+    ...(servicesPort === undefined ? {} : { services: { port: servicesPort, flags: servicesFlags } }),
     cpus: Math.max(2, cpus().length),
     mem: Math.floor(totalmem() / 1024 / 1024 / 2 / Math.max(1, flags.agents)),
     logsToTerminal,

@@ -1,4 +1,5 @@
 // Parses query parameters in all the forms that Docker's clients send.
+import { isObject } from "../../../kernel/is-object.ts";
 import { EngineError } from "./errors.ts";
 
 const FALSE_VALUES = new Set(["", "0", "no", "false", "none"]);
@@ -82,10 +83,6 @@ export interface Filters {
 
 function invalidFilter(detail?: string): EngineError {
   return new EngineError(400, detail === undefined ? "invalid filter" : `invalid filter '${detail}'`);
-}
-
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 /** Values are a list, or the keys of an object. */

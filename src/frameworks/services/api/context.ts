@@ -2,6 +2,7 @@
 
 import type { Verbosity } from "../../../http/verbosity.ts";
 import type { Logger } from "../../../kernel/ports.ts";
+import type { CertificateIssuer } from "../../docker/hosting/issuer.ts";
 import type { JobsApiContext } from "../../jobs/api/context.ts";
 import type { KubernetesClusters } from "../../kubernetes/api/types.ts";
 import type { KeyStore } from "../../sdk/index.ts";
@@ -19,6 +20,7 @@ export interface ApiContext extends JobsApiContext {
   /** The client's rights, on routes that are authorized by path. */
   readonly rights?: Rights;
   readonly kubernetes?: KubernetesClusters;
+  readonly docker?: CertificateIssuer;
   readonly secretStore?: KeyStore;
   readonly namespaces?: Pick<NamespaceCache, "current" | "refresh">;
   readonly settings: DefinitionSettings;

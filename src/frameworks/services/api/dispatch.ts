@@ -6,7 +6,7 @@ import { JobForbidden, restrictedJobs } from "../../jobs/api/authorization.ts";
 import { namespacedJobs } from "../../jobs/api/namespaces.ts";
 import { absolutePath, type Rejection } from "../definitions/index.ts";
 import type { Services } from "../interfaces.ts";
-import type { Gate } from "./auth/gate.ts";
+import { credentialOf, type Gate } from "./auth/gate.ts";
 import { RestrictedServices } from "./auth/restricted-services.ts";
 import type { Rights } from "./auth/rights.ts";
 import type { ApiContext } from "./context.ts";
@@ -25,7 +25,7 @@ export interface Target {
 
 /** Routes that are authorized by service path. Includes `info`, which clients read before they deploy. */
 const SERVICE_PATHS =
-  /^\/v2\/(apps|pods|groups|deployments|queue|tasks|volumes|secrets|kubernetes|discovery|info)(\/|$)/;
+  /^\/v2\/(apps|pods|groups|deployments|queue|tasks|volumes|secrets|kubernetes|docker|discovery|info)(\/|$)/;
 /** Metronome and Chronos routes, which are authorized by job path. */
 const JOB_PATHS = /^\/(v0|v1\/(jobs|queue|scheduler)|scheduler)(\/|$)/;
 
@@ -72,6 +72,7 @@ export async function dispatch(
     query,
     body,
     clientIp: clientIpOf(request),
+    credential: credentialOf(request),
     origin: `${schemeOf(request)}://${headers.host ?? context.serverInfo.address}`,
   };
   const rights = isByPath ? admission?.rights : undefined;

@@ -4,6 +4,7 @@ import { decodeText } from "../../../contract/decode-text.ts";
 import type { Result } from "../../../kernel/result.ts";
 import { absolutePath, parseBody, type Rejection } from "../definitions/index.ts";
 import type { PathId } from "../definitions/types.ts";
+import type { ClientCredential } from "./auth/gate.ts";
 
 export interface ApiRequest {
   readonly method: string;
@@ -15,6 +16,7 @@ export interface ApiRequest {
   /** Empty if the request has no body. */
   readonly body: Uint8Array;
   readonly clientIp: string;
+  readonly credential?: ClientCredential;
   /** The origin that the client used: `http://host:port`. */
   readonly origin: string;
 }

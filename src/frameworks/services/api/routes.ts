@@ -1,5 +1,6 @@
 // The API's route table: method, path, required permission and handler.
 
+import { DOCKER_ROUTES } from "../../docker/hosting/certificate-route.ts";
 import { JOB_ROUTES } from "../../jobs/api/routes.ts";
 import { KUBERNETES_ROUTES } from "../../kubernetes/api/routes.ts";
 import type { ApiContext } from "./context.ts";
@@ -154,4 +155,5 @@ export const ROUTES: readonly Route[] = [
   { method: "GET", path: "/v2/discovery/errors", permission: "view", handle: listLabelErrors },
   ...JOB_ROUTES,
   ...KUBERNETES_ROUTES,
+  ...DOCKER_ROUTES,
 ];

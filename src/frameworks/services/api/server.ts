@@ -38,6 +38,7 @@ export interface ServicesApiOptions {
   /** The store behind /v2/secrets. */
   readonly secretStore?: KeyStore;
   readonly kubernetes?: ApiContext["kubernetes"];
+  readonly docker?: ApiContext["docker"];
   readonly namespaces?: ApiContext["namespaces"];
   /** If absent, every request is allowed. */
   readonly authorizer?: Authorizer;
@@ -227,6 +228,7 @@ class HttpApi implements ServicesApi {
       ...(this.#options.secretStore === undefined ? {} : { secretStore: this.#options.secretStore }),
       ...(this.#options.namespaces === undefined ? {} : { namespaces: this.#options.namespaces }),
       ...(this.#options.kubernetes === undefined ? {} : { kubernetes: this.#options.kubernetes }),
+      ...(this.#options.docker === undefined ? {} : { docker: this.#options.docker }),
       settings,
       clock,
       logger,

@@ -15,7 +15,12 @@ import { type Grant, Rights } from "./rights.ts";
 /** The client's credential: its Authorization header, or else its TLS client certificate. */
 export interface ClientCredential {
   readonly authorization?: string;
-  readonly certificate?: { readonly name: string; readonly role: string; readonly id: string };
+  readonly certificate?: {
+    readonly name: string;
+    readonly role: string;
+    readonly id: string;
+    readonly expiresAt?: number;
+  };
 }
 
 /** Asks the masters whether the client may perform an action. */
@@ -73,8 +78,15 @@ export class Gate {
   /**
    * @param isByPath the route addresses individual services, jobs or secrets, so access to any path admits the request
    */
-  async admit(request: IncomingMessage, permission: Permission, isByPath: boolean): Promise<Admission> {
-    const credential = credentialOf(request);
+  admit(request: IncomingMessage, permission: Permission, isByPath: boolean): Promise<Admission> {
+    return this.admitCredential(credentialOf(request), permission, isByPath);
+  }
+
+  async admitCredential(
+    credential: ClientCredential,
+    permission: Permission,
+    isByPath: boolean,
+  ): Promise<Admission> {
     const primary = await this.#verdict(credential, permission);
     const { rejection: reply, principal, memberships = [] } = primary;
     if (reply !== null && (!isByPath || reply.status !== 403)) return { kind: "rejected", reply };
@@ -148,10 +160,11 @@ function authorizerUnavailable(reason: string): Reply {
   return message(503, `Cannot authorize the request with the masters: ${reason}`);
 }
 
-function credentialOf(request: IncomingMessage): ClientCredential {
+export function credentialOf(request: IncomingMessage): ClientCredential {
   const { authorization } = request.headers;
   if (authorization !== undefined) return { authorization };
   const presented = requestCredential(request);
   if (typeof presented === "string" || presented.kind !== "certificate") return {};
-  return { certificate: { name: presented.name, role: presented.role, id: presented.id } };
+  const { kind: _, ...certificate } = presented;
+  return { certificate };
 }

@@ -1,0 +1,47 @@
+// POST /v2/docker/certificates of the services API, which issues client certificates for the Engine API.
+import { isObject } from "../../../kernel/is-object.ts";
+import type { Rights } from "../../services/api/auth/rights.ts";
+import type { ApiContext } from "../../services/api/context.ts";
+import { errorReply, json, message, type Reply } from "../../services/api/reply.ts";
+import { type ApiRequest, bodyOf } from "../../services/api/request.ts";
+import { EngineError } from "../http/errors.ts";
+
+const DISABLED =
+  'The Docker API is not enabled. Add "docker-port": 2376 to /etc/tepui/services.json on every machine that runs ' +
+  "the services (or start them with --docker-port 2376), restart tepui-services, and open that port in the firewall";
+
+/** A viewer may request a certificate, because it grants nothing beyond the credential for which it stands. */
+export const DOCKER_ROUTES = [
+  { method: "POST", path: "/v2/docker/certificates", permission: "view", handle: issue, body: "json" },
+] as const;
+
+async function issue({ docker, rights }: ApiContext, apiRequest: ApiRequest): Promise<Reply> {
+  if (docker?.port === undefined) return message(501, DISABLED);
+  const body = bodyOf(apiRequest);
+  if (!body.ok) return errorReply(body.error);
+  const { request, namespace, ...unknown } = isObject(body.value)
+    ? body.value
+    : ({} as Record<string, unknown>);
+  const [extra] = Object.keys(unknown);
+  if (extra !== undefined) return message(422, `Unknown field ${extra}`);
+  if (typeof request !== "string")
+    return message(422, "request must be a certificate signing request in PEM format");
+  if (namespace !== undefined && typeof namespace !== "string")
+    return message(422, "namespace must be a string");
+  try {
+    const credential = apiRequest.credential ?? {};
+    const name = namespace?.trim().toLowerCase() ?? defaultNamespace(rights);
+    const issued = await docker.issue({ namespace: name, credential, request });
+    return json({ ...issued, port: docker.port }, 201);
+  } catch (error) {
+    if (error instanceof EngineError) return message(error.status, error.message);
+    throw error;
+  }
+}
+
+function defaultNamespace(rights: Rights | undefined): string {
+  if (rights?.isMember !== true) return "";
+  const [only, ...others] = rights.namespaces;
+  if (only !== undefined && others.length === 0) return only;
+  throw new EngineError(422, `Choose a namespace with --namespace: ${rights.namespaces.join(", ")}`);
+}

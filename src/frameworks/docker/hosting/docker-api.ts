@@ -1,0 +1,215 @@
+// The Engine API in one services process. The leader serves connections, and a standby passes them to the leader.
+import type { AddressInfo, Server, Socket } from "node:net";
+import type { TlsPort } from "../../../http/server.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
+import type { Logger } from "../../../kernel/ports.ts";
+import { peekServerName } from "../../kubernetes/hosting/server-name.ts";
+import type { KeyStore } from "../../sdk/index.ts";
+import type { Engine } from "../engine.ts";
+import { EngineError } from "../http/errors.ts";
+import type { Route } from "../http/route.ts";
+import { EngineServer } from "../http/server.ts";
+import { type AccessOptions, authorize, type Client } from "./access.ts";
+import {
+  type Authority,
+  issueProcessCertificate,
+  LEADER_SERVER_NAME,
+  loadOrCreateAuthority,
+  newGrant,
+  signClientCertificate,
+} from "./authority.ts";
+import type { CertificateIssuer, CertificateRequest, IssuedCertificate } from "./issuer.ts";
+import { DOCKER_LEADER_POLL_MS, DOCKER_LEADER_WAIT_MS_MAX } from "./limits.ts";
+import { listenOnPort, listenOnSocket, requireTls } from "./listeners.ts";
+import { TlsEndpoint } from "./tls-endpoint.ts";
+
+export interface DockerListeners {
+  readonly socketPath?: string | undefined;
+  readonly port?: number | undefined;
+}
+
+export interface DockerApiOptions extends AccessOptions {
+  readonly routes: readonly Route[];
+  readonly store: KeyStore;
+  readonly logger: Logger;
+  /** The engine, while it is active in this process. */
+  engine(): Engine | undefined;
+  /** `host:port` of the leader's services API, if another process is the leader. */
+  otherLeader(): string | undefined;
+  /** The names and addresses under which clients reach this process. */
+  hosts(): readonly string[];
+}
+
+interface Tls {
+  readonly authority: Authority;
+  readonly endpoint: TlsEndpoint;
+}
+
+export class DockerApi implements CertificateIssuer {
+  readonly #options: DockerApiOptions;
+  readonly #server: EngineServer;
+  readonly #listeners: Server[] = [];
+  readonly #sockets = new Set<Socket>();
+  readonly #socketsByTerm = new WeakMap<Engine, Set<Socket>>();
+  #port: number | undefined;
+  #tls: Promise<Tls> | undefined;
+
+  constructor(options: DockerApiOptions) {
+    this.#options = options;
+    this.#server = new EngineServer(options);
+  }
+
+  /** Undefined unless the API listens on a TCP port. */
+  get port(): number | undefined {
+    return this.#port;
+  }
+
+  /** @throws Error that names the setting to change */
+  async listen(host: string, { socketPath, port }: DockerListeners): Promise<void> {
+    if (socketPath !== undefined) {
+      const accept = (socket: Socket) =>
+        void this.#route(this.#track(socket), { grant: null, address: null }, false);
+      this.#addListener(await listenOnSocket(socketPath, accept));
+    }
+    if (port !== undefined) {
+      const accept = (socket: Socket) => requireTls(this.#track(socket), () => this.#acceptTls(socket));
+      const listener = await listenOnPort(host, port, accept);
+      this.#addListener(listener);
+      this.#port = (listener.address() as AddressInfo).port;
+    }
+  }
+
+  close(): void {
+    for (const listener of this.#listeners) listener.close();
+    for (const socket of this.#sockets) socket.destroy();
+  }
+
+  /** Issues this process's certificate again for the next connection, after `hosts` has changed. */
+  renewCertificate(): void {
+    this.#tls = undefined;
+  }
+
+  /**
+   * Takes the standbys' connections from the services port, which is the only port of the leader that they know.
+   * @param port undefined if the services API has no TLS
+   */
+  sharePort(port: TlsPort | undefined): TlsPort {
+    return {
+      allowsPlain: (request) => port?.allowsPlain(request) ?? true,
+      open: (serve) => {
+        const acceptor = port?.open(serve) ?? { accept: serve, close: () => undefined };
+        const accept = (socket: Socket): void =>
+          peekServerName(socket, (name) =>
+            name === LEADER_SERVER_NAME ? this.#acceptTls(this.#track(socket)) : acceptor.accept(socket),
+          );
+        return { accept, close: () => acceptor.close() };
+      },
+    };
+  }
+
+  async issue({ namespace, credential, request }: CertificateRequest): Promise<IssuedCertificate> {
+    const nowMs = this.#options.clock.wallMs();
+    const grant = newGrant(namespace, credential, nowMs);
+    const client = { grant, address: null };
+    const { principal } = await authorize(this.#options, client, "view");
+    const isReadOnly = await authorize(this.#options, client, "change").then(
+      () => false,
+      () => true,
+    );
+    const { authority } = await this.#loadTls();
+    const subject = { request, name: principal ?? "anonymous", grant };
+    const certificate = await signClientCertificate(authority, subject, nowMs).catch(() => {
+      throw new EngineError(422, "request must be a certificate signing request in PEM format");
+    });
+    const expiresAt = new Date(grant.expiresAt).toISOString();
+    return { ca: authority.ca.cert, certificate, namespace, principal, isReadOnly, expiresAt };
+  }
+
+  #addListener(listener: Server): void {
+    listener.on("error", (error) => this.#options.logger.error("Docker API", { error: error.message }));
+    this.#listeners.push(listener);
+  }
+
+  #track(socket: Socket): Socket {
+    this.#sockets.add(socket);
+    return socket.on("error", () => socket.destroy()).once("close", () => this.#sockets.delete(socket));
+  }
+
+  /** Loaded on demand, because a process that only serves its Unix socket needs no CA. */
+  #loadTls(): Promise<Tls> {
+    this.#tls ??= this.#createTls().catch((error: unknown) => {
+      this.#tls = undefined;
+      this.#options.logger.warn("cannot load the Docker API's CA", { error: errorMessage(error) });
+      throw new EngineError(503, `Cannot load the Docker API's CA from the store: ${errorMessage(error)}`);
+    });
+    return this.#tls;
+  }
+
+  async #createTls(): Promise<Tls> {
+    const { store, clock, hosts, logger } = this.#options;
+    const authority = await loadOrCreateAuthority(store, clock.wallMs());
+    const endpoint = new TlsEndpoint({
+      authority,
+      certificate: await issueProcessCertificate(authority, hosts(), clock.wallMs()),
+      logger,
+      onClient: (socket, client, isForwarded) => void this.#route(socket, client, isForwarded),
+    });
+    return { authority, endpoint };
+  }
+
+  #acceptTls(socket: Socket): void {
+    this.#loadTls().then(
+      ({ endpoint }) => (socket.destroyed ? undefined : endpoint.accept(socket)),
+      () => socket.destroy(),
+    );
+  }
+
+  /** A forwarded connection is never forwarded again. */
+  async #route(socket: Socket, client: Client, isForwarded: boolean): Promise<void> {
+    const { clock, engine, otherLeader } = this.#options;
+    const deadline = clock.monotonicMs() + DOCKER_LEADER_WAIT_MS_MAX;
+    let reason = "the services have no leader, or the leader is still starting";
+    while (!socket.destroyed) {
+      const active = engine();
+      if (active !== undefined) return this.#serve(socket, client, active);
+      const leader = isForwarded ? undefined : otherLeader();
+      try {
+        if (leader !== undefined)
+          return await (await this.#loadTls()).endpoint.forward(socket, client, leader);
+      } catch (error) {
+        reason = `the leader at ${leader} does not serve it (${errorMessage(error)}). Every services process needs --docker-port`;
+      }
+      if (clock.monotonicMs() >= deadline) return this.#serveUnavailable(socket, reason);
+      await new Promise<void>((resolve) => clock.after(DOCKER_LEADER_POLL_MS, resolve));
+    }
+  }
+
+  #serve(socket: Socket, client: Client, engine: Engine): void {
+    const sockets = this.#socketsOf(engine).add(socket);
+    socket.once("close", () => sockets.delete(socket));
+    this.#server.serve(socket, {
+      engine: () => (engine.signal.aborted ? unavailable("the leader has changed") : engine),
+      authorize: (access) => authorize(this.#options, client, access),
+    });
+  }
+
+  /** A term's connections close with it, so that their clients connect to the next leader. */
+  #socketsOf(engine: Engine): Set<Socket> {
+    const known = this.#socketsByTerm.get(engine);
+    if (known !== undefined) return known;
+    const sockets = new Set<Socket>();
+    this.#socketsByTerm.set(engine, sockets);
+    engine.signal.addEventListener("abort", () => {
+      for (const socket of sockets) socket.destroy();
+    });
+    return sockets;
+  }
+
+  #serveUnavailable(socket: Socket, reason: string): void {
+    this.#server.serve(socket, { engine: () => unavailable(reason), authorize: () => unavailable(reason) });
+  }
+}
+
+function unavailable(reason: string): never {
+  throw new EngineError(503, `The Docker API is unavailable: ${reason}`);
+}

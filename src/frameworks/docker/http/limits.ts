@@ -1,0 +1,6 @@
+// Limits of the Engine API's HTTP server.
+
+/** Archives, images and build contexts are streamed and have limits of their own. */
+export const DOCKER_JSON_BYTES_MAX = 1024 * 1024;
+/** Per services process, including idle connections. Further connections get a 503. */
+export const DOCKER_CONNECTIONS_MAX = 10_000;

@@ -1,0 +1,83 @@
+// Wires the Docker framework and its Engine API into the services process, which loads this module only if it serves
+// that API.
+import { X509Certificate } from "node:crypto";
+import { hostname, networkInterfaces } from "node:os";
+import type { Engine } from "../../frameworks/docker/engine.ts";
+import {
+  DOCKER_STORE,
+  type DockerFrameworkOptions,
+  dockerFramework,
+} from "../../frameworks/docker/framework.ts";
+import { DockerApi, type DockerListeners } from "../../frameworks/docker/hosting/docker-api.ts";
+import { engineRoutes } from "../../frameworks/docker/routes.ts";
+import { systemRoutes } from "../../frameworks/docker/system/routes.ts";
+import type { FrameworkRuntime } from "../../frameworks/runtime/runtime.ts";
+import { Store } from "../../frameworks/sdk/index.ts";
+import { type Authorizer, Gate } from "../../frameworks/services/api/auth/gate.ts";
+import { nodeClock } from "../node/clock.ts";
+import type { LiveTlsFiles } from "../tls/live-files.ts";
+import { packageVersion } from "../version.ts";
+
+export interface DockerHostingOptions
+  extends Pick<DockerFrameworkOptions, "masters" | "platform" | "logger" | "namespaces"> {
+  readonly listeners: DockerListeners;
+  readonly listenHost: string;
+  readonly advertisedHost: string;
+  /** The certificate of the services API. */
+  readonly tlsFiles: LiveTlsFiles | undefined;
+  readonly authorizer: Authorizer;
+}
+
+type Runtime = Pick<FrameworkRuntime<unknown, unknown>, "add" | "leader">;
+
+export interface DockerHosting {
+  readonly api: DockerApi;
+  /**
+   * Adds the framework to a runtime that has not started, and listens.
+   * @param address `host:port` of this process's services API
+   */
+  start(runtime: Runtime, scheduler: DockerFrameworkOptions["scheduler"], address: string): Promise<void>;
+  stop(): void;
+}
+
+export function hostDocker(options: DockerHostingOptions): DockerHosting {
+  const { masters, platform, logger, namespaces, listenHost } = options;
+  const store = new Store({ masters, name: DOCKER_STORE });
+  let runner: { readonly core: Engine | undefined } | undefined;
+  let otherLeader = (): string | undefined => undefined;
+  const api = new DockerApi({
+    routes: [...systemRoutes({ version: packageVersion(), hostname: hostname() }), ...engineRoutes],
+    store,
+    logger,
+    namespaces,
+    clock: nodeClock,
+    gate: new Gate(options.authorizer, nodeClock),
+    engine: () => runner?.core,
+    otherLeader: () => otherLeader(),
+    hosts: () => hostsOf(options),
+  });
+  options.tlsFiles?.onChange(() => api.renewCertificate());
+  return {
+    api,
+    async start(runtime, scheduler, address) {
+      runner = runtime.add(dockerFramework({ store, scheduler, masters, platform, logger, namespaces }));
+      otherLeader = () => (runtime.leader === address ? undefined : runtime.leader);
+      await api.listen(listenHost, options.listeners);
+    },
+    stop: () => api.close(),
+  };
+}
+
+/** Clients reach the Engine API under the name that they use for the services API. */
+function hostsOf({ advertisedHost, tlsFiles }: DockerHostingOptions): readonly string[] {
+  const hosts =
+    tlsFiles === undefined
+      ? Object.values(networkInterfaces()).flatMap((each = []) => each.map(({ address }) => address))
+      : alternativeNames(tlsFiles.current().cert);
+  return [...new Set([advertisedHost, hostname().toLowerCase(), "localhost", "127.0.0.1", ...hosts])];
+}
+
+function alternativeNames(certificate: Buffer): readonly string[] {
+  const names = new X509Certificate(certificate).subjectAltName ?? "";
+  return [...names.matchAll(/(?:DNS|IP Address):([^,]+)/g)].map(([, name = ""]) => name);
+}
