@@ -44,6 +44,11 @@ export const containerSettings: readonly Setting[] = [
   ),
   repeatableSetting("cap-add", "--cap-add <capability>", "add a Linux capability"),
   repeatableSetting("cap-drop", "--cap-drop <capability>", "drop a Linux capability"),
+  repeatableSetting(
+    "security-opt",
+    "--security-opt <option>",
+    "set a security option, such as seccomp=user-namespaces",
+  ),
   repeatableSetting("device", "--device <device>", "expose a host device to the container"),
   repeatableSetting(
     "log-opt",
@@ -70,6 +75,7 @@ export interface ContainerFlags {
   readonly stopSignal?: string;
   readonly capAdd?: readonly string[];
   readonly capDrop?: readonly string[];
+  readonly securityOpt?: readonly string[];
   readonly device?: readonly string[];
   readonly logOpt?: readonly string[];
   readonly privileged?: boolean;
@@ -144,6 +150,7 @@ function toDockerParameters(flags: ContainerFlags): readonly Parameter[] {
     ["stop-signal", [flags.stopSignal]],
     ["cap-add", flags.capAdd],
     ["cap-drop", flags.capDrop],
+    ["security-opt", flags.securityOpt],
     ["device", flags.device],
     ["log-opt", flags.logOpt],
   ];
