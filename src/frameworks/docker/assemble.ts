@@ -1,5 +1,6 @@
 // Builds the parts of the engine for one leadership term.
 import type { Containers, Engine, EngineBase } from "./engine.ts";
+import { createImages } from "./images/catalog.ts";
 
 type Parts = Omit<Engine, keyof EngineBase>;
 
@@ -11,6 +12,7 @@ export function assemble(base: EngineBase, containersOf: (engine: Engine) => Con
   const engine = { ...base } as Engine;
   Object.assign(engine, {
     containers: containersOf(engine),
+    images: createImages(engine),
   } satisfies Partial<Parts>);
   // Background work that uses other parts starts here.
   return engine;

@@ -1,8 +1,11 @@
 // The parts of the Docker framework during one leadership term, as the Engine API's handlers see them. Methods reject
 // with an EngineError that has Docker's status and message, and resolve when their change is persisted.
+
+import type { ImageDetails } from "../../contract/images/api.ts";
 import type { Clock, Logger, Random } from "../../kernel/ports.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
 import type { AgentClient } from "../sdk/agent/client.ts";
+import type { Images as ClusterImages } from "../sdk/images.ts";
 import type { Platform } from "../sdk/platform.ts";
 import type { NamespaceCache } from "../services/store/namespace-cache.ts";
 import type { ContainerConfig, EndpointSettings } from "./containers/api-types.ts";
@@ -12,9 +15,9 @@ import type {
   ContainerDefinition,
   Endpoint,
   EngineEvent,
-  RecordedEvent,
   Health,
   PublishedPort,
+  RecordedEvent,
 } from "./model.ts";
 
 /** What every part is built from. */
@@ -134,6 +137,10 @@ export interface ResolvedImage {
 }
 
 export interface Images {
+  /** Its errors are FrameworkErrors; see `engineErrorOf`. */
+  readonly client: ClusterImages;
+  /** Like `resolve`, with everything that the catalog has. */
+  inspect(namespace: string, reference: string): Promise<ImageDetails>;
   /** Finds an image by name, id or id prefix, or rejects with 404. */
   resolve(namespace: string, reference: string): Promise<ResolvedImage>;
 }

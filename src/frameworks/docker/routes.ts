@@ -1,8 +1,10 @@
 // The routes of the Engine API's objects.
 import type { Route } from "./http/route.ts";
+import { imageRoutes } from "./images/routes.ts";
 
 const groups: readonly (readonly Route[])[] = [
   // One line per directory.
+  imageRoutes,
 ];
 
 export const engineRoutes: readonly Route[] = groups.flat();

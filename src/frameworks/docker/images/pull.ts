@@ -1,0 +1,60 @@
+// Pulls an image into the namespace's catalog, with Docker's progress messages.
+import type { ImageDetails, ImageProgress } from "../../../contract/images/api.ts";
+import { EngineError } from "../http/errors.ts";
+import type { Call } from "../http/route.ts";
+import { scopeOf } from "./catalog.ts";
+import { familiarName, repositoryOf, shortId } from "./names.ts";
+import type { Report } from "./progress.ts";
+
+const STATUSES = { exists: "Already exists", downloading: "Downloading", complete: "Pull complete" };
+const ARCHITECTURE_ALIASES: Readonly<Record<string, string>> = { x86_64: "amd64", aarch64: "arm64" };
+
+/**
+ * Reports nothing until the registry has the image, so that a missing one is an HTTP error.
+ * @param name fully qualified
+ * @returns the image's id
+ */
+export async function pullImage(
+  call: Pick<Call, "engine" | "caller" | "signal">,
+  name: string,
+  credentials: { readonly dockerConfig?: string },
+  report: Report,
+): Promise<string> {
+  const { engine, caller } = call;
+  const repository = repositoryOf(name);
+  let hasBegun = false;
+  function begin(): void {
+    const status = `Pulling from ${repository.slice(repository.indexOf("/") + 1)}`;
+    if (!hasBegun) report({ status, id: name.slice(repository.length + 1) });
+    hasBegun = true;
+  }
+  function onProgress({ status, layer = "", current, total }: ImageProgress): void {
+    if (status === "message") return;
+    begin();
+    const progressDetail = status === "downloading" ? { current, total } : {};
+    report({ status: STATUSES[status], progressDetail, id: shortId(layer) });
+  }
+  const options = { ...scopeOf(call), ...credentials, onProgress };
+  const { image, digest, isNew } = await engine.images.client.pull(name, options);
+  const id = familiarName(name);
+  begin();
+  report({ status: `Digest: ${digest}` });
+  report({ status: `Status: ${isNew ? "Downloaded newer image" : "Image is up to date"} for ${id}` });
+  const attributes = { ...image.labels, name: familiarName(repository) };
+  engine.events.emit({ namespace: caller.namespace, type: "image", action: "pull", id, attributes });
+  return image.id;
+}
+
+/** Agents pull only for their own platform. @param requested `OS[/ARCHITECTURE[/VARIANT]]`, or an architecture */
+export function requirePlatform({ config }: ImageDetails, requested: string): void {
+  const parts = requested.trim().toLowerCase().split("/").slice(0, 2);
+  if (
+    parts.every((part) => part === config.os || (ARCHITECTURE_ALIASES[part] ?? part) === config.architecture)
+  )
+    return;
+  const own = `${config.os}/${config.architecture}`;
+  throw new EngineError(
+    400,
+    `the platform ${requested} is not supported: the agents use the image for ${own}`,
+  );
+}

@@ -1,0 +1,82 @@
+// The Engine API's representations of an image.
+import type { ImageDetails, ImageInfo } from "../../../contract/images/api.ts";
+import { runConfigOf } from "./catalog.ts";
+import { familiarName } from "./names.ts";
+
+interface HistoryEntry {
+  readonly created?: string;
+  readonly created_by?: string;
+  readonly comment?: string;
+  readonly empty_layer?: boolean;
+}
+
+const EMPTY_CONFIG = {
+  ...{ Hostname: "", Domainname: "", User: "", AttachStdin: false, AttachStdout: false, AttachStderr: false },
+  ...{ Tty: false, OpenStdin: false, StdinOnce: false, Env: null, Cmd: null, Image: "", Volumes: null },
+  ...{ WorkingDir: "", Entrypoint: null, OnBuild: null, Labels: null },
+};
+
+/** The last version in which images have `VirtualSize`. */
+const VIRTUAL_SIZE_UNTIL = 43;
+
+export function createdSeconds(created: string | undefined): number {
+  return Math.floor(Date.parse(created ?? "") / 1000) || 0;
+}
+
+function commonFields({ id, tags, repoDigests, sizeBytes }: ImageInfo, version: number) {
+  return {
+    Id: id,
+    RepoTags: tags.map(familiarName).sort(),
+    RepoDigests: repoDigests.map(familiarName).sort(),
+    Size: sizeBytes,
+    ...(version <= VIRTUAL_SIZE_UNTIL ? { VirtualSize: sizeBytes } : {}),
+  };
+}
+
+export function imageSummary(image: ImageInfo, version: number) {
+  return {
+    ...commonFields(image, version),
+    ParentId: "",
+    Created: createdSeconds(image.created),
+    Labels: Object.keys(image.labels).length === 0 ? null : image.labels,
+    SharedSize: -1,
+    Containers: -1,
+  };
+}
+
+export function imageInspection(image: ImageDetails, version: number, isRedacted: boolean): object {
+  const { architecture, variant, os, author, comment, docker_version, rootfs } = image.config;
+  // buildah writes empty collections where Docker has null.
+  const fields = Object.entries(runConfigOf(image)).filter(
+    ([, value]) => typeof value !== "object" || Object.keys(value ?? {}).length > 0,
+  );
+  return {
+    ...commonFields(image, version),
+    Parent: "",
+    Comment: comment ?? "",
+    ...(image.created === "" ? {} : { Created: image.created }),
+    DockerVersion: docker_version ?? "",
+    Author: author ?? "",
+    Config: { ...EMPTY_CONFIG, ...Object.fromEntries(fields), ...(isRedacted ? { Env: null } : {}) },
+    ...{ Architecture: architecture, Variant: variant, Os: os },
+    GraphDriver: { Data: null, Name: "overlayfs" },
+    RootFS: { Type: "layers", Layers: (rootfs as { diff_ids?: unknown } | undefined)?.diff_ids },
+    Metadata: { LastTagTime: new Date(image.updatedAt).toISOString() },
+  };
+}
+
+/** Newest first. Commands can contain build arguments, so viewers do not get them. */
+export function imageHistory(image: ImageDetails, isRedacted: boolean): readonly object[] {
+  const entries: readonly HistoryEntry[] = Array.isArray(image.config.history) ? image.config.history : [];
+  const sizes = [...image.layerBytes];
+  return entries
+    .map((entry, at) => ({
+      Id: at === entries.length - 1 ? image.id : "<missing>",
+      Created: createdSeconds(entry.created),
+      CreatedBy: isRedacted ? "" : (entry.created_by ?? ""),
+      Tags: at === entries.length - 1 && image.tags.length > 0 ? image.tags.map(familiarName) : null,
+      Size: entry.empty_layer === true ? 0 : (sizes.shift() ?? 0),
+      Comment: entry.comment ?? "",
+    }))
+    .reverse();
+}
