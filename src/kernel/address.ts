@@ -8,7 +8,7 @@ export interface Address {
 }
 
 /** The default port of each kind of process. */
-export const DEFAULT_PORTS = { api: 5050, agent: 5051, raft: 5052, services: 8080 } as const;
+export const DEFAULT_PORTS = { api: 5050, agent: 5051, raft: 5052, services: 8080, docker: 2376 } as const;
 
 const PORT_MAX = 65_535;
 const IPV6_GROUPS = 8;

@@ -164,6 +164,10 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ["Give web four times the share of batch", "tepui weights set web=2 batch=0.5"],
     ["Restore the default weight", "tepui weights set web=1"],
   ],
+  "docker context": [
+    ["Point the docker CLI at your namespace", "tepui docker context --namespace shop"],
+    ["Print the variables for Docker's SDKs and Testcontainers", "tepui docker context --env"],
+  ],
   "kubernetes create": [
     ["Create a cluster from the programs on the agents' PATH", "tepui kubernetes create dev"],
     [

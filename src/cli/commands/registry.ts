@@ -53,6 +53,11 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
         load: async () => (await import("./job/job.ts")).jobCommand(),
       },
       {
+        name: "docker",
+        summary: "use Docker's tools with the cluster",
+        load: async () => (await import("./docker/docker.ts")).dockerCommand(),
+      },
+      {
         name: "kubernetes",
         summary: "run Kubernetes clusters on the shared agents",
         load: async () => (await import("./kubernetes/kubernetes.ts")).kubernetesCommand(),

@@ -152,7 +152,9 @@ function securityGroups({ masters, agents }: ClusterPlan): object {
     master_group: group([
       ...apiPorts.map((port) => allow(sameGroup, "tcp", port + DEFAULT_PORTS.raft - DEFAULT_PORTS.api)),
       ...[clients, cluster].flatMap((from) => [
-        ...[...apiPorts, DEFAULT_PORTS.services, 53].map((port) => allow(from, "tcp", port)),
+        ...[...apiPorts, DEFAULT_PORTS.services, DEFAULT_PORTS.docker, 53].map((port) =>
+          allow(from, "tcp", port),
+        ),
         allow(from, "udp", 53),
       ]),
       allow(cluster, "tcp", 8123),

@@ -132,7 +132,7 @@ function servicesSettings({ masters }: ClusterPlan, machine: Machine): object {
     master: masters.map((each) => formatAddress(each.address)),
     ...(isLocalMachine(machine)
       ? { listen: address.host, port: address.port + DEFAULT_PORTS.services - DEFAULT_PORTS.api }
-      : { listen: "0.0.0.0" }),
+      : { listen: "0.0.0.0", "docker-port": DEFAULT_PORTS.docker }),
     hostname: address.host,
     "tls-cert": "services.pem",
     "tls-key": "services.key",

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { get } from "../../../http/node-http.ts";
 import { print } from "../../output/terminal.ts";
+import { exportLines } from "../docker/shell-exports.ts";
 
 const TIMEOUT_MS = 60_000;
 const POLL_MS = 50;
@@ -13,13 +14,8 @@ export async function announceDocker(socketPath: string): Promise<void> {
     if (performance.now() > deadline) throw new Error(`the Docker API at ${socketPath} did not become ready`);
     await sleep(POLL_MS);
   }
-  const host = `unix://${socketPath}`;
-  print([
-    "",
-    "To use Docker's tools with this cluster:",
-    `export DOCKER_HOST=${/^[\w:/.-]+$/.test(host) ? host : `'${host.replaceAll("'", "'\\''")}'`}`,
-    "export DOCKER_BUILDKIT=0",
-  ]);
+  const variables = { DOCKER_HOST: `unix://${socketPath}`, DOCKER_BUILDKIT: "0" };
+  print(["", "To use Docker's tools with this cluster:", ...exportLines(variables)]);
 }
 
 function hasAgent(socketPath: string): Promise<boolean> {

@@ -32,7 +32,7 @@ async function issue({ docker, rights }: ApiContext, apiRequest: ApiRequest): Pr
     const credential = apiRequest.credential ?? {};
     const name = namespace?.trim().toLowerCase() ?? defaultNamespace(rights);
     const issued = await docker.issue({ namespace: name, credential, request });
-    return json({ ...issued, port: docker.port }, 201);
+    return json({ ...issued, address: `${URL.parse(apiRequest.origin)?.hostname}:${docker.port}` }, 201);
   } catch (error) {
     if (error instanceof EngineError) return message(error.status, error.message);
     throw error;

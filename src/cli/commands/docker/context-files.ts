@@ -1,0 +1,97 @@
+// Reads and writes the files in which Docker's CLI keeps its contexts. Other contexts and settings stay as they are.
+import { createHash } from "node:crypto";
+import { mkdir, readFile, realpath, rename, rm, writeFile } from "node:fs/promises";
+import { homedir } from "node:os";
+import { dirname, join, resolve } from "node:path";
+import { hasCode } from "../../../kernel/errors.ts";
+import { isObject } from "../../../kernel/is-object.ts";
+
+/** Marks the contexts that this command may replace and remove. */
+const DESCRIPTION_PREFIX = "Tepui";
+
+export interface DockerContext {
+  readonly name: string;
+  readonly description: string;
+  /** `tcp://host:port` */
+  readonly host: string;
+  /** PEM. */
+  readonly files: Readonly<Record<"ca" | "cert" | "key", string>>;
+}
+
+export function dockerConfigDirectory({ DOCKER_CONFIG }: NodeJS.ProcessEnv = process.env): string {
+  return DOCKER_CONFIG ? resolve(DOCKER_CONFIG) : join(homedir(), ".docker");
+}
+
+/** The directory with ca.pem, cert.pem and key.pem, which is also what DOCKER_CERT_PATH expects. */
+export function certificateDirectory(config: string, name: string): string {
+  return join(contextDirectory(config, "tls", name), "docker");
+}
+
+export async function ownerOfContext(config: string, name: string): Promise<"tepui" | "other" | undefined> {
+  const meta = await readJson(metaPath(config, name));
+  if (meta === undefined) return undefined;
+  const description = isObject(meta.Metadata) ? String(meta.Metadata.Description) : "";
+  return description.startsWith(DESCRIPTION_PREFIX) ? "tepui" : "other";
+}
+
+export async function writeContext(
+  config: string,
+  { name, description, host, files }: DockerContext,
+): Promise<void> {
+  for (const [file, pem] of Object.entries(files))
+    await write(join(certificateDirectory(config, name), `${file}.pem`), pem);
+  const meta = {
+    Name: name,
+    Metadata: { Description: `${DESCRIPTION_PREFIX}: ${description}` },
+    Endpoints: { docker: { Host: host, SkipTLSVerify: false } },
+  };
+  await write(metaPath(config, name), JSON.stringify(meta));
+}
+
+export async function selectedContext(config: string): Promise<string | undefined> {
+  const { currentContext } = (await readJson(join(config, "config.json"))) ?? {};
+  return typeof currentContext === "string" ? currentContext : undefined;
+}
+
+/** @param name undefined for Docker's default context */
+export async function selectContext(config: string, name: string | undefined): Promise<void> {
+  const path = join(config, "config.json");
+  await write(path, `${JSON.stringify({ ...(await readJson(path)), currentContext: name }, null, "\t")}\n`);
+}
+
+export async function removeContext(config: string, name: string): Promise<void> {
+  if ((await selectedContext(config)) === name) await selectContext(config, undefined);
+  for (const kind of ["meta", "tls"] as const)
+    await rm(contextDirectory(config, kind, name), { recursive: true, force: true });
+}
+
+function contextDirectory(config: string, kind: "meta" | "tls", name: string): string {
+  return join(config, "contexts", kind, createHash("sha256").update(name).digest("hex"));
+}
+
+function metaPath(config: string, name: string): string {
+  return join(contextDirectory(config, "meta", name), "meta.json");
+}
+
+async function readJson(path: string): Promise<Readonly<Record<string, unknown>> | undefined> {
+  const text = await readFile(path, "utf8").catch((error: unknown) => {
+    if (!hasCode(error, "ENOENT")) throw error;
+  });
+  if (text === undefined) return undefined;
+  try {
+    const value: unknown = JSON.parse(text.trim() || "{}");
+    if (isObject(value)) return value;
+  } catch {
+    // The parser's message would quote the file, which holds registry passwords.
+  }
+  throw new Error(`cannot update ${path}: it is not a JSON object`);
+}
+
+/** Atomic, and keeps a symlink. */
+async function write(path: string, text: string): Promise<void> {
+  const target = await realpath(path).catch(() => path);
+  const temporary = `${target}.${process.pid}.tmp`;
+  await mkdir(dirname(target), { recursive: true, mode: 0o700 });
+  await writeFile(temporary, text, { mode: 0o600 });
+  await rename(temporary, target);
+}
