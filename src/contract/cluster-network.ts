@@ -8,6 +8,10 @@ export { CLUSTER_NETWORK, NETWORK_ATTRIBUTE, VIP_DOMAIN } from "../kernel/networ
 export const SERVICE_LABEL = "tepui.service";
 /** NetworkInfo label, repeatable: a name that resolves to the container's address for members of that network. */
 export const ALIAS_LABEL = "tepui.alias";
+/** NetworkInfo label, repeatable: with `db=postgres`, this container resolves `db` as the network's alias `postgres`. */
+export const LINK_LABEL = "tepui.link";
+/** NetworkInfo label: a container that has it with the value `true` on all its networks reaches nothing beyond them. */
+export const INTERNAL_LABEL = "tepui.internal";
 /** NetworkInfo label: the suffix, such as `shop`, under which the container looks up short service names. */
 export const SCOPE_LABEL = "tepui.scope";
 /** Marathon's labels `VIP_0`, `VIP_1` and so on, on the ports of a DiscoveryInfo. */
@@ -37,6 +41,18 @@ export function searchDomains(scope: string | null, domain: string): readonly st
 export function dnsNameOf(name: string, domain: string): string | null {
   if (name.endsWith(`.${SERVICE_SUBDOMAIN}`)) return `${name}.${domain}`;
   return name.endsWith(`.${VIP_DOMAIN}`) ? name.slice(name.indexOf("/") + 1) : null;
+}
+
+/** A container's membership of `cluster` or a named network. */
+export interface NetworkMembership {
+  /** The network. */
+  readonly name: string;
+  /** Names that resolve to the container for the network's members. */
+  readonly aliases: readonly string[];
+  /** With `db=postgres`, this container resolves `db` as the alias `postgres`. */
+  readonly links?: readonly string[];
+  /** A container whose memberships are all internal reaches nothing beyond its networks. */
+  readonly isInternal?: boolean;
 }
 
 /** What an agent reports about itself, in `register` and in `network-status` frames. */

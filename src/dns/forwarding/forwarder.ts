@@ -3,9 +3,9 @@
 import { randomInt } from "node:crypto";
 import { createSocket } from "node:dgram";
 import { connect } from "node:net";
+import { frameTcpMessage, TcpMessageReader } from "../../http/tcp-framing.ts";
 import { type Address, ipVersionOf } from "../../kernel/address.ts";
 import { FORWARD_ATTEMPT_MS_MAX, FORWARD_ATTEMPTS_MAX, FORWARDED_MAX } from "../limits.ts";
-import { frameTcpMessage, TcpMessageReader } from "../protocol/tcp-framing.ts";
 
 export type Transport = "udp" | "tcp";
 

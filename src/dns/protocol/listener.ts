@@ -1,11 +1,11 @@
 // The UDP and TCP sockets of a DNS server. An address that cannot be bound is reported and skipped.
 import { createSocket, type RemoteInfo, type Socket as UdpSocket } from "node:dgram";
 import { createServer, type Server, type Socket } from "node:net";
+import { frameTcpMessage, TcpMessageReader } from "../../http/tcp-framing.ts";
 import { type Address, formatAddress, ipVersionOf } from "../../kernel/address.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import type { Transport } from "../forwarding/forwarder.ts";
 import { TCP_CONNECTIONS_MAX, TCP_IDLE_MS_MAX } from "../limits.ts";
-import { frameTcpMessage, TcpMessageReader } from "./tcp-framing.ts";
 
 /**
  * Never rejects.

@@ -1,6 +1,9 @@
 // Builds the parts of the engine for one leadership term.
 import type { Containers, Engine, EngineBase } from "./engine.ts";
 import { createImages } from "./images/catalog.ts";
+import { reportAttachments } from "./networks/events.ts";
+import { DockerNetworks } from "./networks/networks.ts";
+import { PublishedPorts, type Publishing } from "./ports/ports.ts";
 
 type Parts = Omit<Engine, keyof EngineBase>;
 
@@ -8,12 +11,19 @@ type Parts = Omit<Engine, keyof EngineBase>;
  * The parts refer to each other through the engine, so a constructor must not use another part. A part stops when
  * `engine.signal` is aborted.
  */
-export function assemble(base: EngineBase, containersOf: (engine: Engine) => Containers): Engine {
+export function assemble(
+  base: EngineBase,
+  publishing: Publishing,
+  containersOf: (engine: Engine) => Containers,
+): Engine {
   const engine = { ...base } as Engine;
   Object.assign(engine, {
     containers: containersOf(engine),
     images: createImages(engine),
+    networks: new DockerNetworks(engine),
+    ports: new PublishedPorts(engine, publishing),
   } satisfies Partial<Parts>);
   // Background work that uses other parts starts here.
+  engine.containers.watch((before, after) => reportAttachments(engine, before, after));
   return engine;
 }

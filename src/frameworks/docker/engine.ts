@@ -8,7 +8,7 @@ import type { AgentClient } from "../sdk/agent/client.ts";
 import type { Images as ClusterImages } from "../sdk/images.ts";
 import type { Platform } from "../sdk/platform.ts";
 import type { NamespaceCache } from "../services/store/namespace-cache.ts";
-import type { ContainerConfig, EndpointSettings } from "./containers/api-types.ts";
+import type { ContainerConfig } from "./containers/api-types.ts";
 import type { Caller } from "./http/route.ts";
 import type {
   Container,
@@ -19,6 +19,7 @@ import type {
   PublishedPort,
   RecordedEvent,
 } from "./model.ts";
+import type { Network, NetworkRequest } from "./networks/model.ts";
 
 /** What every part is built from. */
 export interface EngineBase {
@@ -146,12 +147,29 @@ export interface Images {
 }
 
 export interface Networks {
-  /** Validates the networks of a create request. `mode` is `HostConfig.NetworkMode`. */
+  /** The built-in networks and the namespace's own. */
+  list(namespace: string): Promise<readonly Network[]>;
+  /** Finds a network by id, name or unique id prefix, or rejects with 404. */
+  find(namespace: string, reference: string): Promise<Network>;
+  /** @returns the id and the warnings */
+  create(caller: Caller, request: NetworkRequest): Promise<{ id: string; warnings: readonly string[] }>;
+  remove(caller: Caller, network: Network): Promise<void>;
+  /** The range of all container addresses; null if the cluster network is turned off. */
+  range(): Promise<string | null>;
+  /**
+   * Validates the networks of a create request. `mode` is `HostConfig.NetworkMode`, `requested` is the unvalidated
+   * `NetworkingConfig.EndpointsConfig`, and `links` is `HostConfig.Links`.
+   */
   endpointsFor(
     namespace: string,
     mode: string,
-    requested: Readonly<Record<string, EndpointSettings>>,
+    requested: unknown,
+    options?: { readonly links?: readonly string[] | null; readonly warn?: (warning: string) => void },
   ): Promise<readonly Endpoint[]>;
+  /** Resolves when a container that has just started can be reached by its names from all agents. Never rejects. */
+  announce(containerId: string): Promise<void>;
+  /** Applies a change of the container's endpoints or name to its task, if it is running. */
+  apply(containerId: string): Promise<void>;
 }
 
 export interface Volumes {

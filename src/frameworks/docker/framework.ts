@@ -12,6 +12,7 @@ import type { NamespaceCache } from "../services/store/namespace-cache.ts";
 import { assemble } from "./assemble.ts";
 import type { Containers, Engine } from "./engine.ts";
 import { createEventLog } from "./events/event-log.ts";
+import type { Publishing } from "./ports/ports.ts";
 import { cachedAgents } from "./state/agents.ts";
 import { openTables } from "./state/tables.ts";
 
@@ -25,6 +26,7 @@ export interface DockerFrameworkOptions {
   readonly platform: Platform;
   readonly logger: Logger;
   readonly namespaces: NamespaceCache;
+  readonly publishing: Publishing;
 }
 
 export function dockerFramework(options: DockerFrameworkOptions): BuiltInFramework<StoreWrite, Engine> {
@@ -47,7 +49,8 @@ export function dockerFramework(options: DockerFrameworkOptions): BuiltInFramewo
           frameworkId: () => undefined,
           table: openTables(stored, (write) => outbox.add({ entries: [write], actions: [] })),
         },
-        () => ({}) as Containers,
+        options.publishing,
+        () => ({ watch: () => () => undefined }) as unknown as Containers,
       );
       return { core: engine, roles: ["*"], handle: async () => undefined, stop: () => term.abort() };
     },

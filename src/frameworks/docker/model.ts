@@ -43,14 +43,20 @@ export interface Endpoint {
   /** The name of the network in tasks. */
   readonly taskNetwork: string;
   readonly settings: EndpointSettings;
+  /** `ALIAS=NAME` for each link, where NAME is an alias of the linked container. */
+  readonly links?: readonly string[];
+  readonly isInternal?: true;
 }
 
 /** A port that the API's hosts forward to a running container. */
 export interface PublishedPort {
   readonly containerPort: number;
   readonly protocol: "tcp" | "udp";
+  /** "" means all IPv4 and IPv6 addresses. */
   readonly hostIp: string;
   readonly hostPort: number;
+  /** Only in a request: any free port from `hostPort` to this one. */
+  readonly lastHostPort?: number;
 }
 
 /** One start of a container, which is one task. */

@@ -1,5 +1,5 @@
 // The client of the masters' named networks and virtual addresses. It does not need a subscribed framework.
-import type { VirtualPort } from "../../contract/cluster-network.ts";
+import type { NetworkMembership, VirtualPort } from "../../contract/cluster-network.ts";
 import type { NetworkListing, VirtualAddressInfo } from "../../contract/network-listing.ts";
 import { resolvePlatform } from "./default-platform.ts";
 import { type Identity, identityHeaders, identityTrust } from "./identity.ts";
@@ -59,6 +59,19 @@ export class Networks {
     await this.#request("DELETE", "networks", { name });
   }
 
+  /**
+   * Replaces the networks and aliases of a running task on the cluster network, which keeps its address. Resolves when
+   * the agents have applied them, also if nothing has changed. Fails with status 404 if the task has ended, and 409 if it
+   * cannot join the networks.
+   */
+  async setTaskNetworks(
+    frameworkId: string,
+    taskId: string,
+    networks: readonly NetworkMembership[],
+  ): Promise<void> {
+    await this.#request("PUT", "task-networks", {}, JSON.stringify({ frameworkId, taskId, networks }));
+  }
+
   /** Lists the virtual addresses that the client may view. */
   async addresses(): Promise<readonly VirtualAddressInfo[]> {
     const text = await this.#request("GET", "virtual-addresses");
@@ -88,7 +101,7 @@ export class Networks {
   }
 
   #request(
-    method: "GET" | "POST" | "DELETE",
+    method: "GET" | "POST" | "PUT" | "DELETE",
     resource: string,
     query: Record<string, string> = {},
     body?: string,

@@ -9,9 +9,13 @@ import {
   dockerFramework,
 } from "../../frameworks/docker/framework.ts";
 import { DockerApi, type DockerListeners } from "../../frameworks/docker/hosting/docker-api.ts";
+import { createDialer } from "../../frameworks/docker/ports/dialer.ts";
+import { PortForwarder } from "../../frameworks/docker/ports/forwarder.ts";
+import type { PortRange } from "../../frameworks/docker/ports/ranges.ts";
 import { engineRoutes } from "../../frameworks/docker/routes.ts";
 import { systemRoutes } from "../../frameworks/docker/system/routes.ts";
 import type { FrameworkRuntime } from "../../frameworks/runtime/runtime.ts";
+import { connectToAgents } from "../../frameworks/sdk/agent/connect.ts";
 import { Store } from "../../frameworks/sdk/index.ts";
 import { type Authorizer, Gate } from "../../frameworks/services/api/auth/gate.ts";
 import { nodeClock } from "../node/clock.ts";
@@ -21,6 +25,8 @@ import { packageVersion } from "../version.ts";
 export interface DockerHostingOptions
   extends Pick<DockerFrameworkOptions, "masters" | "platform" | "logger" | "namespaces"> {
   readonly listeners: DockerListeners;
+  /** The host ports that containers may publish. */
+  readonly publishedPorts: readonly PortRange[];
   readonly listenHost: string;
   readonly advertisedHost: string;
   /** The certificate of the services API. */
@@ -43,6 +49,9 @@ export interface DockerHosting {
 export function hostDocker(options: DockerHostingOptions): DockerHosting {
   const { masters, platform, logger, namespaces, listenHost } = options;
   const store = new Store({ masters, name: DOCKER_STORE });
+  const stopped = new AbortController();
+  const dial = createDialer(connectToAgents({ masters, platform }), nodeClock);
+  const forwarder = new PortForwarder({ dial, clock: nodeClock, logger });
   let runner: { readonly core: Engine | undefined } | undefined;
   let otherLeader = (): string | undefined => undefined;
   const api = new DockerApi({
@@ -60,11 +69,23 @@ export function hostDocker(options: DockerHostingOptions): DockerHosting {
   return {
     api,
     async start(runtime, scheduler, address) {
-      runner = runtime.add(dockerFramework({ store, scheduler, masters, platform, logger, namespaces }));
+      const ownPorts = async (): Promise<readonly number[]> => {
+        const agents = (await runner?.core?.agents.list()) ?? [];
+        const addresses = [address, ...masters, ...agents.map((agent) => agent.address)];
+        return [api.port ?? 0, ...addresses.map((each) => Number(each.split(":").at(-1)))];
+      };
+      const publishing = { forwarder, allowed: options.publishedPorts, ownPorts };
+      runner = runtime.add(
+        dockerFramework({ publishing, store, scheduler, masters, platform, logger, namespaces }),
+      );
       otherLeader = () => (runtime.leader === address ? undefined : runtime.leader);
       await api.listen(listenHost, options.listeners);
+      void forwarder.follow(store, stopped.signal);
     },
-    stop: () => api.close(),
+    stop() {
+      stopped.abort();
+      api.close();
+    },
   };
 }
 

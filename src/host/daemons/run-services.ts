@@ -5,6 +5,7 @@ import { randomUUID } from "node:crypto";
 import { hostname } from "node:os";
 import { namespaceNameOf } from "../../access/namespaces.ts";
 import type { DockerListeners } from "../../frameworks/docker/hosting/docker-api.ts";
+import type { PortRange } from "../../frameworks/docker/ports/ranges.ts";
 import type { RunningJobs } from "../../frameworks/jobs/core/ports.ts";
 import { jobsFramework } from "../../frameworks/jobs/framework.ts";
 import { JOBS_STORE } from "../../frameworks/jobs/place-task.ts";
@@ -51,7 +52,7 @@ export interface ServicesConfig {
   /** The host name advertised to other processes and in the web UI. Derived from `listenHost` if omitted. */
   readonly advertisedHost?: string;
   /** Docker's Engine API is not served if omitted. */
-  readonly docker?: DockerListeners;
+  readonly docker?: DockerListeners & { readonly publishedPorts: readonly PortRange[] };
   readonly apiTls: ApiTls;
   readonly allowedHosts: readonly AllowedHost[];
   readonly verbosity: Verbosity;
@@ -97,6 +98,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     (await import("./docker-hosting.ts")).hostDocker({
       ...{ masters, platform, logger, namespaces, authorizer, advertisedHost },
       listeners: config.docker,
+      publishedPorts: config.docker.publishedPorts,
       listenHost: config.listenHost,
       tlsFiles: tls?.files,
     });

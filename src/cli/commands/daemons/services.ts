@@ -1,5 +1,7 @@
 // `tepui services`: runs the scheduler for services and jobs, which serves Marathon's REST API.
-import { Command } from "commander";
+import { Command, InvalidArgumentError } from "commander";
+import { PUBLISHED_PORTS_DEFAULT } from "../../../frameworks/docker/ports/limits.ts";
+import { type PortRange, parsePortRanges } from "../../../frameworks/docker/ports/ranges.ts";
 import { defaultSettings, type Feature } from "../../../frameworks/services/definitions/index.ts";
 import { runServices } from "../../../host/daemons/run-services.ts";
 import type { LogLevel } from "../../../host/logging/levels.ts";
@@ -46,6 +48,12 @@ export const settings: readonly Setting[] = [
     parse: parsePort,
   },
   {
+    flags: "--docker-published-ports <ranges>",
+    description: "the host ports that Docker's clients may publish, or `none`",
+    parse: parsePublishedPorts,
+    defaultText: PUBLISHED_PORTS_DEFAULT,
+  },
+  {
     flags: "--docker-socket <path>",
     description:
       "serve Docker's Engine API on this Unix socket, which grants this process's user all of its permissions",
@@ -78,6 +86,7 @@ export interface ServicesFlags extends TlsSettings {
   readonly hostname?: string;
   readonly dockerPort?: number;
   readonly dockerSocket?: string;
+  readonly dockerPublishedPorts?: readonly PortRange[];
   readonly enableFeatures?: ReadonlySet<Feature>;
   readonly disableFeatures?: ReadonlySet<Feature>;
   readonly mesosRole: string;
@@ -134,7 +143,13 @@ async function run(flags: ServicesFlags): Promise<void> {
     ...(flags.hostname === undefined ? {} : { advertisedHost: flags.hostname }),
     ...((flags.dockerPort ?? flags.dockerSocket) === undefined
       ? {}
-      : { docker: { port: flags.dockerPort, socketPath: flags.dockerSocket } }),
+      : {
+          docker: {
+            port: flags.dockerPort,
+            socketPath: flags.dockerSocket,
+            publishedPorts: flags.dockerPublishedPorts ?? parsePublishedPorts(PUBLISHED_PORTS_DEFAULT),
+          },
+        }),
     apiTls: toApiTls(flags),
     allowedHosts,
     verbosity: createVerbosity(logger.setLevel, flags.logLevel, nodeClock),
@@ -144,4 +159,10 @@ async function run(flags: ServicesFlags): Promise<void> {
   await shutdown.requested();
   await services.stop();
   shutdown.exit();
+}
+
+function parsePublishedPorts(text: string): readonly PortRange[] {
+  const ranges = parsePortRanges(text);
+  if (ranges !== undefined) return ranges;
+  throw new InvalidArgumentError(`It must be ports and ranges such as ${PUBLISHED_PORTS_DEFAULT}, or none.`);
 }

@@ -1,15 +1,15 @@
 // Builds the task that runs a container once, and checks that the user may launch it.
 import { taskUser } from "../../../contract/auth/service-rules.ts";
-import { ALIAS_LABEL, CLUSTER_NETWORK, isDnsName } from "../../../contract/cluster-network.ts";
 import { layerParameters } from "../../../contract/layers/request.ts";
 import { namedVolume, type VolumeRequest } from "../../../contract/named-volumes.ts";
-import type { CommandInfo, ContainerInfo, Labels, NetworkInfo, TaskInfo } from "../../../contract/types.ts";
+import type { CommandInfo, ContainerInfo, Labels, TaskInfo } from "../../../contract/types.ts";
 import { checkTaskPolicy } from "../../../contract/workload-policy/check-task.ts";
 import { killPolicyWithGrace } from "../../sdk/tasks/task-request.ts";
 import type { EngineBase } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Caller } from "../http/route.ts";
-import type { Container, ContainerDefinition, Endpoint } from "../model.ts";
+import type { Container, ContainerDefinition } from "../model.ts";
+import { taskNetworkFields } from "../networks/task-networks.ts";
 import { clusterVolumeName } from "../volumes/names.ts";
 import type { ContainerConfig } from "./api-types.ts";
 import { BIND_ALTERNATIVES } from "./bind-advice.ts";
@@ -140,9 +140,9 @@ function environmentOf({ Env, Hostname }: ContainerConfig): ReadonlyMap<string, 
 }
 
 function containerInfoOf(container: Launchable, { isLayerOnly, hasLayer }: TaskOptions): ContainerInfo {
-  const { id, definition, endpoints } = container;
+  const { id, definition } = container;
   const { config, imageReference } = definition;
-  const network = networkModeOf(container);
+  const { network, network_infos } = taskNetworkFields(container);
   return {
     type: "DOCKER",
     docker: {
@@ -155,30 +155,10 @@ function containerInfoOf(container: Launchable, { isLayerOnly, hasLayer }: TaskO
       ],
     },
     volumes: volumeRequestsOf(container).map(namedVolume),
-    ...(network === "USER" ? { network_infos: endpoints.map((each) => networkInfoOf(container, each)) } : {}),
+    ...(network === "USER" ? { network_infos } : {}),
     ...(config.Hostname === "" ? {} : { hostname: config.Hostname }),
     ...terminalOf(definition),
   };
-}
-
-function networkModeOf({ definition, endpoints }: Launchable): "HOST" | "NONE" | "BRIDGE" | "USER" {
-  const names = endpoints.map(({ taskNetwork }) => taskNetwork);
-  if (definition.config.NetworkDisabled === true || names.length === 0 || names[0] === "none") return "NONE";
-  if (names[0] === "host") return "HOST";
-  return names[0] === "bridge" && names.length === 1 ? "BRIDGE" : "USER";
-}
-
-/** As in Docker, the default network resolves no container names. They could shadow those of services. */
-export function networkInfoOf(container: Launchable, endpoint: Endpoint): NetworkInfo {
-  const name = endpoint.taskNetwork;
-  if (name === CLUSTER_NETWORK || name === "bridge") return { name };
-  const aliases = dnsNamesOf(container, endpoint).filter(isDnsName);
-  return { name, labels: { labels: aliases.map((value) => ({ key: ALIAS_LABEL, value })) } };
-}
-
-export function dnsNamesOf({ id, name, definition }: Launchable, { settings }: Endpoint): readonly string[] {
-  const names = [name, ...(settings.Aliases ?? []), id.slice(0, 12), definition.config.Hostname];
-  return [...new Set(names)].filter((each) => each !== "");
 }
 
 function terminalOf({ config, hostConfig }: ContainerDefinition): Pick<ContainerInfo, "tty_info"> {

@@ -17,7 +17,7 @@ export async function requestResource(
   const { status, text } = await client.requestText({
     method,
     path: `/tepui/v1/${resource}?${new URLSearchParams(query)}`,
-    mayBeMissing: method === "DELETE",
+    mayBeMissing: method === "DELETE" || resource === "task-networks",
     ...(body === undefined ? {} : { body }),
   });
   if (status !== 200) throw new FrameworkError("refused", text, status);

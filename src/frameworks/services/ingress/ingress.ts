@@ -1,6 +1,6 @@
 // A TCP proxy that listens on service ports and balances connections round-robin across instances.
 import { createServer, type Server, type Socket } from "node:net";
-import type { Duplex } from "node:stream";
+import { pipeSocket } from "../../../http/port-connection.ts";
 import { formatAddress } from "../../../kernel/address.ts";
 import type { Logger } from "../../../kernel/ports.ts";
 import { throttledWarnings, type Warn } from "../throttled-warnings.ts";
@@ -109,14 +109,4 @@ function proxyToFirst(
     listener.warn(address, "ingress.connect-failed", { port: listener.port, address, error });
     proxyToFirst(listener, client, others, onAllFailed);
   });
-}
-
-/** Pipes one direction of a connection, and propagates errors and aborts. */
-export function pipeSocket(from: Duplex, to: Duplex): void {
-  from.on("error", () => to.destroy());
-  // After a clean end of stream, the other side must be allowed to flush.
-  from.on("close", () => {
-    if (!from.readableEnded) to.destroy();
-  });
-  from.pipe(to);
 }

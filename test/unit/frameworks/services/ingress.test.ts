@@ -4,12 +4,13 @@ import type { AddressInfo, Socket } from "node:net";
 import { Duplex } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterEach, expect, test } from "vitest";
-import { Ingress, pipeSocket } from "../../../../src/frameworks/services/ingress/ingress.ts";
+import { Ingress } from "../../../../src/frameworks/services/ingress/ingress.ts";
 import {
   type IngressApp,
   type Target,
   targetsOf,
 } from "../../../../src/frameworks/services/ingress/targets.ts";
+import { pipeSocket } from "../../../../src/http/port-connection.ts";
 import { silentLogger } from "../../../../src/kernel/ports.ts";
 
 const HOST = "127.0.0.1";

@@ -1,4 +1,4 @@
-// The framing of DNS messages over TCP: each is prefixed with its length (RFC 1035, section 4.2.2).
+// Messages over TCP, each prefixed with its length as in DNS (RFC 1035, section 4.2.2).
 
 const LENGTH_BYTES = 2;
 

@@ -1,0 +1,8 @@
+// Limits of Docker's networks.
+
+/** How long the masters' status of the cluster network is reused once an agent has joined. */
+export const NETWORK_STATUS_CACHE_MS = 60_000;
+/** The same before an agent has joined, which may happen at any moment. */
+export const NO_NETWORK_CACHE_MS = 2_000;
+/** How long a request to the masters is retried. */
+export const NETWORK_REQUEST_TIMEOUT_MS = 20_000;

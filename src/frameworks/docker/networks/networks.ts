@@ -1,0 +1,201 @@
+// Keeps Docker's networks and the masters' named networks in step, and applies memberships to running tasks.
+import type { NetworkListing } from "../../../contract/network-listing.ts";
+import { noAgentCanJoin } from "../../../contract/offered-networks.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
+import { namespacesOfOwner } from "../../../kernel/namespaced-names.ts";
+import { FrameworkError } from "../../sdk/errors.ts";
+import { Networks as NamedNetworks } from "../../sdk/networks.ts";
+import type { Engine, Networks } from "../engine.ts";
+import { EngineError } from "../http/errors.ts";
+import type { Caller } from "../http/route.ts";
+import type { Endpoint } from "../model.ts";
+import { userRequestOf } from "../state/audit.ts";
+import { toStoredJson } from "../state/tables.ts";
+import { checkCombination, parseEndpoint } from "./endpoints.ts";
+import { emitNetworkEvent } from "./events.ts";
+import { Fields } from "./fields.ts";
+import { NETWORK_REQUEST_TIMEOUT_MS, NETWORK_STATUS_CACHE_MS, NO_NETWORK_CACHE_MS } from "./limits.ts";
+import {
+  builtInNetworks,
+  digestOf,
+  isAttached,
+  isBuiltIn,
+  type Network,
+  type NetworkRequest,
+  taskNetworkOf,
+} from "./model.ts";
+import { membershipsOf, taskNetworkFields } from "./task-networks.ts";
+
+export class DockerNetworks implements Networks {
+  readonly #engine: Engine;
+  readonly #named: NamedNetworks;
+  /** The latest change of each network or container. */
+  readonly #changes = new Map<string, Promise<unknown>>();
+  #status: { readonly listing: Promise<NetworkListing>; untilMs: number } | undefined;
+
+  constructor(engine: Engine) {
+    const { masters, platform } = engine;
+    this.#engine = engine;
+    this.#named = new NamedNetworks({ masters, platform, timeoutMs: NETWORK_REQUEST_TIMEOUT_MS });
+    engine.signal.addEventListener("abort", () => this.#named.close());
+  }
+
+  get #table() {
+    return this.#engine.table<Network>("networks");
+  }
+
+  async list(namespace: string): Promise<readonly Network[]> {
+    const isLocal = lacksClusterNetwork(await this.#listing());
+    const builtIn = builtInNetworks(namespace).map((each) =>
+      isLocal ? { ...each, taskNetwork: each.name } : each,
+    );
+    return [...builtIn, ...this.#table.list(namespace)];
+  }
+
+  async find(namespace: string, reference: string): Promise<Network> {
+    const all = await this.list(namespace);
+    const exact = all.find(({ id }) => id === reference) ?? all.find(({ name }) => name === reference);
+    const [found, other] = exact === undefined ? all.filter(({ id }) => id.startsWith(reference)) : [exact];
+    if (found === undefined || reference === "") throw new EngineError(404, `network ${reference} not found`);
+    if (other !== undefined) throw new EngineError(400, `network ${reference} is ambiguous`);
+    return found;
+  }
+
+  async range(): Promise<string | null> {
+    return (await this.#listing()).range;
+  }
+
+  create(caller: Caller, request: NetworkRequest): ReturnType<Networks["create"]> {
+    const { namespace } = caller;
+    const taskNetwork = taskNetworkOf(request.name);
+    return this.#change(`${namespace}/${taskNetwork}`, async () => {
+      if (this.#table.list(namespace).some((each) => each.taskNetwork === taskNetwork))
+        throw new EngineError(409, `network with name ${request.name} already exists`);
+      const { clock, random } = this.#engine;
+      const id = digestOf(Array.from({ length: 8 }, () => random.uint32()).join());
+      const listing = await this.#named.list();
+      const network: Network = { ...request, id, namespace, taskNetwork, createdAt: clock.wallMs() };
+      const isShared = listing.networks.some(
+        ({ name, owner }) => name === taskNetwork && namespacesOfOwner(owner).includes(namespace),
+      );
+      const isAdopted = isShared || listing.networks.some(({ name }) => name === fullNameOf(network));
+      toStoredJson(network);
+      if (!isShared) await this.#named.create(fullNameOf(network));
+      const audit = { request: userRequestOf(caller, "created network", taskNetwork) };
+      await this.#table.put(namespace, id, isAdopted ? { ...network, isAdopted } : network, audit);
+      emitNetworkEvent(this.#engine, network, "create");
+      return { id, warnings: lacksClusterNetwork(listing) ? [noAgentCanJoin(request.name)] : [] };
+    });
+  }
+
+  remove(caller: Caller, network: Network): Promise<void> {
+    const { id, name, namespace } = network;
+    return this.#change(`${namespace}/${network.taskNetwork}`, async () => {
+      if (isBuiltIn(network))
+        throw new EngineError(403, `${name} is a pre-defined network and cannot be removed`);
+      if (this.#table.get(namespace, id) === undefined)
+        throw new EngineError(404, `network ${name} not found`);
+      const inUse = `error while removing network: network ${name} id ${id} has active endpoints`;
+      const running = this.#engine.containers.list(namespace).filter(isAttached);
+      if (running.some(({ endpoints }) => endpoints.some(({ networkId }) => networkId === id)))
+        throw new EngineError(403, inUse);
+      try {
+        if (!network.isAdopted) await this.#named.remove(fullNameOf(network));
+      } catch (error) {
+        if (statusOf(error) === 409) throw new EngineError(403, `${inUse}: ${errorMessage(error)}`);
+        if (statusOf(error) !== 404) throw error;
+      }
+      await this.#table.delete(namespace, id, {
+        request: userRequestOf(caller, "removed network", network.taskNetwork),
+      });
+      emitNetworkEvent(this.#engine, network, "destroy");
+    });
+  }
+
+  async endpointsFor(
+    ...[namespace, mode, requested, options = {}]: Parameters<Networks["endpointsFor"]>
+  ): Promise<readonly Endpoint[]> {
+    if (mode.startsWith("container:"))
+      throw new EngineError(400, `NetworkMode ${mode} is not supported: put both containers on one network`);
+    new Fields(requested, "NetworkingConfig.EndpointsConfig");
+    const entries = Object.entries(requested ?? {});
+    const isDefault = (name: string) => name === "" || name === "default";
+    // As in Docker, the endpoints replace the default bridge, but not a network that the mode names.
+    const primary = isDefault(mode) && entries.length > 0 ? [] : [[mode, null] as const];
+    const { containers } = this.#engine;
+    const context = { containers, warn: options.warn ?? (() => undefined), links: options.links ?? [] };
+    const endpoints = new Map<string, Endpoint>();
+    for (const [name, settings] of [...primary, ...entries]) {
+      const network = await this.find(namespace, isDefault(name) ? "bridge" : name);
+      endpoints.set(network.id, parseEndpoint(network, settings, context));
+    }
+    const all = [...endpoints.values()];
+    checkCombination(all);
+    if (all.some(({ links, taskNetwork }) => links !== undefined && taskNetwork === "bridge"))
+      throw new EngineError(400, `Links need the cluster network, but ${noAgentCanJoin("bridge")}`);
+    return all;
+  }
+
+  async announce(containerId: string): Promise<void> {
+    if (this.#engine.containers.get(containerId)?.endpoints.every(isBuiltIn) !== false) return;
+    await this.apply(containerId).catch((error: unknown) =>
+      this.#engine.logger.warn("docker.names-not-announced", { containerId, error: errorMessage(error) }),
+    );
+  }
+
+  apply(containerId: string): Promise<void> {
+    return this.#change(containerId, async () => {
+      const container = this.#engine.containers.get(containerId);
+      const taskId = container !== undefined && isAttached(container) && container.runs.at(-1)?.taskId;
+      if (container === undefined || !taskId) return;
+      if (container.endpoints.length > 0 && taskNetworkFields(container).network !== "USER") return;
+      try {
+        await this.#named.setTaskNetworks(this.#engine.frameworkId() ?? "", taskId, membershipsOf(container));
+      } catch (error) {
+        // The task has ended in the meantime, and the next one has the new networks.
+        if (statusOf(error) !== 404) throw error;
+      }
+    });
+  }
+
+  #listing(): Promise<NetworkListing> {
+    const now = this.#engine.clock.monotonicMs();
+    if (this.#status !== undefined && now < this.#status.untilMs) return this.#status.listing;
+    const status = { listing: this.#named.list().catch(rethrow), untilMs: now + NO_NETWORK_CACHE_MS };
+    status.listing.then(
+      ({ agents }) => {
+        if (agents.some(({ problem }) => problem === null)) status.untilMs = now + NETWORK_STATUS_CACHE_MS;
+      },
+      () => undefined,
+    );
+    this.#status = status;
+    return status.listing;
+  }
+
+  /** Runs the changes of one object in order. */
+  #change<Result>(key: string, work: () => Promise<Result>): Promise<Result> {
+    const change = (this.#changes.get(key) ?? Promise.resolve()).then(work).catch(rethrow);
+    const settled: Promise<unknown> = change
+      .catch(() => undefined)
+      .then(() => this.#changes.get(key) === settled && this.#changes.delete(key));
+    this.#changes.set(key, settled);
+    return change;
+  }
+}
+
+function lacksClusterNetwork({ range, agents }: NetworkListing): boolean {
+  return range === null || (agents.length > 0 && agents.every(({ subnet }) => subnet === null));
+}
+
+function fullNameOf({ namespace, taskNetwork }: Network): string {
+  return namespace === "" ? taskNetwork : `${namespace}/${taskNetwork}`;
+}
+
+function statusOf(error: unknown): number | undefined {
+  return error instanceof FrameworkError ? error.status : undefined;
+}
+
+/** Passes the masters' refusal on to the client. */
+function rethrow(error: unknown): never {
+  throw error instanceof FrameworkError ? new EngineError(error.status ?? 503, error.message) : error;
+}

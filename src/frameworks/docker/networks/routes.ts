@@ -1,0 +1,154 @@
+// The routes below /networks.
+import { compareText } from "../../../kernel/ids.ts";
+import type { Engine } from "../engine.ts";
+import { EngineError } from "../http/errors.ts";
+import { filtersParam, textParam } from "../http/query.ts";
+import type { Call, Reply, Route } from "../http/route.ts";
+import type { Container, Endpoint } from "../model.ts";
+import { checkCombination, parseEndpoint } from "./endpoints.ts";
+import { emitNetworkEvent } from "./events.ts";
+import { Fields } from "./fields.ts";
+import { isAttached, isBuiltIn, type Network } from "./model.ts";
+import { parseNetworkRequest } from "./request.ts";
+import { networkView } from "./views.ts";
+
+export const networkRoutes: readonly Route[] = [
+  { method: "GET", path: "/networks", access: "view", handle: list },
+  { method: "POST", path: "/networks/create", access: "change", handle: create },
+  { method: "POST", path: "/networks/prune", access: "change", handle: prune },
+  { method: "GET", path: "/networks/:id+", access: "view", handle: inspect },
+  { method: "DELETE", path: "/networks/:id+", access: "change", handle: remove },
+  { method: "POST", path: "/networks/:id+/connect", access: "change", handle: connect },
+  { method: "POST", path: "/networks/:id+/disconnect", access: "change", handle: disconnect },
+];
+
+function findNetwork({ engine, caller, params }: Call): Promise<Network> {
+  return engine.networks.find(caller.namespace, params.id ?? "");
+}
+
+function matchesPattern(pattern: string, text: string): boolean {
+  return `^${text}$`.includes(pattern);
+}
+
+function usedNetworkIds({ engine, caller }: Call): ReadonlySet<string> {
+  const running = engine.containers.list(caller.namespace).filter(isAttached);
+  return new Set(running.flatMap(({ endpoints }) => endpoints.map(({ networkId }) => networkId)));
+}
+
+async function list(call: Call): Promise<Reply> {
+  const { engine, caller, query } = call;
+  const filters = filtersParam(query, ["dangling", "driver", "id", "label", "name", "scope", "type"]);
+  const type = filters.values("type").find((value) => value !== "builtin" && value !== "custom");
+  if (type !== undefined) throw new EngineError(400, `invalid filter: 'type'='${type}'`);
+  const dangling = filters.boolean("dangling");
+  const used = dangling === undefined ? undefined : usedNetworkIds(call);
+  const networks = (await engine.networks.list(caller.namespace)).filter(
+    (network) =>
+      filters.matches("driver", (value) => value === network.driver) &&
+      filters.matches("scope", (value) => value === network.scope) &&
+      filters.matches("name", (value) => matchesPattern(value, network.name)) &&
+      filters.matches("id", (value) => matchesPattern(value, network.id)) &&
+      filters.matches("type", (value) => isBuiltIn(network) === (value === "builtin")) &&
+      filters.matchesLabels(network.labels) &&
+      (used === undefined || dangling !== (isBuiltIn(network) || used.has(network.id))),
+  );
+  const range = await engine.networks.range();
+  networks.sort((a, b) => compareText(a.name, b.name));
+  return { status: 200, body: networks.map((network) => networkView(network, range)) };
+}
+
+async function inspect(call: Call): Promise<Reply> {
+  const { engine, caller, query, params } = call;
+  const network = await findNetwork(call);
+  if ((textParam(query, "scope") ?? network.scope) !== network.scope)
+    throw new EngineError(404, `network ${params.id} not found`);
+  const range = await engine.networks.range();
+  return { status: 200, body: networkView(network, range, engine.containers.list(caller.namespace)) };
+}
+
+async function create({ engine, caller, json }: Call): Promise<Reply> {
+  const ignored: string[] = [];
+  const request = parseNetworkRequest(await json(), (warning) => ignored.push(warning));
+  const { id, warnings } = await engine.networks.create(caller, request);
+  return { status: 201, body: { Id: id, Warning: [...ignored, ...warnings].join(". ") } };
+}
+
+async function remove(call: Call): Promise<Reply> {
+  await call.engine.networks.remove(call.caller, await findNetwork(call));
+  return { status: 204 };
+}
+
+async function prune({ engine, caller, query }: Call): Promise<Reply> {
+  const filters = filtersParam(query, ["label", "label!", "until"]);
+  const until = filters.time("until", engine.clock.wallMs()) ?? Number.POSITIVE_INFINITY;
+  const deleted: string[] = [];
+  for (const network of await engine.networks.list(caller.namespace)) {
+    if (isBuiltIn(network) || network.createdAt > until || !filters.matchesLabels(network.labels)) continue;
+    try {
+      await engine.networks.remove(caller, network);
+      deleted.push(network.name);
+    } catch (error) {
+      // The network is in use, or another request has removed it.
+      if (!(error instanceof EngineError) || error.status >= 500) throw error;
+    }
+  }
+  const attributes = { reclaimed: "0" };
+  engine.events.emit({ namespace: caller.namespace, type: "network", action: "prune", id: "", attributes });
+  return { status: 200, body: { NetworksDeleted: deleted.length > 0 ? deleted : null } };
+}
+
+async function connect(call: Call): Promise<Reply> {
+  const { engine, caller } = call;
+  const fields = new Fields(await call.json());
+  const network = await findNetwork(call);
+  const container = engine.containers.find(caller.namespace, fields.text("Container"));
+  const others = container.endpoints.filter(({ name }) => name !== network.name);
+  if (isAttached(container) && others.length < container.endpoints.length)
+    throw new EngineError(
+      403,
+      `endpoint with name ${container.name} already exists in network ${network.name}`,
+    );
+  if (network.name === "host") throw new EngineError(403, HOST_NETWORK);
+  const context = { containers: engine.containers, warn: refuse };
+  const endpoints = [...others, parseEndpoint(network, fields.get("EndpointConfig"), context)];
+  checkCombination(endpoints);
+  await setEndpoints(engine, container, endpoints);
+  return { status: 200 };
+}
+
+const HOST_NETWORK = "container cannot be disconnected from host network or connected to host network";
+
+/** The response of connect has no warnings. */
+function refuse(warning: string): never {
+  throw new EngineError(400, warning);
+}
+
+/** A stopped container can be disconnected from a network that has been removed. */
+async function disconnect(call: Call): Promise<Reply> {
+  const { engine, caller, params } = call;
+  const fields = new Fields(await call.json());
+  const network = await findNetwork(call).catch((error: unknown) => {
+    if (!fields.boolean("Force")) throw error;
+  });
+  const name = network?.name ?? params.id;
+  const container = engine.containers.find(caller.namespace, fields.text("Container"));
+  const endpoints = container.endpoints.filter((each) => each.name !== name);
+  if (endpoints.length === container.endpoints.length)
+    throw new EngineError(403, `container ${container.id} is not connected to the network ${name}`);
+  if (name === "host" && isAttached(container)) throw new EngineError(403, HOST_NETWORK);
+  await setEndpoints(engine, container, endpoints);
+  if (network !== undefined && !isAttached(container))
+    emitNetworkEvent(engine, network, "disconnect", { container: container.id });
+  return { status: 200 };
+}
+
+async function setEndpoints(engine: Engine, container: Container, endpoints: readonly Endpoint[]) {
+  await engine.containers.update(container.id, { endpoints });
+  try {
+    await engine.networks.apply(container.id);
+  } catch (error) {
+    if (engine.containers.get(container.id)?.endpoints === endpoints)
+      await engine.containers.update(container.id, { endpoints: container.endpoints });
+    throw error;
+  }
+}

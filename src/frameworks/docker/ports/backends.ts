@@ -1,0 +1,62 @@
+// Chooses the container for each connection to a published port, in turn. Unlike the ingress, it never probes a
+// container, because a program that serves a single connection would exit.
+import { EventEmitter, once } from "node:events";
+import type { Duplex } from "node:stream";
+import type { PlatformClock } from "../../sdk/platform.ts";
+import type { PortBackend } from "../engine.ts";
+import type { PublishedPort } from "../model.ts";
+import type { Dial } from "./dialer.ts";
+import { FAILED_BACKEND_MS, NO_BACKEND_WAIT_MS } from "./limits.ts";
+
+export class Backends {
+  readonly #dial: Dial;
+  readonly #clock: PlatformClock;
+  readonly #changes = new EventEmitter().setMaxListeners(0);
+  /** By container id, until when it is tried last. */
+  readonly #failed = new Map<string, number>();
+  #port: PublishedPort;
+  #backends: readonly PortBackend[] = [];
+  #next = 0;
+
+  constructor(port: PublishedPort, dial: Dial, clock: PlatformClock) {
+    this.#port = port;
+    this.#dial = dial;
+    this.#clock = clock;
+  }
+
+  set(port: PublishedPort, backends: readonly PortBackend[]): void {
+    this.#port = port;
+    this.#backends = backends;
+    for (const id of this.#failed.keys()) if (!this.has(id)) this.#failed.delete(id);
+    if (backends.length > 0) this.#changes.emit("available");
+  }
+
+  has(containerId: string): boolean {
+    return this.#backends.some((each) => each.containerId === containerId);
+  }
+
+  /** Resolves to undefined if no backend accepts the connection. */
+  async connect(): Promise<{ readonly stream: Duplex; readonly containerId: string } | undefined> {
+    if (this.#backends.length === 0) {
+      const signal = AbortSignal.timeout(NO_BACKEND_WAIT_MS);
+      await once(this.#changes, "available", { signal }).catch(() => undefined);
+    }
+    for (const backend of this.#candidates()) {
+      const { containerId } = backend;
+      try {
+        return { stream: await this.#dial(backend, this.#port), containerId };
+      } catch {
+        this.#failed.set(containerId, this.#clock.monotonicMs() + FAILED_BACKEND_MS);
+      }
+    }
+    return undefined;
+  }
+
+  #candidates(): readonly PortBackend[] {
+    const now = this.#clock.monotonicMs();
+    const hasFailed = ({ containerId }: PortBackend) => (this.#failed.get(containerId) ?? now) > now;
+    const live = this.#backends.filter((each) => !hasFailed(each));
+    const first = this.#next++ % Math.max(1, live.length);
+    return [...live.slice(first), ...live.slice(0, first), ...this.#backends.filter(hasFailed)];
+  }
+}

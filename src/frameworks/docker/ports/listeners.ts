@@ -1,0 +1,115 @@
+// Listens on one published port, and proxies its TCP connections or UDP flows to the backends.
+import { createSocket, type RemoteInfo, type Socket as UdpSocket } from "node:dgram";
+import { once } from "node:events";
+import { createServer, type Socket } from "node:net";
+import { PassThrough } from "node:stream";
+import { DATAGRAM_BUFFER_BYTES_MAX, pipeSocket } from "../../../http/port-connection.ts";
+import { frameTcpMessage, TcpMessageReader } from "../../../http/tcp-framing.ts";
+import { hasCode } from "../../../kernel/errors.ts";
+import { INGRESS_CONNECTIONS_MAX } from "../../services/ingress/limits.ts";
+import { KEEPALIVE_OPTIONS } from "../../services/ingress/pool.ts";
+import type { Backends } from "./backends.ts";
+import { UDP_FLOW_IDLE_MS, UDP_FLOWS_MAX } from "./limits.ts";
+import type { HostPort } from "./model.ts";
+
+/** Frees the port. Established TCP connections continue. */
+export type StopListening = () => void;
+
+/** Rejects with Node's error, such as EADDRINUSE. */
+export async function listen(port: HostPort, backends: Backends): Promise<StopListening> {
+  const listenOn = port.protocol === "tcp" ? listenTcp : listenUdp;
+  if (port.hostIp !== "") return await listenOn(port.hostIp, port, backends);
+  return await listenOn("::", port, backends).catch((error: unknown) => {
+    if (hasCode(error, "EADDRINUSE") || hasCode(error, "EACCES")) throw error;
+    return listenOn("0.0.0.0", port, backends);
+  });
+}
+
+async function listenTcp(host: string, port: HostPort, backends: Backends): Promise<StopListening> {
+  const options = { allowHalfOpen: true, pauseOnConnect: true, noDelay: true, ...KEEPALIVE_OPTIONS };
+  const server = createServer(options, (client) => void proxy(client, backends));
+  server.maxConnections = INGRESS_CONNECTIONS_MAX;
+  await once(server.listen({ host, port: port.hostPort, ipv6Only: port.hostIp === "::" }), "listening");
+  // A failed accept concerns only that connection.
+  server.on("error", () => undefined);
+  return () => void server.close();
+}
+
+async function proxy(client: Socket, backends: Backends): Promise<void> {
+  client.on("error", () => client.destroy());
+  const upstream = (await backends.connect())?.stream;
+  if (upstream === undefined || client.destroyed) {
+    upstream?.destroy();
+    client.destroy();
+    return;
+  }
+  pipeSocket(client, upstream);
+  pipeSocket(upstream, client);
+}
+
+/** The datagrams of one client, which all go to one backend. */
+interface Flow {
+  readonly outgoing: PassThrough;
+  readonly idle: NodeJS.Timeout;
+  containerId?: string;
+}
+
+async function listenUdp(address: string, port: HostPort, backends: Backends): Promise<StopListening> {
+  const socket = createSocket({
+    type: address.includes(":") ? "udp6" : "udp4",
+    ipv6Only: port.hostIp === "::",
+  });
+  socket.bind({ address, port: port.hostPort });
+  await once(socket, "listening").catch((error: unknown) => {
+    socket.close();
+    throw error;
+  });
+  /** In the order of their last use. */
+  const flows = new Map<string, Flow>();
+  socket.on("error", () => undefined);
+  socket.on("message", (datagram, client) => {
+    const key = `${client.address} ${client.port}`;
+    const known = flows.get(key);
+    if (known?.containerId !== undefined && !backends.has(known.containerId)) known.outgoing.destroy();
+    const flow = known?.outgoing.destroyed === false ? known : openFlow(socket, client, backends);
+    if (flow !== known) flow.outgoing.once("close", () => flows.get(key) === flow && flows.delete(key));
+    flows.delete(key);
+    flows.set(key, flow);
+    for (const [oldest, { outgoing }] of flows) {
+      if (flows.size <= UDP_FLOWS_MAX) break;
+      flows.delete(oldest);
+      outgoing.destroy();
+    }
+    flow.idle.refresh();
+    if (flow.outgoing.writableLength < DATAGRAM_BUFFER_BYTES_MAX)
+      flow.outgoing.write(frameTcpMessage(datagram));
+  });
+  return () => {
+    for (const { outgoing } of flows.values()) outgoing.destroy();
+    socket.close();
+  };
+}
+
+function openFlow(socket: UdpSocket, { address, port }: RemoteInfo, backends: Backends): Flow {
+  const outgoing = new PassThrough();
+  const close = (): void => void outgoing.destroy();
+  const flow: Flow = { outgoing, idle: setTimeout(close, UDP_FLOW_IDLE_MS) };
+  outgoing.once("close", () => clearTimeout(flow.idle));
+  const responses = new TcpMessageReader((datagram) => {
+    if (outgoing.destroyed) return;
+    flow.idle.refresh();
+    socket.send(datagram, port, address);
+  });
+  void backends.connect().then((upstream) => {
+    if (upstream === undefined || outgoing.destroyed) {
+      upstream?.stream.destroy();
+      close();
+      return;
+    }
+    flow.containerId = upstream.containerId;
+    pipeSocket(outgoing, upstream.stream);
+    upstream.stream.on("data", (bytes: Buffer) => responses.push(bytes));
+    upstream.stream.once("end", close).once("close", close);
+  });
+  return flow;
+}

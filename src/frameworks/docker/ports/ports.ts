@@ -1,0 +1,193 @@
+// Allocates host ports. All namespaces share them, since they are ports of the API's hosts.
+import { isDeepStrictEqual } from "node:util";
+import { errorMessage, hasCode } from "../../../kernel/errors.ts";
+import type { EngineBase, PortBackend, Ports, Table } from "../engine.ts";
+import { EngineError } from "../http/errors.ts";
+import type { PublishedPort } from "../model.ts";
+import type { PortForwarder } from "./forwarder.ts";
+import { DYNAMIC_PORT_ATTEMPTS_MAX, NAMESPACE_PUBLISHED_PORTS_MAX } from "./limits.ts";
+import { addressOf, type HostPort, overlap, PORTS_TABLE, type PortRecord, recordKeyOf } from "./model.ts";
+import { dynamicRanges, type PortPolicy, refusalOf } from "./policy.ts";
+import type { PortRange } from "./ranges.ts";
+
+export interface Publishing extends PortPolicy {
+  readonly forwarder: PortForwarder;
+}
+
+interface OwnedRecord extends PortRecord {
+  readonly namespace: string;
+  readonly owner: string;
+}
+
+/** The state of one reservation. */
+interface Allocation {
+  readonly taken: ReadonlyMap<number, readonly HostPort[]>;
+  readonly previous: readonly PublishedPort[];
+  readonly own: readonly number[];
+}
+
+export class PublishedPorts implements Ports {
+  readonly #publishing: Publishing;
+  readonly #table: Table<OwnedRecord>;
+  readonly #engine: Pick<EngineBase, "random" | "signal">;
+  /** Reservations run one at a time, because each waits for its listeners. */
+  #reservations: Promise<unknown> = Promise.resolve();
+
+  constructor(engine: Pick<EngineBase, "table" | "random" | "signal">, publishing: Publishing) {
+    this.#engine = engine;
+    this.#publishing = publishing;
+    this.#table = engine.table(PORTS_TABLE);
+    const records = this.#table.all().map((each) => [recordKeyOf(each.namespace, each.owner), each] as const);
+    publishing.forwarder.lead(new Map(records), engine.signal);
+  }
+
+  async reserve(
+    namespace: string,
+    owner: string,
+    requests: readonly PublishedPort[],
+  ): Promise<readonly PublishedPort[]> {
+    if (requests.length === 0) return await this.release(namespace, owner).then(() => []);
+    const own = await this.#publishing.ownPorts();
+    const reservation = this.#reservations.then(async () => {
+      const ports = await this.#allocate(namespace, owner, requests, own);
+      const { backends = [] } = this.#table.get(namespace, owner) ?? {};
+      return { ports, persisted: this.#put({ namespace, owner, ports, backends }) };
+    });
+    this.#reservations = reservation.catch(() => undefined);
+    const { ports, persisted } = await reservation;
+    await persisted;
+    return ports;
+  }
+
+  async setBackends(namespace: string, owner: string, backends: readonly PortBackend[]): Promise<void> {
+    const record = this.#table.get(namespace, owner);
+    if (record !== undefined) await this.#put({ ...record, backends });
+  }
+
+  async release(namespace: string, owner: string): Promise<void> {
+    if (this.#engine.signal.aborted) return;
+    this.#publishing.forwarder.set(recordKeyOf(namespace, owner), undefined);
+    await this.#table.delete(namespace, owner);
+  }
+
+  async #put(record: OwnedRecord): Promise<void> {
+    const { namespace, owner, ports } = record;
+    const { forwarder } = this.#publishing;
+    try {
+      if (this.#engine.signal.aborted) throw new EngineError(503, "the leader has changed");
+      if (isDeepStrictEqual(record, this.#table.get(namespace, owner))) return;
+      const persisted = this.#table.put(namespace, owner, record);
+      // The table refuses a record that is too large.
+      if (this.#table.get(namespace, owner) === record) forwarder.set(recordKeyOf(namespace, owner), record);
+      await persisted;
+    } catch (error) {
+      for (const port of ports) forwarder.unclaim(port);
+      throw error;
+    }
+  }
+
+  async #allocate(
+    namespace: string,
+    owner: string,
+    requests: readonly PublishedPort[],
+    own: readonly number[],
+  ): Promise<readonly PublishedPort[]> {
+    const record = this.#table.get(namespace, owner);
+    const others = this.#table.all().filter((each) => each !== record);
+    const used = others.filter((each) => each.namespace === namespace).flatMap(({ ports }) => ports);
+    if (used.length + requests.length > NAMESPACE_PUBLISHED_PORTS_MAX)
+      throw new EngineError(
+        400,
+        `A namespace can publish at most ${NAMESPACE_PUBLISHED_PORTS_MAX} ports (NAMESPACE_PUBLISHED_PORTS_MAX)`,
+      );
+    const taken = new Map<number, readonly HostPort[]>();
+    const take = (port: HostPort) => taken.set(port.hostPort, [...(taken.get(port.hostPort) ?? []), port]);
+    for (const port of others.flatMap(({ ports }) => ports)) take(port);
+    const allocation = { taken, previous: record?.ports ?? [], own };
+    const assigned = new Map<number, PublishedPort>();
+    try {
+      // Fixed ports come first, so that no free choice takes one of them.
+      for (const [index, request] of [...requests.entries()].sort(
+        ([, a], [, b]) => +isFixed(b) - +isFixed(a),
+      )) {
+        const port = await this.#choose(request, allocation);
+        assigned.set(index, port);
+        take(port);
+      }
+    } catch (error) {
+      for (const port of assigned.values()) this.#publishing.forwarder.unclaim(port);
+      throw error;
+    }
+    return requests.flatMap((_, index) => assigned.get(index) ?? []);
+  }
+
+  async #choose(request: PublishedPort, allocation: Allocation): Promise<PublishedPort> {
+    const { lastHostPort: _, ...wanted } = request;
+    let failure = new EngineError(500, `Bind for ${addressOf(request)} failed: all ports are allocated`);
+    let attempts = 0;
+    for (const hostPort of this.#candidates(request, allocation.previous)) {
+      const port = { ...wanted, hostPort };
+      const refusal = this.#check(port, allocation);
+      if (refusal !== null) {
+        if (isFixed(request)) throw refusal;
+        continue;
+      }
+      try {
+        await this.#publishing.forwarder.claim(port);
+        return port;
+      } catch (error) {
+        this.#publishing.forwarder.unclaim(port);
+        failure = listenError(port, error);
+        if (!hasCode(error, "EADDRINUSE") || ++attempts >= DYNAMIC_PORT_ATTEMPTS_MAX) break;
+      }
+    }
+    throw failure;
+  }
+
+  /** The message does not name the port's owner, who may be in another namespace. */
+  #check(port: PublishedPort, { taken, own }: Allocation): Error | null {
+    const refusal = refusalOf(port.hostPort, this.#publishing.allowed, own);
+    if (refusal !== null) return new EngineError(403, `Bind for ${addressOf(port)} failed: ${refusal}`);
+    const isTaken = taken
+      .get(port.hostPort)
+      ?.some(({ protocol, hostIp }) => protocol === port.protocol && overlap(hostIp, port.hostIp));
+    return isTaken
+      ? new EngineError(500, `Bind for ${addressOf(port)} failed: port is already allocated`)
+      : null;
+  }
+
+  /** The owner's previous port comes first, so that an update of a service keeps it. */
+  *#candidates(request: PublishedPort, previous: readonly PublishedPort[]): Generator<number> {
+    const { hostPort, lastHostPort = hostPort, containerPort, protocol } = request;
+    const ranges =
+      hostPort === 0 ? dynamicRanges(this.#publishing.allowed) : [{ begin: hostPort, end: lastHostPort }];
+    for (const each of previous) {
+      const isInRange = ranges.some(({ begin, end }) => each.hostPort >= begin && each.hostPort <= end);
+      if (isInRange && each.containerPort === containerPort && each.protocol === protocol)
+        yield each.hostPort;
+    }
+    // A random start keeps a client of an earlier container from reaching the next one.
+    for (const range of ranges) yield* rotate(range, hostPort === 0 ? this.#engine.random.uint32() : 0);
+  }
+}
+
+function isFixed({ hostPort, lastHostPort }: PublishedPort): boolean {
+  return hostPort > 0 && lastHostPort === undefined;
+}
+
+function* rotate({ begin, end }: PortRange, offset: number): Generator<number> {
+  const size = end - begin + 1;
+  for (let step = 0; step < size; step++) yield begin + ((offset + step) % size);
+}
+
+const LISTEN_ERRORS = {
+  EADDRINUSE: "address already in use",
+  EADDRNOTAVAIL: "cannot assign requested address",
+  EACCES: "permission denied: the services process needs the capability CAP_NET_BIND_SERVICE",
+};
+
+function listenError(port: HostPort, error: unknown): EngineError {
+  const [, reason = errorMessage(error)] =
+    Object.entries(LISTEN_ERRORS).find(([code]) => hasCode(error, code)) ?? [];
+  return new EngineError(500, `listen ${port.protocol} ${addressOf(port)}: bind: ${reason}`);
+}
