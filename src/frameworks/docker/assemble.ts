@@ -1,9 +1,12 @@
 // Builds the parts of the engine for one leadership term.
+
+import { Volumes as NamedVolumes } from "../sdk/volumes.ts";
 import type { Containers, Engine, EngineBase } from "./engine.ts";
 import { createImages } from "./images/catalog.ts";
 import { reportAttachments } from "./networks/events.ts";
 import { DockerNetworks } from "./networks/networks.ts";
 import { PublishedPorts, type Publishing } from "./ports/ports.ts";
+import { DockerVolumes } from "./volumes/volumes.ts";
 
 type Parts = Omit<Engine, keyof EngineBase>;
 
@@ -22,6 +25,7 @@ export function assemble(
     images: createImages(engine),
     networks: new DockerNetworks(engine),
     ports: new PublishedPorts(engine, publishing),
+    volumes: new DockerVolumes(engine, new NamedVolumes({ masters: base.masters, platform: base.platform })),
   } satisfies Partial<Parts>);
   // Background work that uses other parts starts here.
   engine.containers.watch((before, after) => reportAttachments(engine, before, after));

@@ -20,6 +20,7 @@ import type {
   RecordedEvent,
 } from "./model.ts";
 import type { Network, NetworkRequest } from "./networks/model.ts";
+import type { Volume, VolumeSpec } from "./volumes/model.ts";
 
 /** What every part is built from. */
 export interface EngineBase {
@@ -134,6 +135,8 @@ export interface ResolvedImage {
   readonly id: string;
   /** The reference by which agents find exactly this image. */
   readonly reference: string;
+  /** `linux/amd64` */
+  readonly platform: string;
   readonly config: Partial<ContainerConfig> & { readonly Volumes?: Readonly<Record<string, object>> };
 }
 
@@ -173,11 +176,16 @@ export interface Networks {
 }
 
 export interface Volumes {
-  /** Creates the volume unless it exists. Without a name, it is anonymous. @returns its name */
-  ensure(
-    caller: Caller,
-    volume: { readonly name?: string; readonly labels?: Readonly<Record<string, string>> },
-  ): Promise<string>;
+  /** The namespace's volumes, including those of services and other frameworks. */
+  list(caller: Pick<Caller, "namespace" | "rights">): Promise<readonly Volume[]>;
+  /** The volume as a Docker client created it. */
+  recorded(namespace: string, name: string): VolumeSpec | undefined;
+  /** The ids of the containers that mount each volume, by its name. */
+  usersOf(namespace: string): ReadonlyMap<string, readonly string[]>;
+  /** Creates the volume unless it exists. */
+  ensure(caller: Caller, volume: VolumeSpec): Promise<Volume>;
+  /** Deletes the volume's data. Rejects with 409 while a container or a task uses it. */
+  remove(caller: Caller, volume: Volume): Promise<void>;
   /** Removes those of a removed container's anonymous volumes that no other container uses. */
   removeAnonymous(container: Container): Promise<void>;
 }

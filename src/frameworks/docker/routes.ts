@@ -1,11 +1,15 @@
 // The routes of the Engine API's objects.
+import { containerRoutes } from "./containers/routes.ts";
 import type { Route } from "./http/route.ts";
 import { imageRoutes } from "./images/routes.ts";
 import { networkRoutes } from "./networks/routes.ts";
+import { volumeRoutes } from "./volumes/routes.ts";
 
 const groups: readonly (readonly Route[])[] = [
   // One line per directory.
+  containerRoutes,
   imageRoutes,
+  volumeRoutes,
   networkRoutes,
 ];
 

@@ -24,7 +24,12 @@ export function createImages({ masters, platform, signal }: EngineBase): Images 
     inspect,
     async resolve(namespace, name) {
       const image = await inspect(namespace, name);
-      return { id: image.id, reference: image.reference, config: runConfigOf(image) };
+      return {
+        id: image.id,
+        reference: image.reference,
+        platform: `${image.config.os}/${image.config.architecture}`,
+        config: runConfigOf(image),
+      };
     },
   };
 }

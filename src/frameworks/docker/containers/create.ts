@@ -1,0 +1,164 @@
+// Creates a container from the body of a create request. Nothing is stored until the whole request has been validated.
+import type { Engine } from "../engine.ts";
+import { EngineError } from "../http/errors.ts";
+import type { Caller } from "../http/route.ts";
+import type { Container, ContainerDefinition } from "../model.ts";
+import { portsOf } from "../ports/requests.ts";
+import type { VolumeSpec } from "../volumes/model.ts";
+import { checkClusterName, completeVolume, randomId, sizeOf } from "../volumes/request.ts";
+import type { ContainerConfig, HostConfig } from "./api-types.ts";
+import { missingBindMessage } from "./bind-advice.ts";
+import { agentsOfClient, hostGatewayOf, isMissing, ownHosts } from "./client-machine.ts";
+import { HOST_GATEWAY } from "./parameters.ts";
+import { mergeConfig, validateConfig } from "./request/config.ts";
+import { invalid, type Warn } from "./request/decode.ts";
+import { CREATE_REQUEST } from "./request/fields.ts";
+import { completeHostConfig, type RequestedHostConfig, validateParameters } from "./request/host-config.ts";
+import { mountsOf } from "./request/mounts.ts";
+import { authorizeLaunch, volumeRequestsOf } from "./task.ts";
+
+interface CreateRequest extends Partial<ContainerConfig> {
+  readonly HostConfig?: RequestedHostConfig;
+  readonly NetworkingConfig?: { readonly EndpointsConfig?: unknown };
+  readonly name?: string;
+  readonly platform?: string;
+}
+
+export interface CreateOptions {
+  readonly name?: string | undefined;
+  /** `OS[/ARCHITECTURE[/VARIANT]]` */
+  readonly platform?: string | undefined;
+  readonly isInternal?: true;
+}
+
+interface Context {
+  readonly engine: Engine;
+  readonly caller: Caller;
+  readonly warn: Warn;
+}
+
+export async function createContainer(
+  engine: Engine,
+  caller: Caller,
+  body: unknown,
+  options: CreateOptions = {},
+): Promise<{ readonly container: Container; readonly warnings: readonly string[] }> {
+  const warnings = new Set<string>();
+  const warn = (warning: string) => void warnings.add(warning);
+  const request = CREATE_REQUEST.decode(body, "", warn) as CreateRequest;
+  const id = randomId(engine.random);
+  const { definition, volumes } = await define({ engine, caller, warn }, id, request, options);
+  const { NetworkMode, Links = [] } = definition.hostConfig;
+  const { namespace, principal: createdBy } = caller;
+  const requested = request.NetworkingConfig?.EndpointsConfig ?? {};
+  const endpoints = await engine.networks.endpointsFor(namespace, NetworkMode, requested, {
+    links: Links,
+    warn,
+  });
+  const name = options.name ?? request.name;
+  for (const { name } of volumeRequestsOf({ namespace, definition })) checkClusterName(name);
+  await authorizeLaunch(engine, caller, {
+    id,
+    namespace,
+    name: name ?? id,
+    createdBy,
+    definition,
+    endpoints,
+  });
+  if (caller.address === null) await checkBindSources(definition);
+  const container = await engine.containers.create(caller, {
+    id,
+    definition,
+    endpoints,
+    ...(name === undefined ? {} : { name }),
+  });
+  await Promise.all(volumes.map((volume) => engine.volumes.ensure(caller, volume)));
+  return { container, warnings: [...warnings] };
+}
+
+async function define(context: Context, id: string, request: CreateRequest, options: CreateOptions) {
+  const { engine, caller, warn } = context;
+  const { HostConfig = {}, NetworkingConfig: _networks, name: _name, platform, ...given } = request;
+  if (given.Image === undefined) throw invalid("Image is required to create a container");
+  validateConfig(given);
+  const hostConfig = completeHostConfig(HostConfig, warn);
+  const image = await engine.images.resolve(caller.namespace, given.Image);
+  checkPlatform(given.Image, image.platform, options.platform ?? platform);
+  // On the host network, the container has the hostname of its agent.
+  const config = mergeConfig(given, image.config, hostConfig.NetworkMode === "host" ? "" : id.slice(0, 12));
+  const { volumes, ...storage } = await storageOf(context, config, hostConfig);
+  const isRootDenied = engine.namespaces.current.policies.get(caller.namespace)?.root === "none";
+  const definition: ContainerDefinition = {
+    imageId: image.id,
+    imageReference: image.reference,
+    config,
+    hostConfig,
+    ...storage,
+    ...(await gatewayOf(context, hostConfig)),
+    ...(isRootDenied ? { hasNoNewPrivileges: true } : {}),
+    ...(options.isInternal ? { isInternal: true } : {}),
+  };
+  validateParameters(definition);
+  portsOf(definition);
+  return { definition, volumes };
+}
+
+/** The 404 makes clients pull the image for that platform. */
+function checkPlatform(name: string, actual: string, wanted: string | undefined): void {
+  const parts = wanted?.toLowerCase().replace("x86_64", "amd64").replace("aarch64", "arm64").split("/") ?? [];
+  if (parts.slice(0, 2).every((part) => actual.split("/").includes(part))) return;
+  throw new EngineError(
+    404,
+    `image with reference ${name} was found but does not match the specified platform: wanted ${wanted}, actual: ${actual}`,
+  );
+}
+
+async function storageOf({ engine, caller }: Context, config: ContainerConfig, host: HostConfig) {
+  const hasBinds =
+    host.Binds?.some((spec) => spec.startsWith("/")) || host.Mounts?.some(({ Type }) => Type === "bind");
+  const local = hasBinds ? agentsOfClient(await engine.agents.list(), caller.address, ownHosts()) : [];
+  const pins = local.length === 0 ? [] : [local.map(({ id }): string => id) as readonly string[]];
+  const volumes: VolumeSpec[] = [];
+  const mounts = mountsOf(config, host, {
+    isLocal: local.length > 0,
+    findContainer(reference) {
+      const source = findVolumeSource(engine, caller, reference);
+      if (source.definition.agentIds !== undefined) pins.push(source.definition.agentIds);
+      return source;
+    },
+    useVolume(given) {
+      const requested = completeVolume(given, engine.random);
+      volumes.push(requested);
+      const { name, options } = engine.volumes.recorded(caller.namespace, requested.name) ?? requested;
+      return { name, ...sizeOf(options) };
+    },
+  });
+  const agentIds = pins[0]?.filter((id) => pins.every((ids) => ids.includes(id)));
+  if (agentIds?.length === 0) throw invalid("VolumesFrom combines bind mounts of different machines");
+  return { mounts, volumes, ...(agentIds === undefined ? {} : { agentIds }) };
+}
+
+function findVolumeSource(engine: Engine, { namespace }: Caller, reference: string): Container {
+  try {
+    return engine.containers.find(namespace, reference);
+  } catch (error) {
+    // Clients take a 404 for a missing image.
+    throw error instanceof EngineError ? invalid(error.message) : error;
+  }
+}
+
+async function gatewayOf({ engine, warn }: Context, { ExtraHosts = [] }: HostConfig) {
+  if (!ExtraHosts.some((entry) => HOST_GATEWAY.test(entry))) return {};
+  const hostGateway = hostGatewayOf(await engine.agents.list(), ownHosts());
+  if (hostGateway !== undefined) return { hostGateway };
+  warn("host-gateway in ExtraHosts is ignored: the API's machine has only loopback addresses");
+  return {};
+}
+
+/** A client on the Unix socket shares the file system of this process. For other clients, the agent checks at the start. */
+async function checkBindSources(definition: ContainerDefinition): Promise<void> {
+  if (definition.agentIds === undefined) return;
+  for (const { Type, Source, options } of definition.mounts)
+    if (Type === "bind" && options?.createsSource !== true && (await isMissing(Source)))
+      throw invalid(missingBindMessage(definition, Source));
+}

@@ -1,0 +1,231 @@
+// Every field of the Engine API 1.45's requests that create or update a container, and what happens to it.
+import {
+  type Fields,
+  flag,
+  honored,
+  integer,
+  keepingZero,
+  keySet,
+  listOf,
+  mapOf,
+  objectOf,
+  omitted,
+  opaque,
+  refused,
+  text,
+  textMap,
+  texts,
+  warning,
+  words,
+} from "./decode.ts";
+
+const WINDOWS = "it applies only to Windows";
+const BLOCK_IO = "agents do not limit block I/O";
+const REAL_TIME = "agents do not schedule containers in real time";
+const CPU_SET = "the CPUs of a machine are not assigned to containers. Use NanoCpus (--cpus)";
+const CGROUPS = "agents manage the cgroups of their containers";
+const SYSTEM_PATHS = "agents mask the usual paths of /proc and /sys unless the container is privileged";
+const ONLY_LOCAL = 'the only volume driver is "local"';
+const MAC_ADDRESS = "the cluster network is routed, so other containers see no MAC address";
+
+const HEALTHCHECK: Fields = {
+  Test: honored(texts),
+  Interval: honored(integer),
+  Timeout: honored(integer),
+  Retries: honored(integer),
+  StartPeriod: honored(integer),
+  StartInterval: honored(integer),
+};
+
+export const CONFIG: Fields = {
+  Hostname: honored(text),
+  Domainname: warning(text, "containers have no NIS domain name. Use a Hostname with dots"),
+  User: honored(text),
+  AttachStdin: honored(flag),
+  AttachStdout: honored(flag),
+  AttachStderr: honored(flag),
+  ExposedPorts: honored(omitted(keySet)),
+  Tty: honored(flag),
+  OpenStdin: honored(flag),
+  StdinOnce: honored(flag),
+  Env: honored(texts),
+  Cmd: honored(words),
+  Healthcheck: honored(objectOf(HEALTHCHECK)),
+  ArgsEscaped: honored(omitted(flag)),
+  Image: honored(text),
+  Volumes: honored(keySet),
+  WorkingDir: honored(text),
+  Entrypoint: honored(keepingZero(words)),
+  NetworkDisabled: honored(omitted(flag)),
+  MacAddress: refused(omitted(text), MAC_ADDRESS),
+  OnBuild: honored(texts),
+  Labels: honored(textMap),
+  StopSignal: honored(omitted(text)),
+  StopTimeout: honored(omitted(keepingZero(integer))),
+  Shell: honored(omitted(words)),
+};
+
+const BIND_OPTIONS: Fields = {
+  Propagation: honored(text),
+  CreateMountpoint: honored(flag),
+  NonRecursive: refused(flag, "bind mounts include the mounts below their source"),
+  // Agents make only the top mount read-only.
+  ReadOnlyNonRecursive: honored(flag),
+  ReadOnlyForceRecursive: refused(flag, "the mounts below a read-only bind mount stay writable"),
+};
+
+const VOLUME_OPTIONS: Fields = {
+  NoCopy: honored(flag),
+  Labels: honored(textMap),
+  DriverConfig: honored(objectOf({ Name: refused(text, ONLY_LOCAL, "local"), Options: honored(textMap) })),
+  Subpath: refused(text, "a container mounts a whole volume. Use a separate volume"),
+};
+
+const MOUNT: Fields = {
+  Type: honored(text),
+  Source: honored(text),
+  Target: honored(text),
+  ReadOnly: honored(flag),
+  // Mounts on Linux are always consistent, which satisfies every level.
+  Consistency: honored(text),
+  BindOptions: honored(objectOf(BIND_OPTIONS)),
+  VolumeOptions: honored(objectOf(VOLUME_OPTIONS)),
+  TmpfsOptions: honored(objectOf({ SizeBytes: honored(integer), Mode: honored(integer) })),
+};
+
+const DEVICE: Fields = {
+  PathOnHost: honored(text),
+  PathInContainer: honored(text),
+  CgroupPermissions: honored(text),
+};
+
+const DEVICE_REQUEST: Fields = {
+  Driver: refused(text, 'the drivers are "nvidia" and "cdi"', "nvidia", "cdi"),
+  Count: honored(integer),
+  DeviceIDs: honored(texts),
+  Capabilities: honored(listOf(texts)),
+  Options: warning(textMap, "device drivers have no options"),
+};
+
+const ULIMIT: Fields = {
+  Name: honored(text),
+  Soft: honored(keepingZero(integer)),
+  Hard: honored(keepingZero(integer)),
+};
+
+/** The resources that an update can change. */
+const LIMITS: Fields = {
+  CpuShares: honored(integer),
+  NanoCpus: honored(integer),
+  CpuPeriod: honored(integer),
+  CpuQuota: honored(integer),
+  Memory: honored(integer),
+  MemoryReservation: honored(integer),
+  // validate.ts warns if it exceeds Memory.
+  MemorySwap: honored(integer),
+  PidsLimit: honored({ ...keepingZero(integer), zero: null }),
+};
+
+const OTHER_RESOURCES: Fields = {
+  CgroupParent: refused(text, CGROUPS),
+  BlkioWeight: warning(integer, BLOCK_IO),
+  BlkioWeightDevice: warning(listOf(opaque), BLOCK_IO),
+  BlkioDeviceReadBps: warning(listOf(opaque), BLOCK_IO),
+  BlkioDeviceWriteBps: warning(listOf(opaque), BLOCK_IO),
+  BlkioDeviceReadIOps: warning(listOf(opaque), BLOCK_IO),
+  BlkioDeviceWriteIOps: warning(listOf(opaque), BLOCK_IO),
+  CpuRealtimePeriod: refused(integer, REAL_TIME),
+  CpuRealtimeRuntime: refused(integer, REAL_TIME),
+  CpusetCpus: warning(text, CPU_SET),
+  CpusetMems: warning(text, "the memory nodes of a machine are not assigned to containers"),
+  DeviceCgroupRules: refused(texts, "name each device in Devices (--device)"),
+  KernelMemory: warning(omitted(integer), "kernel memory counts toward Memory"),
+  KernelMemoryTCP: warning(omitted(integer), "agents do not limit TCP buffers separately"),
+  MemorySwappiness: warning({ ...integer, zero: null }, "containers use the machine's swappiness", -1),
+  OomKillDisable: warning(flag, "a container that exceeds its memory limit is killed"),
+  CpuCount: warning(integer, WINDOWS),
+  CpuPercent: warning(integer, WINDOWS),
+  IOMaximumIOps: warning(integer, WINDOWS),
+  IOMaximumBandwidth: warning(integer, WINDOWS),
+};
+
+const RESTART_POLICY = honored(objectOf({ Name: honored(text), MaximumRetryCount: honored(integer) }));
+
+const PORT_BINDING: Fields = { HostIp: honored(text), HostPort: honored(text) };
+
+const LOG_CONFIG: Fields = {
+  Type: warning(text, "agents keep the output in files, for docker logs", "json-file", "local"),
+  // validate.ts warns about options other than max-size and max-file.
+  Config: honored(textMap),
+};
+
+export const HOST_CONFIG: Fields = {
+  ...LIMITS,
+  ...OTHER_RESOURCES,
+  Devices: honored(listOf(objectOf(DEVICE))),
+  DeviceRequests: honored(listOf(objectOf(DEVICE_REQUEST))),
+  Ulimits: honored(listOf(objectOf(ULIMIT))),
+  Init: honored(omitted(keepingZero(flag))),
+  Binds: honored(texts),
+  // The client writes this file.
+  ContainerIDFile: honored(text),
+  LogConfig: honored(objectOf(LOG_CONFIG)),
+  NetworkMode: honored(text),
+  PortBindings: honored(mapOf(listOf(objectOf(PORT_BINDING)))),
+  RestartPolicy: RESTART_POLICY,
+  AutoRemove: honored(flag),
+  VolumeDriver: refused(text, ONLY_LOCAL, "local"),
+  VolumesFrom: honored(texts),
+  Mounts: honored(omitted(listOf(objectOf(MOUNT)))),
+  ConsoleSize: honored({ ...listOf(integer), zero: [0, 0] }),
+  Annotations: warning(omitted(textMap), "agents pass no annotations to the runtime. Use Labels"),
+  CapAdd: honored(words),
+  CapDrop: honored(words),
+  CgroupnsMode: warning(text, "a container sees only its own cgroup", "private"),
+  Dns: honored(texts),
+  DnsOptions: honored(texts),
+  DnsSearch: honored(texts),
+  ExtraHosts: honored(texts),
+  GroupAdd: honored(texts),
+  IpcMode: refused(text, 'the modes are "private", "shareable" and "host"', "private", "shareable", "host"),
+  Cgroup: refused(text, CGROUPS),
+  Links: honored(texts),
+  OomScoreAdj: warning(integer, "all containers of an agent have the same OOM score adjustment"),
+  PidMode: refused(text, 'the only mode is "host"', "host"),
+  Privileged: honored(flag),
+  PublishAllPorts: honored(flag),
+  ReadonlyRootfs: honored(flag),
+  SecurityOpt: honored(texts),
+  StorageOpt: refused(omitted(textMap), "the writable layer has no options"),
+  Tmpfs: honored(omitted(textMap)),
+  UTSMode: refused(text, "every container has its own UTS namespace. Set Hostname"),
+  UsernsMode: refused(text, "containers use the host's user namespace", "host"),
+  ShmSize: honored(integer),
+  Sysctls: honored(omitted(textMap)),
+  Runtime: refused(text, "agents run containers with runc", "runc", "io.containerd.runc.v2"),
+  Isolation: refused(text, WINDOWS, "default"),
+  MaskedPaths: refused(texts, SYSTEM_PATHS),
+  ReadonlyPaths: refused(texts, SYSTEM_PATHS),
+};
+
+export const CREATE_REQUEST = objectOf({
+  ...CONFIG,
+  HostConfig: honored(objectOf(HOST_CONFIG)),
+  // networks/endpoints.ts decodes the endpoints.
+  NetworkingConfig: honored(objectOf({ EndpointsConfig: honored(opaque) })),
+  // dockerode repeats the query parameters in the body.
+  name: honored(text),
+  platform: honored(text),
+});
+
+const FIXED = "it cannot change after the container is created";
+
+export const UPDATE_REQUEST = objectOf({
+  ...LIMITS,
+  ...OTHER_RESOURCES,
+  Devices: refused(listOf(opaque), FIXED),
+  DeviceRequests: refused(listOf(opaque), FIXED),
+  Ulimits: refused(listOf(opaque), FIXED),
+  Init: refused(flag, FIXED),
+  RestartPolicy: RESTART_POLICY,
+});

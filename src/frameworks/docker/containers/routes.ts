@@ -1,0 +1,27 @@
+// The Engine API's routes that create, show and update containers.
+import { booleanParam, textParam } from "../http/query.ts";
+import type { Call, Reply, Route } from "../http/route.ts";
+import { createContainer } from "./create.ts";
+import { listContainers, sizesOf } from "./list.ts";
+import { inspectView } from "./views.ts";
+
+export const containerRoutes: readonly Route[] = [
+  { method: "GET", path: "/containers/json", access: "view", handle: listContainers },
+  { method: "POST", path: "/containers/create", access: "change", handle: create },
+  { method: "GET", path: "/containers/:id/json", access: "view", handle: inspect },
+];
+
+async function create({ engine, caller, query, json }: Call): Promise<Reply> {
+  const options = { name: textParam(query, "name"), platform: textParam(query, "platform") };
+  const { container, warnings } = await createContainer(engine, caller, await json(), options);
+  return { status: 201, body: { Id: container.id, Warnings: warnings } };
+}
+
+async function inspect({ engine, caller, params, query }: Call): Promise<Reply> {
+  const container = engine.containers.find(caller.namespace, params.id ?? "");
+  const sizes = booleanParam(query, "size")
+    ? await sizesOf(engine, caller.namespace, [container])
+    : undefined;
+  const view = inspectView(container, { isRedacted: caller.isRedacted, execIds: [] });
+  return { status: 200, body: { ...view, ...sizes?.(container) } };
+}

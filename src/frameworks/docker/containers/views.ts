@@ -1,0 +1,121 @@
+// Renders containers for inspect and for the list.
+import type { Container, Health } from "../model.ts";
+import { endpointViews, networkSettingsOf } from "../networks/views.ts";
+import { portListOf } from "../ports/views.ts";
+import type { MountPoint } from "./api-types.ts";
+import { nameOf } from "./request/config.ts";
+import { zerosOf } from "./request/decode.ts";
+import { CONFIG, HOST_CONFIG } from "./request/fields.ts";
+import { isRunning, statusText } from "./status.ts";
+import { argvOf } from "./task.ts";
+
+const CONFIG_DEFAULTS = zerosOf(CONFIG);
+const HOST_CONFIG_DEFAULTS = {
+  ...zerosOf(HOST_CONFIG),
+  CgroupnsMode: "private",
+  IpcMode: "private",
+  ShmSize: 64 * 2 ** 20,
+  Runtime: "runc",
+};
+const STORAGE_DRIVER = "overlayfs";
+const REDACTED = "(redacted)";
+
+export interface InspectOptions {
+  readonly isRedacted: boolean;
+  readonly execIds: readonly string[];
+}
+
+export function inspectView(container: Container, { isRedacted, execIds }: InspectOptions) {
+  const { config, hostConfig, imageId } = container.definition;
+  const [Path = "", ...Args] = argvOf(config);
+  const Env = isRedacted ? (config.Env?.map((entry) => `${nameOf(entry)}=${REDACTED}`) ?? null) : config.Env;
+  return {
+    Id: container.id,
+    Created: timeOf(container.createdAt),
+    Path,
+    Args,
+    State: stateView(container, isRedacted),
+    Image: imageId,
+    // These files are on an agent, where the client cannot open them.
+    ResolvConfPath: "",
+    HostnamePath: "",
+    HostsPath: "",
+    LogPath: "",
+    Name: `/${container.name}`,
+    RestartCount: container.restartCount,
+    Driver: STORAGE_DRIVER,
+    Platform: "linux",
+    MountLabel: "",
+    ProcessLabel: "",
+    AppArmorProfile: "",
+    ExecIDs: execIds.length === 0 ? null : execIds,
+    HostConfig: {
+      ...HOST_CONFIG_DEFAULTS,
+      ...hostConfig,
+      LogConfig: { Type: "json-file", Config: {}, ...hostConfig.LogConfig },
+    },
+    GraphDriver: { Name: STORAGE_DRIVER, Data: { AgentID: container.layerAgentId ?? "" } },
+    Mounts: mountViews(container),
+    Config: { ...CONFIG_DEFAULTS, ...config, Env },
+    NetworkSettings: networkSettingsOf(container),
+  };
+}
+
+export function summaryView(container: Container, now: number) {
+  const { config, hostConfig, imageId } = container.definition;
+  return {
+    Id: container.id,
+    Names: [`/${container.name}`],
+    Image: config.Image,
+    ImageID: imageId,
+    Command: argvOf(config)
+      .map((word, index) => (index > 0 && word.includes(" ") ? `'${word}'` : word))
+      .join(" "),
+    Created: Math.floor(container.createdAt / 1_000),
+    Ports: portListOf(container),
+    Labels: config.Labels,
+    State: container.status,
+    Status: statusText(container, now),
+    HostConfig: { NetworkMode: hostConfig.NetworkMode },
+    NetworkSettings: { Networks: endpointViews(container, { withNames: false }) },
+    Mounts: mountViews(container),
+  };
+}
+
+function stateView(container: Container, isRedacted: boolean) {
+  const { status, health } = container;
+  return {
+    Status: status,
+    Running: isRunning(container),
+    Paused: status === "paused",
+    Restarting: status === "restarting",
+    OOMKilled: container.isOomKilled,
+    Dead: status === "dead",
+    Pid: status === "running" || status === "paused" ? (container.runs.at(-1)?.pid ?? 0) : 0,
+    ExitCode: container.exitCode,
+    Error: container.error,
+    StartedAt: timeOf(container.startedAt),
+    FinishedAt: timeOf(container.finishedAt),
+    ...(health === undefined ? {} : { Health: healthView(health, isRedacted) }),
+  };
+}
+
+/** Viewers may not read a container's output. */
+function healthView({ status, failingStreak, log }: Health, isRedacted: boolean) {
+  const Log = log.map(({ start, end, exitCode, output }) => ({
+    Start: timeOf(start),
+    End: timeOf(end),
+    ExitCode: exitCode,
+    Output: isRedacted ? REDACTED : output,
+  }));
+  return { Status: status, FailingStreak: failingStreak, Log };
+}
+
+function mountViews({ definition }: Container): readonly MountPoint[] {
+  return definition.mounts.map(({ options: _, ...mount }) => mount);
+}
+
+/** An unset time is Go's zero time. */
+function timeOf(ms: number | undefined): string {
+  return ms === undefined ? "0001-01-01T00:00:00Z" : new Date(ms).toISOString();
+}

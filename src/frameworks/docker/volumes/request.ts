@@ -1,0 +1,81 @@
+// Validates the name and the options of a new volume.
+import { parseBytes } from "../../../contract/container-options/docker-values.ts";
+import { parseVolumeSize, validateVolumeName } from "../../../contract/named-volumes.ts";
+import type { Random } from "../../../kernel/ports.ts";
+import { honored, invalid, objectOf, opaque, refused, text, textMap } from "../containers/request/decode.ts";
+import type { VolumeSpec } from "./model.ts";
+
+/** Docker's mark of a volume that has a generated name. */
+export const ANONYMOUS_LABEL = "com.docker.volume.anonymous";
+
+const VOLUME_REQUEST = objectOf({
+  Name: honored(text),
+  Driver: refused(text, 'the only volume driver is "local"', "local"),
+  DriverOpts: honored(textMap),
+  Labels: honored(textMap),
+  ClusterVolumeSpec: refused(opaque, "agents have no CSI plugins"),
+});
+
+interface VolumeRequest {
+  readonly Name?: string;
+  readonly DriverOpts?: VolumeSpec["options"];
+  readonly Labels?: VolumeSpec["labels"];
+}
+
+/** The response has no warnings, so an unknown field is an error. */
+export function parseVolumeRequest(body: unknown, random: Random): VolumeSpec {
+  const reject = (warning: string) => {
+    throw invalid(warning.replace(" is ignored:", " is not supported:"));
+  };
+  const { Name, DriverOpts = {}, Labels = {} } = VOLUME_REQUEST.decode(body, "", reject) as VolumeRequest;
+  if (Name !== undefined) checkVolumeName(Name);
+  return completeVolume(
+    { ...(Name === undefined ? {} : { name: Name }), labels: Labels, options: DriverOpts },
+    random,
+  );
+}
+
+export function completeVolume(
+  { name, labels = {}, options = {} }: Partial<VolumeSpec>,
+  random: Random,
+): VolumeSpec {
+  sizeOf(options);
+  if (name !== undefined) return { name, labels, options };
+  return { name: randomId(random), labels: { ...labels, [ANONYMOUS_LABEL]: "" }, options };
+}
+
+export function checkVolumeName(name: string): void {
+  if (name.length === 1)
+    throw invalid(
+      `create ${name}: volume name is too short, names should be at least two alphanumeric characters`,
+    );
+  if (!/^[a-zA-Z0-9][\w.-]+$/.test(name))
+    throw invalid(
+      `create ${name}: "${name}" includes invalid characters for a local volume name, only "[a-zA-Z0-9][a-zA-Z0-9_.-]" are allowed. If you intended to pass a host directory, use absolute path`,
+    );
+}
+
+/** @param name with its namespace, which counts toward the length */
+export function checkClusterName(name: string): void {
+  const problem = validateVolumeName(name);
+  if (problem !== null) throw invalid(problem);
+}
+
+/** `size` is the only option. As in Docker, a size without a unit is in bytes. */
+export function sizeOf({ size, ...others }: VolumeSpec["options"]): { readonly sizeMb?: number } {
+  const [other] = Object.keys(others);
+  if (other !== undefined)
+    throw invalid(
+      `the volume option "${other}" is not supported: a volume is a directory on one agent, and its only option is size. Use a bind mount for a path of the agents, or a tmpfs mount`,
+    );
+  if (size === undefined) return {};
+  const bytes = parseBytes(size);
+  const sizeMb = bytes ? parseVolumeSize(Math.ceil(bytes / 2 ** 20)) : undefined;
+  if (sizeMb === undefined) throw invalid(`invalid volume option size=${size}: expected a size such as 10G`);
+  return { sizeMb };
+}
+
+/** 64 hexadecimal digits. */
+export function randomId(random: Random): string {
+  return Array.from({ length: 8 }, () => random.uint32().toString(16).padStart(8, "0")).join("");
+}

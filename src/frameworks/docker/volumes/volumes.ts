@@ -1,0 +1,148 @@
+// A namespace's volumes: the records of those that Docker's clients created, and the masters' named volumes. A record's
+// named volume appears at the first launch, on the agent of that container.
+import { type VolumeInfo, volumePath } from "../../../contract/named-volumes.ts";
+import { FrameworkError } from "../../sdk/errors.ts";
+import type { Volumes as NamedVolumes } from "../../sdk/volumes.ts";
+import type { Engine, Table, Volumes } from "../engine.ts";
+import { EngineError } from "../http/errors.ts";
+import type { Caller } from "../http/route.ts";
+import type { Container } from "../model.ts";
+import { userRequestOf } from "../state/audit.ts";
+import type { Volume, VolumeRecord, VolumeSpec } from "./model.ts";
+import { clusterVolumeName, dockerVolumeName } from "./names.ts";
+import { ANONYMOUS_LABEL, checkClusterName } from "./request.ts";
+
+type Owner = Pick<Caller, "namespace" | "principal">;
+
+export class DockerVolumes implements Volumes {
+  readonly #engine: Engine;
+  readonly #named: Pick<NamedVolumes, "list" | "remove">;
+  readonly #records: Table<VolumeRecord>;
+
+  constructor(engine: Engine, named: Pick<NamedVolumes, "list" | "remove">) {
+    this.#engine = engine;
+    this.#named = named;
+    this.#records = engine.table("volumes");
+  }
+
+  recorded(namespace: string, name: string): VolumeRecord | undefined {
+    return this.#records.get(namespace, name);
+  }
+
+  async list({ namespace, rights }: Pick<Caller, "namespace" | "rights">): Promise<readonly Volume[]> {
+    const volumes = new Map<string, Volume>();
+    const named = await this.#namedVolumes(namespace);
+    for (const record of this.#records.list(namespace)) volumes.set(record.name, record);
+    for (const placed of named) {
+      const name = dockerVolumeName(namespace, placed.name);
+      const foreign = {
+        name,
+        labels: {},
+        options: {},
+        createdAt: placed.createdAt,
+        isForeign: true,
+      } as const;
+      if (volumes.has(name) || rights?.mayView(volumePath(placed.name)) !== false)
+        volumes.set(name, { ...(volumes.get(name) ?? foreign), placed });
+    }
+    return [...volumes.values()];
+  }
+
+  async ensure(caller: Caller, spec: VolumeSpec): Promise<Volume> {
+    const { namespace } = caller;
+    const clusterName = clusterVolumeName(namespace, spec.name);
+    checkClusterName(clusterName);
+    authorize(caller, spec.name);
+    // A foreign volume gets no record, so that prune never removes it.
+    const mayBeForeign = !isAnonymous(spec) && this.recorded(namespace, spec.name) === undefined;
+    const found = mayBeForeign ? (await this.list(caller)).find(({ name }) => name === spec.name) : undefined;
+    const existing = found ?? this.recorded(namespace, spec.name);
+    if (existing !== undefined) return existing;
+    const record = { ...spec, createdAt: this.#engine.clock.wallMs() };
+    const request = userRequestOf(caller, "created volume", spec.name);
+    await this.#records.put(namespace, spec.name, record, { request });
+    this.#emit(namespace, "create", spec.name);
+    return record;
+  }
+
+  usersOf(namespace: string): ReadonlyMap<string, readonly string[]> {
+    const users = new Map<string, string[]>();
+    for (const { id, definition } of this.#engine.containers.list(namespace))
+      for (const name of new Set(definition.mounts.flatMap(({ Name }) => Name ?? []))) {
+        const ids = users.get(name) ?? [];
+        ids.push(id);
+        users.set(name, ids);
+      }
+    return users;
+  }
+
+  async remove(caller: Caller, volume: Volume): Promise<void> {
+    authorize(caller, volume.name);
+    const users =
+      this.usersOf(caller.namespace).get(volume.name) ?? volume.placed?.users.map(({ taskId }) => taskId);
+    if (users !== undefined && users.length > 0)
+      throw new EngineError(409, `remove ${volume.name}: volume is in use - [${users.join(", ")}]`);
+    await this.#destroy(caller, volume);
+  }
+
+  /** As in Docker, a volume that the container mounts by its name stays, even if that name was generated. */
+  async removeAnonymous({ id, namespace, definition }: Container): Promise<void> {
+    const { Binds = [], Mounts = [] } = definition.hostConfig;
+    const byName = new Set([
+      ...Binds.map((spec) => spec.split(":")[0]),
+      ...Mounts.map(({ Source }) => Source),
+    ]);
+    const records = definition.mounts
+      .flatMap(({ Name }) =>
+        Name === undefined || byName.has(Name) ? [] : (this.recorded(namespace, Name) ?? []),
+      )
+      .filter(isAnonymous);
+    if (records.length === 0) return;
+    const users = this.usersOf(namespace);
+    const unused = records.filter(({ name }) => (users.get(name) ?? []).every((user) => user === id));
+    await Promise.all(unused.map((record) => this.#destroy({ namespace, principal: null }, record)));
+  }
+
+  async #destroy(owner: Owner, { name, labels, options, createdAt }: VolumeRecord): Promise<void> {
+    const { namespace } = owner;
+    await this.#named.remove(clusterVolumeName(namespace, name)).catch((error: unknown) => {
+      if (!(error instanceof FrameworkError)) throw error;
+      if (error.status !== 404)
+        throw new EngineError(error.status ?? 503, `remove ${name}: ${error.message}`);
+    });
+    const request = userRequestOf(owner, "removed volume", name);
+    // The masters saw only this process, so a foreign volume needs a store write to name the user in the audit log.
+    if (request !== undefined && this.recorded(namespace, name) === undefined)
+      await this.#records.put(namespace, name, { name, labels, options, createdAt });
+    await this.#records.delete(namespace, name, { request });
+    this.#emit(namespace, "destroy", name);
+  }
+
+  /** Outside namespaces, the volumes are those of the principal that the framework shares with services and jobs. */
+  async #namedVolumes(namespace: string): Promise<readonly VolumeInfo[]> {
+    const frameworkId = namespace === "" ? this.#engine.frameworkId() : undefined;
+    const { volumes, servicesOwners = [] } = await this.#named.list(frameworkId);
+    return volumes.filter(
+      (volume) =>
+        (volume.namespace ?? "") === namespace &&
+        (namespace !== "" || frameworkId !== undefined || servicesOwners.includes(volume.owner)),
+    );
+  }
+
+  #emit(namespace: string, action: string, id: string): void {
+    this.#engine.events.emit({ namespace, type: "volume", action, id, attributes: { driver: "local" } });
+  }
+}
+
+export function isAnonymous({ labels }: VolumeSpec): boolean {
+  return Object.hasOwn(labels, ANONYMOUS_LABEL);
+}
+
+function authorize({ namespace, rights }: Caller, name: string): void {
+  const rejection = rights?.checkLaunch({
+    users: [],
+    secrets: [],
+    volumes: [clusterVolumeName(namespace, name)],
+  });
+  if (rejection !== undefined) throw new EngineError(rejection.status, rejection.body.message);
+}
