@@ -20,7 +20,13 @@ import type {
   Volumes,
 } from "./ports.ts";
 import type { RunningWorkload } from "./running-workloads.ts";
-import type { ContainerStreams, Runtime, TerminalInput } from "./runtime.ts";
+import type {
+  ContainerControls,
+  ContainerLimits,
+  ContainerStreams,
+  Runtime,
+  TerminalInput,
+} from "./runtime.ts";
 import type { ContainerCall, ContainerPath } from "./supervisor/container-call-types.ts";
 import type { SupervisorSettings } from "./supervisor/core.ts";
 import type { CallReply } from "./supervisor/effects.ts";
@@ -111,6 +117,10 @@ export interface Agent {
   readonly state: AgentState;
   /** Returns a container's resource usage, or null if it cannot be measured. */
   usage(id: ContainerId): Promise<ResourceStatistics | null>;
+  /** Undefined unless the container is running and has an image of its own. */
+  controls(id: ContainerId): ContainerControls | undefined;
+  /** Changes the limits of a running top-level container. If the kernel rejects them, restores the previous ones. */
+  resize(id: ContainerId, limits: ContainerLimits): Promise<void>;
   /**
    * Removes unused images.
    * @param excluded references of images to keep

@@ -24,6 +24,7 @@ import { FULL_DISK_RETRY_MS, LAUNCH_BATCH_MS, SECRETS_PURGE_MS, TIMER_MS_MAX } f
 import { MasterLink } from "./master-link.ts";
 import { recoverNetwork, removeOrphanedNetworks } from "./networks/recovery.ts";
 import { AgentRejected, listRunningWorkloads } from "./running-workloads.ts";
+import type { ContainerControls, ContainerLimits } from "./runtime.ts";
 import { watchDisks } from "./sandboxes/disk-watch.ts";
 import { collectOnLowDisk } from "./sandboxes/low-disk.ts";
 import { findContainer } from "./supervisor/container-calls.ts";
@@ -193,6 +194,23 @@ class AgentDriver implements Agent {
   async usage(id: ContainerId): Promise<ResourceStatistics | null> {
     const pid = this.#core.containers.get(id)?.pid ?? 0;
     return (await this.#options.runtime.statistics?.(id, pid)) ?? null;
+  }
+
+  controls(id: ContainerId): ContainerControls | undefined {
+    return this.#options.runtime.controls?.(id);
+  }
+
+  async resize(id: ContainerId, limits: ContainerLimits): Promise<void> {
+    const { runtime } = this.#options;
+    const container = this.#core.containers.get(id);
+    if (container === undefined) return;
+    try {
+      await runtime.resize?.(id, container.pid, limits);
+    } catch (error) {
+      await runtime.resize?.(id, container.pid, container.limits ?? container.spec.limits);
+      throw error;
+    }
+    await this.containers.call({ do: "record-limits", path: [id], limits });
   }
 
   async pruneImages(excluded: readonly string[]): Promise<readonly string[]> {

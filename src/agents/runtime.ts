@@ -77,6 +77,8 @@ export interface Runtime {
    * @param pid any process of the container; 0 for a pod
    */
   resize?(id: ContainerId, pid: number, limits: ContainerLimits): Promise<void>;
+  /** Undefined unless the container is running and has an image of its own. */
+  controls?(id: ContainerId): ContainerControls | undefined;
   /** Describes the image that a container was launched from. Absent if the runtime has no images. */
   imageOf?(id: ContainerId): Promise<ContainerImage | undefined>;
   /**
@@ -101,6 +103,14 @@ export interface Runtime {
   list(): Promise<readonly ContainerId[]>;
   /** Closes connections and watchers. Containers keep running. */
   stop(): Promise<void>;
+}
+
+export interface ContainerControls {
+  /** Sends the signal to process 1. */
+  signal(signal: number): Promise<void>;
+  /** Freezes all processes. Idempotent, like `resume`. `Runtime.signal` resumes a paused container. */
+  pause(): Promise<void>;
+  resume(): Promise<void>;
 }
 
 export interface ContainerStreams {

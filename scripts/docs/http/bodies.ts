@@ -11,6 +11,7 @@ import type {
   NewNamespace,
 } from "../../../src/contract/namespace-listing.ts";
 import type { NetworkListing, VirtualAddressInfo } from "../../../src/contract/network-listing.ts";
+import type { IssuedCertificate } from "../../../src/frameworks/docker/hosting/issuer.ts";
 import type { renderJob, renderRun, renderSchedule } from "../../../src/frameworks/jobs/api/render.ts";
 import type { renderChronosJob } from "../../../src/frameworks/jobs/definitions/chronos.ts";
 import type { ChronosJob } from "../../../src/frameworks/jobs/definitions/chronos-schema.ts";
@@ -190,6 +191,13 @@ export interface Bodies {
   SecretValue: { value: string };
   SecretVersion: { name: string; version: number };
   SecretList: { secrets: Bodies["SecretVersion"][] };
+  DockerCertificateRequest: {
+    /** A certificate signing request in PEM format. */
+    request: string;
+    /** The default is a member's only namespace, and otherwise none. */
+    namespace?: string;
+  };
+  DockerCertificate: IssuedCertificate & { address: string };
   Kubernetes: ClusterView;
   Kubeconfig: { kubeconfig: string; expiresAtMs: number };
   KubernetesList: { clusters: Bodies["Kubernetes"][] };

@@ -1,5 +1,5 @@
-// Documents the GET endpoints of agents, most of which masters serve too.
-import type { AgentPath } from "../../../src/contract/calls/agent-calls.ts";
+// Documents the endpoints of agents, most of which masters serve too.
+import type { AgentRoute } from "../../../src/contract/calls/agent-calls.ts";
 import { content, INTEGER, ok, type RouteDocs, STRING, TEXT, typed, UNSPECIFIED } from "./operation.ts";
 
 const FILE = {
@@ -7,6 +7,8 @@ const FILE = {
   required: ["path"],
   responses: { 404: ["No such file."] },
 } as const;
+
+const CONTAINER = { container: [STRING, "The id of a running container."] } as const;
 
 export const NODE_DOCS = {
   "GET /health": ok("Check health"),
@@ -36,7 +38,7 @@ export const NODE_DOCS = {
   "GET /files/debug": ok("Map virtual paths to real paths", typed("Strings")),
 };
 
-export const AGENT_DOCS: RouteDocs<`GET ${AgentPath}`> = {
+export const AGENT_DOCS: RouteDocs<AgentRoute> = {
   ...NODE_DOCS,
   "GET /state": ok("Get the agent's frameworks, executors and tasks", UNSPECIFIED),
   "GET /containers": ok("List containers with their status and resource usage", UNSPECIFIED, {
@@ -63,5 +65,34 @@ export const AGENT_DOCS: RouteDocs<`GET ${AgentPath}`> = {
       tail: [INTEGER, "Return only this many lines from the end of each stream."],
     },
   }),
+  "POST /tepui/v1/agent/container/signal": ok(
+    "Send a signal to process 1 of a container with an image",
+    UNSPECIFIED,
+    {
+      query: { ...CONTAINER, signal: [INTEGER, "The signal's number."] },
+    },
+  ),
+  "POST /tepui/v1/agent/container/pause": ok("Freeze a container with an image", UNSPECIFIED, {
+    query: CONTAINER,
+  }),
+  "POST /tepui/v1/agent/container/resume": ok("Resume a paused container", UNSPECIFIED, { query: CONTAINER }),
+  "POST /tepui/v1/agent/container/limits": ok("Change the hard limits of a task's container", UNSPECIFIED, {
+    query: {
+      ...CONTAINER,
+      cpuQuotaMillis: [INTEGER, "Thousandths of a CPU; 0 removes the limit."],
+      memoryBytes: [INTEGER, "0 removes the limit."],
+      pids: [INTEGER, "The number of processes and threads; 0 removes the limit."],
+    },
+  }),
+  "GET /tepui/v1/agent/container/processes": ok("List a container's processes", UNSPECIFIED, {
+    query: CONTAINER,
+  }),
+  "GET /tepui/v1/agent/container/statistics": ok(
+    "Get a container's CPU, memory, network and disk counters",
+    UNSPECIFIED,
+    {
+      query: CONTAINER,
+    },
+  ),
   "GET /tepui/v1/agent/state": ok("Get the agent's connection, recovery and task status", UNSPECIFIED),
 };

@@ -211,8 +211,8 @@ function agentRoutes(): Routes {
   const byType = (calls: typeof AGENT_CALLS | typeof EXECUTOR_CALLS): Calls =>
     calls.map((call) => [call.type, call]);
   return new Map(
-    AGENT_PATHS.flatMap(({ path, methods = ["GET"], needs, isPublic = false }: AgentPathSpec) =>
-      methods.map((method) => [`${method} ${path}`, mesosRoute(needs, isPublic, false)] as const),
+    AGENT_PATHS.flatMap(({ path, methods = ["GET"], needs, isPublic }: AgentPathSpec) =>
+      methods.map((method) => [`${method} ${path}`, mesosRoute(needs, isPublic === true, false)] as const),
     ),
   )
     .set("POST /api/v1", { ...route, calls: callTable(byType(AGENT_CALLS), AGENT_SUMMARIES) })

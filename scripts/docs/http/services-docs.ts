@@ -170,6 +170,16 @@ export const SERVICES_DOCS: RouteDocs = {
     responses: { 202: ["The deletion has started.", typed("Kubernetes")] },
   },
   "POST /v2/kubernetes/{name}/kubeconfig": ok("Issue an administrator's kubeconfig", typed("Kubeconfig")),
+  "POST /v2/docker/certificates": {
+    summary: "Issue a client certificate for Docker's Engine API",
+    description:
+      "The certificate stands for the request's credential, and works only for as long as that does.",
+    body: typed("DockerCertificateRequest"),
+    responses: {
+      201: ["The certificate.", typed("DockerCertificate")],
+      501: ["The services run without `--docker-port`."],
+    },
+  },
   "GET /v2/events": ok("Stream server-sent events", content("text/event-stream"), {
     description: "The request must accept `text/event-stream`.",
     query: { event_type: [arrayOf(STRING), "Selects these event types."] },

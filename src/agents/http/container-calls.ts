@@ -5,11 +5,13 @@ import type {
   AgentResponseWaitContainer,
   ContainerID,
 } from "../../contract/types.ts";
+import { asId } from "../../kernel/ids.ts";
 import { requestedTerminal } from "../container-spec/terminal.ts";
 import type { ContainerLaunchRequest, ContainerPath } from "../supervisor/container-call-types.ts";
 import type { CallReply } from "../supervisor/effects.ts";
 import type { AgentApi } from "./api.ts";
 import type { Exchange, HandlerResult } from "./call-endpoint.ts";
+import { SIGNAL_MAX } from "./container-control.ts";
 
 type ContainerCallResult = Promise<HandlerResult<AgentResponse>>;
 
@@ -78,6 +80,9 @@ export async function killContainer(
   if (params === undefined) return { status: 400, text: "Expecting 'container_id' to be present" };
   const { container_id: id, signal = SIGKILL } = params;
   if (signal !== SIGTERM && signal !== SIGKILL) {
+    const controls = id.parent === undefined ? agent.controls(asId(id.value)) : undefined;
+    if (controls !== undefined && signal >= 1 && signal <= SIGNAL_MAX)
+      return await controls.signal(signal).then(() => ({ status: 200, text: "" }));
     return {
       status: 400,
       text: `Unsupported signal ${signal}: expecting ${SIGTERM} (SIGTERM) or ${SIGKILL} (SIGKILL)`,

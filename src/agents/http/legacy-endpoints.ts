@@ -12,6 +12,7 @@ import { type ContainerView, containerViews } from "../views/containers.ts";
 import { legacyState } from "../views/legacy-state.ts";
 import type { Json } from "../views/resources.ts";
 import { AGENT_LOG_PATH, type AgentApi } from "./api.ts";
+import { CONTROL_HANDLERS } from "./container-control.ts";
 import { serveLogs } from "./logs-endpoint.ts";
 import { metricsSnapshot, metricsText } from "./metrics.ts";
 import { sandboxSubject } from "./subjects.ts";
@@ -41,6 +42,7 @@ export const PATH_HANDLERS: Readonly<Record<AgentPath, PathHandler>> = {
   "/files/read": files("/files/read"),
   "/files/download": files("/files/download"),
   "/files/debug": json(attachedFiles),
+  ...CONTROL_HANDLERS,
   "/tepui/v1/agent/logs": serveLogs,
   "/tepui/v1/agent/reachability": json(({ prober, masters = [] }) => prober.probe(masters)),
   "/tepui/v1/agent/state": json(({ agent, version }) => ({ version, ...agent.status() })),

@@ -1,7 +1,7 @@
 // The container operations that agent API clients can request.
 import type { CommandInfo, ContainerInfo, Resource } from "../../contract/types.ts";
 import type { ContainerKind } from "../checkpoints/records.ts";
-import type { ContainerSpec } from "../runtime.ts";
+import type { ContainerLimits, ContainerSpec } from "../runtime.ts";
 
 /** The names of a container's ancestors and of the container itself, starting at the root. */
 export type ContainerPath = readonly string[];
@@ -32,5 +32,7 @@ export type ContainerCall =
       /** The requesting principal, if known. */
       readonly by?: string;
     }
+  /** Checkpoints the limits that the runtime has applied. */
+  | { readonly do: "record-limits"; readonly path: ContainerPath; readonly limits: ContainerLimits }
   /** Removes the container's record and files. A running container is removed only if `forced` is set. */
   | { readonly do: "remove"; readonly path: ContainerPath; readonly forced?: true };

@@ -19,6 +19,7 @@ import {
   emitEffect,
   forgetContainerIfDone,
   nestedContainers,
+  saveContainer,
 } from "./core.ts";
 import type { CallReply } from "./effects.ts";
 import { fetchAndLaunch } from "./fetch-and-launch.ts";
@@ -38,6 +39,10 @@ export function handleContainerCall(core: Core, call: ContainerCall, requestId: 
       return wait(core, container, requestId);
     case "signal":
       return signal(core, container, call);
+    case "record-limits":
+      container.limits = call.limits;
+      saveContainer(core, container);
+      return { status: 200, text: "" };
     case "remove":
       return remove(core, container, call.forced === true);
   }

@@ -2,6 +2,7 @@
 // are in src/agents/http; authorization needs only this table.
 
 import type { Permission } from "../auth/permissions.ts";
+import { CONTROL_PATHS } from "../container-control.ts";
 import type { AgentCallType, ExecutorCallType } from "../types.ts";
 import type { AccessSpec, CallSpec } from "./call-spec.ts";
 import * as rows from "./call-spec.ts";
@@ -106,6 +107,12 @@ export const AGENT_PATHS = [
   { path: "/files/debug", needs: ["get_endpoints"] },
   /** A task's output, with timestamps. */
   { path: "/tepui/v1/agent/logs", needs: ["access_sandboxes"] },
+  containerPath(CONTROL_PATHS.signal, "POST", "kill_nested_containers"),
+  containerPath(CONTROL_PATHS.pause, "POST", "kill_nested_containers"),
+  containerPath(CONTROL_PATHS.resume, "POST", "kill_nested_containers"),
+  containerPath(CONTROL_PATHS.limits, "POST", "kill_nested_containers"),
+  containerPath(CONTROL_PATHS.processes, "GET", "attach_containers_output"),
+  containerPath(CONTROL_PATHS.statistics, "GET", "view_containers"),
   /** Whether the agent can connect to its masters. */
   { path: "/tepui/v1/agent/reachability", needs: ["get_endpoints"] },
   /** The agent state that `tepui state` prints. */
@@ -117,6 +124,26 @@ export const AGENT_PATHS = [
 ] as const satisfies readonly AgentPathSpec[];
 
 export type AgentPath = (typeof AGENT_PATHS)[number]["path"];
+/** `METHOD /path` */
+export type AgentRoute = RouteOf<(typeof AGENT_PATHS)[number]>;
+type RouteOf<Row> = Row extends AgentPathSpec
+  ? `${Row extends { readonly methods: readonly (infer Method extends string)[] } ? Method : "GET"} ${Row["path"]}`
+  : never;
+
+/** The handler checks the permission, because only it knows the container's owner. */
+function containerPath<Path extends string, Method extends string>(
+  path: Path,
+  method: Method,
+  permission: Permission,
+) {
+  return {
+    path,
+    methods: [method],
+    needs: [permission],
+    filtersResponse: true,
+    requiresRecovery: true,
+  } as const;
+}
 
 function view<Type extends string>(type: Type, needs: readonly Permission[]): AgentCallSpec<Type> {
   return { type, ...rows.view(), needs };

@@ -146,7 +146,8 @@ test("every route and call is classified", () => {
   expect(sorted(masterCalls(work))).toEqual(sorted(MASTER_CALLS));
   expect(sorted(masterPaths(work))).toEqual(sorted(MASTER_PATHS));
   expect(sorted(agentCalls(work))).toEqual(AGENT_CALLS.map(({ type }) => type).sort());
-  expect(sorted(agentPaths(work))).toEqual(AGENT_PATHS.map(({ path }) => path).sort());
+  const paths = new Set(Object.keys(agentPaths(work)).map((name) => name.replace(/^\w+ /, "")));
+  expect([...paths].sort()).toEqual(AGENT_PATHS.map(({ path }) => path).sort());
 });
 
 test("a developer of another namespace sees and changes nothing", async () => {

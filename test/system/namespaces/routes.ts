@@ -1,4 +1,5 @@
 // How a member may use each route and call of masters and agents, with a request that targets the namespace `hush`.
+import { CONTROL_PATHS } from "../../../src/contract/container-control.ts";
 import { HISTORY_PATHS } from "../../../src/history/handler.ts";
 import { MARKER } from "../../support/two-teams.ts";
 
@@ -189,6 +190,7 @@ export function agentCalls(work: Work): Probes {
 
 export function agentPaths(work: Work): Probes {
   const sandboxes = [sandboxOf(work), sandboxOf(work, "hush-done")];
+  const container = `?container=${work.containerId}`;
   return {
     ...all("filtered", "/health, /version, /state, /containers, /monitor/statistics, /files/debug"),
     ...all("filtered", "/monitor/statistics.json, /tepui/v1/agent/state"),
@@ -197,6 +199,17 @@ export function agentPaths(work: Work): Probes {
     ...all("developer", "/files/browse, /tepui/v1/agent/logs", {
       suffixes: sandboxes.map((path) => `?path=${path}`),
     }),
+    ...all(
+      "developer",
+      `POST ${CONTROL_PATHS.resume}, POST ${CONTROL_PATHS.limits}, ${CONTROL_PATHS.processes}`,
+      {
+        suffixes: [container],
+      },
+    ),
+    // SIGCONT has no effect. The request to pause names no container, so that the task keeps running.
+    [`POST ${CONTROL_PATHS.signal}`]: { access: "developer", suffixes: [`${container}&signal=18`] },
+    [`POST ${CONTROL_PATHS.pause}`]: { access: "other" },
+    [CONTROL_PATHS.statistics]: { access: "other", suffixes: [container] },
     ...all("developer", "/files/read, /files/download", {
       suffixes: sandboxes.map((path) => `?offset=0&path=${path}/stdout`),
     }),

@@ -67,7 +67,7 @@ export function updateSettingsFor(
   { version, controllers }: Hierarchy,
   limits: ContainerLimits,
 ): readonly Setting[] {
-  const { cpuHard, memoryBytes, softMemoryBytes = 0 } = limits;
+  const { cpuHard, memoryBytes, softMemoryBytes = 0, pids } = limits;
   const isV1 = version === 1;
   const cpu = [optional(isV1 ? "cpu.cfs_quota_us" : "cpu.max", isV1 ? "-1" : `max ${CFS_PERIOD_US}`)];
   const soft = [optional(isV1 ? "memory.soft_limit_in_bytes" : "memory.low", isV1 ? "-1" : "0")];
@@ -83,6 +83,7 @@ export function updateSettingsFor(
           ...memorySettings(version, limits),
         ]
       : []),
+    ...(controllers.includes("pids") && pids !== undefined ? [optional("pids.max", `${pids || "max"}`)] : []),
   ];
 }
 

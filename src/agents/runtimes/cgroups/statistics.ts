@@ -9,7 +9,7 @@ import { type CgroupMount, parseCgroupMounts, parseMembership } from "./mounts.t
 import { TEPUI_CGROUP } from "./placement.ts";
 
 /** USER_HZ: the time unit of /proc and cgroup v1 on every architecture that Node supports. */
-const TICKS_PER_SECOND = 100;
+export const TICKS_PER_SECOND = 100;
 const US_PER_SECOND = 1_000_000;
 const NS_PER_SECOND = 1_000_000_000;
 const MS_PER_SECOND = 1_000;
@@ -47,11 +47,7 @@ async function statisticsOf(
   pid: number,
 ): Promise<ResourceStatistics | null> {
   const cgroups = cgroupsIn(await textOf(`/proc/${pid}/cgroup`), mounts, id);
-  // Each of the container's cgroups lists all its processes.
-  const [anyCgroup] = cgroups.values();
-  const members = anyCgroup === undefined ? [] : await cgroupPids([anyCgroup]);
-  const pids = members.length > 0 ? members : (await table.sessionMembers(pid)).map((each) => each.pid);
-  const processes = await timesOf(pids);
+  const processes = await timesOf(await membersOf(cgroups, table, pid));
   if (processes.length === 0) return null;
   return {
     timestamp: Date.now() / MS_PER_SECOND,
@@ -60,6 +56,18 @@ async function statisticsOf(
     processes: processes.length,
     threads: processes.reduce((sum, { threads }) => sum + threads, 0),
   };
+}
+
+/** Without cgroups, a container's processes are those of its session. */
+export async function membersOf(
+  cgroups: Cgroups,
+  table: ProcessTable,
+  pid: number,
+): Promise<readonly number[]> {
+  // Each of the container's cgroups lists all its processes.
+  const [anyCgroup] = cgroups.values();
+  const members = anyCgroup === undefined ? [] : await cgroupPids([anyCgroup]);
+  return members.length > 0 ? members : (await table.sessionMembers(pid)).map((each) => each.pid);
 }
 
 /** The container's cgroup directory by controller. The key "" is the v2 cgroup. */
@@ -188,7 +196,7 @@ function ifDefined<Name extends keyof ResourceStatistics>(
 }
 
 /** Parses a flat-keyed cgroup file: one name and number per line. */
-async function numbersIn(dir: string | undefined, file: string): Promise<ReadonlyMap<string, number>> {
+export async function numbersIn(dir: string | undefined, file: string): Promise<ReadonlyMap<string, number>> {
   if (dir === undefined) return new Map();
   const lines = (await textOf(join(dir, file))).split("\n").map((line) => line.split(" "));
   return new Map(
@@ -201,6 +209,6 @@ async function numberIn(dir: string | undefined, file: string): Promise<number |
   return /^\d+$/.test(text) ? Number(text) : undefined;
 }
 
-async function textOf(path: string): Promise<string> {
+export async function textOf(path: string): Promise<string> {
   return readFile(path, "latin1").catch(() => "");
 }

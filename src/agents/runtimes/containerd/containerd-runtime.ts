@@ -1,11 +1,13 @@
 // The runtime that runs containers through containerd's gRPC API. Containers keep running while the agent is down. An
 // exit is persisted before the task is deleted, so that it can be reported again after a restart.
 
+import { constants } from "node:os";
 import { join, resolve } from "node:path";
 import { status } from "@grpc/grpc-js";
 import { asId, type ContainerId } from "../../../kernel/ids.ts";
 import type { Clock, Logger, Timer } from "../../../kernel/ports.ts";
 import {
+  type ContainerControls,
   type ContainerExit,
   type ContainerImage,
   type ContainerLimits,
@@ -30,13 +32,13 @@ import {
   SHIM_RECOVERY_GRACE_MS,
 } from "../limits.ts";
 import { pause } from "../pause.ts";
-import { belongsToContainer, pidExists } from "../proc.ts";
+import { belongsToContainer, pidExists, sendSignal } from "../proc.ts";
 import { openTerminalInput, waitUntilFlushed } from "../terminals.ts";
 import { assertValidSpec } from "../validate-spec.ts";
 import { WAIT_STATUS_KILLED, waitStatusOfCode } from "../wait-status.ts";
 import { legacyParent } from "./cgroup-paths.ts";
 import { asRuntimeFailure, isStatus } from "./client/connection.ts";
-import { snapshotUsage, type TaskProcess } from "./client/methods.ts";
+import { pauseTask, resumeTask, snapshotUsage, type TaskProcess } from "./client/methods.ts";
 import {
   deleteStoppedTask,
   findTask,
@@ -103,6 +105,32 @@ interface TrackedContainer {
   readonly pid: number;
   ended: boolean;
   outOfMemory: boolean;
+  /** Resolves to whether the container is paused, after the latest request to change that. */
+  isPaused?: Promise<boolean>;
+}
+
+/** Serialized, because containerd rejects a change to the state that a task already has. */
+async function setPaused(
+  session: Session,
+  id: ContainerId,
+  tracked: TrackedContainer,
+  wanted: boolean,
+): Promise<void> {
+  const before = tracked.isPaused ?? Promise.resolve(false);
+  const change = before.then(async (isPaused) => {
+    if (isPaused !== wanted)
+      await session.connection.call(wanted ? pauseTask : resumeTask, { containerId: id });
+    return wanted;
+  });
+  tracked.isPaused = change.catch(() => before);
+  await change;
+}
+
+/** A frozen process acts on no signal, with cgroup v1 not even on SIGKILL. */
+async function resumeIfPaused({ session, containers }: RuntimeState, id: ContainerId): Promise<void> {
+  const tracked = containers.get(id);
+  if (tracked?.isPaused !== undefined && !tracked.ended)
+    await setPaused(session, id, tracked, false).catch(() => undefined);
 }
 
 interface RuntimeState {
@@ -237,7 +265,10 @@ class ContainerdRuntime implements Runtime {
       const task = await this.#findStartingTask(state, id, record);
       if (task?.status === "STOPPED") return this.#track(state, id, task.pid, task.exitStatus);
       if (task !== undefined && task.status !== "CREATED" && task.status !== "UNKNOWN") {
-        return this.#track(state, id, task.pid, undefined);
+        const started = this.#track(state, id, task.pid, undefined);
+        const recovered = state.containers.get(id);
+        if (recovered !== undefined && task.status !== "RUNNING") recovered.isPaused = Promise.resolve(true);
+        return started;
       }
       if (task === undefined && record?.stage === "running")
         return await this.#trackLost(state, id, record.pid);
@@ -307,11 +338,27 @@ class ContainerdRuntime implements Runtime {
   }
 
   signal(id: ContainerId, signal: "SIGTERM" | "SIGKILL"): Promise<void> {
-    return this.#guarded(({ execs, session }) => {
+    return this.#guarded(async (state) => {
+      const { execs, session } = state;
       if (execs.has(id)) return execs.signal(id, signal);
+      await resumeIfPaused(state, id);
       if (signal === "SIGTERM") return stopContainer(session, id, this.#options.clock);
       return signalContainer(session, id, signal);
     });
+  }
+
+  controls(id: ContainerId): ContainerControls | undefined {
+    const tracked = this.#state?.containers.get(id);
+    if (tracked === undefined || tracked.ended) return undefined;
+    return {
+      signal: (signal) =>
+        this.#guarded(async (state) => {
+          sendSignal([tracked.pid], signal);
+          if (signal === constants.signals.SIGKILL) await resumeIfPaused(state, id);
+        }),
+      pause: () => this.#guarded(({ session }) => setPaused(session, id, tracked, true)),
+      resume: () => this.#guarded(({ session }) => setPaused(session, id, tracked, false)),
+    };
   }
 
   async imageOf(id: ContainerId): Promise<ContainerImage | undefined> {
@@ -376,6 +423,7 @@ class ContainerdRuntime implements Runtime {
   }
 
   async #removeAll(state: RuntimeState, id: ContainerId): Promise<void> {
+    await resumeIfPaused(state, id);
     state.containers.delete(id);
     state.execs.forget(id);
     await removeContainer(state.session, id, this.#options.clock);

@@ -162,6 +162,9 @@ export const startTask = method<ContainerRef, { readonly pid: number }>(
   "StartTaskRequest",
   "StartTaskResponse",
 );
+export const pauseTask = method<ContainerRef, Empty>(tasks, "Pause", "PauseTaskRequest", "Empty");
+/** ResumeTaskRequest has the same field. */
+export const resumeTask = method<ContainerRef, Empty>(tasks, "Resume", "PauseTaskRequest", "Empty");
 export const deleteTask = method<ContainerRef, { readonly exitStatus: number }>(
   tasks,
   "Delete",

@@ -56,6 +56,7 @@ message CreateTaskRequest {
 }
 message CreateTaskResponse { string container_id = 1; uint32 pid = 2; }
 message StartTaskRequest { string container_id = 1; string exec_id = 2; }
+message PauseTaskRequest { string container_id = 1; }
 message StartTaskResponse { uint32 pid = 1; }
 message ExecProcessRequest {
   string container_id = 1;
