@@ -143,7 +143,7 @@ export interface AttachedContainer {
   readonly sandbox: string;
   /** With a terminal, all output goes to `stdout`. */
   readonly hasTerminal: boolean;
-  /** Undefined without a terminal. */
+  /** Undefined if the container has no input. */
   terminalInput(): TerminalInput | undefined;
 }
 

@@ -113,6 +113,8 @@ export const FOLLOW_POLL_MS = 500;
 export const PROCESS_IO_HEARTBEAT_MS = 30_000;
 /** How long to wait for output after a session exits, if another process holds the output open. */
 export const SESSION_OUTPUT_MS_MAX = 1_000;
+/** How often that wait is repeated while the client has not read the earlier output. */
+export const SESSION_OUTPUT_ROUNDS_MAX = 100;
 /** How long a session's exit status stays available. */
 export const SESSION_RETENTION_MS = 10_000;
 

@@ -61,8 +61,8 @@ export interface Runtime {
    */
   streams?(id: ContainerId): ContainerStreams | undefined;
   /**
-   * Returns the terminal input of a container that any agent process launched with `terminal`; undefined if it has no
-   * terminal or has exited. Absent if the runtime has no terminal support.
+   * Returns the input of a container that any agent process launched with `terminal` or `hasInput`; undefined if it has
+   * neither, or if its input is closed. Absent if the runtime has no terminal support.
    * @param pid the container's init process
    */
   terminalInput?(id: ContainerId, pid: number): TerminalInput | undefined;
@@ -126,6 +126,8 @@ export interface TerminalInput {
   /** Ending this stream does not close the container's input. */
   readonly stdin: Writable;
   resize(size: TerminalSize): Promise<void>;
+  /** The container reads EOF once all streams have ended. Must not be used for a terminal. */
+  close?(): Promise<void>;
 }
 
 export interface TerminalSize {
@@ -205,6 +207,12 @@ export interface ContainerSpec {
   readonly inside?: ContainerId;
   /** Allocate a terminal with this initial size. Its output is appended to the sandbox's `stdout`. */
   readonly terminal?: TerminalSize;
+  /** Keep standard input open for attached clients, without a terminal. Requires an image. */
+  readonly hasInput?: true;
+  /** Do not write the progress of image pulls, or warnings about the image, to the sandbox's `stderr`. */
+  readonly isQuiet?: true;
+  /** For a command `inside` a container: it gets all capabilities. */
+  readonly hasAllCapabilities?: true;
   /** Connect the standard streams to the agent instead of the sandbox's files. */
   readonly io?: { readonly terminal: TerminalSize | null };
 }

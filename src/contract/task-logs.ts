@@ -1,4 +1,5 @@
 // The agent's logs endpoint. The response is newline-delimited JSON: one LogStart, then LogChunks in order of time.
+// With `follow=true`, it ends when the container has exited and all its output has been sent.
 
 export const LOGS_PATH = "/tepui/v1/agent/logs";
 /** The body of a 404 response. It tells a missing sandbox from an agent that lacks the endpoint. */

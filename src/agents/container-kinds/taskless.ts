@@ -6,8 +6,8 @@ import { respondToLaunch, respondToWaits } from "../supervisor/waiting-clients.t
 import type { ContainerOutcome, LifecycleHooks } from "./hooks.ts";
 
 export const tasklessHooks: LifecycleHooks = {
-  onStarted(core, { containerId }) {
-    respondToLaunch(core, containerId, { status: 200, text: "" });
+  onStarted(core, { containerId, pid }) {
+    respondToLaunch(core, containerId, { status: 200, text: "", pid });
   },
   onRecovered() {
     // Waiting clients were disconnected by the restart and must call again.

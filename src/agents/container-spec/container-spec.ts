@@ -6,6 +6,7 @@ import {
   imageOf,
   parseContainerOptions,
 } from "../../contract/container-options/container-options.ts";
+import { hasFlag } from "../../contract/container-options/docker-values.ts";
 import { parseNetworkSpec } from "../../contract/container-options/network-spec.ts";
 import { mountsInSandbox } from "../../contract/container-options/sandbox-mounts.ts";
 import type { LinuxOptions } from "../../contract/container-options/types.ts";
@@ -199,6 +200,8 @@ export function buildSpec(
     ...nonEmptyOptions({ ...options, linux: withParentIpc(placement.pod, options.linux) }),
     ...podGroupOf(placement.pod),
     ...(terminal === null ? {} : { terminal }),
+    ...(terminal === null && hasFlag(container?.docker?.parameters, "interactive") ? { hasInput: true } : {}),
+    ...(hasFlag(container?.docker?.parameters, "quiet") ? { isQuiet: true } : {}),
     limits: { ...limits, ...limitOverrides(options) },
   };
 }

@@ -1,6 +1,8 @@
 // Builds the ContainerSpec of a container that has no task: a nested, debug or standalone container.
 
+import { hasFlag, parseBoolean } from "../../contract/container-options/docker-values.ts";
 import { commandEnvironment } from "../../contract/container-options/secrets.ts";
+import type { ContainerInfo, Parameter } from "../../contract/types.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import type { ContainerRecord } from "../checkpoints/records.ts";
 import { sharedNetwork } from "../networks/joined-spec.ts";
@@ -22,7 +24,7 @@ const NO_LIMITS = { cpuMillis: 0, cpuHard: false, memoryBytes: 0 } as const;
 export function execSpec(
   id: ContainerId,
   { containerId, spec }: ContainerRecord,
-  { command, io }: ContainerLaunchRequest,
+  { command, container, io }: ContainerLaunchRequest,
 ): ContainerSpec {
   const commandVariables = commandEnvironment(command).variables;
   const {
@@ -31,11 +33,15 @@ export function execSpec(
     imageCommand: _imageCommand,
     network: _network,
     terminal: _terminal,
+    hasInput: _hasInput,
+    hasAllCapabilities: _hasAllCapabilities,
     executor: _executor,
     ...parentSpec
   } = spec;
   const variables = io?.terminal == null ? spec.environment : { ...TERMINAL_VARIABLES, ...spec.environment };
   const network = sharedNetwork(spec);
+  const parameters = execParameters(container);
+  const workingFolder = parameters?.findLast(({ key }) => key === "workdir")?.value;
   return {
     ...parentSpec,
     id,
@@ -44,10 +50,25 @@ export function execSpec(
     agentVariables: Object.keys(variables).filter((name) => !Object.hasOwn(commandVariables, name)),
     ...(command.user === undefined ? {} : { user: command.user }),
     ...(network === undefined ? {} : { network }),
+    ...(workingFolder === undefined ? {} : { workingFolder }),
+    ...(hasFlag(parameters, "privileged") ? { hasAllCapabilities: true } : {}),
     limits: NO_LIMITS,
     inside: containerId,
     ...(io === undefined ? {} : { io }),
   };
+}
+
+/** A DockerInfo with an empty image holds the options of `docker exec`. Returns undefined for any other container. */
+export function execParameters(container: ContainerInfo | undefined): readonly Parameter[] | undefined {
+  return container?.docker?.image === "" ? (container.docker.parameters ?? []) : undefined;
+}
+
+export function unsupportedExecParameters(container: ContainerInfo | undefined, { image }: ContainerSpec): readonly string[] {
+  const isSupported = ({ key, value }: Parameter): boolean =>
+    key === "workdir" ? value.startsWith("/") && !value.includes("\0") : key === "privileged" && parseBoolean(value) !== undefined;
+  return (execParameters(container) ?? [])
+    .filter((parameter) => image === undefined || !isSupported(parameter))
+    .map(({ key, value }) => `DockerInfo.parameters "${key}" with "${value}" for a command in this container`);
 }
 
 export interface TasklessPlacement {

@@ -1,6 +1,6 @@
 // Reads a container's terminal settings from its ContainerInfo.
 
-import { hasTerminal } from "../../contract/container-options/docker-values.ts";
+import { hasFlag } from "../../contract/container-options/docker-values.ts";
 import type { ContainerInfo, TTYInfo } from "../../contract/types.ts";
 import type { TerminalSize } from "../runtime.ts";
 
@@ -13,7 +13,7 @@ export const TERMINAL_VARIABLES = { TERM: "xterm" } as const;
 /** Returns null if the container requests no terminal. */
 export function requestedTerminal(container: ContainerInfo | undefined): TerminalSize | null {
   if (container?.tty_info !== undefined) return terminalSize(container.tty_info);
-  return hasTerminal(container?.docker?.parameters) ? DEFAULT_SIZE : null;
+  return hasFlag(container?.docker?.parameters, "tty") ? DEFAULT_SIZE : null;
 }
 
 export function terminalSize({ window_size: size }: TTYInfo): TerminalSize {

@@ -7,6 +7,7 @@ import { isMember } from "../../access/workloads.ts";
 import type { AgentCallSpec } from "../../contract/calls/agent-calls.ts";
 import { encodeRecord } from "../../contract/codec/record-io.ts";
 import type { MessageType } from "../../contract/codec/schema.ts";
+import { firstEvent } from "../../http/first-event.ts";
 import {
   encodeMessage,
   mediaTypes,
@@ -48,6 +49,7 @@ export interface MessageStream<Message> {
   readonly id: string;
   /** Disconnects a client that reads too slowly. */
   send(message: Message): void;
+  readonly needsDrain: boolean;
   /** Resolves when the write buffer has drained, for senders that can apply backpressure. */
   drained(): Promise<void>;
   close(): void;
@@ -209,10 +211,12 @@ class ResponseStream<Message> implements MessageStream<Message> {
     if (response.writableLength > STREAM_BUFFERED_BYTES_MAX) response.destroy();
   }
 
+  get needsDrain(): boolean {
+    return this.#response.writableNeedDrain && !this.#response.destroyed;
+  }
+
   async drained(): Promise<void> {
-    const response = this.#response;
-    if (!response.writableNeedDrain || response.destroyed) return;
-    await new Promise<void>((resolve) => void response.once("drain", resolve).once("close", resolve));
+    if (this.needsDrain) await firstEvent(this.#response, ["drain", "close"]);
   }
 
   close(): void {

@@ -13,7 +13,7 @@ export async function* followFile(
   signal: AbortSignal,
   firstOffset: () => number,
 ): AsyncGenerator<{ readonly bytes: Uint8Array; readonly offset: number }> {
-  const change = watchChanges(handle.fd, signal);
+  const change = watchChanges([handle.fd], signal);
   try {
     for (let offset = size; ; ) {
       // Checked before the read, so that data written before the abort is still delivered.
@@ -41,14 +41,14 @@ export async function* followFile(
 }
 
 /** Also polls, because inotify may be out of watches or miss a change. */
-function watchChanges(fd: number, signal: AbortSignal): { next(): Promise<void>; stop(): void } {
+export function watchChanges(fds: readonly number[], signal: AbortSignal): { next(): Promise<void>; stop(): void } {
   let wake: () => void = () => undefined;
   let isChanged = false;
   const notify = () => {
     isChanged = true;
     wake();
   };
-  const watcher = watchDescriptor(fd, notify);
+  const watchers = fds.map((fd) => watchDescriptor(fd, notify));
   const timer = setInterval(notify, FOLLOW_POLL_MS);
   signal.addEventListener("abort", notify);
   return {
@@ -60,7 +60,7 @@ function watchChanges(fd: number, signal: AbortSignal): { next(): Promise<void>;
       isChanged = false;
     },
     stop() {
-      watcher?.close();
+      for (const watcher of watchers) watcher?.close();
       clearInterval(timer);
       signal.removeEventListener("abort", notify);
     },

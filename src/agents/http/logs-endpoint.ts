@@ -1,4 +1,5 @@
 // Serves a task's output with timestamps and both streams in order. Access is authorized like the sandbox's files.
+import { fstatSync } from "node:fs";
 import { readlink } from "node:fs/promises";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { basename, dirname } from "node:path";
@@ -13,27 +14,32 @@ import {
 } from "../../contract/task-logs.ts";
 import type { FileSource, OpenedFile } from "../../http/file-source.ts";
 import { FILE_FORBIDDEN } from "../../http/files.ts";
-import { sendText, writeResponseHead } from "../../http/responses.ts";
+import { RECOVERING, sendText, writeResponseHead } from "../../http/responses.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
+import { LOG_POLL_MS } from "../logs/limits.ts";
 import { EMPTY_INDEX } from "../logs/log-index.ts";
-import { findStart, type LogFile, type LogQuery, type OpenLog, readLog } from "../logs/read-log.ts";
+import { findStart, type LogFile, type LogQuery, type OpenLog, type OutputChunk, readLog } from "../logs/read-log.ts";
 import type { LogView, TaskLogs } from "../logs/task-logs.ts";
-import { followFile } from "./follow-file.ts";
+import { followFile, watchChanges } from "./follow-file.ts";
 
 interface LogsRequest extends LogQuery {
   readonly path: string;
   readonly streams: readonly LogStream[];
+  readonly follows: boolean;
 }
 
-const NO_INDEX: LogView = { index: EMPTY_INDEX, start: EMPTY_INDEX.start, hold: () => () => undefined };
+const NO_INDEX: LogView = { index: EMPTY_INDEX, start: EMPTY_INDEX.start, exited: AbortSignal.abort(), hold: () => () => undefined };
 
 export async function serveLogs(
-  api: { readonly files: FileSource; readonly logs?: TaskLogs | undefined },
+  api: {
+ readonly files: FileSource; readonly logs?: TaskLogs | undefined; readonly agent?: { readonly isRecovering: boolean } },
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
   const query = parseQuery(new URL(request.url ?? "/", "http://agent").searchParams);
   if (!query.ok) return sendText(response, { status: 400, text: query.error });
+  // Until it has recovered, the agent does not know which containers are still running.
+  if (query.value.follows && api.agent?.isRecovering === true) return sendText(response, RECOVERING);
   const files: Record<LogStream, LogFile | undefined> = { stdout: undefined, stderr: undefined };
   try {
     for (const stream of query.value.streams) {
@@ -43,22 +49,26 @@ export async function serveLogs(
     }
     const file = files.stdout ?? files.stderr;
     if (file === undefined) return sendText(response, { status: 404, text: LOGS_NOT_FOUND });
-    const { view } = await logOf(api.logs, file);
-    await sendLog({ files, view, nowMs: Date.now() }, query.value, response);
+    const { view, reload } = await logOf(api.logs, file);
+    await sendLog({ files, view, nowMs: Date.now() }, reload, query.value, response);
   } finally {
     for (const stream of LOG_STREAMS) await files[stream]?.handle.close();
   }
 }
 
-async function sendLog(log: OpenLog, query: LogsRequest, response: ServerResponse): Promise<void> {
+async function sendLog(log: OpenLog, reload: () => LogView, query: LogsRequest, response: ServerResponse): Promise<void> {
   const cursor = await findStart(log, query);
   const held: Partial<LogOffsets> = Object.fromEntries(
     query.streams.map((stream) => [stream, cursor[stream]]),
   );
   const release = log.view.hold(held);
+  const closed = new AbortController();
+  response.once("close", () => closed.abort());
+  if (response.destroyed) closed.abort();
+  const chunks = query.follows ? followLog(log, reload, cursor, closed.signal) : readLog(log, cursor);
   async function* lines(): AsyncGenerator<string> {
     yield `${JSON.stringify({ start: cursor } satisfies LogStart)}\n`;
-    for await (const { bytes, ...chunk } of readLog(log, cursor)) {
+    for await (const { bytes, ...chunk } of chunks) {
       held[chunk.stream] = chunk.offset;
       yield `${JSON.stringify({ ...chunk, data: bytes.toString("base64") } satisfies LogChunk)}\n`;
     }
@@ -67,6 +77,39 @@ async function sendLog(log: OpenLog, query: LogsRequest, response: ServerRespons
   // A failure destroys the response, which tells the client that it is incomplete.
   await pipeline(lines, response).catch(() => undefined);
   release();
+}
+
+/** Yields the output until the container has exited and everything has been read. */
+async function* followLog(
+  log: OpenLog,
+  reload: () => LogView,
+  cursor: LogOffsets,
+  closed: AbortSignal,
+): AsyncGenerator<OutputChunk> {
+  const finished = AbortSignal.any([log.view.exited, closed]);
+  const fds = LOG_STREAMS.flatMap((stream) => log.files[stream]?.handle.fd ?? []);
+  const changes = watchChanges(finished.aborted ? [] : fds, finished);
+  try {
+    for (let { view } = log; !closed.aborted; await changes.next()) {
+      // Checked before the read, so that output written before the exit is still delivered.
+      const isLast = finished.aborted;
+      const files = { stdout: withCurrentSize(log.files.stdout), stderr: withCurrentSize(log.files.stderr) };
+      for (const stream of LOG_STREAMS) if ((files[stream]?.size ?? 0) < cursor[stream]) cursor[stream] = 0;
+      const nowMs = Date.now();
+      yield* readLog({ files, view, nowMs }, cursor);
+      if (isLast) return;
+      // For a reader that keeps up, the files' modification times are as precise as the index, which is slow to load.
+      view = Date.now() - nowMs > LOG_POLL_MS ? reload() : { ...view, index: EMPTY_INDEX };
+    }
+  } finally {
+    changes.stop();
+  }
+}
+
+function withCurrentSize(file: LogFile | undefined): LogFile | undefined {
+  if (file === undefined) return undefined;
+  const { size, mtimeMs } = fstatSync(file.handle.fd);
+  return { handle: file.handle, size, mtimeMs };
 }
 
 function parseQuery(query: URLSearchParams): Result<LogsRequest, string> {
@@ -80,7 +123,8 @@ function parseQuery(query: URLSearchParams): Result<LogsRequest, string> {
   if (invalid !== undefined) return err(`Expecting '${invalid}' to be a non-negative integer.\n`);
   const number = (name: string) => (query.has(name) ? Number(query.get(name)) : undefined);
   const offsets = { stdout: number("stdout") ?? 0, stderr: number("stderr") ?? 0 };
-  return ok({ path, streams, offsets, since: number("since"), tail: number("tail") });
+  const follows = query.get("follow") === "true";
+  return ok({ path, streams, follows, offsets, since: number("since"), tail: number("tail") });
 }
 
 /** Follows an output file like followFile, and keeps rotation from overtaking the reader. */
@@ -106,10 +150,11 @@ export async function* followOutput(
 async function logOf(
   logs: TaskLogs | undefined,
   { handle }: OpenedFile,
-): Promise<{ readonly stream: LogStream | undefined; readonly view: LogView }> {
+): Promise<{ readonly stream: LogStream | undefined; readonly view: LogView; reload(): LogView }> {
   const path = await readlink(`/proc/self/fd/${handle.fd}`);
   const stream = LOG_STREAMS.find((name) => name === basename(path));
-  return { stream, view: (stream && logs?.view(dirname(path))) ?? NO_INDEX };
+  const reload = (): LogView => (stream && logs?.view(dirname(path))) ?? NO_INDEX;
+  return { stream, view: reload(), reload };
 }
 
 /** Adds `firstOffset` to the output files, so that a download omits the part that rotation has discarded. */

@@ -14,7 +14,7 @@ import type { AgentApi } from "./api.ts";
 import type { Endpoint, Exchange, Handler, HandlerResult } from "./call-endpoint.ts";
 import { killContainer, launchContainer, removeContainer, waitContainer } from "./container-calls.ts";
 import { currentMetrics } from "./metrics.ts";
-import { permissionsForCall, requestsOtherUser } from "./required-permissions.ts";
+import { permissionsForCall, requestsOtherUser, requestsPrivilegedExec } from "./required-permissions.ts";
 import { resourceProviderCalls } from "./resource-provider-calls.ts";
 import { attachInput, attachOutput, launchSession } from "./sessions.ts";
 
@@ -88,10 +88,12 @@ export const operatorEndpoint: Endpoint<AgentCallName, AgentCall, AgentResponse>
   authorize({ agent, client }, row, call) {
     const rejection = client?.authorize(permissionsForCall(row, call, agent.state)) ?? null;
     if (rejection !== null || client?.principal?.executor === undefined) return rejection;
+    if (requestsPrivilegedExec(call)) return PRIVILEGED;
     return requestsOtherUser(call, agent.state) ? OTHER_USER : null;
   },
 };
 
+const PRIVILEGED = { status: 403, text: "An executor cannot run privileged commands" };
 const OTHER_USER = { status: 403, text: "An executor can launch containers only as its own user" };
 
 /**

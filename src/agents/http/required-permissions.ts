@@ -2,6 +2,8 @@
 import { type AclObject, actionsOf, type Permission } from "../../access/actions.ts";
 import type { AuthorizationRequest } from "../../access/gate.ts";
 import type { AgentCall, ContainerID } from "../../contract/types.ts";
+import { hasFlag } from "../../contract/container-options/docker-values.ts";
+import { execParameters } from "../container-spec/taskless-spec.ts";
 import type { AgentState } from "../views/agent-state.ts";
 import { isStandalone } from "../views/agent-state.ts";
 import { containerSubject } from "./subjects.ts";
@@ -66,11 +68,17 @@ export function requestsOtherUser(call: AgentCall, agentState: AgentState): bool
   return user !== "root" && user !== requestedUser;
 }
 
+export function requestsPrivilegedExec(call: AgentCall): boolean {
+  return hasFlag(execParameters(launchOf(call)?.container), "privileged");
+}
+
+function launchOf(call: AgentCall) {
+  return call.launch_container ?? call.launch_nested_container ?? call.launch_nested_container_session;
+}
+
 /** Returns the user that the call requests; undefined means the parent's user, or the agent's. */
 function launchUser(call: AgentCall): string | undefined {
-  const launch =
-    call.launch_container ?? call.launch_nested_container ?? call.launch_nested_container_session;
-  return launch?.command?.user;
+  return launchOf(call)?.command?.user;
 }
 
 /** Returns the container that the call targets. */

@@ -1,13 +1,16 @@
 // Sessions in containers, and attaching to a container's input and output. A session lasts as long as the connection
 // that launched it. Its input arrives on a separate connection.
 import { join } from "node:path";
+import { finished as streamFinished } from "node:stream/promises";
 import { setTimeout as pause } from "node:timers/promises";
 import { messageTypes } from "../../contract/message-types.ts";
 import type { AgentCall, AgentProcessIO, AgentResponse } from "../../contract/types.ts";
 import { EMPTY_OK, type TextResponse } from "../../http/responses.ts";
+import { firstEvent } from "../../http/first-event.ts";
+import { execParameters } from "../container-spec/taskless-spec.ts";
 import { requestedTerminal, terminalSize } from "../container-spec/terminal.ts";
-import { PROCESS_IO_HEARTBEAT_MS, SESSION_OUTPUT_MS_MAX, SESSION_RETENTION_MS } from "../limits.ts";
-import type { ContainerStreams } from "../runtime.ts";
+import { PROCESS_IO_HEARTBEAT_MS, SESSION_OUTPUT_MS_MAX, SESSION_OUTPUT_ROUNDS_MAX, SESSION_RETENTION_MS } from "../limits.ts";
+import type { ContainerStreams, TerminalInput } from "../runtime.ts";
 import type { ContainerLaunchRequest, ContainerPath } from "../supervisor/container-call-types.ts";
 import type { AgentApi } from "./api.ts";
 import type { Exchange, HandlerResult, MessageStream } from "./call-endpoint.ts";
@@ -21,6 +24,8 @@ const NANOSECONDS_PER_MS = 1_000_000n;
  * output.
  */
 const OUTPUT_OFFSET_HEADER = "Tepui-Output-Begins";
+/** Response header of a session: the PID of its process on the host. */
+const PID_HEADER = "Tepui-Pid";
 
 export async function launchSession(
   api: AgentApi,
@@ -35,6 +40,7 @@ export async function launchSession(
     kind: "debug",
     byMember: isLimitedMember(api.client),
     command: params.command ?? {},
+    ...(params.container && execParameters(params.container) ? { container: params.container } : {}),
     io: { terminal: requestedTerminal(params.container) },
   };
   const reply = await agent.containers.call({ do: "launch", request });
@@ -50,7 +56,7 @@ export async function launchSession(
     if (hasExited) setTimeout(remove, SESSION_RETENTION_MS).unref();
     else remove();
   });
-  return await streamOutput(api, exchange, path);
+  return await streamOutput(api, exchange, path, { [PID_HEADER]: reply.pid ?? 0 });
 }
 
 export function attachOutput(
@@ -70,6 +76,7 @@ async function streamOutput(
   api: AgentApi,
   exchange: Exchange<AgentCall>,
   path: ContainerPath,
+  headers: Readonly<Record<string, number>> = {},
 ): Promise<HandlerResult<AgentResponse>> {
   const { containers } = api.agent;
   const streams = containers.streams(path);
@@ -77,7 +84,7 @@ async function streamOutput(
   if (streamsBeingRead.has(streams))
     return { status: 400, text: "Another client is already reading the container's output" };
   streamsBeingRead.add(streams);
-  return await sendOutput(api, exchange, path, () => [streams.stdout, streams.stderr]);
+  return await sendOutput(api, exchange, path, () => [streams.stdout, streams.stderr], headers);
 }
 
 /** Streams new output from the sandbox's files. Any number of clients can attach. */
@@ -123,12 +130,20 @@ async function sendOutput(
   const copies = [copy(stdout, "STDOUT", response), copy(stderr, "STDERR", response)];
   await Promise.race([
     Promise.all([...copies, aborted(finished)]),
-    // A leftover process may hold the output open.
-    aborted(finished).then(() => (closed.aborted ? undefined : pause(SESSION_OUTPUT_MS_MAX))),
+    aborted(finished).then(() => (closed.aborted ? undefined : waitForRemainingOutput(response))),
   ]);
   clearInterval(heartbeatTimer);
   response.close();
   return null;
+}
+
+/** A leftover process may hold the output open, so the wait is limited. A slow client extends it. */
+async function waitForRemainingOutput(response: MessageStream<AgentProcessIO>): Promise<void> {
+  for (let round = 0; round < SESSION_OUTPUT_ROUNDS_MAX; round++) {
+    await pause(SESSION_OUTPUT_MS_MAX);
+    if (!response.needsDrain) return;
+    await response.drained();
+  }
 }
 
 function notRunning(path: ContainerPath): TextResponse {
@@ -167,8 +182,8 @@ function heartbeat(): AgentProcessIO {
 }
 
 /**
- * The first message names the container. The following ones carry its input, up to an empty chunk or the end of the
- * request.
+ * The first message names the container. The following ones carry its input, up to an empty chunk, which is EOF. The
+ * end of the request is EOF only for a session: other containers keep their input open for the next client.
  */
 export async function attachInput(
   { agent }: AgentApi,
@@ -180,22 +195,24 @@ export async function attachInput(
   const path = toContainerPath(id);
   const streams = agent.containers.streams(path);
   const attached = agent.containers.attached(path);
-  const terminalInput = attached?.terminalInput();
-  const input =
-    streams === undefined
-      ? terminalInput && { stdin: terminalInput.stdin, resize: terminalInput.resize }
-      : streams;
-  if (input === undefined) return attached === undefined ? notRunning(path) : withoutTerminal(path);
-  for await (const next of following) {
-    const io = next.attach_container_input?.process_io;
-    if (io !== undefined) await writeInput(input, io);
+  const input: TerminalInput | undefined = streams ?? attached?.terminalInput();
+  if (input === undefined) return attached === undefined ? notRunning(path) : withoutInput(path);
+  try {
+    for await (const next of following) {
+      const io = next.attach_container_input?.process_io;
+      if (io !== undefined) await writeInput(input, io);
+      if (io?.data?.data?.length === 0 && attached?.hasTerminal === false) await input.close?.();
+    }
+  } finally {
+    input.stdin.end();
   }
-  input.stdin.end();
+  // The input of the client's next request must not overtake this one's.
+  if (streams === undefined) await streamFinished(input.stdin).catch(() => undefined);
   return EMPTY_OK;
 }
 
-function withoutTerminal(path: ContainerPath): TextResponse {
-  const text = `Container '${path.join(".")}' accepts no input: it was launched without a terminal`;
+function withoutInput(path: ContainerPath): TextResponse {
+  const text = `Container '${path.join(".")}' accepts no input: it was launched without a terminal or 'interactive', or its input is closed`;
   return { status: 400, text };
 }
 
@@ -207,9 +224,5 @@ async function writeInput(
   const bytes = data?.data;
   if (bytes === undefined || stdin.writableEnded || stdin.destroyed) return;
   if (bytes.length === 0) stdin.end();
-  else if (!stdin.write(bytes)) await writable(stdin);
-}
-
-function writable(stdin: ContainerStreams["stdin"]): Promise<void> {
-  return new Promise((resolve) => void stdin.once("drain", resolve).once("close", resolve));
+  else if (!stdin.write(bytes)) await firstEvent(stdin, ["drain", "close"]);
 }

@@ -47,6 +47,7 @@ interface Hold {
 export class TaskLog {
   /** The offsets of the oldest retained bytes. */
   readonly start: LogOffsets;
+  readonly exited = new AbortController();
   readonly #options: TaskLogOptions;
   #last: IndexRecord;
   #records: number;

@@ -26,6 +26,8 @@ export interface LogView {
   readonly index: IndexSnapshot;
   /** The offsets of the oldest retained bytes. Rotation advances them. */
   readonly start: Readonly<LogOffsets>;
+  /** Aborted when the container has exited and written all its output. */
+  readonly exited: AbortSignal;
   /** See TaskLog. */
   hold(offsets: Readonly<Partial<LogOffsets>>): () => void;
 }
@@ -63,7 +65,9 @@ export class TaskLogs implements ContainerLogs {
   exited(id: ContainerId): void {
     const sandbox = this.#sandboxes.get(id);
     this.#sandboxes.delete(id);
-    if (sandbox !== undefined) this.#closeWhenRotated(sandbox);
+    if (sandbox === undefined) return;
+    this.#logs.get(sandbox)?.exited.abort();
+    this.#closeWhenRotated(sandbox);
   }
 
   async remove(sandbox: string): Promise<void> {
@@ -86,6 +90,7 @@ export class TaskLogs implements ContainerLogs {
     return {
       index,
       start: log?.start ?? index.start,
+      exited: log?.exited.signal ?? AbortSignal.abort(),
       hold: (offsets) => log?.hold(offsets) ?? (() => undefined),
     };
   }

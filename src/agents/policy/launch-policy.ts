@@ -48,7 +48,7 @@ export function launchPolicy(core: Core, container: ContainerRecord): { readonly
   const mounts = requestedMounts(core, container);
   const denial =
     checkUris(namespace.policy, uris) ??
-    (spec.inside === undefined ? checkRecord(core, namespace, container) : null);
+    (spec.inside === undefined ? checkRecord(core, namespace, container) : checkExec(namespace, container));
   const paths = [spec.image, ...mounts.map(hostPathOf)];
   return {
     policy: {
@@ -58,6 +58,10 @@ export function launchPolicy(core: Core, container: ContainerRecord): { readonly
       clusterRanges: core.clusterRanges,
     },
   };
+}
+
+function checkExec({ policy }: NamespacePolicy, { spec }: ContainerRecord): Denial | null {
+  return needsPrivileged(policy, spec.hasAllCapabilities, "privileged commands");
 }
 
 function hostPathOf(mount: Mount): string | undefined {
@@ -135,7 +139,7 @@ export function denyMemberLaunch(core: Core, container: ContainerRecord): string
   }
   const applied = namespace ?? { name: "", policy: DEFAULT_WORKLOAD_POLICY };
   const entered = lineage(core, parent).find(({ spec }) => spec.inside === undefined) ?? parent;
-  const denial = checkRecord(core, applied, entered);
+  const denial = checkRecord(core, applied, entered) ?? checkExec(applied, container);
   if (denial === null) return null;
   return namespace === undefined
     ? `The task's role belongs to no namespace, and the task has access to the host (rule ${denial.rule})`

@@ -123,3 +123,5 @@ export const CLEANUP_TIMEOUT_MS = 60_000;
 export const SHRINK_HEADROOM_BYTES = 16 * 1024 * 1024;
 /** Interval between attempts to shrink a memory limit. */
 export const SHRINK_RETRY_MS = 1_000;
+/** The most output per stream that is buffered after an exec process has exited. More than its pipes can hold. */
+export const EXEC_FLUSH_BYTES_MAX = 4_194_304;

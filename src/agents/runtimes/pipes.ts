@@ -3,7 +3,7 @@ import { execFile } from "node:child_process";
 import { constants, openSync } from "node:fs";
 import { mkdir, rm } from "node:fs/promises";
 import { Socket } from "node:net";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import type { Readable, Writable } from "node:stream";
 import { promisify } from "node:util";
 
@@ -16,23 +16,22 @@ export interface NamedPipes {
   readonly stderr: string;
 }
 
-/**
- * Uses mkfifo(1) from coreutils, because Node cannot create FIFOs.
- * @param dir created if missing
- */
+/** @param dir created if missing */
 export async function createPipes(dir: string, hasTerminal: boolean): Promise<NamedPipes> {
-  await mkdir(dir, { recursive: true, mode: 0o700 });
   const names = hasTerminal ? ["stdin", "stdout"] : ["stdin", "stdout", "stderr"];
   const paths = names.map((name) => join(dir, name));
-  await run("mkfifo", ["-m", "600", ...paths]);
+  await createFifos(dir, paths);
   const [stdin = "", stdout = "", stderr = ""] = paths;
   return { stdin, stdout, stderr };
 }
 
-/** Creates the parent directory if it is missing. */
-export async function createPipe(path: string): Promise<void> {
-  await mkdir(dirname(path), { recursive: true, mode: 0o700 });
-  await run("mkfifo", ["-m", "600", path]);
+/**
+ * Uses mkfifo(1) from coreutils, because Node cannot create FIFOs.
+ * @param dir the directory of the paths; created if missing
+ */
+export async function createFifos(dir: string, paths: readonly string[]): Promise<void> {
+  await mkdir(dir, { recursive: true, mode: 0o700 });
+  await run("mkfifo", ["-m", "600", ...paths]);
 }
 
 export async function removePipes(dir: string): Promise<void> {

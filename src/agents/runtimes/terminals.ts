@@ -1,4 +1,5 @@
-// Container terminals that outlive the agent. Each has a directory with an input FIFO, which the terminal's owner keeps
+// Container terminals, and inputs without a terminal, that outlive the agent.
+// Each has a directory with an input FIFO, which the terminal's owner keeps
 // open and attached clients write to, and a marker file that is created once all output has been flushed to the
 // sandbox.
 import { constants, existsSync, openSync } from "node:fs";
@@ -9,7 +10,7 @@ import type { Writable } from "node:stream";
 import type { Clock } from "../../kernel/ports.ts";
 import { SETTLE_POLL_MS, TERMINAL_FLUSH_TIMEOUT_MS } from "./limits.ts";
 import { pause } from "./pause.ts";
-import { createPipe } from "./pipes.ts";
+import { createFifos } from "./pipes.ts";
 
 export interface TerminalFiles {
   readonly inputFifo: string;
@@ -23,7 +24,7 @@ export function terminalFiles(dir: string): TerminalFiles {
 /** @param dir absolute path; created if missing */
 export async function createTerminalFiles(dir: string): Promise<TerminalFiles> {
   const files = terminalFiles(dir);
-  await createPipe(files.inputFifo);
+  await createFifos(dir, [files.inputFifo]);
   return files;
 }
 

@@ -5,7 +5,7 @@ import { volumeRequests } from "../../contract/named-volumes.ts";
 import { randomUuid } from "../../kernel/random.ts";
 import { type ContainerRecord, kindOf } from "../checkpoints/records.ts";
 import { parentSandbox } from "../container-spec/container-spec.ts";
-import { execSpec, tasklessSpec } from "../container-spec/taskless-spec.ts";
+import { execParameters, execSpec, tasklessSpec, unsupportedExecParameters } from "../container-spec/taskless-spec.ts";
 import { unsupportedFeatures } from "../container-spec/unsupported.ts";
 import { KILL_GRACE_MS, NESTED_DEPTH_MAX } from "../limits.ts";
 import { denyMemberLaunch } from "../policy/launch-policy.ts";
@@ -84,7 +84,7 @@ function launch(core: Core, request: ContainerLaunchRequest, requestId: number):
   const unsupported =
     record.spec.inside === undefined
       ? unsupportedLaunchFeatures(core, request, parent)
-      : unsupportedExecFeatures(record);
+      : unsupportedExecFeatures(record, request);
   if (unsupported.length > 0) {
     return { status: 400, text: `This agent does not support: ${unsupported.join("; ")}` };
   }
@@ -111,8 +111,9 @@ function validateLaunch(
 }
 
 /** A fetch starts with an empty sandbox, and this command uses its parent's. */
-function unsupportedExecFeatures({ uris }: ContainerRecord): readonly string[] {
-  return uris === undefined ? [] : ["URIs for a command that runs inside another container"];
+function unsupportedExecFeatures({ uris, spec }: ContainerRecord, { container }: ContainerLaunchRequest): readonly string[] {
+  if (uris !== undefined) return ["URIs for a command that runs inside another container"];
+  return unsupportedExecParameters(container, spec);
 }
 
 function unsupportedLaunchFeatures(
@@ -141,7 +142,8 @@ function newRecord(
   const sandbox =
     parent === null ? standaloneSandboxPath(containerId) : nestedSandboxPath(parent.sandbox, containerId);
   const isInside = parent !== null && (kind === "debug" || parent.spec.image !== undefined);
-  const hasImage = request.container?.mesos?.image !== undefined || request.container?.docker !== undefined;
+  const { container } = request;
+  const hasImage = execParameters(container) === undefined && (container?.mesos?.image ?? container?.docker) !== undefined;
   const spec =
     isInside && !hasImage
       ? execSpec(containerId, parent, request)

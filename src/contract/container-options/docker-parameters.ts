@@ -6,7 +6,7 @@ import { isLocalDriver, parameterVolume } from "../named-volumes.ts";
 import type { Parameter } from "../types.ts";
 import { parseCapability } from "./capabilities.ts";
 import { parseMountOption } from "./docker-mount.ts";
-import { hasTerminal, parseBoolean, parseBytes } from "./docker-values.ts";
+import { parseBoolean, parseBytes } from "./docker-values.ts";
 import { parseTmpfsOption, parseVolumeOption } from "./docker-volume.ts";
 import type { OptionsDraft } from "./draft.ts";
 import { HOSTNAME } from "./hostname.ts";
@@ -19,7 +19,7 @@ import { parseSignal } from "./signals.ts";
 type Parser = (value: string, draft: OptionsDraft) => string | undefined;
 
 /** Accepted and ignored: these matter only to the Docker daemon and its listings. */
-const IGNORED_PARAMETERS = ["annotation", "label", "log-driver", "name", "pull", "quiet", "rm", "sig-proxy"];
+const IGNORED_PARAMETERS = ["annotation", "label", "log-driver", "name", "pull", "rm", "sig-proxy"];
 
 const parsers: ReadonlyMap<string, Parser> = new Map<string, Parser>([
   ...IGNORED_PARAMETERS.map((key) => [key, () => undefined] as const),
@@ -52,8 +52,10 @@ const parsers: ReadonlyMap<string, Parser> = new Map<string, Parser>([
   ["stop-signal", parseStopSignal],
   ["sysctl", parseSysctl],
   ["tmpfs", parseTmpfsOption],
-  // Only validated here; terminal.ts applies it.
-  ["tty", (value) => (parseBoolean(value) === undefined ? "true or false" : undefined)],
+  // Only validated here; the agent's container-spec applies them.
+  ["tty", validateBoolean],
+  ["interactive", validateBoolean],
+  ["quiet", () => undefined],
   ["ulimit", parseUlimit],
   ["user", stringParser("user")],
   ["volume", parseVolumeOption],
@@ -62,7 +64,7 @@ const parsers: ReadonlyMap<string, Parser> = new Map<string, Parser>([
 ]);
 
 /** Every parameter that the agent accepts. */
-export const DOCKER_PARAMETERS: readonly string[] = [...parsers.keys(), "interactive", "net", "network"];
+export const DOCKER_PARAMETERS: readonly string[] = [...parsers.keys(), "net", "network"];
 
 export function parseDockerParameters(parameters: readonly Parameter[], draft: OptionsDraft): void {
   for (const { key, value } of parameters.filter((parameter) => !isNetworkParameter(parameter.key))) {
@@ -70,8 +72,6 @@ export function parseDockerParameters(parameters: readonly Parameter[], draft: O
     if (parameterVolume({ key, value }) !== null) continue;
     const parser = parsers.get(key.trim());
     const name = `DockerInfo.parameters "${key}"`;
-    // Supported only with a terminal, because otherwise the container has no input.
-    if (key.trim() === "interactive" && hasTerminal(parameters)) continue;
     if (parser === undefined) draft.unsupported.push(name);
     else {
       const expected = parser(value, draft);
@@ -79,6 +79,10 @@ export function parseDockerParameters(parameters: readonly Parameter[], draft: O
         draft.unsupported.push(`${name} with "${value}", where ${expected} is expected`);
     }
   }
+}
+
+function validateBoolean(value: string): string | undefined {
+  return parseBoolean(value) === undefined ? "true or false" : undefined;
 }
 
 function stringParser(key: "entrypoint" | "user"): Parser {

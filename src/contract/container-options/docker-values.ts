@@ -19,7 +19,7 @@ export function parseBoolean(text: string): boolean | undefined {
   return ["false", "0", "f"].includes(normalized) ? false : undefined;
 }
 
-/** The option `--tty` of `docker run`. */
-export function hasTerminal(parameters: readonly Parameter[] = []): boolean {
-  return parameters.some(({ key, value }) => key.trim() === "tty" && parseBoolean(value) === true);
+/** Whether a boolean option of `docker run` is set. */
+export function hasFlag(parameters: readonly Parameter[] = [], name: "tty" | "interactive" | "quiet" | "privileged"): boolean {
+  return parameters.some(({ key, value }) => key.trim() === name && parseBoolean(value) === true);
 }

@@ -40,6 +40,7 @@ import { legacyParent } from "./cgroup-paths.ts";
 import { asRuntimeFailure, isStatus } from "./client/connection.ts";
 import { pauseTask, resumeTask, snapshotUsage, type TaskProcess } from "./client/methods.ts";
 import {
+  closeInputOf,
   deleteStoppedTask,
   findTask,
   listAgentContainers,
@@ -334,7 +335,7 @@ class ContainerdRuntime implements Runtime {
   terminalInput(id: ContainerId): TerminalInput | undefined {
     const session = this.#state?.session;
     const stdin = session && openTerminalInput(terminalDir(session, id));
-    return stdin && { stdin, resize: (size) => resizeTerminalOf(session, id, size) };
+    return stdin && { stdin, resize: (size) => resizeTerminalOf(session, id, size), close: () => closeInputOf(session, id) };
   }
 
   signal(id: ContainerId, signal: "SIGTERM" | "SIGKILL"): Promise<void> {

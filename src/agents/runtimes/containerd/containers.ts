@@ -15,6 +15,7 @@ import { removeTerminalFiles } from "../terminals.ts";
 import { prepareVolumes } from "../volumes.ts";
 import { ignoreNotFound, isNotFound, isStatus } from "./client/connection.ts";
 import {
+  closeInput,
   createContainer,
   createTask,
   deleteContainer,
@@ -41,7 +42,7 @@ import { prepareOutput, resolveUser } from "./spec/image-accounts.ts";
 import { checkSandboxMounts, removeMounts } from "./spec/mounts.ts";
 import { OCI_SPEC_TYPE, ociSpec } from "./spec/oci-spec.ts";
 import { removePodIpc } from "./spec/pod-ipc.ts";
-import { prepareStdio, terminalDir } from "./stdio.ts";
+import { terminalDir, withStdio } from "./stdio.ts";
 import { sendStopSignal } from "./stop-signal.ts";
 
 const RUNTIME_NAME = "io.containerd.runc.v2";
@@ -64,8 +65,9 @@ export async function startContainer(
   const { group } = spec;
   if (group !== undefined) session.podByContainer.set(spec.id, group);
   // A full disk must not fail the launch here.
-  const report = (line: string) =>
-    appendFile(join(spec.sandbox, "stderr"), `${line}\n`).catch(() => undefined);
+  const report = async (line: string): Promise<void> => {
+    if (spec.isQuiet !== true) await appendFile(join(spec.sandbox, "stderr"), `${line}\n`).catch(() => undefined);
+  };
   // Checked here for image archives, and again before mounting, because a pull can be slow.
   await assertHostPaths(spec.policy);
   const image = await session.images.ensure(
@@ -82,8 +84,9 @@ export async function startContainer(
   await writeImageRecord(session, spec, image);
   await createContainerObject(session, spec, image, mounts);
   try {
-    const request = { containerId: spec.id, rootfs: mounts, ...(await prepareStdio(session, spec)) };
-    const { pid } = await session.connection.call(createTask, request);
+    const { pid } = await withStdio(session, spec, (stdio) =>
+      session.connection.call(createTask, { containerId: spec.id, rootfs: mounts, ...stdio }),
+    );
     if (spec.terminal !== undefined) await resizeTerminalOf(session, spec.id, spec.terminal);
     await checkSandboxMounts(spec, pid);
     await session.records.write(spec.id, {
@@ -96,6 +99,10 @@ export async function startContainer(
   } catch (error) {
     throw toExecFailure(error) ?? error;
   }
+}
+
+export async function closeInputOf({ connection }: Session, containerId: ContainerId): Promise<void> {
+  await ignoreNotFound(connection.call(closeInput, { containerId, execId: "", stdin: true }));
 }
 
 export async function resizeTerminalOf(

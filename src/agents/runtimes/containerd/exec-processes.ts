@@ -3,6 +3,8 @@
 
 import { mkdir, readdir, readFile, rm, unlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { PassThrough, type Readable } from "node:stream";
+import { capabilitiesOf, withAllCapabilities } from "../../../contract/container-options/capabilities.ts";
 import type { ContainerId } from "../../../kernel/ids.ts";
 import type { Clock, Logger } from "../../../kernel/ports.ts";
 import { assertUser } from "../../policy/host-checks.ts";
@@ -13,6 +15,7 @@ import {
   type ContainerStreams,
   RuntimeFailure,
 } from "../../runtime.ts";
+import { EXEC_FLUSH_BYTES_MAX } from "../limits.ts";
 import { createPipes, type NamedPipes, readPipe, removePipes, writePipe } from "../pipes.ts";
 import { RetainedStreams } from "../retained-streams.ts";
 import { waitStatusOfCode } from "../wait-status.ts";
@@ -44,6 +47,7 @@ interface ExecState {
   /** Whether the process has been deleted from containerd. */
   isDeleted: boolean;
   exitStatus?: number;
+  readonly exited: AbortController;
 }
 
 interface ProcessTemplate {
@@ -106,12 +110,14 @@ export class ExecProcesses {
     const terminal = io?.terminal ?? null;
     const process = await this.#processOf(spec, containerId);
     const pipes = io === undefined ? NO_PIPES : await createPipes(this.#pipesOf(id), terminal !== null);
-    if (io !== undefined) this.#streams.add(id, this.#openStreams(pipes, containerId, id));
+    const exited = new AbortController();
+    if (io !== undefined) this.#streams.add(id, this.#openStreams(pipes, containerId, id, exited.signal));
     const running: ExecState = {
       containerId,
       hasPipes: io !== undefined,
       isStarted: false,
       isDeleted: false,
+      exited,
     };
     this.#running.set(id, running);
     try {
@@ -143,6 +149,7 @@ export class ExecProcesses {
     running.exitStatus = exitStatus;
     if (!running.isStarted) return;
     const waitStatus = waitStatusOfCode(exitStatus);
+    running.exited.abort();
     // The deletion completes when all output has been written.
     this.#delete(running.containerId, id)
       .then(() => {
@@ -193,7 +200,7 @@ export class ExecProcesses {
     return join(this.#options.dir, id);
   }
 
-  #openStreams(pipes: NamedPipes, containerId: ContainerId, execId: string): ContainerStreams {
+  #openStreams(pipes: NamedPipes, containerId: ContainerId, execId: string, exited: AbortSignal): ContainerStreams {
     const { connection } = this.#options.session;
     const stdin = writePipe(pipes.stdin);
     stdin.once("finish", () => {
@@ -203,8 +210,8 @@ export class ExecProcesses {
     stdin.on("error", () => undefined);
     return {
       stdin,
-      stdout: readPipe(pipes.stdout),
-      stderr: pipes.stderr === "" ? null : readPipe(pipes.stderr),
+      stdout: flushedOnExit(readPipe(pipes.stdout), exited),
+      stderr: pipes.stderr === "" ? null : flushedOnExit(readPipe(pipes.stderr), exited),
       resize: async ({ rows, columns }) => {
         const request = { containerId, execId, width: columns, height: rows };
         await ignoreNotFound(connection.call(resizeTerminal, request));
@@ -253,9 +260,29 @@ export class ExecProcesses {
       args: spec.argv,
       env: mergeEnvironment(init.env, spec.environment, spec.agentVariables),
       ...(account === undefined ? {} : { user: account }),
+      ...(spec.workingFolder === undefined ? {} : { cwd: spec.workingFolder }),
+      ...(spec.hasAllCapabilities === true ? { capabilities: await allCapabilities() } : {}),
       ...terminalOf(spec.io?.terminal ?? null),
     };
   }
+}
+
+async function allCapabilities(): Promise<object> {
+  const all = capabilitiesOf(withAllCapabilities({ privileged: true }, await readFile("/proc/self/status", "utf8")));
+  return { bounding: all, effective: all, permitted: all };
+}
+
+/** containerd discards output that is not read within two seconds of the exit, so the rest is buffered for a slow client. */
+function flushedOnExit(pipe: Readable, exited: AbortSignal): Readable {
+  const output = new PassThrough();
+  pipe.on("data", (bytes) => {
+    const hasRoom = output.write(bytes) || (exited.aborted && output.writableLength < EXEC_FLUSH_BYTES_MAX);
+    if (!hasRoom) pipe.pause();
+  });
+  pipe.on("error", () => undefined).once("close", () => output.end());
+  output.on("drain", () => pipe.resume()).once("close", () => pipe.destroy());
+  exited.addEventListener("abort", () => pipe.resume());
+  return output;
 }
 
 interface OciUser {

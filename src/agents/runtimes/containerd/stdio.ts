@@ -1,11 +1,16 @@
 // Sets up a container's stdio. Output goes through the output script to the sandbox files. A terminal also has an input
-// FIFO, which a wrapper script holds open because containerd would hang up the terminal on EOF.
+// FIFO, which a wrapper script holds open because containerd would hang up the terminal on EOF. Without a
+// terminal, containerd connects an input FIFO only if the output goes to FIFOs too, so the agent starts the script.
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { closeSync, constants, openSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { ContainerId } from "../../../kernel/ids.ts";
-import type { ContainerSpec } from "../../runtime.ts";
+import { type ContainerSpec, RuntimeFailure } from "../../runtime.ts";
+import { createFifos } from "../pipes.ts";
 import { quote } from "../process/shim-script.ts";
-import { createTerminalFiles, type TerminalFiles } from "../terminals.ts";
+import { createTerminalFiles, type TerminalFiles, terminalFiles } from "../terminals.ts";
 import { logUri } from "./output-script.ts";
 import type { Session } from "./session.ts";
 
@@ -21,7 +26,50 @@ export function terminalDir({ directory }: Pick<Session, "directory">, id: Conta
   return join(directory, "terminals", id);
 }
 
-export async function prepareStdio(session: Session, spec: ContainerSpec): Promise<ContainerStdio> {
+/** @param create creates the task, which opens the streams */
+export async function withStdio<Task>(
+  session: Session,
+  spec: ContainerSpec,
+  create: (stdio: ContainerStdio) => Promise<Task>,
+): Promise<Task> {
+  if (spec.hasInput !== true) return await create(await prepareStdio(session, spec));
+  const dir = terminalDir(session, spec.id);
+  const { inputFifo: stdin, flushed } = terminalFiles(dir);
+  const [stdout, stderr] = [join(dir, "stdout"), join(dir, "stderr")];
+  await createFifos(dir, [stdin, stdout, stderr]);
+  // The script must not read EOF before containerd has opened the FIFOs, and must read it if the launch fails.
+  const writers = [stdout, stderr].map((path) => openSync(path, constants.O_RDWR));
+  try {
+    await startOutputScript([session.outputScript, spec.sandbox, flushed], [stdout, stderr]);
+    return await create({ stdin, stdout, stderr, terminal: false });
+  } finally {
+    for (const fd of writers) closeSync(fd);
+  }
+}
+
+const COPY_AND_MARK = `trap '' HUP PIPE TERM; /bin/sh "$1" "$2"; : >"$3"`;
+
+/** Resolves when the script has opened the sandbox's files. It outlives the agent. */
+async function startOutputScript(args: readonly string[], fifos: readonly string[]): Promise<void> {
+  const readers = fifos.map((path) => openSync(path, constants.O_RDONLY));
+  try {
+    const script = spawn("/bin/sh", ["-c", COPY_AND_MARK, "tepui-output", ...args], {
+      cwd: "/",
+      detached: true,
+      env: { PATH: process.env.PATH },
+      stdio: ["ignore", "ignore", "ignore", ...readers, "pipe"],
+    });
+    script.unref();
+    const ready = script.stdio.at(-1);
+    const [first] = await Promise.race([once(script, "exit"), ...(ready ? [once(ready, "data")] : [])]);
+    ready?.destroy();
+    if (!Buffer.isBuffer(first)) throw new RuntimeFailure("launch-failed", "cannot open the sandbox's output files");
+  } finally {
+    for (const fd of readers) closeSync(fd);
+  }
+}
+
+async function prepareStdio(session: Session, spec: ContainerSpec): Promise<ContainerStdio> {
   if (spec.terminal === undefined) {
     const output = logUri(session.outputScript, spec.sandbox);
     return { stdin: "", stdout: output, stderr: output, terminal: false };
