@@ -9,6 +9,7 @@ import {
   type LogStart,
   type LogStream,
 } from "../../contract/task-logs.ts";
+import { readLogMessages } from "../../frameworks/sdk/agent/logs.ts";
 import type { SandboxAddress } from "../../frameworks/sdk/index.ts";
 import { copyFile, FileNotFoundError, getFromAgent, startOfTail } from "./sandbox-file.ts";
 
@@ -59,7 +60,7 @@ export class TaskLogReader {
       if (!(error instanceof FileNotFoundError)) throw error;
       return error.body !== LOGS_NOT_FOUND && (await this.#copyFiles(sandbox));
     }
-    for await (const line of linesOf(response)) await this.#receive(JSON.parse(line) as LogStart | LogChunk);
+    for await (const message of readLogMessages(response)) await this.#receive(message);
     return true;
   }
 
@@ -114,17 +115,6 @@ export class TaskLogReader {
     if (tail === undefined) return start;
     for (const stream of streams) start[stream] = await orIfMissing(startOfTail(sandbox, stream, tail), 0);
     return start;
-  }
-}
-
-/** Unlike readline, throws if the response is cut off, instead of yielding the partial line. */
-async function* linesOf(response: IncomingMessage): AsyncGenerator<string> {
-  let partial = "";
-  for await (const text of response.setEncoding("utf8")) {
-    const lines = (text as string).split("\n");
-    lines[0] = partial + lines[0];
-    partial = lines.pop() ?? "";
-    yield* lines;
   }
 }
 

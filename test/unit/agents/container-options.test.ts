@@ -143,7 +143,7 @@ test.each([
   expect(parseBytes(text)).toBe(bytes);
 });
 
-test("allocates a terminal for Docker's tty, which interactive requires", () => {
+test("allocates a terminal for Docker's tty", () => {
   const withTty = (value: string) => ({
     type: "DOCKER" as const,
     docker: {
@@ -156,7 +156,7 @@ test("allocates a terminal for Docker's tty, which interactive requires", () => 
   });
   expect(unsupported({ container: withTty("True") })).toEqual([]);
   expect(requestedTerminal(withTty("True"))).toEqual({ rows: 24, columns: 80 });
-  expect(unsupported({ container: withTty("false") })).toEqual(['DockerInfo.parameters "interactive"']);
+  expect(unsupported({ container: withTty("false") })).toEqual([]);
   expect(requestedTerminal(withTty("false"))).toBeNull();
 });
 

@@ -7,7 +7,7 @@ test("the SDK and the HTTP server do not load undici", () => {
   const paths = [
     join(import.meta.dirname, "../../../src/frameworks/sdk/index.ts"),
     join(import.meta.dirname, "../../../src/http/server.ts"),
-    join(import.meta.dirname, "../../../src/cli/client/agent-calls.ts"),
+    join(import.meta.dirname, "../../../src/frameworks/sdk/agent/calls.ts"),
   ];
   const script = `Promise.all(${JSON.stringify(paths)}.map((path) => import(path))).then(() =>
     console.log(process.moduleLoadList.filter((name) => name.includes("undici")).join()))`;

@@ -10,7 +10,7 @@ import { withNamespace } from "../../flags/namespace-scope.ts";
 import { validated, withSettings } from "../../flags/settings.ts";
 import { printNoticeOnNewLine } from "../../output/terminal.ts";
 import { AttachedTask } from "./attached-task.ts";
-import { DetachKeyDetector, parseDetachKeys } from "./detach-keys.ts";
+import { DetachKeyDetector, parseDetachKeys } from "../../../frameworks/sdk/agent/detach-keys.ts";
 
 interface AttachFlags extends OperatorFlags {
   readonly stdin: boolean;
@@ -55,7 +55,7 @@ async function attach(taskName: string, flags: AttachFlags): Promise<void> {
     containers: task.containers,
     fromStart: false,
     hasInput,
-    detachKeys: new DetachKeyDetector(parseDetachKeys(flags.detachKeys)),
+    detachKeys: new DetachKeyDetector(parseDetachKeys(flags.detachKeys.toLowerCase())),
   }).attach();
   if (result.kind === "detached") printNoticeOnNewLine(`detached; ${task.id} is still running`);
   else

@@ -4,11 +4,14 @@ import type { IncomingMessage } from "node:http";
 import { Writable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { SandboxAddress } from "../../../frameworks/sdk/index.ts";
-import { AgentError, openAgentCall } from "../../client/agent-calls.ts";
+import { openAgentCall } from "../../../frameworks/sdk/agent/calls.ts";
+import { AgentError } from "../../../frameworks/sdk/agent/client.ts";
+import { ContainerInput, containerId, waitForExitStatus } from "../../../frameworks/sdk/agent/process-io.ts";
+import { agentClient } from "../../client/agents.ts";
 import { copyFile, FileNotFoundError, readRange } from "../../client/sandbox-file.ts";
 import { printNoticeOnNewLine } from "../../output/terminal.ts";
-import { ContainerInput, containerId, copyOutput, waitForExitStatus } from "./container-session.ts";
-import type { DetachKeyDetector } from "./detach-keys.ts";
+import { copyOutput } from "./container-session.ts";
+import type { DetachKeyDetector } from "../../../frameworks/sdk/agent/detach-keys.ts";
 import { windowSize, withLocalTerminal } from "./local-terminal.ts";
 
 const RETRY_MS = 200;
@@ -40,6 +43,7 @@ export class AttachedTask {
   #offset: number | null;
   /** Null while the agent is unreachable. */
   #input: ContainerInput | null = null;
+  readonly #client = agentClient();
   readonly #detached = new AbortController();
 
   constructor(options: AttachOptions) {
@@ -75,7 +79,7 @@ export class AttachedTask {
       if (response !== "unreachable") {
         if (isDisconnected) printNoticeOnNewLine("reconnected to the agent");
         isDisconnected = false;
-        const status = waitForExitStatus(sandbox.agent, id, this.#detached.signal);
+        const status = waitForExitStatus(this.#client, sandbox.agent, id, this.#detached.signal);
         if (await this.#streamOutput(response, id)) return await this.#finish(await status);
       }
       if (!isDisconnected && !this.#detached.signal.aborted)
@@ -93,7 +97,7 @@ export class AttachedTask {
         type: "ATTACH_CONTAINER_OUTPUT",
         attach_container_output: { container_id: id },
       } as const;
-      return await openAgentCall(this.#options.sandbox.agent, call);
+      return await openAgentCall(this.#client, this.#options.sandbox.agent, call);
     } catch (error) {
       if (!(error instanceof AgentError)) return "unreachable";
       if (error.status === NOT_FOUND) return "exited";
@@ -139,7 +143,7 @@ export class AttachedTask {
 
   /** Resizes the terminal twice, which makes full-screen programs redraw. */
   async #openInput(id: ReturnType<typeof containerId>): Promise<ContainerInput> {
-    const input = await ContainerInput.open(this.#options.sandbox.agent, id);
+    const input = await ContainerInput.open(this.#client, this.#options.sandbox.agent, id);
     const window = windowSize(process.stdout);
     if (!this.#options.fromStart) input.resize({ ...window, rows: window.rows + 1 });
     input.resize(window);

@@ -1,5 +1,5 @@
 // Manages the local terminal while it is connected to a remote process.
-import type { TerminalWindow } from "./container-session.ts";
+import type { TerminalWindow } from "../../../frameworks/sdk/agent/process-io.ts";
 
 export interface LocalTerminal {
   /** Raw mode forwards each key immediately, including Ctrl-C. */

@@ -2,7 +2,8 @@
 
 import { Command } from "commander";
 import { EXIT } from "../../../host/exit-codes.ts";
-import { agentCall } from "../../client/agent-calls.ts";
+import { agentCall } from "../../../frameworks/sdk/agent/calls.ts";
+import { agentClient } from "../../client/agents.ts";
 import { clusterTarget } from "../../client/masters.ts";
 import { assertNotPod } from "../../client/pod-tasks.ts";
 import { type ClusterTask, fetchTasks, findTask } from "../../client/tasks.ts";
@@ -10,7 +11,7 @@ import { type OperatorFlags, operatorSettings } from "../../flags/client-setting
 import { withNamespace } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { print, printNotice } from "../../output/terminal.ts";
-import { containerId } from "./container-session.ts";
+import { containerId } from "../../../frameworks/sdk/agent/process-io.ts";
 
 const SIGTERM = 15;
 const SIGKILL = 9;
@@ -68,7 +69,7 @@ async function stopOne(task: ClusterTask, signal: number): Promise<void> {
   if (containers.length === 0) throw new Error(`the task has no container yet (${state})`);
   const container_id = containerId(containers);
   await Promise.all([
-    agentCall(agent.address, { type: "WAIT_CONTAINER", wait_container: { container_id } }),
-    agentCall(agent.address, { type: "KILL_CONTAINER", kill_container: { container_id, signal } }),
+    agentCall(agentClient(), agent.address, { type: "WAIT_CONTAINER", wait_container: { container_id } }),
+    agentCall(agentClient(), agent.address, { type: "KILL_CONTAINER", kill_container: { container_id, signal } }),
   ]);
 }

@@ -1,6 +1,6 @@
 // The key sequence that detaches from a task.
 import { expect, test } from "vitest";
-import { DetachKeyDetector, parseDetachKeys } from "../../../../../src/cli/commands/task/detach-keys.ts";
+import { DetachKeyDetector, parseDetachKeys } from "../../../../../src/frameworks/sdk/agent/detach-keys.ts";
 
 function typeKeys(detector: DetachKeyDetector, text: string): readonly [rest: string, isLeaving: boolean] {
   const { rest, shouldDetach } = detector.take(Buffer.from(text));

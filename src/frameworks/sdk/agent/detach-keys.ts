@@ -3,7 +3,7 @@ import { pushAll } from "../../../kernel/lists.ts";
 
 /** @throws Error if the syntax is invalid */
 export function parseDetachKeys(text: string): Uint8Array {
-  const keys = text.split(",").map((word) => keyCode(word.trim().toLowerCase()));
+  const keys = text.split(",").map((word) => keyCode(word.trim()));
   if (keys.includes(null))
     throw new Error(
       'expected a key sequence such as "ctrl-p,ctrl-q", in which each key is a character or ctrl-<letter>',
@@ -12,7 +12,8 @@ export function parseDetachKeys(text: string): Uint8Array {
 }
 
 function keyCode(word: string): number | null {
-  const control = /^ctrl-([a-z@[\\\]^_])$/.exec(word)?.[1];
+  if (word === "DEL") return 0x7f;
+  const control = /^ctrl-([a-z@[\\\]^_])$/i.exec(word)?.[1];
   if (control !== undefined) return control.toUpperCase().charCodeAt(0) - 64;
   return /^[!-~]$/.test(word) ? word.charCodeAt(0) : null;
 }

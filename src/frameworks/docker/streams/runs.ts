@@ -1,0 +1,58 @@
+// Finds the run of a container that streams connect to.
+import type { Clock } from "../../../kernel/ports.ts";
+import type { Engine } from "../engine.ts";
+import { EngineError } from "../http/errors.ts";
+import type { Container, Run } from "../model.ts";
+
+export type LiveRun = Run & { readonly containerId: string };
+
+/** Undefined unless the container is running or paused. */
+export function liveRun(container: Container | undefined): LiveRun | undefined {
+  const isLive = container?.status === "running" || container?.status === "paused";
+  const run = isLive ? container.runs.at(-1) : undefined;
+  return run?.containerId === undefined ? undefined : { ...run, containerId: run.containerId };
+}
+
+export function requireLiveRun(container: Container): LiveRun {
+  if (container.status === "restarting")
+    throw new EngineError(409, `Container ${container.id} is restarting, wait until the container is running`);
+  const run = liveRun(container);
+  if (run === undefined) throw new EngineError(409, `container ${container.id} is not running`);
+  return run;
+}
+
+export function isRunning({ containers }: Engine, id: string, { taskId }: Run): boolean {
+  return liveRun(containers.get(id))?.taskId === taskId;
+}
+
+/** Resolves when the container's command has started; to undefined if the start fails or the container is removed. */
+export function nextRun({ containers }: Engine, container: Container, signal: AbortSignal): Promise<Run | undefined> {
+  return new Promise((resolve) => {
+    const finish = (run?: Run): void => {
+      unwatch();
+      signal.removeEventListener("abort", cancel);
+      resolve(run);
+    };
+    const cancel = (): void => finish();
+    const unwatch = containers.watch((before, after) => {
+      if ((after ?? before)?.id !== container.id) return;
+      if (after !== undefined && after.startedAt !== container.startedAt) finish(after.runs.at(-1));
+      else if (after === undefined || (after.error !== "" && before?.error === "")) finish();
+    });
+    if (signal.aborted) cancel();
+    else signal.addEventListener("abort", cancel);
+  });
+}
+
+/** Resolves early if the signal is aborted. */
+export function delay(clock: Clock, delayMs: number, signal: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    const finish = (): void => {
+      timer.cancel();
+      signal.removeEventListener("abort", finish);
+      resolve();
+    };
+    const timer = clock.after(signal.aborted ? 0 : delayMs, finish);
+    signal.addEventListener("abort", finish);
+  });
+}
