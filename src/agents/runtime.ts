@@ -209,8 +209,6 @@ export interface ContainerSpec {
   readonly terminal?: TerminalSize;
   /** Keep standard input open for attached clients, without a terminal. Requires an image. */
   readonly hasInput?: true;
-  /** Do not write the progress of image pulls, or warnings about the image, to the sandbox's `stderr`. */
-  readonly isQuiet?: true;
   /** For a command `inside` a container: it gets all capabilities. */
   readonly hasAllCapabilities?: true;
   /** Connect the standard streams to the agent instead of the sandbox's files. */

@@ -201,7 +201,6 @@ export function buildSpec(
     ...podGroupOf(placement.pod),
     ...(terminal === null ? {} : { terminal }),
     ...(terminal === null && hasFlag(container?.docker?.parameters, "interactive") ? { hasInput: true } : {}),
-    ...(hasFlag(container?.docker?.parameters, "quiet") ? { isQuiet: true } : {}),
     limits: { ...limits, ...limitOverrides(options) },
   };
 }

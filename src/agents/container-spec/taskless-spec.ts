@@ -63,12 +63,19 @@ export function execParameters(container: ContainerInfo | undefined): readonly P
   return container?.docker?.image === "" ? (container.docker.parameters ?? []) : undefined;
 }
 
-export function unsupportedExecParameters(container: ContainerInfo | undefined, { image }: ContainerSpec): readonly string[] {
+export function unsupportedExecParameters(
+  container: ContainerInfo | undefined,
+  { image }: ContainerSpec,
+): readonly string[] {
   const isSupported = ({ key, value }: Parameter): boolean =>
-    key === "workdir" ? value.startsWith("/") && !value.includes("\0") : key === "privileged" && parseBoolean(value) !== undefined;
+    key === "workdir"
+      ? value.startsWith("/") && !value.includes("\0")
+      : key === "privileged" && parseBoolean(value) !== undefined;
   return (execParameters(container) ?? [])
     .filter((parameter) => image === undefined || !isSupported(parameter))
-    .map(({ key, value }) => `DockerInfo.parameters "${key}" with "${value}" for a command in this container`);
+    .map(
+      ({ key, value }) => `DockerInfo.parameters "${key}" with "${value}" for a command in this container`,
+    );
 }
 
 export interface TasklessPlacement {

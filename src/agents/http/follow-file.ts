@@ -41,7 +41,10 @@ export async function* followFile(
 }
 
 /** Also polls, because inotify may be out of watches or miss a change. */
-export function watchChanges(fds: readonly number[], signal: AbortSignal): { next(): Promise<void>; stop(): void } {
+export function watchChanges(
+  fds: readonly number[],
+  signal: AbortSignal,
+): { next(): Promise<void>; stop(): void } {
   let wake: () => void = () => undefined;
   let isChanged = false;
   const notify = () => {

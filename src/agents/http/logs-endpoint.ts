@@ -18,7 +18,14 @@ import { RECOVERING, sendText, writeResponseHead } from "../../http/responses.ts
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { LOG_POLL_MS } from "../logs/limits.ts";
 import { EMPTY_INDEX } from "../logs/log-index.ts";
-import { findStart, type LogFile, type LogQuery, type OpenLog, type OutputChunk, readLog } from "../logs/read-log.ts";
+import {
+  findStart,
+  type LogFile,
+  type LogQuery,
+  type OpenLog,
+  type OutputChunk,
+  readLog,
+} from "../logs/read-log.ts";
 import type { LogView, TaskLogs } from "../logs/task-logs.ts";
 import { followFile, watchChanges } from "./follow-file.ts";
 
@@ -28,11 +35,19 @@ interface LogsRequest extends LogQuery {
   readonly follows: boolean;
 }
 
-const NO_INDEX: LogView = { index: EMPTY_INDEX, start: EMPTY_INDEX.start, exited: AbortSignal.abort(), hold: () => () => undefined };
+const NO_INDEX: LogView = {
+  index: EMPTY_INDEX,
+  start: EMPTY_INDEX.start,
+  exited: AbortSignal.abort(),
+  hold: () => () => undefined,
+};
 
 export async function serveLogs(
   api: {
- readonly files: FileSource; readonly logs?: TaskLogs | undefined; readonly agent?: { readonly isRecovering: boolean } },
+    readonly files: FileSource;
+    readonly logs?: TaskLogs | undefined;
+    readonly agent?: { readonly isRecovering: boolean };
+  },
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
@@ -56,7 +71,12 @@ export async function serveLogs(
   }
 }
 
-async function sendLog(log: OpenLog, reload: () => LogView, query: LogsRequest, response: ServerResponse): Promise<void> {
+async function sendLog(
+  log: OpenLog,
+  reload: () => LogView,
+  query: LogsRequest,
+  response: ServerResponse,
+): Promise<void> {
   const cursor = await findStart(log, query);
   const held: Partial<LogOffsets> = Object.fromEntries(
     query.streams.map((stream) => [stream, cursor[stream]]),

@@ -1,8 +1,8 @@
 // Derives the permissions and authorization subjects that an operator API request requires.
 import { type AclObject, actionsOf, type Permission } from "../../access/actions.ts";
 import type { AuthorizationRequest } from "../../access/gate.ts";
-import type { AgentCall, ContainerID } from "../../contract/types.ts";
 import { hasFlag } from "../../contract/container-options/docker-values.ts";
+import type { AgentCall, ContainerID } from "../../contract/types.ts";
 import { execParameters } from "../container-spec/taskless-spec.ts";
 import type { AgentState } from "../views/agent-state.ts";
 import { isStandalone } from "../views/agent-state.ts";

@@ -5,11 +5,16 @@ import { finished as streamFinished } from "node:stream/promises";
 import { setTimeout as pause } from "node:timers/promises";
 import { messageTypes } from "../../contract/message-types.ts";
 import type { AgentCall, AgentProcessIO, AgentResponse } from "../../contract/types.ts";
-import { EMPTY_OK, type TextResponse } from "../../http/responses.ts";
 import { firstEvent } from "../../http/first-event.ts";
+import { EMPTY_OK, type TextResponse } from "../../http/responses.ts";
 import { execParameters } from "../container-spec/taskless-spec.ts";
 import { requestedTerminal, terminalSize } from "../container-spec/terminal.ts";
-import { PROCESS_IO_HEARTBEAT_MS, SESSION_OUTPUT_MS_MAX, SESSION_OUTPUT_ROUNDS_MAX, SESSION_RETENTION_MS } from "../limits.ts";
+import {
+  PROCESS_IO_HEARTBEAT_MS,
+  SESSION_OUTPUT_MS_MAX,
+  SESSION_OUTPUT_ROUNDS_MAX,
+  SESSION_RETENTION_MS,
+} from "../limits.ts";
 import type { ContainerStreams, TerminalInput } from "../runtime.ts";
 import type { ContainerLaunchRequest, ContainerPath } from "../supervisor/container-call-types.ts";
 import type { AgentApi } from "./api.ts";

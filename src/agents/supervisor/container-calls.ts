@@ -5,7 +5,12 @@ import { volumeRequests } from "../../contract/named-volumes.ts";
 import { randomUuid } from "../../kernel/random.ts";
 import { type ContainerRecord, kindOf } from "../checkpoints/records.ts";
 import { parentSandbox } from "../container-spec/container-spec.ts";
-import { execParameters, execSpec, tasklessSpec, unsupportedExecParameters } from "../container-spec/taskless-spec.ts";
+import {
+  execParameters,
+  execSpec,
+  tasklessSpec,
+  unsupportedExecParameters,
+} from "../container-spec/taskless-spec.ts";
 import { unsupportedFeatures } from "../container-spec/unsupported.ts";
 import { KILL_GRACE_MS, NESTED_DEPTH_MAX } from "../limits.ts";
 import { denyMemberLaunch } from "../policy/launch-policy.ts";
@@ -111,7 +116,10 @@ function validateLaunch(
 }
 
 /** A fetch starts with an empty sandbox, and this command uses its parent's. */
-function unsupportedExecFeatures({ uris, spec }: ContainerRecord, { container }: ContainerLaunchRequest): readonly string[] {
+function unsupportedExecFeatures(
+  { uris, spec }: ContainerRecord,
+  { container }: ContainerLaunchRequest,
+): readonly string[] {
   if (uris !== undefined) return ["URIs for a command that runs inside another container"];
   return unsupportedExecParameters(container, spec);
 }
@@ -143,7 +151,8 @@ function newRecord(
     parent === null ? standaloneSandboxPath(containerId) : nestedSandboxPath(parent.sandbox, containerId);
   const isInside = parent !== null && (kind === "debug" || parent.spec.image !== undefined);
   const { container } = request;
-  const hasImage = execParameters(container) === undefined && (container?.mesos?.image ?? container?.docker) !== undefined;
+  const hasImage =
+    execParameters(container) === undefined && (container?.mesos?.image ?? container?.docker) !== undefined;
   const spec =
     isInside && !hasImage
       ? execSpec(containerId, parent, request)

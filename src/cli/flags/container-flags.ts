@@ -4,10 +4,10 @@ import { InvalidArgumentError } from "commander";
 import { configFileVolume } from "../../contract/config-file.ts";
 import { parameterVolume, type VolumeRequest, validateVolumeName } from "../../contract/named-volumes.ts";
 import type { ContainerInfo, Parameter } from "../../contract/types.ts";
+import type { TerminalWindow } from "../../frameworks/sdk/agent/process-io.ts";
 import type { TaskRequest } from "../../frameworks/sdk/index.ts";
 import type { ConfigFile } from "../../frameworks/services/definitions/types.ts";
 import { expectedOptionValue, parseBytes, volumesFromOptions } from "../../host/containers/docker-options.ts";
-import type { TerminalWindow } from "../../frameworks/sdk/agent/process-io.ts";
 import { configFileSetting } from "./config-files.ts";
 import type { Setting } from "./settings.ts";
 

@@ -19,7 +19,7 @@ import { parseSignal } from "./signals.ts";
 type Parser = (value: string, draft: OptionsDraft) => string | undefined;
 
 /** Accepted and ignored: these matter only to the Docker daemon and its listings. */
-const IGNORED_PARAMETERS = ["annotation", "label", "log-driver", "name", "pull", "rm", "sig-proxy"];
+const IGNORED_PARAMETERS = ["annotation", "label", "log-driver", "name", "pull", "quiet", "rm", "sig-proxy"];
 
 const parsers: ReadonlyMap<string, Parser> = new Map<string, Parser>([
   ...IGNORED_PARAMETERS.map((key) => [key, () => undefined] as const),
@@ -55,7 +55,6 @@ const parsers: ReadonlyMap<string, Parser> = new Map<string, Parser>([
   // Only validated here; the agent's container-spec applies them.
   ["tty", validateBoolean],
   ["interactive", validateBoolean],
-  ["quiet", () => undefined],
   ["ulimit", parseUlimit],
   ["user", stringParser("user")],
   ["volume", parseVolumeOption],

@@ -20,6 +20,9 @@ export function parseBoolean(text: string): boolean | undefined {
 }
 
 /** Whether a boolean option of `docker run` is set. */
-export function hasFlag(parameters: readonly Parameter[] = [], name: "tty" | "interactive" | "quiet" | "privileged"): boolean {
+export function hasFlag(
+  parameters: readonly Parameter[] = [],
+  name: "tty" | "interactive" | "privileged",
+): boolean {
   return parameters.some(({ key, value }) => key.trim() === name && parseBoolean(value) === true);
 }

@@ -2,10 +2,12 @@
 
 import { Volumes as NamedVolumes } from "../sdk/volumes.ts";
 import type { Containers, Engine, EngineBase } from "./engine.ts";
+import { monitorHealth } from "./health/monitor.ts";
 import { createImages } from "./images/catalog.ts";
 import { reportAttachments } from "./networks/events.ts";
 import { DockerNetworks } from "./networks/networks.ts";
 import { PublishedPorts, type Publishing } from "./ports/ports.ts";
+import { ExecRegistry } from "./streams/execs.ts";
 import { DockerVolumes } from "./volumes/volumes.ts";
 
 type Parts = Omit<Engine, keyof EngineBase>;
@@ -22,6 +24,7 @@ export function assemble(
   const engine = { ...base } as Engine;
   Object.assign(engine, {
     containers: containersOf(engine),
+    execs: new ExecRegistry(engine),
     images: createImages(engine),
     networks: new DockerNetworks(engine),
     ports: new PublishedPorts(engine, publishing),
@@ -29,5 +32,6 @@ export function assemble(
   } satisfies Partial<Parts>);
   // Background work that uses other parts starts here.
   engine.containers.watch((before, after) => reportAttachments(engine, before, after));
+  monitorHealth(engine);
   return engine;
 }

@@ -20,6 +20,7 @@ import type {
   RecordedEvent,
 } from "./model.ts";
 import type { Network, NetworkRequest } from "./networks/model.ts";
+import type { Execs } from "./streams/model.ts";
 import type { Volume, VolumeSpec } from "./volumes/model.ts";
 
 /** What every part is built from. */
@@ -44,6 +45,7 @@ export interface EngineBase {
 
 export interface Engine extends EngineBase {
   readonly containers: Containers;
+  readonly execs: Execs;
   readonly images: Images;
   readonly networks: Networks;
   readonly volumes: Volumes;
@@ -99,6 +101,8 @@ export interface NewContainer {
 }
 
 export interface Containers {
+  /** In all namespaces, including internal containers. */
+  all(): readonly Container[];
   list(namespace: string): readonly Container[];
   /** Finds a container by id, name or unique id prefix, or throws 404. */
   find(namespace: string, reference: string): Container;

@@ -50,7 +50,7 @@ export function dockerFramework(options: DockerFrameworkOptions): BuiltInFramewo
           table: openTables(stored, (write) => outbox.add({ entries: [write], actions: [] })),
         },
         options.publishing,
-        () => ({ watch: () => () => undefined }) as unknown as Containers,
+        () => ({ all: () => [], watch: () => () => undefined }) as unknown as Containers,
       );
       return { core: engine, roles: ["*"], handle: async () => undefined, stop: () => term.abort() };
     },

@@ -3,11 +3,13 @@ import { containerRoutes } from "./containers/routes.ts";
 import type { Route } from "./http/route.ts";
 import { imageRoutes } from "./images/routes.ts";
 import { networkRoutes } from "./networks/routes.ts";
+import { streamRoutes } from "./streams/routes.ts";
 import { volumeRoutes } from "./volumes/routes.ts";
 
 const groups: readonly (readonly Route[])[] = [
   // One line per directory.
   containerRoutes,
+  streamRoutes,
   imageRoutes,
   volumeRoutes,
   networkRoutes,

@@ -335,7 +335,13 @@ class ContainerdRuntime implements Runtime {
   terminalInput(id: ContainerId): TerminalInput | undefined {
     const session = this.#state?.session;
     const stdin = session && openTerminalInput(terminalDir(session, id));
-    return stdin && { stdin, resize: (size) => resizeTerminalOf(session, id, size), close: () => closeInputOf(session, id) };
+    return (
+      stdin && {
+        stdin,
+        resize: (size) => resizeTerminalOf(session, id, size),
+        close: () => closeInputOf(session, id),
+      }
+    );
   }
 
   signal(id: ContainerId, signal: "SIGTERM" | "SIGKILL"): Promise<void> {

@@ -64,9 +64,10 @@ export async function startContainer(
   }
   const { group } = spec;
   if (group !== undefined) session.podByContainer.set(spec.id, group);
-  // A full disk must not fail the launch here.
+  // A bare container's stderr has only its own output. A full disk must not fail the launch here.
   const report = async (line: string): Promise<void> => {
-    if (spec.isQuiet !== true) await appendFile(join(spec.sandbox, "stderr"), `${line}\n`).catch(() => undefined);
+    if (spec.linux?.isBare !== true)
+      await appendFile(join(spec.sandbox, "stderr"), `${line}\n`).catch(() => undefined);
   };
   // Checked here for image archives, and again before mounting, because a pull can be slow.
   await assertHostPaths(spec.policy);

@@ -200,7 +200,12 @@ export class ExecProcesses {
     return join(this.#options.dir, id);
   }
 
-  #openStreams(pipes: NamedPipes, containerId: ContainerId, execId: string, exited: AbortSignal): ContainerStreams {
+  #openStreams(
+    pipes: NamedPipes,
+    containerId: ContainerId,
+    execId: string,
+    exited: AbortSignal,
+  ): ContainerStreams {
     const { connection } = this.#options.session;
     const stdin = writePipe(pipes.stdin);
     stdin.once("finish", () => {
@@ -268,7 +273,9 @@ export class ExecProcesses {
 }
 
 async function allCapabilities(): Promise<object> {
-  const all = capabilitiesOf(withAllCapabilities({ privileged: true }, await readFile("/proc/self/status", "utf8")));
+  const all = capabilitiesOf(
+    withAllCapabilities({ privileged: true }, await readFile("/proc/self/status", "utf8")),
+  );
   return { bounding: all, effective: all, permitted: all };
 }
 

@@ -63,7 +63,8 @@ async function startOutputScript(args: readonly string[], fifos: readonly string
     const ready = script.stdio.at(-1);
     const [first] = await Promise.race([once(script, "exit"), ...(ready ? [once(ready, "data")] : [])]);
     ready?.destroy();
-    if (!Buffer.isBuffer(first)) throw new RuntimeFailure("launch-failed", "cannot open the sandbox's output files");
+    if (!Buffer.isBuffer(first))
+      throw new RuntimeFailure("launch-failed", "cannot open the sandbox's output files");
   } finally {
     for (const fd of readers) closeSync(fd);
   }

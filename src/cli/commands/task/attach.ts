@@ -1,6 +1,7 @@
 // `tepui attach`: attaches to a running task's terminal, like `docker attach`.
 
 import { Command } from "commander";
+import { DetachKeyDetector, parseDetachKeys } from "../../../frameworks/sdk/agent/detach-keys.ts";
 import { EXIT, toShellExitCode } from "../../../host/exit-codes.ts";
 import { clusterTarget } from "../../client/masters.ts";
 import { assertNotPod } from "../../client/pod-tasks.ts";
@@ -10,7 +11,6 @@ import { withNamespace } from "../../flags/namespace-scope.ts";
 import { validated, withSettings } from "../../flags/settings.ts";
 import { printNoticeOnNewLine } from "../../output/terminal.ts";
 import { AttachedTask } from "./attached-task.ts";
-import { DetachKeyDetector, parseDetachKeys } from "../../../frameworks/sdk/agent/detach-keys.ts";
 
 interface AttachFlags extends OperatorFlags {
   readonly stdin: boolean;

@@ -3,15 +3,15 @@
 import type { IncomingMessage } from "node:http";
 import { Writable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { SandboxAddress } from "../../../frameworks/sdk/index.ts";
 import { openAgentCall } from "../../../frameworks/sdk/agent/calls.ts";
 import { AgentError } from "../../../frameworks/sdk/agent/client.ts";
+import type { DetachKeyDetector } from "../../../frameworks/sdk/agent/detach-keys.ts";
 import { ContainerInput, containerId, waitForExitStatus } from "../../../frameworks/sdk/agent/process-io.ts";
+import type { SandboxAddress } from "../../../frameworks/sdk/index.ts";
 import { agentClient } from "../../client/agents.ts";
 import { copyFile, FileNotFoundError, readRange } from "../../client/sandbox-file.ts";
 import { printNoticeOnNewLine } from "../../output/terminal.ts";
 import { copyOutput } from "./container-session.ts";
-import type { DetachKeyDetector } from "../../../frameworks/sdk/agent/detach-keys.ts";
 import { windowSize, withLocalTerminal } from "./local-terminal.ts";
 
 const RETRY_MS = 200;

@@ -6,7 +6,14 @@ import type { IncomingMessage } from "node:http";
 import type { Readable, Writable } from "node:stream";
 import type { CommandInfo } from "../../../contract/types.ts";
 import { openAgentCall } from "../../../frameworks/sdk/agent/calls.ts";
-import { ContainerInput, containerId, EOF, readProcessOutput, type TerminalWindow, waitForExitStatus } from "../../../frameworks/sdk/agent/process-io.ts";
+import {
+  ContainerInput,
+  containerId,
+  EOF,
+  readProcessOutput,
+  type TerminalWindow,
+  waitForExitStatus,
+} from "../../../frameworks/sdk/agent/process-io.ts";
 import { agentClient } from "../../client/agents.ts";
 
 export interface SessionOptions {

@@ -3,6 +3,7 @@
 import { randomUUID } from "node:crypto";
 import { Command } from "commander";
 import { noAgentCanJoin } from "../../../contract/offered-networks.ts";
+import type { TerminalWindow } from "../../../frameworks/sdk/agent/process-io.ts";
 import {
   Framework,
   FrameworkError,
@@ -39,7 +40,6 @@ import { prioritySetting } from "../../flags/priority-flags.ts";
 import { positiveNumber, type Setting, withSettings } from "../../flags/settings.ts";
 import { printNotice } from "../../output/terminal.ts";
 import { PendingNotices } from "../explain/pending-notices.ts";
-import type { TerminalWindow } from "../../../frameworks/sdk/agent/process-io.ts";
 import { type SessionFlags, sessionSettings } from "./exec.ts";
 import { assertTerminal, windowSize } from "./local-terminal.ts";
 import {

@@ -1,8 +1,9 @@
 // `tepui stop`: kills tasks through their agents. Their frameworks receive TASK_KILLED and may launch replacements.
 
 import { Command } from "commander";
-import { EXIT } from "../../../host/exit-codes.ts";
 import { agentCall } from "../../../frameworks/sdk/agent/calls.ts";
+import { containerId } from "../../../frameworks/sdk/agent/process-io.ts";
+import { EXIT } from "../../../host/exit-codes.ts";
 import { agentClient } from "../../client/agents.ts";
 import { clusterTarget } from "../../client/masters.ts";
 import { assertNotPod } from "../../client/pod-tasks.ts";
@@ -11,7 +12,6 @@ import { type OperatorFlags, operatorSettings } from "../../flags/client-setting
 import { withNamespace } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { print, printNotice } from "../../output/terminal.ts";
-import { containerId } from "../../../frameworks/sdk/agent/process-io.ts";
 
 const SIGTERM = 15;
 const SIGKILL = 9;
@@ -70,6 +70,9 @@ async function stopOne(task: ClusterTask, signal: number): Promise<void> {
   const container_id = containerId(containers);
   await Promise.all([
     agentCall(agentClient(), agent.address, { type: "WAIT_CONTAINER", wait_container: { container_id } }),
-    agentCall(agentClient(), agent.address, { type: "KILL_CONTAINER", kill_container: { container_id, signal } }),
+    agentCall(agentClient(), agent.address, {
+      type: "KILL_CONTAINER",
+      kill_container: { container_id, signal },
+    }),
   ]);
 }

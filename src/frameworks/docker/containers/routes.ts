@@ -22,6 +22,6 @@ async function inspect({ engine, caller, params, query }: Call): Promise<Reply> 
   const sizes = booleanParam(query, "size")
     ? await sizesOf(engine, caller.namespace, [container])
     : undefined;
-  const view = inspectView(container, { isRedacted: caller.isRedacted, execIds: [] });
+  const view = inspectView(container, { isRedacted: caller.isRedacted, execIds: engine.execs.idsOf(container.id) });
   return { status: 200, body: { ...view, ...sizes?.(container) } };
 }

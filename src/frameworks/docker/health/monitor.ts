@@ -34,16 +34,25 @@ export function monitorHealth(engine: Engine): void {
 function reportChange({ events }: Engine, before: Container | undefined, after: Container | undefined): void {
   const status = after?.health?.status;
   if (after === undefined || liveRun(after) === undefined || after.startedAt !== before?.startedAt) return;
-  if (status !== undefined && status !== before?.health?.status) events.emit(containerEvent(after, `health_status: ${status}`));
+  if (status !== undefined && status !== before?.health?.status)
+    events.emit(containerEvent(after, `health_status: ${status}`));
 }
 
-async function monitor(engine: Engine, container: Container, taskId: string, check: Check, stopped: AbortSignal): Promise<void> {
+async function monitor(
+  engine: Engine,
+  container: Container,
+  taskId: string,
+  check: Check,
+  stopped: AbortSignal,
+): Promise<void> {
   const { clock, containers } = engine;
   const { id, startedAt = 0 } = container;
   let health = container.health ?? { status: "starting", failingStreak: 0, log: [] };
   for (;;) {
     await delay(clock, delayBeforeCheck(check, health, clock.wallMs() - startedAt), stopped);
-    const result = stopped.aborted ? undefined : await probe(engine, containers.get(id) ?? container, check, stopped);
+    const result = stopped.aborted
+      ? undefined
+      : await probe(engine, containers.get(id) ?? container, check, stopped);
     if (stopped.aborted) return;
     if (result === undefined) continue;
     health = withResult(check, health, result, startedAt);

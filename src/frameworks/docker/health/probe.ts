@@ -3,8 +3,7 @@ import { errorMessage } from "../../../kernel/errors.ts";
 import type { Engine } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Container, HealthResult } from "../model.ts";
-import type { ExecProcess } from "../streams/exec-process.ts";
-import type { Exec } from "../streams/execs.ts";
+import type { Exec, ExecProcess } from "../streams/model.ts";
 import { DOCKER_HEALTH_OUTPUT_BYTES_MAX, DOCKER_HEALTH_START_TIMEOUT_MS } from "./limits.ts";
 import { type Check, formatGoDuration } from "./rules.ts";
 
@@ -12,16 +11,28 @@ import { type Check, formatGoDuration } from "./rules.ts";
 const NO_EXIT_CODE = -1;
 
 /** Returns undefined if the agent is unavailable, which says nothing about the container's health. */
-export async function probe(engine: Engine, container: Container, check: Check, stopped: AbortSignal): Promise<HealthResult | undefined> {
+export async function probe(
+  engine: Engine,
+  container: Container,
+  check: Check,
+  stopped: AbortSignal,
+): Promise<HealthResult | undefined> {
   const { clock, execs } = engine;
   const start = clock.wallMs();
-  const result = (exitCode: number, output: string): HealthResult => ({ start, end: clock.wallMs(), exitCode, output });
+  const result = (exitCode: number, output: string): HealthResult => ({
+    start,
+    end: clock.wallMs(),
+    exitCode,
+    output,
+  });
   const timedOut = new AbortController();
   let timer = clock.after(DOCKER_HEALTH_START_TIMEOUT_MS, () => timedOut.abort());
   let exec: Exec | undefined;
   try {
     exec = execs.create(container, { argv: check.argv, hasStdout: true, hasStderr: true });
-    const process = await execs.start(exec, container, { signal: AbortSignal.any([stopped, timedOut.signal]) });
+    const process = await execs.start(exec, container, {
+      signal: AbortSignal.any([stopped, timedOut.signal]),
+    });
     timer.cancel();
     timer = clock.after(check.timeoutMs, () => timedOut.abort());
     const { output, isComplete } = await collectOutput(process);
@@ -38,7 +49,9 @@ export async function probe(engine: Engine, container: Container, check: Check, 
   }
 }
 
-async function collectOutput(process: ExecProcess): Promise<{ readonly output: string; readonly isComplete: boolean }> {
+async function collectOutput(
+  process: ExecProcess,
+): Promise<{ readonly output: string; readonly isComplete: boolean }> {
   let collected = Buffer.alloc(0);
   let isComplete = true;
   try {

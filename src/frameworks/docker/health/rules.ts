@@ -23,7 +23,10 @@ export interface Check {
 }
 
 /** Returns undefined if the container has no health check. Zero stands for the default. */
-export function checkOf({ Healthcheck = {}, Shell }: Pick<ContainerConfig, "Healthcheck" | "Shell">): Check | undefined {
+export function checkOf({
+  Healthcheck = {},
+  Shell,
+}: Pick<ContainerConfig, "Healthcheck" | "Shell">): Check | undefined {
   const [kind, ...command] = Healthcheck.Test ?? [];
   if ((kind !== "CMD" && kind !== "CMD-SHELL") || command.length === 0) return undefined;
   const shell = Shell?.length ? Shell : ["/bin/sh", "-c"];

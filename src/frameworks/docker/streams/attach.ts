@@ -58,8 +58,10 @@ export async function attachContainer(call: Call): Promise<undefined> {
 }
 
 function assertAttachable({ id, status }: Container): void {
-  if (status === "paused") throw new EngineError(409, `container ${id} is paused, unpause the container before attach`);
-  if (status === "restarting") throw new EngineError(409, `container ${id} is restarting, wait until the container is running`);
+  if (status === "paused")
+    throw new EngineError(409, `container ${id} is paused, unpause the container before attach`);
+  if (status === "restarting")
+    throw new EngineError(409, `container ${id} is restarting, wait until the container is running`);
 }
 
 function fail(client: HijackedClient, error: unknown): void {
@@ -67,7 +69,11 @@ function fail(client: HijackedClient, error: unknown): void {
   client.end();
 }
 
-async function endOfOutput({ engine, signal }: Call, { id }: Container, run: Run): Promise<OutputQuery["from"]> {
+async function endOfOutput(
+  { engine, signal }: Call,
+  { id }: Container,
+  run: Run,
+): Promise<OutputQuery["from"]> {
   let end: OutputQuery["from"];
   const onStart: OutputQuery["onStart"] = (offsets) => {
     end = offsets;
@@ -76,18 +82,33 @@ async function endOfOutput({ engine, signal }: Call, { id }: Container, run: Run
   return end;
 }
 
-async function copyOutput({ engine, container, client, stream }: Attachment, run: Run, query: OutputQuery): Promise<void> {
+async function copyOutput(
+  { engine, container, client, stream }: Attachment,
+  run: Run,
+  query: OutputQuery,
+): Promise<void> {
   const source = sourceOf(engine, container.id, run);
-  for await (const chunk of readOutput(engine, source, { ...query, stream: stream ?? undefined }, client.signal)) {
+  for await (const chunk of readOutput(
+    engine,
+    source,
+    { ...query, stream: stream ?? undefined },
+    client.signal,
+  )) {
     if (stream === null) continue;
     if (chunk.missed > 0 && query.follow)
-      throw new Error(`the client is too far behind: log rotation has discarded ${chunk.missed} bytes of ${chunk.stream}`);
+      throw new Error(
+        `the client is too far behind: log rotation has discarded ${chunk.missed} bytes of ${chunk.stream}`,
+      );
     await client.write(chunk.stream, chunk.bytes);
   }
 }
 
 /** As in Docker, the end of the input closes the container's stdin if it has StdinOnce, and otherwise detaches. */
-async function copyInput({ engine, container, client }: Attachment, run: Run, detachKeys: Uint8Array | undefined): Promise<void> {
+async function copyInput(
+  { engine, container, client }: Attachment,
+  run: Run,
+  detachKeys: Uint8Array | undefined,
+): Promise<void> {
   const { Tty, StdinOnce } = container.definition.config;
   const closesStdin = StdinOnce && !Tty;
   const forward = async (bytes: Uint8Array): Promise<void> => {
@@ -95,7 +116,8 @@ async function copyInput({ engine, container, client }: Attachment, run: Run, de
     throw new Error(`the connection to agent ${run.agentAddress} broke, and a part of the input may be lost`);
   };
   try {
-    if ((await client.copyInput(forward, detachKeys)) === "detached") engine.events.emit(containerEvent(container, "detach"));
+    if ((await client.copyInput(forward, detachKeys)) === "detached")
+      engine.events.emit(containerEvent(container, "detach"));
   } finally {
     while (closesStdin && (await deliver(engine, container.id, run, EOF)) === "interrupted")
       await delay(engine.clock, DOCKER_STREAM_RETRY_MS, engine.signal);
@@ -118,7 +140,10 @@ export function windowParam(query: URLSearchParams): TerminalWindow {
   const [rows = 0, columns = 0] = ["h", "w"].map((name) => {
     const size = integerParam(query, name) ?? -1;
     if (size >= 0 && size <= TERMINAL_SIZE_MAX) return size;
-    throw new EngineError(400, `invalid value for ${name}: expected an integer from 0 to ${TERMINAL_SIZE_MAX}`);
+    throw new EngineError(
+      400,
+      `invalid value for ${name}: expected an integer from 0 to ${TERMINAL_SIZE_MAX}`,
+    );
   });
   return { rows, columns };
 }
@@ -129,8 +154,11 @@ export async function resizeContainer({ engine, caller, params, query, signal }:
   const { agentAddress, containerId: value } = requireLiveRun(container);
   if (container.definition.config.Tty) {
     const result = await sendInput(engine.agentClient, agentAddress, { value }, window, signal);
-    if (result === "unavailable" || result === "interrupted") throw new EngineError(503, `agent ${agentAddress} is unavailable`);
+    if (result === "unavailable" || result === "interrupted")
+      throw new EngineError(503, `agent ${agentAddress} is unavailable`);
   }
-  engine.events.emit(containerEvent(container, "resize", { height: String(window.rows), width: String(window.columns) }));
+  engine.events.emit(
+    containerEvent(container, "resize", { height: String(window.rows), width: String(window.columns) }),
+  );
   return { status: 200 };
 }

@@ -1,40 +1,23 @@
 // Runs the process of an exec on the container's agent.
-import type { LogStream } from "../../../contract/task-logs.ts";
 import type { CommandInfo, ContainerInfo } from "../../../contract/types.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { agentCall, openAgentCall } from "../../sdk/agent/calls.ts";
 import { AgentError } from "../../sdk/agent/client.ts";
-import { ContainerInput, containerId, EOF, readProcessOutput, type TerminalWindow, waitForExitStatus } from "../../sdk/agent/process-io.ts";
+import {
+  ContainerInput,
+  containerId,
+  EOF,
+  readProcessOutput,
+  waitForExitStatus,
+} from "../../sdk/agent/process-io.ts";
 import type { EngineBase } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";
+import type { ExecProcess, ProcessConfig } from "./model.ts";
 import type { LiveRun } from "./runs.ts";
 
 /** The exit code of a process that was killed because its agent or its connection was lost. */
 const KILLED = 137;
 const RUNC_PREFIX = "OCI runtime exec failed: exec failed: ";
-
-export interface ProcessConfig {
-  readonly argv: readonly string[];
-  /** `NAME=value`, in addition to the container's variables. */
-  readonly env?: readonly string[];
-  /** The container's user and working directory apply if these are empty. */
-  readonly user?: string;
-  readonly workingDir?: string;
-  readonly isPrivileged?: boolean;
-  readonly hasTerminal?: boolean;
-  readonly window?: TerminalWindow | undefined;
-  readonly hasInput?: boolean;
-}
-
-export interface ExecProcess {
-  /** 0 if unknown. */
-  readonly pid: number;
-  readonly exitCode: Promise<number>;
-  /** Must be read to its end. Throws if the connection to the agent breaks. */
-  readonly output: AsyncIterable<{ readonly stream: LogStream; readonly bytes: Uint8Array }> | readonly never[];
-  /** Present if the process has stdin or a terminal. */
-  readonly input?: ContainerInput;
-}
 
 /**
  * Starts a session, whose process is killed when the signal is aborted.
@@ -52,7 +35,11 @@ export async function startSession(
   const call = { type: "LAUNCH_NESTED_CONTAINER_SESSION", launch_nested_container_session: launch } as const;
   const response = await openAgentCall(agentClient, agent, call, signal).catch(rethrowLaunchError);
   const exitCode = waitForExitStatus(agentClient, agent, id).then(exitCodeOf);
-  const process = { pid: Number(response.headers["tepui-pid"] ?? 0), exitCode, output: readProcessOutput(response) };
+  const process = {
+    pid: Number(response.headers["tepui-pid"] ?? 0),
+    exitCode,
+    output: readProcessOutput(response),
+  };
   const input = await ContainerInput.open(agentClient, agent, id);
   if (config.hasInput === true || config.hasTerminal === true) {
     void exitCode.then(() => input.close());
@@ -71,20 +58,29 @@ export async function startDetached(
   config: ProcessConfig,
 ): Promise<ExecProcess> {
   const container_id = containerId([parent, execId]);
-  const launch = { type: "LAUNCH_CONTAINER", launch_container: { container_id, ...launchOf(config) } } as const;
+  const launch = {
+    type: "LAUNCH_CONTAINER",
+    launch_container: { container_id, ...launchOf(config) },
+  } as const;
   const removal = { type: "REMOVE_CONTAINER", remove_container: { container_id } } as const;
   const remove = (): void => void agentCall(agentClient, agent, removal).catch(() => undefined);
   await agentCall(agentClient, agent, launch).catch((error: unknown) => {
     remove();
     rethrowLaunchError(error);
   });
-  const exitCode = waitForExitStatus(agentClient, agent, container_id, signal).then(exitCodeOf).finally(remove);
+  const exitCode = waitForExitStatus(agentClient, agent, container_id, signal)
+    .then(exitCodeOf)
+    .finally(remove);
   return { pid: 0, exitCode, output: [] };
 }
 
-function launchOf(config: ProcessConfig): { readonly command: CommandInfo; readonly container: ContainerInfo } {
+function launchOf(config: ProcessConfig): {
+  readonly command: CommandInfo;
+  readonly container: ContainerInfo;
+} {
   const { argv, env = [], user, workingDir, isPrivileged, hasTerminal, window } = config;
-  if (workingDir && !workingDir.startsWith("/")) throw new EngineError(400, `${RUNC_PREFIX}Cwd must be an absolute path: unknown`);
+  if (workingDir && !workingDir.startsWith("/"))
+    throw new EngineError(400, `${RUNC_PREFIX}Cwd must be an absolute path: unknown`);
   const variables = env.map((entry) => {
     const at = entry.indexOf("=");
     return { name: entry.slice(0, at), value: entry.slice(at + 1) };
@@ -93,9 +89,16 @@ function launchOf(config: ProcessConfig): { readonly command: CommandInfo; reado
     ...(workingDir ? [{ key: "workdir", value: workingDir }] : []),
     ...(isPrivileged === true ? [{ key: "privileged", value: "true" }] : []),
   ];
-  const terminal = hasTerminal === true ? { tty_info: window === undefined ? {} : { window_size: window } } : {};
+  const terminal =
+    hasTerminal === true ? { tty_info: window === undefined ? {} : { window_size: window } } : {};
   return {
-    command: { shell: false, value: argv[0] ?? "", arguments: argv, environment: { variables }, ...(user ? { user } : {}) },
+    command: {
+      shell: false,
+      value: argv[0] ?? "",
+      arguments: argv,
+      environment: { variables },
+      ...(user ? { user } : {}),
+    },
     container: { type: "DOCKER", docker: { image: "", parameters }, ...terminal },
   };
 }
@@ -113,7 +116,8 @@ function rethrowLaunchError(error: unknown): never {
   const [, program, reason] = /cannot run "(.*)" in the image: (.*)/s.exec(error.message) ?? [];
   const user = /\(unknown-user\).*?["'](.*?)["']/.exec(error.message)?.[1];
   let message = /OCI runtime exec failed.*/s.exec(error.message)?.[0] ?? error.message;
-  if (program !== undefined) message = `${RUNC_PREFIX}unable to start container process: exec: "${program}": ${reason}: unknown`;
+  if (program !== undefined)
+    message = `${RUNC_PREFIX}unable to start container process: exec: "${program}": ${reason}: unknown`;
   if (user !== undefined) message = `unable to find user ${user}: no matching entries in passwd file`;
   throw new EngineError(error.status === 403 ? 403 : 400, message);
 }

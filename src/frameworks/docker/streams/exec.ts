@@ -7,11 +7,11 @@ import { EngineError } from "../http/errors.ts";
 import type { Call, Reply } from "../http/route.ts";
 import type { Container } from "../model.ts";
 import { windowParam } from "./attach.ts";
-import type { ExecProcess } from "./exec-process.ts";
 import { parseExecConfig, parseExecStart } from "./exec-request.ts";
-import { type Exec, type ExecConfig, requireUnpausedRun } from "./execs.ts";
+import { requireUnpausedRun } from "./execs.ts";
 import { HijackedClient } from "./hijacked.ts";
 import { DOCKER_EXEC_RESIZE_WAIT_MS } from "./limits.ts";
+import type { Exec, ExecConfig, ExecProcess } from "./model.ts";
 import { delay } from "./runs.ts";
 
 export async function createExec({ engine, caller, params, json }: Call): Promise<Reply> {
@@ -45,12 +45,15 @@ export async function startExec(call: Call): Promise<Reply | undefined> {
   const client = new HijackedClient(call, isRaw, exec.config.hasInput === true);
   try {
     const process = await starting;
-    if (exec.config.hasInput === true && process.input !== undefined) void copyInput(engine, exec, client, process.input);
+    if (exec.config.hasInput === true && process.input !== undefined)
+      void copyInput(engine, exec, client, process.input);
     // The client reads the exit code as soon as the output has ended.
     await copyOutput(process, exec.config, client).finally(() => process.exitCode);
   } catch (error) {
     const isRefusal = error instanceof EngineError;
-    const message = isRefusal ? error.message : `lost the connection to the container's agent: ${errorMessage(error)}`;
+    const message = isRefusal
+      ? error.message
+      : `lost the connection to the container's agent: ${errorMessage(error)}`;
     await client.write(isRefusal ? "stdout" : "error", Buffer.from(`${message}\r\n`));
   }
   client.end();
@@ -58,18 +61,28 @@ export async function startExec(call: Call): Promise<Reply | undefined> {
 }
 
 /** Continues without the client: as in Docker, the process outlives the connection. */
-async function copyOutput({ output }: ExecProcess, { hasStdout, hasStderr }: ExecConfig, client?: HijackedClient): Promise<void> {
+async function copyOutput(
+  { output }: ExecProcess,
+  { hasStdout, hasStderr }: ExecConfig,
+  client?: HijackedClient,
+): Promise<void> {
   for await (const { stream, bytes } of output) {
     if (stream === "stdout" ? hasStdout : hasStderr) await client?.write(stream, bytes);
   }
 }
 
 /** As in Docker, the end of the input closes stdin, but detaches from a terminal. */
-async function copyInput({ execs }: Engine, exec: Exec, client: HijackedClient, input: ContainerInput): Promise<void> {
+async function copyInput(
+  { execs }: Engine,
+  exec: Exec,
+  client: HijackedClient,
+  input: ContainerInput,
+): Promise<void> {
   const forward = async (bytes: Uint8Array): Promise<void> => {
     if (!input.type(bytes)) await input.drained();
   };
-  if ((await client.copyInput(forward, exec.config.detachKeys)) === "detached") execs.emit(exec, "exec_detach");
+  if ((await client.copyInput(forward, exec.config.detachKeys)) === "detached")
+    execs.emit(exec, "exec_detach");
   if (exec.config.hasTerminal === true) client.end();
   else input.type(EOF);
 }
@@ -79,7 +92,10 @@ export async function resizeExec({ engine, caller, params, query, signal }: Call
   const { exec, container } = engine.execs.find(caller.namespace, params.id ?? "");
   requireUnpausedRun(container);
   // The CLI sends its first resize while the exec is starting.
-  const process = await Promise.race([exec.started.promise, delay(engine.clock, DOCKER_EXEC_RESIZE_WAIT_MS, signal)]);
+  const process = await Promise.race([
+    exec.started.promise,
+    delay(engine.clock, DOCKER_EXEC_RESIZE_WAIT_MS, signal),
+  ]);
   if (exec.exitCode !== null) throw new EngineError(404, `process does not exist ${exec.id}: not found`);
   if (process === undefined) throw new EngineError(409, "timeout waiting for exec session ready");
   if (exec.config.hasTerminal === true) process.input?.resize(window);
@@ -94,7 +110,13 @@ export function inspectExec({ engine, caller, params }: Call): Reply {
     ID: exec.id,
     Running: exec.isRunning,
     ExitCode: exec.exitCode,
-    ProcessConfig: { tty: hasTerminal, entrypoint: argv[0], arguments: argv.slice(1), privileged: isPrivileged, ...(user ? { user } : {}) },
+    ProcessConfig: {
+      tty: hasTerminal,
+      entrypoint: argv[0],
+      arguments: argv.slice(1),
+      privileged: isPrivileged,
+      ...(user ? { user } : {}),
+    },
     OpenStdin: hasInput,
     OpenStderr: config.hasStderr,
     OpenStdout: config.hasStdout,

@@ -1,45 +1,19 @@
 // The execs of all containers. As in Docker, they are kept in memory only.
-import { type Deferred, deferred } from "../../../kernel/deferred.ts";
-import type { Timer } from "../../../kernel/ports.ts";
+import { deferred } from "../../../kernel/deferred.ts";
 import { containerEvent } from "../core/events.ts";
 import type { Engine } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Container } from "../model.ts";
 import { randomId } from "../volumes/request.ts";
-import { type ExecProcess, type ProcessConfig, startDetached, startSession } from "./exec-process.ts";
+import { startDetached, startSession } from "./exec-process.ts";
 import { DOCKER_EXEC_RETENTION_MS, DOCKER_EXECS_EXITED_MAX, DOCKER_EXECS_MAX } from "./limits.ts";
+import type { Exec, ExecConfig, ExecProcess, Execs, ProcessConfig, StartOptions } from "./model.ts";
 import { type LiveRun, requireLiveRun } from "./runs.ts";
 
 /** dockerd 26 reports this for every process that cannot start, also for a missing program. */
 const CANNOT_START = 126;
 
-export interface ExecConfig extends ProcessConfig {
-  readonly hasStdout: boolean;
-  readonly hasStderr: boolean;
-  readonly detachKeys?: Uint8Array | undefined;
-}
-
-export interface Exec {
-  readonly id: string;
-  readonly containerId: string;
-  readonly config: ExecConfig;
-  /** Undefined if the process could not start. */
-  readonly started: Deferred<ExecProcess | undefined>;
-  isRunning: boolean;
-  exitCode: number | null;
-  pid: number;
-  expiry?: Timer;
-}
-
-export interface StartOptions {
-  /** The process gets no streams. */
-  readonly isDetached?: boolean;
-  readonly window?: ProcessConfig["window"];
-  /** Kills the process. */
-  readonly signal?: AbortSignal;
-}
-
-export class Execs {
+export class ExecRegistry implements Execs {
   readonly #engine: Engine;
   readonly #byId = new Map<string, Exec>();
   readonly #byContainer = new Map<string, Set<Exec>>();
@@ -51,27 +25,39 @@ export class Execs {
     });
   }
 
-  /** The container's execs that have not exited. */
   idsOf(containerId: string): readonly string[] {
-    return this.#of(containerId).filter(({ exitCode }) => exitCode === null).map(({ id }) => id);
+    return this.#of(containerId)
+      .filter(({ exitCode }) => exitCode === null)
+      .map(({ id }) => id);
   }
 
-  /** @throws EngineError 404 */
   find(namespace: string, id: string): { readonly exec: Exec; readonly container: Container } {
     const exec = this.#byId.get(id);
     const container = exec && this.#engine.containers.get(exec.containerId);
-    if (exec === undefined || container?.namespace !== namespace) throw new EngineError(404, `No such exec instance: ${id}`);
+    if (exec === undefined || container?.namespace !== namespace)
+      throw new EngineError(404, `No such exec instance: ${id}`);
     return { exec, container };
   }
 
   create(container: Container, config: ExecConfig): Exec {
     requireUnpausedRun(container);
     if (this.idsOf(container.id).length >= DOCKER_EXECS_MAX)
-      throw new EngineError(429, `container ${container.id} already has ${DOCKER_EXECS_MAX} execs (DOCKER_EXECS_MAX)`);
+      throw new EngineError(
+        429,
+        `container ${container.id} already has ${DOCKER_EXECS_MAX} execs (DOCKER_EXECS_MAX)`,
+      );
     const exited = this.#of(container.id).filter(({ exitCode }) => exitCode !== null);
     for (const old of exited.slice(0, -DOCKER_EXECS_EXITED_MAX)) this.forget(old);
     const id = randomId(this.#engine.random);
-    const exec: Exec = { id, containerId: container.id, config, started: deferred(), isRunning: false, exitCode: null, pid: 0 };
+    const exec: Exec = {
+      id,
+      containerId: container.id,
+      config,
+      started: deferred(),
+      isRunning: false,
+      exitCode: null,
+      pid: 0,
+    };
     this.#byId.set(id, exec);
     this.#byContainer.set(container.id, (this.#byContainer.get(container.id) ?? new Set()).add(exec));
     this.#expireLater(exec);
@@ -79,7 +65,6 @@ export class Execs {
     return exec;
   }
 
-  /** When the process's `exitCode` resolves, the exec shows it too. @throws EngineError */
   async start(exec: Exec, container: Container, options: StartOptions): Promise<ExecProcess> {
     const run = requireUnpausedRun(container);
     if (exec.exitCode !== null) throw new EngineError(409, `Error: Exec command ${exec.id} has already run`);
@@ -118,7 +103,11 @@ export class Execs {
     if (siblings?.size === 0) this.#byContainer.delete(exec.containerId);
   }
 
-  #launch({ id, config }: Exec, run: LiveRun, { isDetached = false, window = config.window, signal }: StartOptions): Promise<ExecProcess> {
+  #launch(
+    { id, config }: Exec,
+    run: LiveRun,
+    { isDetached = false, window = config.window, signal }: StartOptions,
+  ): Promise<ExecProcess> {
     const engine = this.#engine;
     // A terminal needs a session, which reads its output.
     if (isDetached && config.hasTerminal !== true) return startDetached(engine, run, id, config);
@@ -142,7 +131,8 @@ export class Execs {
 }
 
 export function requireUnpausedRun(container: Container): LiveRun {
-  if (container.status === "paused") throw new EngineError(409, `Container ${container.name} is paused, unpause the container before exec`);
+  if (container.status === "paused")
+    throw new EngineError(409, `Container ${container.name} is paused, unpause the container before exec`);
   return requireLiveRun(container);
 }
 

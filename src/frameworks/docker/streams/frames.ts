@@ -11,10 +11,16 @@ const MULTIPLEXED_SINCE = 42;
 export const RAW_STREAM = "application/vnd.docker.raw-stream";
 
 export function streamContentType(hasTerminal: boolean, version: number): string {
-  return hasTerminal || version < MULTIPLEXED_SINCE ? RAW_STREAM : "application/vnd.docker.multiplexed-stream";
+  return hasTerminal || version < MULTIPLEXED_SINCE
+    ? RAW_STREAM
+    : "application/vnd.docker.multiplexed-stream";
 }
 
-export function encodeOutput(hasTerminal: boolean, stream: LogStream | "error", bytes: Uint8Array): Uint8Array {
+export function encodeOutput(
+  hasTerminal: boolean,
+  stream: LogStream | "error",
+  bytes: Uint8Array,
+): Uint8Array {
   if (hasTerminal) return bytes;
   const frame = Buffer.allocUnsafe(HEADER_BYTES + bytes.length);
   frame.writeUInt32LE(STREAM_NUMBERS[stream], 0);

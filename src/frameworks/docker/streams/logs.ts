@@ -53,7 +53,8 @@ export async function containerLogs(call: Call): Promise<undefined> {
   const { stream, since, tail, until = Number.POSITIVE_INFINITY } = request;
   const expired = new AbortController();
   const signal = AbortSignal.any([call.signal, expired.signal]);
-  if (follow && until - now < 2 ** 31) void delay(engine.clock, until - now, signal).then(() => expired.abort());
+  if (follow && until - now < 2 ** 31)
+    void delay(engine.clock, until - now, signal).then(() => expired.abort());
   const sources = container.runs.map((run) => sourceOf(engine, container.id, run));
   response.setHeader("Content-Type", streamContentType(config.Tty, call.version));
   if (follow) response.flushHeaders();
@@ -65,7 +66,10 @@ export async function containerLogs(call: Call): Promise<undefined> {
     }
   } catch (error) {
     if (!response.headersSent) throw error;
-    await send(response, encodeOutput(config.Tty, "error", Buffer.from(`Error grabbing logs: ${errorMessage(error)}\n`)));
+    await send(
+      response,
+      encodeOutput(config.Tty, "error", Buffer.from(`Error grabbing logs: ${errorMessage(error)}\n`)),
+    );
   } finally {
     expired.abort();
   }
@@ -81,7 +85,11 @@ export function encodeLine(
   attributes = "",
 ): Uint8Array {
   const prefix = (timestamps ? `${formatTime(time)} ` : "") + (details ? `${attributes} ` : "");
-  return encodeOutput(hasTerminal, stream, prefix === "" ? bytes : Buffer.concat([Buffer.from(prefix), bytes]));
+  return encodeOutput(
+    hasTerminal,
+    stream,
+    prefix === "" ? bytes : Buffer.concat([Buffer.from(prefix), bytes]),
+  );
 }
 
 /** RFC 3339 with nine decimals. Whole milliseconds, so that the time selects its own line as `since` or `until`. */

@@ -56,9 +56,15 @@ export async function* readOutput(
   let cursor: LogOffsets | undefined;
   for (let graceMs = follow ? DOCKER_STREAM_GRACE_MS : 0; !signal.aborted; ) {
     try {
-      const start = cursor ?? { ...from, tail, since: since === undefined ? undefined : Math.max(0, Math.floor(since)) };
+      const start = cursor ?? {
+        ...from,
+        tail,
+        since: since === undefined ? undefined : Math.max(0, Math.floor(since)),
+      };
       const query = { path: source.path, stream, follow, ...start };
-      for await (const message of readLogMessages(await agentClient.stream(source.agent, { path: LOGS_PATH, query, signal }))) {
+      for await (const message of readLogMessages(
+        await agentClient.stream(source.agent, { path: LOGS_PATH, query, signal }),
+      )) {
         if ("start" in message) {
           if (cursor === undefined) onStart?.(message.start);
           cursor ??= { ...(from ?? message.start) };
@@ -74,7 +80,10 @@ export async function* readOutput(
       if (signal.aborted || (error instanceof AgentError && error.status === 404)) return;
       if (!source.isRunning()) graceMs -= DOCKER_STREAM_RETRY_MS;
       if (graceMs <= 0 || (error instanceof AgentError && error.status !== 503))
-        throw new EngineError(503, `cannot read the container's output from agent ${source.agent}: ${errorMessage(error)}`);
+        throw new EngineError(
+          503,
+          `cannot read the container's output from agent ${source.agent}: ${errorMessage(error)}`,
+        );
       await delay(clock, DOCKER_STREAM_RETRY_MS, signal);
     }
   }

@@ -15,7 +15,10 @@ export function liveRun(container: Container | undefined): LiveRun | undefined {
 
 export function requireLiveRun(container: Container): LiveRun {
   if (container.status === "restarting")
-    throw new EngineError(409, `Container ${container.id} is restarting, wait until the container is running`);
+    throw new EngineError(
+      409,
+      `Container ${container.id} is restarting, wait until the container is running`,
+    );
   const run = liveRun(container);
   if (run === undefined) throw new EngineError(409, `container ${container.id} is not running`);
   return run;
@@ -26,7 +29,11 @@ export function isRunning({ containers }: Engine, id: string, { taskId }: Run): 
 }
 
 /** Resolves when the container's command has started; to undefined if the start fails or the container is removed. */
-export function nextRun({ containers }: Engine, container: Container, signal: AbortSignal): Promise<Run | undefined> {
+export function nextRun(
+  { containers }: Engine,
+  container: Container,
+  signal: AbortSignal,
+): Promise<Run | undefined> {
   return new Promise((resolve) => {
     const finish = (run?: Run): void => {
       unwatch();

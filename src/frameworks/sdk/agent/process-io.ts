@@ -51,7 +51,8 @@ export async function* readProcessOutput(
     for (const record of records.value) {
       const io = decodeProtobuf(messageTypes.AgentProcessIO, record);
       const data = io.ok ? io.value.data : undefined;
-      if (data?.data !== undefined) yield { stream: data.type === "STDERR" ? "stderr" : "stdout", bytes: data.data };
+      if (data?.data !== undefined)
+        yield { stream: data.type === "STDERR" ? "stderr" : "stdout", bytes: data.data };
     }
   }
 }
@@ -69,13 +70,21 @@ export class ContainerInput {
     this.#write({ type: "CONTAINER_ID", container_id: id });
   }
 
-  static async open(client: AgentClient, agent: string, id: ContainerID, signal?: AbortSignal): Promise<ContainerInput> {
+  static async open(
+    client: AgentClient,
+    agent: string,
+    id: ContainerID,
+    signal?: AbortSignal,
+  ): Promise<ContainerInput> {
     const headers = {
       Accept: PROTOBUF,
       "Content-Type": "application/recordio",
       "Message-Content-Type": PROTOBUF,
     };
-    return new ContainerInput(await client.open(agent, { method: "POST", path: "/api/v1", headers, signal }), id);
+    return new ContainerInput(
+      await client.open(agent, { method: "POST", path: "/api/v1", headers, signal }),
+      id,
+    );
   }
 
   get isClosed(): boolean {

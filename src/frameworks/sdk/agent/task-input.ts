@@ -2,7 +2,7 @@
 // input has arrived and continue after an agent restart.
 import type { ContainerID } from "../../../contract/types.ts";
 import { hasCode } from "../../../kernel/errors.ts";
-import { AgentError, type AgentClient } from "./client.ts";
+import { type AgentClient, AgentError } from "./client.ts";
 import { ContainerInput, type TerminalWindow } from "./process-io.ts";
 
 export type InputResult =
