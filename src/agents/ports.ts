@@ -3,6 +3,7 @@
 
 import type {
   AgentNetworkStatus,
+  NetworkAppliedFrame,
   NetworkChangesFrame,
   NetworkConfigFrame,
   NetworkStatusFrame,
@@ -130,8 +131,11 @@ export interface Networks {
 export interface ClusterNetworkLink {
   /** Returns the status for the first frame of a new connection. */
   register(): AgentNetworkStatus;
-  /** @param send reports later changes of the status */
-  receive(frame: NetworkConfigFrame | NetworkChangesFrame, send: (frame: NetworkStatusFrame) => void): void;
+  /** @param send reports later changes of the status, and confirms barriers */
+  receive(
+    frame: NetworkConfigFrame | NetworkChangesFrame,
+    send: (frame: NetworkStatusFrame | NetworkAppliedFrame) => void,
+  ): void;
   /** Removes the agent's devices and rules from the host. */
   leave(): Promise<void>;
 }

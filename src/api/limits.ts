@@ -139,3 +139,5 @@ export const TOKEN_SECONDS_MAX = 10 * 365 * 86_400;
 export const AGENT_LOCAL_NETWORKS_MAX = 256;
 /** The length of a CNI network's name, and of the reason why an agent cannot join the cluster network. */
 export const AGENT_NETWORK_TEXT_CHARACTERS_MAX = 512;
+/** How long a change of a task's networks waits for an agent's confirmation. */
+export const NETWORK_BARRIER_TIMEOUT_MS = 5_000;

@@ -8,6 +8,7 @@ import type { EncodedMessage } from "../kernel/encoded-message.ts";
 import type { TaskScope } from "../kernel/namespaced-names.ts";
 import type {
   AgentNetworkStatus,
+  NetworkAppliedFrame,
   NetworkChangesFrame,
   NetworkConfigFrame,
   NetworkStatusFrame,
@@ -60,6 +61,7 @@ export type FromAgent =
       readonly waitStatus: number;
     }
   | NetworkStatusFrame
+  | NetworkAppliedFrame
   | { readonly kind: "pong" }
   /** The agent is shutting down permanently (SIGUSR1) and has killed its tasks. */
   | { readonly kind: "unregister" };
@@ -96,6 +98,8 @@ export interface RegisterAgent {
   readonly tasksPerRunMax?: number;
   /** The agent supports `volumes` frames. Older agents close the connection on one. */
   readonly takesVolumes?: boolean;
+  /** The agent changes the networks of running containers, and confirms barriers. */
+  readonly takesNetworkChanges?: boolean;
   /** The agent supports `drain` frames. */
   readonly drains?: boolean;
   /** The agent supports `run-group` frames. Older agents close the connection on one. */

@@ -31,6 +31,12 @@ export function isDnsName(text: string): boolean {
   return text.length <= NAME_LENGTH_MAX && labels.every((label) => DNS_LABEL.test(label));
 }
 
+/** Whether the text is valid as the value of LINK_LABEL. */
+export function isLink(text: string): boolean {
+  const names = text.split("=");
+  return names.length === 2 && names.every(isDnsName);
+}
+
 /** The search domains of a container, most specific first: `a.b` gives `a.b.svc.D`, `b.svc.D` and `svc.D`. */
 export function searchDomains(scope: string | null, domain: string): readonly string[] {
   const labels = [...(scope === null ? [] : scope.toLowerCase().split(".")), SERVICE_SUBDOMAIN];
@@ -96,6 +102,14 @@ export interface NetworkConfig {
 export interface NetworkChangesFrame {
   readonly kind: "network-changes";
   readonly changes: readonly NetworkChange[];
+  /** Asks for a `network-applied` frame; `changes` is then empty. Requires `takesNetworkChanges`. */
+  readonly barrier?: number;
+}
+
+/** The changes up to the frame with this barrier are in effect. */
+export interface NetworkAppliedFrame {
+  readonly kind: "network-applied";
+  readonly barrier: number;
 }
 
 export const NETWORK_CHANGES_PER_FRAME_MAX = 200;
@@ -139,7 +153,9 @@ export interface VirtualPort {
  */
 export interface Member {
   /** Includes `cluster` if the container has joined it. Aliases are in lower case. */
-  readonly networks: readonly { readonly name: string; readonly aliases: readonly string[] }[];
+  readonly networks: readonly NetworkMembership[];
+  /** The id of a container whose networks have changed since its launch. For its agent, `networks` then replaces them. */
+  readonly changedContainer?: string;
   readonly isReady: boolean;
   /** The container is older than its namespace. `networks` has both its original networks and the namespace's. */
   readonly adoptedBy?: string;

@@ -99,6 +99,7 @@ const PART_BY_EVENT: { readonly [Kind in Event["kind"]]: StatePart | null } = {
   VirtualAddressesRenewed: null,
   VirtualAddressesReleased: null,
   TaskNetworkAttached: null,
+  TaskNetworksChanged: null,
   DemandStated: "frameworks",
   TaskHealthChanged: null,
   PreemptionStarted: "tasks",

@@ -173,6 +173,7 @@ function dispatch(state: ClusterState, command: Command, context: Context): Deci
     case "delete-network":
     case "release-virtual-address":
     case "declare-backends":
+    case "change-task-networks":
     case "collect-virtual-addresses":
       return decideNetwork(state, command, context);
     case "create-namespace":

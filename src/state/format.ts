@@ -35,5 +35,8 @@ export const PREEMPTION_SINCE = 9;
 /** The first format with addresses that are delegated to executors, and backends that frameworks declare. */
 export const DELEGATED_NETWORK_SINCE = 9;
 
+/** The first format in which a running task can change its networks. */
+export const TASK_NETWORK_CHANGES_SINCE = 10;
+
 /** The first format with the workload policy rule user-namespaces. */
 export const USER_NAMESPACES_SINCE = 10;

@@ -35,6 +35,7 @@ import { Cluster, frameworkSpec, taskSpec } from "../unit/state/support/cluster.
 
 import { createMemberToken, createNamespace } from "../unit/state/support/namespaces.ts";
 import {
+  changeTaskNetworks,
   createServicesVolume,
   declaredPorts,
   joinNetwork,
@@ -180,6 +181,7 @@ function useNetwork(cluster: Cluster): boolean {
   if (!cluster.state.network.addresses.has("member.svc")) return false;
   for (const kind of ["create-network", "delete-network"] as const)
     cluster.do({ kind, name: "recorded", owner: "ops" });
+  changeTaskNetworks(cluster, offer.frameworkId, "member", [{ name: "cluster", aliases: ["renamed"] }]);
   cluster.wait(VIRTUAL_ADDRESS_RENEWAL_MS);
   cluster.do({ kind: "collect-virtual-addresses" });
   cluster.status(offer.frameworkId, "member", "TASK_FINISHED");

@@ -1,6 +1,7 @@
 // The types of JSON bodies. Each property of `Bodies` becomes a schema in the OpenAPI document. Where a handler builds
 // its response inline, the fields are repeated here, and the compiler does not compare them with the handler.
 
+import type { NetworkMembership } from "../../src/contract/cluster-network.ts";
 import type { MemberRole, Membership } from "../../../src/access/namespaces.ts";
 import type { ApiContext } from "../../../src/api/context.ts";
 import type { MasterStatusView } from "../../../src/api/endpoints/tepui/status.ts";
@@ -121,6 +122,7 @@ export interface Bodies {
   MemberRequest: { role: MemberRole };
   NetworkList: NetworkListing;
   NetworkRequest: { name: string };
+  TaskNetworksRequest: { frameworkId: string; taskId: string; networks: NetworkMembership[] };
   BackendsRequest: { name: string; ports: NonNullable<VirtualAddressInfo["ports"]> };
   VirtualAddressList: { addresses: VirtualAddressInfo[] };
   NamedVolume: VolumeInfo;

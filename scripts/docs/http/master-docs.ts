@@ -335,6 +335,20 @@ export const NETWORK_DOCS: RouteDocs = {
     "List the virtual addresses that the client may view",
     typed("VirtualAddressList"),
   ),
+  "PUT /tepui/v1/task-networks": ok(
+    "Replace the networks and aliases of a running task, and wait until the agents have applied them; needs `manage_networks` for its framework's principal",
+    undefined,
+    {
+      body: typed("TaskNetworksRequest"),
+      responses: {
+        404: ["The task is not running.", TEXT],
+        409: [
+          "The task has no address on the cluster network, has an executor, or may not join a network.",
+          TEXT,
+        ],
+      },
+    },
+  ),
   "POST /tepui/v1/virtual-addresses": ok(
     "Declare the backends of a service name; needs `manage_networks` for its owner or namespace",
     undefined,

@@ -94,5 +94,20 @@ export const AGENT_DOCS: RouteDocs<AgentRoute> = {
       query: CONTAINER,
     },
   ),
+  "GET /tepui/v1/agent/tunnel": ok(
+    "Connect to a port of a container; needs `attach_containers_input`",
+    undefined,
+    {
+      query: {
+        container: [STRING, "The id of a running container that has its own network."],
+        port: [INTEGER, "The port inside the container."],
+        protocol: [STRING, "`tcp`, or `udp`, for which each datagram follows its length in two bytes."],
+      },
+      responses: {
+        101: ["The request had `Upgrade: tcp`, and the connection now leads to the port.", TEXT],
+        502: ["The container refused the connection.", TEXT],
+      },
+    },
+  ),
   "GET /tepui/v1/agent/state": ok("Get the agent's connection, recovery and task status", UNSPECIFIED),
 };

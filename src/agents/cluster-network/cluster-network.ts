@@ -7,7 +7,11 @@ import { type FSWatcher, watch } from "node:fs";
 import { rm } from "node:fs/promises";
 import { createServer, type Server } from "node:net";
 import { join } from "node:path";
-import type { AgentNetworkStatus, NetworkStatusFrame } from "../../contract/cluster-network.ts";
+import type {
+  AgentNetworkStatus,
+  NetworkAppliedFrame,
+  NetworkStatusFrame,
+} from "../../contract/cluster-network.ts";
 import { BRIDGE } from "../../contract/container-options/network-spec.ts";
 import type { NetworkInfo } from "../../contract/types.ts";
 import type { TaskScope } from "../../kernel/namespaced-names.ts";
@@ -65,6 +69,8 @@ export class ClusterNetwork implements ClusterNetworkLink {
   #problem: string | null;
   #localNetworks: readonly string[] = [];
   #reported = "";
+  /** Counts the connections to masters. */
+  #connection = 0;
   /** Set once the current leader has shown that it accepts status frames. */
   #send: ((frame: NetworkStatusFrame) => void) | null = null;
 
@@ -72,8 +78,8 @@ export class ClusterNetwork implements ClusterNetworkLink {
   static async open(options: ClusterNetworkOptions): Promise<ClusterNetwork> {
     const network = new ClusterNetwork(options);
     await network.#journal.load();
-    for (const [address, infos, scope] of await readLocalMembers(options.networksDir))
-      network.table.setLocal(address, infos, scope);
+    for (const [owner, [address, infos, scope]] of await readLocalMembers(options.networksDir))
+      network.table.setLocal(address, infos, scope, owner);
     await network.repair();
     return network;
   }
@@ -87,14 +93,20 @@ export class ClusterNetwork implements ClusterNetworkLink {
 
   register(): AgentNetworkStatus {
     this.#send = null;
+    this.#connection++;
     this.#reported = JSON.stringify(this.#status());
     return this.#status();
   }
 
-  receive(frame: NetworkFrame, send: (frame: NetworkStatusFrame) => void): void {
+  receive(frame: NetworkFrame, send: (frame: NetworkStatusFrame | NetworkAppliedFrame) => void): void {
     if (frame.kind === "network-config") this.#send = send;
-    this.#journal.apply(frame);
-    void this.sync();
+    const connection = this.#connection;
+    const barrier = frame.kind === "network-changes" ? frame.barrier : undefined;
+    if (barrier === undefined) this.#journal.apply(frame);
+    void this.sync().then(() => {
+      // The leader of a later connection may be too old for the frame.
+      if (barrier !== undefined && connection === this.#connection) send({ kind: "network-applied", barrier });
+    });
   }
 
   /** Whether the leader treats every network that the agent does not serve itself as a part of the cluster network. */
@@ -118,8 +130,13 @@ export class ClusterNetwork implements ClusterNetworkLink {
   }
 
   /** Resolves when the container's memberships are in effect. @param infos null removes the container */
-  setLocal(address: string, infos: readonly NetworkInfo[] | null, scope?: TaskScope): Promise<void> {
-    this.table.setLocal(address, infos, scope);
+  setLocal(
+    address: string,
+    infos: readonly NetworkInfo[] | null,
+    scope?: TaskScope,
+    owner?: string,
+  ): Promise<void> {
+    this.table.setLocal(address, infos, scope, owner);
     return this.sync();
   }
 

@@ -88,6 +88,7 @@ export class Elements {
       .filter(({ name }) => name === CLUSTER_NETWORK || this.#networks.has(name))
       .map(({ name }) => setOf(name));
     if (this.#table.localMembers.get(address)?.namespace !== undefined) sets.push("namespaced");
+    if (this.#table.isInternal(address)) sets.push("internal");
     return sets.map((set) => ({ set, key: address }));
   }
 

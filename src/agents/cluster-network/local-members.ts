@@ -40,10 +40,14 @@ export function membershipsOf(record: NetworkRecord | null): readonly LocalMembe
 }
 
 /** Reads the memberships of an earlier agent process's containers. */
-export async function readLocalMembers(networksDir: string): Promise<readonly LocalMembership[]> {
+export async function readLocalMembers(
+  networksDir: string,
+): Promise<readonly (readonly [owner: string, LocalMembership])[]> {
   const owners = await recordedOwners(networksDir);
   const records = await Promise.all(
     owners.map((owner) => readRecord(join(networksDir, owner)).catch(() => null)),
   );
-  return records.flatMap(membershipsOf);
+  return owners.flatMap((owner, i) =>
+    membershipsOf(records[i] ?? null).map((each) => [owner, each] as const),
+  );
 }

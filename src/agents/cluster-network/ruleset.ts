@@ -48,6 +48,7 @@ function sets({ subnet }: Layout): readonly string[] {
     "set peers { type ipv4_addr; }",
     "set cluster { type ipv4_addr; }",
     "set namespaced { type ipv4_addr; }",
+    "set internal { type ipv4_addr; }",
     "set listings { type ipv4_addr . inet_service; }",
     `map backends { typeof ip daddr . ${fixedSlot(0)} : ip daddr; }`,
     "set ports { type ipv4_addr . inet_proto . inet_service; }",
@@ -186,6 +187,7 @@ function filter({ range, virtualRange, subnet }: Layout): readonly string[] {
         "ct state established, related accept",
         ...reject,
         `ip daddr ${range} goto admit`,
+        "ip saddr @internal reject",
         REJECT_LISTINGS,
         // The default bridge, except for its published ports.
         'ip saddr @namespaced oifname "tepui-*" ct status & dnat == 0 drop',

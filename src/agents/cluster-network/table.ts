@@ -3,6 +3,8 @@
 
 import {
   ALIAS_LABEL,
+  INTERNAL_LABEL,
+  LINK_LABEL,
   type Member,
   type NetworkChange,
   type NetworkConfig,
@@ -18,6 +20,8 @@ export interface LocalMember extends Pick<Member, "networks"> {
   /** The group in which short names resolve. */
   readonly scope: string | null;
   readonly namespace?: string;
+  /** The id of the container that owns the address. */
+  readonly owner?: string | undefined;
 }
 
 /** The keys of the rows that have changed or have been removed. */
@@ -78,7 +82,13 @@ export class NetworkTable {
   networksOf(address: string): Member["networks"] {
     const [local, reported] = [this.#local.get(address), this.#members.get(address)];
     const isAdopted = local?.namespace === undefined && reported?.adoptedBy !== undefined;
-    return (isAdopted ? reported : (local ?? reported))?.networks ?? [];
+    const isChanged = local?.owner !== undefined && local.owner === reported?.changedContainer;
+    return (isAdopted || isChanged ? reported : (local ?? reported))?.networks ?? [];
+  }
+
+  /** Whether a container of this agent must reach nothing beyond its networks. */
+  isInternal(address: string): boolean {
+    return this.#local.has(address) && this.networksOf(address).every(({ isInternal }) => isInternal);
   }
 
   /** The namespace of a container of this agent. */
@@ -99,8 +109,9 @@ export class NetworkTable {
   }
 
   /** @param infos the container's NetworkInfos on the cluster network; null removes the container */
-  setLocal(address: string, infos: readonly NetworkInfo[] | null, scope?: TaskScope): void {
-    this.#changeMember(address, () => setOrDelete(this.#local, address, infos && localMember(infos, scope)));
+  setLocal(address: string, infos: readonly NetworkInfo[] | null, scope?: TaskScope, owner?: string): void {
+    const member = infos && { ...localMember(infos, scope), owner };
+    this.#changeMember(address, () => setOrDelete(this.#local, address, member));
   }
 
   /** The leader's rows. */
@@ -178,7 +189,12 @@ export function localMember(infos: readonly NetworkInfo[], taskScope?: TaskScope
     (labels?.labels ?? [])
       .filter(({ key }) => key === label)
       .map(({ value = "" }) => value.trim().toLowerCase());
-  const networks = infos.map((info) => ({ name: info.name ?? "", aliases: values(info, ALIAS_LABEL) }));
+  const networks = infos.map((info) => ({
+    name: info.name ?? "",
+    aliases: values(info, ALIAS_LABEL),
+    links: values(info, LINK_LABEL),
+    isInternal: values(info, INTERNAL_LABEL).includes("true"),
+  }));
   const scope = infos.flatMap((info) => values(info, SCOPE_LABEL))[0] ?? null;
   if (taskScope === undefined) return { networks, scope };
   const { namespace, sharedNetworks } = taskScope;

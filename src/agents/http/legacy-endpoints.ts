@@ -16,6 +16,7 @@ import { CONTROL_HANDLERS } from "./container-control.ts";
 import { serveLogs } from "./logs-endpoint.ts";
 import { metricsSnapshot, metricsText } from "./metrics.ts";
 import { sandboxSubject } from "./subjects.ts";
+import { serveTunnel } from "./tunnel-endpoint.ts";
 
 type PathHandler = (
   api: AgentApi,
@@ -44,6 +45,7 @@ export const PATH_HANDLERS: Readonly<Record<AgentPath, PathHandler>> = {
   "/files/debug": json(attachedFiles),
   ...CONTROL_HANDLERS,
   "/tepui/v1/agent/logs": serveLogs,
+  "/tepui/v1/agent/tunnel": serveTunnel,
   "/tepui/v1/agent/reachability": json(({ prober, masters = [] }) => prober.probe(masters)),
   "/tepui/v1/agent/state": json(({ agent, version }) => ({ version, ...agent.status() })),
 };

@@ -1,9 +1,11 @@
 // The agent's HTTP server: the executor API, the operator API and the legacy endpoints. Mesos' `/slave(1)` path prefix
 // is accepted.
+
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
 import { AGENT_PATHS, type AgentPathSpec } from "../../contract/calls/agent-calls.ts";
 import { createOriginGuard, type OriginGuard } from "../../http/origin-guard.ts";
+import { TUNNEL_PATH } from "../../http/port-connection.ts";
 import { methodNotAllowed, PATH_NOT_FOUND, RECOVERING, sendText } from "../../http/responses.ts";
 import { matchRoute } from "../../http/routes.ts";
 import { createHttpServer } from "../../http/server.ts";
@@ -15,6 +17,7 @@ import { executorEndpoint, hasTokenlessExecutors } from "./executor-endpoint.ts"
 import { PATH_HANDLERS } from "./legacy-endpoints.ts";
 import { operatorEndpoint } from "./operator-calls.ts";
 import { permissionsForPath } from "./required-permissions.ts";
+import { responseToUpgrade } from "./tunnel-endpoint.ts";
 
 export interface AgentHttp {
   /** The bound port. */
@@ -35,16 +38,23 @@ export async function startAgentHttp(options: AgentHttpOptions): Promise<AgentHt
     connections,
     isLongLived: (socket: Socket) => untimedSockets.has(socket),
     tls: options.tls,
+    shouldUpgradeCallback: (request: IncomingMessage) => findRoute(request) === TUNNEL_PATH,
   };
-  const server = createHttpServer(limits, (request, response) => {
+  const handle = (request: IncomingMessage, response: ServerResponse): void => {
     route(api, guard, request, response).catch((error: unknown) => {
       options.logger.error("request failed", { path: request.url, error: String(error) });
       response.destroy();
     });
+  };
+  const server = createHttpServer(limits, handle);
+  const tunnels = new Set<Socket>();
+  server.on("upgrade", (request, socket: Socket, head) => {
+    tunnels.add(socket.once("close", () => tunnels.delete(socket)));
+    handle(request, responseToUpgrade(request, socket, head));
   });
   await listen(server, options);
   const { port } = server.address() as AddressInfo;
-  return { port, close: () => close(server) };
+  return { port, close: () => close(server, tunnels) };
 }
 
 /** Applies only until the request ends: the connection's next request has a timeout again. */
@@ -65,10 +75,11 @@ function listen(server: Server, options: AgentHttpOptions): Promise<void> {
   });
 }
 
-function close(server: Server): Promise<void> {
+function close(server: Server, tunnels: ReadonlySet<Socket>): Promise<void> {
   return new Promise((resolve) => {
     server.close(() => resolve());
     server.closeAllConnections();
+    for (const socket of tunnels) socket.destroy();
   });
 }
 

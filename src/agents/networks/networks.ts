@@ -231,13 +231,15 @@ class CniNetworks implements HostNetworks {
     await writeRecord(this.#dirOf(owner), { ...record, delegated: null });
     const delegated = await delegateAddresses(host, this.#delegateOf(owner), count);
     await writeRecord(this.#dirOf(owner), { ...record, delegated });
-    await this.#addMembers({ ...record, delegated });
+    await this.#addMembers(owner, { ...record, delegated });
     return delegated;
   }
 
-  async #addMembers(record: NetworkRecord): Promise<void> {
+  async #addMembers(owner: ContainerId, record: NetworkRecord): Promise<void> {
     await Promise.all(
-      membershipsOf(record).map(([address, infos, scope]) => this.#cluster?.setLocal(address, infos, scope)),
+      membershipsOf(record).map(([address, infos, scope]) =>
+        this.#cluster?.setLocal(address, infos, scope, owner),
+      ),
     );
   }
 
@@ -272,7 +274,7 @@ class CniNetworks implements HostNetworks {
     const joined = await this.#describe(owner, hostname, planned, record);
     record.joined = joined;
     await writeRecord(dir, record);
-    await this.#addMembers(record);
+    await this.#addMembers(owner, record);
     return joined;
   }
 

@@ -315,6 +315,7 @@ export function buildRegistration(core: Core, version: string): RegisterAgent {
     version,
     tasksPerRunMax: TASKS_PER_RUN_MAX,
     takesVolumes: true,
+    takesNetworkChanges: true,
     drains: true,
     takesGroups: true,
     takesNamedVolumes: true,

@@ -153,6 +153,8 @@ function isFromAgent(
       );
     case "network-status":
       return isNetworkStatus(value.status);
+    case "network-applied":
+      return Number.isSafeInteger(value.barrier);
     case "pong":
     case "unregister":
       return true;

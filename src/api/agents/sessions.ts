@@ -33,6 +33,7 @@ import {
   AGENT_UNSENT_BYTES_MAX,
 } from "../limits.ts";
 import { type AgentLink, AgentLinks } from "../network/agent-links.ts";
+import { Barriers } from "../network/barriers.ts";
 import { mayHaveScope, withScope } from "../network/task-scope.ts";
 import type { SecretBox } from "../store/secrets.ts";
 import { mayHoldSecrets, withResolvedSecrets } from "../task-secrets/resolve.ts";
@@ -148,9 +149,12 @@ export class AgentSessions {
     this.links.setSubscribed(network, isJoined && session.phase === "registered");
   }
 
-  private linkOf(session: Session, status: AgentNetworkStatus): AgentLink {
+  private linkOf(session: Session, status: AgentNetworkStatus, takesChanges: boolean): AgentLink {
     const send = (frame: Uint8Array) => this.writeFrame(session, frame);
-    return { status, send, bufferedBytes: () => session.connection.bufferedBytes() };
+    const link = { status, send, bufferedBytes: () => session.connection.bufferedBytes() };
+    const sendBarrier = (barrier: number) =>
+      this.sendTo(session, { kind: "network-changes", changes: [], barrier });
+    return takesChanges ? { ...link, barriers: new Barriers(sendBarrier, this.context.clock) } : link;
   }
 
   private frameOf(message: Exclude<AgentMessage, { readonly kind: "network-config" }>): ToAgent {
@@ -206,6 +210,7 @@ export class AgentSessions {
       this.closeWithReason(session, "received a frame that is not an agent protocol message");
     else if (message.kind === "register") this.register(session, message);
     else if (message.kind === "pong") this.onPong(session);
+    else if (message.kind === "network-applied") session.network?.barriers?.confirm(message.barrier);
     else if (session.phase === "registered" && session.agentId !== null) {
       this.report(session, session.agentId, message);
     } else this.closeWithReason(session, `received a ${message.kind} frame before the agent registered`);
@@ -241,7 +246,9 @@ export class AgentSessions {
       session.takesRevoked = frame.takesRevoked === true;
       session.takesPolicies = frame.takesPolicies === true;
       session.network =
-        frame.clusterNetwork === undefined ? null : this.linkOf(session, frame.clusterNetwork);
+        frame.clusterNetwork === undefined
+          ? null
+          : this.linkOf(session, frame.clusterNetwork, frame.takesNetworkChanges === true);
       session.launches = new LaunchBatcher(Math.min(frame.tasksPerRunMax ?? 0, TASKS_PER_RUN_MAX), (runs) =>
         this.write(session, runs),
       );

@@ -64,6 +64,7 @@ export function reportCommand(frame: AgentReport, agentId: AgentId, now: Millis)
     case "network-status":
       return { kind: "report-network", agentId, report: frame.status };
     case "register":
+    case "network-applied":
     case "pong":
       return null;
   }

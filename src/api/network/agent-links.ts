@@ -1,14 +1,18 @@
 // The connected agents that support the cluster network, with their latest reports. The reports of agents that never
 // joined are known only here, not in the log.
+
 import type { AgentNetworkStatus } from "../../contract/cluster-network.ts";
 import { ipVersionOf } from "../../kernel/address.ts";
 import type { AgentId } from "../../kernel/ids.ts";
 import { isMessageObject } from "../../kernel/is-object.ts";
 import type { Connection } from "../../kernel/ports.ts";
 import { AGENT_LOCAL_NETWORKS_MAX, AGENT_NETWORK_TEXT_CHARACTERS_MAX } from "../limits.ts";
+import type { Barriers } from "./barriers.ts";
 
 export interface AgentLink extends Pick<Connection, "send" | "bufferedBytes"> {
   status: AgentNetworkStatus;
+  /** Absent for an agent that is too old. */
+  readonly barriers?: Barriers;
 }
 
 export class AgentLinks {
@@ -17,6 +21,14 @@ export class AgentLinks {
   readonly subscribers = new Set<AgentLink>();
   /** Called when a link has become a subscriber. */
   onSubscribe: (link: AgentLink) => void = () => undefined;
+  /** Resolves when the events so far have been sent to the subscribers. */
+  whenPublished: () => Promise<void> = () => Promise.resolve();
+
+  /** Resolves when the events so far are in effect on the agents that respond. */
+  async whenApplied(): Promise<void> {
+    await this.whenPublished();
+    await Promise.all([...this.subscribers].map(({ barriers }) => barriers?.pass()));
+  }
 
   remove(agentId: AgentId): void {
     const link = this.all.get(agentId);

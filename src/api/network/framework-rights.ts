@@ -1,4 +1,4 @@
-// A framework's rights to the named volumes and virtual addresses of a namespace.
+// A framework's rights to the named volumes, networks and virtual addresses of a namespace.
 import type { Principal } from "../../contract/auth/permissions.ts";
 import type { Gate } from "../auth/gate.ts";
 

@@ -4,6 +4,8 @@ import {
   ALIAS_LABEL,
   CLUSTER_NETWORK,
   isDnsName,
+  isLink,
+  LINK_LABEL,
   SCOPE_LABEL,
   SERVICE_LABEL,
   SERVICE_SUBDOMAIN,
@@ -94,11 +96,13 @@ function requestedNetwork({ name = "", labels }: NetworkInfo): RequestedNetwork 
     ...new Set(all.flatMap(({ key, value = "" }) => (key === label ? [value.trim().toLowerCase()] : []))),
   ];
   const invalid = all.find(({ value = "" }) => !isDnsName(value.trim()));
+  const link = labels?.labels?.find(({ key, value = "" }) => key === LINK_LABEL && !isLink(value.trim()));
+  const invalidLink = link === undefined ? null : labelError(link, "two DNS names such as db=postgres");
   return {
     name,
     aliases: valuesOf(ALIAS_LABEL),
     services: valuesOf(SERVICE_LABEL).map((service) => `${service}.${SERVICE_SUBDOMAIN}`),
-    invalid: invalid === undefined ? null : labelError(invalid, "a DNS name such as db.shop"),
+    invalid: invalid === undefined ? invalidLink : labelError(invalid, "a DNS name such as db.shop"),
   };
 }
 

@@ -113,6 +113,8 @@ export const AGENT_PATHS = [
   containerPath(CONTROL_PATHS.limits, "POST", "kill_nested_containers"),
   containerPath(CONTROL_PATHS.processes, "GET", "attach_containers_output"),
   containerPath(CONTROL_PATHS.statistics, "GET", "view_containers"),
+  /** A connection to a container's port. The handler checks `attach_containers_input` for the container. */
+  { path: "/tepui/v1/agent/tunnel", needs: [], requiresRecovery: true },
   /** Whether the agent can connect to its masters. */
   { path: "/tepui/v1/agent/reachability", needs: ["get_endpoints"] },
   /** The agent state that `tepui state` prints. */

@@ -211,6 +211,7 @@ export const MASTER_PATHS = {
   "GET /tepui/v1/networks": { servedBy: "leader", needs: [] },
   "POST /tepui/v1/networks": { servedBy: "leader", needs: [] },
   "DELETE /tepui/v1/networks": { servedBy: "leader", needs: [] },
+  "PUT /tepui/v1/task-networks": { servedBy: "leader", needs: [] },
   "GET /tepui/v1/virtual-addresses": { servedBy: "leader", needs: [] },
   "POST /tepui/v1/virtual-addresses": { servedBy: "leader", needs: [] },
   "DELETE /tepui/v1/virtual-addresses": { servedBy: "leader", needs: [] },

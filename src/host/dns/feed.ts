@@ -175,6 +175,7 @@ export class DirtySet {
       case "TaskRecovered":
       case "TaskKillRequested":
       case "TaskNetworkAttached":
+      case "TaskNetworksChanged":
         this.#addTask(event.frameworkId, event.taskId);
         return true;
       case "AgentRegistered":

@@ -4,6 +4,7 @@
 import type { NetworkTable } from "../../agents/cluster-network/table.ts";
 import {
   CLUSTER_NETWORK,
+  type NetworkMembership,
   SERVICE_SUBDOMAIN,
   searchDomains,
   VIP_DOMAIN,
@@ -88,14 +89,18 @@ function isVisible(table: NetworkTable, { namespace, backends }: VirtualAddress,
 
 /** Named networks come first, because every task may join `cluster`. Ready containers are preferred. */
 function aliasOf(table: NetworkTable, alias: string, client: string): NameLookup | null {
-  const networks = table.networksOf(client).map(({ name }) => name);
-  const named = networks.filter((name) => !isDefaultNetwork(name));
-  const network = [...named, ...networks].find((name) => table.addressesIn(name, alias).size > 0);
+  const networks = table.networksOf(client);
+  const named = networks.filter(({ name }) => !isDefaultNetwork(name));
+  const addressesIn = ({ name, links = [] }: NetworkMembership) =>
+    table.addressesIn(name, links.find((link) => link.startsWith(`${alias}=`))?.split("=")[1] ?? alias);
+  const network = [...named, ...networks].find((each) => addressesIn(each).size > 0);
   if (network === undefined) return null;
-  const all = [...table.addressesIn(network, alias)];
+  const all = [...addressesIn(network)];
   const ready = all.filter((address) => table.members.get(address)?.isReady === true);
   const addresses = ready.length > 0 ? ready : all;
-  return isDefaultNetwork(network) && alias.includes(".") ? { addresses, isFallback: true } : { addresses };
+  return isDefaultNetwork(network.name) && alias.includes(".")
+    ? { addresses, isFallback: true }
+    : { addresses };
 }
 
 /** `cluster`, or a namespace's own, such as `shop/cluster`. */

@@ -36,12 +36,16 @@ export function relayResponder(sources: RelaySources, gateway: string): Respond 
     const found = lookUpNetworkName(sources.table, name, client);
     const domain = sources.domain();
     const isForMasters = domain !== undefined && (isInDomain(name, domain) || isInDomain(name, VIP_DOMAIN));
+    // Queries to public name servers could carry data out of an internal network.
+    const isInternal = sources.table.isInternal(client);
     // The service /mesos/leader must not replace leader.mesos.
     if (found !== null && !(found.isFallback && isForMasters)) {
-      const publicResponse = found.isFallback ? await askForPublicName(sources, message, transport) : null;
+      const publicResponse =
+        found.isFallback && !isInternal ? await askForPublicName(sources, message, transport) : null;
       return publicResponse ?? addressResponse(message, transport, found.addresses);
     }
     if (isForMasters) return await askMasters(sources, message, transport, gateway);
+    if (isInternal) return serverFailureResponse(message);
     return (await sources.others.forward(message, transport)) ?? serverFailureResponse(message);
   };
 }

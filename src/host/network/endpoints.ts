@@ -30,6 +30,8 @@ export interface Endpoint {
   readonly isReady: boolean;
   /** The namespace of a task that was launched before the namespace existed. */
   readonly adoptedBy: string | undefined;
+  /** The id of the container, if its networks have changed since the launch. */
+  readonly changedContainer: string | undefined;
 }
 
 export function taskKey(frameworkId: FrameworkId, taskId: TaskId): string {
@@ -54,14 +56,27 @@ export function readEndpoint(
     (network.hasHandover || !state.draining.has(agentId)) &&
     checkedHealth(network.hasHealthCheck, statuses[0] ?? null) === "healthy" &&
     health.healthOf(taskId, spec.name, spec.principal ?? "") === "healthy";
-  const isMember = network.networks.length > 0;
+  const isMember = network.networks.length > 0 || network.isChanged === true;
   const isShared = isMember && network.sharesExecutorNetwork;
   const container = isShared ? `${frameworkId}/${agentId}/${executorId}` : taskKey(frameworkId, taskId);
   const reported = isMember ? containerAddresses(state, agentId, statuses) : [];
   const members = network.isDelegated ? reported : reported.slice(0, 1);
   const address = isMember ? (members[0] ?? null) : agentAddress(state, agentId);
   const adoptedBy = network.namespace === undefined ? namespaceOfTask(state, spec.name, task) : undefined;
-  return { frameworkId, taskId, agentId, container, network, address, members, isReady, adoptedBy };
+  const changedContainer =
+    network.isChanged && statuses.flatMap((each) => each.container_status?.container_id?.value ?? [])[0];
+  return {
+    frameworkId,
+    taskId,
+    agentId,
+    container,
+    network,
+    address,
+    members,
+    isReady,
+    adoptedBy,
+    changedContainer,
+  };
 }
 
 /** Newest first. Statuses that the master generated have neither an address nor a health check's result. */

@@ -52,10 +52,15 @@ export function startNetworkFeed(options: NetworkFeedOptions): () => void {
     poll();
     feed?.subscribe(link);
   };
+  links.whenPublished = async () => {
+    poll();
+    await feed?.whenPublished();
+  };
   const timer = setInterval(poll, NETWORK_POLL_MS).unref();
   return () => {
     clearInterval(timer);
     links.onSubscribe = () => undefined;
+    links.whenPublished = () => Promise.resolve();
     feed?.stop();
   };
 }
@@ -87,6 +92,8 @@ class TermFeed {
   readonly #collectionTimer: NodeJS.Timeout;
   #batchTimer: NodeJS.Timeout | undefined;
   #dirty = new DirtySet();
+  /** Callers of `whenPublished` that wait for the next run. */
+  #waiting: (() => void)[] = [];
   #hasFreedAgents = false;
   #phase: "loading" | "idle" | "busy" | "stopped" = "loading";
 
@@ -127,8 +134,15 @@ class TermFeed {
     if (this.#phase !== "loading") this.#publisher.sendSnapshot(link);
   }
 
+  /** Resolves when the events so far have been sent to the agents, or the feed has stopped. */
+  async whenPublished(): Promise<void> {
+    if (this.#phase === "loading" || this.#phase === "busy")
+      await new Promise<void>((resolve) => this.#waiting.push(resolve));
+  }
+
   stop(): void {
     this.#phase = "stopped";
+    for (const resolve of this.#waiting) resolve();
     this.#unwatch();
     clearInterval(this.#collectionTimer);
     clearTimeout(this.#batchTimer);
@@ -156,10 +170,16 @@ class TermFeed {
 
   /** A failure must not stop the master: agents keep their tables, and the next poll starts a new feed. */
   #start(steps: Iterable<unknown>): void {
-    this.#run(steps).catch((error: unknown) => {
-      this.#options.logger.error("network feed failed", { error: errorStack(error) });
-      this.stop();
-    });
+    const waiting = this.#waiting;
+    this.#waiting = [];
+    this.#run(steps)
+      .catch((error: unknown) => {
+        this.#options.logger.error("network feed failed", { error: errorStack(error) });
+        this.stop();
+      })
+      .finally(() => {
+        for (const resolve of waiting) resolve();
+      });
   }
 
   async #run(steps: Iterable<unknown>): Promise<void> {
@@ -183,7 +203,7 @@ class TermFeed {
     const wasLoading = this.#phase === "loading";
     this.#phase = "idle";
     if (wasLoading) for (const link of this.#options.links.subscribers) this.subscribe(link);
-    if (!this.#dirty.isEmpty() || this.#health.hasChanges()) this.#schedule();
+    if (!this.#dirty.isEmpty() || this.#health.hasChanges() || this.#waiting.length > 0) this.#schedule();
   }
 
   /** Health comes last, so that it is at least as recent as the tasks that were read. */

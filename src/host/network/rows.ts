@@ -135,12 +135,14 @@ export class NetworkRows {
     if (newest === undefined) return null;
     const {
       adoptedBy,
+      changedContainer,
       network: { networks },
     } = newest;
     const isReady = this.#isReady(newest);
-    if (adoptedBy === undefined) return { networks, isReady };
+    const changed = changedContainer === undefined ? {} : { changedContainer };
+    if (adoptedBy === undefined) return { networks, isReady, ...changed };
     const added = networks.map((each) => ({ ...each, name: qualifiedName(adoptedBy, each.name) }));
-    return { networks: [...networks, ...added], isReady, adoptedBy };
+    return { networks: [...networks, ...added], isReady, adoptedBy, ...changed };
   }
 
   #virtualAddress(name: string): VirtualAddress | null {

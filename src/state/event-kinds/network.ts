@@ -3,7 +3,7 @@
 
 import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
 import type { EventOf } from "../events.ts";
-import { DELEGATED_NETWORK_SINCE } from "../format.ts";
+import { DELEGATED_NETWORK_SINCE, TASK_NETWORK_CHANGES_SINCE } from "../format.ts";
 import { findTask } from "../lookups.ts";
 import {
   agentNetworkChanged,
@@ -12,6 +12,7 @@ import {
   networkDeleted,
   networkRangesSet,
   taskNetworkAttached,
+  taskNetworksChanged,
   virtualAddressAssigned,
   virtualAddressesReleased,
   virtualAddressesRenewed,
@@ -70,14 +71,27 @@ export const NETWORK_EVENTS = {
   TaskNetworkAttached: {
     ...COMMON,
     evolve: taskNetworkAttached,
-    preserve: (cow, { frameworkId, taskId }) => {
-      const framework = cow.state.frameworks.get(frameworkId);
-      const task = findTask(cow.state, frameworkId, taskId);
-      if (framework !== undefined && task !== undefined) cow.task(framework, task);
-    },
+    preserve: preserveTask,
     text: attachedText,
   },
+  TaskNetworksChanged: {
+    ...COMMON,
+    since: TASK_NETWORK_CHANGES_SINCE,
+    evolve: taskNetworksChanged,
+    preserve: preserveTask,
+    text: ({ frameworkId, taskId, networks }) =>
+      `${taskId} of ${frameworkId}: member of ${networks.map(({ name }) => name).join(", ") || "no network"}`,
+  },
 } satisfies Partial<EventKinds>;
+
+function preserveTask(
+  cow: CopyOnWrite,
+  { frameworkId, taskId }: EventOf<"TaskNetworkAttached" | "TaskNetworksChanged">,
+): void {
+  const framework = cow.state.frameworks.get(frameworkId);
+  const task = findTask(cow.state, frameworkId, taskId);
+  if (framework !== undefined && task !== undefined) cow.task(framework, task);
+}
 
 function ownerText(owner: string): string {
   return owner === "" ? "" : `, owned by ${owner}`;

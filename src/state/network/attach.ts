@@ -140,9 +140,9 @@ function firstError<Item>(items: readonly Item[], validate: (item: Item) => stri
   return null;
 }
 
-function validateSize({ networks, services, ports }: TaskNetwork): string | null {
+export function validateSize({ networks, services, ports }: TaskNetwork): string | null {
   const count = networks.reduce(
-    (sum, { aliases }) => sum + 1 + aliases.length,
+    (sum, { aliases, links = [] }) => sum + 1 + aliases.length + links.length,
     services.length + ports.length,
   );
   return count <= NETWORK_NAMES_PER_TASK_MAX

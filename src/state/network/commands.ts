@@ -1,6 +1,6 @@
 // The commands of the cluster network, and the network settings in a launch.
-import type { AgentId } from "../../kernel/ids.ts";
-import type { AgentNetworkReport, DeclaredPort } from "./model.ts";
+import type { AgentId, FrameworkId, TaskId } from "../../kernel/ids.ts";
+import type { AgentNetworkReport, DeclaredPort, Membership } from "./model.ts";
 
 export type NetworkCommand =
   | { readonly kind: "report-network"; readonly agentId: AgentId; readonly report: AgentNetworkReport }
@@ -9,6 +9,7 @@ export type NetworkCommand =
   | { readonly kind: "delete-network"; readonly name: string; readonly owner: string }
   | { readonly kind: "release-virtual-address"; readonly name: string; readonly owner: string }
   | DeclareBackends
+  | ChangeTaskNetworks
   /** Renews the virtual addresses that are in use, and releases those that have been unused for too long. */
   | { readonly kind: "collect-virtual-addresses" };
 
@@ -18,6 +19,15 @@ export interface DeclareBackends {
   readonly name: string;
   readonly owner: string;
   readonly ports: readonly DeclaredPort[];
+}
+
+export interface ChangeTaskNetworks {
+  readonly kind: "change-task-networks";
+  readonly frameworkId: FrameworkId;
+  readonly taskId: TaskId;
+  readonly networks: readonly Membership[];
+  /** The task's agent is connected and supports the change. */
+  readonly isAgentReady: boolean;
 }
 
 /** What a TaskInfo asks for. Only the state can tell which of its networks belong to the cluster network. */

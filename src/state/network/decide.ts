@@ -5,6 +5,7 @@ import type { Context } from "../commands.ts";
 import { accepted, type Decision, partiallyAccepted, rejected } from "../decide/decision.ts";
 import type { Event } from "../events.ts";
 import type { ClusterState } from "../model.ts";
+import { changeTaskNetworks } from "./change-task.ts";
 import type { NetworkCommand } from "./commands.ts";
 import { declareBackends } from "./declared-backends.ts";
 import {
@@ -35,6 +36,8 @@ export function decideNetwork(state: ClusterState, command: NetworkCommand, cont
       return releaseAddress(state, command);
     case "declare-backends":
       return declareBackends(state, command);
+    case "change-task-networks":
+      return changeTaskNetworks(state, command);
     case "collect-virtual-addresses":
       return collectAddresses(state, context);
   }

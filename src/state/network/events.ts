@@ -1,6 +1,6 @@
 // The events of the cluster network. Since format 8.
 import type { FrameworkId, TaskId } from "../../kernel/ids.ts";
-import type { DeclaredPort, NetworkAgent, NetworkRanges, TaskNetwork } from "./model.ts";
+import type { DeclaredPort, Membership, NetworkAgent, NetworkRanges, TaskNetwork } from "./model.ts";
 
 export type NetworkEvent =
   /** Frees all subnets and virtual addresses; no task uses them. Null turns the network off. */
@@ -26,4 +26,11 @@ export type NetworkEvent =
       readonly frameworkId: FrameworkId;
       readonly taskId: TaskId;
       readonly network: TaskNetwork;
+    }
+  /** Since format 10. */
+  | {
+      readonly kind: "TaskNetworksChanged";
+      readonly frameworkId: FrameworkId;
+      readonly taskId: TaskId;
+      readonly networks: readonly Membership[];
     };

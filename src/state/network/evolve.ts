@@ -77,6 +77,12 @@ export function taskNetworkAttached(state: ClusterState, event: EventOf<"TaskNet
   taskOf(state, event.frameworkId, event.taskId).network = event.network;
 }
 
+export function taskNetworksChanged(state: ClusterState, event: EventOf<"TaskNetworksChanged">): void {
+  const task = taskOf(state, event.frameworkId, event.taskId);
+  const network = assertDefined(task.network, "event for a task without a network", { id: task.id });
+  task.network = { ...network, networks: event.networks, isChanged: true };
+}
+
 function allocationOf({ allocation }: NetworkState): NetworkAllocation {
   return assertDefined(allocation ?? undefined, "event for a cluster network without ranges", {});
 }

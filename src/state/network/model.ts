@@ -72,7 +72,9 @@ export interface NamedNetwork {
 /** A task's use of the cluster network. It is recorded at launch, so that nothing decodes the TaskInfo later. */
 export interface TaskNetwork {
   /** Empty for a task outside the cluster network that only backs VIPs. */
-  readonly networks: readonly { readonly name: string; readonly aliases: readonly string[] }[];
+  readonly networks: readonly Membership[];
+  /** Since format 10. `networks` has changed since the launch, and may be empty although the task has an address. */
+  readonly isChanged?: true;
   /** The names of the virtual addresses that lead to the task on all ports. */
   readonly services: readonly string[];
   readonly ports: readonly TaskVirtualPort[];
@@ -85,6 +87,15 @@ export interface TaskNetwork {
   readonly namespace?: string;
   /** Since format 9. The members are the addresses that the agent has reserved for the task's executor. */
   readonly isDelegated?: true;
+}
+
+/** See NetworkMembership in the contract. */
+export interface Membership {
+  readonly name: string;
+  readonly aliases: readonly string[];
+  /** Like `isInternal`, recorded only by a change. At the launch, the agent reads them from the task. */
+  readonly links?: readonly string[];
+  readonly isInternal?: true;
 }
 
 export interface TaskVirtualPort {

@@ -193,14 +193,7 @@ export async function releaseVirtualAddress(context: ApiContext, request: PathRe
   const namespace = record && namespaceOfAddress(state, record.name);
   if (record === undefined || isHidden(request, [namespace]))
     return await notFound(context, request, `Virtual address '${given}' does not exist`);
-  const principal = withFrameworkRights(context.gate, request.principal, namespace);
-  return await submitAsOwner(
-    context,
-    { ...request, principal },
-    "release-virtual-address",
-    record,
-    namespace,
-  );
+  return await submitAsOwner(context, request, "release-virtual-address", record, namespace);
 }
 
 async function submitAsOwner(
@@ -211,7 +204,8 @@ async function submitAsOwner(
   namespace: string | undefined,
 ): Promise<Reply> {
   const object = aclObject(namespace, owner);
-  const denial = context.gate.authorize(request.principal, [{ permission: "manage_networks", object }]);
+  const principal = withFrameworkRights(context.gate, request.principal, namespace);
+  const denial = context.gate.authorize(principal, [{ permission: "manage_networks", object }]);
   if (denial !== null) return denial;
   const outcome = await context.master.submit({ kind, name, owner });
   return await replyToOutcome(context, outcome, empty(200), request.target);

@@ -1,9 +1,11 @@
 // Builders and random commands for the cluster network.
-import type { AgentId } from "../../../../src/kernel/ids.ts";
+
+import { type AgentId, asId, type FrameworkId } from "../../../../src/kernel/ids.ts";
 import type { VolumeSpec } from "../../../../src/state/named-volumes/types.ts";
 import type { NetworkRequest, RequestedVip } from "../../../../src/state/network/commands.ts";
 import { VIRTUAL_ADDRESS_UNUSED_MS_MAX } from "../../../../src/state/network/limits.ts";
-import type { AgentNetworkReport, DeclaredPort } from "../../../../src/state/network/model.ts";
+import type { AgentNetworkReport, DeclaredPort, Membership } from "../../../../src/state/network/model.ts";
+import { attachedTasks } from "../../../../src/state/network/usage.ts";
 import type { Cluster } from "./cluster.ts";
 
 export function networkReport(address: string, more: Partial<AgentNetworkReport> = {}): AgentNetworkReport {
@@ -31,6 +33,16 @@ export function networkRequest(
   };
 }
 
+export function changeTaskNetworks(
+  cluster: Cluster,
+  frameworkId: FrameworkId,
+  id: string,
+  networks: readonly Membership[],
+  isAgentReady = true,
+) {
+  return cluster.try({ kind: "change-task-networks", frameworkId, taskId: asId(id), networks, isAgentReady });
+}
+
 export function vip(host: string): RequestedVip {
   return { host, protocol: "tcp", port: 80, containerPort: 8080, hostPort: 31_000 };
 }
@@ -55,6 +67,13 @@ export function changeNetwork(cluster: Cluster, a: number, b: number): void {
   const agentId = [...agents.keys()][a % agents.size];
   const address = [...network.addresses.values()][a % network.addresses.size];
   const named = { name: `net-${a % 2}`, owner: "", askedBy: "ops" };
+  const [task] = [...attachedTasks(cluster.state)].at(-1) ?? [];
+  if (task !== undefined && a % 2 === 0) {
+    const networks = ["cluster", `net-${b % 2}`]
+      .slice(0, b % 3)
+      .map((name) => ({ name, aliases: [`a${a % 5}`] }));
+    changeTaskNetworks(cluster, task.frameworkId, task.id, networks);
+  }
   if (b % 16 === 3)
     cluster.try({ kind: "declare-backends", name: `s${a % 9}.svc`, owner: "", ports: declaredPorts(a % 3) });
   else if (b % 8 < 4 && agentId !== undefined)

@@ -1,0 +1,59 @@
+// Connects a client to a port of a container, for hosts that have no route to the container.
+import type { IncomingMessage } from "node:http";
+import type { Socket } from "node:net";
+import { ServerResponse } from "../../http/node-http.ts";
+import { connectToPort, pipeSocket } from "../../http/port-connection.ts";
+import { sendText } from "../../http/responses.ts";
+import { errorMessage } from "../../kernel/errors.ts";
+import { asId } from "../../kernel/ids.ts";
+import type { AgentApi } from "./api.ts";
+import { containerSubject } from "./subjects.ts";
+
+const EXPECTED =
+  "Expecting 'container', 'port' and 'protocol' (tcp or udp) in query, and the headers 'Connection: Upgrade' and 'Upgrade: tcp'";
+
+const upgrades = new WeakSet<ServerResponse>();
+
+/** Lets an upgrade request pass through the same authentication as any other. */
+export function responseToUpgrade(request: IncomingMessage, socket: Socket, head: Buffer): ServerResponse {
+  socket.on("error", () => socket.destroy());
+  if (head.length > 0) socket.unshift(head);
+  const response = new ServerResponse(request);
+  response.shouldKeepAlive = false;
+  response.assignSocket(socket);
+  response.once("finish", () => socket.destroySoon());
+  upgrades.add(response);
+  return response;
+}
+
+export async function serveTunnel(api: AgentApi, request: IncomingMessage, response: ServerResponse) {
+  const query = new URL(request.url ?? "/", "http://agent").searchParams;
+  const [id, port, protocol] = [
+    query.get("container") ?? "",
+    Number(query.get("port")),
+    query.get("protocol"),
+  ];
+  const container = api.agent.state.containers.get(asId(id));
+  const object = container === undefined ? { id } : containerSubject(api.agent.state, container);
+  const denial = api.client?.authorize([{ permission: "attach_containers_input", object }]) ?? null;
+  if (denial !== null) return sendText(response, denial);
+  const isPort = Number.isInteger(port) && port > 0 && port <= 65_535;
+  if (!upgrades.has(response) || !isPort || (protocol !== "tcp" && protocol !== "udp"))
+    return sendText(response, { status: 400, text: EXPECTED });
+  // On the host network, the port could be any program's.
+  const address = container?.exit === undefined && container?.networks?.[0]?.ip_addresses?.[0]?.ip_address;
+  if (!address)
+    return sendText(response, { status: 404, text: `No running container ${id} has its own network` });
+  const { socket } = request;
+  try {
+    const upstream = await connectToPort(address, port, protocol);
+    if (socket.destroyed) return void upstream.destroy();
+    response.detachSocket(socket);
+    socket.allowHalfOpen = true;
+    socket.write("HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n");
+    pipeSocket(socket, upstream);
+    pipeSocket(upstream, socket);
+  } catch (error) {
+    sendText(response, { status: 502, text: `Cannot connect to port ${port}: ${errorMessage(error)}` });
+  }
+}
