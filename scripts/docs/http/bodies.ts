@@ -1,7 +1,6 @@
 // The types of JSON bodies. Each property of `Bodies` becomes a schema in the OpenAPI document. Where a handler builds
 // its response inline, the fields are repeated here, and the compiler does not compare them with the handler.
 
-import type { NetworkMembership } from "../../src/contract/cluster-network.ts";
 import type { MemberRole, Membership } from "../../../src/access/namespaces.ts";
 import type { ApiContext } from "../../../src/api/context.ts";
 import type { MasterStatusView } from "../../../src/api/endpoints/tepui/status.ts";
@@ -61,6 +60,7 @@ import type {
   RevokedCertificate,
 } from "../../../src/state/model.ts";
 import type { Readable, WhyReport } from "../../../src/state/why.ts";
+import type { NetworkMembership } from "../../src/contract/cluster-network.ts";
 
 type Returned<Render> = Render extends (...args: never[]) => infer Value ? NonNullable<Value> : never;
 type Item<Render> = Returned<Render> extends Iterable<infer Value> ? Value : never;

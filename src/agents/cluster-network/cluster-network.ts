@@ -105,7 +105,8 @@ export class ClusterNetwork implements ClusterNetworkLink {
     if (barrier === undefined) this.#journal.apply(frame);
     void this.sync().then(() => {
       // The leader of a later connection may be too old for the frame.
-      if (barrier !== undefined && connection === this.#connection) send({ kind: "network-applied", barrier });
+      if (barrier !== undefined && connection === this.#connection)
+        send({ kind: "network-applied", barrier });
     });
   }
 

@@ -1,6 +1,6 @@
 // `tepui/sdk`: the public API for framework authors.
 
-export type { VirtualPort } from "../../contract/cluster-network.ts";
+export type { NetworkMembership, VirtualPort } from "../../contract/cluster-network.ts";
 export type {
   AddedImage,
   ImageDetails,

@@ -135,7 +135,11 @@ export function masterPaths(work: Work): Probes {
     ...all("other", "POST /tepui/v1/login, DELETE /tepui/v1/login, POST /tepui/v1/tickets"),
     ...all("other", "GET /tepui/v1/tokens, POST /tepui/v1/tokens, DELETE /tepui/v1/tokens"),
     ...all("other", "GET /tepui/v1/authority, POST /tepui/v1/networks, DELETE /tepui/v1/networks"),
-    "PUT /tepui/v1/task-networks": developer({ frameworkId: work.frameworkId, taskId: "hush-done", networks: [] }),
+    "PUT /tepui/v1/task-networks": developer({
+      frameworkId: work.frameworkId,
+      taskId: "hush-done",
+      networks: [],
+    }),
     "POST /tepui/v1/virtual-addresses": { access: "other", body: { name: `db.${MARKER}`, ports: [] } },
     ...all("other", "DELETE /tepui/v1/virtual-addresses, POST /tepui/v1/volumes, DELETE /tepui/v1/volumes"),
     ...all("cluster", "ANY /flags, ANY /logging/toggle, ANY /files/browse, ANY /files/read"),
@@ -197,7 +201,9 @@ export function agentPaths(work: Work): Probes {
     ...all("filtered", "/monitor/statistics.json, /tepui/v1/agent/state"),
     ...all("other", "/metrics, /metrics/snapshot, /system/stats.json, /tepui/v1/agent/reachability"),
     ...all("cluster", "/flags, /logging/toggle"),
-    ...all("developer", "/tepui/v1/agent/tunnel", { suffixes: [`?container=${work.containerId}&port=80&protocol=tcp`] }),
+    ...all("developer", "/tepui/v1/agent/tunnel", {
+      suffixes: [`?container=${work.containerId}&port=80&protocol=tcp`],
+    }),
     ...all("developer", "/files/browse, /tepui/v1/agent/logs", {
       suffixes: sandboxes.map((path) => `?path=${path}`),
     }),

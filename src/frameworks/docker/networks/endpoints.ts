@@ -1,28 +1,53 @@
 // Validates a container's membership of networks, for create and connect.
 import { isDnsName } from "../../../contract/cluster-network.ts";
+import type { EndpointSettings } from "../containers/api-types.ts";
+import {
+  honored,
+  objectOf,
+  opaque,
+  refused,
+  text,
+  textMap,
+  texts,
+  type Warn,
+} from "../containers/request/decode.ts";
 import type { Containers } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Endpoint } from "../model.ts";
-import { Fields } from "./fields.ts";
 import { givesAddress, isBuiltIn, type Network } from "./model.ts";
 import { linkTargetOf } from "./task-networks.ts";
 
+const ADDRESS = "a container's address depends on its agent. Use its name or an alias";
+/** Clients send back what they have inspected. As in Docker, these fields are not input. */
+const OPERATIONAL =
+  "NetworkID EndpointID Gateway IPAddress IPPrefixLen IPv6Gateway GlobalIPv6Address GlobalIPv6PrefixLen DNSNames";
+
+const ENDPOINT = objectOf({
+  Aliases: honored(texts),
+  Links: honored(texts),
+  IPAMConfig: honored(
+    objectOf({
+      IPv4Address: refused(text, ADDRESS),
+      IPv6Address: refused(text, ADDRESS),
+      LinkLocalIPs: refused(texts, ADDRESS),
+    }),
+  ),
+  MacAddress: refused(text, "the cluster network is routed, so other containers see no MAC address"),
+  DriverOpts: refused(textMap, "the cluster network has no options"),
+  ...Object.fromEntries(OPERATIONAL.split(" ").map((name) => [name, honored(opaque)])),
+});
+
 export interface EndpointContext {
   readonly containers: Containers;
-  readonly warn: (warning: string) => void;
+  readonly warn: Warn;
   /** `HostConfig.Links`, which applies to the default bridge. */
   readonly links?: readonly string[];
 }
 
-/** @param settings an unvalidated EndpointSettings. Its operational fields, such as IPAddress, are not input */
+/** @param settings an unvalidated EndpointSettings */
 export function parseEndpoint(network: Network, settings: unknown, context: EndpointContext): Endpoint {
-  const fields = new Fields(settings, "EndpointSettings");
-  const ipam = fields.object("IPAMConfig");
-  for (const name of ["IPv4Address", "IPv6Address", "LinkLocalIPs"])
-    ipam.refuse(name, "a container's address depends on its agent. Use its name or an alias");
-  fields.refuse("MacAddress", "the cluster network is routed, so other containers see no MAC address");
-  fields.refuse("DriverOpts", "the cluster network has no options");
-  const [aliases, requested] = [fields.texts("Aliases"), fields.texts("Links")];
+  const decoded = ENDPOINT.decode(settings ?? {}, "EndpointSettings", context.warn) as EndpointSettings;
+  const [aliases, requested] = [decoded.Aliases ?? [], decoded.Links ?? []];
   if (aliases.length > 0 && isBuiltIn(network))
     throw new EngineError(
       400,

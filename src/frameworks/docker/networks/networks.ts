@@ -5,6 +5,7 @@ import { errorMessage } from "../../../kernel/errors.ts";
 import { namespacesOfOwner } from "../../../kernel/namespaced-names.ts";
 import { FrameworkError } from "../../sdk/errors.ts";
 import { Networks as NamedNetworks } from "../../sdk/networks.ts";
+import { mapOf, opaque } from "../containers/request/decode.ts";
 import type { Engine, Networks } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Caller } from "../http/route.ts";
@@ -13,7 +14,6 @@ import { userRequestOf } from "../state/audit.ts";
 import { toStoredJson } from "../state/tables.ts";
 import { checkCombination, parseEndpoint } from "./endpoints.ts";
 import { emitNetworkEvent } from "./events.ts";
-import { Fields } from "./fields.ts";
 import { NETWORK_REQUEST_TIMEOUT_MS, NETWORK_STATUS_CACHE_MS, NO_NETWORK_CACHE_MS } from "./limits.ts";
 import {
   builtInNetworks,
@@ -117,13 +117,15 @@ export class DockerNetworks implements Networks {
   ): Promise<readonly Endpoint[]> {
     if (mode.startsWith("container:"))
       throw new EngineError(400, `NetworkMode ${mode} is not supported: put both containers on one network`);
-    new Fields(requested, "NetworkingConfig.EndpointsConfig");
-    const entries = Object.entries(requested ?? {});
+    const { warn = () => undefined, links } = options;
+    const entries = Object.entries(
+      mapOf(opaque).decode(requested ?? {}, "NetworkingConfig.EndpointsConfig", warn) as object,
+    );
     const isDefault = (name: string) => name === "" || name === "default";
     // As in Docker, the endpoints replace the default bridge, but not a network that the mode names.
     const primary = isDefault(mode) && entries.length > 0 ? [] : [[mode, null] as const];
     const { containers } = this.#engine;
-    const context = { containers, warn: options.warn ?? (() => undefined), links: options.links ?? [] };
+    const context = { containers, warn, links: links ?? [] };
     const endpoints = new Map<string, Endpoint>();
     for (const [name, settings] of [...primary, ...entries]) {
       const network = await this.find(namespace, isDefault(name) ? "bridge" : name);

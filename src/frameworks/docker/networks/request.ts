@@ -1,7 +1,57 @@
 // Validates the body of `POST /networks/create`.
+import {
+  flag,
+  honored,
+  keepingZero,
+  listOf,
+  objectOf,
+  opaque,
+  refused,
+  text,
+  textMap,
+  type Warn,
+  warning,
+} from "../containers/request/decode.ts";
 import { EngineError } from "../http/errors.ts";
-import { Fields } from "./fields.ts";
 import { isBuiltIn, type NetworkRequest } from "./model.ts";
+
+const ADDRESSES = "containers get their addresses from the range of the cluster network";
+const ONE_CONFIGURATION = "all networks have the same configuration";
+
+const NETWORK = objectOf({
+  Name: honored(text),
+  // Names are always unique.
+  CheckDuplicate: honored(flag),
+  Driver: honored(text),
+  Scope: honored(text),
+  Internal: honored(flag),
+  // Containers can join every network.
+  Attachable: honored(flag),
+  Ingress: refused(flag, "the hosts of the API forward published ports"),
+  ConfigOnly: refused(flag, ONE_CONFIGURATION),
+  ConfigFrom: refused(objectOf({ Network: honored(text) }), ONE_CONFIGURATION),
+  EnableIPv4: refused(keepingZero(flag), "the cluster network has only IPv4 addresses", true),
+  EnableIPv6: refused(flag, "the cluster network has only IPv4 addresses"),
+  IPAM: honored(
+    objectOf({
+      Driver: refused(text, ADDRESSES, "default"),
+      Options: refused(textMap, ADDRESSES),
+      Config: warning(listOf(opaque), ADDRESSES),
+    }),
+  ),
+  Options: honored(textMap),
+  Labels: honored(textMap),
+});
+
+interface Body {
+  readonly Name?: string;
+  readonly Driver?: string;
+  readonly Scope?: string;
+  readonly Internal?: boolean;
+  readonly Attachable?: boolean;
+  readonly Options?: Readonly<Record<string, string>>;
+  readonly Labels?: Readonly<Record<string, string>>;
+}
 
 const BRIDGE_OPTION = "com.docker.network.bridge.";
 const IS_TRUE = /^(1|t|true)$/i;
@@ -14,30 +64,18 @@ const RESTRICTIONS: ReadonlyMap<string, RegExp | null> = new Map([
   [`${BRIDGE_OPTION}host_binding_ipv4`, /^0\.0\.0\.0$/],
 ]);
 
-export function parseNetworkRequest(body: unknown, warn: (warning: string) => void): NetworkRequest {
-  const fields = new Fields(body);
-  const name = fields.text("Name");
+export function parseNetworkRequest(json: unknown, warn: Warn): NetworkRequest {
+  const body = NETWORK.decode(json, "", warn) as Body;
+  const { Name: name = "", Options: options = {}, Labels: labels = {} } = body;
   if (name.trim() === "") throw new EngineError(400, `invalid name: ${name}`);
   if (isBuiltIn({ name }) || name === "default")
     throw new EngineError(403, `operation is not permitted on predefined ${name} network `);
-  fields.refuse("EnableIPv6", "the cluster network has only IPv4 addresses");
-  fields.refuse("Ingress", "the hosts of the API forward published ports");
-  for (const each of ["ConfigOnly", "ConfigFrom"]) fields.refuse(each, "all networks have one configuration");
-  checkIpam(fields.object("IPAM"), warn);
-  const driver = driverOf(fields.text("Driver") || "bridge");
-  const scope = fields.text("Scope") || (driver === "overlay" ? "swarm" : "local");
+  const driver = driverOf(body.Driver ?? "bridge");
+  const scope = body.Scope ?? (driver === "overlay" ? "swarm" : "local");
   if (scope !== "local" && scope !== "swarm") throw new EngineError(400, "Scope must be local or swarm");
-  const options = fields.textMap("Options");
   for (const [key, value] of Object.entries(options)) checkOption(key, value, warn);
-  return {
-    name,
-    driver,
-    scope,
-    isInternal: fields.boolean("Internal"),
-    isAttachable: fields.boolean("Attachable"),
-    options,
-    labels: fields.textMap("Labels"),
-  };
+  const [isInternal, isAttachable] = [body.Internal === true, body.Attachable === true];
+  return { name, driver, scope, isInternal, isAttachable, options, labels };
 }
 
 function driverOf(driver: string): "bridge" | "overlay" {
@@ -49,18 +87,9 @@ function driverOf(driver: string): "bridge" | "overlay" {
   throw new EngineError(404, `plugin "${driver}" not found`);
 }
 
-function checkIpam(ipam: Fields, warn: (warning: string) => void): void {
-  const reason = "containers get their addresses from the range of the cluster network";
-  if (ipam.text("Driver") !== "default") ipam.refuse("Driver", reason);
-  ipam.refuse("Options", reason);
-  if (!Array.isArray(ipam.get("Config") ?? []))
-    throw new EngineError(400, "invalid JSON: IPAM.Config must be a list");
-  if (ipam.isSet("Config")) warn(`IPAM.Config has no effect: ${reason}`);
-}
-
-function checkOption(key: string, value: string, warn: (warning: string) => void): void {
+function checkOption(key: string, value: string, warn: Warn): void {
   const allowed = RESTRICTIONS.get(key);
-  if (allowed === undefined) warn(`The option ${key} has no effect: all networks share one device`);
+  if (allowed === undefined) warn(`The option ${key} is ignored: ${ONE_CONFIGURATION}`);
   else if (allowed?.test(value.trim()) !== true)
     throw new EngineError(400, `The option ${key}${value === "" ? "" : `=${value}`} is not supported`);
 }

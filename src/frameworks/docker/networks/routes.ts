@@ -1,5 +1,7 @@
 // The routes below /networks.
 import { compareText } from "../../../kernel/ids.ts";
+import { namePatterns } from "../containers/name-patterns.ts";
+import { flag, honored, objectOf, opaque, text } from "../containers/request/decode.ts";
 import type { Engine } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";
 import { filtersParam, textParam } from "../http/query.ts";
@@ -7,7 +9,6 @@ import type { Call, Reply, Route } from "../http/route.ts";
 import type { Container, Endpoint } from "../model.ts";
 import { checkCombination, parseEndpoint } from "./endpoints.ts";
 import { emitNetworkEvent } from "./events.ts";
-import { Fields } from "./fields.ts";
 import { isAttached, isBuiltIn, type Network } from "./model.ts";
 import { parseNetworkRequest } from "./request.ts";
 import { networkView } from "./views.ts";
@@ -26,8 +27,16 @@ function findNetwork({ engine, caller, params }: Call): Promise<Network> {
   return engine.networks.find(caller.namespace, params.id ?? "");
 }
 
-function matchesPattern(pattern: string, text: string): boolean {
-  return `^${text}$`.includes(pattern);
+const ATTACHMENT = objectOf({
+  Container: honored(text),
+  EndpointConfig: honored(opaque),
+  Force: honored(flag),
+});
+
+interface Attachment {
+  readonly Container?: string;
+  readonly EndpointConfig?: unknown;
+  readonly Force?: boolean;
 }
 
 function usedNetworkIds({ engine, caller }: Call): ReadonlySet<string> {
@@ -40,14 +49,15 @@ async function list(call: Call): Promise<Reply> {
   const filters = filtersParam(query, ["dangling", "driver", "id", "label", "name", "scope", "type"]);
   const type = filters.values("type").find((value) => value !== "builtin" && value !== "custom");
   if (type !== undefined) throw new EngineError(400, `invalid filter: 'type'='${type}'`);
+  const [matchesName, matchesId] = [namePatterns(filters.values("name")), namePatterns(filters.values("id"))];
   const dangling = filters.boolean("dangling");
   const used = dangling === undefined ? undefined : usedNetworkIds(call);
   const networks = (await engine.networks.list(caller.namespace)).filter(
     (network) =>
       filters.matches("driver", (value) => value === network.driver) &&
       filters.matches("scope", (value) => value === network.scope) &&
-      filters.matches("name", (value) => matchesPattern(value, network.name)) &&
-      filters.matches("id", (value) => matchesPattern(value, network.id)) &&
+      matchesName(network.name) &&
+      matchesId(network.id) &&
       filters.matches("type", (value) => isBuiltIn(network) === (value === "builtin")) &&
       filters.matchesLabels(network.labels) &&
       (used === undefined || dangling !== (isBuiltIn(network) || used.has(network.id))),
@@ -99,9 +109,9 @@ async function prune({ engine, caller, query }: Call): Promise<Reply> {
 
 async function connect(call: Call): Promise<Reply> {
   const { engine, caller } = call;
-  const fields = new Fields(await call.json());
+  const body = ATTACHMENT.decode(await call.json(), "", refuse) as Attachment;
   const network = await findNetwork(call);
-  const container = engine.containers.find(caller.namespace, fields.text("Container"));
+  const container = engine.containers.find(caller.namespace, body.Container ?? "");
   const others = container.endpoints.filter(({ name }) => name !== network.name);
   if (isAttached(container) && others.length < container.endpoints.length)
     throw new EngineError(
@@ -110,7 +120,7 @@ async function connect(call: Call): Promise<Reply> {
     );
   if (network.name === "host") throw new EngineError(403, HOST_NETWORK);
   const context = { containers: engine.containers, warn: refuse };
-  const endpoints = [...others, parseEndpoint(network, fields.get("EndpointConfig"), context)];
+  const endpoints = [...others, parseEndpoint(network, body.EndpointConfig, context)];
   checkCombination(endpoints);
   await setEndpoints(engine, container, endpoints);
   return { status: 200 };
@@ -118,7 +128,7 @@ async function connect(call: Call): Promise<Reply> {
 
 const HOST_NETWORK = "container cannot be disconnected from host network or connected to host network";
 
-/** The response of connect has no warnings. */
+/** The responses of connect and disconnect have no warnings. */
 function refuse(warning: string): never {
   throw new EngineError(400, warning);
 }
@@ -126,12 +136,12 @@ function refuse(warning: string): never {
 /** A stopped container can be disconnected from a network that has been removed. */
 async function disconnect(call: Call): Promise<Reply> {
   const { engine, caller, params } = call;
-  const fields = new Fields(await call.json());
+  const body = ATTACHMENT.decode(await call.json(), "", refuse) as Attachment;
   const network = await findNetwork(call).catch((error: unknown) => {
-    if (!fields.boolean("Force")) throw error;
+    if (body.Force !== true) throw error;
   });
   const name = network?.name ?? params.id;
-  const container = engine.containers.find(caller.namespace, fields.text("Container"));
+  const container = engine.containers.find(caller.namespace, body.Container ?? "");
   const endpoints = container.endpoints.filter((each) => each.name !== name);
   if (endpoints.length === container.endpoints.length)
     throw new EngineError(403, `container ${container.id} is not connected to the network ${name}`);
