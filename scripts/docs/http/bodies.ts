@@ -4,6 +4,7 @@
 import type { MemberRole, Membership } from "../../../src/access/namespaces.ts";
 import type { ApiContext } from "../../../src/api/context.ts";
 import type { MasterStatusView } from "../../../src/api/endpoints/tepui/status.ts";
+import type { NetworkMembership } from "../../../src/contract/cluster-network.ts";
 import type { VolumeInfo, VolumeListing } from "../../../src/contract/named-volumes.ts";
 import type {
   NamespaceChanges,
@@ -60,7 +61,6 @@ import type {
   RevokedCertificate,
 } from "../../../src/state/model.ts";
 import type { Readable, WhyReport } from "../../../src/state/why.ts";
-import type { NetworkMembership } from "../../src/contract/cluster-network.ts";
 
 type Returned<Render> = Render extends (...args: never[]) => infer Value ? NonNullable<Value> : never;
 type Item<Render> = Returned<Render> extends Iterable<infer Value> ? Value : never;

@@ -180,7 +180,11 @@ function filter({ range, virtualRange, subnet }: Layout): readonly string[] {
     // The inner packet is tracked. Tracking the outer one too would cost throughput and a second table entry.
     chain("tunnel_output", [`${IS_VXLAN} notrack`], "filter hook output priority -300"),
     chain("filter_output", reject, "filter hook output priority -10"),
-    chain("filter_input", [REJECT_LISTINGS], "filter hook input priority -20"),
+    chain(
+      "filter_input",
+      [REJECT_LISTINGS, `ip saddr @internal ip daddr != ${range} ct state new reject`],
+      "filter hook input priority -20",
+    ),
     chain(
       "filter_forward",
       [

@@ -55,8 +55,8 @@ export const cases: Case[] = [
   },
   {
     name: "an internal network reaches nothing outside",
-    script: `docker network create --internal inside; docker run -d --name open -p 18079:80 busybox httpd -f
+    script: `docker network create --internal inside
       docker run -d --name peer --network inside ${SLEEP}
-      docker run --rm --network inside busybox sh -c "ping -c 1 peer > /dev/null; echo peer \\$?; ping -c 1 -W 1 $CLIENT_IP > /dev/null 2>&1; echo outside \\$?"`,
+      docker run --rm --network inside busybox sh -c "ping -c 1 peer > /dev/null; echo peer \\$?; ping -c 1 -W 1 $API_HOST > /dev/null 2>&1; echo outside \\$?"`,
   },
 ];
