@@ -1,31 +1,52 @@
 // Parses the bodies of the requests that create and start an exec.
 import type { TerminalWindow } from "../../sdk/agent/process-io.ts";
+import { flag, honored, objectOf, opaque, text, texts, words } from "../containers/request/decode.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Container } from "../model.ts";
-import { Fields } from "../networks/fields.ts";
 import { detachKeysOf } from "./hijacked.ts";
 import { TERMINAL_SIZE_MAX } from "./limits.ts";
 import type { ExecConfig } from "./model.ts";
 
+const FLAGS = ["Privileged", "Tty", "Detach", "AttachStdin", "AttachStdout", "AttachStderr"] as const;
+
+/** The fields of both requests. Some clients send the first body again in the second. */
+const EXEC = objectOf({
+  Cmd: honored(words),
+  Env: honored(texts),
+  ConsoleSize: honored(opaque),
+  ...Object.fromEntries(["User", "WorkingDir", "DetachKeys"].map((name) => [name, honored(text)])),
+  ...Object.fromEntries(FLAGS.map((name) => [name, honored(flag)])),
+});
+
+type Fields = Readonly<
+  Partial<
+    Record<"Cmd" | "Env", readonly string[]> &
+      Record<"User" | "WorkingDir" | "DetachKeys", string> &
+      Record<(typeof FLAGS)[number], true> & { ConsoleSize: unknown }
+  >
+>;
+
+/** The responses have no warnings, so unknown fields are ignored as in Docker. */
+function decode(body: unknown): Fields {
+  return EXEC.decode(body, "", () => undefined) as Fields;
+}
+
 export function parseExecConfig(body: unknown, { definition: { config } }: Container): ExecConfig {
-  const fields = new Fields(body);
-  const argv = typeof fields.get("Cmd") === "string" ? [fields.text("Cmd")] : fields.texts("Cmd");
+  const fields = decode(body);
+  const { Cmd: argv = [], User: user = "", WorkingDir: workingDir = "", Env: env = [] } = fields;
   if (argv.length === 0) throw new EngineError(400, "No exec command specified");
-  const [user, workingDir, env] = [fields.text("User"), fields.text("WorkingDir"), fields.texts("Env")];
-  if ([...argv, ...env, user, workingDir].some((text) => text.includes("\0")))
-    throw new EngineError(400, "Cmd, Env, User and WorkingDir cannot contain a NUL character");
   return {
     argv,
     user,
     workingDir,
     env: env.filter((entry) => isAssignment(entry, config.Env ?? [])),
-    isPrivileged: fields.boolean("Privileged"),
-    hasTerminal: fields.boolean("Tty"),
-    window: windowOf(fields, fields.boolean("Tty")),
-    hasInput: fields.boolean("AttachStdin"),
-    hasStdout: fields.boolean("AttachStdout"),
-    hasStderr: fields.boolean("AttachStderr"),
-    detachKeys: detachKeysOf(fields.text("DetachKeys")),
+    isPrivileged: fields.Privileged === true,
+    hasTerminal: fields.Tty === true,
+    window: windowOf(fields, fields.Tty === true),
+    hasInput: fields.AttachStdin === true,
+    hasStdout: fields.AttachStdout === true,
+    hasStderr: fields.AttachStderr === true,
+    detachKeys: detachKeysOf(fields.DetachKeys ?? ""),
   };
 }
 
@@ -49,16 +70,16 @@ export interface ExecStart {
 }
 
 export function parseExecStart(body: unknown, { hasTerminal = false }: ExecConfig): ExecStart {
-  const fields = new Fields(body);
+  const fields = decode(body);
   return {
-    isDetached: fields.boolean("Detach"),
-    isRaw: fields.boolean("Tty"),
+    isDetached: fields.Detach === true,
+    isRaw: fields.Tty === true,
     window: windowOf(fields, hasTerminal),
   };
 }
 
 function windowOf(fields: Fields, hasTerminal: boolean): TerminalWindow | undefined {
-  const size = fields.get("ConsoleSize") ?? [0, 0];
+  const size = fields.ConsoleSize ?? [0, 0];
   const isSize = (value: unknown) =>
     Number.isInteger(value) && Number(value) >= 0 && Number(value) <= TERMINAL_SIZE_MAX;
   if (!Array.isArray(size) || size.length !== 2 || !size.every(isSize))
