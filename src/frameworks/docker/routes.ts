@@ -2,6 +2,7 @@
 import { containerRoutes } from "./containers/routes.ts";
 import type { Route } from "./http/route.ts";
 import { imageRoutes } from "./images/routes.ts";
+import { monitoringRoutes } from "./monitoring/routes.ts";
 import { networkRoutes } from "./networks/routes.ts";
 import { streamRoutes } from "./streams/routes.ts";
 import { volumeRoutes } from "./volumes/routes.ts";
@@ -11,6 +12,7 @@ const groups: readonly (readonly Route[])[] = [
   containerRoutes,
   streamRoutes,
   imageRoutes,
+  monitoringRoutes,
   volumeRoutes,
   networkRoutes,
 ];

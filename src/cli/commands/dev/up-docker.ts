@@ -7,7 +7,7 @@ import { exportLines } from "../docker/shell-exports.ts";
 const TIMEOUT_MS = 60_000;
 const POLL_MS = 50;
 
-/** Resolves when the agent has registered, so that the first `docker run` works. */
+/** Waits until the agent has registered, so that the first `docker run` works. */
 export async function announceDocker(socketPath: string): Promise<void> {
   const deadline = performance.now() + TIMEOUT_MS;
   while (!(await hasAgent(socketPath))) {

@@ -22,7 +22,9 @@ function decode(header: string | readonly string[] | undefined): Readonly<Record
   }
 }
 
-function dockerConfigOf(registries: Readonly<Record<string, unknown>>): { readonly dockerConfig?: string } {
+export function dockerConfigOf(registries: Readonly<Record<string, unknown>>): {
+  readonly dockerConfig?: string;
+} {
   const auths = Object.entries(registries).flatMap(([registry, credentials]) => {
     const entry = isObject(credentials) ? entryOf(credentials) : undefined;
     return entry === undefined ? [] : [[registry, entry]];

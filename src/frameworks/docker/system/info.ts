@@ -1,7 +1,9 @@
 // GET /version and GET /info. The "host" that they describe is the whole cluster.
 import { arch, machine, release } from "node:os";
+import { errorMessage } from "../../../kernel/errors.ts";
 import type { Call, Reply } from "../http/route.ts";
 import { API_VERSION, API_VERSION_MIN } from "../http/versions.ts";
+import type { ContainerStatus } from "../model.ts";
 
 export interface ServerFacts {
   /** Tepui's version. */
@@ -12,6 +14,44 @@ export interface ServerFacts {
 /** The Docker release of this API version. Clients compare it to decide which features they may use. */
 const DOCKER_VERSION = "26.1.0";
 const MIB = 1024 * 1024;
+
+/** The docker CLI prints a warning for each of these that is false. */
+const KERNEL_FEATURES = {
+  MemoryLimit: true,
+  SwapLimit: true,
+  CpuCfsPeriod: true,
+  CpuCfsQuota: true,
+  CPUShares: true,
+  CPUSet: true,
+  PidsLimit: true,
+  IPv4Forwarding: true,
+  BridgeNfIptables: true,
+  BridgeNfIp6tables: true,
+};
+
+const RUNTIME = {
+  Driver: "overlayfs",
+  DriverStatus: [],
+  Plugins: {
+    Volume: ["local"],
+    Network: ["bridge", "host", "null", "overlay"],
+    Authorization: null,
+    Log: ["json-file", "local"],
+  },
+  LoggingDriver: "json-file",
+  CgroupDriver: "cgroupfs",
+  Runtimes: { runc: { path: "runc" } },
+  DefaultRuntime: "runc",
+  InitBinary: "docker-init",
+  SecurityOptions: ["name=seccomp,profile=builtin"],
+  // Containers keep running while the services, the masters and their agent are down.
+  LiveRestoreEnabled: true,
+  ExperimentalBuild: false,
+  Debug: false,
+  // Clients look up their Docker Hub credentials under this key.
+  IndexServerAddress: "https://index.docker.io/v1/",
+  RegistryConfig: { InsecureRegistryCIDRs: [], IndexConfigs: {}, Mirrors: [] },
+};
 
 export function version(facts: ServerFacts): Reply {
   const details = {
@@ -35,16 +75,60 @@ export function version(facts: ServerFacts): Reply {
   return { status: 200, body };
 }
 
-export async function info(facts: ServerFacts, { engine, caller }: Call): Promise<Reply> {
-  const agents = (await engine.agents.list()).filter(({ isActive }) => isActive);
+export async function info(facts: ServerFacts, call: Call): Promise<Reply> {
+  const { engine, caller } = call;
+  const { namespace } = caller;
+  const warnings: string[] = [];
+  const [agents, images] = await Promise.all([
+    engine.agents.list(),
+    engine.images.client.list({ namespace }).catch((error: unknown) => {
+      warnings.push(`WARNING: cannot list the images: ${errorMessage(error)}`);
+      return [];
+    }),
+  ]);
+  const active = agents.filter(({ isActive }) => isActive);
+  if (active.length === 0) warnings.push("WARNING: no agent is connected, so containers cannot start");
   const body = {
     ID: engine.frameworkId() ?? "",
-    NCPU: Math.ceil(agents.reduce((sum, { cpus }) => sum + cpus, 0)),
-    MemTotal: Math.round(agents.reduce((sum, { memoryMb }) => sum + memoryMb, 0) * MIB),
+    ...containerCounts(call),
+    Images: images.length,
+    ...KERNEL_FEATURES,
+    ...RUNTIME,
+    NCPU: Math.ceil(active.reduce((sum, { cpus }) => sum + cpus, 0)),
+    MemTotal: Math.round(active.reduce((sum, { memoryMb }) => sum + memoryMb, 0) * MIB),
     Name: facts.hostname,
-    Architecture: machine(),
+    OperatingSystem: `Tepui ${facts.version}`,
     OSType: "linux",
-    Labels: [caller.namespace],
+    Architecture: machine(),
+    KernelVersion: release(),
+    ServerVersion: DOCKER_VERSION,
+    SystemTime: new Date(engine.clock.wallMs()).toISOString(),
+    Labels: namespace === "" ? [] : [`tepui.namespace=${namespace}`],
+    Swarm: {
+      NodeID: engine.frameworkId() ?? "",
+      NodeAddr: "",
+      LocalNodeState: "active",
+      ControlAvailable: true,
+      Error: "",
+      RemoteManagers: [],
+      Nodes: agents.length,
+      Managers: engine.masters.length,
+    },
+    Warnings: warnings,
   };
   return { status: 200, body };
+}
+
+function containerCounts({ engine, caller }: Call) {
+  const containers = engine.containers
+    .list(caller.namespace)
+    .filter(({ definition }) => !definition.isInternal);
+  const count = (wanted: ContainerStatus) => containers.filter(({ status }) => status === wanted).length;
+  const [running, paused] = [count("running") + count("restarting"), count("paused")];
+  return {
+    Containers: containers.length,
+    ContainersRunning: running,
+    ContainersPaused: paused,
+    ContainersStopped: containers.length - running - paused,
+  };
 }

@@ -1,7 +1,9 @@
 // The routes that describe the server, and those of Docker features that Tepui does not have.
 import { EngineError } from "../http/errors.ts";
 import type { Call, Route } from "../http/route.ts";
+import { diskUsage } from "./disk-usage.ts";
 import { info, type ServerFacts, version } from "./info.ts";
+import { login } from "./login.ts";
 
 const NO_BUILDKIT = "BuildKit is not supported: set DOCKER_BUILDKIT=0 to build with the classic endpoint";
 const NO_PLUGINS = "plugins are not supported";
@@ -12,6 +14,8 @@ export function systemRoutes(facts: ServerFacts): readonly Route[] {
     { method: "HEAD", path: "/_ping", access: "view", handle: ping },
     { method: "GET", path: "/version", access: "view", handle: () => version(facts) },
     { method: "GET", path: "/info", access: "view", handle: (call) => info(facts, call) },
+    { method: "GET", path: "/system/df", access: "view", handle: diskUsage },
+    { method: "POST", path: "/auth", access: "change", handle: login },
     { method: "GET", path: "/plugins", access: "view", handle: () => ({ status: 200, body: [] }) },
     { method: "GET", path: "/plugins/:name+/json", access: "view", handle: noSuchPlugin },
     unsupported("GET", "/plugins/privileges", 501, NO_PLUGINS),

@@ -1,0 +1,40 @@
+// POST /auth, with which `docker login` checks registry credentials before it stores them on the client's machine.
+import { errorMessage } from "../../../kernel/errors.ts";
+import { EngineError } from "../http/errors.ts";
+import type { Call, Reply } from "../http/route.ts";
+import { hasStatus, scopeOf } from "../images/catalog.ts";
+import { qualifiedName } from "../images/names.ts";
+import { dockerConfigOf } from "../images/registry-auth.ts";
+
+const DOCKER_HUB = /^((index|registry-1)\.)?docker\.io$|^$/;
+
+/**
+ * Only agents connect to registries, so an agent looks up an image with the credentials. Some registries deny access
+ * to an image that does not exist, which says nothing about the credentials.
+ */
+export async function login(call: Call): Promise<Reply> {
+  const body = await call.json();
+  const registry = registryOf(body);
+  const reference = qualifiedName(registry === "docker.io" ? "busybox" : `${registry}/tepui/login`);
+  const options = { ...scopeOf(call), ...dockerConfigOf({ [registry]: body }) };
+  if (options.dockerConfig === undefined)
+    throw new EngineError(400, "a username or an identity token is required");
+  let Status = "Login Succeeded";
+  try {
+    await call.engine.images.client.lookUp(reference, options);
+  } catch (error) {
+    const reason = errorMessage(error).trim();
+    if (reason.includes("rejected the credentials"))
+      throw new EngineError(401, `login failed: ${registry} rejected the credentials`);
+    if (!hasStatus(error, 404)) Status = `Saved the credentials, but could not verify them: ${reason}`;
+  }
+  return { status: 200, body: { Status, IdentityToken: "" } };
+}
+
+function registryOf(body: Readonly<Record<string, unknown>>): string {
+  const address = Object.entries(body).find(([key]) => key.toLowerCase() === "serveraddress")?.[1] ?? "";
+  const [, host] = /^(?:https?:\/\/)?([\w.:[\]-]*)(?:\/|$)/.exec(String(address).trim().toLowerCase()) ?? [];
+  if (typeof address !== "string" || host === undefined || !/[.:]|^(localhost)?$/.test(host))
+    throw new EngineError(400, "serveraddress must be the address of a registry");
+  return DOCKER_HUB.test(host) ? "docker.io" : host;
+}
