@@ -12,7 +12,7 @@ import { dropTask } from "../supervisor/drop-task.ts";
 import { resizeExecutor } from "../supervisor/resizing.ts";
 import { enqueueStatus } from "../supervisor/status-streams.ts";
 import { agentStatus, commandStatus, type StatusFields } from "../supervisor/statuses.ts";
-import { describeWaitStatus } from "../wait-status.ts";
+import { describeWaitStatus } from "../../kernel/wait-status.ts";
 import type { ContainerOutcome, LifecycleHooks } from "./hooks.ts";
 import { killedDuringLaunch, notLaunched, outOfDisk, outOfMemory, vanished } from "./terminal-statuses.ts";
 

@@ -1,5 +1,5 @@
 // Formats and parses wait(2) statuses as they appear in Mesos' status updates: `Command exited with status 3`.
-import { EXITED_WITH_STATUS } from "../kernel/task-messages.ts";
+import { EXITED_WITH_STATUS } from "./task-messages.ts";
 
 const signalNames: Readonly<Record<number, string>> = {
   1: "Hangup",

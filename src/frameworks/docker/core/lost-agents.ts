@@ -1,0 +1,41 @@
+// Handles containers that wait for an agent which makes no offers. The master's response to the reconciliation of a task
+// that does not exist tells whether the agent is registered, unreachable or gone.
+import type { TaskStatus } from "../../../contract/types.ts";
+import type { Tracked } from "./model.ts";
+import { explainWait, unreachableRefusal } from "./operations.ts";
+import { call, containerIdOf, roleOf, type Step, save } from "./step.ts";
+import { failGoal, START_FAILED_EXIT_CODE } from "./transitions.ts";
+
+const PROBE_SUFFIX = ".probe";
+
+export function isProbe(taskId: string): boolean {
+  return taskId.endsWith(PROBE_SUFFIX);
+}
+
+export function probeHome(step: Step, { id, home }: Tracked): void {
+  if (home !== undefined)
+    call(step, { kind: "reconcile", tasks: [{ taskId: id + PROBE_SUFFIX, agentId: home.agentId }] });
+}
+
+export function handleProbe(step: Step, { task_id, agent_id, state }: TaskStatus): void {
+  const container = step.state.containers.get(containerIdOf(task_id.value));
+  if (container?.home === undefined || container.home.agentId !== agent_id?.value) return;
+  if (!step.state.waiting.has(container.id)) return;
+  if (state === "TASK_UNREACHABLE") explainWait(step, container, unreachableRefusal(container).message);
+  else if (state === "TASK_GONE_BY_OPERATOR" || state === "TASK_UNKNOWN") leaveGoneAgent(step, container);
+}
+
+/** A restart policy says that running matters more than the layer, unless the container has data on the agent. */
+function leaveGoneAgent(step: Step, container: Tracked): void {
+  const { layerAgentId, home, definition } = container;
+  const isStateless = step.builder.volumesOf(container).length === 0 && definition.agentIds === undefined;
+  if (layerAgentId === undefined || (isStateless && definition.hostConfig.RestartPolicy.Name !== "no")) {
+    save(step, container, { home: undefined, layerAgentId: undefined, runs: [] });
+    step.revive.add(roleOf(container));
+    return;
+  }
+  const message =
+    `the container's files were on agent ${home?.hostname}, which was removed from the cluster; ` +
+    "remove the container and create it again";
+  failGoal(step, container, { status: 409, message, exitCode: START_FAILED_EXIT_CODE });
+}

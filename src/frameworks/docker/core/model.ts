@@ -1,0 +1,141 @@
+// The state of the Docker framework's core, and the effects of its steps.
+import type { VolumeListing, VolumeRequest } from "../../../contract/named-volumes.ts";
+import type { Offer, Resource, TaskInfo } from "../../../contract/types.ts";
+import type { SchedulerAction } from "../../runtime/core.ts";
+import type { Demand } from "../../sdk/scheduler/demand.ts";
+import type { Container, EngineEvent } from "../model.ts";
+import type { ContainerIndex } from "./container-index.ts";
+
+/** A container with the persistent state of its lifecycle. */
+export interface Tracked extends Container {
+  /** Numbers the tasks. */
+  readonly launches: number;
+  /** Set until the layer exists or the command runs. A `restart` comes from the restart policy. */
+  readonly goal?: "layer" | "start" | "restart";
+  /** The agent that has the layer, or may have it since a launch was sent there. */
+  readonly home?: Home;
+  readonly task?: Task;
+  readonly restartDelayMs?: number;
+  readonly restartAt?: number;
+}
+
+export interface Home {
+  readonly agentId: string;
+  readonly hostname: string;
+  readonly address: string;
+}
+
+export interface Task {
+  readonly id: string;
+  readonly phase: "layer-only" | "launching" | "running";
+  /** The agent had no layer of the container before this launch. */
+  readonly isFirst?: true;
+  readonly isUnreachable?: true;
+  /** The restart policy does not apply to this run's exit. */
+  readonly isStoppedByUser?: true;
+  readonly stop?: Stop;
+}
+
+export interface Stop {
+  readonly cause: "stop" | "kill" | "restart";
+  /** The first signal that the container gets. */
+  readonly signal: number;
+  /** When to send KILL to the master. Later than the request if the signal goes directly to the agent. */
+  readonly killAt: number;
+  readonly graceSeconds: number;
+}
+
+/** What a removed container has left on its agent. */
+export interface Leftover {
+  readonly id: string;
+  readonly agentId: string;
+  /** The task has to end before the layer can be removed. */
+  readonly taskId?: string;
+}
+
+/** A container that waits for an offer. Not persisted. */
+export interface Wait {
+  since: number;
+  readonly role: string;
+  /** Whether it has fitted none of a batch of offers. */
+  wasRejected: boolean;
+  /** Why an agent was ruled out, other than for a lack of resources. */
+  reason?: string | undefined;
+}
+
+/** A launch without a status update. Not persisted. */
+export interface Unconfirmed {
+  readonly offerId: string;
+  sentAt?: number;
+}
+
+export interface CoreState {
+  frameworkId: string | undefined;
+  isSubscribed: boolean;
+  readonly containers: ContainerIndex<Tracked>;
+  readonly leftovers: Map<string, Leftover>;
+  /** These maps are keyed by container id. */
+  readonly waiting: Map<string, Wait>;
+  readonly unconfirmed: Map<string, Unconfirmed>;
+  readonly lostLaunches: Map<string, number>;
+  /** When to check each container or leftover that is in transition. */
+  readonly checks: Map<string, number>;
+  /** The ids of the containers that mount each volume. */
+  readonly volumeUsers: Map<string, Set<string>>;
+  readonly tasksPerAgent: Map<string, number>;
+  /** `revived`: no offer has arrived since the last REVIVE, so the role has no filters. */
+  readonly roles: Map<string, "suppressed" | "revived" | "offered">;
+  /** When a container that had to wait for resources last got them. */
+  progressAt: number;
+}
+
+/** An error with the status that the Engine API responds with. */
+export interface Refusal {
+  readonly status: number;
+  readonly message: string;
+}
+
+/** What a request can wait for. */
+export type Outcome =
+  | { readonly kind: "layer-created" | "started" | "exited" | "removed" }
+  | ({ readonly kind: "failed" | "unreachable" } & Refusal);
+
+/** Takes effect after the step's writes are persisted. */
+export type Effect =
+  | { readonly kind: "call"; readonly action: SchedulerAction }
+  | { readonly kind: "launch-sent"; readonly launch: Unconfirmed }
+  | Notification;
+
+export type Notification =
+  | { readonly kind: "changed"; readonly before: Tracked | undefined; readonly after: Tracked | undefined }
+  | { readonly kind: "event"; readonly event: EngineEvent }
+  /** The container has waited too long. The receiver finds the reason and calls `explainWait`. */
+  | ({ readonly kind: "overdue"; readonly id: string; readonly waitedMs: number } & Omit<Wait, "since">)
+  /** The receiver removes the layer from its agent and calls `forgetLeftover`. */
+  | { readonly kind: "orphaned-layer"; readonly leftover: Leftover };
+
+/** What the core needs to know about containers' definitions. */
+export interface TaskBuilder {
+  volumesOf(container: Container): readonly VolumeRequest[];
+  demandOf(container: Container): Pick<Demand, "resources" | "constraints">;
+  /** Builds the container's task from the unused `resources` of the offer. */
+  place(container: Container, request: PlacementRequest): Placement;
+}
+
+export interface PlacementRequest {
+  readonly offer: Offer;
+  readonly resources: readonly Resource[];
+  readonly taskId: string;
+  readonly isLayerOnly: boolean;
+  readonly nowMs: number;
+}
+
+export type Placement =
+  | { readonly kind: "placed"; readonly task: TaskInfo; readonly remaining: readonly Resource[] }
+  /** Without a reason, the resources are insufficient. */
+  | { readonly kind: "rejected"; readonly reason?: string };
+
+export interface OfferBatch {
+  readonly offers: readonly Offer[];
+  readonly volumes?: VolumeListing;
+}

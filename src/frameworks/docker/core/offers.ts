@@ -1,0 +1,173 @@
+// Matches offers to waiting containers, oldest first, and controls the flow of offers. No offer is held: each one is
+// accepted or declined in the step that receives it.
+import { type VolumeInfo, VolumePlacement } from "../../../contract/named-volumes.ts";
+import type { Offer, Resource, TaskInfo } from "../../../contract/types.ts";
+import { formatAddress } from "../../../kernel/address.ts";
+import type { Demand } from "../../sdk/scheduler/demand.ts";
+import { eligibleAgents } from "./affinity.ts";
+import {
+  DECLINE_RESTART_SECONDS,
+  DECLINE_SECONDS,
+  LAUNCHES_PER_STEP_MAX,
+  RUNS_RETAINED_MAX,
+  WAIT_CHECK_MS_MIN,
+} from "./limits.ts";
+import type { CoreState, Home, OfferBatch, TaskBuilder, Tracked, Wait } from "./model.ts";
+import { call, roleOf, type Step, save } from "./step.ts";
+
+interface Plan {
+  readonly offer: Offer;
+  readonly role: string;
+  resources: readonly Resource[];
+  readonly tasks: TaskInfo[];
+}
+
+interface Batch {
+  readonly plans: readonly Plan[];
+  readonly volumes: ReadonlyMap<string, VolumeInfo>;
+  readonly volumePlacement: VolumePlacement;
+}
+
+export function handleOffers(step: Step, { offers, volumes }: OfferBatch): void {
+  const plans = offers.map(
+    (offer): Plan => ({ offer, role: offer.allocation_info?.role ?? "*", resources: offer.resources ?? [], tasks: [] }),
+  );
+  const byName = new Map(volumes?.volumes.map((volume) => [volume.name, volume]));
+  launchWaiting(step, { plans, volumes: byName, volumePlacement: new VolumePlacement(volumes) });
+  for (const { offer, tasks } of plans) {
+    if (tasks.length === 0) continue;
+    // Without a filter, the master offers the rest at once, which batches concurrent starts.
+    const operations = [{ type: "LAUNCH", launch: { task_infos: tasks } } as const];
+    call(step, { kind: "accept", offerIds: [offer.id.value], operations, refuseSeconds: 0 });
+  }
+  const roles = new Set(plans.map(({ role }) => role));
+  for (const role of roles) {
+    step.state.roles.set(role, "offered");
+    const unused = plans.filter((plan) => plan.role === role && plan.tasks.length === 0);
+    const offerIds = unused.map(({ offer }) => offer.id.value);
+    if (offerIds.length > 0)
+      step.offerCalls.push({ kind: "decline", offerIds, refuseSeconds: refuseSecondsOf(step.state, role) });
+  }
+  // A decline triggers no allocation, so the other roles would wait for the allocation interval.
+  for (const { role, since } of step.state.waiting.values()) {
+    if (roles.has(role) || step.nowMs - since > WAIT_CHECK_MS_MIN) continue;
+    reviveAgain(step, role);
+  }
+}
+
+function refuseSecondsOf({ waiting, containers }: CoreState, role: string): number {
+  const goals = [...waiting].filter(([, wait]) => wait.role === role).map(([id]) => containers.get(id)?.goal);
+  if (goals.length === 0) return 0;
+  return goals.every((goal) => goal === "restart") ? DECLINE_RESTART_SECONDS : DECLINE_SECONDS;
+}
+
+function launchWaiting(step: Step, batch: Batch): void {
+  const { state } = step;
+  let launches = 0;
+  for (const [id, wait] of [...state.waiting]) {
+    const container = state.containers.get(id);
+    const plans = batch.plans.filter(({ role }) => role === wait.role);
+    if (container === undefined || plans.length === 0) continue;
+    if (launches === LAUNCHES_PER_STEP_MAX) step.revive.add(wait.role);
+    else if (launchOnBestOffer(step, container, wait, { ...batch, plans })) {
+      launches++;
+      if (wait.wasRejected) state.progressAt = step.nowMs;
+    } else wait.wasRejected = true;
+  }
+}
+
+/** Prefers the agent that runs the fewest of this framework's tasks. */
+function launchOnBestOffer(step: Step, container: Tracked, wait: Wait, batch: Batch): boolean {
+  const { state, builder, nowMs } = step;
+  const requests = builder.volumesOf(container);
+  const eligible = eligibleAgents(step, container, batch.volumes);
+  const load = ({ offer }: Plan): number => state.tasksPerAgent.get(offer.agent_id.value) ?? 0;
+  const candidates = batch.plans.filter(({ offer }) => eligible?.includes(offer.agent_id.value) ?? true);
+  const taskId = `${container.id}.${container.launches + 1}`;
+  wait.reason =
+    eligible?.length === 0
+      ? "its volumes are on another machine than its bind mounts"
+      : requests.map(({ name }) => batch.volumes.get(name)?.reason).find((reason) => reason !== undefined);
+  for (const plan of candidates.sort((a, b) => load(a) - load(b))) {
+    const { offer, resources } = plan;
+    const reason = batch.volumePlacement.check(requests, offer);
+    const placement =
+      reason === null
+        ? builder.place(container, { offer, resources, taskId, isLayerOnly: container.goal === "layer", nowMs })
+        : ({ kind: "rejected", reason } as const);
+    if (placement.kind === "rejected") {
+      wait.reason ??= placement.reason;
+      continue;
+    }
+    batch.volumePlacement.claim(requests, offer);
+    plan.resources = placement.remaining;
+    plan.tasks.push(placement.task);
+    recordLaunch(step, container, offer, taskId);
+    return true;
+  }
+  return false;
+}
+
+function recordLaunch(step: Step, container: Tracked, offer: Offer, taskId: string): void {
+  const home = homeOf(offer);
+  const isLayerOnly = container.goal === "layer";
+  const run = { taskId, agentId: home.agentId, agentAddress: home.address };
+  const first = container.home === undefined ? ({ isFirst: true } as const) : {};
+  save(step, container, {
+    home,
+    launches: container.launches + 1,
+    task: { id: taskId, phase: isLayerOnly ? "layer-only" : "launching", ...first },
+    runs: isLayerOnly ? container.runs : [...container.runs, run].slice(-RUNS_RETAINED_MAX),
+  });
+  const launch = { offerId: offer.id.value };
+  step.state.unconfirmed.set(container.id, launch);
+  step.effects.push({ kind: "launch-sent", launch });
+}
+
+function homeOf({ agent_id, hostname, url }: Offer): Home {
+  const address = formatAddress({ host: url?.address.ip ?? hostname, port: url?.address.port ?? 0 });
+  return { agentId: agent_id.value, hostname, address };
+}
+
+/** Sends REVIVE even if the last one has had no offer yet. */
+export function reviveAgain({ state, revive }: Step, role: string): void {
+  if (state.roles.has(role)) state.roles.set(role, "offered");
+  revive.add(role);
+}
+
+/** Runs at the end of each step: revives the roles with new work, and suppresses those without any. */
+export function controlOffers({ state, revive, offerCalls }: Step): void {
+  if (!state.isSubscribed) return;
+  const { roles } = state;
+  const needed = new Set([...state.waiting.values()].map(({ role }) => role));
+  const revived = [...needed].filter((role) => revive.has(role) && roles.get(role) !== "revived");
+  const idle = [...roles].filter(([role, is]) => is !== "suppressed" && !needed.has(role)).map(([role]) => role);
+  const hasNewRole = revived.some((role) => !roles.has(role));
+  for (const role of revived) roles.set(role, "revived");
+  for (const role of idle) roles.set(role, "suppressed");
+  if (hasNewRole) offerCalls.push({ kind: "roles", roles: [...roles.keys()] });
+  if (idle.length > 0) offerCalls.push({ kind: "suppress", roles: idle });
+  if (revived.length > 0) offerCalls.push({ kind: "revive", roles: revived });
+}
+
+export function needsVolumes(state: CoreState, builder: TaskBuilder): boolean {
+  return waitingContainers(state).some((container) => builder.volumesOf(container).length > 0);
+}
+
+/** One demand for each waiting container, so that `tepui why NAME` explains it. */
+export function demandOf(state: CoreState, builder: TaskBuilder): readonly Demand[] {
+  return waitingContainers(state).map((container) => {
+    const [agentId, other] = eligibleAgents({ state, builder }, container, new Map()) ?? [];
+    return {
+      name: container.name,
+      role: roleOf(container),
+      ...builder.demandOf(container),
+      namedVolumes: builder.volumesOf(container),
+      ...(agentId === undefined || other !== undefined ? {} : { agentId }),
+    };
+  });
+}
+
+function waitingContainers({ waiting, containers }: CoreState): readonly Tracked[] {
+  return [...waiting.keys()].flatMap((id) => containers.get(id) ?? []);
+}

@@ -1,0 +1,46 @@
+// The core's keys in the store. A container has two, so that a change of its state does not write its definition again.
+import type { Leftover, Tracked } from "./model.ts";
+
+/** An undefined value deletes the key. */
+export type Entry = readonly [key: string, value: unknown];
+
+export const FRAMEWORK_KEY = "framework";
+const DEFINITION_PREFIX = "container/";
+const STATE_PREFIX = "container-state/";
+const LEFTOVER_PREFIX = "removed-container/";
+
+export interface Stored {
+  readonly frameworkId: string | undefined;
+  readonly containers: readonly Tracked[];
+  readonly leftovers: readonly Leftover[];
+}
+
+export function containerEntries(before: Tracked | undefined, after: Tracked): readonly Entry[] {
+  const { definition, endpoints, ...state } = after;
+  const stateEntry: Entry = [STATE_PREFIX + after.id, state];
+  if (before?.definition === definition && before.endpoints === endpoints) return [stateEntry];
+  return [[DEFINITION_PREFIX + after.id, { definition, endpoints }], stateEntry];
+}
+
+export function removalEntries(id: string): readonly Entry[] {
+  return [DEFINITION_PREFIX, STATE_PREFIX].map((prefix) => [prefix + id, undefined]);
+}
+
+export function leftoverEntry(id: string, leftover: Leftover | undefined): Entry {
+  return [LEFTOVER_PREFIX + id, leftover];
+}
+
+/** @param entries the whole store, with values as JSON */
+export function parseStore(entries: readonly { readonly key: string; readonly value: string }[]): Stored {
+  const values = new Map(entries.map(({ key, value }) => [key, value]));
+  const parse = <Value>(key: string): Value => JSON.parse(values.get(key) ?? "null") as Value;
+  const keysOf = (prefix: string) => [...values.keys()].filter((key) => key.startsWith(prefix));
+  return {
+    frameworkId: parse<string | null>(FRAMEWORK_KEY) ?? undefined,
+    containers: keysOf(STATE_PREFIX)
+      .map((key) => parse<Tracked>(key))
+      .map((state) => ({ ...state, ...parse<object>(DEFINITION_PREFIX + state.id) }))
+      .sort((a, b) => a.createdAt - b.createdAt),
+    leftovers: keysOf(LEFTOVER_PREFIX).map((key) => parse<Leftover>(key)),
+  };
+}

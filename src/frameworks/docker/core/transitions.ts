@@ -1,0 +1,103 @@
+// The transitions of a container's lifecycle: its command starts, exits or cannot be started. Restart policies and
+// automatic removal apply here.
+import type { Container } from "../model.ts";
+import { RESTART_DELAY_MS_MAX, RESTART_DELAY_MS_MIN, RESTART_DELAY_RESET_MS } from "./limits.ts";
+import type { Refusal, Task, Tracked } from "./model.ts";
+import { removeContainer } from "./removal.ts";
+import { type Change, changed, emit, type Step, save } from "./step.ts";
+
+export const SIGKILL = 9;
+export const KILLED_EXIT_CODE = 137;
+/** Docker's exit code for a start that failed for another reason than its command. */
+export const START_FAILED_EXIT_CODE = 128;
+
+export interface Exit {
+  readonly exitCode: number;
+  readonly isOomKilled?: boolean;
+  /** Set if the cluster ended the run. */
+  readonly error?: string;
+}
+
+export interface StartFailure extends Refusal {
+  readonly exitCode: number;
+  /** A restart policy tries again. */
+  readonly isTransient?: boolean;
+}
+
+export function markRunning(step: Step, container: Tracked, task: Task, runs: Tracked["runs"]): Tracked {
+  const [test = "NONE"] = container.definition.config.Healthcheck?.Test ?? [];
+  const log = container.health?.log ?? [];
+  const running = save(step, container, {
+    ...{ status: "running", exitCode: 0, error: "", isOomKilled: false, startedAt: step.nowMs, runs },
+    health: test === "NONE" ? undefined : { status: "starting", failingStreak: 0, log },
+    task: changed(task, { phase: "running", isUnreachable: undefined, isFirst: undefined }),
+    layerAgentId: container.home?.agentId,
+    goal: undefined,
+    restartAt: undefined,
+  });
+  emit(step, running, "start");
+  step.outcomes.push([container.id, { kind: "started" }]);
+  return running;
+}
+
+export function markExited(step: Step, container: Tracked, task: Task, exit: Exit): void {
+  const { exitCode, isOomKilled = false, error = "" } = exit;
+  const { stop } = task;
+  const ranMs = Math.max(0, step.nowMs - (container.startedAt ?? 0));
+  if (isOomKilled) emit(step, container, "oom");
+  if (stop !== undefined && stop.signal !== SIGKILL && exitCode === KILLED_EXIT_CODE && !isOomKilled)
+    emit(step, container, "kill", { signal: String(SIGKILL) });
+  const restart = task.isStoppedByUser ? undefined : policyRestart(step, container, exitCode, ranMs);
+  const exited = save(step, container, {
+    ...{ status: "exited", exitCode, isOomKilled, error, task: undefined },
+    // Every exit has its own time, by which `wait` recognizes it.
+    finishedAt: Math.max(step.nowMs, (container.finishedAt ?? 0) + 1),
+    health: container.health && { ...container.health, status: "unhealthy" },
+    ...(stop?.cause === "restart" ? newStart() : (restart ?? { ports: [] })),
+  });
+  if (stop !== undefined && stop.cause !== "kill") emit(step, exited, "stop");
+  emit(step, exited, "die", { exitCode: String(exitCode), execDuration: String(Math.floor(ranMs / 1_000)) });
+  step.outcomes.push([container.id, { kind: "exited" }]);
+  if (exited.goal === undefined && exited.definition.hostConfig.AutoRemove) removeContainer(step, exited);
+}
+
+export function newStart(): Change<Tracked> {
+  return { goal: "start", restartCount: 0, restartDelayMs: undefined, restartAt: undefined };
+}
+
+/** Gives up the container's goal. It must have no task. */
+export function failGoal(step: Step, container: Tracked, failure: StartFailure): void {
+  const { status, message, exitCode, isTransient } = failure;
+  const { id, goal } = container;
+  step.outcomes.push([id, { kind: "failed", status, message }]);
+  if (goal === "layer" || goal === undefined) {
+    save(step, container, abandonGoal(container));
+    return;
+  }
+  const retry = goal === "restart" && isTransient ? policyRestart(step, container, exitCode, 0) : undefined;
+  const failed = save(step, container, { exitCode, error: message, ...(retry ?? abandonGoal(container)) });
+  if (failed.goal === undefined && failed.definition.hostConfig.AutoRemove) removeContainer(step, failed);
+}
+
+export function abandonGoal({ status }: Container): Change<Tracked> {
+  return { goal: undefined, restartAt: undefined, ports: [], status: status === "restarting" ? "exited" : status };
+}
+
+/** Returns the change that schedules a restart, if the restart policy calls for one. */
+function policyRestart(
+  { nowMs }: Step,
+  container: Tracked,
+  exitCode: number,
+  ranMs: number,
+): Change<Tracked> | undefined {
+  const { restartCount, restartDelayMs: previous } = container;
+  const { Name: policy, MaximumRetryCount: retries } = container.definition.hostConfig.RestartPolicy;
+  const isRetry = policy === "on-failure" && exitCode !== 0 && (retries === 0 || restartCount < retries);
+  if (!isRetry && policy !== "always" && policy !== "unless-stopped") return undefined;
+  const restartDelayMs =
+    previous === undefined || ranMs >= RESTART_DELAY_RESET_MS
+      ? RESTART_DELAY_MS_MIN
+      : Math.min(2 * previous, RESTART_DELAY_MS_MAX);
+  const restartAt = nowMs + restartDelayMs;
+  return { status: "restarting", goal: "restart", restartCount: restartCount + 1, restartDelayMs, restartAt };
+}
