@@ -62,6 +62,7 @@ const all = Object.keys(allowedImports);
 const pure = [
   ...["kernel", "access", "log", "raft", "allocator", "state", "master", "debugger", "history"],
   "frameworks/diagnosis",
+  "frameworks/docker/core",
   "frameworks/jobs/core",
   "frameworks/kubernetes/core",
   "frameworks/services/core",

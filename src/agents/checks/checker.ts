@@ -3,12 +3,12 @@
 
 import { errorMessage } from "../../kernel/errors.ts";
 import type { Clock } from "../../kernel/ports.ts";
+import { describeWaitStatus } from "../../kernel/wait-status.ts";
 import type { ContainerEndpoint } from "../agent-types.ts";
 import type { Networks, Probes } from "../ports.ts";
 import { pause } from "../runtimes/pause.ts";
 import type { ContainerLaunchRequest } from "../supervisor/container-call-types.ts";
 import type { CallReply, Effect, Input } from "../supervisor/effects.ts";
-import { describeWaitStatus } from "../../kernel/wait-status.ts";
 import { CHECK_CONNECT_TIMEOUT_MS, CHECK_FAILURE_DELAY_MS, CHECK_GAP_MS } from "./limits.ts";
 import type { CheckOutcome } from "./outcome.ts";
 import type { NetworkProbe, Probe } from "./probe.ts";

@@ -3,6 +3,7 @@
 
 import { durationMs } from "../../contract/durations.ts";
 import { COMMAND_PREFIX } from "../../kernel/task-messages.ts";
+import { describeWaitStatus } from "../../kernel/wait-status.ts";
 import { type ContainerRecord, isTerminal, type TaskRecord } from "../checkpoints/records.ts";
 import { resumeChecks, startChecks } from "../checks/checks.ts";
 import type { ContainerExit } from "../runtime.ts";
@@ -12,7 +13,6 @@ import { dropTask } from "../supervisor/drop-task.ts";
 import { resizeExecutor } from "../supervisor/resizing.ts";
 import { enqueueStatus } from "../supervisor/status-streams.ts";
 import { agentStatus, commandStatus, type StatusFields } from "../supervisor/statuses.ts";
-import { describeWaitStatus } from "../../kernel/wait-status.ts";
 import type { ContainerOutcome, LifecycleHooks } from "./hooks.ts";
 import { killedDuringLaunch, notLaunched, outOfDisk, outOfMemory, vanished } from "./terminal-statuses.ts";
 

@@ -90,6 +90,8 @@ export interface AgentSummary {
 export interface Agents {
   /** The registered agents, at most a few seconds old. */
   list(): Promise<readonly AgentSummary[]>;
+  /** Undefined if the agent is unreachable or was removed. */
+  find(id: string): Promise<AgentSummary | undefined>;
 }
 
 export interface NewContainer {
@@ -98,6 +100,12 @@ export interface NewContainer {
   readonly name?: string;
   readonly definition: ContainerDefinition;
   readonly endpoints: readonly Endpoint[];
+}
+
+export interface StopOptions {
+  readonly signal?: string;
+  /** Negative waits forever. */
+  readonly seconds?: number;
 }
 
 export interface Containers {
@@ -116,11 +124,13 @@ export interface Containers {
   /** Resolves when the command runs and its ports are forwarded; to false if it was running already. */
   start(caller: Caller, id: string): Promise<boolean>;
   /** Resolves when the container has exited; to false if it was not running. */
-  stop(
-    caller: Caller,
-    id: string,
-    options: { readonly signal?: string; readonly seconds?: number },
-  ): Promise<boolean>;
+  stop(caller: Caller, id: string, options: StopOptions): Promise<boolean>;
+  restart(caller: Caller, id: string, options: StopOptions): Promise<void>;
+  /** With SIGKILL, resolves when the container has exited. */
+  kill(caller: Caller, id: string, signal: number): Promise<void>;
+  setPaused(caller: Caller, id: string, isPaused: boolean): Promise<void>;
+  /** Resolves when the container's ports and anonymous volumes reflect its latest change. */
+  settled(id: string): Promise<void>;
   remove(
     caller: Caller,
     id: string,

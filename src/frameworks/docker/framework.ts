@@ -1,23 +1,32 @@
 // Plugs the Docker framework into the framework runtime.
+import { setMaxListeners } from "node:events";
 import type { Logger } from "../../kernel/ports.ts";
+import type { RuntimePorts } from "../runtime/core.ts";
 import { fetchAgents } from "../runtime/master-queries.ts";
-import { Outbox } from "../runtime/outbox.ts";
-import type { BuiltInFramework } from "../runtime/runner.ts";
+import type { BuiltInFramework, Recovered } from "../runtime/runner.ts";
 import type { SchedulerSettings } from "../runtime/scheduler.ts";
-import type { StoreWrite } from "../runtime/store-writer.ts";
+import type { AgentClient } from "../sdk/agent/client.ts";
 import { connectToAgents } from "../sdk/agent/connect.ts";
-import type { KeyStore } from "../sdk/index.ts";
+import type { KeyStore, StoreEntry } from "../sdk/index.ts";
 import type { Platform } from "../sdk/platform.ts";
 import type { NamespaceCache } from "../services/store/namespace-cache.ts";
 import { assemble } from "./assemble.ts";
-import type { Containers, Engine } from "./engine.ts";
+import { DockerCore } from "./core/driver.ts";
+import type { Notification } from "./core/model.ts";
+import { type Entry, parseStore } from "./core/store-entries.ts";
+import type { Engine, EngineBase } from "./engine.ts";
 import { createEventLog } from "./events/event-log.ts";
+import { ContainerView } from "./lifecycle/container-view.ts";
+import { DockerContainers } from "./lifecycle/containers.ts";
+import { OrphanedLayers } from "./lifecycle/orphaned-layers.ts";
+import { type DiagnoseDemand, overdueStartHandler } from "./lifecycle/overdue-starts.ts";
+import { taskBuilder } from "./lifecycle/task-builder.ts";
 import type { Publishing } from "./ports/ports.ts";
 import { cachedAgents } from "./state/agents.ts";
 import { openTables } from "./state/tables.ts";
 
 export const DOCKER_STORE = "docker";
-const FRAMEWORK_NAME = "docker";
+export const DOCKER_FRAMEWORK = "docker";
 
 export interface DockerFrameworkOptions {
   readonly store: KeyStore;
@@ -27,32 +36,66 @@ export interface DockerFrameworkOptions {
   readonly logger: Logger;
   readonly namespaces: NamespaceCache;
   readonly publishing: Publishing;
+  readonly diagnoseDemand: DiagnoseDemand;
 }
 
-export function dockerFramework(options: DockerFrameworkOptions): BuiltInFramework<StoreWrite, Engine> {
-  const { store, masters, platform, logger, namespaces } = options;
-  const agentClient = connectToAgents({ masters, platform });
+export function dockerFramework(options: DockerFrameworkOptions): BuiltInFramework<Entry, Engine> {
+  const agentClient = connectToAgents({ masters: options.masters, platform: options.platform });
   return {
-    store,
-    scheduler: { ...options.scheduler, name: FRAMEWORK_NAME },
-    encode: (write) => write,
-    async recover(stored, { clock, random, persist }) {
-      await namespaces.ready;
-      const term = new AbortController();
-      const outbox = new Outbox<StoreWrite, never>({ persist, send: () => undefined });
-      const engine = assemble(
-        {
-          ...{ masters, platform, clock, random, logger, namespaces, agentClient },
-          events: createEventLog(clock),
-          agents: cachedAgents(() => fetchAgents(masters, platform), clock),
-          signal: term.signal,
-          frameworkId: () => undefined,
-          table: openTables(stored, (write) => outbox.add({ entries: [write], actions: [] })),
-        },
-        options.publishing,
-        () => ({ all: () => [], watch: () => () => undefined }) as unknown as Containers,
-      );
-      return { core: engine, roles: ["*"], handle: async () => undefined, stop: () => term.abort() };
+    store: options.store,
+    scheduler: { ...options.scheduler, name: DOCKER_FRAMEWORK },
+    encode: ([key, value, isSecret]) => {
+      const json = JSON.stringify(value);
+      return [key, isSecret === true ? { value: json, secret: true } : json];
+    },
+    async recover(entries, ports) {
+      await options.namespaces.ready;
+      return startTerm(options, agentClient, entries, ports);
+    },
+  };
+}
+
+function startTerm(
+  options: DockerFrameworkOptions,
+  agentClient: AgentClient,
+  entries: readonly StoreEntry[],
+  ports: RuntimePorts<Entry>,
+): Recovered<Engine> {
+  const { masters, platform, logger, namespaces } = options;
+  const { clock, random } = ports;
+  const term = new AbortController();
+  setMaxListeners(0, term.signal);
+  const stored = parseStore(entries);
+  const core = new DockerCore({ ...ports, builder: taskBuilder, notify }, stored);
+  const view = new ContainerView(stored.containers, logger);
+  const base: EngineBase = {
+    ...{ masters, platform, clock, random, logger, namespaces, agentClient },
+    events: createEventLog(clock),
+    agents: cachedAgents(() => fetchAgents(masters, platform), clock),
+    signal: term.signal,
+    frameworkId: () => core.state.frameworkId,
+    table: openTables(entries, (entry, request) =>
+      core.run(({ writes }) => void writes.push(entry), request),
+    ),
+  };
+  const orphanedLayers = new OrphanedLayers(base, core);
+  const onOverdue = overdueStartHandler(core, options.diagnoseDemand);
+  function notify(notification: Notification): void {
+    if (notification.kind === "changed") view.apply(notification.before, notification.after);
+    else if (notification.kind === "event") base.events.emit(notification.event);
+    else if (notification.kind === "orphaned-layer") orphanedLayers.add(notification.leftover);
+    else onOverdue(notification).catch(() => undefined);
+  }
+  return {
+    core: assemble(base, options.publishing, (engine) => new DockerContainers(engine, core, view)),
+    roles: [...core.state.roles.keys()],
+    handle: (input) => core.handle(input),
+    needsVolumes: () => core.needsVolumes(),
+    demand: () => core.demand(),
+    budgets: () => core.budgets(),
+    stop(cause) {
+      core.stop(cause);
+      term.abort();
     },
   };
 }

@@ -1,7 +1,9 @@
 // The routes of the Engine API's objects.
 import { containerRoutes } from "./containers/routes.ts";
+import { eventRoutes } from "./events/routes.ts";
 import type { Route } from "./http/route.ts";
 import { imageRoutes } from "./images/routes.ts";
+import { lifecycleRoutes } from "./lifecycle/routes.ts";
 import { monitoringRoutes } from "./monitoring/routes.ts";
 import { networkRoutes } from "./networks/routes.ts";
 import { streamRoutes } from "./streams/routes.ts";
@@ -9,6 +11,8 @@ import { volumeRoutes } from "./volumes/routes.ts";
 
 const groups: readonly (readonly Route[])[] = [
   // One line per directory.
+  eventRoutes,
+  lifecycleRoutes,
   containerRoutes,
   streamRoutes,
   imageRoutes,

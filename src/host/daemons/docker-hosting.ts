@@ -4,20 +4,24 @@ import { X509Certificate } from "node:crypto";
 import { hostname, networkInterfaces } from "node:os";
 import type { Engine } from "../../frameworks/docker/engine.ts";
 import {
+  DOCKER_FRAMEWORK,
   DOCKER_STORE,
   type DockerFrameworkOptions,
   dockerFramework,
 } from "../../frameworks/docker/framework.ts";
 import { DockerApi, type DockerListeners } from "../../frameworks/docker/hosting/docker-api.ts";
+import type { DemandDiagnosis } from "../../frameworks/docker/lifecycle/overdue-starts.ts";
 import { createDialer } from "../../frameworks/docker/ports/dialer.ts";
 import { PortForwarder } from "../../frameworks/docker/ports/forwarder.ts";
 import type { PortRange } from "../../frameworks/docker/ports/ranges.ts";
 import { engineRoutes } from "../../frameworks/docker/routes.ts";
 import { systemRoutes } from "../../frameworks/docker/system/routes.ts";
+import { fetchWhy } from "../../frameworks/runtime/master-queries.ts";
 import type { FrameworkRuntime } from "../../frameworks/runtime/runtime.ts";
 import { connectToAgents } from "../../frameworks/sdk/agent/connect.ts";
 import { Store } from "../../frameworks/sdk/index.ts";
 import { type Authorizer, Gate } from "../../frameworks/services/api/auth/gate.ts";
+import type { Readable, WhyReport } from "../../state/why.ts";
 import { nodeClock } from "../node/clock.ts";
 import type { LiveTlsFiles } from "../tls/live-files.ts";
 import { packageVersion } from "../version.ts";
@@ -75,8 +79,19 @@ export function hostDocker(options: DockerHostingOptions): DockerHosting {
         return [api.port ?? 0, ...addresses.map((each) => Number(each.split(":").at(-1)))];
       };
       const publishing = { forwarder, allowed: options.publishedPorts, ownPorts };
+      const diagnoseDemand = async (name: string, namespace: string) =>
+        diagnose(await fetchWhy(masters, platform, name, namespace));
       runner = runtime.add(
-        dockerFramework({ publishing, store, scheduler, masters, platform, logger, namespaces }),
+        dockerFramework({
+          diagnoseDemand,
+          publishing,
+          store,
+          scheduler,
+          masters,
+          platform,
+          logger,
+          namespaces,
+        }),
       );
       otherLeader = () => (runtime.leader === address ? undefined : runtime.leader);
       await api.listen(listenHost, options.listeners);
@@ -86,6 +101,20 @@ export function hostDocker(options: DockerHostingOptions): DockerHosting {
       stopped.abort();
       api.close();
     },
+  };
+}
+
+/** Imports the formatting on demand, because it loads the allocator. */
+async function diagnose(reports: readonly unknown[]): Promise<DemandDiagnosis> {
+  const { demandReason } = await import("../format/pending-reason.ts");
+  const report = (reports as readonly Readable<WhyReport>[]).find(
+    ({ framework }) => framework.name === DOCKER_FRAMEWORK,
+  );
+  const [demand] = report?.demands ?? [];
+  if (report === undefined || demand === undefined) return {};
+  return {
+    reason: demandReason(report),
+    isPreempting: demand.preemptionCount > 0 || demand.verdict.kind === "preempts",
   };
 }
 

@@ -6,3 +6,5 @@ export const CONTAINER_CPUS_DEFAULT = 0.02;
 export const CONTAINER_MEMORY_MB_DEFAULT = 32;
 /** Docker's default time between the stop signal and SIGKILL. */
 export const STOP_SECONDS_DEFAULT = 10;
+/** Stands for a negative StopTimeout, which waits forever. */
+export const STOP_SECONDS_FOREVER = 20 * 86_400;

@@ -13,13 +13,11 @@ import { taskNetworkFields } from "../networks/task-networks.ts";
 import { clusterVolumeName } from "../volumes/names.ts";
 import type { ContainerConfig } from "./api-types.ts";
 import { BIND_ALTERNATIVES } from "./bind-advice.ts";
-import { STOP_SECONDS_DEFAULT } from "./limits.ts";
+import { STOP_SECONDS_DEFAULT, STOP_SECONDS_FOREVER } from "./limits.ts";
 import { parametersByField } from "./parameters.ts";
 import { type Requests, resourceLimits, resourceRequests } from "./resources.ts";
 
 const DEFAULT_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
-/** Stands for a negative StopTimeout, which waits forever. */
-const STOP_SECONDS_FOREVER = 20 * 86_400;
 
 /** The part of a container that determines its tasks. */
 export type Launchable = Pick<

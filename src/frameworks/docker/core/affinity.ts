@@ -18,7 +18,8 @@ export function eligibleAgents(
     const names = builder.volumesOf(each).map(({ name }) => name);
     const existing = names.map((name) => volumes.get(name)).find((volume) => volume !== undefined);
     const agentId = existing?.agentId ?? each.home?.agentId;
-    if (agentId !== undefined) return (container.definition.agentIds ?? [agentId]).filter((id) => id === agentId);
+    if (agentId !== undefined)
+      return (container.definition.agentIds ?? [agentId]).filter((id) => id === agentId);
     allowed ??= each.definition.agentIds;
     for (const name of names.filter((name) => !visitedVolumes.has(name))) {
       visitedVolumes.add(name);

@@ -130,7 +130,8 @@ export class DockerCore implements RunningCore {
   #settle(id: string, result: Outcome, applied: Promise<void>): void {
     const waiters = this.#waiters.get(id) ?? [];
     const isEnded = ({ until }: Waiter): boolean => result.kind === "removed" || until.includes(result.kind);
-    for (const { outcome } of waiters.filter(isEnded)) applied.then(() => outcome.resolve(result), outcome.reject);
+    for (const { outcome } of waiters.filter(isEnded))
+      applied.then(() => outcome.resolve(result), outcome.reject);
     const others = waiters.filter((waiter) => !isEnded(waiter));
     if (others.length > 0) this.#waiters.set(id, others);
     else this.#waiters.delete(id);

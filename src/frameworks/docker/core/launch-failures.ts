@@ -14,7 +14,10 @@ export function launchFailureOf({ state, reason, message = state }: TaskStatus):
     const isDenied = /permission denied|is a directory/.test(detail);
     return {
       status: 400,
-      message: detail.replace(/^cannot run (".*?") in the image:/s, "unable to start container process: exec: $1:"),
+      message: detail.replace(
+        /^cannot run (".*?") in the image:/s,
+        "unable to start container process: exec: $1:",
+      ),
       exitCode: isDenied ? CANNOT_EXECUTE_EXIT_CODE : NOT_FOUND_EXIT_CODE,
     };
   }

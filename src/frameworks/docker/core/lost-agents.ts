@@ -1,8 +1,10 @@
 // Handles containers that wait for an agent which makes no offers. The master's response to the reconciliation of a task
 // that does not exist tells whether the agent is registered, unreachable or gone.
 import type { TaskStatus } from "../../../contract/types.ts";
+import { CHECKS_PER_STEP_MAX } from "./limits.ts";
 import type { Tracked } from "./model.ts";
 import { explainWait, unreachableRefusal } from "./operations.ts";
+import { forgetLeftover } from "./removal.ts";
 import { call, containerIdOf, roleOf, type Step, save } from "./step.ts";
 import { failGoal, START_FAILED_EXIT_CODE } from "./transitions.ts";
 
@@ -12,17 +14,24 @@ export function isProbe(taskId: string): boolean {
   return taskId.endsWith(PROBE_SUFFIX);
 }
 
-export function probeHome(step: Step, { id, home }: Tracked): void {
-  if (home !== undefined)
-    call(step, { kind: "reconcile", tasks: [{ taskId: id + PROBE_SUFFIX, agentId: home.agentId }] });
+/** @param id a container or a leftover */
+export function probeAgent(step: Step, id: string, agentId: string): void {
+  call(step, { kind: "reconcile", tasks: [{ taskId: id + PROBE_SUFFIX, agentId }] });
 }
 
 export function handleProbe(step: Step, { task_id, agent_id, state }: TaskStatus): void {
-  const container = step.state.containers.get(containerIdOf(task_id.value));
-  if (container?.home === undefined || container.home.agentId !== agent_id?.value) return;
-  if (!step.state.waiting.has(container.id)) return;
-  if (state === "TASK_UNREACHABLE") explainWait(step, container, unreachableRefusal(container).message);
-  else if (state === "TASK_GONE_BY_OPERATOR" || state === "TASK_UNKNOWN") leaveGoneAgent(step, container);
+  const { containers, leftovers, waiting } = step.state;
+  const isGone = state === "TASK_GONE_BY_OPERATOR" || state === "TASK_UNKNOWN";
+  const id = containerIdOf(task_id.value);
+  const container = waiting.has(id) ? containers.get(id) : undefined;
+  if (container?.home !== undefined && container.home.agentId === agent_id?.value) {
+    if (isGone) leaveGoneAgent(step, container);
+    else if (state === "TASK_UNREACHABLE")
+      explainWait(step, container, unreachableRefusal(container).message);
+  } else if (isGone) {
+    const orphans = [...leftovers.values()].filter(({ agentId }) => agentId === agent_id?.value);
+    for (const orphan of orphans.slice(0, CHECKS_PER_STEP_MAX)) forgetLeftover(step, orphan.id);
+  }
 }
 
 /** A restart policy says that running matters more than the layer, unless the container has data on the agent. */

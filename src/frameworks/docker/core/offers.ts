@@ -30,7 +30,12 @@ interface Batch {
 
 export function handleOffers(step: Step, { offers, volumes }: OfferBatch): void {
   const plans = offers.map(
-    (offer): Plan => ({ offer, role: offer.allocation_info?.role ?? "*", resources: offer.resources ?? [], tasks: [] }),
+    (offer): Plan => ({
+      offer,
+      role: offer.allocation_info?.role ?? "*",
+      resources: offer.resources ?? [],
+      tasks: [],
+    }),
   );
   const byName = new Map(volumes?.volumes.map((volume) => [volume.name, volume]));
   launchWaiting(step, { plans, volumes: byName, volumePlacement: new VolumePlacement(volumes) });
@@ -93,7 +98,13 @@ function launchOnBestOffer(step: Step, container: Tracked, wait: Wait, batch: Ba
     const reason = batch.volumePlacement.check(requests, offer);
     const placement =
       reason === null
-        ? builder.place(container, { offer, resources, taskId, isLayerOnly: container.goal === "layer", nowMs })
+        ? builder.place(container, {
+            offer,
+            resources,
+            taskId,
+            isLayerOnly: container.goal === "layer",
+            nowMs,
+          })
         : ({ kind: "rejected", reason } as const);
     if (placement.kind === "rejected") {
       wait.reason ??= placement.reason;
@@ -141,7 +152,9 @@ export function controlOffers({ state, revive, offerCalls }: Step): void {
   const { roles } = state;
   const needed = new Set([...state.waiting.values()].map(({ role }) => role));
   const revived = [...needed].filter((role) => revive.has(role) && roles.get(role) !== "revived");
-  const idle = [...roles].filter(([role, is]) => is !== "suppressed" && !needed.has(role)).map(([role]) => role);
+  const idle = [...roles]
+    .filter(([role, is]) => is !== "suppressed" && !needed.has(role))
+    .map(([role]) => role);
   const hasNewRole = revived.some((role) => !roles.has(role));
   for (const role of revived) roles.set(role, "revived");
   for (const role of idle) roles.set(role, "suppressed");

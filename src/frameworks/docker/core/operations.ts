@@ -4,9 +4,19 @@ import { DOCKER_CONTAINERS_MAX } from "./limits.ts";
 import type { Refusal, Stop, Tracked } from "./model.ts";
 import { removeContainer } from "./removal.ts";
 import { call, changed, emit, type Step, save, track } from "./step.ts";
-import { abandonGoal, failGoal, newStart, START_FAILED_EXIT_CODE } from "./transitions.ts";
+import {
+  abandonGoal,
+  failGoal,
+  KILLED_EXIT_CODE,
+  newStart,
+  SIGKILL,
+  START_FAILED_EXIT_CODE,
+} from "./transitions.ts";
 
-export type NewRecord = Pick<Container, "id" | "namespace" | "name" | "createdBy" | "definition" | "endpoints">;
+export type NewRecord = Pick<
+  Container,
+  "id" | "namespace" | "name" | "createdBy" | "definition" | "endpoints"
+>;
 export type Update = Partial<Pick<Container, "name" | "definition" | "endpoints">>;
 
 /** `pending`: an outcome follows. `joined`: the same, for an earlier request. `unchanged`: there was nothing to do. */
@@ -109,7 +119,7 @@ function cancelGoal(step: Step, container: Tracked): Progress {
     step.outcomes.push([id, { kind: "failed", ...STOPPED_WHILE_STARTING }]);
     return "done";
   }
-  const stop = { cause: "kill", signal: 9, killAt: step.nowMs, graceSeconds: 0 } as const;
+  const stop = { cause: "kill", signal: SIGKILL, killAt: step.nowMs, graceSeconds: 0 } as const;
   save(step, container, { task: { ...task, stop, isStoppedByUser: true } });
   call(step, { kind: "kill", taskId: task.id, agentId: home.agentId, graceSeconds: 0 });
   return task.isUnreachable ? unreachableRefusal(container) : "pending";
@@ -120,7 +130,12 @@ export function unreachableRefusal({ home }: Tracked): Refusal {
 }
 
 /** Records a signal that goes directly to the agent. As in Docker, a stop signal suspends the restart policy. */
-export function recordSignal(step: Step, container: Tracked, signal: number, isStopSignal: boolean): Progress {
+export function recordSignal(
+  step: Step,
+  container: Tracked,
+  signal: number,
+  isStopSignal: boolean,
+): Progress {
   const { task } = container;
   if (task?.phase !== "running") return "unchanged";
   if (isStopSignal) save(step, container, { task: { ...task, isStoppedByUser: true } });
@@ -153,6 +168,8 @@ export function remove(step: Step, container: Tracked, isForced: boolean): Progr
         : `container is ${state}: stop the container before removing or force remove`;
     return { status: 409, message: `cannot remove container "/${name}": ${cause}` };
   }
+  if (container.task?.phase === "running")
+    emit(step, container, "die", { exitCode: String(KILLED_EXIT_CODE) });
   removeContainer(step, container);
   return "done";
 }

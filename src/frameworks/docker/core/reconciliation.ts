@@ -7,7 +7,7 @@ import {
   WAIT_CHECK_MS_MAX,
   WAIT_CHECK_MS_MIN,
 } from "./limits.ts";
-import { probeHome } from "./lost-agents.ts";
+import { probeAgent } from "./lost-agents.ts";
 import type { CoreState, Tracked, Wait } from "./model.ts";
 import { reviveAgain } from "./offers.ts";
 import { sendKillIfDue } from "./status-updates.ts";
@@ -25,7 +25,10 @@ export function onSubscribed(step: Step, frameworkId: string): void {
   const tasks = ids.flatMap((id) => taskRefOf(state, id) ?? []);
   // The reconciliation is repeated until the master has responded for the task.
   for (const id of tasks.map(({ taskId }) => containerIdOf(taskId)))
-    state.checks.set(id, Math.min(state.checks.get(id) ?? Number.POSITIVE_INFINITY, nowMs + RECONCILE_INTERVAL_MS));
+    state.checks.set(
+      id,
+      Math.min(state.checks.get(id) ?? Number.POSITIVE_INFINITY, nowMs + RECONCILE_INTERVAL_MS),
+    );
   reconcile(step, tasks);
   // Implicit reconciliation finds the tasks that belong to no container.
   call(step, { kind: "reconcile", tasks: [] });
@@ -85,7 +88,7 @@ function checkWait(step: Step, container: Tracked, { since, ...wait }: Wait): vo
   const waitedMs = nowMs - since;
   const intervalMs = container.goal === "restart" ? Math.min(waitedMs, WAIT_CHECK_MS_MAX) : 0;
   state.checks.set(container.id, nowMs + Math.max(intervalMs, WAIT_CHECK_MS_MIN));
-  probeHome(step, container);
+  if (container.home !== undefined) probeAgent(step, container.id, container.home.agentId);
   // The last REVIVE, or the role update before it, may have been lost.
   if (waitedMs > PLACEMENT_WAIT_MS / 2 && !step.revive.has(wait.role)) {
     if (!wait.wasRejected) step.offerCalls.push({ kind: "roles", roles: [...state.roles.keys()] });

@@ -9,7 +9,14 @@ import { handleProbe, isProbe } from "./lost-agents.ts";
 import type { Task, Tracked } from "./model.ts";
 import { STOPPED_WHILE_STARTING, unreachableRefusal } from "./operations.ts";
 import { call, changed, containerIdOf, type Step, save, saveLeftover, schedule } from "./step.ts";
-import { abandonGoal, type Exit, failGoal, KILLED_EXIT_CODE, markExited, markRunning } from "./transitions.ts";
+import {
+  abandonGoal,
+  type Exit,
+  failGoal,
+  KILLED_EXIT_CODE,
+  markExited,
+  markRunning,
+} from "./transitions.ts";
 
 /** Docker's exit code for a container that was running when its machine went down. */
 const UNKNOWN_EXIT_CODE = 255;
@@ -59,7 +66,10 @@ function markUnreachable(step: Step, container: Tracked, task: Task): void {
 }
 
 function markReachable(step: Step, container: Tracked, task: Task): void {
-  sendKillIfDue(step, save(step, container, { task: changed(task, { isUnreachable: undefined }), error: "" }));
+  sendKillIfDue(
+    step,
+    save(step, container, { task: changed(task, { isUnreachable: undefined }), error: "" }),
+  );
 }
 
 export function sendKillIfDue(step: Step, { task, home }: Tracked): void {
@@ -88,7 +98,8 @@ function handleEnd(step: Step, container: Tracked, task: Task, status: TaskStatu
 /** Undefined unless the agent saw the command exit. */
 function reportedExit({ state, reason, message = "" }: TaskStatus): Exit | undefined {
   if (reason === "REASON_CONTAINER_LAUNCH_FAILED") return undefined;
-  if (reason === "REASON_CONTAINER_LIMITATION_MEMORY") return { exitCode: KILLED_EXIT_CODE, isOomKilled: true };
+  if (reason === "REASON_CONTAINER_LIMITATION_MEMORY")
+    return { exitCode: KILLED_EXIT_CODE, isOomKilled: true };
   if (reason === "REASON_CONTAINER_LIMITATION_DISK") return { exitCode: KILLED_EXIT_CODE, error: message };
   const exitCode = parseShellExitCode(message.replace(/, as requested by .*/s, ""));
   if (exitCode === undefined) return state === "TASK_FINISHED" ? { exitCode: 0 } : undefined;
@@ -98,14 +109,19 @@ function reportedExit({ state, reason, message = "" }: TaskStatus): Exit | undef
 
 function unobservedExit({ home }: Tracked, { state, reason, message = state }: TaskStatus): Exit {
   if (state === "TASK_KILLED") return { exitCode: KILLED_EXIT_CODE };
-  const isRemoved = ["TASK_GONE_BY_OPERATOR", "TASK_UNKNOWN"].includes(state) || reason === "REASON_AGENT_REMOVED";
+  const isRemoved =
+    ["TASK_GONE_BY_OPERATOR", "TASK_UNKNOWN"].includes(state) || reason === "REASON_AGENT_REMOVED";
   const error = isRemoved ? `the container's agent ${home?.hostname} was removed from the cluster` : message;
   return { exitCode: UNKNOWN_EXIT_CODE, error };
 }
 
 function markLayerCreated(step: Step, container: Tracked): void {
   const { id, goal, home } = container;
-  save(step, container, { task: undefined, layerAgentId: home?.agentId, goal: goal === "layer" ? undefined : goal });
+  save(step, container, {
+    task: undefined,
+    layerAgentId: home?.agentId,
+    goal: goal === "layer" ? undefined : goal,
+  });
   step.outcomes.push([id, { kind: "layer-created" }]);
 }
 

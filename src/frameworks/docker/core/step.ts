@@ -108,7 +108,11 @@ export function schedule({ state, nowMs, revive }: Step, container: Tracked, isT
   }
 }
 
-function updateIndexes({ state, builder }: Step, before: Tracked | undefined, after: Tracked | undefined): void {
+function updateIndexes(
+  { state, builder }: Step,
+  before: Tracked | undefined,
+  after: Tracked | undefined,
+): void {
   const { tasksPerAgent, volumeUsers } = state;
   const count = (container: Tracked | undefined, delta: number): void => {
     if (container?.task === undefined || container.home === undefined) return;
@@ -123,5 +127,6 @@ function updateIndexes({ state, builder }: Step, before: Tracked | undefined, af
       volumeUsers.set(name, (volumeUsers.get(name) ?? new Set<string>()).add(after.id));
   if (before === undefined || after !== undefined) return;
   for (const { name } of builder.volumesOf(before))
-    if (volumeUsers.get(name)?.delete(before.id) && volumeUsers.get(name)?.size === 0) volumeUsers.delete(name);
+    if (volumeUsers.get(name)?.delete(before.id) && volumeUsers.get(name)?.size === 0)
+      volumeUsers.delete(name);
 }

@@ -2,7 +2,7 @@
 import type { Leftover, Tracked } from "./model.ts";
 
 /** An undefined value deletes the key. */
-export type Entry = readonly [key: string, value: unknown];
+export type Entry = readonly [key: string, value: unknown, isSecret?: boolean];
 
 export const FRAMEWORK_KEY = "framework";
 const DEFINITION_PREFIX = "container/";

@@ -80,7 +80,12 @@ export function failGoal(step: Step, container: Tracked, failure: StartFailure):
 }
 
 export function abandonGoal({ status }: Container): Change<Tracked> {
-  return { goal: undefined, restartAt: undefined, ports: [], status: status === "restarting" ? "exited" : status };
+  return {
+    goal: undefined,
+    restartAt: undefined,
+    ports: [],
+    status: status === "restarting" ? "exited" : status,
+  };
 }
 
 /** Returns the change that schedules a restart, if the restart policy calls for one. */

@@ -11,7 +11,7 @@ import { EngineError } from "../http/errors.ts";
 import type { Caller } from "../http/route.ts";
 import type { Endpoint } from "../model.ts";
 import { userRequestOf } from "../state/audit.ts";
-import { toStoredJson } from "../state/tables.ts";
+import { checkStoredSize } from "../state/tables.ts";
 import { checkCombination, parseEndpoint } from "./endpoints.ts";
 import { emitNetworkEvent } from "./events.ts";
 import { NETWORK_REQUEST_TIMEOUT_MS, NETWORK_STATUS_CACHE_MS, NO_NETWORK_CACHE_MS } from "./limits.ts";
@@ -79,7 +79,7 @@ export class DockerNetworks implements Networks {
         ({ name, owner }) => name === taskNetwork && namespacesOfOwner(owner).includes(namespace),
       );
       const isAdopted = isShared || listing.networks.some(({ name }) => name === fullNameOf(network));
-      toStoredJson(network);
+      checkStoredSize(network);
       if (!isShared) await this.#named.create(fullNameOf(network));
       const audit = { request: userRequestOf(caller, "created network", taskNetwork) };
       await this.#table.put(namespace, id, isAdopted ? { ...network, isAdopted } : network, audit);

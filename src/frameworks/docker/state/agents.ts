@@ -6,12 +6,17 @@ import { AGENTS_CACHE_MS } from "./limits.ts";
 
 export function cachedAgents(fetch: () => Promise<readonly ListedAgent[]>, clock: Clock): Agents {
   let cached: { readonly until: number; readonly agents: Promise<readonly AgentSummary[]> } | undefined;
+  const refresh = (): Promise<readonly AgentSummary[]> => {
+    const agents = fetch().then((listed) => listed.map(summaryOf));
+    cached = { until: clock.monotonicMs() + AGENTS_CACHE_MS, agents };
+    return agents;
+  };
+  const list = () => (cached !== undefined && clock.monotonicMs() < cached.until ? cached.agents : refresh());
   return {
-    list() {
-      if (cached !== undefined && clock.monotonicMs() < cached.until) return cached.agents;
-      const agents = fetch().then((listed) => listed.map(summaryOf));
-      cached = { until: clock.monotonicMs() + AGENTS_CACHE_MS, agents };
-      return agents;
+    list,
+    async find(id) {
+      const isWanted = (agent: AgentSummary): boolean => agent.id === id;
+      return (await list()).find(isWanted) ?? (await refresh()).find(isWanted);
     },
   };
 }

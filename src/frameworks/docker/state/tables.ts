@@ -1,13 +1,13 @@
 // The persistent objects of the Docker framework other than containers: JSON values under `KIND/NAMESPACE/KEY`.
 import type { UserRequest } from "../../../kernel/user-request.ts";
-import type { StoreWrite } from "../../runtime/store-writer.ts";
 import type { StoreEntry } from "../../sdk/index.ts";
+import type { Entry } from "../core/store-entries.ts";
 import type { Table } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";
 import { DOCKER_OBJECT_CHARACTERS_MAX, KEY_CHARACTERS_MAX } from "./limits.ts";
 
 /** Resolves when the write is persisted. */
-type Write = (write: StoreWrite, request: UserRequest | undefined) => Promise<void>;
+type Write = (entry: Entry, request: UserRequest | undefined) => Promise<void>;
 
 /** Returns the function that opens a table. A table is parsed when it is first opened. */
 export function openTables(
@@ -23,9 +23,9 @@ export function openTables(
 }
 
 /** A write that the store rejects would end the term. @throws EngineError 413 */
-export function toStoredJson(value: unknown): string {
+export function checkStoredSize(value: unknown): void {
   const json = JSON.stringify(value);
-  if (json.length <= DOCKER_OBJECT_CHARACTERS_MAX) return json;
+  if (json.length <= DOCKER_OBJECT_CHARACTERS_MAX) return;
   throw new EngineError(
     413,
     `the object has ${json.length} characters as JSON; the limit is ${DOCKER_OBJECT_CHARACTERS_MAX}`,
@@ -49,9 +49,9 @@ function openTable(kind: string, stored: readonly StoreEntry[], write: Write): T
     async put(namespace, key, value, { secret = false, request } = {}) {
       const storeKey = `${kind}/${namespace}/${key}`;
       if (storeKey.length > KEY_CHARACTERS_MAX) throw new EngineError(400, "the name is too long");
-      const json = toStoredJson(value);
+      checkStoredSize(value);
       set(namespace, key, value);
-      await write([storeKey, secret ? { value: json, secret } : json], request);
+      await write([storeKey, value, secret], request);
     },
     async delete(namespace, key, { request } = {}) {
       if (namespaces.get(namespace)?.delete(key) === true)

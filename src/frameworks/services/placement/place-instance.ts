@@ -8,7 +8,7 @@ import type { PlaceInstance, Placement, PlacementRequest, RemainingOffer } from 
 import type { Place, RejectReason, RunSpec } from "../model.ts";
 import { Constraints, hasRegionConstraint } from "./constraints.ts";
 import { canJoinNetworks } from "./networks.ts";
-import { placeOf } from "./place-of.ts";
+import { isInMaintenance, placeOf } from "./place-of.ts";
 import { allocate, preferenceOf } from "./resources/allocate.ts";
 import { resourceRequestsOf } from "./resources/requests.ts";
 import { roleOf, UNRESERVED } from "./resources/reservations.ts";
@@ -17,8 +17,6 @@ import { findVolumes } from "./resources/volumes.ts";
 import { secretsOf } from "./secrets.ts";
 import { launchApp } from "./task-info/app-task.ts";
 import { launchPod } from "./task-info/pod-tasks.ts";
-
-const NS_PER_MS = 1_000_000n;
 
 /** With the value `unrestricted`, this label lets a run spec that needs no GPUs run on agents that have GPUs. */
 const GPU_LABEL = "GPU_SCHEDULING_BEHAVIOR";
@@ -67,15 +65,6 @@ function acceptedRolesOf({ kind, definition }: RunSpec): ReadonlySet<string> {
       ? definition.acceptedResourceRoles
       : definition.scheduling?.placement?.acceptedResourceRoles;
   return new Set(roles === undefined || roles.length === 0 ? [UNRESERVED, definition.role] : roles);
-}
-
-function isInMaintenance({ unavailability }: Offer, nowMs: number): boolean {
-  if (unavailability === undefined) return false;
-  const startMs = Number(unavailability.start.nanoseconds / NS_PER_MS);
-  const { duration } = unavailability;
-  const lengthMs =
-    duration === undefined ? Number.POSITIVE_INFINITY : Number(duration.nanoseconds / NS_PER_MS);
-  return nowMs >= startMs && nowMs < startMs + lengthMs;
 }
 
 function placeAt(

@@ -14,7 +14,7 @@ test("entries share a file, and a new term reads them back unchanged", () => {
     const writes = [...configs.split([[key, value]])].flat();
     for (const [each, written] of writes) {
       if (written === undefined) stored.delete(each);
-      else stored.set(each, written);
+      else stored.set(each, String(written));
     }
     return writes.map(([each]) => each);
   };

@@ -1,0 +1,97 @@
+// GET /events: the retained events since a time, then new ones as they happen.
+import { EngineError } from "../http/errors.ts";
+import { type Filters, filtersParam, timeParam } from "../http/query.ts";
+import type { Call, Route } from "../http/route.ts";
+import type { RecordedEvent } from "../model.ts";
+import { EVENTS_UNREAD_BYTES_MAX, UNTIL_MS_MAX } from "./limits.ts";
+
+/** The filters that select an object of the type with the same name. */
+const OBJECT_FILTERS = [
+  "container",
+  "volume",
+  "network",
+  "service",
+  "secret",
+  "config",
+  "node",
+  "plugin",
+  "daemon",
+];
+const FILTERS = [...OBJECT_FILTERS, "event", "type", "scope", "image", "label"];
+const SWARM_TYPES = ["service", "secret", "config"];
+
+export const eventRoutes: readonly Route[] = [
+  { method: "GET", path: "/events", access: "view", handle: streamEvents },
+];
+
+function streamEvents({ engine: { events, clock }, caller, query, response, signal }: Call): undefined {
+  const now = clock.wallMs();
+  const [since, until] = [timeParam(query, "since", now), timeParam(query, "until", now)];
+  if (since !== undefined && until !== undefined && since > until) {
+    const message = `\`since\` time (${query.get("since")}) cannot be after \`until\` time (${query.get("until")})`;
+    throw new EngineError(400, message);
+  }
+  const filters = filtersParam(query, FILTERS);
+  const send = (event: RecordedEvent): void => {
+    if (event.namespace !== caller.namespace || !matches(filters, event)) return;
+    if (response.writableLength > EVENTS_UNREAD_BYTES_MAX) response.destroy();
+    else response.write(`${JSON.stringify(viewOf(event, caller.isRedacted))}\n`);
+  };
+  response.writeHead(200, { "Content-Type": "application/json" }).flushHeaders();
+  if (since !== undefined || until !== undefined)
+    for (const event of events.recent(caller.namespace))
+      if (event.time >= (since ?? 0) && event.time <= (until ?? now)) send(event);
+  const stopListening = events.listen(send);
+  const end = (): void => {
+    stopListening();
+    timer?.cancel();
+    response.end();
+  };
+  const timer =
+    until === undefined ? undefined : clock.after(Math.min(Math.max(until - now, 0), UNTIL_MS_MAX), end);
+  signal.addEventListener("abort", end);
+  return undefined;
+}
+
+function matches(filters: Filters, event: RecordedEvent): boolean {
+  const { type, action, id, attributes } = event;
+  const { name = "" } = attributes;
+  const image = (type === "image" ? name : attributes.image) ?? "";
+  return (
+    // `health_status: healthy` and `exec_start: sh` also match without their detail.
+    filters.matches("event", (value) => value === action || action.startsWith(`${value}:`)) &&
+    filters.matches("type", (value) => value === type) &&
+    filters.matches("scope", (value) => value === scopeOf(event)) &&
+    OBJECT_FILTERS.every((kind) =>
+      filters.matches(kind, (value) => id.startsWith(value) || name.startsWith(value)),
+    ) &&
+    filters.matches("image", (value) =>
+      [id, image].flatMap((each) => [each, withoutTag(each)]).includes(value),
+    ) &&
+    filters.matchesLabels(attributes)
+  );
+}
+
+function withoutTag(reference: string): string {
+  return reference.replace(/(:[^/:@]+)?(@.*)?$/, "");
+}
+
+function scopeOf({ type }: RecordedEvent): string {
+  return SWARM_TYPES.includes(type) ? "swarm" : "local";
+}
+
+/** A viewer does not see the command lines of execs, which can contain passwords. */
+function viewOf(event: RecordedEvent, isRedacted: boolean): object {
+  const { type, id, attributes, time } = event;
+  const action = isRedacted ? event.action.replace(/^(exec_\w+):.*/s, "$1") : event.action;
+  // Older clients read these fields.
+  const legacy = {
+    container: { status: action, id: id || undefined, from: attributes.image },
+    image: { status: action, id },
+  };
+  return {
+    ...(type === "container" || type === "image" ? legacy[type] : {}),
+    ...{ Type: type, Action: action, Actor: { ID: id, Attributes: attributes }, scope: scopeOf(event) },
+    ...{ time: Math.floor(time / 1_000), timeNano: Math.round(time * 1_000_000) },
+  };
+}

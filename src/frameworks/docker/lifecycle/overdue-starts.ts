@@ -1,0 +1,50 @@
+// Finds out why a container has had no suitable offer, and ends its wait unless the master is making room for it.
+
+import { requestsOf } from "../containers/task.ts";
+import type { DockerCore } from "../core/driver.ts";
+import type { Notification, Tracked } from "../core/model.ts";
+import { explainWait } from "../core/operations.ts";
+import { PREEMPTION_WAIT_MS_MAX, UNEXPLAINED_WAIT_MS_MAX } from "./limits.ts";
+
+type Overdue = Extract<Notification, { readonly kind: "overdue" }>;
+
+/** The master's view of a demand, as `tepui why` reports it. */
+export interface DemandDiagnosis {
+  readonly reason?: string | undefined;
+  readonly isPreempting?: boolean;
+}
+
+export type DiagnoseDemand = (name: string, namespace: string) => Promise<DemandDiagnosis>;
+
+export function overdueStartHandler(
+  core: DockerCore,
+  diagnose: DiagnoseDemand,
+): (overdue: Overdue) => Promise<void> {
+  const inProgress = new Set<string>();
+  return async (overdue) => {
+    const { id } = overdue;
+    const [container, wait] = [core.state.containers.get(id), core.state.waiting.get(id)];
+    if (container === undefined || inProgress.has(id)) return;
+    inProgress.add(id);
+    const diagnosis = await diagnose(container.name, container.namespace).catch((): DemandDiagnosis => ({}));
+    inProgress.delete(id);
+    const reason = reasonOf(container, overdue, diagnosis);
+    if (reason === undefined || core.state.waiting.get(id) !== wait) return;
+    await core.request(id, (step, current) =>
+      explainWait(step, current, `cannot place the container: ${reason}`),
+    );
+  };
+}
+
+/** @returns undefined if the container should keep waiting */
+function reasonOf(container: Tracked, overdue: Overdue, diagnosis: DemandDiagnosis): string | undefined {
+  const { waitedMs, wasRejected } = overdue;
+  if (diagnosis.isPreempting === true && waitedMs < PREEMPTION_WAIT_MS_MAX) return undefined;
+  if (overdue.reason !== undefined) return overdue.reason;
+  const { home } = container;
+  const pinned = home === undefined ? "" : `its files are on agent ${home.hostname}; `;
+  if (diagnosis.reason !== undefined) return pinned + diagnosis.reason;
+  if (!wasRejected && waitedMs < UNEXPLAINED_WAIT_MS_MAX) return undefined;
+  const { cpus, mem } = requestsOf(container);
+  return `${pinned}no agent that can run it has offered ${cpus} CPUs and ${mem} MB of memory`;
+}

@@ -1,0 +1,99 @@
+// The routes that start, stop and remove containers.
+import { parseSignal } from "../../../contract/container-options/signals.ts";
+import { SIGKILL } from "../core/transitions.ts";
+import type { StopOptions } from "../engine.ts";
+import { EngineError } from "../http/errors.ts";
+import { booleanParam, integerParam, textParam } from "../http/query.ts";
+import type { Call, Reply, Route } from "../http/route.ts";
+import type { Container } from "../model.ts";
+import { parseContainerName } from "./names.ts";
+import { pruneContainers } from "./prune.ts";
+import { waitForContainer } from "./wait.ts";
+
+const DONE = { status: 204 };
+const NOT_MODIFIED = { status: 304 };
+
+type Handler = (call: Call, container: Container) => Promise<Reply | undefined>;
+
+function onContainer(action: string, handler: Handler, method: Route["method"] = "POST"): Route {
+  return {
+    method,
+    path: `/containers/:id${action}`,
+    access: action === "/wait" ? "view" : "change",
+    handle: (call) => handler(call, call.engine.containers.find(call.caller.namespace, call.params.id ?? "")),
+  };
+}
+
+export const lifecycleRoutes: readonly Route[] = [
+  onContainer("/start", start),
+  onContainer("/stop", stop),
+  onContainer("/restart", restart),
+  onContainer("/kill", kill),
+  onContainer("/pause", (call, container) => setPaused(call, container, true)),
+  onContainer("/unpause", (call, container) => setPaused(call, container, false)),
+  onContainer("/wait", waitForContainer),
+  onContainer("/rename", rename),
+  onContainer("", remove, "DELETE"),
+  { method: "POST", path: "/containers/prune", access: "change", handle: pruneContainers },
+];
+
+async function start(call: Call, { id }: Container): Promise<Reply> {
+  const { engine, caller, query } = call;
+  if (textParam(query, "checkpoint") !== undefined)
+    throw new EngineError(400, "checkpoints are not supported");
+  if (Object.keys(await call.json()).length > 0)
+    throw new EngineError(400, "a start request takes no body; pass HostConfig when creating the container");
+  return (await engine.containers.start(caller, id)) ? DONE : NOT_MODIFIED;
+}
+
+async function stop({ engine, caller, query }: Call, { id }: Container): Promise<Reply> {
+  return (await engine.containers.stop(caller, id, stopOptionsOf(query))) ? DONE : NOT_MODIFIED;
+}
+
+async function restart({ engine, caller, query }: Call, { id }: Container): Promise<Reply> {
+  await engine.containers.restart(caller, id, stopOptionsOf(query));
+  return DONE;
+}
+
+function stopOptionsOf(query: URLSearchParams): StopOptions {
+  const [signal, seconds] = [textParam(query, "signal"), integerParam(query, "t")];
+  return { ...(signal === undefined ? {} : { signal }), ...(seconds === undefined ? {} : { seconds }) };
+}
+
+async function kill({ engine, caller, query, params }: Call, { id }: Container): Promise<Reply> {
+  const text = textParam(query, "signal");
+  const signal = text === undefined ? SIGKILL : parseSignal(text);
+  try {
+    if (signal === undefined) throw new EngineError(400, `invalid signal: ${text}`);
+    await engine.containers.kill(caller, id, signal);
+    return DONE;
+  } catch (error) {
+    if (!(error instanceof EngineError)) throw error;
+    throw new EngineError(error.status, `cannot kill container: ${params.id}: ${error.message}`);
+  }
+}
+
+async function setPaused({ engine, caller }: Call, { id }: Container, isPaused: boolean): Promise<Reply> {
+  await engine.containers.setPaused(caller, id, isPaused);
+  return DONE;
+}
+
+async function rename({ engine, query }: Call, container: Container): Promise<Reply> {
+  const text = textParam(query, "name");
+  if (text === undefined) throw new EngineError(400, "Neither old nor new names may be empty");
+  const name = parseContainerName(text.replace(/^\/?/, "/"), "Error when allocating new name: ");
+  if (name === container.name)
+    throw new EngineError(400, "Renaming a container with the same name as its current name");
+  await engine.containers.update(container.id, { name });
+  await engine.networks.apply(container.id);
+  return DONE;
+}
+
+async function remove({ engine, caller, query }: Call, { id }: Container): Promise<Reply> {
+  if (booleanParam(query, "link")) throw new EngineError(400, "removing a link is not supported");
+  await engine.containers.remove(caller, id, {
+    force: booleanParam(query, "force"),
+    volumes: booleanParam(query, "v"),
+  });
+  return DONE;
+}

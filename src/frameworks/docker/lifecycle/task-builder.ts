@@ -1,0 +1,33 @@
+// Fits a container's task into an offer, with the services' placement helpers.
+import { noAgentCanJoin } from "../../../contract/offered-networks.ts";
+import { clusterNetworkConstraints } from "../../sdk/scheduler/offer-preferences.ts";
+import { isInMaintenance, placeOf } from "../../services/placement/place-of.ts";
+import { takeScalars } from "../../services/placement/resources/requests.ts";
+import { preferPlainResources } from "../../services/placement/resources/reservations.ts";
+import { ResourcePool } from "../../services/placement/resources/resource-pool.ts";
+import { requestsOf, taskOf, volumeRequestsOf } from "../containers/task.ts";
+import type { TaskBuilder } from "../core/model.ts";
+import { unavailableNetwork } from "../networks/task-networks.ts";
+
+export const taskBuilder: TaskBuilder = {
+  volumesOf: volumeRequestsOf,
+  demandOf: (container) => ({
+    resources: { ...requestsOf(container) },
+    constraints: [clusterNetworkConstraints(container.endpoints.map(({ taskNetwork }) => taskNetwork))],
+  }),
+  place(container, { offer, resources, taskId, isLayerOnly, nowMs }) {
+    const network = unavailableNetwork(container, placeOf(offer).attributes);
+    if (network !== undefined) return { kind: "rejected", reason: noAgentCanJoin(network) };
+    if (isInMaintenance(offer, nowMs))
+      return { kind: "rejected", reason: `agent ${offer.hostname} is scheduled for maintenance` };
+    const pool = new ResourcePool(resources, preferPlainResources);
+    const taken = takeScalars(pool, [requestsOf(container)]);
+    if (typeof taken === "string") return { kind: "rejected" };
+    const task = taskOf(container, { taskId, isLayerOnly, hasLayer: container.layerAgentId !== undefined });
+    return {
+      kind: "placed",
+      task: { ...task, agent_id: offer.agent_id, resources: taken.flat() },
+      remaining: pool.resources,
+    };
+  },
+};

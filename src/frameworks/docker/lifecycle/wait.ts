@@ -1,0 +1,48 @@
+// POST /containers/:id/wait. The docker CLI waits for the headers before it starts the container.
+
+import { isRunning } from "../containers/status.ts";
+import { KILLED_EXIT_CODE } from "../core/transitions.ts";
+import { EngineError } from "../http/errors.ts";
+import { textParam } from "../http/query.ts";
+import type { Call } from "../http/route.ts";
+import type { Container } from "../model.ts";
+
+const CONDITIONS = ["not-running", "next-exit", "removed"];
+
+export async function waitForContainer(call: Call, container: Container): Promise<undefined> {
+  const { engine, query, response } = call;
+  const condition = textParam(query, "condition") ?? "not-running";
+  if (!CONDITIONS.includes(condition))
+    throw new EngineError(400, `invalid condition: ${JSON.stringify(condition)}`);
+  response.writeHead(200, { "Content-Type": "application/json" }).flushHeaders();
+  const last =
+    condition === "not-running" && !isRunning(container)
+      ? container
+      : await nextEnd(call, container.id, condition === "removed");
+  if (last === undefined) return undefined;
+  await engine.containers.settled(container.id);
+  const error = last.error === "" ? {} : { Error: { Message: last.error } };
+  response.end(`${JSON.stringify({ ...error, StatusCode: last.exitCode })}\n`);
+  return undefined;
+}
+
+/** Resolves to the container as it exited or was removed, or to undefined if the client disconnects. */
+function nextEnd(
+  { engine, signal }: Call,
+  id: string,
+  untilRemoved: boolean,
+): Promise<Container | undefined> {
+  return new Promise((resolve) => {
+    const end = (container?: Container): void => {
+      unwatch();
+      resolve(container);
+    };
+    const unwatch = engine.containers.watch((before, after) => {
+      if (before?.id !== id) return;
+      if (after === undefined) end(isRunning(before) ? { ...before, exitCode: KILLED_EXIT_CODE } : before);
+      else if (untilRemoved) return;
+      else if (after.finishedAt !== before.finishedAt || (isRunning(before) && !isRunning(after))) end(after);
+    });
+    signal.addEventListener("abort", () => end());
+  });
+}
