@@ -1,9 +1,11 @@
 // The agent's interface to other modules: its options, its operations and its status.
+
 import type { DnsContact } from "../contract/agent-protocol.ts";
 import type { ExecutorCall, ExecutorEvent, ResourceStatistics } from "../contract/types.ts";
 import type { ContainerId } from "../kernel/ids.ts";
 import type { Clock, Disk, Logger, Network, Random } from "../kernel/ports.ts";
 import type { ContainerRecord, MachineIdentity } from "./checkpoints/records.ts";
+import type { ClusterImages } from "./images/cluster-images.ts";
 import {
   EXECUTOR_REGISTRATION_MS_MAX,
   EXECUTOR_REREGISTRATION_MS_MAX,
@@ -54,6 +56,8 @@ export interface AgentOptions {
   readonly networks: Networks;
   /** If omitted, the agent gets no frames of the cluster network. */
   readonly clusterNetwork?: ClusterNetworkLink;
+  /** If omitted, the agent holds no cluster images. */
+  readonly images?: Pick<ClusterImages, "start" | "connect" | "receive" | "stop">;
   readonly probes: Probes;
   readonly logger: Logger;
   /** `host:port` of every master. Not empty. */

@@ -131,6 +131,7 @@ class AgentDriver implements Agent {
     loadRecords(this.#core, this.#checkpoints.recovered);
     await this.#options.runtime.start((exit) => this.#enqueueInput({ kind: "exited", exit }));
     await this.#checkCompatibility();
+    await this.#options.images?.start(this.#options.runtime.images);
     const found = await this.#recoverContainers();
     this.#phase = "running";
     this.#core.now = this.#readClocks();
@@ -269,8 +270,14 @@ class AgentDriver implements Agent {
     // A shutdown in response to a registration means that the master rejected the agent.
     if (frame.kind === "shutdown" && !this.#link.status().registered) this.#isRejected = true;
     if (frame.kind === "registered") this.#options.onDnsConfig?.(frame.names ?? null);
+    if (frame.kind === "registered")
+      this.#options.images?.connect(frame.agentId, (report) => {
+        if (frame.takesImages === true) this.#link.send(report);
+      });
     if (frame.kind === "network-config" || frame.kind === "network-changes")
       this.#options.clusterNetwork?.receive(frame, (status) => this.#link.send(status));
+    else if (frame.kind === "images-plan" || frame.kind === "image-sources")
+      this.#options.images?.receive(frame);
     else this.#enqueueInput({ kind: "frame", frame });
   }
 
@@ -375,6 +382,7 @@ class AgentDriver implements Agent {
     this.#stopDiskWatch();
     this.#stopLowDiskCollector();
     this.#options.logs?.stop();
+    this.#options.images?.stop();
     this.#finishBatchWait();
     this.#link.stop();
     for (const reply of this.#replies.values()) reply({ status: 503, text: "Agent is stopping" });

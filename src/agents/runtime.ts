@@ -10,9 +10,11 @@ import type {
   NetworkSpec,
 } from "../contract/container-options/network-types.ts";
 import type { LinuxOptions, Mount } from "../contract/container-options/types.ts";
+import type { LaunchImages } from "../contract/images/frames.ts";
 import type { ResourceStatistics } from "../contract/types.ts";
 import type { NamespacePolicy } from "../contract/workload-policy/violation.ts";
 import type { ContainerId } from "../kernel/ids.ts";
+import type { LocalImages } from "./images/local-images.ts";
 
 export type RuntimeName = "containerd" | "process";
 
@@ -99,6 +101,8 @@ export interface Runtime {
    * @returns the names of the removed images
    */
   pruneImages?(excluded: readonly string[]): Promise<readonly string[]>;
+  /** The cluster images on this agent. Absent if the runtime has no images. */
+  readonly images?: LocalImages | undefined;
   /** Lists every container that the runtime knows, to find orphans. */
   list(): Promise<readonly ContainerId[]>;
   /** Closes connections and watchers. Containers keep running. */
@@ -167,6 +171,8 @@ export interface ContainerSpec {
   readonly sandboxMount: string;
   /** An image reference, or the host path of an OCI archive (`/…/image.tar`). */
   readonly image?: string;
+  /** The references in this spec that the master has resolved to cluster images. */
+  readonly clusterImages?: LaunchImages;
   /** A Docker config (JSON text) with the registry credentials. Defaults to the agent's. */
   readonly imageLogins?: string;
   /** Pull the image even if containerd already has one with that name. */

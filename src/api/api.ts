@@ -35,6 +35,7 @@ import { Compressor } from "./http/compressor.ts";
 import { httpDate } from "./http/date.ts";
 import { EntityTags } from "./http/entity-tags.ts";
 import { forbidden, notFound, type Reply, send, text } from "./http/reply.ts";
+import { ImageHolders } from "./images/holders.ts";
 import * as limits from "./limits.ts";
 import { LeaderCommit } from "./lists/leader-commit.ts";
 import { Reads } from "./lists/reads.ts";
@@ -191,6 +192,7 @@ class HttpApi implements Api {
     return {
       ...base,
       reads: new Reads(base, options.lists ?? null, new LeaderCommit({ ...base, trust })),
+      imageHolders: new ImageHolders(base),
       agentLinks: options.agentLinks ?? new AgentLinks(),
       backlog,
       metrics,

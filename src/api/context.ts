@@ -1,4 +1,5 @@
 // The context that every API handler receives, and the leadership checks that the handlers share.
+
 import type { Trust } from "../http/client.ts";
 import type { FileSource } from "../http/file-source.ts";
 import type { TcpProber } from "../http/reachability.ts";
@@ -15,6 +16,7 @@ import type { LiveUpdates } from "./endpoints/ui/live-updates.ts";
 import type { ResponseCache } from "./endpoints/ui/response-cache.ts";
 import type { Backlog } from "./http/backlog.ts";
 import { badRequest, type Reply, redirect, text } from "./http/reply.ts";
+import type { ImageHolders } from "./images/holders.ts";
 import type { BuildResult } from "./lists/build-queue.ts";
 import type { Reads } from "./lists/reads.ts";
 import type { MasterMetrics } from "./metrics/metrics.ts";
@@ -27,6 +29,7 @@ import type { CertificateSigner, SignInProvider, UiFiles } from "./types.ts";
 
 export interface ApiContext extends BaseContext {
   readonly agentLinks: AgentLinks;
+  readonly imageHolders: ImageHolders;
   /** Serves cluster-wide list queries. */
   readonly reads: Reads;
   /** Tracks the unsent bytes of all clients. */
@@ -153,6 +156,7 @@ function replyToRejection({ code, message }: Rejection): Reply {
     case "network-unknown":
     case "store-unknown":
     case "volume-unknown":
+    case "image-unknown":
     case "token-unknown":
       return text(404, message);
     case "agent-state-conflict":

@@ -13,6 +13,7 @@ import type {
   NetworkConfigFrame,
   NetworkStatusFrame,
 } from "./cluster-network.ts";
+import type { ImageOrder, ImageReport, LaunchImages } from "./images/frames.ts";
 import type {
   AgentInfo,
   DurationInfo,
@@ -62,6 +63,7 @@ export type FromAgent =
     }
   | NetworkStatusFrame
   | NetworkAppliedFrame
+  | ImageReport
   | { readonly kind: "pong" }
   /** The agent is shutting down permanently (SIGUSR1) and has killed its tasks. */
   | { readonly kind: "unregister" };
@@ -140,6 +142,8 @@ export type ToAgent =
       readonly names?: DnsContact;
       /** The workload policies of all namespaces. Absent if there are none. */
       readonly policies?: readonly NamespacePolicy[];
+      /** The master supports `images-held` and `image-wanted` frames. */
+      readonly takesImages?: boolean;
     }
   /**
    * The master does not admit the agent and closes the connection. Either it is not the leader (`leader` is the
@@ -186,6 +190,7 @@ export type ToAgent =
   | AgentVolumes
   | NetworkConfigFrame
   | NetworkChangesFrame
+  | ImageOrder
   /** Ids of revoked certificates, in addition to those sent earlier. Requires `takesRevoked`. */
   | { readonly kind: "revoked"; readonly certificates: readonly string[] }
   /** A namespace's workload policy has changed; null if the namespace was deleted. Requires `takesPolicies`. */
@@ -247,6 +252,8 @@ export interface DrainRequest {
 /** Launches one task. Idempotent, so a new leader can resend it. */
 export interface RunTask {
   readonly kind: "run";
+  /** The references that are cluster images. Older agents ignore it. */
+  readonly images?: LaunchImages;
   /** Only for a task in a namespace. */
   readonly scope?: TaskScope;
   /** Includes the framework id. */
@@ -277,6 +284,7 @@ export interface RunTasks {
  */
 export interface RunGroup {
   readonly kind: "run-group";
+  readonly images?: LaunchImages;
   readonly scope?: TaskScope;
   /** Includes the framework id. */
   readonly framework: FrameworkInfo;

@@ -17,6 +17,7 @@ import { agentTotal } from "./agent-resources.ts";
 import { isRemote } from "./evolve/agents.ts";
 import { isOfferable } from "./evolve/availability.ts";
 import { executorsOn } from "./evolve/executors.ts";
+import { checkImages } from "./images/catalog.ts";
 import {
   AGENTS_MAX,
   CERTIFICATES_MAX,
@@ -71,6 +72,7 @@ export function checkInvariants(state: ClusterState): void {
   checkNetwork(state);
   checkPreemption(state);
   checkNamedVolumes(state);
+  checkImages(state);
   assert(
     new QuotaPlan(state.allocator, new Map()).validate() === null,
     "the quota hierarchy is inconsistent",

@@ -22,6 +22,7 @@ import type {
 } from "../kernel/ids.ts";
 import type { UserRequest } from "../kernel/user-request.ts";
 import type { AgentCorrections, QuotaAmounts, RoleWeight } from "./events.ts";
+import type { ImageCommand } from "./images/types.ts";
 import type {
   AccessToken,
   AgentSpec,
@@ -233,6 +234,7 @@ type CommandBody =
   | { readonly kind: "revoke-certificate"; readonly certificate: CertificateInfo }
   /** Unbinds the agent id from its certificate, so that the next agent to register with the id takes it over. */
   | VolumeCommand
+  | ImageCommand
   | { readonly kind: "release-agent"; readonly agentId: AgentId }
   /** All masters can read `format`. */
   | { readonly kind: "raise-format"; readonly format: number }
@@ -475,6 +477,7 @@ export interface Rejection {
     /** The required resources are not free, even after rescinding offers. */
     | "operation-conflict"
     | "volume-unknown"
+    | "image-unknown"
     /** The command would produce an event that an older master cannot read. */
     | "masters-too-old"
     /** A cluster limit is reached. */

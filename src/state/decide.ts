@@ -54,6 +54,7 @@ import {
 } from "./decide/tasks.ts";
 import { decideCreateToken, decideRevokeToken } from "./decide/tokens.ts";
 import { decideUpdateWeights } from "./decide/weights.ts";
+import { decideImages } from "./images/decide.ts";
 import { OFFERS_BYTES_MAX, OFFERS_PER_CYCLE_MAX } from "./limits.ts";
 import type { ClusterState, Offer } from "./model.ts";
 import { decideCreateVolume, decideRemoveVolume } from "./named-volumes/decide.ts";
@@ -132,6 +133,11 @@ function dispatch(state: ClusterState, command: Command, context: Context): Deci
       return decideRevive(state, command);
     case "suppress":
       return decideSuppress(state, command);
+    case "add-images":
+    case "tag-image":
+    case "untag-image":
+    case "remove-images":
+      return decideImages(state, command);
     case "kill":
       return decideKill(state, command, context);
     case "acknowledge":

@@ -18,6 +18,7 @@ import type {
   Term,
 } from "../kernel/ids.ts";
 import type { UserRequest } from "../kernel/user-request.ts";
+import type { ImageEvent } from "./images/types.ts";
 import type {
   AccessToken,
   AgentSpec,
@@ -56,6 +57,7 @@ type EventBody =
   | OfferEvent
   | AgentResourcesConverted
   | VolumeEvent
+  | ImageEvent
   | OperationEvent
   | TaskEvent
   | ExecutorExited

@@ -36,6 +36,7 @@ export function createClusterState(): ClusterState {
     stores: createStores(),
     network: createNetworkState(),
     namedVolumes: new Map(),
+    images: new Map(),
     namespaces: new Map(),
     confined: new Map(),
     preemption: createPreemptionState(),

@@ -78,6 +78,7 @@ export class ReadFilter {
     const visible = {
       ...state,
       orders: operatorActions,
+      images: new Map(),
       stores: { ...state.stores, all, recent: new Map() },
     };
     if (this.#canViewAllWorkloads) return visible;

@@ -14,6 +14,7 @@ import type { SandboxPaths } from "../../contract/container-options/volumes.ts";
 import { durationMs, formatMesosDuration } from "../../contract/durations.ts";
 import { parseExecutorLabels } from "../../contract/executor-labels.ts";
 import { labelValue, UNHANDLED_SIGNAL_LABEL } from "../../contract/image-labels.ts";
+import type { LaunchImages } from "../../contract/images/frames.ts";
 import type {
   CommandInfo,
   ContainerInfo,
@@ -51,6 +52,7 @@ export interface Placement {
   readonly pod?: ContainerRecord;
   /** Defaults to the parent's. */
   readonly scope?: TaskScope | undefined;
+  readonly images?: LaunchImages | undefined;
 }
 
 /** A pod has a sandbox but no process, so mounts outside the sandbox, rlimits and capabilities do not apply. */
@@ -192,6 +194,7 @@ export function buildSpec(
     sandbox: settings.absoluteSandbox(sandbox),
     sandboxMount: settings.sandboxMount,
     ...(image === undefined ? {} : { image, agentVariables: agentVariables(environment, options) }),
+    ...(placement.images === undefined ? {} : { clusterImages: placement.images }),
     ...(image !== undefined && forcesPull(container) ? { pullAlways: true } : {}),
     ...(container?.type === "DOCKER" || options.stopSignal !== undefined
       ? { stop: stopOptions(command, options) }

@@ -1,4 +1,5 @@
 // The options of the agent's HTTP server, and the context that its handlers receive.
+
 import type { IncomingMessage } from "node:http";
 import type { AuthorizationRequest } from "../../access/gate.ts";
 import { CallTimes } from "../../contract/metrics/call-times.ts";
@@ -10,6 +11,7 @@ import type { TlsPort } from "../../http/server.ts";
 import { FIXED_VERBOSITY, type Verbosity } from "../../http/verbosity.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import type { Agent } from "../agent-types.ts";
+import type { ImageEndpoint } from "../images/endpoint.ts";
 import type { TaskLogs } from "../logs/task-logs.ts";
 import type { ContainerPath } from "../supervisor/container-call-types.ts";
 import type { AgentAccess, ApiClient } from "./auth.ts";
@@ -32,6 +34,8 @@ export interface AgentHttpOptions {
   readonly workDirectory: string;
   /** If omitted, task output is served without an index. */
   readonly logs?: TaskLogs;
+  /** If omitted, the agent transfers no cluster images. */
+  readonly clusterImages?: ImageEndpoint;
   /** Path of the agent's log file, if it has one. Served as AGENT_LOG_PATH. */
   readonly logFile?: string;
   /** The configured addresses of the agent and its masters, as `host` or `host:port`. */

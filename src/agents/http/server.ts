@@ -4,11 +4,13 @@
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
 import { AGENT_PATHS, type AgentPathSpec } from "../../contract/calls/agent-calls.ts";
+import { AGENT_IMAGES_PATH } from "../../contract/images/api.ts";
 import { createOriginGuard, type OriginGuard } from "../../http/origin-guard.ts";
 import { TUNNEL_PATH } from "../../http/port-connection.ts";
 import { methodNotAllowed, PATH_NOT_FOUND, RECOVERING, sendText } from "../../http/responses.ts";
 import { matchRoute } from "../../http/routes.ts";
 import { createHttpServer } from "../../http/server.ts";
+import { serveImages } from "../images/endpoint.ts";
 import { AGENT_CONNECTIONS_MAX } from "../limits.ts";
 import { type AgentApi, type AgentHttpOptions, apiForClient, createAgentApi } from "./api.ts";
 import { type AgentRealm, authenticate } from "./auth.ts";
@@ -95,6 +97,9 @@ async function route(
     sendText(response, { status: 403, text: rejection });
     return;
   }
+  // A master has authorized the request, and its ticket is the only credential.
+  if (path === AGENT_IMAGES_PATH && api.clusterImages !== undefined)
+    return await serveImages(api.clusterImages, request, response, () => api.disableTimeout(request));
   // Authentication needs the executor's record, and an executor that is rejected exits.
   if (path === EXECUTOR_PATH && api.agent.isRecovering) {
     sendText(response, RECOVERING);

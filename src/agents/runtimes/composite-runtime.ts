@@ -63,6 +63,9 @@ export function createCompositeRuntime(images: Runtime, plain: Runtime): Runtime
       owners.delete(id);
       await onAll(candidates, (runtime) => runtime.remove(id));
     },
+    get images() {
+      return images.images;
+    },
     pruneImages: async (excluded) => (await images.pruneImages?.(excluded)) ?? [],
     async list() {
       const lists = await Promise.all(both.map((runtime) => runtime.list()));

@@ -3,6 +3,7 @@
 
 import type { RunTask } from "../../contract/agent-protocol.ts";
 import { durationMs } from "../../contract/durations.ts";
+import type { LaunchImages } from "../../contract/images/frames.ts";
 import type { ExecutorInfo, TaskInfo } from "../../contract/types.ts";
 import type { TaskScope } from "../../kernel/namespaced-names.ts";
 import { type ContainerRecord, isTerminal, type TaskRecord, taskKey } from "../checkpoints/records.ts";
@@ -54,6 +55,7 @@ import { agentStatus } from "./statuses.ts";
 interface ExecutorLaunch {
   readonly group?: string;
   readonly scope?: TaskScope | undefined;
+  readonly images?: LaunchImages | undefined;
 }
 
 /** Ignores a task that the agent already has, because a new leader may send it again. */
@@ -103,12 +105,12 @@ export function runTasks(core: Core, { framework, tasks }: LaunchTasks): void {
 function runCommand(
   core: Core,
   frameworkId: string,
-  { task: info, scope }: RunTask,
+  { task: info, scope, images }: RunTask,
   { task: volumes }: VolumeClaim,
 ): void {
   const placement = createPlacement(core, frameworkId, info.task_id.value);
   const graceMs = durationMs(info.kill_policy?.grace_period, KILL_GRACE_MS);
-  const spec = withVolumes(commandSpec({ ...placement, scope }, info), volumes);
+  const spec = withVolumes(commandSpec({ ...placement, scope, images }, info), volumes);
   const error = validateCommand(spec) ?? validateChecks(info, spec);
   if (error !== null) {
     rejectTask(core, frameworkId, info, `The task cannot be started: ${error}`);
@@ -166,13 +168,13 @@ function startExecutor(
   frameworkId: string,
   info: TaskInfo & { executor: ExecutorInfo },
   claim: VolumeClaim,
-  { group, scope }: ExecutorLaunch,
+  { group, scope, images }: ExecutorLaunch,
 ): void {
   const { executor } = info;
   const executorId = executor.executor_id.value;
   const placement = createPlacement(core, frameworkId, executorId);
   const graceMs = durationMs(executor.shutdown_grace_period, EXECUTOR_SHUTDOWN_GRACE_MS);
-  const spec = withVolumes(executorSpec({ ...placement, scope }, executor, [info]), [
+  const spec = withVolumes(executorSpec({ ...placement, scope, images }, executor, [info]), [
     ...claim.executor,
     ...claim.task,
   ]);

@@ -233,6 +233,8 @@ function handleFrame(core: Core, frame: MasterFrame): void {
       core.clusterRanges = frame.config === null ? [] : [frame.config.range, frame.config.virtualRange];
       return;
     case "network-changes":
+    case "images-plan":
+    case "image-sources":
       return;
     default:
       assertNever(frame);

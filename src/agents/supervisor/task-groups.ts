@@ -3,6 +3,7 @@
 
 import type { RunGroup } from "../../contract/agent-protocol.ts";
 import { durationMs } from "../../contract/durations.ts";
+import type { LaunchImages } from "../../contract/images/frames.ts";
 import type { ExecutorInfo, TaskInfo } from "../../contract/types.ts";
 import type { TaskScope } from "../../kernel/namespaced-names.ts";
 import { randomUuid } from "../../kernel/random.ts";
@@ -36,6 +37,7 @@ interface Group {
   readonly executor: ExecutorInfo;
   readonly tasks: readonly TaskInfo[];
   readonly scope: TaskScope | undefined;
+  readonly images: LaunchImages | undefined;
 }
 
 /** Ignores a group that the agent already has, because a new leader may send it again. */
@@ -52,6 +54,7 @@ export function runGroup(core: Core, frame: RunGroup): void {
     frameworkId,
     executor,
     scope: frame.scope,
+    images: frame.images,
     tasks: tasks.map((task) => ({ ...task, executor })),
   };
   const running = findExecutor(core, frameworkId, executor.executor_id.value);
@@ -92,6 +95,7 @@ function runInCustomExecutor(core: Core, group: Group): void {
       runInExecutor(core, frameworkId, { ...task, executor: group.executor }, claim, {
         group: id,
         scope: group.scope,
+        images: group.images,
       });
   });
   const container = findExecutor(core, frameworkId, group.executor.executor_id.value);
@@ -132,7 +136,7 @@ function runInPod(core: Core, group: Group, running: ContainerRecord | undefined
   }
   const id = randomUuid(core.random);
   const members = commandTasks.map((task, index) =>
-    newMember(core, pod, { id, scope: group.scope }, task, podMemberLimits(task, limits), claims[index]),
+    newMember(core, pod, { ...group, id }, task, podMemberLimits(task, limits), claims[index]),
   );
   const errors = members.map(
     ({ spec }, index) => validateCommand(spec) ?? validateChecks(commandTasks[index] ?? {}, spec),
@@ -195,7 +199,7 @@ function newPod(core: Core, group: Group, limits: ContainerLimits): ContainerRec
 function newMember(
   core: Core,
   pod: ContainerRecord,
-  { id: group, scope }: { readonly id: string; readonly scope: TaskScope | undefined },
+  { id: group, scope, images }: Group & { readonly id: string },
   task: TaskInfo,
   limits: ContainerLimits,
   claim: VolumeClaim | undefined,
@@ -204,7 +208,7 @@ function newMember(
   const placement = createPlacement(core, frameworkId, executorId);
   const inPod = { ...placement, sandbox: nestedSandboxPath(pod.sandbox, placement.containerId), pod };
   const volumes = claim?.task ?? [];
-  const spec = withVolumes(commandSpec({ ...inPod, scope }, task, executorId, limits), volumes);
+  const spec = withVolumes(commandSpec({ ...inPod, scope, images }, task, executorId, limits), volumes);
   const graceMs = durationMs(task.kill_policy?.grace_period, KILL_GRACE_MS);
   return {
     ...newContainer(inPod, executorId, null, spec, graceMs),

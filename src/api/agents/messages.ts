@@ -1,11 +1,13 @@
 // Decodes and validates frames of the agent protocol, and converts the cluster's messages for agents into that
 // protocol.
+
 import { Unpackr } from "msgpackr";
 import type { DrainRequest, FromAgent, RegisterAgent, ToAgent } from "../../contract/agent-protocol.ts";
 import { STATUSES_FRAME_BYTES_MAX } from "../../contract/agent-protocol.ts";
 import { decodeProtobuf, encodeProtobuf } from "../../contract/codec/codec.ts";
 import { taskInfoOf } from "../../contract/codec/encoded.ts";
 import { decodeReports, isReportsFrame, type ReceivedReport } from "../../contract/codec/status-reports.ts";
+import { isImageReport } from "../../contract/images/frames.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import type { ExecutorInfo, FrameworkInfo, KillPolicy } from "../../contract/types.ts";
 import { enumNumbers } from "../../contract/types.ts";
@@ -155,6 +157,9 @@ function isFromAgent(
       return isNetworkStatus(value.status);
     case "network-applied":
       return Number.isSafeInteger(value.barrier);
+    case "images-held":
+    case "image-wanted":
+      return isImageReport(value);
     case "pong":
     case "unregister":
       return true;

@@ -22,6 +22,8 @@ import type { Command, RegisterAgent as RegisterCommand, Rejection } from "../..
 import type { AgentMessage, ConnectionMessage } from "../../state/effects.ts";
 import type { BaseContext } from "../base-context.ts";
 import { registerCommand, reportCommand } from "../convert/agents.ts";
+import type { ImageHolders } from "../images/holders.ts";
+import { withImages } from "../images/lookup.ts";
 import {
   AGENT_COMMANDS_IN_FLIGHT_MAX,
   AGENT_PING_INTERVAL_MS,
@@ -76,6 +78,7 @@ export class AgentSessions {
   private readonly context: BaseContext;
   private readonly secrets: SecretBox | null;
   private readonly links: AgentLinks;
+  private readonly images: ImageHolders | undefined;
   private readonly packr = new Packr({ useRecords: false });
   private readonly byConnection = new Map<string, Session>();
   private readonly byAgent = new Map<AgentId, Session>();
@@ -83,9 +86,14 @@ export class AgentSessions {
   private readonly registering = new Map<AgentId, Session>();
 
   constructor(
-    context: BaseContext & { readonly secrets?: SecretBox | null; readonly agentLinks?: AgentLinks },
+    context: BaseContext & {
+      readonly secrets?: SecretBox | null;
+      readonly agentLinks?: AgentLinks;
+      readonly imageHolders?: ImageHolders;
+    },
   ) {
     this.links = context.agentLinks ?? new AgentLinks();
+    this.images = context.imageHolders;
     this.context = context;
     this.secrets = context.secrets ?? null;
   }
@@ -134,6 +142,7 @@ export class AgentSessions {
       message.kind === "run" &&
       session.launches !== null &&
       !mayHoldSecrets(message) &&
+      !this.context.master.state().images.has(message.framework.principal ?? "") &&
       !mayHaveScope(message, this.context.master.state())
     )
       session.launches.add(message);
@@ -162,7 +171,8 @@ export class AgentSessions {
     if (!("framework" in message) || (frame.kind !== "run" && frame.kind !== "run-group")) return frame;
     const { frameworkId, framework } = message;
     const state = this.context.master.state();
-    return withResolvedSecrets(withScope(frame, state), { frameworkId, framework, state, box: this.secrets });
+    const launch = withImages(withScope(frame, state), state, framework.principal);
+    return withResolvedSecrets(launch, { frameworkId, framework, state, box: this.secrets });
   }
 
   deliverToConnection(connectionId: string, message: ConnectionMessage): void {
@@ -370,6 +380,7 @@ export class AgentSessions {
       statusesMax: STATUSES_PER_FRAME_MAX,
       ...(drain === undefined ? {} : { drain: toDrainRequest(drain) }),
       ...(names === undefined ? {} : { names: names() }),
+      ...(this.images === undefined ? {} : { takesImages: true }),
       ...(session.takesPolicies && policies.length > 0 ? { policies } : {}),
     });
     this.sendRevoked(session, [...this.context.master.state().revokedCertificates.keys()]);
@@ -411,6 +422,8 @@ export class AgentSessions {
   private report(session: Session, agentId: AgentId, message: AgentReport): void {
     if (message.kind === "network-status" && session.network !== null)
       session.network.status = message.status;
+    if (message.kind === "images-held" || message.kind === "image-wanted")
+      this.images?.receive(agentId, message, (frame) => this.sendTo(session, frame));
     const now = this.context.clock.wallMs();
     const command = this.tryDecode(session, () => reportCommand(message, agentId, now));
     if (command === undefined || command === null) return;
@@ -497,6 +510,7 @@ export class AgentSessions {
     if (session.agentId !== null && this.byAgent.get(session.agentId) === session) {
       this.byAgent.delete(session.agentId);
       this.links.remove(session.agentId);
+      this.images?.disconnect(session.agentId);
     }
   }
 

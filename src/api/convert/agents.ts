@@ -63,6 +63,8 @@ export function reportCommand(frame: AgentReport, agentId: AgentId, now: Millis)
       return { kind: "unregister-agent", agentId };
     case "network-status":
       return { kind: "report-network", agentId, report: frame.status };
+    case "images-held":
+    case "image-wanted":
     case "register":
     case "network-applied":
     case "pong":

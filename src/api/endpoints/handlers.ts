@@ -7,6 +7,15 @@ import type { Chunks } from "../../contract/codec/composer.ts";
 import { formatAddress } from "../../kernel/address.ts";
 import { type ApiContext, redirectTo, replyIfConfirmed, unconfirmedReply } from "../context.ts";
 import { empty, legacyJson, longLegacyJson, type Reply, redirect, text } from "../http/reply.ts";
+import {
+  inspectImage,
+  listImages,
+  pruneImages,
+  removeImage,
+  tagImage,
+  untagImage,
+} from "../images/catalog-endpoints.ts";
+import { issueImageTicket, registerImages } from "../images/transfer-endpoints.ts";
 import type { BuildResult } from "../lists/build-queue.ts";
 import { versionInfo } from "../master-info.ts";
 import { visibleMetrics } from "../metrics/member-metrics.ts";
@@ -137,6 +146,14 @@ export const PATH_HANDLERS: Readonly<Record<Exclude<PathName, CallPath>, Endpoin
   "GET /tepui/v1/volumes": listVolumes,
   "POST /tepui/v1/volumes": createVolume,
   "DELETE /tepui/v1/volumes": removeVolume,
+  "GET /tepui/v1/images": listImages,
+  "POST /tepui/v1/images": registerImages,
+  "DELETE /tepui/v1/images": removeImage,
+  "GET /tepui/v1/images/inspect": inspectImage,
+  "PUT /tepui/v1/images/tags": tagImage,
+  "DELETE /tepui/v1/images/tags": untagImage,
+  "POST /tepui/v1/images/prune": pruneImages,
+  "POST /tepui/v1/images/tickets": issueImageTicket,
   "POST /tepui/v1/certificates": issueCertificate,
   "GET /tepui/v1/certificates": listCertificates,
   "POST /tepui/v1/revoked-certificates": revokeCertificates,

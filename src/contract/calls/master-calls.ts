@@ -219,6 +219,15 @@ export const MASTER_PATHS = {
   "GET /tepui/v1/volumes": { servedBy: "leader", needs: [] },
   "POST /tepui/v1/volumes": { servedBy: "leader", needs: [] },
   "DELETE /tepui/v1/volumes": { servedBy: "leader", needs: [] },
+  /** The handlers authorize by the images' owner. */
+  "GET /tepui/v1/images": { servedBy: "leader", needs: [] },
+  "POST /tepui/v1/images": { servedBy: "leader", needs: [] },
+  "DELETE /tepui/v1/images": { servedBy: "leader", needs: [] },
+  "GET /tepui/v1/images/inspect": { servedBy: "leader", needs: [] },
+  "PUT /tepui/v1/images/tags": { servedBy: "leader", needs: [] },
+  "DELETE /tepui/v1/images/tags": { servedBy: "leader", needs: [] },
+  "POST /tepui/v1/images/prune": { servedBy: "leader", needs: [] },
+  "POST /tepui/v1/images/tickets": { servedBy: "leader", needs: [] },
   /** The most recent operator actions. */
   "GET /tepui/v1/orders": { servedBy: "leader", needs: ["get_endpoints"] },
   /** `…/NAME`: the frameworks' key-value stores. */

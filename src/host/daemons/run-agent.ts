@@ -1,5 +1,6 @@
 // Runs an agent process: wires the supervisor to the real clock, disk, network and container runtime, and starts the
 // HTTP server.
+
 import { chmod, mkdir } from "node:fs/promises";
 import type { IncomingMessage } from "node:http";
 import { join, resolve } from "node:path";
@@ -11,6 +12,7 @@ import type { ClusterNetwork } from "../../agents/cluster-network/cluster-networ
 import { type DetectedMachine, detectMachine } from "../../agents/detect-machine.ts";
 import { createFetcher } from "../../agents/fetcher/fetcher.ts";
 import { type AgentHttp, startAgentHttp } from "../../agents/http/server.ts";
+import type { ImagePeers } from "../../agents/images/local-images.ts";
 import { TaskLogs } from "../../agents/logs/task-logs.ts";
 import { monitorFirewall } from "../../agents/networks/firewall-monitor.ts";
 import { HostResolver } from "../../agents/networks/host-resolver.ts";
@@ -35,6 +37,7 @@ import { certificateFiles, watchExpiries } from "../auth/expiries.ts";
 import { warnIfInsecure } from "../auth/insecure-warning.ts";
 import { agentResources } from "../config/agent-resources.ts";
 import { domainInfo } from "../config/domain.ts";
+import { openClusterImages } from "../containers/cluster-images.ts";
 import { openClusterNetwork } from "../containers/cluster-network.ts";
 import { type ImageGcOptions, startImageCollector } from "../containers/image-collector.ts";
 import { openContainerDnsRelay } from "../dns/container-relay.ts";
@@ -136,7 +139,8 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
   const gpus = await findGpus(config);
   const offersGpus = config.runtime.kind === "containerd" && config.runtime.isolation?.cdiDirs !== undefined;
   const machine = { ...(await detectMachine(workDirectory)), gpus: offersGpus ? gpus.length : 0 };
-  const runtime = await buildRuntime(config, join(workDirectory, "runtime"));
+  const clusterImages = await openClusterImages(workDirectory, tls, config.logger);
+  const runtime = await buildRuntime(config, join(workDirectory, "runtime"), clusterImages.images);
   const identity = await readMachineIdentity();
   const steadyMs = await openSteadyClock(workDirectory, identity.bootId);
   const access = await openAccess(config, workDirectory, tls, () => agent);
@@ -161,6 +165,7 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
     logger: config.logger,
   });
   const agent = buildAgent(config, {
+    images: clusterImages.images,
     logs,
     ...{
       machine,
@@ -179,6 +184,7 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
     onRevoked: access.onRevoked,
   });
   const http = await startAgentHttp({
+    clusterImages,
     agent,
     logs,
     version: packageVersion(),
@@ -248,7 +254,7 @@ async function openAccess(
 }
 
 interface AgentParts
-  extends Pick<AgentOptions, "runtime" | "network" | "issueToken" | "onDnsConfig" | "onRevoked"> {
+  extends Pick<AgentOptions, "runtime" | "images" | "network" | "issueToken" | "onDnsConfig" | "onRevoked"> {
   readonly clusterNetwork: ClusterNetwork;
   readonly logs: TaskLogs;
   readonly nameServers: DnsServers;
@@ -342,6 +348,7 @@ async function findGpus({ runtime, logger }: AgentConfig): Promise<readonly stri
 export async function buildRuntime(
   config: Pick<AgentConfig, "runtime" | "logger" | "switchUser">,
   directory: string,
+  peers?: ImagePeers,
 ): Promise<Runtime> {
   const { runtime, logger, switchUser } = config;
   const processDirectory = join(directory, "process");
@@ -368,6 +375,7 @@ export async function buildRuntime(
     ...(runtime.snapshotter === null ? {} : { snapshotter: runtime.snapshotter }),
     ...(runtime.isolation === undefined ? {} : { isolation: runtime.isolation }),
     registries: { hostsDir: runtime.registryHosts, dockerConfig: runtime.dockerConfig },
+    peers,
     directory: join(directory, "containerd"),
     cgroups,
     logger,

@@ -4,6 +4,7 @@
 import { emptyCapabilityCounts } from "../../allocator/capabilities.ts";
 import { detachString } from "../../kernel/detach-string.ts";
 import type { ExecutorId, FrameworkId, TaskId } from "../../kernel/ids.ts";
+import { imageReader } from "../images/snapshot.ts";
 import type {
   AccessToken,
   Agent,
@@ -63,6 +64,7 @@ const readers: ReadonlyMap<number, UnitReader> = new Map<number, UnitReader>([
     TAGS.offersOfFramework,
     (draft, ids: readonly Offer["id"][]) => addKeys(requireParent(draft.framework).offers, ids),
   ],
+  imageReader,
   [TAGS.namedVolumes, ({ state }, list: readonly NamedVolume[]) => addById(state.namedVolumes, list)],
   [TAGS.agent, addAgent],
   [TAGS.tasksOnAgent, enterFrameworkOnAgent],

@@ -81,6 +81,8 @@ export const TAGS = {
   /** One framework's stated demand, and one preemption. */
   statement: 90,
   preemption: 91,
+  /** [owner, cluster image]. */
+  image: 100,
 } as const;
 
 /** Maximum number of list items per unit. */

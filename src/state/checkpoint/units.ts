@@ -4,6 +4,7 @@
 
 import { compactStatuses, withCompactStatuses } from "../compact-statuses.ts";
 import { WALL_TIME_SINCE } from "../format.ts";
+import { imageUnits } from "../images/snapshot.ts";
 import type { Agent, ClusterState, Framework, Task, TaskStatus } from "../model.ts";
 import { namespaceUnits } from "../namespaces/snapshot.ts";
 import { networkUnits } from "../network/snapshot.ts";
@@ -34,6 +35,7 @@ export function* unitsOf(state: ClusterState, images: BeforeImages): Generator<U
   yield* unitsOfList(TAGS.certificates, images.list(state.certificates, valuesOf));
   yield* unitsOfList(TAGS.revokedCertificates, images.list(state.revokedCertificates, valuesOf));
   yield* unitsOfList(TAGS.namedVolumes, images.list(state.namedVolumes, valuesOf));
+  yield* imageUnits(images.list(state.images, valuesOf));
   yield* networkUnits(allocation, state.network, images);
   yield* preemptionUnits(state.preemption, images);
   images.enter(SECTIONS.allocator);

@@ -1,4 +1,5 @@
 // The registry of all event kinds.
+import { IMAGE_EVENTS } from "../images/events.ts";
 import { VOLUME_EVENTS } from "../named-volumes/events.ts";
 import { NAMESPACE_EVENTS } from "../namespaces/events.ts";
 import { PREEMPTION_EVENTS } from "../preemption/events.ts";
@@ -28,4 +29,5 @@ export const EVENT_KINDS: EventKinds = {
   ...STORE_EVENTS,
   ...TASK_EVENTS,
   ...VOLUME_EVENTS,
+  ...IMAGE_EVENTS,
 };

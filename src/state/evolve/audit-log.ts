@@ -25,7 +25,8 @@ export function recordOperatorAction(state: ClusterState, event: Event, by: stri
       via: by,
     });
   const about = auditSubjects(event)?.slice(0, ACTION_SUBJECTS_MAX);
-  if (about !== undefined) append(state, { at: state.wall, by, kind, about });
+  const actor = "user" in event && event.user !== undefined ? { by: event.user, via: by } : { by };
+  if (about !== undefined) append(state, { at: state.wall, ...actor, kind, about });
 }
 
 function append(state: ClusterState, action: OperatorAction): void {

@@ -10,6 +10,7 @@ import { mastersTooOld } from "../decide/format.ts";
 import { decideUpdateQuotas } from "../decide/quotas.ts";
 import type { Event } from "../events.ts";
 import { USER_NAMESPACES_SINCE } from "../format.ts";
+import { imagesOf } from "../images/catalog.ts";
 import type { ClusterState } from "../model.ts";
 import { unlistedRoles } from "../policy.ts";
 import { NAMESPACE_MEMBERS_MAX, NAMESPACES_MAX } from "./limits.ts";
@@ -137,6 +138,7 @@ function describeContents(state: ClusterState, namespace: string): readonly stri
     volumes: namesInside(
       [...state.namedVolumes.values()].filter(({ owner }) => owner === namespaceOwner(namespace)),
     ),
+    images: imagesOf(state, namespaceOwner(namespace)).map(({ id, tags }) => tags[0]?.name ?? id),
     networks: namesInside(state.network.networks.values()),
   };
   return Object.entries(contents)

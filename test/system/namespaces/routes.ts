@@ -94,6 +94,7 @@ function historySuffixes({ agentId, frameworkId }: Work): readonly string[] {
   );
 }
 
+const IMAGE_QUERY = `?namespace=${MARKER}&reference=web&tag=web:2`;
 const WHY_SUBJECTS = ["marathon", "marathon&needs=cpus:9;disk:1050", "shop"];
 
 export function masterPaths(work: Work): Probes {
@@ -142,6 +143,15 @@ export function masterPaths(work: Work): Probes {
     }),
     "POST /tepui/v1/virtual-addresses": { access: "other", body: { name: `db.${MARKER}`, ports: [] } },
     ...all("other", "DELETE /tepui/v1/virtual-addresses, POST /tepui/v1/volumes, DELETE /tepui/v1/volumes"),
+    ...all("other", "GET /tepui/v1/images, GET /tepui/v1/images/inspect", { suffixes: [IMAGE_QUERY] }),
+    ...all("developer", "POST /tepui/v1/images, DELETE /tepui/v1/images, POST /tepui/v1/images/prune", {
+      suffixes: [IMAGE_QUERY],
+    }),
+    ...all(
+      "developer",
+      "PUT /tepui/v1/images/tags, DELETE /tepui/v1/images/tags, POST /tepui/v1/images/tickets",
+      { suffixes: [IMAGE_QUERY] },
+    ),
     ...all("cluster", "ANY /flags, ANY /logging/toggle, ANY /files/browse, ANY /files/read"),
     ...all("cluster", "ANY /files/download, POST /tepui/v1/members, ANY /tepui/v1/agent"),
     ...all("cluster", "POST /tepui/v1/certificates, GET /tepui/v1/certificates"),

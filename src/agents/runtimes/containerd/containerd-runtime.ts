@@ -6,6 +6,7 @@ import { join, resolve } from "node:path";
 import { status } from "@grpc/grpc-js";
 import { asId, type ContainerId } from "../../../kernel/ids.ts";
 import type { Clock, Logger, Timer } from "../../../kernel/ports.ts";
+import type { ImagePeers, LocalImages } from "../../images/local-images.ts";
 import {
   type ContainerControls,
   type ContainerExit,
@@ -74,6 +75,8 @@ export interface ContainerdRuntimeOptions {
   readonly snapshotter?: string;
   /** Defaults to the standard locations of containerd and Docker. */
   readonly registries?: RegistrySettings;
+  /** The source of cluster images that this agent lacks. */
+  readonly peers?: ImagePeers | undefined;
   /** The agent's device and seccomp settings. */
   readonly isolation?: Isolation;
   /** Absolute path of the state directory. Must survive restarts and must not be shared with another agent. */
@@ -175,6 +178,7 @@ class ContainerdRuntime implements Runtime {
       namespace,
       snapshotter,
       registries,
+      peers: this.#options.peers,
       directory,
       isolation,
       cgroups,
@@ -393,6 +397,10 @@ class ContainerdRuntime implements Runtime {
     return this.#guarded((state) =>
       state.execs.has(id) ? state.execs.remove(id) : this.#removeAll(state, id),
     );
+  }
+
+  get images(): LocalImages | undefined {
+    return this.#state?.session.images.cluster;
   }
 
   pruneImages(excluded: readonly string[]): Promise<readonly string[]> {

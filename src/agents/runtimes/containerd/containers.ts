@@ -35,6 +35,7 @@ import {
 import { toExecFailure } from "./exec-failure.ts";
 import { readImageRecord, writeImageRecord } from "./image-record.ts";
 import type { ReadyImage } from "./images/image-store.ts";
+import { ensureLaunchImage } from "./images/launch-image.ts";
 import { cgroupDirsOf, type Session } from "./session.ts";
 import { containerOptions } from "./spec/container-options.ts";
 import { copyFromImage } from "./spec/copy-from-image.ts";
@@ -71,13 +72,12 @@ export async function startContainer(
   };
   // Checked here for image archives, and again before mounting, because a pull can be slow.
   await assertHostPaths(spec.policy);
-  const image = await session.images.ensure(
-    spec.image,
-    spec.pullAlways === true ? "always" : "if-missing",
+  const image = await ensureLaunchImage(
+    session.images,
+    spec,
+    { name: spec.image, logins: spec.imageLogins, pull: spec.pullAlways === true ? "always" : "if-missing" },
     withoutSlot,
     (line) => void report(line),
-    spec.imageLogins,
-    spec.policy?.namespace.name,
   );
   if (image.settings.warning !== undefined) await report(`Warning: ${image.settings.warning}`);
   await session.cgroups.prepare(group);

@@ -1,10 +1,12 @@
 // The resources of a started containerd runtime: the connection, snapshotter, image store and cgroup layout.
+
 import { existsSync } from "node:fs";
 import { access } from "node:fs/promises";
 import { join, relative } from "node:path";
 import { status } from "@grpc/grpc-js";
 import type { ContainerId } from "../../../kernel/ids.ts";
 import type { Logger } from "../../../kernel/ports.ts";
+import type { ImagePeers } from "../../images/local-images.ts";
 import { AgentCgroups, agentKeyOf } from "../cgroups/agent-cgroups.ts";
 import { taskOomScoreAdj } from "../oom-score.ts";
 import { containerCgroup, legacyParent } from "./cgroup-paths.ts";
@@ -30,6 +32,7 @@ export interface SessionOptions {
   /** If undefined: overlayfs if it works, otherwise native. */
   readonly snapshotter: string | undefined;
   readonly registries: RegistrySettings;
+  readonly peers?: ImagePeers | undefined;
   readonly directory: string;
   readonly isolation: Isolation;
   /** The agent's cgroups, if it has several runtimes. */
@@ -85,7 +88,7 @@ export async function openSession(options: SessionOptions): Promise<Session> {
     const agentKey = agentKeyOf(options.directory);
     const records = await openRecordStore(options.directory);
     const outputScript = await writeOutputScript(options.directory);
-    const images = createImageStore(connection, snapshotter, options.registries);
+    const images = createImageStore(connection, snapshotter, options.registries, options.peers);
     const cgroups = options.cgroups ?? new AgentCgroups(options.directory, options.logger);
     await cgroups.start();
     const limitSwap = canLimitSwap(cgroups);

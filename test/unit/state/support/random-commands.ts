@@ -36,6 +36,7 @@ import {
   scalars,
   taskSpec,
 } from "./cluster.ts";
+import { changeImages } from "./images.ts";
 import { changeNamespaces } from "./namespaces.ts";
 import { changeNetwork, randomNetworkRequest } from "./network.ts";
 import { runPreemption, stateDemand } from "./preemption.ts";
@@ -111,7 +112,10 @@ const ACTIONS: readonly (readonly [number, Action])[] = [
   [26, (cluster) => void cluster.allocate()],
   [46, accept],
   [48, decline],
-  [49, (cluster, a, b, c) => (b % 3 === 0 ? changeNamedVolumes(cluster, a, c) : operate(cluster, a, b, c))],
+  [
+    49,
+    (cluster, a, b, c) => (b % 3 === 0 ? changeVolumesAndImages(cluster, a, c) : operate(cluster, a, b, c)),
+  ],
   [67, update],
   [77, acknowledge],
   [79, kill],
@@ -278,8 +282,9 @@ function withoutNamedVolumes(resources: Resources): Resources {
   return resources.filter(({ meta }) => !meta.includes(NAMED_VOLUMES_ROLE));
 }
 
-/** Older formats do not support named volumes. */
-function changeNamedVolumes(cluster: Cluster, a: number, c: number): void {
+/** Older formats support neither named volumes nor images. */
+function changeVolumesAndImages(cluster: Cluster, a: number, c: number): void {
+  changeImages(cluster, a, c);
   const volume = { owner: "", name: `data-${a % 5}`, askedBy: "ops" };
   if (c % 2 === 0) cluster.try({ kind: "remove-volume", ...volume });
   else cluster.try({ kind: "create-volume", ...volume, sizeMb: 8, agentId: null });

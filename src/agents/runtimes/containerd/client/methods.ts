@@ -268,12 +268,10 @@ export const updateImage = method<UpdateImage, object>(
   "UpdateImageResponse",
 );
 
-export const contentInfo = method<{ readonly digest: string }, object>(
-  content,
-  "Info",
-  "ContentInfoRequest",
-  "ContentInfoResponse",
-);
+export const contentInfo = method<
+  { readonly digest: string },
+  { readonly info: { readonly labels: Labels } | null }
+>(content, "Info", "ContentInfoRequest", "ContentInfoResponse");
 interface UpdateContent {
   readonly info: { readonly digest: string; readonly labels: Labels };
   readonly updateMask: { readonly paths: readonly string[] };

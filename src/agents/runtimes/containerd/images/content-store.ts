@@ -25,10 +25,19 @@ export type BlobSource = (target: Uint8Array, offset: number) => Promise<void>;
 
 /** Reads a blob into memory; the caller must check its size first. Rejects with a ServiceError if it does not exist. */
 export async function readWholeBlob(connection: Connection, blob: Descriptor): Promise<Uint8Array> {
-  const stream = connection.readStream(readContent, { digest: blob.digest, offset: 0, size: blob.size });
   const chunks: Uint8Array[] = [];
-  for await (const { data } of stream as AsyncIterable<{ data: Uint8Array }>) chunks.push(data);
+  for await (const chunk of streamBlob(connection, blob)) chunks.push(chunk);
   return Buffer.concat(chunks);
+}
+
+export async function* streamBlob(connection: Connection, blob: Descriptor): AsyncGenerator<Uint8Array> {
+  const stream = connection.readStream(readContent, { digest: blob.digest, offset: 0, size: blob.size });
+  try {
+    for await (const { data } of stream as AsyncIterable<{ data: Uint8Array }>) yield data;
+  } finally {
+    // Canceling an unfinished call emits an error.
+    stream.on("error", () => undefined).cancel();
+  }
 }
 
 /** Writes the blob unless it already exists. Either way, adds it to the lease and sets the labels. */
@@ -40,7 +49,7 @@ export async function storeBlob(
   source: BlobSource,
 ): Promise<void> {
   const exists =
-    (await hasBlob(connection, blob.digest)) ||
+    (await labelsOfBlob(connection, blob.digest)) !== undefined ||
     (await writeBlob(connection, lease, blob, labels, source)) === "already-exists";
   if (exists) {
     const resource = { id: blob.digest, type: "content" };
@@ -56,12 +65,12 @@ export async function labelBlob(connection: Connection, digest: string, labels: 
   await connection.call(updateContent, { info: { digest, labels }, updateMask: { paths } });
 }
 
-async function hasBlob(connection: Connection, digest: string): Promise<boolean> {
+/** Returns undefined if the blob does not exist. */
+export async function labelsOfBlob(connection: Connection, digest: string): Promise<Labels | undefined> {
   try {
-    await connection.call(contentInfo, { digest });
-    return true;
+    return (await connection.call(contentInfo, { digest })).info?.labels ?? {};
   } catch (error) {
-    if (isNotFound(error)) return false;
+    if (isNotFound(error)) return undefined;
     throw error;
   }
 }

@@ -4,17 +4,28 @@ import { stat } from "node:fs/promises";
 import { arch } from "node:os";
 import { type ServiceError, status } from "@grpc/grpc-js";
 import { isArchivePath, normalizeReference } from "../../../../contract/container-options/image-reference.ts";
+import type { LaunchImage } from "../../../../contract/images/frames.ts";
 import { OutgoingClient } from "../../../../http/outgoing/client.ts";
+import { errorMessage } from "../../../../kernel/errors.ts";
+import { namespaceOwner } from "../../../../kernel/namespaced-names.ts";
 import { IMAGE_NOT_FOUND, IMAGE_UNUSABLE } from "../../../../kernel/task-messages.ts";
+import type { ImagePeers, LocalImages } from "../../../images/local-images.ts";
 import { RuntimeFailure, type WithoutSlot } from "../../../runtime.ts";
 import { CONCURRENT_PULLS_MAX, IMAGE_IN_USE_MS } from "../../limits.ts";
 import { Semaphore } from "../../semaphore.ts";
 import { type Connection, ignoreAlreadyExists, isNotFound, isStatus } from "../client/connection.ts";
 import { createImage, type Descriptor, getImage } from "../client/methods.ts";
+import { ContainerdImages } from "./cluster/containerd-images.ts";
 import { readWholeBlob } from "./content-store.ts";
 import { type ImageSettings, type Platform, readImage } from "./documents.ts";
 import { type ImageArchive, openArchive } from "./oci-archive.ts";
-import { privateName, publicName } from "./private-names.ts";
+import {
+  clusterName,
+  digestOfClusterName,
+  isReservedName,
+  privateName,
+  publicName,
+} from "./private-names.ts";
 import { pruneImages } from "./prune.ts";
 import { pullImage } from "./pull.ts";
 import { type ProgressListener, PullProgress } from "./pull-progress.ts";
@@ -48,6 +59,9 @@ export interface ImageStore {
     dockerConfig?: string,
     namespace?: string,
   ): Promise<ReadyImage>;
+  /** Like `ensure` for a cluster image, which it fetches from another agent if necessary. */
+  ensureHeld(reference: string, image: LaunchImage, withoutSlot: WithoutSlot): Promise<ReadyImage>;
+  readonly cluster: LocalImages;
   /**
    * Removes unused images.
    * @returns their names
@@ -64,6 +78,7 @@ export function createImageStore(
   connection: Connection,
   snapshotter: string,
   registries: RegistrySettings,
+  peers?: ImagePeers,
 ): ImageStore {
   const platform = { os: "linux", architecture: ARCHITECTURES[arch()] ?? arch() };
   const known = new Map<string, string>();
@@ -86,7 +101,7 @@ export function createImageStore(
   };
   const archiveOnce = singleFlight((path) => ensureArchive(connection, platform, path, known, find));
   const pullOnce = singleFlight(async (pullKey) => {
-    const [name = "", dockerConfig]: readonly (string | undefined)[] = JSON.parse(pullKey);
+    const [name = "", dockerConfig, owner = ""]: readonly (string | undefined)[] = JSON.parse(pullKey);
     const settings = { ...registries, dockerConfig: dockerConfig ?? registries.dockerConfig };
     const pull = () =>
       pullImage(
@@ -95,7 +110,7 @@ export function createImageStore(
         platform,
         name,
         settings,
-        { http, signal: closing.signal },
+        { http, signal: closing.signal, access: { owner, isPrivate: owner !== "" } },
         progress.reporterFor(name),
       );
     await slots.run(() => withPullErrors(name, pull));
@@ -107,24 +122,62 @@ export function createImageStore(
     ensure: async (image, pull, withoutSlot, report = () => undefined, dockerConfig, namespace) => {
       if (isArchivePath(image)) return await archiveOnce(image);
       const shared = normalizeReference(image);
-      if (publicName(shared) !== shared) throw notFound(image, "the name is reserved");
+      if (isReservedName(shared)) throw notFound(image, "the name is reserved");
       const name =
         namespace === undefined || dockerConfig === undefined ? shared : privateName(namespace, shared);
       const cached = async () =>
         (await findCached(name)) ?? (name === shared ? undefined : await findCached(shared));
       const found = pull === "always" ? undefined : await cached();
-      const pullKey = JSON.stringify(dockerConfig === undefined ? [name] : [name, dockerConfig]);
+      const owner = name === shared ? "" : namespaceOwner(namespace ?? "");
+      const pullKey = JSON.stringify(dockerConfig === undefined ? [name] : [name, dockerConfig, owner]);
       return found ?? (await withoutSlot(() => progress.during(name, report, () => pullOnce(pullKey))));
     },
-    prune: async (excluded) => {
-      const isRecent = (name: string) =>
-        performance.now() - (usedMs.get(name) ?? Number.NEGATIVE_INFINITY) < IMAGE_IN_USE_MS;
-      const removed = await pruneImages({ connection, excluded, isRecent });
-      for (const name of removed) usedMs.delete(name);
-      return removed;
-    },
+    ensureHeld: (reference, image, withoutSlot) =>
+      ensureHeld({ find: findOnce, peers }, reference, image, withoutSlot),
+    cluster: new ContainerdImages({ connection, snapshotter, platform, registries, http, slots }),
+    prune: (excluded) => prune(connection, excluded, usedMs, peers),
     close: () => closing.abort(),
   };
+}
+
+async function ensureHeld(
+  {
+    find,
+    peers,
+  }: {
+    readonly find: (name: string) => Promise<ReadyImage | undefined>;
+    readonly peers: ImagePeers | undefined;
+  },
+  reference: string,
+  { digest, origin }: LaunchImage,
+  withoutSlot: WithoutSlot,
+): Promise<ReadyImage> {
+  const cached = await find(clusterName(digest));
+  if (cached !== undefined) return cached;
+  await withoutSlot(async () => await peers?.fetch(digest, origin === undefined)).catch((error: unknown) => {
+    throw notFound(reference, errorMessage(error), error);
+  });
+  const image = await find(clusterName(digest));
+  if (image === undefined) throw notFound(reference, "the image was removed from the cluster");
+  return image;
+}
+
+/** @param usedMs when each image was last used */
+async function prune(
+  connection: Connection,
+  excluded: readonly string[],
+  usedMs: Map<string, number>,
+  peers: ImagePeers | undefined,
+): Promise<readonly string[]> {
+  const isNeeded = (name: string) => {
+    const digest = digestOfClusterName(name);
+    if (digest !== undefined && peers?.isKept(digest) !== false) return true;
+    return performance.now() - (usedMs.get(name) ?? Number.NEGATIVE_INFINITY) < IMAGE_IN_USE_MS;
+  };
+  const removed = await pruneImages({ connection, excluded, isNeeded });
+  for (const name of removed) usedMs.delete(name);
+  peers?.onPruned(removed.flatMap((name) => digestOfClusterName(name) ?? []));
+  return removed;
 }
 
 /** Concurrent calls with the same key share one promise. */
@@ -137,7 +190,7 @@ function singleFlight<T>(work: (key: string) => Promise<T>): (key: string) => Pr
   };
 }
 
-async function withPullErrors(name: string, pull: () => Promise<void>): Promise<void> {
+async function withPullErrors(name: string, pull: () => Promise<unknown>): Promise<void> {
   try {
     await pull();
   } catch (error) {
@@ -218,7 +271,7 @@ async function importArchive(connection: Connection, archive: ImageArchive, name
   });
   await withLease(connection, async (lease) => {
     // The image name points directly to the manifest, so the archive's indexes are not stored.
-    await storeImage(connection, lease, { ...archive.content, indexes: [] }, open);
+    await storeImage(connection, lease, { ...archive.content, indexes: [] }, { open });
     const image = { name, target: archive.content.manifest };
     await ignoreAlreadyExists(connection.call(createImage, { image }));
   });

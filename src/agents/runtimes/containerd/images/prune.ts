@@ -10,8 +10,8 @@ export interface PruneOptions {
   readonly connection: Connection;
   /** Image references, in the form that tasks use. */
   readonly excluded: readonly string[];
-  /** Whether a container may be about to be created from the image. */
-  readonly isRecent: (image: string) => boolean;
+  /** Whether the cluster relies on the image, or a container may be about to be created from it. */
+  readonly isNeeded: (image: string) => boolean;
 }
 
 /**
@@ -21,7 +21,7 @@ export interface PruneOptions {
 export async function pruneImages({
   connection,
   excluded,
-  isRecent,
+  isNeeded,
 }: PruneOptions): Promise<readonly string[]> {
   // List images before containers, so that an image added in between is not pruned.
   const { images } = await connection.call(listImages, { filters: [] });
@@ -31,7 +31,7 @@ export async function pruneImages({
   }
   const unused = images
     .map(({ name }) => name)
-    .filter((name) => !inUse.has(name) && !inUse.has(publicName(name)) && !isRecent(name));
+    .filter((name) => !inUse.has(name) && !inUse.has(publicName(name)) && !isNeeded(name));
   for (const [i, name] of unused.entries()) {
     // The last deletion waits for garbage collection.
     await ignoreNotFound(connection.call(deleteImage, { name, sync: i === unused.length - 1 }));

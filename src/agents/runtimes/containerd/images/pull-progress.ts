@@ -42,7 +42,7 @@ export interface PullReporter {
    * Returns a wrapper that counts the bytes read from a source.
    * @param layers all layers that may need to be downloaded
    */
-  downloads(layers: readonly Descriptor[]): (source: BlobSource) => BlobSource;
+  downloads(layers: readonly Descriptor[]): (source: BlobSource, blob: Descriptor) => BlobSource;
   done(): void;
 }
 

@@ -5,13 +5,20 @@ import { parseReference } from "../../../../contract/container-options/image-ref
 import { PULL_LEASE_MS } from "../../limits.ts";
 import { type Connection, isAlreadyExists, isNotFound } from "../client/connection.ts";
 import { createImage, type Descriptor, updateImage } from "../client/methods.ts";
-import { readWholeBlob } from "./content-store.ts";
-import { type Platform, readImage } from "./documents.ts";
+import { labelsOfBlob, readWholeBlob } from "./content-store.ts";
+import { type ImageContent, type Platform, readImage } from "./documents.ts";
+import { type BlobAccess, mayReuse, verifyDiffIds } from "./possession.ts";
 import { publicName } from "./private-names.ts";
 import type { PullReporter } from "./pull-progress.ts";
 import { openRepository, type PullContext, type RegistrySettings } from "./registry/repository.ts";
 import { type OpenBlob, storeImage } from "./store-image.ts";
 import { labelSnapshotRef, unpackLayers, withLease } from "./unpack.ts";
+
+export interface PullOptions extends Pick<PullContext, "http" | "signal"> {
+  readonly access: BlobAccess;
+  /** Names the stored image. By default it gets the name that was pulled. */
+  readonly publish?: (content: ImageContent) => Promise<void>;
+}
 
 /**
  * Rejects with an Error that states the cause, or with a ServiceError from containerd.
@@ -23,10 +30,10 @@ export async function pullImage(
   platform: Platform,
   name: string,
   settings: RegistrySettings,
-  { http, signal }: Pick<PullContext, "http" | "signal">,
+  { http, signal, access, publish }: PullOptions,
   progress: PullReporter,
-): Promise<void> {
-  const stored = (document: Descriptor) => readStored(connection, document);
+): Promise<{ readonly content: ImageContent; readonly target: Descriptor }> {
+  const stored = (document: Descriptor) => readStored(connection, document, access);
   const context = { http, signal, stored, report: progress.report };
   const repository = await openRepository(parseReference(publicName(name)), settings, context);
   const { target, bytes } = await repository.resolve();
@@ -41,42 +48,51 @@ export async function pullImage(
     const document = documents.get(blob.digest);
     if (document !== undefined) return inMemory(document);
     const download = repository.download(blob);
-    return { read: counted(download.read), close: () => download.close() };
+    return { read: counted(download.read, blob), close: () => download.close() };
   };
   const store = async (lease: string): Promise<void> => {
     let isUnpacked = false;
     // Unpack each layer while later layers download. An unpack error is ignored here, because it recurs when the image
     // is used.
-    await storeImage(connection, lease, content, open, async (stored) => {
+    await storeImage(connection, lease, content, { open, access }, async (stored) => {
       isUnpacked = await unpackLayers(connection, snapshotter, lease, content, stored).then(
         () => true,
         () => false,
       );
     });
+    await verifyDiffIds(connection, content);
     if (isUnpacked) await labelSnapshotRef(connection, snapshotter, content);
-    await nameImage(connection, name, target);
+    await (publish?.(content) ?? nameImage(connection, name, target));
   };
   await withLease(connection, store, PULL_LEASE_MS);
   progress.done();
+  return { content, target };
 }
 
-async function readStored(connection: Connection, document: Descriptor): Promise<Uint8Array | null> {
+async function readStored(
+  connection: Connection,
+  document: Descriptor,
+  access: BlobAccess,
+): Promise<Uint8Array | null> {
   try {
-    return await readWholeBlob(connection, document);
+    const labels = await labelsOfBlob(connection, document.digest);
+    return labels !== undefined && mayReuse(labels, access)
+      ? await readWholeBlob(connection, document)
+      : null;
   } catch (error) {
     if (isNotFound(error)) return null;
     throw error;
   }
 }
 
-function inMemory(bytes: Uint8Array): OpenBlob {
+export function inMemory(bytes: Uint8Array): OpenBlob {
   const read = async (target: Uint8Array, offset: number) =>
     target.set(bytes.subarray(offset, offset + target.length));
   return { read, close: () => undefined };
 }
 
 /** Creates the image name, or points an existing name to the new target. */
-async function nameImage(connection: Connection, name: string, target: Descriptor): Promise<void> {
+export async function nameImage(connection: Connection, name: string, target: Descriptor): Promise<void> {
   try {
     await connection.call(createImage, { image: { name, target } });
   } catch (error) {

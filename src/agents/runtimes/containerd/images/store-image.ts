@@ -1,34 +1,43 @@
 // Writes an image's blobs to containerd's content store, with the reference labels for garbage collection. The caller
 // holds a lease and creates the image name afterwards.
+
 import { CONCURRENT_LAYERS_MAX } from "../../limits.ts";
 import { Semaphore } from "../../semaphore.ts";
 import type { Connection } from "../client/connection.ts";
 import type { Descriptor, Labels } from "../client/methods.ts";
 import { type BlobSource, storeBlob } from "./content-store.ts";
 import type { ImageContent } from "./documents.ts";
+import { type BlobAccess, claimBlob } from "./possession.ts";
 
 export interface OpenBlob {
   readonly read: BlobSource;
   close(): void;
 }
 
+export interface BlobSupplier {
+  /** Opens a blob. It is read only if containerd does not have it, or has it for another owner. */
+  readonly open: (blob: Descriptor) => OpenBlob;
+  /** Absent for an archive on the host, which the workload policy guards. */
+  readonly access?: BlobAccess;
+}
+
 const REFERENCE = "containerd.io/gc.ref.content";
 
 /**
- * @param open opens a blob that containerd does not have yet
  * @param whileStoring runs while the layers are being stored, and can wait for a layer by digest
  */
 export async function storeImage(
   connection: Connection,
   lease: string,
   { indexes, manifest, config, layers }: ImageContent,
-  open: (blob: Descriptor) => OpenBlob,
+  { open, access }: BlobSupplier,
   whileStoring: (stored: (digest: string) => Promise<void>) => Promise<void> = () => Promise.resolve(),
 ): Promise<void> {
   const store = async (blob: Descriptor, labels: Labels): Promise<void> => {
     const opened = open(blob);
     try {
-      await storeBlob(connection, lease, blob, labels, opened.read);
+      const claim = access === undefined ? {} : await claimBlob(connection, blob, opened.read, access);
+      await storeBlob(connection, lease, blob, { ...labels, ...claim }, opened.read);
     } finally {
       opened.close();
     }

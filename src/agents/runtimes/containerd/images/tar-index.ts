@@ -1,6 +1,8 @@
 // Indexes the files in a tar archive by offset. The `tar` package decodes the headers. Its streaming parser is not used,
 // because it would read every layer of an image and does not report offsets.
+
 import type { FileHandle } from "node:fs/promises";
+import { posix } from "node:path";
 import type { Header, HeaderData } from "tar";
 import { MAX_ARCHIVE_ENTRIES } from "../../limits.ts";
 
@@ -16,12 +18,14 @@ const MAX_EXTENDED_HEADER_BYTES = 64 * 1024;
 const PAX_RECORDS = /^(\d+ .*\n)?$/s;
 const TRUNCATED = "the archive is truncated";
 
-/** Returns the regular files by path, without a leading "./". Reads only headers. Rejects if the archive is invalid. */
+/** Returns the regular files and the symlinks to them by path, without a leading "./". Reads only headers. Rejects if the archive is invalid. */
 export async function indexTar(file: FileHandle): Promise<ReadonlyMap<string, TarEntry>> {
   // Loaded on demand, because most agents never open an archive.
   const tar = await import("tar");
   const entries = new Map<string, TarEntry>();
   const { size: archiveBytes } = await file.stat();
+  // `docker save` writes a repeated layer as a symlink.
+  const links = new Map<string, string>();
   let extended: HeaderData = {};
   for (let position = 0; position + BLOCK_BYTES <= archiveBytes; ) {
     const header = decodeHeader(tar.Header, await readExactly(file, position, BLOCK_BYTES), extended);
@@ -41,11 +45,24 @@ export async function indexTar(file: FileHandle): Promise<ReadonlyMap<string, Ta
       // Header would prepend the ustar prefix to an extended path, which is already complete.
       const path = extended.path ?? header.path ?? "";
       if (header.type === "File") entries.set(path.replace(/^\.\//, ""), entry);
+      if (header.type === "SymbolicLink")
+        links.set(posix.normalize(path), posix.join(path, "..", header.linkpath ?? ""));
       extended = {};
     }
-    if (entries.size > MAX_ARCHIVE_ENTRIES) {
+    if (entries.size + links.size > MAX_ARCHIVE_ENTRIES) {
       throw new Error(`the archive has more than ${MAX_ARCHIVE_ENTRIES} files`);
     }
+  }
+  return withLinks(entries, links);
+}
+
+function withLinks(
+  entries: Map<string, TarEntry>,
+  links: ReadonlyMap<string, string>,
+): Map<string, TarEntry> {
+  for (const [path, target] of links) {
+    const entry = entries.get(target);
+    if (entry !== undefined) entries.set(path, entry);
   }
   return entries;
 }

@@ -1,5 +1,6 @@
 // Unpacks an image's layers into a chain of snapshots. They have the same names as those of containerd's own tools, so
 // an image is unpacked only once.
+
 import { randomUUID } from "node:crypto";
 import { APPLY_TIMEOUT_MS, IMPORT_LEASE_MS } from "../../limits.ts";
 import { type Connection, ignoreAlreadyExists, ignoreNotFound, isNotFound } from "../client/connection.ts";
@@ -15,6 +16,7 @@ import {
 } from "../client/methods.ts";
 import { labelBlob } from "./content-store.ts";
 import { chainIds, type ImageContent } from "./documents.ts";
+import { DIFF_ID_LABEL } from "./possession.ts";
 
 /**
  * Runs `work` under a lease, which protects new resources from garbage collection until an image references them.
@@ -101,6 +103,7 @@ async function unpackLayer(
     const options = { lease, timeoutMs: APPLY_TIMEOUT_MS };
     const { applied } = await connection.call(applyDiff, { diff: layer, mounts }, options);
     if (applied?.digest !== diffId) throw new Error(`the layer ${layer.digest} does not unpack to ${diffId}`);
+    await labelBlob(connection, layer.digest, { [DIFF_ID_LABEL]: diffId });
     await ignoreAlreadyExists(connection.call(commitSnapshot, { snapshotter, name, key }, { lease }));
   } finally {
     await ignoreNotFound(connection.call(removeSnapshot, { snapshotter, key }));

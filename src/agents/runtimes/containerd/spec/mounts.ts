@@ -1,5 +1,6 @@
 // Converts a container's volumes to OCI mounts. Files created for them are in a per-container directory that is removed
 // with the container.
+
 import { mkdir, open, readdir, rm, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type {
@@ -15,6 +16,7 @@ import type { Account } from "../../accounts.ts";
 import { openMount } from "../../volumes.ts";
 import { ignoreNotFound } from "../client/connection.ts";
 import { prepareSnapshot, removeSnapshot } from "../client/methods.ts";
+import { ensureLaunchImage } from "../images/launch-image.ts";
 import type { Session } from "../session.ts";
 
 export interface OciMount {
@@ -120,18 +122,12 @@ async function prepareSecretMount(
 
 async function prepareImageMount(
   session: Session,
-  { id, policy }: ContainerSpec,
+  spec: ContainerSpec,
   { image: name, logins, readOnly }: ImageMount,
   index: number,
 ): Promise<readonly Prepared[]> {
-  const image = await session.images.ensure(
-    name,
-    "if-missing",
-    (work) => work(),
-    undefined,
-    logins,
-    policy?.namespace.name,
-  );
+  const image = await ensureLaunchImage(session.images, spec, { name, logins, pull: "if-missing" });
+  const { id } = spec;
   const key = `${id}.${index}`;
   // Write the marker first, because cleanup finds snapshots by their markers.
   await writeFile(join(await ensureFilesDir(session, id), `image-${index}`), "");

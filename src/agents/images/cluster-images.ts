@@ -1,0 +1,184 @@
+// The cluster images on this agent: reports them to the leader, follows its plan, and fetches them from other agents.
+import { randomBytes } from "node:crypto";
+import type {
+  ImageOrder,
+  ImageReport,
+  ImageSourcesFrame,
+  ImagesPlanFrame,
+} from "../../contract/images/frames.ts";
+import { IMAGE_SOURCES_WAIT_MS, IMAGE_TICKET_MS } from "../../contract/images/limits.ts";
+import { type ImageTicket, sign, verify } from "../../contract/images/tickets.ts";
+import { errorMessage } from "../../kernel/errors.ts";
+import type { Clock, Logger, Timer } from "../../kernel/ports.ts";
+import type { ImageReceipt } from "../../state/images/types.ts";
+import type { ImagePeers, LocalImages } from "./local-images.ts";
+
+const SOURCES_RETRY_MS = 500;
+
+export interface ClusterImagesOptions {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly readFromPeer: (
+    source: ImageSourcesFrame["sources"][number],
+    blob: string,
+  ) => AsyncIterable<Uint8Array>;
+}
+
+export class ClusterImages implements ImagePeers {
+  readonly #options: ClusterImagesOptions;
+  readonly #key = randomBytes(32).toString("base64url");
+  #local: LocalImages | undefined;
+  #agentId = "";
+  #send: (report: ImageReport) => void = () => undefined;
+  #held = new Set<string>();
+  #plan: ImagesPlanFrame = { kind: "images-plan", kept: [], cached: [], dropped: [], copied: [] };
+  /** New images that their client has yet to register, until their receipts expire. */
+  readonly #reserved = new Map<string, Timer>();
+  readonly #fetches = new Map<string, Promise<void>>();
+  readonly #sourceWaiters = new Map<string, (frame: ImageSourcesFrame) => void>();
+  #removals: Promise<void> = Promise.resolve();
+
+  constructor(options: ClusterImagesOptions) {
+    this.#options = options;
+  }
+
+  /** Undefined before `start`, and on an agent whose runtime has no images. */
+  get local(): LocalImages | undefined {
+    return this.#local;
+  }
+
+  async start(local: LocalImages | undefined): Promise<void> {
+    this.#held = new Set(await local?.list());
+    this.#local = local;
+  }
+
+  stop(): void {
+    for (const timer of this.#reserved.values()) timer.cancel();
+  }
+
+  /** Called at every registration. */
+  connect(agentId: string, send: (report: ImageReport) => void): void {
+    this.#agentId = agentId;
+    this.#send = send;
+    this.#report();
+  }
+
+  receive(frame: ImageOrder): void {
+    if (frame.kind === "image-sources") {
+      this.#sourceWaiters.get(frame.digest)?.(frame);
+      return;
+    }
+    this.#plan = frame;
+    for (const digest of [...frame.kept, ...frame.cached]) this.#release(digest);
+    this.#drop();
+    for (const digest of frame.copied) {
+      this.fetch(digest, false).catch((error: unknown) => {
+        this.#options.logger.warn("image not copied", { digest, reason: errorMessage(error) });
+        this.#report(digest);
+      });
+    }
+  }
+
+  verifyTicket(ticket: string): ImageTicket | undefined {
+    return verify("ticket", ticket, this.#key, this.#options.clock.wallMs());
+  }
+
+  /** Reports the new images to the leader. @returns the receipt with which the client registers them */
+  confirm(receipt: ImageReceipt): string {
+    for (const { digest } of receipt.images) this.#held.add(digest);
+    this.#report();
+    return `${this.#agentId} ${sign("receipt", receipt, this.#key, this.#options.clock.wallMs())}`;
+  }
+
+  async reserve(digest: string): Promise<void> {
+    this.#release(digest);
+    const timer = this.#options.clock.after(2 * IMAGE_TICKET_MS, () => {
+      this.#release(digest);
+      this.#drop();
+    });
+    this.#reserved.set(digest, timer);
+    await this.#removals;
+  }
+
+  has(digest: string): boolean {
+    return this.#held.has(digest);
+  }
+
+  fetch(digest: string, waitsForHolder: boolean): Promise<void> {
+    const running =
+      this.#fetches.get(digest) ??
+      this.#fetch(digest, waitsForHolder).finally(() => this.#fetches.delete(digest));
+    this.#fetches.set(digest, running);
+    return running;
+  }
+
+  isKept(digest: string): boolean {
+    return this.#reserved.has(digest) || !this.#plan.cached.includes(digest);
+  }
+
+  onPruned(digests: readonly string[]): void {
+    for (const digest of digests) this.#held.delete(digest);
+    if (digests.length > 0) this.#report();
+  }
+
+  async #fetch(digest: string, waitsForHolder: boolean): Promise<void> {
+    const { sources, isPrivate } = await this.#findSources(digest, waitsForHolder);
+    const failures: string[] = [];
+    await this.#removals;
+    for (const source of sources) {
+      try {
+        await this.#local?.copy(digest, isPrivate, (blob) => this.#options.readFromPeer(source, blob));
+        this.#held.add(digest);
+        return this.#report();
+      } catch (error) {
+        failures.push(`agent ${source.agent}: ${errorMessage(error)}`);
+      }
+    }
+    throw new Error(failures.join("; ") || "no connected agent holds this cluster image");
+  }
+
+  async #findSources(
+    digest: string,
+    waitsForHolder: boolean,
+  ): Promise<Omit<ImageSourcesFrame, "kind" | "digest">> {
+    const { clock } = this.#options;
+    const deadline = clock.monotonicMs() + IMAGE_SOURCES_WAIT_MS;
+    while (clock.monotonicMs() < deadline) {
+      const frame = await new Promise<ImageSourcesFrame | undefined>((resolve) => {
+        clock.after(SOURCES_RETRY_MS, () => resolve(undefined));
+        this.#sourceWaiters.set(
+          digest,
+          (each) => (each.sources.length > 0 || !waitsForHolder) && resolve(each),
+        );
+        this.#send({ kind: "image-wanted", digest });
+      });
+      this.#sourceWaiters.delete(digest);
+      if (frame !== undefined) return frame;
+    }
+    return { sources: [], isPrivate: true };
+  }
+
+  #drop(): void {
+    const digests = this.#plan.dropped.filter(
+      (digest) => this.#held.has(digest) && !this.#reserved.has(digest),
+    );
+    if (digests.length === 0) return;
+    this.onPruned(digests);
+    this.#removals = this.#removals
+      .then(() => this.#local?.remove(digests))
+      .catch((error: unknown) =>
+        this.#options.logger.warn("images not removed", { reason: errorMessage(error) }),
+      );
+  }
+
+  #release(digest: string): void {
+    this.#reserved.get(digest)?.cancel();
+    this.#reserved.delete(digest);
+  }
+
+  #report(failed?: string): void {
+    if (this.#local === undefined) return;
+    const digests = [...this.#held];
+    this.#send({ kind: "images-held", key: this.#key, digests, ...(failed === undefined ? {} : { failed }) });
+  }
+}

@@ -1,0 +1,163 @@
+// POST /tepui/v1/images on an agent: carries out the transfer that a master's ticket describes.
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { pipeline } from "node:stream/promises";
+import { type SavedImage, TICKET_HEADER, type TransferLine } from "../../contract/images/api.ts";
+import type { ImageTicket } from "../../contract/images/tickets.ts";
+import { writeResponseHead } from "../../http/responses.ts";
+import { errorMessage } from "../../kernel/errors.ts";
+import { isMessageObject } from "../../kernel/is-object.ts";
+import type { ClusterImages } from "./cluster-images.ts";
+import { prepend } from "./compression.ts";
+import { ImageRefusal, type Intake, type LocalImages } from "./local-images.ts";
+import { readOptions, withUpload } from "./upload.ts";
+
+export interface ImageEndpoint {
+  readonly images: ClusterImages;
+  /** The directory for archives that are being received. */
+  readonly uploads: string;
+}
+
+interface Transfer extends ImageEndpoint {
+  readonly local: LocalImages;
+  readonly options: Readonly<Record<string, unknown>>;
+  readonly rest: AsyncIterable<Uint8Array>;
+  readonly response: ServerResponse;
+}
+
+type TicketFor<Action> = ImageTicket & { readonly action: Action };
+
+/** @param onAuthorized called once the ticket is verified */
+export async function serveImages(
+  endpoint: ImageEndpoint,
+  request: IncomingMessage,
+  response: ServerResponse,
+  onAuthorized: () => void,
+): Promise<void> {
+  const { local } = endpoint.images;
+  const ticket = endpoint.images.verifyTicket(String(request.headers[TICKET_HEADER]));
+  const body = request[Symbol.asyncIterator]();
+  try {
+    if (ticket === undefined || local === undefined)
+      throw new ImageRefusal(403, "The request needs a current image ticket for this agent, from a master");
+    onAuthorized();
+    await transfer(
+      { ...endpoint, local, response, ...(await readOptions(prepend(new Uint8Array(), body))) },
+      ticket,
+    );
+  } catch (error) {
+    const status = error instanceof ImageRefusal ? error.status : 500;
+    if (response.headersSent) response.end(lineOf({ error: { status, message: errorMessage(error) } }));
+    else await refuse(response, status, errorMessage(error), ticket === undefined ? undefined : body);
+  }
+}
+
+/** Reads the rest of an upload. Closing the connection with unread data would reset it before the response is read. */
+async function refuse(
+  response: ServerResponse,
+  status: number,
+  text: string,
+  body?: AsyncIterator<Uint8Array>,
+) {
+  const headers = {
+    "Content-Type": "text/plain; charset=utf-8",
+    "Content-Length": `${Buffer.byteLength(text)}`,
+  };
+  writeResponseHead(response, status, headers);
+  response.write(text);
+  while ((await body?.next().catch(() => undefined))?.done === false);
+  response.end();
+}
+
+function transfer(context: Transfer, ticket: ImageTicket): Promise<void> {
+  switch (ticket.action) {
+    case "pull":
+    case "look-up":
+      return askRegistry(context, ticket);
+    case "load":
+    case "import":
+      return receiveArchive(context, ticket);
+    case "save":
+      return save(context, ticket);
+    case "fetch":
+      return context.local
+        .readBlob(ticket.digest, String(context.options.blob))
+        .then((chunks) => sendBytes(context.response, chunks));
+  }
+}
+
+async function askRegistry(
+  { images, local, options: { dockerConfig }, response }: Transfer,
+  { action, owner, reference }: TicketFor<"pull" | "look-up">,
+): Promise<void> {
+  const aborter = new AbortController();
+  response.once("close", () => aborter.abort());
+  const request = { reference, dockerConfig: parseDockerConfig(dockerConfig), signal: aborter.signal };
+  writeResponseHead(response, 200, { "Content-Type": "application/x-ndjson" });
+  if (action === "look-up") response.end(lineOf({ found: await local.lookUp(request) }));
+  else {
+    const image = await local.pull(request, intakeOf(images, owner), (progress) =>
+      response.write(lineOf({ progress })),
+    );
+    response.end(lineOf({ receipt: images.confirm({ owner, images: [image] }) }));
+  }
+}
+
+/** Keeps only `auths`. A path or a credential helper would give the client the agent's own credentials. */
+function parseDockerConfig(given: unknown): string | undefined {
+  if (given === undefined) return undefined;
+  try {
+    const { auths = {} } = JSON.parse(String(given)) as { readonly auths?: unknown };
+    return JSON.stringify({ auths });
+  } catch {
+    throw new ImageRefusal(400, '"dockerConfig" must be the contents of a Docker config.json');
+  }
+}
+
+async function receiveArchive(
+  { images, local, uploads, options: { config = {} }, rest, response }: Transfer,
+  { action, owner, tags }: TicketFor<"load" | "import">,
+): Promise<void> {
+  if (!isMessageObject(config)) throw new ImageRefusal(400, '"config" must be an object');
+  const intake = intakeOf(images, owner);
+  const added = await withUpload(uploads, rest, async (path) =>
+    action === "load"
+      ? await local.load(path, tags, intake)
+      : [await local.import(path, config, tags ?? [], intake)],
+  );
+  writeResponseHead(response, 200, { "Content-Type": "application/x-ndjson" });
+  response.end(lineOf({ receipt: images.confirm({ owner, images: added }) }));
+}
+
+async function save(
+  { images, local, options, response }: Transfer,
+  { digests }: TicketFor<"save">,
+): Promise<void> {
+  const isSaved = (image: unknown): image is SavedImage =>
+    isMessageObject(image) &&
+    digests.includes(String(image.digest)) &&
+    Array.isArray(image.tags) &&
+    image.tags.every((tag) => typeof tag === "string");
+  const saved: unknown = options.images;
+  if (!Array.isArray(saved) || !saved.every(isSaved))
+    throw new ImageRefusal(400, '"images" does not match the ticket');
+  for (const digest of digests.filter((each) => !images.has(each))) {
+    await images.fetch(digest, true).catch((error: unknown) => {
+      throw new ImageRefusal(409, `Cannot save ${digest}: ${errorMessage(error)}`);
+    });
+  }
+  await sendBytes(response, local.save(saved));
+}
+
+async function sendBytes(response: ServerResponse, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+  writeResponseHead(response, 200, { "Content-Type": "application/octet-stream" });
+  // A failure destroys the response, which tells the client that it is incomplete.
+  await pipeline(chunks, response).catch(() => undefined);
+}
+
+function intakeOf(images: ClusterImages, owner: string): Intake {
+  return { owner, reserve: (digest) => images.reserve(digest) };
+}
+
+function lineOf(line: TransferLine): string {
+  return `${JSON.stringify(line)}\n`;
+}

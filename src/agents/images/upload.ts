@@ -1,0 +1,80 @@
+// Receives the body of an image request: a line of JSON, and then an archive, which is written to a temporary file.
+// The formats need random access, since their index may come last.
+import { randomUUID } from "node:crypto";
+import { createWriteStream } from "node:fs";
+import { mkdir, rm, statfs } from "node:fs/promises";
+import { join } from "node:path";
+import { pipeline } from "node:stream/promises";
+import { IMAGE_ARCHIVE_BYTES_MAX, IMAGE_CONFIG_BYTES_MAX } from "../../contract/images/limits.ts";
+import { isMessageObject } from "../../kernel/is-object.ts";
+import { decompress, prepend } from "./compression.ts";
+import { ImageRefusal } from "./local-images.ts";
+
+const OPTIONS_BYTES_MAX = 2 * IMAGE_CONFIG_BYTES_MAX;
+/** The agent stores an archive three times: as the file, as blobs and unpacked. */
+const COPIES_ON_DISK = 3;
+
+export async function readOptions(body: AsyncIterable<Uint8Array>): Promise<{
+  readonly options: Readonly<Record<string, unknown>>;
+  readonly rest: AsyncIterable<Uint8Array>;
+}> {
+  const chunks = body[Symbol.asyncIterator]();
+  let head = Buffer.alloc(0);
+  while (!head.includes("\n") && head.length <= OPTIONS_BYTES_MAX) {
+    const next = await chunks.next();
+    if (next.done === true) break;
+    head = Buffer.concat([head, next.value]);
+  }
+  const end = head.indexOf("\n");
+  const options = end < 0 ? undefined : tryParse(head.toString("utf8", 0, end));
+  if (!isMessageObject(options))
+    throw new ImageRefusal(
+      400,
+      `The body must start with a line of JSON of at most ${OPTIONS_BYTES_MAX} bytes`,
+    );
+  return { options, rest: prepend(head.subarray(end + 1), chunks) };
+}
+
+function tryParse(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Runs `use` on a file that has the decompressed archive, and removes the file. */
+export async function withUpload<Result>(
+  directory: string,
+  archive: AsyncIterable<Uint8Array>,
+  use: (path: string) => Promise<Result>,
+  bytesMax = IMAGE_ARCHIVE_BYTES_MAX,
+): Promise<Result> {
+  await mkdir(directory, { recursive: true, mode: 0o700 });
+  const { bavail, bsize } = await statfs(directory);
+  const spaceBytes = Math.floor((bavail * bsize) / COPIES_ON_DISK);
+  const path = join(directory, randomUUID());
+  async function* limited(): AsyncGenerator<Uint8Array> {
+    let bytes = 0;
+    for await (const chunk of decompress(archive)) {
+      bytes += chunk.length;
+      if (bytes > bytesMax)
+        throw new ImageRefusal(
+          413,
+          `An image archive is limited to ${bytesMax} bytes (IMAGE_ARCHIVE_BYTES_MAX)`,
+        );
+      if (bytes > spaceBytes)
+        throw new ImageRefusal(413, `The agent has disk space for an archive of at most ${spaceBytes} bytes`);
+      yield chunk;
+    }
+  }
+  const file = createWriteStream(path, { mode: 0o600 });
+  const closed = new Promise<void>((resolve) => file.once("close", resolve));
+  try {
+    await pipeline(limited, file);
+    return await use(path);
+  } finally {
+    await closed;
+    await rm(path, { force: true });
+  }
+}

@@ -1,0 +1,57 @@
+// Writes images as a tar archive that is both an OCI layout and in the format of `docker save`, as Docker 25 does.
+import { familiarName } from "../../../../../contract/images/references.ts";
+import type { Descriptor } from "../../client/methods.ts";
+import type { ArchivedImage } from "./read-archive.ts";
+
+const BLOCK_BYTES = 512;
+
+export async function* writeArchive(
+  images: readonly ArchivedImage[],
+  readBlob: (blob: Descriptor) => AsyncIterable<Uint8Array>,
+): AsyncGenerator<Uint8Array> {
+  const blobs = images.flatMap(({ content }) => [content.manifest, content.config, ...content.layers]);
+  for (const [path, blob] of new Map(blobs.map((each) => [pathOf(each), each])))
+    yield* tarEntry(path, blob.size, readBlob(blob));
+  const documents = {
+    "index.json": { schemaVersion: 2, manifests: images.flatMap(indexEntriesOf) },
+    "manifest.json": images.map(({ content, tags }) => ({
+      Config: pathOf(content.config),
+      RepoTags: tags.length === 0 ? null : tags.map(familiarName),
+      Layers: content.layers.map(pathOf),
+    })),
+    "oci-layout": { imageLayoutVersion: "1.0.0" },
+  };
+  for (const [path, document] of Object.entries(documents)) {
+    const bytes = Buffer.from(JSON.stringify(document));
+    yield* tarEntry(path, bytes.length, [bytes]);
+  }
+  yield Buffer.alloc(2 * BLOCK_BYTES);
+}
+
+function indexEntriesOf({ content: { manifest }, tags }: ArchivedImage): readonly object[] {
+  const named = tags.map((name) => ({
+    ...manifest,
+    annotations: {
+      "io.containerd.image.name": name,
+      "org.opencontainers.image.ref.name": name.slice(name.lastIndexOf(":") + 1),
+    },
+  }));
+  return named.length === 0 ? [manifest] : named;
+}
+
+function pathOf({ digest }: Descriptor): string {
+  return `blobs/${digest.replace(":", "/")}`;
+}
+
+async function* tarEntry(
+  path: string,
+  size: number,
+  chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+): AsyncGenerator<Uint8Array> {
+  const { Header } = await import("tar");
+  const header = Buffer.alloc(BLOCK_BYTES);
+  new Header({ path, size, type: "File", mode: 0o644, uid: 0, gid: 0, mtime: new Date(0) }).encode(header);
+  yield header;
+  yield* chunks;
+  yield Buffer.alloc((BLOCK_BYTES - (size % BLOCK_BYTES)) % BLOCK_BYTES);
+}

@@ -1,0 +1,28 @@
+// Makes the image behind one reference of a launch available: a cluster image if the master says so, and otherwise the
+// agent's own or the registry's.
+import type { ContainerSpec, WithoutSlot } from "../../../runtime.ts";
+import type { ImageStore, ReadyImage } from "./image-store.ts";
+import type { ProgressListener } from "./pull-progress.ts";
+
+export interface WantedImage {
+  readonly name: string;
+  readonly logins: string | undefined;
+  readonly pull: "if-missing" | "always";
+}
+
+export async function ensureLaunchImage(
+  store: ImageStore,
+  { clusterImages, policy }: ContainerSpec,
+  { name, logins, pull }: WantedImage,
+  withoutSlot: WithoutSlot = (work) => work(),
+  report: ProgressListener = () => undefined,
+): Promise<ReadyImage> {
+  const namespace = policy?.namespace.name;
+  const [, held] = clusterImages?.find(([reference]) => reference === name) ?? [];
+  if (held === undefined) return await store.ensure(name, pull, withoutSlot, report, logins, namespace);
+  const image = await store.ensureHeld(name, held, withoutSlot).catch((error: unknown) => {
+    if (held.origin === undefined) throw error;
+    return store.ensure(held.origin, "if-missing", withoutSlot, report, logins, namespace);
+  });
+  return { ...image, digest: held.reported };
+}

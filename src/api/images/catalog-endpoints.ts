@@ -1,0 +1,164 @@
+// /tepui/v1/images: lists, inspects, tags and removes cluster images.
+import type { ImageDetails, ImageInfo } from "../../contract/images/api.ts";
+import { familiarName, parseImageTag } from "../../contract/images/references.ts";
+import { imagesOf } from "../../state/images/catalog.ts";
+import type { ClusterImage, ImageCommand } from "../../state/images/types.ts";
+import { servicesOwnersOf } from "../../state/named-volumes/namespaces.ts";
+import { type ApiContext, confirmReply, replyToOutcome } from "../context.ts";
+import { parseJsonFields } from "../endpoints/json-body.ts";
+import type { PathRequest } from "../endpoints/request.ts";
+import { badRequest, legacyJson, type Reply, text } from "../http/reply.ts";
+import { authorizeImages, denyImages } from "./access.ts";
+import { allowedOrigin, digestsOf, findImageOrPrefix, restrictionOf } from "./lookup.ts";
+import { pinnedDigests, runningImages } from "./usage.ts";
+
+/** Shorter than the SDK's request timeout. */
+const COPY_WAIT_MS = 1_000;
+
+export async function listImages(context: ApiContext, request: PathRequest): Promise<Reply> {
+  const scope = authorizeImages(context, request, "view");
+  if ("status" in scope) return scope;
+  const state = context.master.state();
+  const images = imagesOf(state, scope.owner).map(imageDescriber(context, scope.owner));
+  return await confirmReply(
+    context,
+    json({ images, servicesOwners: servicesOwnersOf(state) }),
+    request.target,
+  );
+}
+
+/** With `wait=true`, the response is delayed briefly while the image is being copied. */
+export async function inspectImage(context: ApiContext, request: PathRequest): Promise<Reply> {
+  const scope = authorizeImages(context, request, "view");
+  if ("status" in scope) return scope;
+  const image = requestedImage(context, scope.owner, request.query.get("reference"));
+  if ("status" in image) return await confirmReply(context, image, request.target);
+  if (request.query.get("wait") === "true" && context.imageHolders.copying().has(image.digest))
+    await context.imageHolders.nextChange(COPY_WAIT_MS);
+  const config = JSON.parse(image.config) as { readonly config?: object };
+  const isViewer = denyImages(context, request.principal, scope.owner, "change") !== null;
+  const details: ImageDetails = {
+    ...imageDescriber(context, scope.owner)(image),
+    // Variables and build commands may be confidential.
+    config: isViewer
+      ? { ...config, config: { ...config.config, Env: [] }, container_config: {}, history: [] }
+      : config,
+    layerBytes: image.layerBytes,
+  };
+  return await confirmReply(context, json(details), request.target);
+}
+
+export async function tagImage(context: ApiContext, request: PathRequest): Promise<Reply> {
+  const scope = authorizeImages(context, request, "change");
+  if ("status" in scope) return scope;
+  const tag = parseImageTag(request.query.get("tag") ?? "");
+  if (!tag.ok) return badRequest(tag.error);
+  const image = requestedImage(context, scope.owner, request.query.get("reference"));
+  if ("status" in image) return await confirmReply(context, image, request.target);
+  return await submit(context, request, { kind: "tag-image", ...scope, id: image.id, tag: tag.value }, () => {
+    const tagged = imagesOf(context.master.state(), scope.owner).find(({ id }) => id === image.id);
+    return imageDescriber(context, scope.owner)(tagged ?? image);
+  });
+}
+
+export async function untagImage(context: ApiContext, request: PathRequest): Promise<Reply> {
+  const scope = authorizeImages(context, request, "change");
+  if ("status" in scope) return scope;
+  const tag = parseImageTag(request.query.get("tag") ?? "");
+  if (!tag.ok) return badRequest(tag.error);
+  return await submit(context, request, { kind: "untag-image", ...scope, tag: tag.value }, () => ({}));
+}
+
+export async function removeImage(context: ApiContext, request: PathRequest): Promise<Reply> {
+  const scope = authorizeImages(context, request, "change");
+  if ("status" in scope) return scope;
+  const reference = request.query.get("reference");
+  const image = requestedImage(context, scope.owner, reference);
+  if ("status" in image) return await confirmReply(context, image, request.target);
+  const isForced = request.query.get("force") === "true";
+  const task = isForced ? undefined : runningImages(context.master.state(), scope.owner).get(image.id);
+  if (task !== undefined)
+    return await confirmReply(
+      context,
+      text(409, `Image ${reference} is in use by task ${task}`),
+      request.target,
+    );
+  return await remove(context, request, { kind: "remove-images", ...scope, ids: [image.id] }, [image]);
+}
+
+export async function pruneImages(context: ApiContext, request: PathRequest): Promise<Reply> {
+  const scope = authorizeImages(context, request, "change");
+  if ("status" in scope) return scope;
+  const { all = false, only } = parseJsonFields(request.body);
+  if (typeof all !== "boolean" || (only !== undefined && !Array.isArray(only)))
+    return badRequest('"all" must be a boolean, and "only" a list of image ids');
+  const state = context.master.state();
+  const running = runningImages(state, scope.owner);
+  const pinned = pinnedDigests(state, scope.owner, context.secrets);
+  const unused = imagesOf(state, scope.owner)
+    .filter(({ id, tags }) => (all || tags.length === 0) && (only?.includes(id) ?? true) && !running.has(id))
+    .filter((image) => !digestsOf(image).some((digest) => pinned.has(digest)));
+  return await remove(
+    context,
+    request,
+    { kind: "remove-images", ...scope, ids: unused.map(({ id }) => id) },
+    unused,
+  );
+}
+
+function remove(
+  context: ApiContext,
+  request: PathRequest,
+  command: ImageCommand,
+  removed: readonly ClusterImage[],
+) {
+  const images = removed.map(imageDescriber(context, command.owner));
+  return submit(context, request, command, () => {
+    context.imageHolders.reconcile();
+    return { images };
+  });
+}
+
+/** @param onDone returns the response's body */
+export async function submit(
+  context: ApiContext,
+  { target }: PathRequest,
+  command: ImageCommand,
+  onDone: () => object,
+): Promise<Reply> {
+  const outcome = await context.master.submit(command);
+  return await replyToOutcome(context, outcome, json(outcome.kind === "done" ? onDone() : {}), target);
+}
+
+export function requestedImage(
+  { master }: ApiContext,
+  owner: string,
+  given: string | null,
+): ClusterImage | Reply {
+  const reference = given?.trim() ?? "";
+  if (reference === "") return badRequest("Specify an image's tag or id");
+  return (
+    findImageOrPrefix(imagesOf(master.state(), owner), reference) ?? text(404, `No such image: ${reference}`)
+  );
+}
+
+export function imageDescriber({ master, imageHolders }: ApiContext, owner: string) {
+  const [holders, copying] = [imageHolders.byDigest(), imageHolders.copying()];
+  const policy = restrictionOf(master.state(), owner);
+  return (image: ClusterImage): ImageInfo => {
+    const { id, digest, created, updatedAt } = image;
+    const tags = image.tags.map(({ name }) => name);
+    return {
+      ...{ id, owner, tags, repoDigests: image.origins, digest, created, updatedAt },
+      reference: familiarName(allowedOrigin(image, policy) ?? `${tags[0] ?? "localhost/untagged"}@${digest}`),
+      sizeBytes: image.layerBytes.reduce((sum, bytes) => sum + bytes, 0),
+      labels: Object.fromEntries(image.labels),
+      agents: (holders.get(digest) ?? []).map((agent) => ({ id: agent.id, hostname: agent.hostname })),
+      isCopying: copying.has(digest),
+    };
+  };
+}
+
+export function json(value: object): Reply {
+  return legacyJson(JSON.stringify(value), null);
+}

@@ -1,0 +1,240 @@
+// The leader's view of which agents hold which cluster images. It keeps IMAGE_COPIES of each image in a catalog, and
+// has all others deleted. A new leader rebuilds the view from the agents' reports.
+import type { ImageOrder, ImageReport, ImagesHeldFrame } from "../../contract/images/frames.ts";
+import {
+  AGENT_IMAGE_COPIES_MAX,
+  IMAGE_COPIES,
+  IMAGE_COPY_DELAY_MS,
+  IMAGE_COPY_RETRY_MS,
+  IMAGE_SOURCES_MAX,
+} from "../../contract/images/limits.ts";
+import { type ImageTicket, sign } from "../../contract/images/tickets.ts";
+import { formatAddress } from "../../kernel/address.ts";
+import type { AgentId } from "../../kernel/ids.ts";
+import type { Timer } from "../../kernel/ports.ts";
+import { below } from "../../kernel/random.ts";
+import type { BaseContext } from "../base-context.ts";
+
+/** Reports that arrive within this time are handled together. */
+const BATCH_MS = 50;
+
+export interface Holder {
+  readonly id: AgentId;
+  readonly hostname: string;
+  readonly address: string;
+  readonly key: string;
+  readonly send: (frame: ImageOrder) => void;
+  held: Set<string>;
+  readonly copying: Set<string>;
+  /** The copies that have failed recently. */
+  readonly failed: Set<string>;
+  /** The last plan that was sent, as JSON. */
+  plan: string;
+}
+
+export class ImageHolders {
+  readonly #context: BaseContext;
+  readonly #agents = new Map<AgentId, Holder>();
+  readonly #waiters = new Set<() => void>();
+  #batch: Timer | null = null;
+  /** While it runs, a missing copy may only be on an agent that is about to reconnect. */
+  #copyDelay: Timer | null = null;
+
+  constructor(context: BaseContext) {
+    this.#context = context;
+  }
+
+  receive(agentId: AgentId, report: ImageReport, send: Holder["send"]): void {
+    if (report.kind === "images-held") this.#onHeld(agentId, report, send);
+    else send({ kind: "image-sources", ...this.#sourcesOf(report.digest, agentId) });
+  }
+
+  disconnect(agentId: AgentId): void {
+    if (this.#agents.delete(agentId)) this.#delayCopies();
+    this.#wakeWaiters();
+  }
+
+  agents(): readonly Holder[] {
+    return [...this.#agents.values()];
+  }
+
+  /** The holders of every image, in the order of their ids. */
+  byDigest(): ReadonlyMap<string, readonly Holder[]> {
+    const all = new Map<string, Holder[]>();
+    for (const agent of this.agents().toSorted((a, b) => (a.id < b.id ? -1 : 1))) {
+      for (const digest of agent.held) {
+        const holders = all.get(digest) ?? [];
+        all.set(digest, holders);
+        holders.push(agent);
+      }
+    }
+    return all;
+  }
+
+  copying(): ReadonlySet<string> {
+    return new Set(this.agents().flatMap(({ copying }) => [...copying]));
+  }
+
+  /** Picks an agent for a transfer: one that has most of these images, and among those an active one. */
+  choose(digests: readonly string[], candidates = this.agents()): Holder | undefined {
+    const scores = candidates.map(
+      (agent) =>
+        2 * digests.filter((digest) => agent.held.has(digest)).length + Number(this.#isActive(agent)),
+    );
+    const top = scores.reduce((highest, score) => Math.max(highest, score), 0);
+    const best = candidates.filter((_, index) => scores[index] === top);
+    return best.length === 0 ? undefined : best[below(this.#context.random, best.length)];
+  }
+
+  ticketFor(
+    { address, key }: Holder,
+    ticket: ImageTicket,
+  ): { readonly agent: string; readonly ticket: string } {
+    return { agent: address, ticket: sign("ticket", ticket, key, this.#context.clock.wallMs()) };
+  }
+
+  /** Call after the images of a receipt were registered. The agent's own report may still be on its way. */
+  registered(agent: Holder, digests: readonly string[]): void {
+    for (const digest of digests) agent.held.add(digest);
+    agent.plan = "";
+    this.reconcile(digests);
+  }
+
+  /** Resolves when a copy may have ended, or after the timeout. */
+  nextChange(timeoutMs: number): Promise<void> {
+    return new Promise((resolve) => {
+      const wake = (): void => {
+        timer.cancel();
+        this.#waiters.delete(wake);
+        resolve();
+      };
+      const timer = this.#context.clock.after(timeoutMs, wake);
+      this.#waiters.add(wake);
+    });
+  }
+
+  /**
+   * Sends every agent its plan, if that has changed.
+   * @param urgent images to copy without delay
+   */
+  reconcile(urgent: readonly string[] = []): void {
+    if (!this.#context.isLeading()) return;
+    const catalogs = [...this.#context.master.state().images.values()];
+    const wanted = new Set(catalogs.flatMap(({ images }) => images.map(({ digest }) => digest)));
+    const holders = this.byDigest();
+    const copying = this.copying();
+    for (const digest of this.#copyDelay === null ? wanted : urgent) {
+      const count = holders.get(digest)?.length ?? 0;
+      if (count > 0 && count < IMAGE_COPIES && !copying.has(digest))
+        this.#copy(digest, urgent.includes(digest));
+    }
+    const plans = this.agents().map((agent) => ({ agent, plan: planOf(agent, wanted, holders) }));
+    const changed = plans.filter(({ agent, plan }) => JSON.stringify(plan) !== agent.plan);
+    for (const { agent, plan } of changed) agent.plan = JSON.stringify(plan);
+    if (changed.length > 0) void this.#sendCommitted(changed);
+    this.#wakeWaiters();
+  }
+
+  /** The state may contain a removal that is never committed, and no agent must delete an image for that. */
+  async #sendCommitted(
+    plans: readonly { readonly agent: Holder; readonly plan: ImageOrder }[],
+  ): Promise<void> {
+    const isCommitted = await this.#context.master.confirmRead();
+    for (const { agent, plan } of plans) {
+      if (isCommitted) agent.send(plan);
+      else agent.plan = "";
+    }
+    if (!isCommitted) this.#schedule();
+  }
+
+  #copy(digest: string, isUrgent: boolean): void {
+    const candidates = this.agents().filter(
+      ({ held, failed, copying }) =>
+        !held.has(digest) && !failed.has(digest) && (isUrgent || copying.size < AGENT_IMAGE_COPIES_MAX),
+    );
+    this.choose([], candidates)?.copying.add(digest);
+  }
+
+  #onHeld(id: AgentId, { key, digests, failed }: ImagesHeldFrame, send: Holder["send"]): void {
+    const agent = this.#agents.get(id) ?? this.#connect(id, key, send);
+    if (agent === undefined) return;
+    agent.held = new Set(digests);
+    for (const digest of digests) agent.copying.delete(digest);
+    if (failed !== undefined && agent.copying.delete(failed)) {
+      agent.failed.add(failed);
+      this.#context.clock.after(IMAGE_COPY_RETRY_MS, () => {
+        agent.failed.delete(failed);
+        this.#schedule();
+      });
+      this.reconcile([failed]);
+    } else this.#schedule();
+    this.#wakeWaiters();
+  }
+
+  #connect(id: AgentId, key: string, send: Holder["send"]): Holder | undefined {
+    const spec = this.#context.master.state().agents.get(id)?.spec;
+    if (spec === undefined) return undefined;
+    const { hostname, ip = hostname, port } = spec;
+    const sets = { held: new Set<string>(), copying: new Set<string>(), failed: new Set<string>() };
+    const plan = JSON.stringify(planOf({ id, ...sets }, new Set(), new Map()));
+    const agent = { id, hostname, address: formatAddress({ host: ip, port }), key, send, ...sets, plan };
+    this.#agents.set(id, agent);
+    this.#delayCopies();
+    return agent;
+  }
+
+  #sourcesOf(digest: string, asker: AgentId) {
+    const catalogs = [...this.#context.master.state().images.values()];
+    const entries = catalogs.flatMap(({ images }) => images.filter((image) => image.digest === digest));
+    const holders = this.agents().filter(({ id, held }) => id !== asker && held.has(digest));
+    // A random start spreads the load of a large deployment.
+    const start = below(this.#context.random, Math.max(1, holders.length));
+    const sources = [...holders.slice(start), ...holders.slice(0, start)]
+      .slice(0, IMAGE_SOURCES_MAX)
+      .map((holder) => this.ticketFor(holder, { action: "fetch", digest }));
+    return { digest, isPrivate: entries.every(({ isPrivate }) => isPrivate), sources };
+  }
+
+  #isActive({ id }: Holder): boolean {
+    return this.#context.master.state().agents.get(id)?.deactivation === undefined;
+  }
+
+  #schedule(): void {
+    this.#batch ??= this.#context.clock.after(BATCH_MS, () => {
+      this.#batch = null;
+      this.reconcile();
+    });
+  }
+
+  #delayCopies(): void {
+    if (this.#context.master.state().images.size === 0) return;
+    this.#copyDelay ??= this.#context.clock.after(IMAGE_COPY_DELAY_MS, () => {
+      this.#copyDelay = null;
+      this.reconcile();
+    });
+  }
+
+  #wakeWaiters(): void {
+    for (const wake of [...this.#waiters]) wake();
+  }
+}
+
+function planOf(
+  { id, held, copying }: Pick<Holder, "id" | "held" | "copying">,
+  wanted: ReadonlySet<string>,
+  holders: ReadonlyMap<string, readonly Holder[]>,
+): ImageOrder {
+  const isKeeper = (digest: string) =>
+    holders
+      .get(digest)
+      ?.slice(0, IMAGE_COPIES)
+      .some((each) => each.id === id);
+  const listed = [...held].filter((digest) => wanted.has(digest));
+  return {
+    kind: "images-plan",
+    kept: listed.filter(isKeeper),
+    cached: listed.filter((digest) => !isKeeper(digest)),
+    dropped: [...held].filter((digest) => !wanted.has(digest)),
+    copied: [...copying],
+  };
+}

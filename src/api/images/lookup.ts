@@ -1,0 +1,105 @@
+// Finds the cluster image that a reference means, for a request or for a launch.
+import type { WorkloadPolicy } from "../../access/workload-policy.ts";
+import type { RunGroup, RunTask } from "../../contract/agent-protocol.ts";
+import { normalizeReference } from "../../contract/container-options/image-reference.ts";
+import type { LaunchImage } from "../../contract/images/frames.ts";
+import type { ContainerInfo, Image } from "../../contract/types.ts";
+import { checkImage } from "../../contract/workload-policy/images.ts";
+import { namespaceOwner, namespacesOfOwner } from "../../kernel/namespaced-names.ts";
+import { hasTag, imagesOf } from "../../state/images/catalog.ts";
+import type { ClusterImage } from "../../state/images/types.ts";
+import type { ClusterState } from "../../state/model.ts";
+
+/** A digest takes precedence over the name before it, so a pinned reference outlives its tag. */
+export function findImage(images: readonly ClusterImage[], reference: string): ClusterImage | undefined {
+  const [name = "", digest] = reference.split("@");
+  if (digest !== undefined) return images.find((image) => digestsOf(image).includes(digest));
+  const tag = normalizeReference(name);
+  return images.find((image) => image.id === name || hasTag(image, tag));
+}
+
+/** Also accepts a unique prefix of an id. */
+export function findImageOrPrefix(
+  images: readonly ClusterImage[],
+  reference: string,
+): ClusterImage | undefined {
+  const [, prefix] = /^(?:sha256:)?([0-9a-f]{1,64})$/.exec(reference) ?? [];
+  const matches = prefix === undefined ? [] : images.filter(({ id }) => id.startsWith(`sha256:${prefix}`));
+  return findImage(images, reference) ?? (matches.length === 1 ? matches[0] : undefined);
+}
+
+export function digestsOf({ digest, formerDigests, origins }: ClusterImage): readonly string[] {
+  return [digest, ...formerDigests, ...origins.map((origin) => origin.slice(origin.indexOf("@") + 1))];
+}
+
+/** Undefined unless the owner's workload policy restricts registries. */
+export function restrictionOf({ namespaces }: ClusterState, owner: string): WorkloadPolicy | undefined {
+  const policy = namespaces.get(namespacesOfOwner(owner)[0] ?? "")?.policy;
+  return policy?.registries.includes("*") === false ? policy : undefined;
+}
+
+/** The latest place that the image was pulled from and that the policy allows. */
+export function allowedOrigin(
+  { origins }: ClusterImage,
+  policy: WorkloadPolicy | undefined,
+): string | undefined {
+  return origins.findLast((origin) => policy === undefined || checkImage(policy, origin) === null);
+}
+
+/** Null for a principal whose name would pass for a namespace. */
+export function ownerOfTask(namespace: string | undefined, principal: string | null): string | null {
+  if (namespace !== undefined) return namespaceOwner(namespace);
+  return namespacesOfOwner(principal ?? "").length === 0 ? (principal ?? "") : null;
+}
+
+/** Tells the agent which of a launch's references are cluster images. Call it after `withScope`. */
+export function withImages(frame: RunTask | RunGroup, state: ClusterState, principal: string | null) {
+  const owner = ownerOfTask(frame.scope?.namespace, principal);
+  if (owner === null || !state.images.has(owner)) return frame;
+  const policy = restrictionOf(state, owner);
+  // An image that was loaded before the restriction must not run under an allowed name.
+  const usable = imagesOf(state, owner).filter(
+    (image) => policy === undefined || allowedOrigin(image, policy) !== undefined,
+  );
+  const holders = frame.kind === "run" ? [frame.task, frame.task.executor] : [frame.executor, ...frame.tasks];
+  const requests = holders.flatMap((holder) => imageRequests(holder?.container));
+  const images = [...new Set(requests.map(({ reference }) => reference))].flatMap((reference) => {
+    const isForced = requests.some((request) => request.reference === reference && request.isForced);
+    const image = launchImage(usable, { reference, isForced }, policy);
+    return image === undefined ? [] : [[reference, image] as const];
+  });
+  return images.length === 0 ? frame : { ...frame, images };
+}
+
+interface ImageRequest {
+  readonly reference: string;
+  readonly isForced: boolean;
+}
+
+export function imageRequests(container: ContainerInfo | undefined): readonly ImageRequest[] {
+  const { docker, mesos, volumes = [] } = container ?? {};
+  const ofImage = (image: Image | undefined) =>
+    image?.docker === undefined ? [] : [{ reference: image.docker.name, isForced: image.cached === false }];
+  return [
+    ...(docker === undefined
+      ? []
+      : [{ reference: docker.image, isForced: docker.force_pull_image === true }]),
+    ...ofImage(mesos?.image),
+    ...volumes.flatMap(({ image }) => ofImage(image)),
+  ];
+}
+
+function launchImage(
+  images: readonly ClusterImage[],
+  { reference, isForced }: ImageRequest,
+  policy: WorkloadPolicy | undefined,
+): LaunchImage | undefined {
+  const image = findImage(images, reference);
+  if (image === undefined) return undefined;
+  const pulled = image.tags.find(({ name }) => name === normalizeReference(reference))?.pulled;
+  // Only a registry's tag can have moved outside the cluster.
+  if (isForced && pulled !== undefined) return undefined;
+  const reported = reference.split("@")[1] ?? pulled ?? image.digest;
+  const origin = allowedOrigin(image, policy);
+  return { digest: image.digest, reported, ...(origin === undefined ? {} : { origin }) };
+}

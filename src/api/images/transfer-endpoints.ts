@@ -1,0 +1,144 @@
+// Authorizes transfers with tickets, and registers what an agent's receipt confirms. Image data never passes through
+// a master.
+import { normalizeReference } from "../../contract/container-options/image-reference.ts";
+import type { AddedImage, SavedImage } from "../../contract/images/api.ts";
+import { ARCHIVE_IMAGES_MAX, TICKET_TAGS_MAX } from "../../contract/images/limits.ts";
+import { parseImageName, parseImageTag } from "../../contract/images/references.ts";
+import { type ImageTicket, verify } from "../../contract/images/tickets.ts";
+import { checkImage } from "../../contract/workload-policy/images.ts";
+import { violation } from "../../contract/workload-policy/violation.ts";
+import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
+import { hasTag, imagesOf } from "../../state/images/catalog.ts";
+import { IMAGES_SINCE, type ImageReceipt } from "../../state/images/types.ts";
+import type { ApiContext } from "../context.ts";
+import { isString, parseJsonFields } from "../endpoints/json-body.ts";
+import type { PathRequest } from "../endpoints/request.ts";
+import { badRequest, forbidden, type Reply, text } from "../http/reply.ts";
+import { authorizeImages } from "./access.ts";
+import { imageDescriber, json, requestedImage, submit } from "./catalog-endpoints.ts";
+import { findImage, restrictionOf } from "./lookup.ts";
+
+const NO_AGENT =
+  "No connected agent supports cluster images. They need an up-to-date agent that uses containerd";
+
+export function issueImageTicket(context: ApiContext, request: PathRequest): Reply {
+  const scope = authorizeImages(context, request, "change");
+  if ("status" in scope) return scope;
+  if (context.master.state().format < IMAGES_SINCE)
+    return text(409, "Cluster images need all masters to be upgraded");
+  const { action, reference, references, tags } = parseJsonFields(request.body);
+  if (action === "pull" || action === "look-up") return ticketToPull(context, scope.owner, action, reference);
+  if (action === "load" || action === "import") return ticketToLoad(context, scope.owner, action, tags);
+  if (action === "save") return ticketToSave(context, scope.owner, references);
+  return badRequest('"action" must be pull, look-up, load, import or save');
+}
+
+function ticketToPull(context: ApiContext, owner: string, action: "pull" | "look-up", given: unknown): Reply {
+  if (!isString(given)) return badRequest('"reference" must be a string');
+  const name = parseImageName(given);
+  if (!name.ok) return badRequest(name.error);
+  // An agent that has an earlier version of the image has most of its layers.
+  const earlier = findImage(imagesOf(context.master.state(), owner), name.value);
+  const ticket = { action, owner, reference: name.value };
+  return (
+    denySource(context, owner, name.value) ??
+    grant(context, ticket, earlier === undefined ? [] : [earlier.digest])
+  );
+}
+
+function ticketToLoad(context: ApiContext, owner: string, action: "load" | "import", given: unknown): Reply {
+  const denial = denySource(context, owner, undefined);
+  if (denial !== null || given === undefined) return denial ?? grant(context, { action, owner }, []);
+  if (!isStrings(given)) return badRequest('"tags" must be a list of strings');
+  if (given.length > TICKET_TAGS_MAX)
+    return badRequest(`An image can be loaded with at most ${TICKET_TAGS_MAX} tags (TICKET_TAGS_MAX)`);
+  const tags: string[] = [];
+  for (const tag of given.map(parseImageTag)) {
+    if (!tag.ok) return badRequest(tag.error);
+    tags.push(tag.value);
+  }
+  const earlier = tags.flatMap(
+    (tag) => findImage(imagesOf(context.master.state(), owner), tag)?.digest ?? [],
+  );
+  return grant(context, { action, owner, tags }, earlier);
+}
+
+function ticketToSave(context: ApiContext, owner: string, references: unknown): Reply {
+  if (!isStrings(references) || references.length === 0) return badRequest('"references" must list an image');
+  if (references.length > ARCHIVE_IMAGES_MAX)
+    return badRequest(`An archive can have at most ${ARCHIVE_IMAGES_MAX} images (ARCHIVE_IMAGES_MAX)`);
+  const images: SavedImage[] = [];
+  for (const reference of references) {
+    const image = requestedImage(context, owner, reference);
+    if ("status" in image) return image;
+    const tag = normalizeReference(reference.trim());
+    images.push({ digest: image.digest, tags: hasTag(image, tag) ? [tag] : [] });
+  }
+  const digests = [...new Set(images.map(({ digest }) => digest))];
+  return grant(context, { action: "save", digests }, digests, { images });
+}
+
+function grant(
+  { imageHolders }: ApiContext,
+  ticket: ImageTicket,
+  related: readonly string[],
+  more = {},
+): Reply {
+  const agent = imageHolders.choose(related);
+  return agent === undefined
+    ? text(409, NO_AGENT)
+    : json({ ...imageHolders.ticketFor(agent, ticket), ...more });
+}
+
+/**
+ * Applies the workload policy's rule `registries`.
+ * @param origin undefined for an archive, which may contain anything
+ */
+function denySource({ master }: ApiContext, owner: string, origin: string | undefined): Reply | null {
+  const policy = restrictionOf(master.state(), owner);
+  if (policy === undefined) return null;
+  const denial =
+    origin === undefined
+      ? ({ rule: "registries", what: "an image that is built, loaded or imported", value: "*" } as const)
+      : checkImage(policy, origin);
+  return denial === null ? null : forbidden(violation(namespacesOfOwner(owner)[0] ?? "", denial).message);
+}
+
+export async function registerImages(context: ApiContext, request: PathRequest): Promise<Reply> {
+  const scope = authorizeImages(context, request, "change");
+  if ("status" in scope) return scope;
+  const { owner } = scope;
+  const { receipt: given } = parseJsonFields(request.body);
+  if (!isString(given)) return badRequest('"receipt" must be a string');
+  const [agentId, signed = ""] = given.split(" ");
+  const agent = context.imageHolders.agents().find(({ id }) => id === agentId);
+  // The client retries, since the agent may be about to reconnect after a failover.
+  if (agent === undefined) return text(503, "The agent that stored the image is not connected");
+  const receipt = verify<ImageReceipt>("receipt", signed, agent.key, context.clock.wallMs());
+  if (receipt?.owner !== owner)
+    return badRequest("The receipt is invalid or has expired, or its agent was restarted");
+  const { images } = receipt;
+  const denial = images.map(({ origin }) => denySource(context, owner, origin)).find(Boolean);
+  if (denial) return denial;
+  const before = imagesOf(context.master.state(), owner);
+  return await submit(context, request, { kind: "add-images", ...scope, images }, () => {
+    context.imageHolders.registered(
+      agent,
+      images.map(({ digest }) => digest),
+    );
+    const describe = imageDescriber(context, owner);
+    const added = images.flatMap(({ id, digest, origin, tags: all }): AddedImage[] => {
+      const [old, now] = [findImage(before, id), findImage(imagesOf(context.master.state(), owner), id)];
+      const tags = all.map(({ name }) => name);
+      const isNew = old === undefined || !tags.every((tag) => hasTag(old, tag));
+      return now === undefined
+        ? []
+        : [{ image: describe(now), tags, digest: origin?.split("@")[1] ?? digest, isNew }];
+    });
+    return { added };
+  });
+}
+
+function isStrings(value: unknown): value is readonly string[] {
+  return Array.isArray(value) && value.every(isString);
+}

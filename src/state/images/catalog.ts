@@ -1,0 +1,68 @@
+// Reads and changes one owner's list of images. `decide` and `evolve` compute the same new list.
+import { assert } from "../../kernel/assert.ts";
+import type { WallMillis } from "../../kernel/ids.ts";
+import type { ClusterState } from "../model.ts";
+import { IMAGE_TAGS_MAX, OWNER_IMAGES_MAX } from "./limits.ts";
+import type { ClusterImage, ImageEvent, ImageTag, NewImage } from "./types.ts";
+
+type Images = readonly ClusterImage[];
+
+export function imagesOf(state: ClusterState, owner: string): Images {
+  return state.images.get(owner)?.images ?? [];
+}
+
+export function hasTag({ tags }: ClusterImage, tag: string): boolean {
+  return tags.some(({ name }) => name === tag);
+}
+
+export function applyImageEvent(images: Images, event: ImageEvent, wall: WallMillis): Images {
+  switch (event.kind) {
+    case "ImageAdded": {
+      const { id, tags } = event.image;
+      const others = images.filter((image) => image.id !== id);
+      const existing = images.find((image) => image.id === id);
+      return moveTags([...others, merge(existing, event.image, wall)], id, tags, wall);
+    }
+    case "ImageTagged":
+      return moveTags(images, event.id, [{ name: event.tag }], wall);
+    case "ImageUntagged":
+      return images.map((image) => withoutTags(image, [{ name: event.tag }]));
+    case "ImageRemoved":
+      return images.filter(({ id }) => id !== event.id);
+  }
+}
+
+function merge(existing: ClusterImage | undefined, added: NewImage, updatedAt: WallMillis): ClusterImage {
+  const { origin, ...stored } = added;
+  const digests = existing === undefined ? [] : [...existing.formerDigests, existing.digest];
+  const origins = new Set([...(existing?.origins ?? []), ...(origin === undefined ? [] : [origin])]);
+  return {
+    ...stored,
+    tags: existing?.tags ?? [],
+    origins: [...origins].slice(-IMAGE_TAGS_MAX),
+    formerDigests: digests.filter((digest) => digest !== added.digest).slice(-IMAGE_TAGS_MAX),
+    updatedAt,
+  };
+}
+
+function moveTags(images: Images, id: string, tags: readonly ImageTag[], updatedAt: WallMillis): Images {
+  return images
+    .map((image) => withoutTags(image, tags))
+    .map((image) => (image.id === id ? { ...image, tags: [...image.tags, ...tags], updatedAt } : image));
+}
+
+function withoutTags(image: ClusterImage, removed: readonly ImageTag[]): ClusterImage {
+  const tags = image.tags.filter((tag) => !removed.some(({ name }) => name === tag.name));
+  return tags.length === image.tags.length ? image : { ...image, tags };
+}
+
+export function checkImages(state: ClusterState): void {
+  for (const [key, { owner, images }] of state.images) {
+    const tags = images.flatMap((image) => image.tags.map(({ name }) => name));
+    const ids = new Set(images.map(({ id }) => id));
+    assert(key === owner, "an image catalog has the wrong key", { owner });
+    assert(ids.size > 0 && ids.size <= OWNER_IMAGES_MAX, "an image catalog has the wrong size", { owner });
+    assert(ids.size === images.length, "an image is listed twice", { owner });
+    assert(new Set(tags).size === tags.length, "a tag names two images", { owner });
+  }
+}

@@ -1,0 +1,8 @@
+// Limits of the catalog of cluster images.
+
+/** Images of one namespace or principal. */
+export const OWNER_IMAGES_MAX = 1_000;
+/** The total size of the configurations of one owner's images, in characters. */
+export const OWNER_IMAGE_CONFIG_BYTES_MAX = 16 * 1024 * 1024;
+/** Tags of one image. It also keeps this many registry digests and former manifest digests. */
+export const IMAGE_TAGS_MAX = 100;
