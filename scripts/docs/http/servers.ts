@@ -1,4 +1,5 @@
 // Joins each server's route table with its documentation, and fails if they do not list the same routes.
+
 import {
   AGENT_CALLS,
   AGENT_PATHS,
@@ -16,6 +17,7 @@ import { code, row, table } from "../markdown.ts";
 import { AGENT_SUMMARIES, EXECUTOR_SUMMARIES, MASTER_SUMMARIES, SCHEDULER_SUMMARIES } from "./calls.ts";
 import { DNS_DOCS } from "./dns-docs.ts";
 import { HISTORY_DOCS } from "./history-docs.ts";
+import { IMAGE_DOCS } from "./image-docs.ts";
 import { CHRONOS_DOCS, METRONOME_DOCS } from "./jobs-docs.ts";
 import {
   ACCESS_DOCS,
@@ -105,6 +107,11 @@ export function servers(): readonly Server[] {
     ["Master: namespaces", "Teams, with their members, quota and workload policy.", NAMESPACE_DOCS],
     ["Master: cluster network", "Subnets, named networks and virtual addresses.", NETWORK_DOCS],
     ["Master: named volumes", "Storage that outlives tasks and frameworks.", VOLUME_DOCS],
+    [
+      "Master: cluster images",
+      "The catalog of the images that agents store for a namespace or principal.",
+      IMAGE_DOCS,
+    ],
     ["Master: key-value store", "Replicated storage for frameworks.", STORE_DOCS],
     [
       "Master: history",

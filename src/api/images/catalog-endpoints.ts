@@ -3,7 +3,6 @@ import type { ImageDetails, ImageInfo } from "../../contract/images/api.ts";
 import { familiarName, parseImageTag } from "../../contract/images/references.ts";
 import { imagesOf } from "../../state/images/catalog.ts";
 import type { ClusterImage, ImageCommand } from "../../state/images/types.ts";
-import { servicesOwnersOf } from "../../state/named-volumes/namespaces.ts";
 import { type ApiContext, confirmReply, replyToOutcome } from "../context.ts";
 import { parseJsonFields } from "../endpoints/json-body.ts";
 import type { PathRequest } from "../endpoints/request.ts";
@@ -20,11 +19,7 @@ export async function listImages(context: ApiContext, request: PathRequest): Pro
   if ("status" in scope) return scope;
   const state = context.master.state();
   const images = imagesOf(state, scope.owner).map(imageDescriber(context, scope.owner));
-  return await confirmReply(
-    context,
-    json({ images, servicesOwners: servicesOwnersOf(state) }),
-    request.target,
-  );
+  return await confirmReply(context, json({ images }), request.target);
 }
 
 /** With `wait=true`, the response is delayed briefly while the image is being copied. */

@@ -246,6 +246,16 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   "network release": [
     ["Release the address of the removed service /shop/db", "tepui network release db.shop"],
   ],
+  "image ls": [["List a namespace's images", "tepui image ls --namespace shop"]],
+  "image inspect": [["Show an image's configuration", "tepui image inspect web:1"]],
+  "image pull": [
+    ["Pull with your own credentials", "tepui image pull ghcr.io/shop/web:1 --docker-config config.json"],
+  ],
+  "image load": [["Load the output of docker save", "tepui image load web.tar"]],
+  "image save": [["Write an image to a file", "tepui image save web:1 -o web.tar"]],
+  "image tag": [["Add a tag", "tepui image tag web:1 web:stable"]],
+  "image rm": [["Delete an image from all agents", "tepui image rm web:1"]],
+  "image prune": [["Delete all unused images", "tepui image prune --all"]],
   "volume ls": [["List the named volumes", "tepui volume ls"]],
   "volume create": [
     ["Reserve 20 GB on an agent for /shop", "tepui volume create shop/pgdata --size 20G --agent a2"],

@@ -73,6 +73,11 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
         load: async () => (await import("./cluster/volume.ts")).volumeCommand(),
       },
       {
+        name: "image",
+        summary: "manage the images that the cluster stores",
+        load: async () => (await import("./cluster/image.ts")).imageCommand(),
+      },
+      {
         name: "secret",
         summary: "manage the secrets of services and jobs",
         load: async () => (await import("./auth/secret.ts")).secretCommand(),

@@ -25,6 +25,8 @@ export function encodeValue(entry: StateEntry): string | undefined {
   const text = JSON.stringify(entry.kind === "deployment" ? withVersions(entry.value) : entry.value);
   // The runtime moves config files to keys of their own, and must be able to find them.
   if (text.length <= UNCOMPRESSED_CHARACTERS_MAX || hasConfigs(text)) return text;
+  // The masters do not prune an image whose digest they find in the store.
+  if (entry.kind === "spec" && entry.value.imagePolicy?.digests !== undefined) return text;
   const compressed: CompressedValue = { deflated: deflateRawSync(text).toString("base64") };
   const compressedText = JSON.stringify(compressed);
   return compressedText.length < text.length ? compressedText : text;
