@@ -9,6 +9,7 @@ import {
   startUnit,
 } from "../machines/setup-cluster.ts";
 import type { Site } from "../machines/site.ts";
+import { BUILDER_IMAGE, pushBuilderImage } from "./builder-image.ts";
 import { createClient, type DockerClient, installDockerCli } from "./client.ts";
 
 type DaemonName = "master" | "services" | "agent";
@@ -29,8 +30,10 @@ async function configure({ servers, workstation }: Site, production: string): Pr
     const before = JSON.parse(await workstation.read(file));
     await workstation.write(file, JSON.stringify({ ...before, ...settings }));
   }
-  for (const number of servers.map((_, at) => at + 1))
+  for (const number of servers.map((_, at) => at + 1)) {
     await change(join(production, `m${number}`, "master.json"), MASTER_SETTINGS);
+    await change(join(production, `m${number}`, "services.json"), { "docker-builder-image": BUILDER_IMAGE });
+  }
 }
 
 export async function startDockerCluster(options: SetupClusterOptions = {}): Promise<DockerCluster> {
@@ -52,7 +55,10 @@ export async function startDockerCluster(options: SetupClusterOptions = {}): Pro
     });
   }
   try {
-    await cluster.workstation.run("tepui namespace create shop", { env: cluster.admin });
+    await pushBuilderImage(cluster);
+    await cluster.workstation.run("tepui namespace create shop --allow user-namespaces", {
+      env: cluster.admin,
+    });
     const client = await connect("kim", await cluster.member("kim", "shop", "developer"));
     return { ...cluster, client, connect, kill, start };
   } catch (error) {

@@ -16,9 +16,6 @@ let cluster: DockerCluster;
 beforeAll(async () => {
   cluster = await startDockerCluster();
   await pushApplicationImages(cluster);
-  await cluster.workstation.run("tepui namespace update shop --allow user-namespaces", {
-    env: cluster.admin,
-  });
 });
 afterAll(() => cluster?.destroy());
 

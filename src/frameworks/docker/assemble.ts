@@ -1,6 +1,7 @@
 // Builds the parts of the engine for one leadership term.
 
 import { Volumes as NamedVolumes } from "../sdk/volumes.ts";
+import { removeAbandonedBuilders } from "./build/builder.ts";
 import type { Containers, Engine, EngineBase } from "./engine.ts";
 import { monitorHealth } from "./health/monitor.ts";
 import { createImages } from "./images/catalog.ts";
@@ -33,5 +34,6 @@ export function assemble(
   // Background work that uses other parts starts here.
   engine.containers.watch((before, after) => reportAttachments(engine, before, after));
   monitorHealth(engine);
+  removeAbandonedBuilders(engine);
   return engine;
 }

@@ -2,6 +2,7 @@
 // that API.
 import { X509Certificate } from "node:crypto";
 import { hostname, networkInterfaces } from "node:os";
+import { buildRoutes } from "../../frameworks/docker/build/routes.ts";
 import type { Engine } from "../../frameworks/docker/engine.ts";
 import {
   DOCKER_FRAMEWORK,
@@ -31,6 +32,7 @@ export interface DockerHostingOptions
   readonly listeners: DockerListeners;
   /** The host ports that containers may publish. */
   readonly publishedPorts: readonly PortRange[];
+  readonly builderImage: string;
   readonly listenHost: string;
   readonly advertisedHost: string;
   /** The certificate of the services API. */
@@ -59,7 +61,11 @@ export function hostDocker(options: DockerHostingOptions): DockerHosting {
   let runner: { readonly core: Engine | undefined } | undefined;
   let otherLeader = (): string | undefined => undefined;
   const api = new DockerApi({
-    routes: [...systemRoutes({ version: packageVersion(), hostname: hostname() }), ...engineRoutes],
+    routes: [
+      ...systemRoutes({ version: packageVersion(), hostname: hostname() }),
+      ...buildRoutes(options.builderImage),
+      ...engineRoutes,
+    ],
     store,
     logger,
     namespaces,

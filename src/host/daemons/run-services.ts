@@ -52,7 +52,10 @@ export interface ServicesConfig {
   /** The host name advertised to other processes and in the web UI. Derived from `listenHost` if omitted. */
   readonly advertisedHost?: string;
   /** Docker's Engine API is not served if omitted. */
-  readonly docker?: DockerListeners & { readonly publishedPorts: readonly PortRange[] };
+  readonly docker?: DockerListeners & {
+    readonly publishedPorts: readonly PortRange[];
+    readonly builderImage: string;
+  };
   readonly apiTls: ApiTls;
   readonly allowedHosts: readonly AllowedHost[];
   readonly verbosity: Verbosity;
@@ -98,6 +101,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     (await import("./docker-hosting.ts")).hostDocker({
       ...{ masters, platform, logger, namespaces, authorizer, advertisedHost },
       listeners: config.docker,
+      builderImage: config.docker.builderImage,
       publishedPorts: config.docker.publishedPorts,
       listenHost: config.listenHost,
       tlsFiles: tls?.files,

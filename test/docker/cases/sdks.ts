@@ -3,7 +3,7 @@ import type { Case } from "../case.ts";
 
 const CLIENTS = join(import.meta.dirname, "../clients");
 /** SDKs read the environment instead of a docker context. */
-const CONNECT = `[ -n "$DOCKER_HOST" ] || eval "$(tepui docker context --env)"`;
+export const CONNECT = `[ -n "$DOCKER_HOST" ] || eval "$(tepui docker context --env)"`;
 
 export const cases: Case[] = [
   { name: "docker-py", script: `${CONNECT}; $PYTHON -u ${CLIENTS}/docker_py.py` },

@@ -16,6 +16,8 @@ const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
   DECLARED_BACKENDS_MAX: "api/networks.test.ts",
   DELEGATED_ADDRESSES_MAX: "agents/networks/delegation.test.ts",
   DEFINITION_CHARACTERS_MAX: "frameworks/services/api/server.test.ts",
+  DOCKERFILE_BYTES_MAX: "frameworks/docker/build/dockerfile.test.ts",
+  EXPANDED_CHARACTERS_MAX: "frameworks/docker/build/dockerfile.test.ts",
   DEMANDS_MAX: "api/scheduler/request.test.ts",
   DEMAND_NAME_CHARACTERS_MAX: "api/scheduler/request.test.ts",
   BUDGET_PREFIXES_MAX: "api/scheduler/request.test.ts",

@@ -22,6 +22,8 @@ import { print } from "../../output/terminal.ts";
 import { watchShutdown } from "./shutdown.ts";
 import { type TlsSettings, tlsSettings, toApiTls } from "./tls-settings.ts";
 
+const BUILDER_IMAGE_DEFAULT = "quay.io/buildah/stable:latest";
+
 export const settings: readonly Setting[] = [
   mastersSetting,
   {
@@ -41,6 +43,11 @@ export const settings: readonly Setting[] = [
     description: "hostname or IP address advertised to the other services processes",
     defaultText: "the bind address, or this machine's hostname",
     parse: parseHostFlag,
+  },
+  {
+    flags: "--docker-builder-image <image>",
+    description: "the image with buildah that carries out `docker build`",
+    defaultText: BUILDER_IMAGE_DEFAULT,
   },
   {
     flags: "--docker-port <port>",
@@ -84,6 +91,7 @@ export interface ServicesFlags extends TlsSettings {
   readonly listen: string;
   readonly port: number;
   readonly hostname?: string;
+  readonly dockerBuilderImage?: string;
   readonly dockerPort?: number;
   readonly dockerSocket?: string;
   readonly dockerPublishedPorts?: readonly PortRange[];
@@ -146,6 +154,7 @@ async function run(flags: ServicesFlags): Promise<void> {
       : {
           docker: {
             port: flags.dockerPort,
+            builderImage: flags.dockerBuilderImage ?? BUILDER_IMAGE_DEFAULT,
             socketPath: flags.dockerSocket,
             publishedPorts: flags.dockerPublishedPorts ?? parsePublishedPorts(PUBLISHED_PORTS_DEFAULT),
           },

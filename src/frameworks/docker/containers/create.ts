@@ -1,5 +1,5 @@
 // Creates a container from the body of a create request. Nothing is stored until the whole request has been validated.
-import type { Engine } from "../engine.ts";
+import type { Engine, ResolvedImage } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Caller } from "../http/route.ts";
 import type { Container, ContainerDefinition } from "../model.ts";
@@ -29,6 +29,8 @@ export interface CreateOptions {
   /** `OS[/ARCHITECTURE[/VARIANT]]` */
   readonly platform?: string | undefined;
   readonly isInternal?: true;
+  /** An image that agents pull themselves, instead of one from the catalog. */
+  readonly image?: ResolvedImage;
 }
 
 interface Context {
@@ -82,7 +84,7 @@ async function define(context: Context, id: string, request: CreateRequest, opti
   if (given.Image === undefined) throw invalid("Image is required to create a container");
   validateConfig(given);
   const hostConfig = completeHostConfig(HostConfig, warn);
-  const image = await engine.images.resolve(caller.namespace, given.Image);
+  const image = options.image ?? (await engine.images.resolve(caller.namespace, given.Image));
   checkPlatform(given.Image, image.platform, options.platform ?? platform);
   // On the host network, the container has the hostname of its agent.
   const config = mergeConfig(given, image.config, hostConfig.NetworkMode === "host" ? "" : id.slice(0, 12));

@@ -1,5 +1,6 @@
 // The engine's view of the cluster's images. A namespace's images are those of its catalog on the masters.
 import type { ImageDetails, ImageInfo } from "../../../contract/images/api.ts";
+import { AgentError } from "../../sdk/agent/client.ts";
 import { FrameworkError } from "../../sdk/errors.ts";
 import { Images as ClusterImages, type ImageScope } from "../../sdk/images.ts";
 import type { Engine, EngineBase, Images, ResolvedImage } from "../engine.ts";
@@ -48,7 +49,7 @@ export function hasStatus(error: unknown, status: number): boolean {
 
 /** Keeps the status with which a master or an agent refused the request. */
 export function engineErrorOf(error: unknown): unknown {
-  if (!(error instanceof FrameworkError)) return error;
+  if (!(error instanceof FrameworkError || error instanceof AgentError)) return error;
   return new EngineError(error.status ?? 503, error.message.trim());
 }
 

@@ -4,6 +4,7 @@ import { EngineError } from "../http/errors.ts";
 import { textParam } from "../http/query.ts";
 import type { Call, Reply, Route } from "../http/route.ts";
 import { emitImageEvent, engineErrorOf, scopeOf } from "./catalog.ts";
+import { commitContainer, importImage } from "./import.ts";
 import { listImages } from "./list.ts";
 import { familiarName, joinName, qualifiedName, qualifiedTag, repositoryOf } from "./names.ts";
 import { streamProgress } from "./progress.ts";
@@ -44,6 +45,7 @@ const routes: readonly Route[] = [
     access: "change",
     handle: () => refuse("push", PUSH_ADVICE),
   },
+  { method: "POST", path: "/commit", access: "change", handle: commitContainer },
   { method: "DELETE", path: "/images/:name+", access: "change", handle: removeImage },
   { method: "GET", path: "/distribution/:name+/json", access: "change", handle: lookUp },
 ];
@@ -89,6 +91,7 @@ async function history(call: Call): Promise<Reply> {
 function create(call: Call): Promise<undefined> {
   const { engine, caller, query, request, response } = call;
   const repository = textParam(query, "fromImage");
+  if (repository === undefined && textParam(query, "fromSrc") !== undefined) return importImage(call);
   if (repository === undefined) throw new EngineError(400, "fromImage or fromSrc is required");
   const given = joinName(repository, textParam(query, "tag"));
   const name = qualifiedName(given);

@@ -26,8 +26,8 @@ export function createdSeconds(created: string | undefined): number {
 function commonFields({ id, tags, repoDigests, sizeBytes }: ImageInfo, version: number) {
   return {
     Id: id,
-    RepoTags: tags.map(familiarName).sort(),
-    RepoDigests: repoDigests.map(familiarName).sort(),
+    RepoTags: tags.toSorted().map(familiarName),
+    RepoDigests: repoDigests.toSorted().map(familiarName),
     Size: sizeBytes,
     ...(version <= VIRTUAL_SIZE_UNTIL ? { VirtualSize: sizeBytes } : {}),
   };

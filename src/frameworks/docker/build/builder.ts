@@ -1,0 +1,123 @@
+// The container in which buildah carries out one build. It belongs to the user's namespace, so the namespace's
+// network, quota and workload policy apply to the build's commands.
+import type { Readable } from "node:stream";
+import type { ReadEntry } from "tar";
+import { USER_NAMESPACES_PROFILE } from "../../../contract/container-options/types.ts";
+import type { PathStat } from "../../../contract/layers/api.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
+import { readArchive, statPath, writeArchive } from "../../sdk/agent/files.ts";
+import { createContainer } from "../containers/create.ts";
+import type { Engine } from "../engine.ts";
+import { EngineError } from "../http/errors.ts";
+import type { Call, Caller } from "../http/route.ts";
+import type { Container } from "../model.ts";
+import { readLines } from "../streams/log-lines.ts";
+import { sourceOf } from "../streams/output.ts";
+import { BUILD_DIRECTORY, SCRIPT_PATH } from "./script.ts";
+import { archiveOf, entriesOf } from "./tar.ts";
+
+export interface Builder {
+  /** About the options that the container does not honor. */
+  readonly warnings: readonly string[];
+  stat(path: string): Promise<PathStat>;
+  read(path: string): AsyncGenerator<ReadEntry>;
+  /** Creates a directory below BUILD_DIRECTORY and extracts the archive there. */
+  extract(directory: string, archive: Readable): Promise<void>;
+  /** @param files by their paths in BUILD_DIRECTORY */
+  write(files: Readonly<Record<string, string>>): Promise<void>;
+  /** Runs the script and passes on its output. @returns the container after its exit */
+  run(onLine: (line: string) => Promise<void>): Promise<Container>;
+}
+
+/** Removes the container when `work` has ended, which it does soon after the client disconnects. */
+export async function withBuilder<Result>(
+  call: Call,
+  image: string,
+  hostConfig: object,
+  work: (builder: Builder) => Promise<Result>,
+): Promise<Result> {
+  const { engine, caller } = call;
+  const body = {
+    ...{ Image: image, User: "0", Entrypoint: ["/bin/sh"], Cmd: [SCRIPT_PATH], StopTimeout: 0 },
+    Volumes: { [BUILD_DIRECTORY]: {} },
+    HostConfig: { ...hostConfig, SecurityOpt: [`seccomp=${USER_NAMESPACES_PROFILE}`] },
+  };
+  // The agent pulls the image, so it does not appear among the user's.
+  const options = {
+    isInternal: true,
+    image: { id: "", reference: image, config: {}, platform: "linux" },
+  } as const;
+  const { container, warnings } = await createContainer(engine, caller, body, options);
+  try {
+    return await work({ ...(await connect(call, container.id)), warnings });
+  } finally {
+    await removeBuilder(engine, caller, container.id);
+  }
+}
+
+/** A build ends with its connection, so the builders of an earlier term have no client. */
+export function removeAbandonedBuilders(engine: Engine): void {
+  for (const { id, namespace, definition } of engine.containers.all()) {
+    const caller = { namespace, principal: null, rights: null, isRedacted: false, address: null };
+    if (definition.isInternal === true) void removeBuilder(engine, caller, id);
+  }
+}
+
+async function removeBuilder(engine: Engine, caller: Caller, id: string): Promise<void> {
+  try {
+    await engine.containers.remove(caller, id, { force: true, volumes: true });
+  } catch (error) {
+    if (!engine.signal.aborted)
+      engine.logger.warn("cannot remove a builder", { id, error: errorMessage(error) });
+  }
+}
+
+async function connect(call: Call, layer: string): Promise<Omit<Builder, "warnings">> {
+  const { engine, caller, signal } = call;
+  const client = engine.agentClient;
+  const agent = await engine.containers.ensureLayer(caller, layer).catch((error: unknown) => {
+    if (!(error instanceof EngineError)) throw error;
+    throw new EngineError(
+      error.status === 404 ? 500 : error.status,
+      `cannot create the builder: ${error.message}`,
+    );
+  });
+  const write: Builder["write"] = (files) =>
+    writeArchive(client, agent, { layer, path: BUILD_DIRECTORY }, archiveOf(files));
+  return {
+    write,
+    stat: (path) => statPath(client, agent, { layer, path }),
+    async *read(path) {
+      yield* entriesOf(await readArchive(client, agent, { layer, path }, signal));
+    },
+    async extract(path, archive) {
+      await write({ [`${path.slice(BUILD_DIRECTORY.length + 1)}/`]: "" });
+      signal.throwIfAborted();
+      await writeArchive(client, agent, { layer, path }, archive);
+    },
+    run: (onLine) => run(call, layer, onLine),
+  };
+}
+
+async function run({ engine, caller, signal }: Call, id: string, onLine: (line: string) => Promise<void>) {
+  signal.throwIfAborted();
+  await engine.containers.start(caller, id);
+  const sources = (engine.containers.get(id)?.runs.slice(-1) ?? []).map((each) => sourceOf(engine, id, each));
+  for await (const lines of readLines(engine, sources, { follow: true }, signal))
+    for (const { bytes } of lines) await onLine(bytes.toString());
+  return await exitOf(engine, id, signal);
+}
+
+function exitOf({ containers }: Engine, id: string, signal: AbortSignal): Promise<Container> {
+  let unwatch: (() => void) | undefined;
+  return new Promise<Container>((resolve, reject) => {
+    function check(): void {
+      const container = containers.get(id);
+      if (signal.aborted || container === undefined) reject(new Error("the build was canceled"));
+      else if (container.status !== "running") resolve(container);
+    }
+    unwatch = containers.watch(check);
+    signal.addEventListener("abort", check, { once: true });
+    check();
+  }).finally(() => unwatch?.());
+}

@@ -1,0 +1,60 @@
+// The files that make a builder run one build. They need only a shell, tar and buildah.
+import type { BuildOptions } from "./options.ts";
+
+/** A volume, because overlayfs cannot keep layers on the container's own overlayfs. */
+export const BUILD_DIRECTORY = "/build";
+export const CONTEXT_DIRECTORY = `${BUILD_DIRECTORY}/context`;
+/** Has one directory per base image, with the contents of its archive. */
+export const BASES_DIRECTORY = `${BUILD_DIRECTORY}/bases`;
+export const SCRIPT_PATH = `${BUILD_DIRECTORY}/build.sh`;
+export const RESULT_PATH = `${BUILD_DIRECTORY}/image.tar`;
+
+/** Replaces the configuration of buildah's image, which needs /dev/fuse. */
+const STORAGE_CONF = `[storage]
+driver = "overlay"
+graphroot = "${BUILD_DIRECTORY}/storage/graph"
+runroot = "${BUILD_DIRECTORY}/storage/run"
+`;
+
+/**
+ * Linux before 5.11 cannot mount overlayfs in a user namespace. buildah would then choose fuse-overlayfs, which cannot
+ * work here, so the script removes that program and selects the driver vfs, which copies files.
+ */
+const PREPARATION = `exec 2>&1
+set -e
+cd ${BUILD_DIRECTORY}
+mkdir tmp
+export BUILDAH_ISOLATION=chroot CONTAINERS_STORAGE_CONF=$PWD/storage.conf TMPDIR=$PWD/tmp
+rm -f /usr/bin/fuse-overlayfs
+buildah from scratch > /dev/null 2>&1 || export STORAGE_DRIVER=vfs
+for base in bases/*; do
+  [ -d $base ] || continue
+  tar -c -f base.tar -C $base .
+  buildah pull --quiet docker-archive:base.tar > /dev/null
+  rm -r base.tar $base
+done`;
+
+/** @returns the files by their paths in BUILD_DIRECTORY */
+export function builderFiles(
+  dockerfile: string,
+  options: BuildOptions,
+  hasIgnoreFile: boolean,
+): Readonly<Record<string, string>> {
+  // The OCI format has no HEALTHCHECK, SHELL or ONBUILD.
+  const build = [
+    ...["buildah", "build", "--format=docker", "--pull-never", "--identity-label=false", "--iidfile=id"],
+    // Docker does not read .containerignore, which buildah would prefer.
+    `--ignorefile=${hasIgnoreFile ? `${CONTEXT_DIRECTORY}/.dockerignore` : "/dev/null"}`,
+    ...[...options.buildArgs].map(([name, value]) => `--build-arg=${name}=${value}`),
+    ...[...options.labels].map(([name, value]) => `--label=${name}=${value}`),
+    ...(options.platform === undefined ? [] : [`--platform=${options.platform}`]),
+    ...[`--file=${BUILD_DIRECTORY}/Dockerfile`, CONTEXT_DIRECTORY],
+  ];
+  const save = `buildah push --quiet "$(cut -d: -f2 id)" docker-archive:${RESULT_PATH}`;
+  const script = [PREPARATION, build.map(quote).join(" "), save, ""].join("\n");
+  return { Dockerfile: dockerfile, "storage.conf": STORAGE_CONF, "build.sh": script };
+}
+
+function quote(word: string): string {
+  return `'${word.replaceAll("'", "'\\''")}'`;
+}
