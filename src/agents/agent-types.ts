@@ -6,6 +6,7 @@ import type { ContainerId } from "../kernel/ids.ts";
 import type { Clock, Disk, Logger, Network, Random } from "../kernel/ports.ts";
 import type { ContainerRecord, MachineIdentity } from "./checkpoints/records.ts";
 import type { ClusterImages } from "./images/cluster-images.ts";
+import type { ContainerFiles } from "./files/container-files.ts";
 import {
   EXECUTOR_REGISTRATION_MS_MAX,
   EXECUTOR_REREGISTRATION_MS_MAX,
@@ -115,6 +116,10 @@ export interface Agent {
   status(): AgentStatus;
   readonly executors: ExecutorEndpoint;
   readonly containers: ContainerEndpoint;
+  /** Undefined if the agent runs only plain processes. */
+  readonly files: ContainerFiles | undefined;
+  /** Returns why a member of a namespace may not access the container's processes or files, or null. */
+  denyMemberEntry(container: ContainerRecord): string | null;
   /** True until the agent has recovered its containers. */
   readonly isRecovering: boolean;
   /** A read-only view of the current records. */

@@ -1,6 +1,7 @@
 // The agent: runs the supervisor and performs its I/O. Inputs are handled in arrival order. The records that a batch of
 // inputs changed are checkpointed together, and only then are the batch's effects performed, so that tasks survive a
 // crash of the agent.
+
 import type { ExecutorCall, ResourceStatistics } from "../contract/types.ts";
 import { errorMessage } from "../kernel/errors.ts";
 import type { ContainerId } from "../kernel/ids.ts";
@@ -19,10 +20,12 @@ import { type Change, type Checkpoints, openCheckpoints } from "./checkpoints/ch
 import { type ContainerRecord, kindOf } from "./checkpoints/records.ts";
 import { Checker } from "./checks/checker.ts";
 import { FetchQueue } from "./fetcher/fetch-queue.ts";
+import type { ContainerFiles } from "./files/container-files.ts";
 import { LaunchQueue } from "./launch-queue.ts";
 import { FULL_DISK_RETRY_MS, LAUNCH_BATCH_MS, SECRETS_PURGE_MS, TIMER_MS_MAX } from "./limits.ts";
 import { MasterLink } from "./master-link.ts";
 import { recoverNetwork, removeOrphanedNetworks } from "./networks/recovery.ts";
+import { denyMemberEntry } from "./policy/launch-policy.ts";
 import { AgentRejected, listRunningWorkloads } from "./running-workloads.ts";
 import type { ContainerControls, ContainerLimits } from "./runtime.ts";
 import { watchDisks } from "./sandboxes/disk-watch.ts";
@@ -190,6 +193,14 @@ class AgentDriver implements Agent {
 
   get state(): AgentState {
     return this.#core;
+  }
+
+  get files(): ContainerFiles | undefined {
+    return this.#options.runtime.files?.();
+  }
+
+  denyMemberEntry(container: ContainerRecord): string | null {
+    return denyMemberEntry(this.#core, container);
   }
 
   async usage(id: ContainerId): Promise<ResourceStatistics | null> {

@@ -134,6 +134,7 @@ export class LaunchQueue {
     const spec = await this.#withDelegatedNetwork(launch);
     const { network } = spec;
     const { networks } = this.#options;
+    if (spec.layer?.isLayerOnly === true) return spec;
     if (network === undefined) {
       const resolvConf = spec.image === undefined ? null : await networks.hostResolvConf?.();
       return resolvConf == null ? spec : { ...spec, resolvConf };

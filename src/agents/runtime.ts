@@ -15,6 +15,7 @@ import type { ResourceStatistics } from "../contract/types.ts";
 import type { NamespacePolicy } from "../contract/workload-policy/violation.ts";
 import type { ContainerId } from "../kernel/ids.ts";
 import type { LocalImages } from "./images/local-images.ts";
+import type { ContainerFiles, LayerSpec } from "./files/container-files.ts";
 
 export type RuntimeName = "containerd" | "process";
 
@@ -103,6 +104,8 @@ export interface Runtime {
   pruneImages?(excluded: readonly string[]): Promise<readonly string[]>;
   /** The cluster images on this agent. Absent if the runtime has no images. */
   readonly images?: LocalImages | undefined;
+  /** Returns the layers and the containers' files, once started. Absent if the runtime has no images. */
+  files?(): ContainerFiles | undefined;
   /** Lists every container that the runtime knows, to find orphans. */
   list(): Promise<readonly ContainerId[]>;
   /** Closes connections and watchers. Containers keep running. */
@@ -179,6 +182,8 @@ export interface ContainerSpec {
   readonly pullAlways?: boolean;
   /** Stop the container as Docker does, with a signal to process 1. Otherwise every process receives SIGTERM. */
   readonly stop?: StopOptions;
+  /** Run on this writable layer, which outlives the container. */
+  readonly layer?: LayerSpec;
   /** The persistent volumes to mount. */
   readonly volumes?: readonly VolumeMount[];
   /** Defaults to the host network. */
@@ -326,6 +331,7 @@ export type RuntimeFailureCode =
   | "unknown-user"
   | "command-not-found"
   | "volume-unavailable"
+  | "layer-missing"
   | "launch-failed";
 
 /** The expected failures of a runtime; anything else that it throws is a bug. */

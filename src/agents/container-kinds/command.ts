@@ -18,7 +18,7 @@ import { killedDuringLaunch, notLaunched, outOfDisk, outOfMemory, vanished } fro
 
 export const commandHooks: LifecycleHooks = {
   onStarted(core, container) {
-    if (container.ending !== null) return;
+    if (container.ending !== null || container.spec.layer?.isLayerOnly === true) return;
     // The pod may have gained tasks since this launch started.
     resizeExecutor(core, container);
     for (const task of tasksIn(core, container.containerId)) {

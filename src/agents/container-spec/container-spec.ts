@@ -33,6 +33,7 @@ import type { ContainerLimits, ContainerSpec, StopOptions } from "../runtime.ts"
 import type { SupervisorSettings } from "../supervisor/core.ts";
 import { hasLimits } from "../supervisor/resizing.ts";
 import { toCommandLine } from "./command.ts";
+import { layerOwner, layerRequestOf } from "./layer.ts";
 import { executorLimits, taskLimits } from "./resource-limits.ts";
 import { requestedTerminal, TERMINAL_VARIABLES } from "./terminal.ts";
 import { forcesPull } from "./unsupported.ts";
@@ -98,7 +99,14 @@ export function commandSpec(
     ...allocationRole(task.resources, placement.framework),
     MESOS_TASK_ID: task.task_id.value,
   };
-  const spec = buildSpec(placement, command, task.container, environment, limits);
+  const layer = layerRequestOf(task.container);
+  const { frameworkId, framework } = placement;
+  const spec: ContainerSpec = {
+    ...buildSpec(placement, command, task.container, environment, limits),
+    ...(layer && {
+      layer: { ...layer, owner: layerOwner(frameworkId, framework, environment.MESOS_ALLOCATION_ROLE) },
+    }),
+  };
   const unhandledGraceMs = Number.parseFloat(labelValue(task, UNHANDLED_SIGNAL_LABEL) ?? "") * 1_000;
   const isShortened = spec.stop !== undefined && unhandledGraceMs >= 0 && unhandledGraceMs < 2 ** 31;
   return isShortened ? { ...spec, stop: { ...spec.stop, unhandledGraceMs } } : spec;
@@ -289,7 +297,7 @@ function recoveryEnvironment(framework: FrameworkInfo): Record<string, string> {
 function allocationRole(
   resources: readonly Resource[] | undefined,
   framework: FrameworkInfo,
-): Record<string, string> {
+): { readonly MESOS_ALLOCATION_ROLE: string } {
   const allocated = resources?.find((resource) => resource.allocation_info?.role !== undefined);
   const role = allocated?.allocation_info?.role ?? framework.roles?.[0] ?? framework.role ?? "*";
   return { MESOS_ALLOCATION_ROLE: role };

@@ -36,6 +36,7 @@ export function execSpec(
     hasInput: _hasInput,
     hasAllCapabilities: _hasAllCapabilities,
     executor: _executor,
+    layer: _layer,
     ...parentSpec
   } = spec;
   const variables = io?.terminal == null ? spec.environment : { ...TERMINAL_VARIABLES, ...spec.environment };

@@ -10,6 +10,7 @@ import type { CommandInfo, ContainerInfo, ExecutorInfo, Resource, TaskInfo } fro
 import type { RuntimeName } from "../runtime.ts";
 import { countGpus, FRACTIONAL_GPUS, validateGpus } from "../supervisor/gpus.ts";
 import { validateCommandInfo } from "./command.ts";
+import { layerRequestOf } from "./layer.ts";
 
 type FeatureRule<Subject> = readonly [what: string, asks: (subject: Subject) => boolean];
 
@@ -82,6 +83,7 @@ function unsupportedExecutor(
   const hasImage = imageOf(executor.container) !== undefined;
   return [
     ...requestedFeatures(executorRules, executor),
+    ...(layerRequestOf(executor.container) === undefined ? [] : ["a writable layer for a custom executor"]),
     ...(hasImage ? used.map((label) => `the label ${label} of an executor with an image`) : invalid),
     ...(executor.resources ?? []).flatMap((resource) => requestedFeatures(resourceRules, resource)),
     ...(executor.command === undefined

@@ -5,10 +5,15 @@ import type { SandboxWriter } from "./sandbox-writer.ts";
 
 const FILE_MODE = 0o644;
 /** The name that GNU tar gives a sparse file in POSIX format. Such an entry does not hold the plain content. */
-const SPARSE_NAME = /(?:^|\/)GNUSparseFile\.\d+\//;
+export const SPARSE_NAME = /(?:^|\/)GNUSparseFile\.\d+\//;
 
 /** Rejects with an error that names the entry that cannot be written. */
-export async function extractTar(content: Readable, writer: SandboxWriter): Promise<void> {
+export function extractTar(content: Readable, writer: SandboxWriter): Promise<void> {
+  return readTar(content, (entry) => write(entry, writer));
+}
+
+/** Visits the entries one at a time. `visit` must consume or resume its entry. */
+export async function readTar(content: Readable, visit: (entry: ReadEntry) => Promise<void>): Promise<void> {
   // Loaded lazily: few agents need it, and it would slow down every agent's startup.
   const { Parser } = await import("tar");
   const parser = new Parser({ strict: true });
@@ -18,7 +23,7 @@ export async function extractTar(content: Readable, writer: SandboxWriter): Prom
     await new Promise<void>((resolve, reject) => {
       parser.on("entry", (entry: ReadEntry) => {
         current = entry;
-        written = written.then(() => write(entry, writer));
+        written = written.then(() => visit(entry));
         written.catch(reject);
       });
       parser.on("ignoredEntry", (entry: ReadEntry) => reject(unsupportedEntry(entry)));
@@ -65,7 +70,7 @@ async function write(entry: ReadEntry, writer: SandboxWriter): Promise<void> {
 }
 
 /** Fails when parsing stops, which would otherwise leave the entry's reader waiting forever. */
-async function* contentOf(entry: ReadEntry): AsyncGenerator<Uint8Array> {
+export async function* contentOf(entry: ReadEntry): AsyncGenerator<Uint8Array> {
   const chunks = entry[Symbol.asyncIterator]();
   for (;;) {
     if (entry.destroyed) throw new Error(`the archive is truncated in "${entry.path}"`);

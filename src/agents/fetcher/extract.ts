@@ -29,6 +29,11 @@ export async function extract(
   else await extractTar(await decompress(archive, format, signal), writer);
 }
 
+/** Reads a file that may be compressed. */
+export async function openDecompressed(path: string, signal: AbortSignal): Promise<Readable> {
+  return await decompress(path, await detectFormat(path), signal);
+}
+
 type Format = "zip" | "gzip" | "bzip2" | "xz" | "zstd" | "plain";
 
 const MAGIC: readonly (readonly [Format, string])[] = [

@@ -13,6 +13,7 @@ import { legacyState } from "../views/legacy-state.ts";
 import type { Json } from "../views/resources.ts";
 import { AGENT_LOG_PATH, type AgentApi } from "./api.ts";
 import { CONTROL_HANDLERS } from "./container-control.ts";
+import { LAYER_HANDLERS } from "./layer-endpoints.ts";
 import { serveLogs } from "./logs-endpoint.ts";
 import { metricsSnapshot, metricsText } from "./metrics.ts";
 import { sandboxSubject } from "./subjects.ts";
@@ -44,6 +45,7 @@ export const PATH_HANDLERS: Readonly<Record<AgentPath, PathHandler>> = {
   "/files/download": files("/files/download"),
   "/files/debug": json(attachedFiles),
   ...CONTROL_HANDLERS,
+  ...LAYER_HANDLERS,
   "/tepui/v1/agent/logs": serveLogs,
   "/tepui/v1/agent/tunnel": serveTunnel,
   "/tepui/v1/agent/reachability": json(({ prober, masters = [] }) => prober.probe(masters)),

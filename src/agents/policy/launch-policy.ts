@@ -130,13 +130,20 @@ function requestedMounts(core: Core, container: ContainerRecord): readonly Mount
 export function denyMemberLaunch(core: Core, container: ContainerRecord): string | null {
   const [, parent] = lineage(core, container);
   if (parent === undefined) return "A member of a namespace cannot launch standalone containers";
-  const namespace = policyOf(core, parent);
   if (container.spec.inside === undefined) {
-    return namespace === undefined ? "The parent container's role belongs to no namespace" : null;
+    return policyOf(core, parent) === undefined
+      ? "The parent container's role belongs to no namespace"
+      : null;
   }
   if (container.spec.user !== parent.spec.user) {
     return "A member of a namespace can run commands only as the task's own user";
   }
+  return denyMemberEntry(core, parent);
+}
+
+/** Returns why a member of a namespace may not run commands in the container or access its files, or null. */
+export function denyMemberEntry(core: Core, parent: ContainerRecord): string | null {
+  const namespace = policyOf(core, parent);
   const applied = namespace ?? { name: "", policy: DEFAULT_WORKLOAD_POLICY };
   const entered = lineage(core, parent).find(({ spec }) => spec.inside === undefined) ?? parent;
   const denial = checkRecord(core, applied, entered) ?? checkExec(applied, container);

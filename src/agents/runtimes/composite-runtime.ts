@@ -67,6 +67,7 @@ export function createCompositeRuntime(images: Runtime, plain: Runtime): Runtime
       return images.images;
     },
     pruneImages: async (excluded) => (await images.pruneImages?.(excluded)) ?? [],
+    files: () => images.files?.(),
     async list() {
       const lists = await Promise.all(both.map((runtime) => runtime.list()));
       return lists.flat();

@@ -5,6 +5,7 @@ import { volumeRequests } from "../../contract/named-volumes.ts";
 import { randomUuid } from "../../kernel/random.ts";
 import { type ContainerRecord, kindOf } from "../checkpoints/records.ts";
 import { parentSandbox } from "../container-spec/container-spec.ts";
+import { layerRequestOf } from "../container-spec/layer.ts";
 import {
   execParameters,
   execSpec,
@@ -135,6 +136,7 @@ function unsupportedLaunchFeatures(
   const volumes = volumeRequests(container);
   return [
     ...gpus,
+    ...(layerRequestOf(container) === undefined ? [] : ["a writable layer for a container without a task"]),
     ...(volumes.ok && volumes.value.length === 0 ? [] : ["named volumes for a container without a task"]),
     ...unsupportedFeatures({ command, container, resources: others }, settings.runtime, parentPaths),
   ];

@@ -3,6 +3,7 @@
 
 import type { Permission } from "../auth/permissions.ts";
 import { CONTROL_PATHS } from "../container-control.ts";
+import { LAYER_PATHS } from "../layers/api.ts";
 import type { AgentCallType, ExecutorCallType } from "../types.ts";
 import type { AccessSpec, CallSpec } from "./call-spec.ts";
 import * as rows from "./call-spec.ts";
@@ -79,6 +80,9 @@ export interface AgentPathSpec extends AgentSpec {
   readonly isPublic?: true;
 }
 
+const PER_OBJECT = { filtersResponse: true, requiresRecovery: true } as const;
+const CONTAINER_FILES = { needs: ["launch_nested_container_sessions"], ...PER_OBJECT } as const;
+
 export const AGENT_PATHS = [
   { path: "/health", needs: [], isPublic: true },
   { path: "/version", needs: [], isPublic: true },
@@ -115,6 +119,17 @@ export const AGENT_PATHS = [
   containerPath(CONTROL_PATHS.statistics, "GET", "view_containers"),
   /** A connection to a container's port. The handler checks `attach_containers_input` for the container. */
   { path: "/tepui/v1/agent/tunnel", needs: [], requiresRecovery: true },
+  /** Writable layers and the files of containers. The handlers authorize each layer or container. */
+  {
+    path: LAYER_PATHS.layers,
+    methods: ["GET", "DELETE"],
+    needs: ["view_containers", "remove_nested_containers"],
+    ...PER_OBJECT,
+  },
+  { path: LAYER_PATHS.archive, methods: ["GET", "PUT"], ...CONTAINER_FILES },
+  { path: LAYER_PATHS.stat, ...CONTAINER_FILES },
+  { path: LAYER_PATHS.changes, ...CONTAINER_FILES },
+  { path: LAYER_PATHS.export, ...CONTAINER_FILES },
   /** Whether the agent can connect to its masters. */
   { path: "/tepui/v1/agent/reachability", needs: ["get_endpoints"] },
   /** The agent state that `tepui state` prints. */

@@ -2,6 +2,7 @@
 // ones.
 
 import { pushAll } from "../../kernel/lists.ts";
+import { LAYER_PARAMETER } from "../layers/request.ts";
 import type { CommandInfo, ContainerInfo } from "../types.ts";
 import { applyCapabilityChanges } from "./capabilities.ts";
 import { parseDockerParameters } from "./docker-parameters.ts";
@@ -29,6 +30,8 @@ export function parseContainerOptions(
   pushAll(draft.unsupported, unsupported);
   Object.assign(draft.environment, variables);
   if (container !== undefined) parseContainerInfo(container, sandboxes, draft);
+  if (draft.layer !== undefined && (draft.layer.id === undefined || !hasImage))
+    draft.unsupported.push(`a writable layer without an image or without the parameter "${LAYER_PARAMETER}"`);
   if (!hasImage) return forPlainProcess(draft);
   const duplicate = findDuplicateTarget(draft);
   if (duplicate !== undefined) draft.unsupported.push(`two volumes at "${duplicate}"`);

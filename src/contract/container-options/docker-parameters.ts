@@ -2,6 +2,12 @@
 // docs/guides/containers.md lists them.
 
 import { pushAll } from "../../kernel/lists.ts";
+import {
+  LAYER_EXISTS_PARAMETER,
+  LAYER_ID,
+  LAYER_ONLY_PARAMETER,
+  LAYER_PARAMETER,
+} from "../layers/request.ts";
 import { isLocalDriver, parameterVolume } from "../named-volumes.ts";
 import type { Parameter } from "../types.ts";
 import { parseCapability } from "./capabilities.ts";
@@ -51,6 +57,9 @@ const parsers: ReadonlyMap<string, Parser> = new Map<string, Parser>([
   ["shm-size", (value, { linux }) => parseSize(value, linux, "shmBytes")],
   ["stop-signal", parseStopSignal],
   ["sysctl", parseSysctl],
+  [LAYER_PARAMETER, parseLayer],
+  [LAYER_EXISTS_PARAMETER, layerFlagParser("mustExist")],
+  [LAYER_ONLY_PARAMETER, layerFlagParser("isLayerOnly")],
   ["tmpfs", parseTmpfsOption],
   // Only validated here; the agent's container-spec applies them.
   ["tty", validateBoolean],
@@ -97,6 +106,21 @@ function flagParser(key: "hasInit" | "isBare" | "privileged" | "hasReadOnlyRoot"
     const isOn = parseBoolean(value);
     if (isOn === undefined) return "true or false";
     linux[key] = isOn;
+    return undefined;
+  };
+}
+
+function parseLayer(value: string, draft: OptionsDraft): string | undefined {
+  if (!LAYER_ID.test(value.trim())) return 'an id of up to 128 letters, digits, "_", "." and "-"';
+  draft.layer = { ...draft.layer, id: value.trim() };
+  return undefined;
+}
+
+function layerFlagParser(key: "mustExist" | "isLayerOnly"): Parser {
+  return (value, draft) => {
+    const isOn = parseBoolean(value);
+    if (isOn === undefined) return "true or false";
+    if (isOn) draft.layer = { ...draft.layer, [key]: true };
     return undefined;
   };
 }

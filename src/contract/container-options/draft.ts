@@ -1,5 +1,6 @@
 // The container options while they are being parsed. Parsers describe unsupported requests in phrases that follow "This
 // agent does not support: ".
+import type { LayerRequest } from "../layers/request.ts";
 import type { LogRotation } from "./log-options.ts";
 import type { LinuxOptions, Mount } from "./types.ts";
 
@@ -18,6 +19,7 @@ export interface OptionsDraft {
   /** See ContainerSpec. */
   imageLogins?: string;
   logRotation?: Partial<LogRotation>;
+  layer?: Partial<LayerRequest>;
   readonly limits: Mutable<LimitOverrides>;
   readonly addedCapabilities: string[];
   readonly droppedCapabilities: string[];

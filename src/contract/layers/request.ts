@@ -5,6 +5,7 @@ import type { Parameter } from "../types.ts";
 export const LAYER_PARAMETER = "tepui-layer";
 export const LAYER_EXISTS_PARAMETER = "tepui-layer-exists";
 export const LAYER_ONLY_PARAMETER = "tepui-layer-only";
+export const LAYER_ID = /^[A-Za-z0-9][\w.-]{0,127}$/;
 
 export interface LayerRequest {
   /** Unique on the agent: up to 128 letters, digits, `_`, `.` and `-`. The first launch creates the layer. */

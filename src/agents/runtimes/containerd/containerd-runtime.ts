@@ -7,6 +7,7 @@ import { status } from "@grpc/grpc-js";
 import { asId, type ContainerId } from "../../../kernel/ids.ts";
 import type { Clock, Logger, Timer } from "../../../kernel/ports.ts";
 import type { ImagePeers, LocalImages } from "../../images/local-images.ts";
+import type { ContainerFiles } from "../../files/container-files.ts";
 import {
   type ContainerControls,
   type ContainerExit,
@@ -43,6 +44,7 @@ import { pauseTask, resumeTask, snapshotUsage, type TaskProcess } from "./client
 import {
   closeInputOf,
   deleteStoppedTask,
+  ensureImage,
   findTask,
   listAgentContainers,
   listTasksById,
@@ -52,6 +54,7 @@ import {
   signalContainer,
   startContainer,
   stopContainer,
+  temporaryRoot,
 } from "./containers.ts";
 import { DEFAULT_CDI_DIRS, DEFAULT_HOSTS_DIR } from "./default-paths.ts";
 import { updateGpuNodes } from "./devices/gpus.ts";
@@ -59,6 +62,7 @@ import { ExecProcesses } from "./exec-processes.ts";
 import { type ExitRecorder, startExitRecorder } from "./exit-recorder.ts";
 import { readImageRecord } from "./image-record.ts";
 import type { RegistrySettings } from "./images/registry/repository.ts";
+import { LayerStore } from "./layers/layer-store.ts";
 import type { LifecycleRecord } from "./records.ts";
 import { openSession, type Session } from "./session.ts";
 import { killShims, queryShim, runningShims } from "./shim.ts";
@@ -144,12 +148,26 @@ interface RuntimeState {
   readonly handler: (exit: ContainerExit) => void;
   readonly containers: Map<ContainerId, TrackedContainer>;
   readonly execs: ExecProcesses;
+  readonly layers: LayerStore;
   /** Buffers the exits of containers whose launch has not resolved yet. */
   readonly launching: Map<ContainerId, { exitStatus?: number }>;
   stopEvents(): void;
   exitRecorder: ExitRecorder | undefined;
   reconciling: Timer | undefined;
   listing: Promise<ReadonlyMap<string, TaskProcess>> | undefined;
+}
+
+/** A launch that requests only its layer ends like a command that succeeds. */
+const LAYER_PREPARED = { stage: "ended", pid: 0, waitStatus: 0, outOfMemory: false } as const;
+
+async function startOnRoot(
+  { session, layers }: RuntimeState,
+  spec: ContainerSpec,
+  withoutSlot: WithoutSlot,
+): Promise<number> {
+  if (spec.layer !== undefined) return await layers.launch(spec, spec.layer, withoutSlot);
+  const image = await ensureImage(session, spec, withoutSlot);
+  return await startContainer(session, spec, await temporaryRoot(session, spec.id, image));
 }
 
 class ContainerdRuntime implements Runtime {
@@ -201,6 +219,7 @@ class ContainerdRuntime implements Runtime {
         logger,
         onExit: (exit) => handler(exit),
       }),
+      layers: new LayerStore(session, clock),
       launching: new Map(),
       stopEvents: () => undefined,
       exitRecorder: undefined,
@@ -235,7 +254,11 @@ class ContainerdRuntime implements Runtime {
       }
       state.launching.set(spec.id, {});
       try {
-        const pid = await startContainer(state.session, spec, withoutSlot);
+        const pid = await startOnRoot(state, spec, withoutSlot);
+        if (spec.layer?.isLayerOnly === true) {
+          await records.write(spec.id, LAYER_PREPARED);
+          return this.#reportAgain(state, spec.id, LAYER_PREPARED);
+        }
         this.#track(state, spec.id, pid, state.launching.get(spec.id)?.exitStatus);
         return { id: spec.id, pid };
       } catch (error) {
@@ -404,7 +427,13 @@ class ContainerdRuntime implements Runtime {
   }
 
   pruneImages(excluded: readonly string[]): Promise<readonly string[]> {
-    return this.#guarded((state) => state.session.images.prune(excluded));
+    return this.#guarded(async ({ session, layers }) =>
+      session.images.prune([...excluded, ...(await layers.list()).map(({ image }) => image)]),
+    );
+  }
+
+  files(): ContainerFiles | undefined {
+    return this.#state?.layers;
   }
 
   list(): Promise<readonly ContainerId[]> {

@@ -41,7 +41,7 @@ import { containerOptions } from "./spec/container-options.ts";
 import { copyFromImage } from "./spec/copy-from-image.ts";
 import { prepareOutput, resolveUser } from "./spec/image-accounts.ts";
 import { checkSandboxMounts, removeMounts } from "./spec/mounts.ts";
-import { OCI_SPEC_TYPE, ociSpec } from "./spec/oci-spec.ts";
+import { OCI_SPEC_TYPE, type OciOptions, ociSpec } from "./spec/oci-spec.ts";
 import { removePodIpc } from "./spec/pod-ipc.ts";
 import { terminalDir, withStdio } from "./stdio.ts";
 import { sendStopSignal } from "./stop-signal.ts";
@@ -51,20 +51,23 @@ const AGENT_LABEL = "tepui.agent";
 const HOST_FILES = ["/etc/resolv.conf", "/etc/hosts"];
 const SIGNAL_NUMBERS = { SIGTERM: 15, SIGKILL: 9 } as const;
 
-/**
- * Creates and starts the container.
- * @returns its PID on the host
- */
-export async function startContainer(
+/** A container's root file system. */
+export interface ContainerRoot {
+  readonly image: ReadyImage;
+  readonly snapshotKey: string;
+  readonly mounts: readonly Mount[];
+  /** Called when the volumes exist, before the container is created. */
+  onPrepared?(options: OciOptions): Promise<void>;
+}
+
+export async function ensureImage(
   session: Session,
   spec: ContainerSpec,
   withoutSlot: WithoutSlot,
-): Promise<number> {
+): Promise<ReadyImage> {
   if (spec.image === undefined) {
     throw new RuntimeFailure("launch-failed", "the containerd runtime requires a task to have an image");
   }
-  const { group } = spec;
-  if (group !== undefined) session.podByContainer.set(spec.id, group);
   // A bare container's stderr has only its own output. A full disk must not fail the launch here.
   const report = async (line: string): Promise<void> => {
     if (spec.linux?.isBare !== true)
@@ -80,10 +83,32 @@ export async function startContainer(
     (line) => void report(line),
   );
   if (image.settings.warning !== undefined) await report(`Warning: ${image.settings.warning}`);
+  return image;
+}
+
+/** Creates a root file system that is removed with the container. */
+export async function temporaryRoot(session: Session, id: string, image: ReadyImage): Promise<ContainerRoot> {
+  return { image, snapshotKey: id, mounts: await prepareRoot(session, id, image) };
+}
+
+/**
+ * Creates and starts the container.
+ * @returns its PID on the host, or 0 if the spec requests only its layer
+ */
+export async function startContainer(
+  session: Session,
+  spec: ContainerSpec,
+  root: ContainerRoot,
+): Promise<number> {
+  const { group } = spec;
+  const { image, mounts } = root;
+  if (group !== undefined) session.podByContainer.set(spec.id, group);
   await session.cgroups.prepare(group);
-  const mounts = await prepareRoot(session, spec.id, image);
   await writeImageRecord(session, spec, image);
-  await createContainerObject(session, spec, image, mounts);
+  const options = await prepareContainer(session, spec, root);
+  await root.onPrepared?.(options);
+  if (spec.layer?.isLayerOnly === true) return 0;
+  await createContainerObject(session, spec, root, options);
   try {
     const { pid } = await withStdio(session, spec, (stdio) =>
       session.connection.call(createTask, { containerId: spec.id, rootfs: mounts, ...stdio }),
@@ -115,18 +140,21 @@ export async function resizeTerminalOf(
   await ignoreNotFound(session.connection.call(resizeTerminal, request));
 }
 
-async function prepareRoot(session: Session, id: string, image: ReadyImage): Promise<readonly Mount[]> {
+export async function prepareRoot(
+  session: Session,
+  id: string,
+  image: ReadyImage,
+): Promise<readonly Mount[]> {
   const labels = { "containerd.io/gc.root": new Date().toISOString() };
   const request = { snapshotter: session.snapshotter, key: id, parent: image.snapshot, labels };
   return (await session.connection.call(prepareSnapshot, request)).mounts;
 }
 
-async function createContainerObject(
+async function prepareContainer(
   session: Session,
   spec: ContainerSpec,
-  image: ReadyImage,
-  mounts: readonly Mount[],
-): Promise<void> {
+  { image, mounts }: ContainerRoot,
+): Promise<OciOptions> {
   const account = await resolveUser(spec.user ?? image.settings.user, image.name, mounts);
   assertUser(spec.policy, account, true);
   await assertHostPaths(spec.policy);
@@ -138,7 +166,16 @@ async function createContainerObject(
     (path) => (data, scratch) => copyFromImage(mounts, path, data, scratch),
   );
   const hostFiles = spec.joined === undefined ? await existing(HOST_FILES) : [];
-  const value = ociSpec(await containerOptions(session, spec, image, mounts, account, hostFiles));
+  return await containerOptions(session, spec, image, mounts, account, hostFiles);
+}
+
+async function createContainerObject(
+  session: Session,
+  spec: ContainerSpec,
+  { image, snapshotKey }: ContainerRoot,
+  options: OciOptions,
+): Promise<void> {
+  const value = ociSpec(options);
   const container = {
     id: spec.id,
     labels: { [AGENT_LABEL]: session.agentKey },
@@ -146,7 +183,7 @@ async function createContainerObject(
     runtime: { name: RUNTIME_NAME },
     spec: { typeUrl: OCI_SPEC_TYPE, value },
     snapshotter: session.snapshotter,
-    snapshotKey: spec.id,
+    snapshotKey,
   };
   await session.connection.call(createContainer, { container });
 }

@@ -1,5 +1,4 @@
 // The writable layers of an agent. `agent` is `host:port`. The functions throw an AgentError if the agent refuses.
-import type { IncomingMessage } from "node:http";
 import { type FileChange, LAYER_PATHS, type LayerInfo } from "../../../contract/layers/api.ts";
 import type { AgentClient } from "./client.ts";
 
@@ -26,14 +25,4 @@ export function listChanges(
   signal?: AbortSignal,
 ): Promise<readonly FileChange[]> {
   return client.json(agent, { path: LAYER_PATHS.changes, query: { layer }, timeoutMs: 0, signal });
-}
-
-/** Returns the differences from the image as an uncompressed OCI layer. */
-export function readLayerDiff(
-  client: AgentClient,
-  agent: string,
-  layer: string,
-  signal?: AbortSignal,
-): Promise<IncomingMessage> {
-  return client.stream(agent, { path: LAYER_PATHS.diff, query: { layer }, signal });
 }

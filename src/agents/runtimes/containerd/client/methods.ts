@@ -313,6 +313,13 @@ export const prepareSnapshot = method<PrepareSnapshot, { readonly mounts: readon
   "PrepareSnapshotRequest",
   "PrepareSnapshotResponse",
 );
+/** Creates a read-only snapshot. Its messages are those of Prepare. */
+export const viewSnapshot = method<PrepareSnapshot, { readonly mounts: readonly Mount[] }>(
+  snapshots,
+  "View",
+  "PrepareSnapshotRequest",
+  "PrepareSnapshotResponse",
+);
 interface CommitSnapshot {
   readonly snapshotter: string;
   readonly name: string;
@@ -354,6 +361,19 @@ export const statSnapshot = method<SnapshotKey, object>(
   "StatSnapshotResponse",
 );
 
+interface CreateDiff {
+  readonly left: readonly Mount[];
+  readonly right: readonly Mount[];
+  readonly mediaType: string;
+  readonly ref: string;
+}
+/** Writes the differences to the content store. */
+export const createDiff = method<CreateDiff, { readonly diff: Descriptor }>(
+  "diff.v1.Diff",
+  "Diff",
+  "DiffRequest",
+  "DiffResponse",
+);
 export const applyDiff = method<
   { readonly diff: Descriptor; readonly mounts: readonly Mount[] },
   { readonly applied: Descriptor | null }

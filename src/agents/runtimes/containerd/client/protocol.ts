@@ -127,6 +127,8 @@ message StatSnapshotResponse { SnapshotInfo info = 1; }
 message SnapshotUsageRequest { string snapshotter = 1; string key = 2; }
 message SnapshotUsageResponse { int64 size = 1; int64 inodes = 2; }
 
+message DiffRequest { repeated Mount left = 1; repeated Mount right = 2; string media_type = 3; string ref = 4; }
+message DiffResponse { Descriptor diff = 3; }
 message ApplyDiffRequest { Descriptor diff = 1; repeated Mount mounts = 2; }
 message ApplyDiffResponse { Descriptor applied = 1; }
 

@@ -60,7 +60,7 @@ export async function containerOptions(
     ),
     sandbox,
     sandboxMount,
-    workingDir: spec.workingFolder ?? (image.settings.workingDir || (isBare ? "/" : sandboxMount)),
+    workingDir: workingDirOf(spec, image),
     volumes: spec.volumes ?? [],
     imageVolumes: linux.hasReadOnlyRoot === true ? imageVolumes : [],
     mounts: [
@@ -85,6 +85,13 @@ export async function containerOptions(
     cgroupVersion: session.cgroups.primary?.version ?? 1,
     oomScoreAdj: session.oomScoreAdj,
   };
+}
+
+export function workingDirOf(
+  { workingFolder, linux, sandboxMount }: ContainerSpec,
+  image: ReadyImage,
+): string {
+  return workingFolder ?? (image.settings.workingDir || (linux?.isBare === true ? "/" : sandboxMount));
 }
 
 /** The agent made a host user the sandbox's owner, but the user may have a different UID in the image. */

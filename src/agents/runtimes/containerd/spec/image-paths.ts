@@ -37,7 +37,11 @@ export function layersOf(mounts: readonly Mount[]): readonly string[] {
  * @returns each directory on the way and then the path itself; nothing for the root
  * @throws Error if a layer cannot be read or the symlinks form a loop
  */
-export async function resolveInImage(mounts: readonly Mount[], path: string): Promise<readonly ImagePath[]> {
+export async function resolveInImage(
+  mounts: readonly Mount[],
+  path: string,
+  followsLinks = true,
+): Promise<readonly ImagePath[]> {
   const root: Step = { path: "/", layers: layersOf(mounts) };
   let steps: Step[] = [];
   let pending = path.split("/");
@@ -46,7 +50,7 @@ export async function resolveInImage(mounts: readonly Mount[], path: string): Pr
     if (name === "..") steps.pop();
     if (name === "" || name === "." || name === "..") continue;
     const step = await lookUp(steps.at(-1) ?? root, name);
-    if (step.entry?.stats.isSymbolicLink() !== true) {
+    if (!followsLinks || step.entry?.stats.isSymbolicLink() !== true) {
       steps.push(step);
       continue;
     }

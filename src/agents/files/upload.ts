@@ -1,0 +1,139 @@
+// An uploaded archive. It is stored before it is read, so that all of it can be validated before anything is extracted.
+import { randomUUID } from "node:crypto";
+import { type FileHandle, open, unlink } from "node:fs/promises";
+import { join, posix } from "node:path";
+import { Readable } from "node:stream";
+import type { ReadEntry } from "tar";
+import { errorMessage } from "../../kernel/errors.ts";
+import { openDecompressed } from "../fetcher/extract.ts";
+import { contentOf, readTar, SPARSE_NAME } from "../fetcher/extract-tar.ts";
+import { atPath, FileError } from "./file-error.ts";
+import { hostPath } from "./file-tree.ts";
+import { ARCHIVE_BYTES_MAX, ARCHIVE_ENTRIES_MAX, NAME_BYTES, PATH_BYTES } from "./limits.ts";
+
+export interface ArchiveEntry {
+  readonly kind: "file" | "directory" | "symlink" | "hardlink" | "fifo";
+  /** Normalized, and relative to the destination, which is `.` itself. */
+  readonly name: string;
+  /** A symlink's text, or the normalized name of a hard link's target. */
+  readonly target: string;
+  readonly mode: number;
+  readonly uid: number;
+  readonly gid: number;
+  readonly mtime: Date;
+  content(): AsyncIterable<Uint8Array>;
+}
+
+/** Reads the archive from its start. Rejects with a FileError if it is invalid. */
+export type ReadArchive = (visit: (entry: ArchiveEntry) => Promise<void>) => Promise<void>;
+
+export interface UploadLimits {
+  readonly bytes: number;
+  readonly entries: number;
+}
+
+const KINDS: Readonly<Record<string, ArchiveEntry["kind"]>> = {
+  File: "file",
+  OldFile: "file",
+  ContiguousFile: "file",
+  Directory: "directory",
+  GNUDumpDir: "directory",
+  SymbolicLink: "symlink",
+  Link: "hardlink",
+  FIFO: "fifo",
+};
+const BLOCK_BYTES = 512;
+const PATH_BYTES_PER_ENTRY = 256;
+const ID_MAX = 0xffff_fffe;
+
+/** @param directory holds the archive in a file without a name, which a crash cannot leave behind */
+export async function withUpload(
+  body: AsyncIterable<Uint8Array>,
+  directory: string,
+  use: (read: ReadArchive) => Promise<void>,
+  limits: UploadLimits = { bytes: ARCHIVE_BYTES_MAX, entries: ARCHIVE_ENTRIES_MAX },
+): Promise<void> {
+  const path = join(directory, `.upload-${randomUUID()}`);
+  const file = await atPath("the upload", () => open(path, "wx", 0o600));
+  try {
+    await unlink(path);
+    let size = 0;
+    for await (const chunk of body) {
+      size += chunk.length;
+      assertSize(size, limits);
+      await atPath("the upload", () => file.appendFile(chunk));
+    }
+    await use((visit) => readEntries(file, limits, visit));
+  } finally {
+    await file.close();
+  }
+}
+
+function assertSize(size: number, { bytes }: UploadLimits): void {
+  if (size > bytes) throw new FileError(413, `the archive exceeds ${bytes} bytes (ARCHIVE_BYTES_MAX)`);
+}
+
+async function readEntries(
+  handle: FileHandle,
+  limits: UploadLimits,
+  visit: (entry: ArchiveEntry) => Promise<void>,
+): Promise<void> {
+  const total = { bytes: 0, entries: 0, content: 0 };
+  let isBlank = true;
+  async function* bytes(): AsyncGenerator<Buffer> {
+    const source = await openDecompressed(hostPath({ handle }), new AbortController().signal);
+    for await (const chunk of source as AsyncIterable<Buffer>) {
+      total.bytes += chunk.length;
+      assertSize(total.bytes, limits);
+      // The parser rejects an archive without entries, which is valid.
+      isBlank &&= chunk.every((byte) => byte === 0);
+      yield chunk;
+    }
+    if (total.bytes % BLOCK_BYTES !== 0) throw new Error("it is truncated, or not a tar archive");
+  }
+  try {
+    await readTar(Readable.from(bytes()), async (entry) => {
+      total.entries += 1 + Math.floor(Buffer.byteLength(entry.path) / PATH_BYTES_PER_ENTRY);
+      total.content += entry.size;
+      assertSize(total.content, limits);
+      if (total.entries > limits.entries)
+        throw new FileError(413, `the archive has more than ${limits.entries} entries (ARCHIVE_ENTRIES_MAX)`);
+      await visit(toEntry(entry));
+      entry.resume();
+    });
+  } catch (error) {
+    if (error instanceof FileError) throw error;
+    if (!isBlank || !errorMessage(error).includes("TAR_BAD_ARCHIVE"))
+      throw new FileError(400, `invalid archive: ${errorMessage(error)}`);
+  }
+}
+
+function toEntry(entry: ReadEntry): ArchiveEntry {
+  const { path, type, linkpath = "", mode = 0o644, uid = 0, gid = 0, mtime = new Date() } = entry;
+  const kind = KINDS[type];
+  if (kind === undefined) throw new Error(`"${path}" has the unsupported type ${type}`);
+  if (SPARSE_NAME.test(path))
+    throw new Error(`"${path}" is a sparse file (tar --sparse), which is not supported`);
+  if (![uid, gid].every((id) => Number.isInteger(id) && id >= 0 && id <= ID_MAX) || Number.isNaN(+mtime))
+    throw new Error(`"${path}" has an invalid owner or time`);
+  if (!isValidPath(linkpath)) throw new Error(`"${path}" has an invalid link target`);
+  const name = normalize(path);
+  if (name === "." && kind !== "directory") throw new Error(`"${path}" must be a directory`);
+  const target = kind === "hardlink" ? normalize(linkpath) : linkpath;
+  return { kind, name, target, mode, uid, gid, mtime, content: () => contentOf(entry) };
+}
+
+/** An absolute name is relative to the destination too. */
+function normalize(path: string): string {
+  const name = posix.normalize(`./${path}`).replace(/\/$/, "");
+  const parts = name.split("/");
+  if (parts[0] === "..") throw new Error(`"${path}" is outside of the destination directory`);
+  if (!isValidPath(name) || parts.some((part) => Buffer.byteLength(part) > NAME_BYTES))
+    throw new Error(`the name "${path.slice(0, NAME_BYTES)}" is too long or not valid UTF-8`);
+  return name;
+}
+
+/** The parser replaces invalid UTF-8 with U+FFFD. */
+function isValidPath(path: string): boolean {
+  return Buffer.byteLength(path) <= PATH_BYTES && !path.includes("\0") && !path.includes("\uFFFD");
+}

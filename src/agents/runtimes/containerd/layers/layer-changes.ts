@@ -1,0 +1,75 @@
+// Compares a layer with its image. containerd does the comparison, which covers opaque directories, extended attributes
+// and every snapshotter.
+import { randomUUID } from "node:crypto";
+import { posix } from "node:path";
+import type { FileChange } from "../../../../contract/layers/api.ts";
+import { readTar } from "../../../fetcher/extract-tar.ts";
+import { LAYER_DIFF_MS_MAX } from "../../../files/limits.ts";
+import type { Connection } from "../client/connection.ts";
+import { createDiff, type Mount, readContent, viewSnapshot } from "../client/methods.ts";
+import { withLease } from "../images/unpack.ts";
+import { resolveInImage } from "../spec/image-paths.ts";
+import type { LayerRecord } from "./layer-records.ts";
+
+const TAR_LAYER = "application/vnd.oci.image.layer.v1.tar";
+const WHITEOUT = ".wh.";
+/** The size of an archive without entries. */
+const TRAILER_BYTES = 1_024;
+
+/** containerd removes the archive and the view of the image once the lease has ended. */
+export function listChanges(
+  connection: Connection,
+  { snapshotter, image: { snapshot: parent }, view }: LayerRecord,
+  layer: readonly Mount[],
+): Promise<readonly FileChange[]> {
+  return withLease(connection, async (lease) => {
+    const key = `tepui-diff-${randomUUID()}`;
+    const { mounts: image } = await connection.call(viewSnapshot, { snapshotter, key, parent }, { lease });
+    const request = { left: image, right: asReadOnly(layer), mediaType: TAR_LAYER, ref: key };
+    const { diff } = await connection.call(createDiff, request, { lease, timeoutMs: LAYER_DIFF_MS_MAX });
+    if (diff.size <= TRAILER_BYTES) return [];
+    const changes: FileChange[] = [];
+    const content = connection.readStream(readContent, { digest: diff.digest, offset: 0, size: diff.size });
+    await readTar(
+      content.map(({ data }) => data),
+      async (entry) => {
+        entry.resume();
+        changes.push(await toChange(image, posix.resolve("/", entry.path)));
+      },
+    );
+    const system = await Promise.all((view?.systemPaths ?? []).map((path) => realPath(image, path)));
+    return withoutPaths(changes, system).sort((a, b) => (a.path < b.path ? -1 : 1));
+  });
+}
+
+/** A second writable overlay would clear the work directory of a running container. */
+function asReadOnly(mounts: readonly Mount[]): readonly Mount[] {
+  return mounts.map((mount) => {
+    const upper = mount.options.find((option) => option.startsWith("upperdir="))?.slice("upperdir=".length);
+    const options = mount.options
+      .filter((option) => !/^(upperdir=|workdir=|volatile$)/.test(option))
+      .map((option) => option.replace(/^lowerdir=/, (name) => `${name}${upper}:`));
+    return upper === undefined ? mount : { ...mount, options };
+  });
+}
+
+/** Omits the agent's own mount points, and the directories that changed only because of them. */
+function withoutPaths(changes: readonly FileChange[], system: readonly string[]): FileChange[] {
+  const leadsToSystem = (path: string) => system.some((each) => each.startsWith(`${path}/`));
+  const own = changes.filter(({ path }) => !system.includes(path) && !leadsToSystem(path));
+  const isParent = ({ path }: FileChange) =>
+    leadsToSystem(path) && own.some((each) => each.path.startsWith(`${path}/`));
+  return [...own, ...changes.filter(isParent)];
+}
+
+async function realPath(image: readonly Mount[], path: string): Promise<string> {
+  return (await resolveInImage(image, path).catch(() => [])).at(-1)?.path ?? path;
+}
+
+async function toChange(image: readonly Mount[], path: string): Promise<FileChange> {
+  const { dir, base } = posix.parse(path);
+  if (base.startsWith(WHITEOUT))
+    return { path: posix.join(dir, base.slice(WHITEOUT.length)), kind: "deleted" };
+  const existing = (await resolveInImage(image, path, false)).at(-1);
+  return { path, kind: existing?.path === path && existing.entry !== undefined ? "modified" : "added" };
+}

@@ -1,0 +1,119 @@
+// The routes for a container's files: archives, changes and export. The agent that has the writable layer does the work.
+
+import type { Readable } from "node:stream";
+import { pipeline } from "node:stream/promises";
+import type { FileChange } from "../../../contract/layers/api.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
+import { AgentError } from "../../sdk/agent/client.ts";
+import { exportFiles, readArchive, statPath, writeArchive } from "../../sdk/agent/files.ts";
+import { listChanges } from "../../sdk/agent/layers.ts";
+import { containerEvent } from "../core/events.ts";
+import { EngineError } from "../http/errors.ts";
+import { booleanParam } from "../http/query.ts";
+import type { Call, Reply, Route } from "../http/route.ts";
+import type { Container } from "../model.ts";
+import { pathStatHeader } from "./path-stat.ts";
+
+const CHANGE_KINDS: Readonly<Record<FileChange["kind"], number>> = { modified: 0, added: 1, deleted: 2 };
+
+export const fileRoutes: readonly Route[] = [
+  { method: "HEAD", path: "/containers/:id/archive", access: "change", handle: statArchive },
+  { method: "GET", path: "/containers/:id/archive", access: "change", handle: getArchive },
+  { method: "PUT", path: "/containers/:id/archive", access: "change", handle: putArchive },
+  { method: "GET", path: "/containers/:id/changes", access: "change", handle: getChanges },
+  { method: "GET", path: "/containers/:id/export", access: "change", handle: exportContainer },
+];
+
+function statArchive(call: Call): Promise<Reply> {
+  const path = pathOf(call);
+  return onLayer(call, async (agent, layer) => ({
+    status: 200,
+    headers: pathStatHeader(await statPath(call.engine.agentClient, agent, { layer, path })),
+  }));
+}
+
+function getArchive(call: Call): Promise<undefined> {
+  const [path, { agentClient }] = [pathOf(call), call.engine];
+  return onLayer(call, async (agent, layer) => {
+    const headers = pathStatHeader(await statPath(agentClient, agent, { layer, path }));
+    const archive = await readArchive(agentClient, agent, { layer, path }, call.signal);
+    emit(call, "archive-path");
+    return await send(call, archive, { ...headers, "Content-Type": "application/x-tar" });
+  });
+}
+
+function putArchive(call: Call): Promise<Reply> {
+  const path = pathOf(call);
+  const options = {
+    noOverwriteDirNonDir: booleanParam(call.query, "noOverwriteDirNonDir"),
+    asContainerUser: booleanParam(call.query, "copyUIDGID"),
+  };
+  return onLayer(call, async (agent, layer) => {
+    await writeArchive(call.engine.agentClient, agent, { layer, path }, call.request, options);
+    emit(call, "extract-to-dir");
+    return { status: 200 };
+  });
+}
+
+async function getChanges(call: Call): Promise<Reply> {
+  if (containerOf(call).layerAgentId === undefined) return { status: 200, body: null };
+  const changes = await onLayer(call, (agent, layer) =>
+    listChanges(call.engine.agentClient, agent, layer, call.signal),
+  );
+  const body = changes.map(({ path, kind }) => ({ Path: path, Kind: CHANGE_KINDS[kind] }));
+  return { status: 200, body: body.length === 0 ? null : body };
+}
+
+function exportContainer(call: Call): Promise<undefined> {
+  return onLayer(call, async (agent, layer) => {
+    const archive = await exportFiles(call.engine.agentClient, agent, { layer }, call.signal);
+    emit(call, "export");
+    return await send(call, archive, { "Content-Type": "application/octet-stream" });
+  });
+}
+
+function containerOf({ engine, caller, params }: Call): Container {
+  return engine.containers.find(caller.namespace, params.id ?? "");
+}
+
+/** Docker resolves a relative path against the root, not the working directory. */
+function pathOf({ query }: Call): string {
+  const path = query.get("path") ?? "";
+  if (path === "") throw new EngineError(400, "bad parameter: path cannot be empty");
+  return `/${path}`;
+}
+
+/** Places a container that has no layer yet, and converts the agent's errors. */
+async function onLayer<T>(call: Call, work: (agent: string, layer: string) => Promise<T>): Promise<T> {
+  const { engine, caller, params, query } = call;
+  const { id } = containerOf(call);
+  const agent = await engine.containers.ensureLayer(caller, id);
+  try {
+    return await work(agent, id);
+  } catch (error) {
+    if (error instanceof EngineError) throw error;
+    if (!(error instanceof AgentError))
+      throw new EngineError(
+        503,
+        `the request to the container's agent ${agent} failed: ${errorMessage(error)}`,
+      );
+    if (error.status === 404 && query.has("path"))
+      throw new EngineError(404, `Could not find the file ${query.get("path")} in container ${params.id}`);
+    throw new EngineError(error.status === 410 ? 409 : error.status, error.message);
+  }
+}
+
+async function send(
+  { response }: Call,
+  archive: Readable,
+  headers: Readonly<Record<string, string>>,
+): Promise<undefined> {
+  response.writeHead(200, headers);
+  // A failure destroys the response, which tells the client that it is incomplete.
+  await pipeline(archive, response).catch(() => undefined);
+  return undefined;
+}
+
+function emit(call: Call, action: string): void {
+  call.engine.events.emit(containerEvent(containerOf(call), action));
+}
