@@ -10,6 +10,19 @@ const FILE = {
 
 const CONTAINER = { container: [STRING, "The id of a running container."] } as const;
 
+const LAYER = { layer: [STRING, "The id of a writable layer."] } as const;
+const FILE_SYSTEM = {
+  ...LAYER,
+  container: [STRING, "Instead of `layer`: the id of a running container."],
+} as const;
+const GONE = { 410: ["No such layer or container."] } as const;
+const CONTAINER_PATH = {
+  query: { ...FILE_SYSTEM, path: [STRING, "Absolute, or relative to the container's working directory."] },
+  required: ["path"],
+  responses: { 404: ["No such file."], ...GONE },
+} as const;
+const TAR = content("application/x-tar");
+
 export const NODE_DOCS = {
   "GET /health": ok("Check health"),
   "GET /version": ok("Get the version", typed("Version")),
@@ -50,6 +63,37 @@ export const AGENT_DOCS: RouteDocs<AgentRoute> = {
   }),
   "GET /monitor/statistics": ok("Get the resource usage of containers", UNSPECIFIED),
   "GET /monitor/statistics.json": ok("Alias of `/monitor/statistics`", UNSPECIFIED),
+  "GET /tepui/v1/agent/layers": ok("List writable layers", UNSPECIFIED, {
+    query: { ...LAYER, size: [STRING, "`true` measures each layer."] },
+  }),
+  "DELETE /tepui/v1/agent/layers": ok("Remove a writable layer", undefined, {
+    query: LAYER,
+    required: ["layer"],
+    responses: { 409: ["A container runs on the layer."] },
+  }),
+  "GET /tepui/v1/agent/stat": ok("Get the status of a path in a container", UNSPECIFIED, CONTAINER_PATH),
+  "GET /tepui/v1/agent/archive": ok("Download a path in a container as a tar archive", TAR, CONTAINER_PATH),
+  "PUT /tepui/v1/agent/archive": ok(
+    "Extract the tar archive in the body into a container's directory",
+    undefined,
+    {
+      ...CONTAINER_PATH,
+      query: {
+        ...CONTAINER_PATH.query,
+        noOverwriteDirNonDir: [STRING, "`true` refuses to replace a directory with a file, or the reverse."],
+        asContainerUser: [STRING, "`true` makes the container's user the owner of the files."],
+      },
+    },
+  ),
+  "GET /tepui/v1/agent/changes": ok("List the paths in which a layer differs from its image", UNSPECIFIED, {
+    query: LAYER,
+    required: ["layer"],
+    responses: GONE,
+  }),
+  "GET /tepui/v1/agent/export": ok("Download a container's root file system", TAR, {
+    query: FILE_SYSTEM,
+    responses: GONE,
+  }),
   "GET /tepui/v1/agent/reachability": ok(
     "Test TCP connections from this agent to its masters",
     typed("Reachability"),

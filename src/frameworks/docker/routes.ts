@@ -1,6 +1,8 @@
 // The routes of the Engine API's objects.
+
 import { containerRoutes } from "./containers/routes.ts";
 import { eventRoutes } from "./events/routes.ts";
+import { fileRoutes } from "./files/routes.ts";
 import type { Route } from "./http/route.ts";
 import { imageRoutes } from "./images/routes.ts";
 import { lifecycleRoutes } from "./lifecycle/routes.ts";
@@ -15,6 +17,7 @@ const groups: readonly (readonly Route[])[] = [
   lifecycleRoutes,
   containerRoutes,
   streamRoutes,
+  fileRoutes,
   imageRoutes,
   monitoringRoutes,
   volumeRoutes,
