@@ -138,15 +138,20 @@ export function denyMemberLaunch(core: Core, container: ContainerRecord): string
   if (container.spec.user !== parent.spec.user) {
     return "A member of a namespace can run commands only as the task's own user";
   }
-  return denyMemberEntry(core, parent);
+  return denyMemberEntry(core, parent, container);
 }
 
 /** Returns why a member of a namespace may not run commands in the container or access its files, or null. */
-export function denyMemberEntry(core: Core, parent: ContainerRecord): string | null {
+export function denyMemberEntry(
+  core: Core,
+  parent: ContainerRecord,
+  command?: ContainerRecord,
+): string | null {
   const namespace = policyOf(core, parent);
   const applied = namespace ?? { name: "", policy: DEFAULT_WORKLOAD_POLICY };
   const entered = lineage(core, parent).find(({ spec }) => spec.inside === undefined) ?? parent;
-  const denial = checkRecord(core, applied, entered) ?? checkExec(applied, container);
+  const denial =
+    checkRecord(core, applied, entered) ?? (command === undefined ? null : checkExec(applied, command));
   if (denial === null) return null;
   return namespace === undefined
     ? `The task's role belongs to no namespace, and the task has access to the host (rule ${denial.rule})`

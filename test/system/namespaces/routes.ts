@@ -1,6 +1,7 @@
 // How a member may use each route and call of masters and agents, with a request that targets the namespace `hush`.
-import { LAYER_PATHS } from "../../../src/contract/layers/api.ts";
+
 import { CONTROL_PATHS } from "../../../src/contract/container-control.ts";
+import { LAYER_PATHS } from "../../../src/contract/layers/api.ts";
 import { HISTORY_PATHS } from "../../../src/history/handler.ts";
 import { MARKER } from "../../support/two-teams.ts";
 
@@ -225,9 +226,13 @@ export function agentPaths(work: Work): Probes {
         suffixes: [container],
       },
     ),
-    ...all("developer", `${LAYER_PATHS.stat}, ${LAYER_PATHS.archive}, PUT ${LAYER_PATHS.archive}, ${LAYER_PATHS.export}`, {
-      suffixes: [`${container}&path=/`],
-    }),
+    ...all(
+      "developer",
+      `${LAYER_PATHS.stat}, ${LAYER_PATHS.archive}, PUT ${LAYER_PATHS.archive}, ${LAYER_PATHS.export}`,
+      {
+        suffixes: [`${container}&path=/`],
+      },
+    ),
     [LAYER_PATHS.layers]: { access: "filtered" },
     // These agents have no layers. test/system/agents/layers.test.ts covers who may access one.
     ...all("other", `DELETE ${LAYER_PATHS.layers}, ${LAYER_PATHS.changes}`, { suffixes: ["?layer=none"] }),
