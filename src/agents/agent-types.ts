@@ -5,8 +5,8 @@ import type { ExecutorCall, ExecutorEvent, ResourceStatistics } from "../contrac
 import type { ContainerId } from "../kernel/ids.ts";
 import type { Clock, Disk, Logger, Network, Random } from "../kernel/ports.ts";
 import type { ContainerRecord, MachineIdentity } from "./checkpoints/records.ts";
-import type { ClusterImages } from "./images/cluster-images.ts";
 import type { ContainerFiles } from "./files/container-files.ts";
+import type { ClusterImages } from "./images/cluster-images.ts";
 import {
   EXECUTOR_REGISTRATION_MS_MAX,
   EXECUTOR_REREGISTRATION_MS_MAX,

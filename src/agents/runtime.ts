@@ -14,8 +14,8 @@ import type { LaunchImages } from "../contract/images/frames.ts";
 import type { ResourceStatistics } from "../contract/types.ts";
 import type { NamespacePolicy } from "../contract/workload-policy/violation.ts";
 import type { ContainerId } from "../kernel/ids.ts";
-import type { LocalImages } from "./images/local-images.ts";
 import type { ContainerFiles, LayerSpec } from "./files/container-files.ts";
+import type { LocalImages } from "./images/local-images.ts";
 
 export type RuntimeName = "containerd" | "process";
 

@@ -78,6 +78,11 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
         load: async () => (await import("./cluster/image.ts")).imageCommand(),
       },
       {
+        name: "layer",
+        summary: "list and remove the writable layers of containers",
+        load: async () => (await import("./cluster/layer.ts")).layerCommand(),
+      },
+      {
         name: "secret",
         summary: "manage the secrets of services and jobs",
         load: async () => (await import("./auth/secret.ts")).secretCommand(),

@@ -49,6 +49,7 @@ const pod = (fields: Partial<ContainerInfo>): ExecutorInfo => ({
 const PARAMETERS: Readonly<Record<string, readonly [value: string, rule: string | null]>> = {
   "add-host": ["db:10.0.0.1", null],
   annotation: ["a=b", null],
+  bare: ["true", null],
   "cap-add": ["sys_admin", "capabilities"],
   "cap-drop": ["ALL", null],
   cpus: ["2", null],

@@ -6,8 +6,8 @@ import { join, resolve } from "node:path";
 import { status } from "@grpc/grpc-js";
 import { asId, type ContainerId } from "../../../kernel/ids.ts";
 import type { Clock, Logger, Timer } from "../../../kernel/ports.ts";
-import type { ImagePeers, LocalImages } from "../../images/local-images.ts";
 import type { ContainerFiles } from "../../files/container-files.ts";
+import type { ImagePeers, LocalImages } from "../../images/local-images.ts";
 import {
   type ContainerControls,
   type ContainerExit,

@@ -1,5 +1,5 @@
-// `tepui cp`: copies files to and from a running task. Runs tar(1) on both sides, which preserves names, permissions
-// and links.
+// `tepui cp`: copies files to and from a running task. The files travel as a tar archive, which preserves names,
+// permissions and links.
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -9,11 +9,11 @@ import { PassThrough } from "node:stream";
 import { Command } from "commander";
 import { clusterTarget } from "../../client/masters.ts";
 import { assertNotPod } from "../../client/pod-tasks.ts";
-import { type ClusterTask, fetchTasks, findTask } from "../../client/tasks.ts";
+import { fetchTasks, findTask } from "../../client/tasks.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { withNamespace } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
-import { startSession } from "./container-session.ts";
+import { openTaskFiles, type TaskFiles } from "./task-files.ts";
 
 export function cpCommand(): Command {
   const command = new Command("cp")
@@ -56,75 +56,55 @@ async function copy(from: string, to: string, flags: OperatorFlags): Promise<voi
   assertNotPod(task, "cp");
   if (task.isOver || task.agent.address === null)
     throw new Error(`task ${task.id} is not running (${task.state})`);
-  if (source !== null && to === "-") await runScript(task, PACK_SCRIPT, [source.path], null, process.stdout);
-  else if (source !== null) await copyOut(task, source.path, to);
-  else if (from === "-") await runScript(task, 'exec tar -x -C "$1"', [taskPath.path], process.stdin, null);
-  else await copyIn(task, from, taskPath.path);
+  const files = await openTaskFiles(task);
+  if (source !== null && to === "-") await files.read(source.path, process.stdout);
+  else if (source !== null) await copyOut(files, source.path, to);
+  else if (from === "-") await files.write(taskPath.path, process.stdin);
+  else await copyIn(files, from, taskPath.path);
 }
 
-const PACK_SCRIPT = 'cd "$(dirname -- "$1")" && exec tar -c -- "$(basename -- "$1")"';
-
-async function copyOut(task: ClusterTask, path: string, to: string): Promise<void> {
+async function copyOut(files: TaskFiles, path: string, to: string): Promise<void> {
   const isDir = await stat(to).then(
     (stats) => stats.isDirectory(),
     () => false,
   );
   const name = basename(resolve("/", path));
   const dir = isDir ? to : dirname(resolve(to));
-  const rename =
-    isDir || name === "" ? [] : [`--transform=s,^${escapePattern(name)},${escapeReplacement(basename(to))},`];
+  const rename = isDir || name === "" ? [] : [renameOption(name, basename(to))];
   const unpacking = spawn("tar", ["-x", "-C", dir, ...rename], { stdio: ["pipe", "inherit", "inherit"] });
-  await withTar(unpacking, () => runScript(task, PACK_SCRIPT, [path], null, unpacking.stdin));
+  await withTar(unpacking, () => files.read(path, unpacking.stdin));
 }
 
-async function copyIn(task: ClusterTask, from: string, path: string): Promise<void> {
+/** If the destination is a directory, copies into it. Otherwise the copy takes the destination's name. */
+async function copyIn(files: TaskFiles, from: string, path: string): Promise<void> {
   await stat(from);
   const absolute = resolve(from);
-  const packing = spawn("tar", ["-c", "-C", dirname(absolute), "--", basename(absolute)], {
+  const isDir = await files.isDirectory(path);
+  const rename = isDir ? [] : [renameOption(basename(absolute), basename(path))];
+  const packing = spawn("tar", ["-c", "-C", dirname(absolute), ...rename, "--", basename(absolute)], {
     stdio: ["ignore", "pipe", "inherit"],
   });
-  // If the destination is a directory, copy into it. Otherwise the copy takes the destination's name.
-  const script = [
-    'if [ -d "$1" ]; then exec tar -x -C "$1"; fi',
-    'dir=$(dirname -- "$1"); draft=$(mktemp -d "$dir/.cp-XXXXXX") || exit 1',
-    'tar -x -C "$draft" && mv -- "$draft/$2" "$1"; code=$?; rm -rf -- "$draft"; exit $code',
-  ].join("\n");
   // Node discards a child's unread output when the child exits, unless the output is piped.
   await withTar(packing, () =>
-    runScript(task, script, [path, basename(absolute)], packing.stdout.pipe(new PassThrough()), null),
+    files.write(isDir ? path : dirname(path), packing.stdout.pipe(new PassThrough())),
   );
 }
 
 async function withTar(tar: ReturnType<typeof spawn>, work: () => Promise<void>): Promise<void> {
   const exited = once(tar, "exit");
   exited.catch(() => undefined);
-  await work();
+  await work().catch((error: unknown) => {
+    tar.kill();
+    throw error;
+  });
   tar.stdin?.end();
   const [code] = (await exited) as [number | null];
   if (code !== 0) throw new Error(`the local tar exited with code ${code}`);
 }
 
-async function runScript(
-  { agent, containers, id }: ClusterTask,
-  script: string,
-  args: readonly string[],
-  stdin: NodeJS.ReadableStream | null,
-  stdout: NodeJS.WritableStream | null,
-): Promise<void> {
-  const session = await startSession({
-    agent: agent.address ?? "",
-    container: containers,
-    command: { shell: false, value: "sh", arguments: ["sh", "-c", script, "sh", ...args] },
-    terminal: null,
-    stdin: stdin as PassThrough | null,
-    stdout: (stdout ?? new PassThrough().resume()) as PassThrough,
-    stderr: process.stderr,
-  });
-  const status = await session.exited;
-  if (status !== 0)
-    throw new Error(
-      `the copy failed in task ${id}; check that the path exists and that the container has sh and tar`,
-    );
+/** The flag S leaves the targets of symlinks unchanged. */
+function renameOption(from: string, to: string): string {
+  return `--transform=s,^${escapePattern(from)},${escapeReplacement(to)},S`;
 }
 
 /** Escapes text for the sed expression of `tar --transform`. */

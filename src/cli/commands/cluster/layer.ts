@@ -1,0 +1,109 @@
+// `tepui layer`: lists and removes the writable layers that agents keep for frameworks.
+
+import { Command } from "commander";
+import type { LayerInfo } from "../../../contract/layers/api.ts";
+import { AgentError } from "../../../frameworks/sdk/agent/client.ts";
+import { listLayers, removeLayer } from "../../../frameworks/sdk/agent/layers.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
+import { agentClient } from "../../client/agents.ts";
+import { clusterTarget, queryLeader } from "../../client/masters.ts";
+import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
+import { withSettings } from "../../flags/settings.ts";
+import { table } from "../../output/table.ts";
+import { print, printJson, printNotice } from "../../output/terminal.ts";
+
+const SHOWN_ID_CHARACTERS = 12;
+
+interface LayerRow extends LayerInfo {
+  readonly hostname: string;
+  /** `host:port` */
+  readonly agent: string;
+  readonly status: "in use" | "idle" | "orphaned";
+}
+
+export function layerCommand(): Command {
+  const command = new Command("layer").description("list and remove the writable layers of containers");
+  const subcommands = [
+    command
+      .command("ls")
+      .alias("list")
+      .description("list writable layers; a layer is orphaned if its framework is gone")
+      .action(list),
+    command
+      .command("rm")
+      .alias("remove")
+      .description("delete layers and their files; fails while a task uses them")
+      .argument("<id...>", "a layer's ID, or a unique prefix")
+      .action(remove),
+  ];
+  for (const subcommand of subcommands) withSettings(subcommand, operatorSettings);
+  return command;
+}
+
+async function list(flags: OperatorFlags): Promise<void> {
+  const layers = await fetchLayers(flags, true);
+  if (flags.json === true) printJson(layers);
+  else if (layers.length === 0) print("No layers.");
+  else print(table(["ID", "AGENT", "FRAMEWORK", "ROLE", "IMAGE", "MB", "STATUS"], layers.map(toRow)));
+}
+
+function toRow({
+  id,
+  hostname,
+  frameworkName,
+  role,
+  image,
+  sizeBytes = 0,
+  status,
+}: LayerRow): readonly string[] {
+  const shownId = /^[0-9a-f]{64}$/.test(id) ? id.slice(0, SHOWN_ID_CHARACTERS) : id;
+  const shownImage = image.replace(/(sha256:[0-9a-f]{12})[0-9a-f]+$/, "$1");
+  return [shownId, hostname, frameworkName, role, shownImage, `${Math.ceil(sizeBytes / 2 ** 20)}`, status];
+}
+
+async function remove(names: readonly string[], flags: OperatorFlags): Promise<void> {
+  const layers = await fetchLayers(flags, false);
+  const selected = names.map((name) => findLayer(layers, name.trim()));
+  for (const { agent, id, hostname } of selected) {
+    await removeLayer(agentClient(), agent, id);
+    if (flags.json !== true) print(`Removed layer ${id} from ${hostname}.`);
+  }
+  if (flags.json === true) printJson({ removed: selected.map(({ id }) => id) });
+}
+
+/** Ids are unique only on one agent, so a name may also be `HOSTNAME/ID`. */
+function findLayer(layers: readonly LayerRow[], name: string): LayerRow {
+  const namesOf = ({ id, hostname, agent }: LayerRow) => [id, `${hostname}/${id}`, `${agent}/${id}`];
+  const exact = layers.filter((layer) => namesOf(layer).includes(name));
+  const [layer, ...others] =
+    exact.length > 0 ? exact : layers.filter(({ id }) => name !== "" && id.startsWith(name));
+  if (layer === undefined) throw new Error(`no layer matches "${name}"; see tepui layer ls`);
+  if (others.length === 0) return layer;
+  const candidates = [layer, ...others].map(({ agent, id }) => `${agent}/${id}`);
+  throw new Error(`"${name}" matches several layers; use one of ${candidates.join(", ")}`);
+}
+
+interface StateSummary {
+  readonly slaves: readonly { readonly hostname: string; readonly pid: string }[];
+  readonly frameworks: readonly { readonly name: string }[];
+}
+
+async function fetchLayers(flags: OperatorFlags, withSize: boolean): Promise<readonly LayerRow[]> {
+  const { slaves, frameworks } = (await queryLeader("/state-summary", clusterTarget(flags))) as StateSummary;
+  const statusOf = ({ containerId, frameworkName }: LayerInfo): LayerRow["status"] => {
+    if (containerId !== undefined) return "in use";
+    return frameworks.some(({ name }) => name === frameworkName) ? "idle" : "orphaned";
+  };
+  const client = agentClient();
+  const lists = slaves.map(async ({ hostname, pid }) => {
+    const agent = pid.replace(/^.*@/, "");
+    const layers = await listLayers(client, agent, { withSize }).catch((error: unknown) => {
+      // An agent of an older release has no layers.
+      if (!(error instanceof AgentError && error.status === 404))
+        printNotice(`The layers of ${hostname} are not listed: ${errorMessage(error)}`);
+      return [];
+    });
+    return layers.map((layer) => ({ ...layer, hostname, agent, status: statusOf(layer) }));
+  });
+  return (await Promise.all(lists)).flat();
+}
