@@ -115,11 +115,11 @@ function checkPlatform(name: string, actual: string, wanted: string | undefined)
   );
 }
 
-async function storageOf({ engine, caller }: Context, config: ContainerConfig, host: HostConfig) {
+async function storageOf({ engine, caller, warn }: Context, config: ContainerConfig, host: HostConfig) {
   const hasBinds =
     host.Binds?.some((spec) => spec.startsWith("/")) || host.Mounts?.some(({ Type }) => Type === "bind");
   const local = hasBinds ? agentsOfClient(await engine.agents.list(), caller.address, ownHosts()) : [];
-  const pins = local.length === 0 ? [] : [local.map(({ id }): string => id) as readonly string[]];
+  const pins: (readonly string[])[] = local.length === 0 ? [] : [local.map(({ id }) => id)];
   const volumes: VolumeSpec[] = [];
   const mounts = mountsOf(config, host, {
     isLocal: local.length > 0,
@@ -137,6 +137,8 @@ async function storageOf({ engine, caller }: Context, config: ContainerConfig, h
   });
   const agentIds = pins[0]?.filter((id) => pins.every((ids) => ids.includes(id)));
   if (agentIds?.length === 0) throw invalid("VolumesFrom combines bind mounts of different machines");
+  for (const { Type, Source } of agentIds === undefined ? mounts : [])
+    if (Type === "bind") warn(`The bind mount of ${Source} uses that path on an agent, not on the client's machine`);
   return { mounts, volumes, ...(agentIds === undefined ? {} : { agentIds }) };
 }
 

@@ -3,12 +3,14 @@ import { booleanParam, textParam } from "../http/query.ts";
 import type { Call, Reply, Route } from "../http/route.ts";
 import { createContainer } from "./create.ts";
 import { listContainers, sizesOf } from "./list.ts";
+import { updateContainer } from "./update.ts";
 import { inspectView } from "./views.ts";
 
 export const containerRoutes: readonly Route[] = [
   { method: "GET", path: "/containers/json", access: "view", handle: listContainers },
   { method: "POST", path: "/containers/create", access: "change", handle: create },
   { method: "GET", path: "/containers/:id/json", access: "view", handle: inspect },
+  { method: "POST", path: "/containers/:id/update", access: "change", handle: updateContainer },
 ];
 
 async function create({ engine, caller, query, json }: Call): Promise<Reply> {
@@ -22,6 +24,9 @@ async function inspect({ engine, caller, params, query }: Call): Promise<Reply> 
   const sizes = booleanParam(query, "size")
     ? await sizesOf(engine, caller.namespace, [container])
     : undefined;
-  const view = inspectView(container, { isRedacted: caller.isRedacted, execIds: engine.execs.idsOf(container.id) });
+  const view = inspectView(container, {
+    isRedacted: caller.isRedacted,
+    execIds: engine.execs.idsOf(container.id),
+  });
   return { status: 200, body: { ...view, ...sizes?.(container) } };
 }

@@ -148,8 +148,6 @@ function containerInfoOf(container: Launchable, { isLayerOnly, hasLayer }: TaskO
       network,
       parameters: [
         { key: "bare", value: "true" },
-        // Keeps the progress of a pull out of the container's output.
-        { key: "quiet", value: "true" },
         ...Object.values(parametersByField(definition)).flat(),
         ...layerParameters({ id, mustExist: hasLayer, isLayerOnly }),
       ],

@@ -123,7 +123,7 @@ const LIMITS: Fields = {
   MemoryReservation: honored(integer),
   // validate.ts warns if it exceeds Memory.
   MemorySwap: honored(integer),
-  PidsLimit: honored({ ...keepingZero(integer), zero: null }),
+  PidsLimit: honored({ ...integer, zero: null }),
 };
 
 const OTHER_RESOURCES: Fields = {
@@ -223,6 +223,8 @@ const FIXED = "it cannot change after the container is created";
 export const UPDATE_REQUEST = objectOf({
   ...LIMITS,
   ...OTHER_RESOURCES,
+  // 0 removes the limit.
+  PidsLimit: honored(keepingZero(integer)),
   Devices: refused(listOf(opaque), FIXED),
   DeviceRequests: refused(listOf(opaque), FIXED),
   Ulimits: refused(listOf(opaque), FIXED),

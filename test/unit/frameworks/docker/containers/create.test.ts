@@ -1,0 +1,236 @@
+import { describe, expect, test } from "vitest";
+import { withoutSecrets } from "../../../../../src/contract/redact-secrets.ts";
+import { explainMissingBind } from "../../../../../src/frameworks/docker/containers/bind-advice.ts";
+import { agentsOfClient } from "../../../../../src/frameworks/docker/containers/client-machine.ts";
+import { humanDuration } from "../../../../../src/frameworks/docker/containers/status.ts";
+import { requestsOf } from "../../../../../src/frameworks/docker/containers/task.ts";
+import { inspectView } from "../../../../../src/frameworks/docker/containers/views.ts";
+import type { AgentSummary } from "../../../../../src/frameworks/docker/engine.ts";
+import { AGENT_ADDRESS, testEngine } from "./engine.ts";
+
+const MB = 2 ** 20;
+const PERMISSIVE = { privileged: true, devices: true, capabilities: ["ALL"], hostMounts: ["/"] };
+const THROTTLE = [{ Path: "/dev/sda", Rate: 1 }];
+
+const createWith = (HostConfig: object) => testEngine({ policy: PERMISSIVE, address: AGENT_ADDRESS }).create({ HostConfig });
+
+describe("the fields of HostConfig", () => {
+  test.each<[object, object]>([
+    [{ CapAdd: "net_admin", CapDrop: ["ALL"] }, { linux: { capabilities: { bounding: ["CAP_NET_ADMIN"] } } }],
+    [
+      { Dns: ["10.0.0.1"], DnsOptions: ["ndots:2"], DnsSearch: ["a.b"] },
+      { linux: { dns: ["nameserver 10.0.0.1", "options ndots:2", "search a.b"] } },
+    ],
+    [{ ExtraHosts: ["db:::1"] }, { linux: { hosts: [["::1", "db"]] } }],
+    [{ IpcMode: "host", PidMode: "host" }, { linux: { sharesIpc: true, sharesPids: true } }],
+    [{ Privileged: true, Init: true }, { linux: { privileged: true, hasInit: true } }],
+    [{ SecurityOpt: ["seccomp=unconfined", "label:disable"] }, { linux: { seccomp: "unconfined" } }],
+    [{ Ulimits: [{ Name: "core", Soft: 0, Hard: 0 }] }, { linux: { rlimits: [{ soft: "0", hard: "0" }] } }],
+    [
+      { Devices: [{ PathOnHost: "/dev/fuse" }] },
+      { linux: { devices: [{ target: "/dev/fuse", access: "rwm" }] } },
+    ],
+    [{ DeviceRequests: [{ Driver: "cdi", DeviceIDs: ["a.b/c=d"] }] }, { linux: { cdiDevices: ["a.b/c=d"] } }],
+    [{ LogConfig: { Type: "local", Config: { "max-size": "1m" } } }, { logRotation: { maxBytes: MB } }],
+    [
+      { Binds: ["/a:/b:ro,rslave"] },
+      { mounts: [{ source: "/a", target: "/b", readOnly: true, propagation: "slave" }] },
+    ],
+  ])("%j reaches the agent", async (host, expected) => {
+    const { onAgent, warnings } = await createWith(host);
+    expect(onAgent).toMatchObject({ ...expected, unsupported: [] });
+    expect(warnings).toEqual([]);
+  });
+
+  test.each(
+    Object.entries({
+      BlkioWeight: 10,
+      BlkioWeightDevice: [{ Path: "/dev/sda", Weight: 10 }],
+      BlkioDeviceReadBps: THROTTLE,
+      BlkioDeviceWriteBps: THROTTLE,
+      BlkioDeviceReadIOps: THROTTLE,
+      BlkioDeviceWriteIOps: THROTTLE,
+      CpusetCpus: "0",
+      CpusetMems: "0",
+      KernelMemoryTCP: 1,
+      MemorySwappiness: 10,
+      OomKillDisable: true,
+      OomScoreAdj: 1,
+      CpuCount: 1,
+      CpuPercent: 1,
+      IOMaximumIOps: 1,
+      IOMaximumBandwidth: 1,
+      Annotations: { a: "b" },
+      CgroupnsMode: "host",
+      LogConfig: { Type: "syslog" },
+      FromTheFuture: 1,
+    }),
+  )("%s is dropped with a warning", async (field, value) => {
+    const { container, warnings } = await createWith({ [field]: value });
+    expect(warnings).toEqual([expect.stringMatching(`^HostConfig.${field}.* is ignored: `)]);
+    expect(container.definition.hostConfig).not.toHaveProperty(field);
+  });
+
+  test.each<[string, unknown]>([
+    ...Object.entries({
+      CgroupParent: "/a",
+      Cgroup: "container:a",
+      CpuRealtimePeriod: 1,
+      CpuRealtimeRuntime: 1,
+      DeviceCgroupRules: ["c 1:3 rwm"],
+      DeviceRequests: [{ Capabilities: [["gpu"]], DeviceIDs: ["0"] }],
+      VolumeDriver: "nfs",
+      IpcMode: "container:a",
+      PidMode: "container:a",
+      UTSMode: "host",
+      UsernsMode: "private",
+      StorageOpt: { size: "1G" },
+      Runtime: "runsc",
+      Isolation: "hyperv",
+      MaskedPaths: ["/a"],
+      ReadonlyPaths: ["/a"],
+      SecurityOpt: ["apparmor=strict"],
+      Ulimits: [{ Name: "nothing" }],
+      Tmpfs: { "/a": "nothing" },
+      Memory: "64m",
+      Binds: "/a:/b",
+      Dns: [1],
+      Privileged: "false",
+    }),
+    ["Mounts", [{ Type: "volume", Target: "/a", VolumeOptions: { Subpath: "b" } }]],
+    ["Mounts", [{ Type: "bind", Source: "/a", Target: "/a", BindOptions: { NonRecursive: true } }]],
+  ])("%s: %j is refused by name, and nothing is created", async (field, value) => {
+    const { create, containers, volumes } = testEngine({ policy: PERMISSIVE });
+    const HostConfig = { Binds: ["data:/data"], [field]: value };
+    await expect(create({ HostConfig })).rejects.toMatchObject({
+      status: 400,
+      message: expect.stringContaining(field),
+    });
+    expect([containers, volumes.recorded("shop", "data")]).toEqual([[], undefined]);
+  });
+});
+
+test("the zero values that inspect and Go clients write mean the same as absent fields", async () => {
+  const { create } = testEngine();
+  const plain = await create({ Hostname: "a" });
+  const { Config, HostConfig } = inspectView(plain.container, { isRedacted: false, execIds: [] });
+  const zeros = { ...HostConfig, MemorySwappiness: -1, PidsLimit: 0, Future: { Size: 0 }, Devices: [] };
+  const { warnings, onAgent } = await create({ ...Config, HostConfig: zeros });
+  expect(warnings).toEqual([]);
+  const defaults = { ...plain.onAgent.linux, sharesIpc: false, shmBytes: 64 * MB };
+  expect([onAgent.linux, onAgent.limits, onAgent.environment]).toEqual([
+    defaults,
+    {},
+    plain.onAgent.environment,
+  ]);
+});
+
+test.each([
+  [{}, { cpus: 0.02, mem: 32 }, { mem: { value: Number.POSITIVE_INFINITY } }],
+  [
+    { Memory: 8 * MB, NanoCpus: 5e8 },
+    { cpus: 0.5, mem: 8 },
+    { mem: { value: 8 }, cpus: { value: 0.5 } },
+  ],
+  [
+    { Memory: 99 * MB, MemoryReservation: 9 * MB, CpuShares: 512 },
+    { cpus: 0.01, mem: 9 },
+    { mem: { value: 99 } },
+  ],
+  [{ CpuQuota: 25_000, CpuPeriod: 50_000 }, { cpus: 0.5 }, { cpus: { value: 0.5 } }],
+  [{ DeviceRequests: [{ Count: 2, Capabilities: [["gpu"]] }] }, { gpus: 2 }, {}],
+])("%j requests %j", async (host, requests, limits) => {
+  const { container, task } = await createWith(host);
+  expect(requestsOf(container)).toMatchObject(requests);
+  expect(task.limits).toMatchObject(limits);
+});
+
+test("a viewer finds an environment value neither in the task nor in inspect", async () => {
+  const { container, task, onAgent } = await testEngine().create({ Env: ["PASSWORD=hunter2", "MODE"] });
+  expect(onAgent.environment).toEqual({
+    PATH: "/bin",
+    HOSTNAME: container.id.slice(0, 12),
+    PASSWORD: "hunter2",
+  });
+  const shown = [
+    withoutSecrets(task.command),
+    task.container,
+    task.labels,
+    inspectView(container, { isRedacted: true, execIds: [] }),
+  ];
+  expect(JSON.stringify(shown)).not.toContain("hunter2");
+});
+
+test("an image for another platform counts as missing", async () => {
+  const { create } = testEngine();
+  await expect(create({}, { platform: "linux/arm64" })).rejects.toMatchObject({ status: 404 });
+  await expect(create({}, { platform: "Linux/x86_64" })).resolves.toBeDefined();
+});
+
+describe("the workload policy", () => {
+  test.each([
+    [{ Privileged: true }, /rule privileged/],
+    [{ CapAdd: ["SYS_ADMIN"] }, /rule capabilities/],
+    [{ Binds: ["/srv/../etc:/etc"] }, /host path '\/etc'.*named volume/],
+  ])("refuses %j at create", async (HostConfig, message) => {
+    const { create, containers } = testEngine({ policy: { hostMounts: ["/srv"] } });
+    await expect(create({ HostConfig })).rejects.toMatchObject({
+      status: 403,
+      message: expect.stringMatching(message),
+    });
+    expect(containers).toEqual([]);
+  });
+
+  test("lets setuid programs work unless it rules out root", async () => {
+    const allowed = await testEngine().create({ User: "1000" });
+    const denied = await testEngine({ policy: { root: "none" } }).create({ User: "1000" });
+    expect([allowed, denied].map(({ onAgent }) => onAgent.linux.mayGainPrivileges)).toEqual([
+      true,
+      undefined,
+    ]);
+  });
+});
+
+describe("a bind mount", () => {
+  const Binds = ["/home/ann/html:/html", "/var/run/docker.sock:/docker.sock"];
+
+  test("pins the container, and those that take its mounts, to the client's machine", async () => {
+    const { create } = testEngine({ policy: PERMISSIVE, address: `::ffff:${AGENT_ADDRESS}` });
+    const { container, onAgent } = await create({ HostConfig: { Binds } });
+    const heir = await create({ HostConfig: { VolumesFrom: [container.id] } });
+    expect([container, heir.container].map(({ definition }) => definition.agentIds)).toEqual([
+      ["a1"],
+      ["a1"],
+    ]);
+    expect(onAgent.mounts).toMatchObject([{ isMade: true }, { isMade: false }]);
+  });
+
+  test("of a client on another machine is never created, and its failure has advice", async () => {
+    const { container, onAgent, warnings } = await testEngine({ policy: PERMISSIVE }).create({ HostConfig: { Binds } });
+    expect(warnings[0]).toContain("not on the client's machine");
+    expect(container.definition.agentIds).toBeUndefined();
+    expect(onAgent.mounts).toMatchObject([{ isMade: false }, { isMade: false }]);
+    const explain = (path: string) =>
+      explainMissingBind(container, `ENOENT: no such file or directory, stat '${path}'`);
+    expect(explain("/home/ann/html")).toMatch(/does not exist: \/home\/ann\/html.*named volume.*docker cp/);
+    expect(explain("/var/run/docker.sock")).toContain("TESTCONTAINERS_RYUK_DISABLED");
+    expect(explain("/other")).toBeUndefined();
+  });
+
+  test.each([null, "127.0.0.1", "10.0.0.1"])(
+    "of a client at %s uses the agents of the API's machine",
+    (address) => {
+      const agents = ["127.0.0.1:5051", "10.0.0.1:5052", "10.0.0.2:5051"].map(
+        (each) => ({ address: each }) as AgentSummary,
+      );
+      expect(agentsOfClient(agents, address, ["10.0.0.1"])).toEqual(agents.slice(0, 2));
+    },
+  );
+});
+
+test("durations have Docker's wording", () => {
+  const seconds = [0.5, 1, 59, 119, 3_599, 5_399, 5_400, 172_800, 1_209_600, 5_184_000, 63_072_000];
+  expect(seconds.map((each) => humanDuration(each * 1_000)).join(", ")).toBe(
+    "Less than a second, 1 second, 59 seconds, About a minute, 59 minutes, About an hour, 2 hours, 2 days, 2 weeks, 2 months, 2 years",
+  );
+});

@@ -1,0 +1,61 @@
+import { expect, test } from "vitest";
+import { testEngine } from "./engine.ts";
+
+const named = [
+  { name: "shop/stopped", namespace: "shop", users: [] },
+  { name: "shop/running", namespace: "shop", users: [{ frameworkId: "f", taskId: "db.1" }] },
+  { name: "bank/ledger", namespace: "bank", users: [] },
+];
+
+test("the volumes of a namespace's services are listed, and those of other namespaces do not exist", async () => {
+  const { callVolumes, removed } = testEngine({ named });
+  expect(await callVolumes("GET", "/volumes")).toMatchObject({
+    Volumes: [{ Name: "stopped" }, { Name: "running" }],
+  });
+  for (const name of ["ledger", "bank/ledger", "../bank/ledger"])
+    await expect(callVolumes("DELETE", "/volumes/:name+", { name })).rejects.toMatchObject({ status: 404 });
+  await expect(callVolumes("DELETE", "/volumes/:name+", { name: "running" })).rejects.toThrow(
+    "in use - [db.1]",
+  );
+  await callVolumes("DELETE", "/volumes/:name+", { name: "stopped" });
+  expect(removed).toEqual(["shop/stopped"]);
+});
+
+test("prune spares the volume of a stopped service, even after a container has mounted it", async () => {
+  const { create, callVolumes, containers, removed } = testEngine({ named });
+  await create({ HostConfig: { Binds: ["stopped:/a", "own:/b"] } });
+  containers.pop();
+  await callVolumes("POST", "/volumes/prune", { query: 'filters={"all":["true"]}' });
+  expect(removed).toEqual(["shop/own"]);
+});
+
+test("a container cannot name a volume of another namespace", async () => {
+  const Mounts = [{ Type: "volume", Source: "bank/ledger", Target: "/a" }];
+  await expect(testEngine({ named }).create({ HostConfig: { Mounts } })).rejects.toThrow(
+    "invalid characters",
+  );
+});
+
+test("the option size reaches the task that creates the named volume", async () => {
+  const { create, callVolumes } = testEngine();
+  await callVolumes("POST", "/volumes/create", { body: { name: "data", driveropts: { size: "1G" } } });
+  const { task } = await create({ HostConfig: { Binds: ["data:/a"] } });
+  expect(task.container?.volumes?.[0]?.source?.docker_volume).toMatchObject({
+    name: "shop/data",
+    driver_options: { parameter: [{ key: "size", value: "1024" }] },
+  });
+});
+
+test.each([
+  [{ Driver: "nfs" }, "Driver is not supported"],
+  [{ DriverOpts: { device: "/srv" } }, '"device" is not supported'],
+  [{ DriverOpts: { size: "big" } }, "size=big"],
+  [{ ClusterVolumeSpec: { Group: "a" } }, "ClusterVolumeSpec is not supported"],
+  [{ Future: 1 }, "Future is not supported"],
+  [{ Name: "a".repeat(196) }, "at most 200"],
+])("volume create refuses %j", async (body, message) => {
+  await expect(testEngine().callVolumes("POST", "/volumes/create", { body })).rejects.toMatchObject({
+    status: 400,
+    message: expect.stringContaining(message),
+  });
+});
