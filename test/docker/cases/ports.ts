@@ -18,11 +18,11 @@ print(s.makefile().read().strip())"; done
   },
   {
     name: "free ports are chosen for -P, and UDP is forwarded",
-    script: `${LISTENING}; docker run -d --name echo -P --expose 7/udp -p 127.0.0.1::80 busybox sh -c 'echo pong | nc -lu -p 7'
-      listening echo 7; docker port echo | sed -E 's/:[0-9]{5}$/:PORT/' | sort
-      port=$(docker port echo 7/udp | head -1 | cut -d: -f2); $PYTHON -c "
-import socket
-s = socket.socket(type=socket.SOCK_DGRAM); s.settimeout(10); s.sendto(b'ping', ('$API_HOST', $port)); print(s.recv(99))"
+    // BusyBox has no UDP server, so the container counts the datagrams for closed ports.
+    script: `docker run -d --name sink -P --expose 7/udp -p 127.0.0.1::80 busybox sleep 300
+      docker port sink | sed -E 's/:[0-9]{5}$/:PORT/' | sort
+      echo ping > /dev/udp/$API_HOST/$(docker port sink 7/udp | head -1 | cut -d: -f2)
+      docker exec sink timeout 10 sh -c 'until grep -q "^Udp: 0 1 " /proc/net/snmp; do sleep 0.05; done; echo received'
       docker run --rm -p 203.0.113.9:18081:80 busybox true 2>&1 | grep -o 'bind: cannot assign requested address'`,
   },
 ];

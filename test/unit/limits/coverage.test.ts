@@ -32,6 +32,7 @@ const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
   POLICY_VALUE_CHARACTERS_MAX: "access/namespaces.test.ts",
   TOKEN_GROUPS_MAX: "api/auth/namespaces.test.ts",
   NAMESPACE_NETWORKS_MAX: "state/decide/namespaced-networks.test.ts",
+  NAMESPACE_PUBLISHED_PORTS_MAX: "frameworks/docker/ports.test.ts",
   NAMESPACE_VIRTUAL_ADDRESSES_MAX: "state/decide/namespaced-networks.test.ts",
   NAMESPACE_VOLUMES_MAX: "state/decide/namespaced-networks.test.ts",
   NESTED_DEPTH_MAX: "agents/supervisor/container-calls.test.ts",

@@ -51,7 +51,7 @@ export function parseEndpoint(network: Network, settings: unknown, context: Endp
   if (aliases.length > 0 && isBuiltIn(network))
     throw new EngineError(
       400,
-      `invalid config for network ${network.name}: invalid endpoint settings:\nnetwork-scoped alias is supported only for containers in user defined networks`,
+      "invalid endpoint settings:\nnetwork-scoped alias is supported only for containers in user defined networks",
     );
   for (const alias of aliases)
     if (!isDnsName(alias)) context.warn(`The alias ${alias} does not resolve, because it is not a DNS name`);

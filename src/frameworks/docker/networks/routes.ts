@@ -144,7 +144,10 @@ async function disconnect(call: Call): Promise<Reply> {
   const container = engine.containers.find(caller.namespace, body.Container ?? "");
   const endpoints = container.endpoints.filter((each) => each.name !== name);
   if (endpoints.length === container.endpoints.length)
-    throw new EngineError(403, `container ${container.id} is not connected to the network ${name}`);
+    throw new EngineError(
+      403,
+      `container ${container.id} is not connected to ${isAttached(container) ? "" : "the "}network ${name}`,
+    );
   if (name === "host" && isAttached(container)) throw new EngineError(403, HOST_NETWORK);
   await setEndpoints(engine, container, endpoints);
   if (network !== undefined && !isAttached(container))

@@ -40,6 +40,23 @@ test("a local container overrides the leader's row of an earlier container with 
   expect([...table.addressesIn("back", "db")]).toEqual(["10.240.0.2"]);
 });
 
+test("the leader's row replaces a container's networks only if it was changed for that container", () => {
+  const value = {
+    networks: [{ name: "front", aliases: [], isInternal: true }],
+    isReady: true,
+    changedContainer: "old",
+  };
+  const table = tableOf([{ kind: "member", address: "10.240.0.2", value }]);
+  const joinAs = (owner: string) => {
+    table.setLocal("10.240.0.2", [{ name: "back" }], undefined, owner);
+    return [table.addressesIn("front").size, table.addressesIn("back").size, table.isInternal("10.240.0.2")];
+  };
+  expect([joinAs("old"), joinAs("new")]).toEqual([
+    [1, 0, true],
+    [0, 1, false],
+  ]);
+});
+
 test("the commands for a change cover only the changed backend, and an equal snapshot needs none", () => {
   const rows = Array.from({ length: 200 }, (_, i) =>
     service(`s${i}`, `198.18.0.${i}`, ["10.240.0.2", "10.240.0.3"]),

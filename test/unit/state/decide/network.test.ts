@@ -15,7 +15,14 @@ import { networkAttributesOf } from "../../../../src/state/network/offer-attribu
 import { rangesProblem } from "../../../../src/state/network/subnets.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../../../src/state/snapshot.ts";
 import { agentSpec, Cluster, launchGroup, taskSpec } from "../support/cluster.ts";
-import { declaredPorts, joinNetwork, networkReport, networkRequest, vip } from "../support/network.ts";
+import {
+  changeTaskNetworks,
+  declaredPorts,
+  joinNetwork,
+  networkReport,
+  networkRequest,
+  vip,
+} from "../support/network.ts";
 
 const SMALL = { range: "10.9.0.0/22", virtualRange: "10.8.0.0/30" };
 
@@ -351,5 +358,48 @@ describe("declared backends", () => {
       expect.stringContaining("upgrade all masters"),
     ]);
     expect(JSON.stringify(cluster.try(declare).decision)).toContain("upgrade all masters");
+  });
+});
+
+describe("changing the networks of a running task", () => {
+  function setUp() {
+    const { cluster, frameworkId } = withAgent();
+    cluster.do({ kind: "create-network", name: "back", owner: "ada" });
+    cluster.do({ kind: "create-network", name: "foreign", owner: "bob" });
+    launch(cluster, frameworkId, { web: networkRequest("cluster"), local: networkRequest("calico") });
+    function change(
+      id: string,
+      names: readonly string[],
+      isAgentReady = true,
+      aliases: readonly string[] = [],
+    ) {
+      const networks = names.map((name) => ({ name, aliases }));
+      const { decision } = changeTaskNetworks(cluster, frameworkId, id, networks, isAgentReady);
+      return decision.kind === "rejected" ? decision.rejection.message : decision.events.length;
+    }
+    return { cluster, change };
+  }
+
+  it("the task holds its new networks, can leave all of them, and keeps them in a snapshot", () => {
+    const { cluster, change } = setUp();
+    const remove = () => cluster.try({ kind: "delete-network", name: "back", owner: "ada" }).decision.kind;
+    expect([change("web", ["cluster"], false), change("web", []), change("web", ["back"])]).toEqual([
+      0, 1, 1,
+    ]);
+    const restored = decodeSnapshot(encodeSnapshot(cluster.state));
+ expect(restored.ok && restored.value.frameworks).toEqual(cluster.state.frameworks);
+    expect([remove(), change("web", ["cluster"]), remove()]).toEqual(["rejected", 1, "accepted"]);
+  });
+
+  it("a change that a launch could not make, or that the agent would not apply, is refused", () => {
+    const { change } = setUp();
+    const aliases = Array.from({ length: NETWORK_NAMES_PER_TASK_MAX }, (_, i) => `a${i}`);
+    expect(change("web", ["foreign"])).toContain("belongs to the principal 'bob'");
+    expect(change("web", ["missing"])).toContain("does not exist");
+    expect(change("web", ["calico"])).toContain("only at its launch");
+    expect(change("web", ["back"], true, aliases)).toContain("NETWORK_NAMES_PER_TASK_MAX");
+    expect(change("web", ["back"], false)).toContain("too old");
+    expect(change("local", ["back"])).toContain("has no address");
+    expect(change("gone", ["back"])).toContain("not running");
   });
 });

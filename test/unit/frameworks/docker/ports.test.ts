@@ -1,0 +1,182 @@
+// Published ports, with real sockets and a real agent's tunnel. Servers on the loopback interface stand for containers.
+import { createSocket } from "node:dgram";
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer } from "node:net";
+import { text } from "node:stream/consumers";
+import { expect, onTestFinished, test } from "vitest";
+import type { Agent } from "../../../../src/agents/agent-types.ts";
+import { startAgentHttp } from "../../../../src/agents/http/server.ts";
+import type { PublishedPort } from "../../../../src/frameworks/docker/model.ts";
+import { createDialer } from "../../../../src/frameworks/docker/ports/dialer.ts";
+import { PortForwarder } from "../../../../src/frameworks/docker/ports/forwarder.ts";
+import { NAMESPACE_PUBLISHED_PORTS_MAX } from "../../../../src/frameworks/docker/ports/limits.ts";
+import { PublishedPorts } from "../../../../src/frameworks/docker/ports/ports.ts";
+import { parsePortRanges } from "../../../../src/frameworks/docker/ports/ranges.ts";
+import { openTables } from "../../../../src/frameworks/docker/state/tables.ts";
+import { AgentClient } from "../../../../src/frameworks/sdk/agent/client.ts";
+import { nodeClock } from "../../../../src/host/node/clock.ts";
+import { nodeRandom } from "../../../../src/host/node/random.ts";
+import { silentLogger } from "../../../../src/kernel/ports.ts";
+import { MemoryStore } from "../../../support/memory-store.ts";
+import { Rig } from "../../agents/rig/rig.ts";
+
+const HOST = "127.0.0.1";
+const CONTAINERS = ["127.0.0.2", "127.0.0.3", "127.0.0.4"];
+const OWN_PORT = 8080;
+const fastClock = {
+  ...nodeClock,
+  after: (ms: number, action: () => void) => nodeClock.after(ms / 100, action),
+};
+
+function request(more: Partial<PublishedPort> = {}): PublishedPort {
+  return { containerPort: 80, protocol: "tcp", hostIp: HOST, hostPort: 0, ...more };
+}
+
+/** One services process. */
+function startProcess(store: MemoryStore) {
+  const stopped = new AbortController();
+  const dial = createDialer(new AgentClient(null, async () => ({})), nodeClock);
+  const forwarder = new PortForwarder({ dial, clock: fastClock, logger: silentLogger });
+  void forwarder.follow(store, stopped.signal);
+  onTestFinished(() => stopped.abort());
+  async function lead(allowed = "1024-65535"): Promise<PublishedPorts> {
+    const table = openTables((await store.list()).entries, async ([key, value]) => {
+      await store.change(value === undefined ? { delete: [key] } : { put: { [key]: JSON.stringify(value) } });
+    });
+    const publishing = {
+      forwarder,
+      allowed: parsePortRanges(allowed) ?? [],
+      ownPorts: async () => [OWN_PORT],
+    };
+    return new PublishedPorts({ table, random: nodeRandom(), signal: stopped.signal }, publishing);
+  }
+  return { lead, stop: () => stopped.abort() };
+}
+
+/** The backends have no route, so connections take the tunnel. */
+async function startAgent() {
+  const { state } = await new Rig().startAgent();
+  const containers = new Map(
+    CONTAINERS.map((ip_address) => [
+      ip_address,
+      { spec: {}, sandbox: "", networks: [{ ip_addresses: [{ ip_address }] }] },
+    ]),
+  );
+  const agent = { state: { ...state, containers } } as unknown as Agent;
+  const http = await startAgentHttp({
+    agent,
+    version: "",
+    logger: silentLogger,
+    host: HOST,
+    port: 0,
+    workDirectory: "/",
+  });
+  onTestFinished(() => http.close());
+  return CONTAINERS.map((containerId) => ({
+    agentAddress: `${HOST}:${http.port}`,
+    containerId,
+    ipAddress: "",
+  }));
+}
+
+/** Responds only after the client's half-close. */
+async function startCounter(host: string, port = 0): Promise<number> {
+  const server = createServer({ allowHalfOpen: true }, (socket) => {
+    let count = 0;
+    socket.on("data", ({ length }) => { count += length; });
+ socket.on("end", () => socket.end(`${host} ${count}`));
+  });
+  await once(server.listen(port, host), "listening");
+  onTestFinished(() => void server.close());
+  return (server.address() as AddressInfo).port;
+}
+
+function send(port: number, bytes = 1): Promise<string> {
+  return text(connect(port, HOST).end(Buffer.alloc(bytes))).catch(({ code }) => code);
+}
+
+async function reserve(
+  ports: PublishedPorts,
+  owner: string,
+  more: Partial<PublishedPort> = {},
+): Promise<number> {
+  return (await ports.reserve(owner, owner, [request(more)]))[0]?.hostPort ?? 0;
+}
+
+test("connections take turns among the backends that accept them, and survive a half-close", async () => {
+  const [ports, backends] = [await startProcess(new MemoryStore()).lead(), await startAgent()];
+  const containerPort = await startCounter("127.0.0.2", await startCounter("127.0.0.4"));
+  const port = await reserve(ports, "shop", { containerPort });
+  const early = send(port, 1_000_000);
+  await ports.setBackends("shop", "shop", backends);
+  expect(await early).toBe("127.0.0.2 1000000");
+  const responses = [await send(port), await send(port), await send(port), await send(port)];
+  expect(new Set(responses)).toEqual(new Set(["127.0.0.2 1", "127.0.0.4 1"]));
+  await ports.release("shop", "shop");
+  expect(await send(port)).toBe("ECONNREFUSED");
+});
+
+test("a UDP client gets the responses to its own datagrams", async () => {
+  const [ports, backends] = [await startProcess(new MemoryStore()).lead(), await startAgent()];
+  const [server, first, second] = [createSocket("udp4"), createSocket("udp4"), createSocket("udp4")] as const;
+  for (const socket of [server, first, second]) onTestFinished(() => void socket.close());
+  server.on("message", (datagram, { port, address }) => server.send(`re: ${datagram}`, port, address));
+  await once(server.bind(0, "127.0.0.2"), "listening");
+  const port = await reserve(ports, "shop", { protocol: "udp", containerPort: server.address().port });
+  await ports.setBackends("shop", "shop", backends.slice(0, 1));
+  const responses = [first, second].map(async (socket, index) => {
+    socket.bind(0, HOST).send(String(index), port, HOST);
+    return String((await once(socket, "message"))[0]);
+  });
+  expect(await Promise.all(responses)).toEqual(["re: 0", "re: 1"]);
+});
+
+test("a standby forwards the stored ports, and keeps them when it becomes the leader", async () => {
+  const store = new MemoryStore();
+  const [leader, standby, backends] = [startProcess(store), startProcess(store), await startAgent()];
+  const [ports, containerPort] = [await leader.lead(), await startCounter("127.0.0.2")];
+  const port = await reserve(ports, "shop", { containerPort });
+  await ports.setBackends("shop", "shop", backends.slice(0, 1));
+  leader.stop();
+  await expect.poll(() => send(port), { interval: 10, timeout: 20_000 }).toBe("127.0.0.2 1");
+  const next = await standby.lead();
+  expect(await reserve(next, "shop", { containerPort })).toBe(port);
+  expect(await send(port)).toBe("127.0.0.2 1");
+});
+
+test("a port is refused if it is taken, Tepui's own or not allowed, and a failed request holds nothing", async () => {
+  const ports = await startProcess(new MemoryStore()).lead();
+  const [taken, inUse, free] = [
+    await reserve(ports, "bank"),
+    await startCounter(HOST),
+    await reserve(ports, "old"),
+  ];
+  await ports.release("old", "old");
+  const refusal = (more: Partial<PublishedPort>) =>
+    ports
+      .reserve("shop", "web", [request({ hostPort: free }), request(more)])
+      .catch(({ message }) => message);
+  expect(await refusal({ hostPort: taken, hostIp: "" })).toBe(
+    `Bind for 0.0.0.0:${taken} failed: port is already allocated`,
+  );
+  expect(await refusal({ hostPort: inUse })).toContain("address already in use");
+  for (const hostPort of [OWN_PORT, 5050]) expect(await refusal({ hostPort })).toContain("Tepui itself");
+  expect(await refusal({ hostPort: 31_000 })).toContain("to their tasks");
+  expect(await refusal({ hostPort: 22 })).toContain("--docker-published-ports allows only 1024-65535");
+  expect(await send(free)).toBe("ECONNREFUSED");
+  expect(await reserve(ports, "shop", { hostPort: taken, lastHostPort: 65_535 })).toBeGreaterThan(taken);
+});
+
+test("a namespace has at most NAMESPACE_PUBLISHED_PORTS_MAX ports", async () => {
+  const ports = await startProcess(new MemoryStore()).lead("none");
+  const reserveMany = (length: number) =>
+    ports.reserve(
+      "shop",
+      "web",
+      Array.from({ length }, () => request()),
+    );
+  await expect(reserveMany(NAMESPACE_PUBLISHED_PORTS_MAX)).rejects.toThrow("all ports are allocated");
+  await expect(reserveMany(NAMESPACE_PUBLISHED_PORTS_MAX + 1)).rejects.toThrow(
+    "NAMESPACE_PUBLISHED_PORTS_MAX",
+  );
+});
