@@ -139,7 +139,11 @@ export interface Containers {
   /** Places the container and creates its writable layer, unless it has one. @returns the address of the layer's agent */
   ensureLayer(caller: Caller, id: string): Promise<string>;
   /** Changes fields that do not affect the container's lifecycle. */
-  update(id: string, change: Partial<Pick<Container, "name" | "definition" | "endpoints">>): Promise<void>;
+  update(
+    id: string,
+    change: Partial<Pick<Container, "name" | "definition" | "endpoints">>,
+    audit?: UserRequest,
+  ): Promise<void>;
   /** Persists the result only if the status has changed. */
   setHealth(id: string, taskId: string, health: Health): void;
 }
@@ -183,6 +187,8 @@ export interface Networks {
     requested: unknown,
     options?: { readonly links?: readonly string[] | null; readonly warn?: (warning: string) => void },
   ): Promise<readonly Endpoint[]>;
+  /** Throws 404 if one of the container's networks has been removed. */
+  checkEndpoints(container: Container): void;
   /** Resolves when a container that has just started can be reached by its names from all agents. Never rejects. */
   announce(containerId: string): Promise<void>;
   /** Applies a change of the container's endpoints or name to its task, if it is running. */

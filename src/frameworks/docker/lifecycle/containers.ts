@@ -81,10 +81,12 @@ export class DockerContainers implements Containers {
     return this.#current(id);
   }
 
-  async update(id: string, change: operations.Update): Promise<void> {
+  async update(id: string, change: operations.Update, audit?: RequestOptions["audit"]): Promise<void> {
     const { definition, endpoints } = { ...this.#current(id), ...change };
     checkStoredSize({ definition, endpoints });
-    await this.#request(id, (step, container) => operations.updateContainer(step, container, change));
+    await this.#request(id, (step, container) => operations.updateContainer(step, container, change), {
+      audit,
+    });
   }
 
   setHealth(id: string, taskId: string, health: Health): void {
@@ -95,6 +97,7 @@ export class DockerContainers implements Containers {
 
   async start(caller: Caller, id: string): Promise<boolean> {
     const container = this.#current(id);
+    this.#engine.networks.checkEndpoints(container);
     await authorizeLaunch(this.#engine, caller, container);
     const audit = userRequestOf(caller, "started container", container.name);
     const { progress, outcome } = await this.#enqueue(id, () => this.#requestStart(id, audit));

@@ -6,3 +6,5 @@ export const NETWORK_STATUS_CACHE_MS = 60_000;
 export const NO_NETWORK_CACHE_MS = 2_000;
 /** How long a request to the masters is retried. */
 export const NETWORK_REQUEST_TIMEOUT_MS = 20_000;
+/** Interval between attempts to remove a named network that tasks still use. */
+export const NETWORK_REMOVAL_RETRY_MS = 5_000;

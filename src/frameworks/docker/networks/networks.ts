@@ -9,12 +9,17 @@ import { mapOf, opaque } from "../containers/request/decode.ts";
 import type { Engine, Networks } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Caller } from "../http/route.ts";
-import type { Endpoint } from "../model.ts";
+import type { Container, Endpoint } from "../model.ts";
 import { userRequestOf } from "../state/audit.ts";
 import { checkStoredSize } from "../state/tables.ts";
 import { checkCombination, parseEndpoint } from "./endpoints.ts";
 import { emitNetworkEvent } from "./events.ts";
-import { NETWORK_REQUEST_TIMEOUT_MS, NETWORK_STATUS_CACHE_MS, NO_NETWORK_CACHE_MS } from "./limits.ts";
+import {
+  NETWORK_REMOVAL_RETRY_MS,
+  NETWORK_REQUEST_TIMEOUT_MS,
+  NETWORK_STATUS_CACHE_MS,
+  NO_NETWORK_CACHE_MS,
+} from "./limits.ts";
 import {
   builtInNetworks,
   digestOf,
@@ -38,10 +43,16 @@ export class DockerNetworks implements Networks {
     this.#engine = engine;
     this.#named = new NamedNetworks({ masters, platform, timeoutMs: NETWORK_REQUEST_TIMEOUT_MS });
     engine.signal.addEventListener("abort", () => this.#named.close());
+    for (const network of this.#removed.all()) this.#retryRemoval(network);
   }
 
   get #table() {
     return this.#engine.table<Network>("networks");
+  }
+
+  /** By `taskNetwork`, the removed networks whose named networks still exist. */
+  get #removed() {
+    return this.#engine.table<Network>("removed-networks");
   }
 
   async list(namespace: string): Promise<readonly Network[]> {
@@ -68,7 +79,7 @@ export class DockerNetworks implements Networks {
   create(caller: Caller, request: NetworkRequest): ReturnType<Networks["create"]> {
     const { namespace } = caller;
     const taskNetwork = taskNetworkOf(request.name);
-    return this.#change(`${namespace}/${taskNetwork}`, async () => {
+    return this.#change(fullNameOf({ namespace, taskNetwork }), async () => {
       if (this.#table.list(namespace).some((each) => each.taskNetwork === taskNetwork))
         throw new EngineError(409, `network with name ${request.name} already exists`);
       const { clock, random } = this.#engine;
@@ -78,11 +89,15 @@ export class DockerNetworks implements Networks {
       const isShared = listing.networks.some(
         ({ name, owner }) => name === taskNetwork && namespacesOfOwner(owner).includes(namespace),
       );
-      const isAdopted = isShared || listing.networks.some(({ name }) => name === fullNameOf(network));
+      const exists = isShared || listing.networks.some(({ name }) => name === fullNameOf(network));
+      const isAdopted = exists && this.#removed.get(namespace, taskNetwork) === undefined;
       checkStoredSize(network);
       if (!isShared) await this.#named.create(fullNameOf(network));
       const audit = { request: userRequestOf(caller, "created network", taskNetwork) };
-      await this.#table.put(namespace, id, isAdopted ? { ...network, isAdopted } : network, audit);
+      await Promise.all([
+        this.#removed.delete(namespace, taskNetwork),
+        this.#table.put(namespace, id, isAdopted ? { ...network, isAdopted } : network, audit),
+      ]);
       emitNetworkEvent(this.#engine, network, "create");
       return { id, warnings: lacksClusterNetwork(listing) ? [noAgentCanJoin(request.name)] : [] };
     });
@@ -90,26 +105,49 @@ export class DockerNetworks implements Networks {
 
   remove(caller: Caller, network: Network): Promise<void> {
     const { id, name, namespace } = network;
-    return this.#change(`${namespace}/${network.taskNetwork}`, async () => {
+    return this.#change(fullNameOf(network), async () => {
       if (isBuiltIn(network))
         throw new EngineError(403, `${name} is a pre-defined network and cannot be removed`);
       if (this.#table.get(namespace, id) === undefined)
         throw new EngineError(404, `network ${name} not found`);
-      const inUse = `error while removing network: network ${name} id ${id} has active endpoints`;
       const running = this.#engine.containers.list(namespace).filter(isAttached);
       if (running.some(({ endpoints }) => endpoints.some(({ networkId }) => networkId === id)))
-        throw new EngineError(403, inUse);
-      try {
-        if (!network.isAdopted) await this.#named.remove(fullNameOf(network));
-      } catch (error) {
-        if (statusOf(error) === 409) throw new EngineError(403, `${inUse}: ${errorMessage(error)}`);
-        if (statusOf(error) !== 404) throw error;
-      }
-      await this.#table.delete(namespace, id, {
-        request: userRequestOf(caller, "removed network", network.taskNetwork),
-      });
+        throw new EngineError(
+          403,
+          `error while removing network: network ${name} id ${id} has active endpoints`,
+        );
+      const request = userRequestOf(caller, "removed network", network.taskNetwork);
+      await Promise.all([
+        network.isAdopted ? undefined : this.#removed.put(namespace, network.taskNetwork, network),
+        this.#table.delete(namespace, id, { request }),
+      ]);
       emitNetworkEvent(this.#engine, network, "destroy");
+      await this.#removeNamed(network);
     });
+  }
+
+  /** The masters keep a named network while a task is on it, such as one that is being killed or is on a lost agent. */
+  async #removeNamed(network: Network): Promise<void> {
+    const { namespace, taskNetwork, id } = network;
+    const { clock, signal } = this.#engine;
+    if (signal.aborted || this.#removed.get(namespace, taskNetwork)?.id !== id) return;
+    const isGone = await this.#named.remove(fullNameOf(network)).then(
+      () => true,
+      (error: unknown) => statusOf(error) === 404,
+    );
+    if (isGone) await this.#removed.delete(namespace, taskNetwork);
+    else clock.after(NETWORK_REMOVAL_RETRY_MS, () => this.#retryRemoval(network));
+  }
+
+  #retryRemoval(network: Network): void {
+    // Only the end of the term makes it fail, and the next term retries.
+    this.#change(fullNameOf(network), () => this.#removeNamed(network)).catch(() => undefined);
+  }
+
+  checkEndpoints({ namespace, endpoints }: Container): void {
+    for (const endpoint of endpoints)
+      if (!isBuiltIn(endpoint) && this.#table.get(namespace, endpoint.networkId) === undefined)
+        throw new EngineError(404, `network ${endpoint.networkId} not found`);
   }
 
   async endpointsFor(
@@ -189,7 +227,7 @@ function lacksClusterNetwork({ range, agents }: NetworkListing): boolean {
   return range === null || (agents.length > 0 && agents.every(({ subnet }) => subnet === null));
 }
 
-function fullNameOf({ namespace, taskNetwork }: Network): string {
+function fullNameOf({ namespace, taskNetwork }: Pick<Network, "namespace" | "taskNetwork">): string {
   return namespace === "" ? taskNetwork : `${namespace}/${taskNetwork}`;
 }
 

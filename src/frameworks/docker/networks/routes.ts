@@ -2,11 +2,11 @@
 import { compareText } from "../../../kernel/ids.ts";
 import { namePatterns } from "../containers/name-patterns.ts";
 import { flag, honored, objectOf, opaque, text } from "../containers/request/decode.ts";
-import type { Engine } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";
 import { filtersParam, textParam } from "../http/query.ts";
 import type { Call, Reply, Route } from "../http/route.ts";
 import type { Container, Endpoint } from "../model.ts";
+import { userRequestOf } from "../state/audit.ts";
 import { checkCombination, parseEndpoint } from "./endpoints.ts";
 import { emitNetworkEvent } from "./events.ts";
 import { isAttached, isBuiltIn, type Network } from "./model.ts";
@@ -122,7 +122,7 @@ async function connect(call: Call): Promise<Reply> {
   const context = { containers: engine.containers, warn: refuse };
   const endpoints = [...others, parseEndpoint(network, body.EndpointConfig, context)];
   checkCombination(endpoints);
-  await setEndpoints(engine, container, endpoints);
+  await setEndpoints(call, container, endpoints);
   return { status: 200 };
 }
 
@@ -149,14 +149,18 @@ async function disconnect(call: Call): Promise<Reply> {
       `container ${container.id} is not connected to ${isAttached(container) ? "" : "the "}network ${name}`,
     );
   if (name === "host" && isAttached(container)) throw new EngineError(403, HOST_NETWORK);
-  await setEndpoints(engine, container, endpoints);
+  await setEndpoints(call, container, endpoints);
   if (network !== undefined && !isAttached(container))
     emitNetworkEvent(engine, network, "disconnect", { container: container.id });
   return { status: 200 };
 }
 
-async function setEndpoints(engine: Engine, container: Container, endpoints: readonly Endpoint[]) {
-  await engine.containers.update(container.id, { endpoints });
+async function setEndpoints({ engine, caller }: Call, container: Container, endpoints: readonly Endpoint[]) {
+  await engine.containers.update(
+    container.id,
+    { endpoints },
+    userRequestOf(caller, "changed networks of container", container.name),
+  );
   try {
     await engine.networks.apply(container.id);
   } catch (error) {

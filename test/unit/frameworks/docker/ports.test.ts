@@ -83,8 +83,10 @@ async function startAgent() {
 async function startCounter(host: string, port = 0): Promise<number> {
   const server = createServer({ allowHalfOpen: true }, (socket) => {
     let count = 0;
-    socket.on("data", ({ length }) => { count += length; });
- socket.on("end", () => socket.end(`${host} ${count}`));
+    socket.on("data", ({ length }) => {
+      count += length;
+    });
+    socket.on("end", () => socket.end(`${host} ${count}`));
   });
   await once(server.listen(port, host), "listening");
   onTestFinished(() => void server.close());

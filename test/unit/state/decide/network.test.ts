@@ -387,7 +387,7 @@ describe("changing the networks of a running task", () => {
       0, 1, 1,
     ]);
     const restored = decodeSnapshot(encodeSnapshot(cluster.state));
- expect(restored.ok && restored.value.frameworks).toEqual(cluster.state.frameworks);
+    expect(restored.ok && restored.value.frameworks).toEqual(cluster.state.frameworks);
     expect([remove(), change("web", ["cluster"]), remove()]).toEqual(["rejected", 1, "accepted"]);
   });
 
