@@ -80,6 +80,7 @@ async function readEntries(
 ): Promise<void> {
   const total = { bytes: 0, entries: 0, content: 0 };
   let isBlank = true;
+  let lastSize = 0;
   async function* bytes(): AsyncGenerator<Buffer> {
     const source = await openDecompressed(hostPath({ handle }), new AbortController().signal);
     for await (const chunk of source as AsyncIterable<Buffer>) {
@@ -89,12 +90,14 @@ async function readEntries(
       isBlank &&= chunk.every((byte) => byte === 0);
       yield chunk;
     }
-    if (total.bytes % BLOCK_BYTES !== 0) throw new Error("it is truncated, or not a tar archive");
+    // Docker's clients can end a build context with the last file's content, without its padding.
+    if (total.bytes % BLOCK_BYTES !== 0) yield Buffer.alloc(BLOCK_BYTES - (total.bytes % BLOCK_BYTES));
   }
   try {
     await readTar(Readable.from(bytes()), async (entry) => {
       total.entries += 1 + Math.floor(Buffer.byteLength(entry.path) / PATH_BYTES_PER_ENTRY);
       total.content += entry.size;
+      lastSize = entry.size;
       assertSize(total.content, limits);
       if (total.entries > limits.entries)
         throw new FileError(413, `the archive has more than ${limits.entries} entries (ARCHIVE_ENTRIES_MAX)`);
@@ -106,6 +109,9 @@ async function readEntries(
     if (!isBlank || !errorMessage(error).includes("TAR_BAD_ARCHIVE"))
       throw new FileError(400, `invalid archive: ${errorMessage(error)}`);
   }
+  const rest = total.bytes % BLOCK_BYTES;
+  if (rest !== 0 && rest !== lastSize % BLOCK_BYTES)
+    throw new FileError(400, "invalid archive: it is truncated, or not a tar archive");
 }
 
 function toEntry(entry: ReadEntry): ArchiveEntry {

@@ -59,6 +59,13 @@ export const cases: readonly Case[] = [
       ${REMOVE_IMAGES}`,
   },
   {
+    name: "options of the build's commands",
+    script: `printf 'FROM busybox\\nRUN { ulimit -Sn; ulimit -Hn; grep extra /etc/hosts | cut -f1; ls /sys/class/net; } > /seen' > Dockerfile
+      docker build -t b-options --no-cache --ulimit nofile=555:666 --add-host extra:10.9.8.7 --network none . > log 2>&1 || cat log
+      docker run --rm b-options cat /seen
+      ${REMOVE_IMAGES}`,
+  },
+  {
     name: "failures",
     script: `build() { docker build --force-rm -t b-failed "$@" . > log 2>&1; echo "exit $?"; }
       printf 'FROM busybox\\nRUN echo before >&2; exit 3' > Dockerfile

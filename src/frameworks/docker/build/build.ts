@@ -8,6 +8,7 @@ import { familiarName, qualifiedName, shortId } from "../images/names.ts";
 import { streamProgress } from "../images/progress.ts";
 import { pullImage, requirePlatform } from "../images/pull.ts";
 import { buildCredentials } from "../images/registry-auth.ts";
+import { hasPartialHistory } from "../images/views.ts";
 import { replaceImages, upToTarget } from "./base-images.ts";
 import { type Builder, withBuilder } from "./builder.ts";
 import { cacheKeyOf, findCachedImage, rememberImage } from "./cache.ts";
@@ -60,8 +61,10 @@ async function produceImage(build: Build): Promise<ImageInfo> {
     for (const tag of options.tags) await call.engine.images.client.tag(cached.id, tag, scopeOf(call));
     return cached;
   }
-  await builder.write(builderFiles(formatDockerfile(dockerfile), options, context.hasIgnoreFile));
-  for (const id of bases)
+  // buildah cannot extend a history that does not list every layer.
+  const omitsHistory = bases.some(hasPartialHistory);
+  await builder.write(builderFiles(formatDockerfile(dockerfile), options, { ...context, omitsHistory }));
+  for (const id of new Set(bases.map((base) => base.id)))
     await builder.extract(
       `${BASES_DIRECTORY}/${shortId(id)}`,
       await call.engine.images.client.save([id], scopeOf(call)),
@@ -73,7 +76,7 @@ async function produceImage(build: Build): Promise<ImageInfo> {
   return image;
 }
 
-/** @returns the Dockerfile with ids in place of the names of its images, and those ids */
+/** @returns the Dockerfile with ids in place of the names of its images, and those images */
 async function resolveBases(build: Build, source: Dockerfile) {
   const { options, output } = build;
   const ids = new Map<string, string>();
@@ -83,15 +86,17 @@ async function resolveBases(build: Build, source: Dockerfile) {
   });
   // From here on, errors are messages in the stream, where clients expect those of a pull.
   output.report({ stream: "" });
+  const bases: ImageDetails[] = [];
   for (const name of ids.keys()) {
     const image = await findOrPull(build, name);
     if (options.platform !== undefined) requirePlatform(image, options.platform);
     const id = image.id.replace("sha256:", "");
     ids.set(name, id);
+    bases.push(image);
     output.nameImage(id, name);
   }
   const dockerfile = replaceImages(source, options.buildArgs, (name) => ids.get(name) ?? name);
-  return { dockerfile, bases: new Set(ids.values()) };
+  return { dockerfile, bases };
 }
 
 async function findOrPull({ call, options, output }: Build, name: string): Promise<ImageDetails> {

@@ -6,9 +6,11 @@ import type { Container } from "../model.ts";
 import { BUILD_OUTPUT_CHARACTERS_KEPT } from "./limits.ts";
 
 const STEP = /^(\[\d+\/\d+\] )?STEP (\d+\/\d+): /;
-/** What buildah prints while it commits the image. */
 const COMMIT = /^(?:\[\d+\/\d+\] )?COMMIT\n$/;
-const ERROR = /^(?:Error: |error building at STEP)/;
+const COMMIT_PROGRESS = /^(?:Getting image|Copying |Writing manifest|Storing signatures|--> |[0-9a-f]{64}\n)/;
+const ERROR = /^Error: /;
+/** The error message at the end of the stream replaces these lines. */
+const FAILED_STEP = /^(?:Error: building at STEP|subprocess exited with status)/;
 const FAILED_COMMAND = /at STEP "RUN (.*)": (?:while running runtime: )?exit status (\d+)\n?$/;
 
 export class BuildOutput {
@@ -44,16 +46,11 @@ export class BuildOutput {
   /** Resolves when the client can take more. */
   async addBuilderLine(line: string): Promise<void> {
     const { response, signal } = this.#call;
-    const text =
-      STEP.test(line) || ERROR.test(line)
-        ? line.replace(/\b[0-9a-f]{64}\b/g, (id) => this.#names.get(id) ?? id)
-        : line;
+    const isOwn = STEP.test(line) || ERROR.test(line);
+    const text = isOwn ? line.replace(/\b[0-9a-f]{64}\b/g, (id) => this.#names.get(id) ?? id) : line;
     if (ERROR.test(text)) this.#error = text;
-    this.#isCommitting =
-      COMMIT.test(text) ||
-      (this.#isCommitting &&
-        /^(?:Getting image|Copying|Writing manifest|Storing sig|--> |[0-9a-f]{64}\n)/.test(text));
-    if (!this.#isCommitting) this.print(text.replace(STEP, "$1Step $2 : "));
+    this.#isCommitting = COMMIT.test(text) || (this.#isCommitting && COMMIT_PROGRESS.test(text));
+    if (!this.#isCommitting && !FAILED_STEP.test(text)) this.print(text.replace(STEP, "$1Step $2 : "));
     if (response.writableNeedDrain) await once(response, "drain", { signal });
   }
 

@@ -38,7 +38,7 @@ done`;
 export function builderFiles(
   dockerfile: string,
   options: BuildOptions,
-  hasIgnoreFile: boolean,
+  { hasIgnoreFile, omitsHistory }: { readonly hasIgnoreFile: boolean; readonly omitsHistory: boolean },
 ): Readonly<Record<string, string>> {
   // The OCI format has no HEALTHCHECK, SHELL or ONBUILD.
   const build = [
@@ -47,11 +47,14 @@ export function builderFiles(
     `--ignorefile=${hasIgnoreFile ? `${CONTEXT_DIRECTORY}/.dockerignore` : "/dev/null"}`,
     ...[...options.buildArgs].map(([name, value]) => `--build-arg=${name}=${value}`),
     ...[...options.labels].map(([name, value]) => `--label=${name}=${value}`),
+    `--omit-history=${omitsHistory}`,
     ...(options.platform === undefined ? [] : [`--platform=${options.platform}`]),
-    ...[`--file=${BUILD_DIRECTORY}/Dockerfile`, CONTEXT_DIRECTORY],
+    `--file=${BUILD_DIRECTORY}/Dockerfile`,
   ];
   const save = `buildah push --quiet "$(cut -d: -f2 id)" docker-archive:${RESULT_PATH}`;
-  const script = [PREPARATION, build.map(quote).join(" "), save, ""].join("\n");
+  // buildah would set this limit to 1024, whatever the container's is.
+  const command = `${build.map(quote).join(" ")} --ulimit=nofile=$(ulimit -Sn):$(ulimit -Hn) ${CONTEXT_DIRECTORY}`;
+  const script = [PREPARATION, command, save, ""].join("\n");
   return { Dockerfile: dockerfile, "storage.conf": STORAGE_CONF, "build.sh": script };
 }
 

@@ -22,22 +22,20 @@ export async function pullImage(
 ): Promise<string> {
   const { engine, caller } = call;
   const repository = repositoryOf(name);
-  let hasBegun = false;
-  function begin(): void {
-    const status = `Pulling from ${repository.slice(repository.indexOf("/") + 1)}`;
-    if (!hasBegun) report({ status, id: name.slice(repository.length + 1) });
-    hasBegun = true;
-  }
+  const status = `Pulling from ${repository.slice(repository.indexOf("/") + 1)}`;
+  const pending: object[] = [{ status, id: name.slice(repository.length + 1) }];
   function onProgress({ status, layer = "", current, total }: ImageProgress): void {
     if (status === "message") return;
-    begin();
     const progressDetail = status === "downloading" ? { current, total } : {};
-    report({ status: STATUSES[status], progressDetail, id: shortId(layer) });
+    pending.push({ status: STATUSES[status], progressDetail, id: shortId(layer) });
+    if (status !== "exists") for (const message of pending.splice(0)) report(message);
   }
   const options = { ...scopeOf(call), ...credentials, onProgress };
   const { image, digest, isNew } = await engine.images.client.pull(name, options);
   const id = familiarName(name);
-  begin();
+  // Docker lists no layers for an image that is up to date.
+  for (const message of isNew ? pending : pending.filter((each) => !("progressDetail" in each)))
+    report(message);
   report({ status: `Digest: ${digest}` });
   report({ status: `Status: ${isNew ? "Downloaded newer image" : "Image is up to date"} for ${id}` });
   const attributes = { ...image.labels, name: familiarName(repository) };

@@ -19,7 +19,7 @@ const EMPTY_CONFIG = {
 /** The last version in which images have `VirtualSize`. */
 const VIRTUAL_SIZE_UNTIL = 43;
 
-export function createdSeconds(created: string | undefined): number {
+function createdSeconds(created: string | undefined): number {
   return Math.floor(Date.parse(created ?? "") / 1000) || 0;
 }
 
@@ -65,18 +65,30 @@ export function imageInspection(image: ImageDetails, version: number, isRedacted
   };
 }
 
+function historyOf({ config }: ImageDetails): readonly HistoryEntry[] {
+  return Array.isArray(config.history) ? config.history : [];
+}
+
+/** True for an image that was built on one without a history. */
+export function hasPartialHistory(image: ImageDetails): boolean {
+  const entries = historyOf(image);
+  return (
+    entries.length > 0 &&
+    entries.filter((each) => each.empty_layer !== true).length !== image.layerBytes.length
+  );
+}
+
 /** Newest first. Commands can contain build arguments, so viewers do not get them. */
 export function imageHistory(image: ImageDetails, isRedacted: boolean): readonly object[] {
-  const entries: readonly HistoryEntry[] = Array.isArray(image.config.history) ? image.config.history : [];
   const sizes = [...image.layerBytes];
-  return entries
+  return historyOf(image)
+    .toReversed()
     .map((entry, at) => ({
-      Id: at === entries.length - 1 ? image.id : "<missing>",
+      Id: at === 0 ? image.id : "<missing>",
       Created: createdSeconds(entry.created),
       CreatedBy: isRedacted ? "" : (entry.created_by ?? ""),
-      Tags: at === entries.length - 1 && image.tags.length > 0 ? image.tags.map(familiarName) : null,
-      Size: entry.empty_layer === true ? 0 : (sizes.shift() ?? 0),
+      Tags: at === 0 && image.tags.length > 0 ? image.tags.map(familiarName) : null,
+      Size: entry.empty_layer === true ? 0 : (sizes.pop() ?? 0),
       Comment: entry.comment ?? "",
-    }))
-    .reverse();
+    }));
 }

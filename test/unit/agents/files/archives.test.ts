@@ -152,6 +152,11 @@ test("entries replace files, symlinks and directories, and merge into directorie
 const valid = tarOf([FIRST, { path: "big", content: "y".repeat(2_000) }]);
 const link = { path: "l", type: "SymbolicLink", linkpath: "/" } as const;
 
+test("an archive may end with its last file's content, as the build contexts of Docker's CLI do", async () => {
+  await put("/app", valid.subarray(0, 1_536 + 2_000));
+  expect(read("root/app/big")).toBe("y".repeat(2_000));
+});
+
 test.each<[string, readonly TarEntry[] | Buffer]>([
   ["outside of the destination", [FIRST, { path: "a/../../b" }]],
   ["outside of the destination", [FIRST, { path: "h", type: "Link", linkpath: "../outside/secret" }]],
@@ -165,7 +170,8 @@ test.each<[string, readonly TarEntry[] | Buffer]>([
   ["the volume at /gone no longer exists", [FIRST, { path: "gone/a" }]],
   ["/rw is a mount point", [FIRST, { path: "rw" }]],
   ["Truncated", valid.subarray(0, 2_048)],
-  ["truncated", valid.subarray(0, 1_100)],
+  ["invalid archive", valid.subarray(0, 1_100)],
+  ["truncated", valid.subarray(0, 1_536 + 1_999)],
   ["invalid archive", gzipSync(valid).subarray(0, 60)],
   ["invalid archive", Buffer.concat([valid.subarray(0, 1_024), Buffer.alloc(1_024, "?")])],
   ["invalid archive", Buffer.from("hello")],
