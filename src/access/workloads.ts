@@ -6,6 +6,9 @@ import { pathOfJob } from "./service-rules.ts";
 
 export type Workloads = NonNullable<AclObject["workloads"]>;
 
+/** The name of the built-in Docker framework and of its store. Users may have their own with this name. */
+export const DOCKER_FRAMEWORK = "docker";
+
 /** @param name the name of a framework or of its store */
 export function workloadsOf(name: string): Pick<AclObject, "workloads"> {
   if (name === "marathon") return { workloads: "services" };

@@ -6,7 +6,14 @@ import { isAllowedForAll, isVisible } from "../access/authorizer.ts";
 import { canViewFramework } from "../access/member-filter.ts";
 import type { Principal } from "../access/principal.ts";
 import { pathOfJob } from "../access/service-rules.ts";
-import { inRole, isMember, pathInId, taskAclObject, workloadsOf } from "../access/workloads.ts";
+import {
+  DOCKER_FRAMEWORK,
+  inRole,
+  isMember,
+  pathInId,
+  taskAclObject,
+  workloadsOf,
+} from "../access/workloads.ts";
 import { traitsOf } from "../allocator/resources/metadata.ts";
 import { namespacesOfOwner } from "../kernel/namespaced-names.ts";
 import type { Event } from "./events.ts";
@@ -223,14 +230,22 @@ export class ReadFilter {
   #store(store: Store): readonly Store[] {
     if (this.#canViewWholeStore(store)) return [store];
     const { workloads } = workloadsOf(store.name);
-    if (workloads === undefined) return [];
-    if (this.#canViewAllWorkloads) return [store];
+    if (workloads === undefined && store.name !== DOCKER_FRAMEWORK) return [];
+    if (workloads !== undefined && this.#canViewAllWorkloads) return [store];
     const canViewPath = (path: string): boolean => this.#canView("view_services", { path });
+    const pathsOf = workloads === undefined ? containerPathsIn : pathsIn;
     const entries = [...store.entries].filter(
-      ([key, { value }]) => pathsIn(key, value)?.every(canViewPath) === true,
+      ([key, { value }]) => pathsOf(key, value)?.every(canViewPath) === true,
     );
     return [{ ...store, entries: new Map(entries) }];
   }
+}
+
+/** Of the Docker framework's store, only the states of containers are visible by path. Their diagnoses need them. */
+function containerPathsIn(key: string, value: string): readonly string[] | null {
+  const [, namespace, name] = /"namespace":"([^"\\]*)","name":"([^"\\]+)"/.exec(value) ?? [];
+  if (!key.startsWith("container-state/") || name === undefined) return null;
+  return [namespace === "" ? `/${name}` : `/${namespace}/${name}`];
 }
 
 /** Returns the services and jobs that a mark is about. `/` stands for anything else. */

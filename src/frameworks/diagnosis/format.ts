@@ -21,6 +21,7 @@ const LABELS: Readonly<Record<Cause["kind"], string>> = {
   "volume-agent-absent": "volume unavailable",
   "named-volume": "volume",
   "run-failed": "last run failed",
+  "container-state": "state",
   dependency: "waiting for a dependency",
   starting: "starting",
   quota: "quota",
@@ -38,6 +39,8 @@ const LABELS: Readonly<Record<Cause["kind"], string>> = {
   "waiting-for-offer": "waiting for an offer",
 };
 
+const KIND_NAMES = { service: "Service", job: "Job", container: "Container" } as const;
+
 export function describeDiagnosis(diagnosis: Diagnosis): DiagnosisReport {
   const { kind, name, wanted, running } = diagnosis;
   const causes = diagnosis.causes.map((cause) => ({
@@ -50,7 +53,7 @@ export function describeDiagnosis(diagnosis: Diagnosis): DiagnosisReport {
   return {
     ...diagnosis,
     causes,
-    summary: `${kind === "job" ? "Job" : "Service"} ${name}: ${counts}${verdict}.`,
+    summary: `${KIND_NAMES[kind]} ${name}: ${counts}${verdict}.`,
   };
 }
 
@@ -90,6 +93,8 @@ function formatCause(cause: Cause): string {
       return `${formatAgent(cause.agent)}, and it holds the persistent volume`;
     case "named-volume":
       return cause.reason;
+    case "container-state":
+      return cause.message;
     case "run-failed":
       return `${cause.runId}: ${cause.message}`;
     case "dependency":

@@ -1,10 +1,10 @@
-// The result of diagnosing a service or a job: the causes that prevent it from running as defined. Times are wall-clock
-// milliseconds.
+// The result of diagnosing a service, a job or a Docker container: the causes that prevent it from running as defined.
+// Times are wall-clock milliseconds.
 
 export interface Diagnosis {
-  readonly kind: "service" | "job";
+  readonly kind: "service" | "job" | "container";
   readonly name: string;
-  /** The desired instance count. Null for jobs, and for services that run on every agent. */
+  /** The desired instance count. Null for jobs, containers, and for services that run on every agent. */
   readonly wanted: number | null;
   /** The number of instances or tasks that are running on connected agents. */
   readonly running: number;
@@ -42,6 +42,7 @@ export type InstanceCause =
       /** Tasks on absent agents: their last reported state and health are stale. */
       readonly taskIds: readonly string[];
     }
+  | { readonly kind: "container-state"; readonly message: string }
   | { readonly kind: "run-failed"; readonly runId: string; readonly message: string }
   /** The deployment has not reached this service, because it waits for the listed ones. */
   | { readonly kind: "dependency"; readonly services: readonly string[] }

@@ -1,5 +1,6 @@
-// Diagnoses services and jobs from their stores and the cluster's state, which works at any point in the log.
+// Diagnoses services, jobs and Docker containers from their stores and the cluster's state, which works at any point in the log.
 
+import { type ContainerState, diagnoseContainer } from "../../frameworks/diagnosis/container.ts";
 import { type DiagnosisReport, describeDiagnosis } from "../../frameworks/diagnosis/format.ts";
 import { diagnoseJob } from "../../frameworks/diagnosis/job.ts";
 import { diagnoseService, type Environment } from "../../frameworks/diagnosis/service.ts";
@@ -13,6 +14,7 @@ import { type Inflate, readRecords } from "./store-records.ts";
 
 /** One step of a deployment can have thousands of services. */
 const AWAITED_LISTED_MAX = 10;
+const CONTAINERS_LISTED_MAX = 100;
 
 /**
  * Reads the store once. @returns a function that diagnoses a service by ID, or returns undefined for an unknown service
@@ -69,9 +71,24 @@ export function jobDiagnosis(state: ClusterState, id: string, inflate: Inflate):
   return describeDiagnosis(preemptionDiagnoser(state, "jobs")(diagnosis));
 }
 
+function containerDiagnoses(
+  state: ClusterState,
+  isSelected: (path: string) => boolean,
+  inflate: Inflate,
+): readonly DiagnosisReport[] {
+  return [...readRecords<ContainerState>(state, "docker", "container-state/", inflate)]
+    .map(
+      ([, each]) =>
+        [each.namespace === "" ? `/${each.name}` : `/${each.namespace}/${each.name}`, each] as const,
+    )
+    .filter(([path]) => isSelected(path))
+    .slice(0, CONTAINERS_LISTED_MAX)
+    .map(([path, container]) => describeDiagnosis(diagnoseContainer(path, container)));
+}
+
 /**
- * Diagnoses the service and the job with this name. With an empty name, returns all services whose diagnosis has a
- * cause. A name that ends in a slash is a group, and returns all of its services.
+ * Diagnoses the service, the job and the container with this name. With an empty name, returns all services whose diagnosis has a
+ * cause. A name that ends in a slash is a group, and returns all of its services and its first containers.
  */
 export function diagnoseByName(
   state: ClusterState,
@@ -83,8 +100,10 @@ export function diagnoseByName(
   if (path.endsWith("/")) {
     const ids = [...readRecords(state, "marathon", "wanted/", inflate)].map(([id]) => id);
     const all = ids.filter((id) => id.startsWith(path)).flatMap((id) => diagnose(id) ?? []);
-    return name === "" ? all.filter(({ causes }) => causes.length > 0) : all;
+    if (name === "") return all.filter(({ causes }) => causes.length > 0);
+    return [...all, ...containerDiagnoses(state, (each) => each.startsWith(path), inflate)];
   }
   const both = [diagnose(path), jobDiagnosis(state, name, inflate)];
-  return both.filter((each) => each !== undefined);
+  const containers = containerDiagnoses(state, (each) => each === path, inflate);
+  return [...both.filter((each) => each !== undefined), ...containers];
 }

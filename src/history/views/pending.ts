@@ -40,7 +40,7 @@ export type ResourceFit =
 const MILLIS = 1_000;
 const ROWS_MAX = 20;
 /** The framework names of the built-in schedulers. Their services and jobs are listed individually. */
-export const BUILT_IN_FRAMEWORKS = { service: "marathon", job: "jobs" } as const;
+export const BUILT_IN_FRAMEWORKS = { service: "marathon", job: "jobs", container: "docker" } as const;
 
 /** Returns the first rows and the total count. */
 export function pendingView(state: ClusterState, inflate: Inflate) {
@@ -94,7 +94,7 @@ export function formatResourceRequest(needs: ResourceRequest): string {
 function* pendingWorkloads(state: ClusterState, inflate: Inflate): Generator<PendingWorkload> {
   for (const framework of state.frameworks.values()) {
     const { id, spec } = framework;
-    if (Object.values<string>(BUILT_IN_FRAMEWORKS).includes(spec.name)) continue;
+    if (spec.name === BUILT_IN_FRAMEWORKS.service || spec.name === BUILT_IN_FRAMEWORKS.job) continue;
     const [demand] = visibleDemands(state, id);
     if (demand === undefined && !isWaitingForOffers(framework)) continue;
     const needs =

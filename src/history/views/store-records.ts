@@ -18,6 +18,7 @@ const REQUIRED_FIELDS: Readonly<Record<string, readonly string[]>> = {
   deployment: ["steps"],
   job: ["dependencies", "schedules", "run"],
   run: ["jobId", "work", "cause"],
+  "container-state": ["namespace", "name", "status", "error"],
   task: ["attempt", "state"],
 };
 /** Caches parsed values. Store entries are immutable. */

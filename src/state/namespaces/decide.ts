@@ -2,7 +2,7 @@
 
 import { namespaceNameOf } from "../../access/namespaces.ts";
 import { DEFAULT_WORKLOAD_POLICY } from "../../access/workload-policy.ts";
-import { pathInId, workloadsOf } from "../../access/workloads.ts";
+import { DOCKER_FRAMEWORK, pathInId, workloadsOf } from "../../access/workloads.ts";
 import { asId, type RoleName } from "../../kernel/ids.ts";
 import { namespaceOwner } from "../../kernel/namespaced-names.ts";
 import { accepted, type Decision, rejected } from "../decide/decision.ts";
@@ -12,6 +12,7 @@ import type { Event } from "../events.ts";
 import { USER_NAMESPACES_SINCE } from "../format.ts";
 import { imagesOf } from "../images/catalog.ts";
 import type { ClusterState } from "../model.ts";
+import { servicesOwnersOf } from "../named-volumes/namespaces.ts";
 import { unlistedRoles } from "../policy.ts";
 import { NAMESPACE_MEMBERS_MAX, NAMESPACES_MAX } from "./limits.ts";
 import {
@@ -126,9 +127,10 @@ function describeContents(state: ClusterState, namespace: string): readonly stri
     ...new Set(tasks.filter((each) => each.kind === kind).map(({ name }) => name)),
   ];
   // The built-in frameworks take the role of every namespace that has work for them.
-  const own = frameworks.filter(
-    ({ spec }) => spec.roles.some(isInside) && workloadsOf(spec.name).workloads === undefined,
-  );
+  const isBuiltIn = ({ name, principal }: { readonly name: string; readonly principal: string | null }) =>
+    workloadsOf(name).workloads !== undefined ||
+    (name === DOCKER_FRAMEWORK && servicesOwnersOf(state).includes(principal ?? ""));
+  const own = frameworks.filter(({ spec }) => spec.roles.some(isInside) && !isBuiltIn(spec));
   const contents = {
     services: namesOf("services"),
     jobs: namesOf("jobs"),

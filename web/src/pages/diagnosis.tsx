@@ -10,7 +10,7 @@ interface FailedTask {
 }
 
 export interface Diagnosis {
-  readonly kind: "service" | "job";
+  readonly kind: "service" | "job" | "container";
   readonly summary: string;
   readonly causes: readonly {
     readonly kind: string;

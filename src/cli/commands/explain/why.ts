@@ -76,7 +76,7 @@ export function whyCommand(): Command {
     .description("explain why a service, a job or a task is not running, or why a framework gets no offers")
     .argument(
       "<framework-or-task>",
-      "id or name of a framework, a task, a service or a job, or a group or a role",
+      "id or name of a framework, a task, a service, a job or a Docker container, or a group or a role",
     );
   return withNamespace(withSettings(command, settings)).action(explain);
 }

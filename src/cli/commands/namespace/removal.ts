@@ -5,6 +5,7 @@ import { errorMessage } from "../../../kernel/errors.ts";
 import { clusterTarget, queryLeader } from "../../client/masters.ts";
 import { createServicesClient, hasServicesFramework, NotFoundError } from "../../client/services.ts";
 import type { OperatorFlags, ServiceFlags } from "../../flags/client-settings.ts";
+import { fetchDiagnoses } from "../explain/diagnosis.ts";
 
 export type RemoveFlags = OperatorFlags & ServiceFlags & { readonly force?: boolean };
 
@@ -34,18 +35,20 @@ async function listContents(namespace: string, flags: ServiceFlags): Promise<rea
       if (error instanceof NotFoundError) return undefined;
       throw error;
     });
-  const [apps, pods = [], jobs = [], secrets, kubernetes] = await Promise.all([
+  const [apps, pods = [], jobs = [], secrets, kubernetes, diagnoses] = await Promise.all([
     client.get<{ readonly apps: Definitions }>("/v2/apps"),
     get<Definitions>("/v2/pods"),
     get<Definitions>("/v1/jobs"),
     get<{ readonly secrets: readonly { readonly name: string }[] }>("/v2/secrets"),
     get<{ readonly clusters: readonly { readonly name: string; readonly role: string }[] }>("/v2/kubernetes"),
+    fetchDiagnoses(flags.master, { search: `/${namespace}/` }),
   ]);
   const isInside = (path: string) => namespaceNameOf(path) === namespace;
   return Object.entries({
     services: [...apps.apps, ...pods].map(({ id }) => id).filter(isInside),
     jobs: jobs.map(({ id }) => id).filter((id) => isInside(pathOfJob(id))),
     secrets: (secrets?.secrets ?? []).map(({ name }) => name).filter(isInside),
+    "Docker containers": diagnoses.flatMap(({ kind, name }) => (kind === "container" ? name : [])),
     "Kubernetes clusters": (kubernetes?.clusters ?? []).flatMap(({ name, role }) =>
       isInside(role) ? name : [],
     ),

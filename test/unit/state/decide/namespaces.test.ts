@@ -89,6 +89,16 @@ test.each([
   );
 });
 
+test("only the Docker framework of the services process does not prevent deletion", () => {
+  const cluster = clusterAt();
+  cluster.do(createNamespace("shop"));
+  cluster.subscribe({ name: "docker", principal: "services", roles: [asId("shop")] });
+  expect(rejectionOf(cluster, { kind: "delete-namespace", name: "shop" })).toContain("frameworks: docker");
+  const store = { owner: "services", name: "marathon" };
+  cluster.do({ kind: "change-store", store, expect: [], put: [{ key: "a", value: "1" }], deleted: [] });
+  expect(rejectionOf(cluster, { kind: "delete-namespace", name: "shop" })).toBeNull();
+});
+
 test("deletion removes the quota and revokes the tokens, and former members stay confined", () => {
   const cluster = clusterAt();
   cluster.do(

@@ -4,7 +4,7 @@ import { below, chance, pick, seededRandom } from "../../../../../src/kernel/ran
 import { isTerminal } from "../../../../../src/kernel/task-states.ts";
 import { DockerWorld, type Spec } from "./world.ts";
 
-const SEEDS = Number(process.env.TEPUI_TEST_SEEDS ?? 25);
+const SEEDS = 25;
 const AGENTS = ["a1", "a2", "a3"];
 
 async function simulate(seed: number) {
@@ -24,7 +24,11 @@ async function simulate(seed: number) {
     const id = `c${specs.size}`;
     const restart = pick(random, ["no", "no", "always"] as const);
     const spec = {
-      ...{ restart, autoRemove: restart === "no" && chance(random, 0.3), namespace: pick(random, ["", "shop"]) },
+      ...{
+        restart,
+        autoRemove: restart === "no" && chance(random, 0.3),
+        namespace: pick(random, ["", "shop"]),
+      },
       ...(restart === "no" && chance(random, 0.6) ? { runMs: below(random, 300) } : {}),
       volumes: chance(random, 0.3) ? [`v${below(random, 3)}`] : [],
     };
@@ -36,7 +40,11 @@ async function simulate(seed: number) {
   const actions = [
     ...[create, create, create, () => start(any()), () => start(any())],
     ...[() => world.stop(any()), () => world.remove(any()), () => world.createLayer(any())],
-    ...[() => world.failOverFramework(), () => world.failOverMaster(), () => world.reboot(pick(random, AGENTS))],
+    ...[
+      () => world.failOverFramework(),
+      () => world.failOverMaster(),
+      () => world.reboot(pick(random, AGENTS)),
+    ],
     () => world.setAgent(pick(random, AGENTS), pick(random, ["up", "up", "unreachable"] as const)),
     () => chance(random, 0.1) && world.setAgent("a3", "gone"),
   ];
@@ -46,7 +54,7 @@ async function simulate(seed: number) {
   }
   world.lossRate = 0;
   for (const agent of AGENTS) world.setAgent(agent, "up");
-  // Frees the offers whose DECLINE was lost, as the master's offer timeout does.
+  // Frees the offers whose DECLINE was lost. The SDK resubscribes after a lost call, which has the same effect.
   world.offers.clear();
   await world.advance(70_000);
   return { world, specs, requested, confirmed };
@@ -68,10 +76,13 @@ test("no start runs twice, and containers, tasks and layers agree once the fault
     for (const { id, goal, task, status } of containers) {
       if (goal !== undefined && !hasLostVolume(id)) problems.push(`${id} still waits for ${goal}`);
       if (task?.stop !== undefined || task?.isUnreachable) problems.push(`${id} is still in transition`);
-      if (status === "exited" && goal === undefined && specs.get(id)?.autoRemove) problems.push(`${id} was not removed`);
+      if (status === "exited" && goal === undefined && specs.get(id)?.autoRemove)
+        problems.push(`${id} was not removed`);
     }
     const live = [...world.tasks].filter(([, { status }]) => !isTerminal(status.state)).map(([id]) => id);
-    const running = containers.flatMap(({ status, task }) => (status === "running" ? (task?.id ?? "none") : []));
+    const running = containers.flatMap(({ status, task }) =>
+      status === "running" ? (task?.id ?? "none") : [],
+    );
     const homes = new Set(containers.map(({ id, home }) => `${home?.agentId}/${id}`));
     const orphans = [...world.layers].filter((layer) => !homes.has(layer));
     expect({ problems, running: running.sort(), leftovers, orphans }, `seed ${seed}`).toEqual({

@@ -81,10 +81,14 @@ describe("placement", () => {
 
   test("a namespace has at most DOCKER_CONTAINERS_MAX containers", async () => {
     const world = await newWorld();
-    const created = names(DOCKER_CONTAINERS_MAX + 1).map((id) => world.create(id));
+    void world.create("first");
+    const { containers } = world.core.state;
+    const [first] = containers.all();
+    for (const id of names(DOCKER_CONTAINERS_MAX - 2)) if (first) containers.set({ ...first, id, name: id });
+    const created = [world.create("last"), world.create("extra")];
     const elsewhere = world.create("other", { namespace: "shop" });
     await world.advance(100);
-    expect(await Promise.all([...created.slice(-2), elsewhere])).toMatchObject(["done", { status: 409 }, "done"]);
+    expect(await Promise.all([...created, elsewhere])).toMatchObject(["done", { status: 409 }, "done"]);
   });
 });
 
@@ -147,7 +151,10 @@ describe("failures of agents", () => {
     await world.advance(200);
     world.setAgent("a1", "unreachable");
     await world.advance(600_000);
-    expect(world.get("web")).toMatchObject({ status: "running", error: "the container's agent a1 is unreachable" });
+    expect(world.get("web")).toMatchObject({
+      status: "running",
+      error: "the container's agent a1 is unreachable",
+    });
     world.setAgent("a1", "up");
     await world.advance(200);
     expect(world.get("web")).toMatchObject({ status: "running", error: "", launches: 1 });

@@ -111,7 +111,9 @@ export class DockerWorld {
 
   start(id: string): Promise<Accepted> {
     const until = ["started", "failed", "unreachable"] as const;
-    return ignorable(this.core.request(id, (step, each) => operations.startContainer(step, each, []), { until }));
+    return ignorable(
+      this.core.request(id, (step, each) => operations.startContainer(step, each, []), { until }),
+    );
   }
 
   run(id: string, spec: Spec = {}): Promise<Accepted> {
@@ -149,7 +151,8 @@ export class DockerWorld {
       ...{ clock, random: this.#random, builder: this.#builder() },
       persist: (groups: readonly (readonly Entry[])[]) => this.#persist(groups.flat(), process),
       send: (action: SchedulerAction) => (process.alive ? this.#receive(action) : undefined),
-      notify: (notification: Notification) => (process.alive ? this.#onNotification(notification) : undefined),
+      notify: (notification: Notification) =>
+        process.alive ? this.#onNotification(notification) : undefined,
     };
     this.core = new DockerCore(ports, this.stored());
     this.revived.clear();
@@ -174,7 +177,8 @@ export class DockerWorld {
     if (this.agents.get(agentId) === "gone") return;
     this.agents.set(agentId, state);
     for (const [id, offer] of this.offers) if (offer.agentId === agentId) this.offers.delete(id);
-    for (const layer of this.layers) if (state === "gone" && layer.startsWith(`${agentId}/`)) this.layers.delete(layer);
+    for (const layer of this.layers)
+      if (state === "gone" && layer.startsWith(`${agentId}/`)) this.layers.delete(layer);
     for (const [taskId, task] of this.tasks) {
       if (task.agentId !== agentId) continue;
       if (state === "gone") this.tasks.delete(taskId);
@@ -189,21 +193,28 @@ export class DockerWorld {
 
   #builder(): TaskBuilder {
     return {
-      volumesOf: ({ id }) => (this.#specs.get(id)?.volumes ?? []).map((name) => ({ name, containerPath: "/v" })),
+      volumesOf: ({ id }) =>
+        (this.#specs.get(id)?.volumes ?? []).map((name) => ({ name, containerPath: "/v" })),
       demandOf: () => ({ resources: { cpus: 1 } }),
       place: (container, { offer, resources, taskId, isLayerOnly }) => {
         const left = (resources[0]?.scalar?.value ?? 0) - (this.#specs.get(container.id)?.slots ?? 1);
         if (left < 0) return { kind: "rejected" };
         const name = isLayerOnly ? "layer-only" : container.layerAgentId === undefined ? "first" : "again";
-        return { kind: "placed", task: { name, task_id: { value: taskId }, agent_id: offer.agent_id }, remaining: resourcesOf(left) };
+        return {
+          kind: "placed",
+          task: { name, task_id: { value: taskId }, agent_id: offer.agent_id },
+          remaining: resourcesOf(left),
+        };
       },
     };
   }
 
   #onNotification(notification: Notification): void {
-    if (notification.kind === "event") this.events.push(`${notification.event.action} ${notification.event.id}`);
+    if (notification.kind === "event")
+      this.events.push(`${notification.event.action} ${notification.event.id}`);
     else if (notification.kind === "overdue") this.overdue.push(notification);
-    else if (notification.kind === "orphaned-layer") this.#removeLayer(notification.leftover.id, notification.leftover.agentId);
+    else if (notification.kind === "orphaned-layer")
+      this.#removeLayer(notification.leftover.id, notification.leftover.agentId);
   }
 
   #removeLayer(id: string, agentId: string): void {
@@ -219,7 +230,7 @@ export class DockerWorld {
     this.#loop.schedule(ms * 1_000, incarnation, action);
   }
 
-  #handle(input: SchedulerInput, onHandled = noop): void {
+  #handle(input: SchedulerInput, onHandled: () => void = noop): void {
     this.core.handle(input).then(onHandled, noop);
   }
 
@@ -245,14 +256,19 @@ export class DockerWorld {
   #onCall(action: SchedulerAction): void {
     if (action.kind === "revive") {
       for (const role of action.roles) this.revived.add(role);
-      for (const key of this.#filters.keys()) if (action.roles.includes(key.split(" ")[0] ?? "")) this.#filters.delete(key);
+      for (const key of this.#filters.keys())
+        if (action.roles.includes(key.split(" ")[0] ?? "")) this.#filters.delete(key);
       this.#allocateSoon();
     } else if (action.kind === "suppress") for (const role of action.roles) this.revived.delete(role);
-    else if (action.kind === "decline") for (const id of action.offerIds) this.#decline(id, action.refuseSeconds);
+    else if (action.kind === "decline")
+      for (const id of action.offerIds) this.#decline(id, action.refuseSeconds);
     else if (action.kind === "accept") this.#accept(action);
     else if (action.kind === "kill") this.#kill(action.taskId);
     else if (action.kind === "reconcile") {
-      const tasks = action.tasks.length > 0 ? action.tasks : [...this.tasks].map(([taskId, { agentId }]) => ({ taskId, agentId }));
+      const tasks =
+        action.tasks.length > 0
+          ? action.tasks
+          : [...this.tasks].map(([taskId, { agentId }]) => ({ taskId, agentId }));
       for (const { taskId, agentId = "" } of tasks) this.#reconcile(taskId, agentId);
     }
   }
@@ -260,14 +276,22 @@ export class DockerWorld {
   #decline(offerId: string, refuseSeconds: number): void {
     const offer = this.offers.get(offerId);
     this.offers.delete(offerId);
-    if (offer !== undefined) this.#filters.set(`${offer.role} ${offer.agentId}`, this.nowMs + refuseSeconds * 1_000);
+    if (offer !== undefined)
+      this.#filters.set(`${offer.role} ${offer.agentId}`, this.nowMs + refuseSeconds * 1_000);
   }
 
-  #accept({ offerIds: [offerId = ""], operations: [launch] }: Extract<SchedulerAction, { kind: "accept" }>): void {
+  #accept({
+    offerIds: [offerId = ""],
+    operations: [launch],
+  }: Extract<SchedulerAction, { kind: "accept" }>): void {
     const isValid = this.offers.delete(offerId);
     for (const task of launch?.launch?.task_infos ?? []) {
       if (isValid) this.#launch(task);
-      else this.#send(task.task_id.value, task.agent_id.value, { state: "TASK_DROPPED", reason: "REASON_INVALID_OFFERS" });
+      else
+        this.#send(task.task_id.value, task.agent_id.value, {
+          state: "TASK_DROPPED",
+          reason: "REASON_INVALID_OFFERS",
+        });
     }
     this.#allocateSoon();
   }
@@ -277,24 +301,35 @@ export class DockerWorld {
     const { volumes = [], runMs, exitCode = 0, slots = 1, failure } = this.#specs.get(id) ?? {};
     const stored = this.get(id)?.task?.id ?? this.stored().leftovers.find((each) => each.id === id)?.taskId;
     if (stored !== taskId) this.violations.push(`${taskId} was launched but not persisted`);
-    if ([...this.tasks].some(([other, { status }]) => containerIdOf(other) === id && !isTerminal(status.state)))
+    if (
+      [...this.tasks].some(([other, { status }]) => containerIdOf(other) === id && !isTerminal(status.state))
+    )
       this.violations.push(`${id} has two tasks`);
-    if (name === "again" && !this.layers.has(`${agentId}/${id}`)) this.violations.push(`${id} has no layer on ${agentId}`);
+    if (name === "again" && !this.layers.has(`${agentId}/${id}`))
+      this.violations.push(`${id} has no layer on ${agentId}`);
     this.tasks.set(taskId, { agentId, slots, status: { state: "TASK_STAGING" } });
     this.layers.add(`${agentId}/${id}`);
     for (const volume of volumes) {
-      if ((this.volumes.get(volume) ?? agentId) !== agentId) this.violations.push(`${volume} is not on ${agentId}`);
+      if ((this.volumes.get(volume) ?? agentId) !== agentId)
+        this.violations.push(`${volume} is not on ${agentId}`);
       this.volumes.set(volume, agentId);
     }
     this.#later(10, this.#cluster, () => {
       if (this.tasks.get(taskId)?.status.state !== "TASK_STAGING") return;
       if (name === "layer-only") this.#setStatus(taskId, { state: "TASK_FINISHED" });
       else if (failure !== undefined)
-        this.#setStatus(taskId, { state: "TASK_FAILED", reason: "REASON_CONTAINER_LAUNCH_FAILED", message: failure });
+        this.#setStatus(taskId, {
+          state: "TASK_FAILED",
+          reason: "REASON_CONTAINER_LAUNCH_FAILED",
+          message: failure,
+        });
       else {
         this.ran.push({ taskId, agentId });
         this.#setStatus(taskId, { state: "TASK_RUNNING" });
-        const exit = { state: exitCode === 0 ? "TASK_FINISHED" : "TASK_FAILED", message: `Command exited with status ${exitCode}` } as const;
+        const exit = {
+          state: exitCode === 0 ? "TASK_FINISHED" : "TASK_FAILED",
+          message: `Command exited with status ${exitCode}`,
+        } as const;
         if (runMs !== undefined) this.#later(runMs, this.#cluster, () => this.#setStatus(taskId, exit));
       }
     });
@@ -304,7 +339,10 @@ export class DockerWorld {
     const task = this.tasks.get(taskId);
     if (task === undefined || this.agents.get(task.agentId) !== "up") return;
     const isRunning = task.status.state === "TASK_RUNNING";
-    this.#setStatus(taskId, { state: "TASK_KILLED", message: isRunning ? "Command terminated with signal Killed" : "Killed during launch" });
+    this.#setStatus(taskId, {
+      state: "TASK_KILLED",
+      message: isRunning ? "Command terminated with signal Killed" : "Killed during launch",
+    });
   }
 
   #setStatus(taskId: string, status: ClusterTask["status"]): void {
@@ -329,14 +367,18 @@ export class DockerWorld {
   #reconcile(taskId: string, agentId: string): void {
     const agent = this.agents.get(agentId);
     const known = this.tasks.get(taskId)?.status ?? { state: "TASK_GONE" };
-    const status = agent === "up" ? known : ({ state: agent === "gone" ? "TASK_GONE_BY_OPERATOR" : "TASK_UNREACHABLE" } as const);
+    const status =
+      agent === "up"
+        ? known
+        : ({ state: agent === "gone" ? "TASK_GONE_BY_OPERATOR" : "TASK_UNREACHABLE" } as const);
     this.#send(taskId, agentId, { reason: "REASON_RECONCILIATION", ...status });
   }
 
   /** The subscription delivers in order, and loses events only when it ends. */
-  #send(taskId: string, agentId: string, fields: ClusterTask["status"], onHandled = noop): void {
+  #send(taskId: string, agentId: string, fields: ClusterTask["status"], onHandled: () => void = noop): void {
     const status = { task_id: { value: taskId }, agent_id: { value: agentId }, ...fields };
-    if (this.#subscription.alive) this.#later(2, this.#subscription, () => this.#handle({ kind: "status", status }, onHandled));
+    if (this.#subscription.alive)
+      this.#later(2, this.#subscription, () => this.#handle({ kind: "status", status }, onHandled));
   }
 
   #tick(): void {
@@ -351,16 +393,31 @@ export class DockerWorld {
   #allocate(): void {
     if (!this.#subscription.alive) return;
     const offers = [...this.agents].flatMap(([agentId, state]): Offer[] => {
-      const role = [...this.revived].find((each) => (this.#filters.get(`${each} ${agentId}`) ?? 0) <= this.nowMs);
+      const role = [...this.revived].find(
+        (each) => (this.#filters.get(`${each} ${agentId}`) ?? 0) <= this.nowMs,
+      );
       const isOffered = [...this.offers.values()].some((offer) => offer.agentId === agentId);
       if (state !== "up" || role === undefined || isOffered) return [];
-      const live = [...this.tasks.values()].filter((task) => task.agentId === agentId && !isTerminal(task.status.state));
+      const live = [...this.tasks.values()].filter(
+        (task) => task.agentId === agentId && !isTerminal(task.status.state),
+      );
       const id = `o${++this.#offerCount}`;
       this.offers.set(id, { agentId, role });
       const resources = resourcesOf(live.reduce((free, { slots }) => free - slots, SLOTS_PER_AGENT));
-      return [{ id: { value: id }, framework_id: { value: "F" }, agent_id: { value: agentId }, hostname: agentId, allocation_info: { role }, resources }];
+      return [
+        {
+          id: { value: id },
+          framework_id: { value: "F" },
+          agent_id: { value: agentId },
+          hostname: agentId,
+          allocation_info: { role },
+          resources,
+        },
+      ];
     });
-    const volumes = [...this.volumes].map(([name, agentId]) => ({ name, agentId, hostname: agentId }) as VolumeInfo);
+    const volumes = [...this.volumes].map(
+      ([name, agentId]) => ({ name, agentId, hostname: agentId }) as VolumeInfo,
+    );
     const input = { kind: "offers", offers, volumes: { volumes, unsupportedAgents: [] } } as const;
     if (offers.length > 0) this.#later(2, this.#subscription, () => this.#handle(input));
   }
@@ -376,6 +433,6 @@ function ignorable<Value>(promise: Promise<Value>): Promise<Value> {
   return promise;
 }
 
-function noop(): void {
+function noop(): undefined {
   return undefined;
 }
