@@ -187,7 +187,8 @@ export class FileTree {
 /** The messages for read-only paths are Docker's. */
 export function assertWritable({ mounts }: FileTree, { path, isReadOnly }: TreeNode): void {
   if (!isReadOnly) return;
-  const [point, mount] = [...mounts].findLast(([each]) => `${path}/`.startsWith(`${each}/`)) ?? [];
+  const [point, mount] =
+    [...mounts].findLast(([each]) => each !== "/" && `${path}/`.startsWith(`${each}/`)) ?? [];
   if (mount?.source === null) throw new FileError(409, `the volume at ${point} no longer exists`);
   throw new FileError(
     400,

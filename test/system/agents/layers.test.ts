@@ -1,20 +1,19 @@
 // Writable layers and container files on a secured cluster with containerd. The tests run in order and share a layer.
 import { execFileSync } from "node:child_process";
-import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, readFile, rename, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type LayerRequest, layerParameters } from "../../../src/contract/layers/request.ts";
-import { agentCall } from "../../../src/frameworks/sdk/agent/calls.ts";
 import { connectToAgents } from "../../../src/frameworks/sdk/agent/connect.ts";
 import { exportFiles, readArchive, statPath, writeArchive } from "../../../src/frameworks/sdk/agent/files.ts";
 import { listChanges, listLayers, removeLayer } from "../../../src/frameworks/sdk/agent/layers.ts";
-import { hasEnded, Volumes } from "../../../src/frameworks/sdk/index.ts";
+import { hasEnded, type Offer, taskInfo, Volumes } from "../../../src/frameworks/sdk/index.ts";
 import { chooseRuntime, type PreparedRuntime } from "../../../src/host/containers/prepare-runtime.ts";
 import { tarOf } from "../../support/archives.ts";
 import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import { ManualScheduler } from "../../support/manual-scheduler.ts";
+import { ManualScheduler, offeredAmount } from "../../support/manual-scheduler.ts";
 import { sandboxFile } from "../../support/sandboxes.ts";
 import { tepui } from "../../support/tepui.ts";
 
@@ -97,7 +96,13 @@ async function launch(
     ...Object.entries(options).map(([key, value]) => ({ key, value })),
   ];
   const container = { type: "DOCKER", docker: { image: runtime.image ?? "", parameters } } as const;
-  await by.launch({ id, command, cpus: 0.1, mem: 64 }, { info: { container } });
+  const fits = (each: Offer) =>
+    offeredAmount(each, "cpus") >= 1 &&
+    offeredAmount(each, "mem") >= 64 &&
+    offeredAmount(each, "disk") >= 128;
+  const offer = await by.takeWhole(`an offer for ${id}`, fits);
+  const task = { ...taskInfo(id, { id, command, cpus: 0.1, mem: 64 }, offer), container };
+  await by.framework.accept([offer], [{ type: "LAUNCH", launch: { task_infos: [task] } }], 0);
   return { id, ended: () => eventually(`${id} to end`, () => by.statuses.get(id)?.find(hasEnded)) };
 }
 
@@ -192,8 +197,24 @@ test("a running task holds its layer across an agent restart, and its files stay
   await expect(get("web", "/proc/version")).rejects.toMatchObject({ status: 404 });
   await put("web", "/mem", { stop: "" });
   expect(await waiting.ended()).toMatchObject({ state: "TASK_FINISHED" });
-  await agentCall(clientOf("admin"), agent, { type: "PRUNE_IMAGES" });
-  expect(await run("cat /n", WEB, DATA)).toBe("1\n2\n");
+});
+
+test("a layer survives a reboot under its task, and the loss of its image", async () => {
+  const { id, ended } = await launch("echo 3 >> /n; sleep 600", WEB, DATA);
+  await scheduler.until(id, "TASK_RUNNING");
+  await eventually("the write", async () => (await get("web", "/n")).includes("3"));
+  const [{ containerId = "" } = {}] = await listLayers(clientOf("ann"), agent, { id: "web" });
+  const ctr = (...args: string[]) =>
+    execFileSync("ctr", ["-a", runtime.agentFlags.at(-1) ?? "", "-n", "tepui", ...args]);
+  await cluster.agents[0]?.stop("SIGKILL");
+  // After a reboot, containerd has the container but not its task.
+  ctr("tasks", "delete", "--force", containerId);
+  ctr("images", "remove", "--sync", JSON.parse(`${ctr("containers", "info", containerId)}`).Image);
+  await rename(runtime.image ?? "", join(directory, "moved.tar"));
+  cluster.agents[0]?.start();
+  await ended();
+  expect(await run("cat /n", WEB, DATA)).toBe("1\n2\n3\n");
+  await rename(join(directory, "moved.tar"), runtime.image ?? "");
 });
 
 test("a removed volume is not created again, and its successor is not written to", async () => {
@@ -258,6 +279,9 @@ test("where the policy forbids root, uploads belong to the container's user and 
 
 test("an operator sees and removes the layers of a framework that is gone", async () => {
   await scheduler.stop();
+  await eventually("the tasks to end", async () =>
+    (await listLayers(clientOf("admin"), agent)).every(({ containerId }) => containerId === undefined),
+  );
   const layers = JSON.parse((await cli(["layer", "ls", "--json"])).stdout);
   expect(layers).toContainEqual(expect.objectContaining({ id: "web", status: "orphaned", role: "shop" }));
   expect((await cli(["layer", "rm", "s"])).stderr).toContain("matches several layers");

@@ -7,6 +7,7 @@ import { currentPage } from "../../../scripts/limits-table.ts";
 
 /** Limits that are tested with their feature. Paths are relative to test/unit. */
 const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
+  ARCHIVE_ENTRIES_MAX: "agents/files/archives.test.ts",
   BODY_DEPTH_MAX: "frameworks/services/api/server.test.ts",
   COMPLETED_FRAMEWORKS_MAX: "state/decide/frameworks.test.ts",
   COMPLETED_TASKS_MAX: "state/decide/tasks.test.ts",

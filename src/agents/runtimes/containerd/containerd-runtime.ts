@@ -405,14 +405,16 @@ class ContainerdRuntime implements Runtime {
     await this.#guarded(({ session }) => session.cgroups.resize(id, pid, limits));
   }
 
-  diskUsage({ id, sandbox }: ContainerSpec): Promise<number> {
-    return this.#guarded(async ({ session }) => {
+  diskUsage({ id, sandbox, layer }: ContainerSpec): Promise<number> {
+    return this.#guarded(async ({ session, layers }) => {
       const { connection, snapshotter } = session;
       const [own, changed] = await Promise.all([
         diskUsage(sandbox),
-        connection.call(snapshotUsage, { snapshotter, key: id }),
+        layer === undefined
+          ? connection.call(snapshotUsage, { snapshotter, key: id }).then(({ size }) => size)
+          : layers.size(layer.id),
       ]);
-      return own + changed.size;
+      return own + changed;
     });
   }
 
