@@ -84,12 +84,7 @@ async function startScheduler(principal: string, role: string): Promise<ManualSc
   return started;
 }
 
-async function launch(
-  command: string,
-  layer: LayerRequest | null,
-  options: Record<string, string> = {},
-  by = scheduler,
-) {
+async function launch(command: string, layer: LayerRequest | null, options: Record<string, string> = {}) {
   const id = `task-${++taskCount}`;
   const parameters = [
     ...(layer === null ? [] : layerParameters(layer)),
@@ -100,10 +95,10 @@ async function launch(
     offeredAmount(each, "cpus") >= 1 &&
     offeredAmount(each, "mem") >= 64 &&
     offeredAmount(each, "disk") >= 128;
-  const offer = await by.takeWhole(`an offer for ${id}`, fits);
+  const offer = await scheduler.takeWhole(`an offer for ${id}`, fits);
   const task = { ...taskInfo(id, { id, command, cpus: 0.1, mem: 64 }, offer), container };
-  await by.framework.accept([offer], [{ type: "LAUNCH", launch: { task_infos: [task] } }], 0);
-  return { id, ended: () => eventually(`${id} to end`, () => by.statuses.get(id)?.find(hasEnded)) };
+  await scheduler.framework.accept([offer], [{ type: "LAUNCH", launch: { task_infos: [task] } }], 0);
+  return { id, ended: () => eventually(`${id} to end`, () => scheduler.statuses.get(id)?.find(hasEnded)) };
 }
 
 /** Returns the task's output. */
@@ -163,14 +158,13 @@ test("only the owner's tasks in the same namespace can use a layer", async () =>
     ["bob", "shop"],
     ["ann", "bank"],
   ] as const) {
-    await scheduler.framework.suppress();
-    const held = scheduler.take(() => true);
-    if (held !== undefined) await scheduler.framework.decline([held], 0);
-    const other = await startScheduler(principal, role);
-    await expect(run("true", WEB, { user: "5" }, other)).rejects.toThrow("belongs to another framework");
-    await other.stop();
+    await scheduler.stop();
+    scheduler = await startScheduler(principal, role);
+    await expect(run("true", WEB, { user: "5" })).rejects.toThrow("belongs to another framework");
   }
-  await scheduler.framework.revive();
+  // The owner keeps its layers under a new framework id.
+  await scheduler.stop();
+  scheduler = await startScheduler("ann", "shop");
   expect(await listLayers(clientOf("kim"), agent)).toEqual([]);
   for (const user of ["kim", "bob"]) {
     await expect(get("web", "/n", user)).rejects.toMatchObject({ status: 403 });
