@@ -83,15 +83,20 @@ async function readEntries(
   let lastSize = 0;
   async function* bytes(): AsyncGenerator<Buffer> {
     const source = await openDecompressed(hostPath({ handle }), new AbortController().signal);
+    // The parser stalls on a partial block at the end of a file, so it gets only whole blocks.
+    let partial: Buffer = Buffer.alloc(0);
     for await (const chunk of source as AsyncIterable<Buffer>) {
       total.bytes += chunk.length;
       assertSize(total.bytes, limits);
       // The parser rejects an archive without entries, which is valid.
       isBlank &&= chunk.every((byte) => byte === 0);
-      yield chunk;
+      const pending = partial.length === 0 ? chunk : Buffer.concat([partial, chunk]);
+      const whole = pending.length - (pending.length % BLOCK_BYTES);
+      partial = pending.subarray(whole);
+      if (whole > 0) yield pending.subarray(0, whole);
     }
     // Docker's clients can end a build context with the last file's content, without its padding.
-    if (total.bytes % BLOCK_BYTES !== 0) yield Buffer.alloc(BLOCK_BYTES - (total.bytes % BLOCK_BYTES));
+    if (partial.length > 0) yield Buffer.concat([partial], BLOCK_BYTES);
   }
   try {
     await readTar(Readable.from(bytes()), async (entry) => {
