@@ -13,7 +13,8 @@ import type { ContainerSpec } from "../runtime.ts";
 
 export function withNetwork(spec: ContainerSpec, joined: JoinedNetwork): ContainerSpec {
   const address = joined.networks[0]?.ip_addresses?.[0]?.ip_address;
-  const variables = address === undefined ? {} : { MESOS_CONTAINER_IP: address };
+  const variables =
+    address === undefined || spec.linux?.isBare === true ? {} : { MESOS_CONTAINER_IP: address };
   return { ...spec, joined, environment: { ...variables, ...spec.environment } };
 }
 

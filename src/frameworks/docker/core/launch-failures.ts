@@ -2,12 +2,17 @@
 // message has the matching system error, and with 125 otherwise.
 import type { TaskStatus } from "../../../contract/types.ts";
 import { IMAGE_NOT_FOUND } from "../../../kernel/task-messages.ts";
+import { explainMissingBind } from "../containers/bind-advice.ts";
+import type { Container } from "../model.ts";
 import { START_FAILED_EXIT_CODE, type StartFailure } from "./transitions.ts";
 
 const CANNOT_EXECUTE_EXIT_CODE = 126;
 const NOT_FOUND_EXIT_CODE = 127;
 
-export function launchFailureOf({ state, reason, message = state }: TaskStatus): StartFailure {
+export function launchFailureOf(
+  container: Container,
+  { state, reason, message = state }: TaskStatus,
+): StartFailure {
   const [, code, detail = message] = /^Failed to launch container \(([\w-]+)\): (.*)/s.exec(message) ?? [];
   const failure = { message: detail, exitCode: START_FAILED_EXIT_CODE };
   if (code === "command-not-found") {
@@ -21,6 +26,8 @@ export function launchFailureOf({ state, reason, message = state }: TaskStatus):
       exitCode: isDenied ? CANNOT_EXECUTE_EXIT_CODE : NOT_FOUND_EXIT_CODE,
     };
   }
+  const missingBind = explainMissingBind(container, detail);
+  if (missingBind !== undefined) return { ...failure, status: 400, message: missingBind };
   if (reason === "REASON_TASK_UNAUTHORIZED") return { ...failure, status: 403 };
   if (state === "TASK_ERROR") return { ...failure, status: 400 };
   if (code === IMAGE_NOT_FOUND) return { ...failure, status: 404, isTransient: true };

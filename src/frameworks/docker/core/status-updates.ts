@@ -140,7 +140,7 @@ function handleFailedLaunch(step: Step, before: Tracked, task: Task, status: Tas
   } else if (isLost && lostLaunches < LOST_LAUNCHES_MAX) {
     step.state.lostLaunches.set(id, lostLaunches);
     save(step, container, {});
-  } else failGoal(step, container, launchFailureOf(status));
+  } else failGoal(step, container, launchFailureOf(container, status));
 }
 
 /** The master retains a task until its last update is acknowledged, so it never had a task that it does not know. */
