@@ -21,7 +21,7 @@ export const cases: Case[] = [
   {
     name: "docker cp works before the start, while running and after the exit, and files survive a restart",
     script: `mkdir -p site/sub; echo one > site/sub/a; ln -s sub/a site/link; ln site/sub/a site/hard
-      chown -hR 12:13 site; chmod 4750 site/sub/a; touch -d 2020-01-02 site/sub/a
+      chown -hR 12:13 site; chmod 750 site/sub/a; touch -d 2020-01-02 site/sub/a
       docker create --name files --init -w /work -v /data busybox sh -c 'echo run >> /runs; sleep 600'
       docker cp site files:/work; docker cp site/. files:/data; docker cp site/sub/a files:/renamed
       docker start files
