@@ -137,6 +137,7 @@ export class AgentSessions {
   deliverToAgent(agentId: AgentId, message: AgentMessage): void {
     const session = this.byAgent.get(agentId);
     if (session === undefined || (message.kind === "volumes" && !session.takesVolumes)) return;
+    if (message.kind === "drain") this.images?.schedule();
     if (message.kind === "network-config") this.configureNetwork(session, message.config);
     else if (
       message.kind === "run" &&

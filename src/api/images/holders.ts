@@ -4,6 +4,7 @@ import type { ImageOrder, ImageReport, ImagesHeldFrame } from "../../contract/im
 import {
   AGENT_IMAGE_COPIES_MAX,
   IMAGE_COPIES,
+  IMAGE_COPY_ATTEMPTS_MAX,
   IMAGE_COPY_DELAY_MS,
   IMAGE_COPY_RETRY_MS,
   IMAGE_SOURCES_MAX,
@@ -121,14 +122,14 @@ export class ImageHolders {
     if (!this.#context.isLeading()) return;
     const catalogs = [...this.#context.master.state().images.values()];
     const wanted = new Set(catalogs.flatMap(({ images }) => images.map(({ digest }) => digest)));
-    const holders = this.byDigest();
+    // An agent that is deactivated or drained may leave at any moment.
+    const counted = new Map([...this.byDigest()].map(([digest, all]) => [digest, all.filter((each) => this.#isActive(each))]));
     const copying = this.copying();
     for (const digest of this.#copyDelay === null ? wanted : urgent) {
-      const count = holders.get(digest)?.length ?? 0;
-      if (count > 0 && count < IMAGE_COPIES && !copying.has(digest))
-        this.#copy(digest, urgent.includes(digest));
+      const count = counted.get(digest)?.length;
+      if (count !== undefined && count < IMAGE_COPIES && !copying.has(digest)) this.#copy(digest, urgent.includes(digest));
     }
-    const plans = this.agents().map((agent) => ({ agent, plan: planOf(agent, wanted, holders) }));
+    const plans = this.agents().map((agent) => ({ agent, plan: planOf(agent, wanted, counted) }));
     const changed = plans.filter(({ agent, plan }) => JSON.stringify(plan) !== agent.plan);
     for (const { agent, plan } of changed) agent.plan = JSON.stringify(plan);
     if (changed.length > 0) void this.#sendCommitted(changed);
@@ -144,14 +145,14 @@ export class ImageHolders {
       if (isCommitted) agent.send(plan);
       else agent.plan = "";
     }
-    if (!isCommitted) this.#schedule();
+    if (!isCommitted) this.schedule();
   }
 
   #copy(digest: string, isUrgent: boolean): void {
-    const candidates = this.agents().filter(
-      ({ held, failed, copying }) =>
-        !held.has(digest) && !failed.has(digest) && (isUrgent || copying.size < AGENT_IMAGE_COPIES_MAX),
-    );
+    if (this.agents().filter(({ failed }) => failed.has(digest)).length >= IMAGE_COPY_ATTEMPTS_MAX) return;
+    const candidates = this.agents()
+      .filter((agent) => this.#isActive(agent) && !agent.held.has(digest) && !agent.failed.has(digest))
+      .filter(({ copying }) => isUrgent || copying.size < AGENT_IMAGE_COPIES_MAX);
     this.choose([], candidates)?.copying.add(digest);
   }
 
@@ -164,10 +165,10 @@ export class ImageHolders {
       agent.failed.add(failed);
       this.#context.clock.after(IMAGE_COPY_RETRY_MS, () => {
         agent.failed.delete(failed);
-        this.#schedule();
+        this.schedule();
       });
       this.reconcile([failed]);
-    } else this.#schedule();
+    } else this.schedule();
     this.#wakeWaiters();
   }
 
@@ -199,7 +200,8 @@ export class ImageHolders {
     return this.#context.master.state().agents.get(id)?.deactivation === undefined;
   }
 
-  #schedule(): void {
+  /** Calls `reconcile` soon. */
+  schedule(): void {
     this.#batch ??= this.#context.clock.after(BATCH_MS, () => {
       this.#batch = null;
       this.reconcile();
@@ -219,16 +221,13 @@ export class ImageHolders {
   }
 }
 
+/** @param counted the active holders of each image. The first of them keep it, and so do all inactive ones. */
 function planOf(
   { id, held, copying }: Pick<Holder, "id" | "held" | "copying">,
   wanted: ReadonlySet<string>,
-  holders: ReadonlyMap<string, readonly Holder[]>,
+  counted: ReadonlyMap<string, readonly Holder[]>,
 ): ImageOrder {
-  const isKeeper = (digest: string) =>
-    holders
-      .get(digest)
-      ?.slice(0, IMAGE_COPIES)
-      .some((each) => each.id === id);
+  const isKeeper = (digest: string) => (counted.get(digest) ?? []).findIndex((each) => each.id === id) < IMAGE_COPIES;
   const listed = [...held].filter((digest) => wanted.has(digest));
   return {
     kind: "images-plan",

@@ -16,6 +16,8 @@ export const IMAGE_COPIES = 2;
 export const IMAGE_COPY_DELAY_MS = 5_000;
 /** How long the leader waits before it asks an agent again for a copy that has failed. */
 export const IMAGE_COPY_RETRY_MS = 60_000;
+/** The agents that are asked for a copy of one image within that time. */
+export const IMAGE_COPY_ATTEMPTS_MAX = 3;
 /** The copies that one agent makes at a time, apart from those of new images. */
 export const AGENT_IMAGE_COPIES_MAX = 2;
 /** The holders that an agent tries for one image. */

@@ -69,6 +69,14 @@ test("a container on the host's network resolves names through its agent, also a
   );
 });
 
+test("agents copy a cluster image to each other, and a service runs it", async () => {
+  await run("tepui image pull nginx:alpine && tepui image save nginx:alpine -o nginx.tar && tepui image rm nginx:alpine");
+  const [{ image }] = JSON.parse(await run("tepui image load --tag own:1 --json < nginx.tar"));
+  expect(image.agents).toHaveLength(2);
+  await run("tepui service run --name own --image own:1 --instances 3 -- 'exec sleep 600'");
+  expect(await run("tepui image ls")).toMatch(/^own:1 .* host-\d, host-\d, host-\d$/m);
+});
+
 test("the ingress opens its port on every agent, with a read-only token that its definition does not contain", async () => {
   await expect(run("tepui ingress --everywhere")).rejects.toThrow("requires the admin role");
   await run("tepui ingress --everywhere", cluster.admin);

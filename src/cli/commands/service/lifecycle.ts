@@ -39,7 +39,7 @@ export function addLifecycleCommands(parent: Command): void {
       .argument("<name>", NAME_HELP)
       .action(restart),
     [
-      { flags: "--pull", description: "use the image that the tag points to in the registry now" },
+      { flags: "--pull", description: "use the image that the tag points to now" },
       ...settings,
     ],
   );

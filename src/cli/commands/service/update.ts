@@ -54,7 +54,7 @@ export function addUpdate(parent: Command): void {
     .argument("<name>", "service name, such as shop/web")
     .argument("[command...]", "after --: a new shell command line, or a program and its arguments")
     .option("--image <image>", "new image")
-    .option("--pull", "use the image that the tag points to in the registry now")
+    .option("--pull", "use the image that the tag points to now")
     .option("--cpus <n>", "CPUs per instance", positiveNumber)
     .option("--mem <mb>", "memory per instance in MB", positiveNumber)
     .option(prioritySetting.flags, prioritySetting.description, prioritySetting.parse)

@@ -14,7 +14,8 @@ export const DIFF_ID_LABEL = "tepui.diff-id";
 
 /** For whom blobs are stored. */
 export interface BlobAccess {
-  readonly owner: string;
+  /** Absent for a copy from another agent. */
+  readonly owner?: string;
   /** New blobs are not for other owners. */
   readonly isPrivate: boolean;
   /** The content needs no proof. */
@@ -22,7 +23,7 @@ export interface BlobAccess {
 }
 
 export function mayReuse(labels: Labels, { owner }: BlobAccess): boolean {
-  return labels[PRIVATE_LABEL] === undefined || labels[readerLabel(owner)] !== undefined;
+  return labels[PRIVATE_LABEL] === undefined || (owner !== undefined && labels[readerLabel(owner)] !== undefined);
 }
 
 /**
@@ -35,7 +36,7 @@ export async function claimBlob(
   source: BlobSource,
   access: BlobAccess,
 ): Promise<Labels> {
-  const reader = { [readerLabel(access.owner)]: "true" };
+  const reader = access.owner === undefined ? {} : { [readerLabel(access.owner)]: "true" };
   const labels = await labelsOfBlob(connection, blob.digest);
   if (labels === undefined) return access.isPrivate ? { [PRIVATE_LABEL]: "true", ...reader } : {};
   if (mayReuse(labels, access)) return {};

@@ -154,8 +154,8 @@ export class ContainerdImages implements LocalImages {
     );
     const source = (blob: Descriptor) =>
       blob.digest === digest ? inMemory(bytes) : streamedBlob(openBlob(blob.digest));
-    // No owner's name is a newline. The layers are unpacked at the first launch, which a second copy may never have.
-    const access = { owner: "\n", isPrivate, isVerified: true } as const;
+    // The layers are unpacked at the first launch, which a second copy may never have.
+    const access = { isPrivate, isVerified: true } as const;
     const store = async (lease: string) => {
       await storeImage(this.#connection, lease, content, { open: source, access });
       await nameImage(this.#connection, clusterName(digest), target);
