@@ -21,6 +21,10 @@ export const IMAGE_DOCS: RouteDocs = {
     UNSPECIFIED,
     {
       query: SCOPE,
+      description:
+        "Send the ticket to `POST /tepui/v1/images` on the agent, in the header `Tepui-Image-Ticket`. That request's body " +
+        "is one line of JSON with options, followed by the archive, if any. Its response is the saved archive, or lines " +
+        "of JSON that end with a receipt. The SDK's `Images` class does all of this.",
       body: UNSPECIFIED,
       responses: { 409: ["No connected agent supports cluster images.", TEXT] },
     },

@@ -9,8 +9,8 @@ import type {
 import { IMAGE_SOURCES_WAIT_MS, IMAGE_TICKET_MS } from "../../contract/images/limits.ts";
 import { type ImageTicket, sign, verify } from "../../contract/images/tickets.ts";
 import { errorMessage } from "../../kernel/errors.ts";
+import type { ImageReceipt } from "../../kernel/images/stored-image.ts";
 import type { Clock, Logger, Timer } from "../../kernel/ports.ts";
-import type { ImageReceipt } from "../../state/images/types.ts";
 import type { ImagePeers, LocalImages } from "./local-images.ts";
 
 const SOURCES_RETRY_MS = 500;

@@ -1,6 +1,6 @@
 // The interface between an agent's cluster images and its container runtime. An image is known by its manifest's digest.
 import type { ImageProgress, RegistryImage, SavedImage } from "../../contract/images/api.ts";
-import type { NewImage } from "../../state/images/types.ts";
+import type { NewImage } from "../../kernel/images/stored-image.ts";
 
 /** What the runtime does for the cluster. Only a launch that the master has resolved can run these images. */
 export interface LocalImages {

@@ -123,11 +123,14 @@ export class ImageHolders {
     const catalogs = [...this.#context.master.state().images.values()];
     const wanted = new Set(catalogs.flatMap(({ images }) => images.map(({ digest }) => digest)));
     // An agent that is deactivated or drained may leave at any moment.
-    const counted = new Map([...this.byDigest()].map(([digest, all]) => [digest, all.filter((each) => this.#isActive(each))]));
+    const counted = new Map(
+      [...this.byDigest()].map(([digest, all]) => [digest, all.filter((each) => this.#isActive(each))]),
+    );
     const copying = this.copying();
     for (const digest of this.#copyDelay === null ? wanted : urgent) {
       const count = counted.get(digest)?.length;
-      if (count !== undefined && count < IMAGE_COPIES && !copying.has(digest)) this.#copy(digest, urgent.includes(digest));
+      if (count !== undefined && count < IMAGE_COPIES && !copying.has(digest))
+        this.#copy(digest, urgent.includes(digest));
     }
     const plans = this.agents().map((agent) => ({ agent, plan: planOf(agent, wanted, counted) }));
     const changed = plans.filter(({ agent, plan }) => JSON.stringify(plan) !== agent.plan);
@@ -227,7 +230,8 @@ function planOf(
   wanted: ReadonlySet<string>,
   counted: ReadonlyMap<string, readonly Holder[]>,
 ): ImageOrder {
-  const isKeeper = (digest: string) => (counted.get(digest) ?? []).findIndex((each) => each.id === id) < IMAGE_COPIES;
+  const isKeeper = (digest: string) =>
+    (counted.get(digest) ?? []).findIndex((each) => each.id === id) < IMAGE_COPIES;
   const listed = [...held].filter((digest) => wanted.has(digest));
   return {
     kind: "images-plan",

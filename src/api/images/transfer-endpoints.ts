@@ -7,9 +7,10 @@ import { parseImageName, parseImageTag } from "../../contract/images/references.
 import { type ImageTicket, verify } from "../../contract/images/tickets.ts";
 import { checkImage } from "../../contract/workload-policy/images.ts";
 import { violation } from "../../contract/workload-policy/violation.ts";
+import type { ImageReceipt } from "../../kernel/images/stored-image.ts";
 import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
 import { hasTag, imagesOf } from "../../state/images/catalog.ts";
-import { IMAGES_SINCE, type ImageReceipt } from "../../state/images/types.ts";
+import { IMAGES_SINCE } from "../../state/images/types.ts";
 import type { ApiContext } from "../context.ts";
 import { isString, parseJsonFields } from "../endpoints/json-body.ts";
 import type { PathRequest } from "../endpoints/request.ts";

@@ -1,9 +1,10 @@
 // Reads and changes one owner's list of images. `decide` and `evolve` compute the same new list.
 import { assert } from "../../kernel/assert.ts";
 import type { WallMillis } from "../../kernel/ids.ts";
+import type { ImageTag, NewImage } from "../../kernel/images/stored-image.ts";
 import type { ClusterState } from "../model.ts";
 import { IMAGE_TAGS_MAX, OWNER_IMAGES_MAX } from "./limits.ts";
-import type { ClusterImage, ImageEvent, ImageTag, NewImage } from "./types.ts";
+import type { ClusterImage, ImageEvent } from "./types.ts";
 
 type Images = readonly ClusterImage[];
 

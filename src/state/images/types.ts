@@ -1,35 +1,9 @@
 // The state, commands and events of cluster images. Which agents hold an image is not in the log: they report it.
+
 import type { WallMillis } from "../../kernel/ids.ts";
+import type { ImageTag, NewImage, StoredImage } from "../../kernel/images/stored-image.ts";
 
 export const IMAGES_SINCE = 10;
-
-/** What an agent has stored. */
-export interface StoredImage {
-  /** The digest of the configuration. */
-  readonly id: string;
-  /** The digest of the manifest, by which agents know the image. */
-  readonly digest: string;
-  readonly layerBytes: readonly number[];
-  /** The configuration as JSON. `created` and `labels` repeat parts of it, so that a listing need not parse it. */
-  readonly config: string;
-  readonly created: string;
-  readonly labels: readonly (readonly [name: string, value: string])[];
-}
-
-export interface ImageTag {
-  /** Fully qualified. */
-  readonly name: string;
-  /** The digest that the registry had for the tag. Absent unless the tag was pulled. */
-  readonly pulled?: string;
-}
-
-export interface NewImage extends StoredImage {
-  readonly tags: readonly ImageTag[];
-  /** `REGISTRY/REPOSITORY@DIGEST`, if it was pulled. */
-  readonly origin?: string;
-  /** It was loaded, or pulled with the owner's credentials. */
-  readonly isPrivate: boolean;
-}
 
 /** Immutable. */
 export interface ClusterImage extends StoredImage {
@@ -68,9 +42,3 @@ export type ImageEvent =
   | ({ readonly kind: "ImageTagged"; readonly id: string; readonly tag: string } & ImageChange)
   | ({ readonly kind: "ImageUntagged"; readonly tag: string } & ImageChange)
   | ({ readonly kind: "ImageRemoved"; readonly id: string } & ImageChange);
-
-/** What an agent confirms after a pull, load or import. */
-export interface ImageReceipt {
-  readonly owner: string;
-  readonly images: readonly NewImage[];
-}

@@ -15,8 +15,12 @@ export function tarOf(files: Readonly<Record<string, Buffer | string | { readonl
     const isLink = typeof content === "object" && "link" in content;
     const bytes = Buffer.from(isLink ? "" : content);
     const header = Buffer.alloc(BLOCK_BYTES);
-    const type = isLink ? ({ type: "SymbolicLink", linkpath: content.link } as const) : ({ type: "File" } as const);
-    new Header({ path, size: bytes.length, mode: 0o755, uid: 0, gid: 0, mtime: new Date(0), ...type }).encode(header);
+    const type = isLink
+      ? ({ type: "SymbolicLink", linkpath: content.link } as const)
+      : ({ type: "File" } as const);
+    new Header({ path, size: bytes.length, mode: 0o755, uid: 0, gid: 0, mtime: new Date(0), ...type }).encode(
+      header,
+    );
     return [header, bytes, Buffer.alloc((BLOCK_BYTES - (bytes.length % BLOCK_BYTES)) % BLOCK_BYTES)];
   });
   return Buffer.concat([...parts, Buffer.alloc(2 * BLOCK_BYTES)]);
@@ -33,13 +37,22 @@ export function filesOf(archive: Buffer): Record<string, Buffer> {
 }
 
 /** The format of `docker save` before Docker 25. */
-export function legacyArchive(layers: readonly Buffer[], tag: string, diffIds = layers.map(digestOf), settings = {}): Buffer {
+export function legacyArchive(
+  layers: readonly Buffer[],
+  tag: string,
+  diffIds = layers.map(digestOf),
+  settings = {},
+): Buffer {
   const paths = layers.map((_, i) => `layer-${i}/layer.tar`);
   const files = layers.map((layer, i) => {
     const first = layers.indexOf(layer);
     return [paths[i], first === i ? layer : { link: `../${paths[first]}` }];
   });
-  const config = { os: "linux", config: { Env: ["PATH=/bin"], ...settings }, rootfs: { type: "layers", diff_ids: diffIds } };
+  const config = {
+    os: "linux",
+    config: { Env: ["PATH=/bin"], ...settings },
+    rootfs: { type: "layers", diff_ids: diffIds },
+  };
   return tarOf({
     ...Object.fromEntries(files),
     "config.json": JSON.stringify(config),

@@ -16,10 +16,30 @@ export async function startImageCluster(directory: string, registry: string, opt
   await mkdir(join(hosts, "docker.io"), { recursive: true });
   await writeFile(join(hosts, "docker.io", "hosts.toml"), `server = "http://${registry}"\n`);
   await writeFile(join(directory, "docker.json"), "{}");
-  const cluster = await startTestCluster({ ...options, masters: 1, agents: 0, dataDirectory: join(directory, "data") });
+  const cluster = await startTestCluster({
+    ...options,
+    masters: 1,
+    agents: 0,
+    dataDirectory: join(directory, "data"),
+  });
   const flags = [
-    ...["--master", cluster.apis.join(), "--listen", "127.0.0.1", "--ip", "127.0.0.1", "--runtime", "containerd"],
-    ...["--registry-hosts", hosts, "--docker-config", join(directory, "docker.json"), ...(options.agentFlags ?? [])],
+    ...[
+      "--master",
+      cluster.apis.join(),
+      "--listen",
+      "127.0.0.1",
+      "--ip",
+      "127.0.0.1",
+      "--runtime",
+      "containerd",
+    ],
+    ...[
+      "--registry-hosts",
+      hosts,
+      "--docker-config",
+      join(directory, "docker.json"),
+      ...(options.agentFlags ?? []),
+    ],
   ];
   const agents = await Promise.all(
     Array.from({ length: options.agents ?? 2 }, (_, i) =>
@@ -27,7 +47,9 @@ export async function startImageCluster(directory: string, registry: string, opt
     ),
   );
   const ids = await eventually("the agents to register", async () => {
-    const { slaves } = (await getJson(`http://${cluster.apis[0]}/slaves`)) as { slaves: Record<string, string>[] };
+    const { slaves } = (await getJson(`http://${cluster.apis[0]}/slaves`)) as {
+      slaves: Record<string, string>[];
+    };
     return slaves.length === agents.length && new Map(slaves.map(({ hostname, id }) => [hostname, id]));
   });
   return {

@@ -17,5 +17,8 @@ test("an OCI archive is copied to a second agent, and runs without a registry", 
   const env = { TEPUI_MASTER: site.cluster.apis.join() };
   const loaded = await tepui(["image", "load", join(dir, "busybox.tar"), "--tag", "own", "--json"], { env });
   expect(JSON.parse(loaded.stdout)).toMatchObject([{ image: { owner: "", agents: [{}, {}] } }]);
-  expect(await tepui(["run", "--image", "own", "--", "echo hi"], { env })).toMatchObject({ code: 0, stdout: "hi\n" });
+  expect(await tepui(["run", "--image", "own", "--", "echo hi"], { env })).toMatchObject({
+    code: 0,
+    stdout: "hi\n",
+  });
 });

@@ -70,7 +70,9 @@ test("a container on the host's network resolves names through its agent, also a
 });
 
 test("agents copy a cluster image to each other, and a service runs it", async () => {
-  await run("tepui image pull nginx:alpine && tepui image save nginx:alpine -o nginx.tar && tepui image rm nginx:alpine");
+  await run(
+    "tepui image pull nginx:alpine && tepui image save nginx:alpine -o nginx.tar && tepui image rm nginx:alpine",
+  );
   const [{ image }] = JSON.parse(await run("tepui image load --tag own:1 --json < nginx.tar"));
   expect(image.agents).toHaveLength(2);
   await run("tepui service run --name own --image own:1 --instances 3 -- 'exec sleep 600'");

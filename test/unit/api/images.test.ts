@@ -3,7 +3,12 @@ import { expect, test } from "vitest";
 import type { BaseContext } from "../../../src/api/base-context.ts";
 import { ImageHolders } from "../../../src/api/images/holders.ts";
 import type { ImageOrder } from "../../../src/contract/images/frames.ts";
-import { ARCHIVE_IMAGES_MAX, IMAGE_COPY_ATTEMPTS_MAX, IMAGE_COPY_DELAY_MS, TICKET_TAGS_MAX } from "../../../src/contract/images/limits.ts";
+import {
+  ARCHIVE_IMAGES_MAX,
+  IMAGE_COPY_ATTEMPTS_MAX,
+  IMAGE_COPY_DELAY_MS,
+  TICKET_TAGS_MAX,
+} from "../../../src/contract/images/limits.ts";
 import type { AgentId } from "../../../src/kernel/ids.ts";
 import { seededRandom } from "../../../src/kernel/random.ts";
 import { FORMAT_VERSION } from "../../../src/state/format.ts";
@@ -21,19 +26,30 @@ async function startHolders(count: number, holders: number) {
   const [cluster, clock] = [new Cluster(), new ManualClock()];
   cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
   cluster.do({ kind: "add-images", owner: "", images: [image] });
-  const ids = Array.from({ length: count }, () => cluster.registerAgent());
+  const ids = Array.from({ length: count }, () => cluster.agent());
   const leadership = { isConfirmed: true };
   const master = { state: () => cluster.state, confirmRead: async () => leadership.isConfirmed };
-  const view = new ImageHolders({ master, clock, random: seededRandom("images"), isLeading: () => true } as BaseContext);
+  const view = new ImageHolders({
+    master,
+    clock,
+    random: seededRandom("images"),
+    isLeading: () => true,
+  } as unknown as BaseContext);
   const plans = new Map<AgentId, ImageOrder>();
   const report = (id: AgentId, digests: readonly string[], failed?: string) =>
-    view.receive(id, { kind: "images-held", key: id, digests, ...(failed === undefined ? {} : { failed }) }, (plan) => plans.set(id, plan));
+    view.receive(
+      id,
+      { kind: "images-held", key: id, digests, ...(failed === undefined ? {} : { failed }) },
+      (plan) => plans.set(id, plan),
+    );
   const pass = async (ms: number) => {
-    await clock.advance(ms);
+    clock.advance(ms);
     await new Promise((resolve) => setImmediate(resolve));
   };
   const told = (list: "kept" | "cached" | "dropped" | "copied") =>
-    ids.filter((id) => ((plan) => plan?.kind === "images-plan" && plan[list].includes(digest))(plans.get(id)));
+    ids.filter((id) =>
+      ((plan) => plan?.kind === "images-plan" && plan[list].includes(digest))(plans.get(id)),
+    );
   for (const [i, id] of ids.entries()) report(id, i < holders ? [digest] : []);
   await pass(IMAGE_COPY_DELAY_MS);
   return { cluster, view, ids, leadership, report, pass, told };
@@ -83,7 +99,13 @@ test("a ticket request is validated before an agent is chosen", async () => {
   await master.submit({ kind: "raise-format", format: FORMAT_VERSION });
   await master.submit({ kind: "add-images", owner: "", images: [image] });
   const request = async (body: object) =>
-    (await sendRequest(port, { method: "POST", path: "/tepui/v1/images/tickets", body: JSON.stringify(body) })).text;
+    (
+      await sendRequest(port, {
+        method: "POST",
+        path: "/tepui/v1/images/tickets",
+        body: JSON.stringify(body),
+      })
+    ).text;
   const names = (length: number) => Array.from({ length }, () => " app:1 ");
   const cases: readonly (readonly [object, string])[] = [
     [{ action: "load", tags: names(TICKET_TAGS_MAX) }, "No connected agent"],

@@ -38,10 +38,7 @@ export function addLifecycleCommands(parent: Command): void {
       .description("replace all instances in a rolling restart")
       .argument("<name>", NAME_HELP)
       .action(restart),
-    [
-      { flags: "--pull", description: "use the image that the tag points to now" },
-      ...settings,
-    ],
+    [{ flags: "--pull", description: "use the image that the tag points to now" }, ...settings],
   );
   withSettings(
     parent

@@ -30,9 +30,15 @@ async function start(held: readonly string[] = []) {
   };
   await images.start(local as LocalImages);
   images.connect("a1", (report) => reports.push(report));
-  const plan = (lists: Partial<ImagesPlanFrame>) => images.receive({ kind: "images-plan", kept: [], cached: [], dropped: [], copied: [], ...lists });
+  const plan = (lists: Partial<ImagesPlanFrame>) =>
+    images.receive({ kind: "images-plan", kept: [], cached: [], dropped: [], copied: [], ...lists });
   const offer = (...agents: string[]) =>
-    images.receive({ kind: "image-sources", digest, isPrivate: true, sources: agents.map((agent) => ({ agent, ticket: "" })) });
+    images.receive({
+      kind: "image-sources",
+      digest,
+      isPrivate: true,
+      sources: agents.map((agent) => ({ agent, ticket: "" })),
+    });
   return { clock, images, asked, removed, reports, plan, offer };
 }
 
@@ -69,10 +75,10 @@ test("an image that is never registered is deleted when its receipt has expired"
   await images.reserve(digest);
   images.confirm({ owner: "", images: [newImage(1)] });
   plan({ dropped: [digest] });
-  await clock.advance(IMAGE_TICKET_MS);
+  clock.advance(IMAGE_TICKET_MS);
   await settle();
   expect(removed).toEqual([]);
-  await clock.advance(IMAGE_TICKET_MS);
+  clock.advance(IMAGE_TICKET_MS);
   await settle();
   expect(removed).toEqual([digest]);
 });
@@ -83,8 +89,13 @@ test("only a current ticket for this agent is accepted", async () => {
   const content = { action: "fetch", digest };
   const ticket = sign("ticket", content, key, clock.wallMs());
   expect(images.verifyTicket(ticket)).toEqual(content);
-  const invalid = [sign("ticket", content, "other", clock.wallMs()), sign("receipt", content, key, clock.wallMs()), `A${ticket}`, ""];
+  const invalid = [
+    sign("ticket", content, "other", clock.wallMs()),
+    sign("receipt", content, key, clock.wallMs()),
+    `A${ticket}`,
+    "",
+  ];
   expect(invalid.map((each) => images.verifyTicket(each)).filter(Boolean)).toEqual([]);
-  await clock.advance(IMAGE_TICKET_MS + 1);
+  clock.advance(IMAGE_TICKET_MS + 1);
   expect(images.verifyTicket(ticket)).toBeUndefined();
 });

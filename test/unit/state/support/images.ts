@@ -1,5 +1,5 @@
 // Cluster images for tests of the state.
-import type { NewImage } from "../../../../src/state/images/types.ts";
+import type { NewImage } from "../../../../src/kernel/images/stored-image.ts";
 import type { Cluster } from "./cluster.ts";
 
 export function digestOf(number: number): string {

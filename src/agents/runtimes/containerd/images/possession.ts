@@ -23,7 +23,9 @@ export interface BlobAccess {
 }
 
 export function mayReuse(labels: Labels, { owner }: BlobAccess): boolean {
-  return labels[PRIVATE_LABEL] === undefined || (owner !== undefined && labels[readerLabel(owner)] !== undefined);
+  return (
+    labels[PRIVATE_LABEL] === undefined || (owner !== undefined && labels[readerLabel(owner)] !== undefined)
+  );
 }
 
 /**

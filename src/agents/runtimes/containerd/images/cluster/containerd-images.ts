@@ -5,7 +5,7 @@ import { parseReference } from "../../../../../contract/container-options/image-
 import type { ImageProgress, RegistryImage, SavedImage } from "../../../../../contract/images/api.ts";
 import type { OutgoingClient } from "../../../../../http/outgoing/client.ts";
 import { errorMessage } from "../../../../../kernel/errors.ts";
-import type { NewImage } from "../../../../../state/images/types.ts";
+import type { NewImage } from "../../../../../kernel/images/stored-image.ts";
 import {
   ImageRefusal,
   type Intake,

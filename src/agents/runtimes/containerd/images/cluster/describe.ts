@@ -1,8 +1,8 @@
 // Describes stored images for the masters' catalog.
 import { IMAGE_CONFIG_BYTES_MAX } from "../../../../../contract/images/limits.ts";
 import { parseImageTag } from "../../../../../contract/images/references.ts";
+import type { ImageTag, StoredImage } from "../../../../../kernel/images/stored-image.ts";
 import { isMessageObject } from "../../../../../kernel/is-object.ts";
-import type { ImageTag, StoredImage } from "../../../../../state/images/types.ts";
 import { ImageRefusal } from "../../../../images/local-images.ts";
 import { type ImageContent, parseDocument } from "../documents.ts";
 import type { ArchivedImage } from "./read-archive.ts";
