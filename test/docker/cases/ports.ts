@@ -23,6 +23,6 @@ print(s.makefile().read().strip())"; done
       docker port sink | sed -E 's/:[0-9]{5}$/:PORT/' | sort
       echo ping > /dev/udp/$API_HOST/$(docker port sink 7/udp | head -1 | cut -d: -f2)
       docker exec sink timeout 10 sh -c 'until grep -q "^Udp: 0 1 " /proc/net/snmp; do sleep 0.05; done; echo received'
-      docker run --rm -p 203.0.113.9:18081:80 busybox true 2>&1 | grep -o 'bind: cannot assign requested address'`,
+      docker start $(docker create -p 203.0.113.9:18081:80 busybox true) 2>&1 | grep -o 'bind: cannot assign requested address'`,
   },
 ];

@@ -56,7 +56,7 @@ export function parseEndpoint(network: Network, settings: unknown, context: Endp
   for (const alias of aliases)
     if (!isDnsName(alias)) context.warn(`The alias ${alias} does not resolve, because it is not a DNS name`);
   const all = network.name === "bridge" ? [...requested, ...(context.links ?? [])] : requested;
-  const links = [...new Set(all)].map((link) => parseLink(network, link, context));
+  const links = [...new Set([...new Set(all)].flatMap((link) => parseLink(network, link, context)))];
   return {
     networkId: network.id,
     name: network.name,
@@ -71,7 +71,7 @@ export function parseEndpoint(network: Network, settings: unknown, context: Endp
 }
 
 /** A link is `NAME`, `NAME:ALIAS`, or `/NAME:/CONTAINER/ALIAS` as inspect shows it. */
-function parseLink(network: Network, link: string, { containers, warn }: EndpointContext): string {
+function parseLink(network: Network, link: string, { containers, warn }: EndpointContext): readonly string[] {
   const [target = "", path = target, excess] = link.trim().replace(/^\//, "").split(":");
   const alias = path.slice(path.lastIndexOf("/") + 1);
   if (excess !== undefined || target === "") throw new EngineError(400, `bad format for links: ${link}`);
@@ -82,10 +82,12 @@ function parseLink(network: Network, link: string, { containers, warn }: Endpoin
     );
   if (!isDnsName(alias) || !(isBuiltIn(network) || isDnsName(target)))
     throw new EngineError(400, `The link ${link} is not supported: its name and alias must be DNS names`);
-  if (!isBuiltIn(network)) return `${alias}=${target}`.toLowerCase();
+  if (!isBuiltIn(network)) return [`${alias}=${target}`.toLowerCase()];
   warn(`The link ${link} resolves by DNS, but sets no environment variables`);
   try {
-    return `${alias.toLowerCase()}=${linkTargetOf(containers.find(network.namespace, target).id)}`;
+    const { id, name, definition } = containers.find(network.namespace, target);
+    const names = [alias, name, definition.config.Hostname].filter(isDnsName);
+    return names.map((each) => `${each.toLowerCase()}=${linkTargetOf(id)}`);
   } catch (error) {
     if (!(error instanceof EngineError)) throw error;
     throw new EngineError(400, `could not get container for ${target}: ${error.message}`);

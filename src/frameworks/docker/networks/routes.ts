@@ -112,6 +112,10 @@ async function connect(call: Call): Promise<Reply> {
   const body = ATTACHMENT.decode(await call.json(), "", refuse) as Attachment;
   const network = await findNetwork(call);
   const container = engine.containers.find(caller.namespace, body.Container ?? "");
+  const endpoint = parseEndpoint(network, body.EndpointConfig, {
+    containers: engine.containers,
+    warn: refuse,
+  });
   const others = container.endpoints.filter(({ name }) => name !== network.name);
   if (isAttached(container) && others.length < container.endpoints.length)
     throw new EngineError(
@@ -119,8 +123,7 @@ async function connect(call: Call): Promise<Reply> {
       `endpoint with name ${container.name} already exists in network ${network.name}`,
     );
   if (network.name === "host") throw new EngineError(403, HOST_NETWORK);
-  const context = { containers: engine.containers, warn: refuse };
-  const endpoints = [...others, parseEndpoint(network, body.EndpointConfig, context)];
+  const endpoints = [...others, endpoint];
   checkCombination(endpoints);
   await setEndpoints(call, container, endpoints);
   return { status: 200 };
