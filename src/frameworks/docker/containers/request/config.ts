@@ -61,7 +61,7 @@ export function mergeConfig(
 function mergeCommand(given: Requested, image: Requested): Pick<ContainerConfig, "Cmd" | "Entrypoint"> {
   const Cmd = given.Cmd ?? (given.Entrypoint?.length ? null : (image.Cmd ?? null));
   const entrypoint = given.Entrypoint ?? image.Entrypoint ?? null;
-  const Entrypoint = entrypoint?.length === 1 && entrypoint[0] === "" ? [] : entrypoint;
+  const Entrypoint = entrypoint?.join(" ") ? entrypoint : null;
   if (!(Entrypoint?.[0] ?? Cmd?.[0])) throw invalid("no command specified");
   return { Cmd, Entrypoint };
 }
