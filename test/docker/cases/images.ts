@@ -14,7 +14,7 @@ export const cases: readonly Case[] = [
       done
       id=$(docker inspect -f '{{.Id}}' t-a:1)
       docker image inspect -f '{{.RepoTags}} {{.Os}} {{json .Config}} {{len .RootFS.Layers}}' $(echo $id | cut -c8-19)
-      docker image inspect missing; docker tag missing t-c; docker rmi missing; docker rmi $id
+      docker image inspect missing; docker tag missing t-c; docker rmi missing
       docker rmi t-a:1 example.com:5000/t-b/c`,
   },
   {
@@ -39,7 +39,7 @@ export const cases: readonly Case[] = [
     name: "import, save and load",
     script: `docker export $(docker create busybox) | gzip | docker import -c 'ENV A=imported' -m note - t-import
       docker history --format '{{.Comment}}' t-import; docker tag t-import t-import:2
-      id=$(docker images -q t-import:2); docker save -o image.tar t-import; docker rmi t-import t-import:2 | ${WITHOUT_LAYERS}
+      id=$(docker images -q t-import:2); docker save -o image.tar t-import; docker rmi $id; docker rmi t-import t-import:2 | ${WITHOUT_LAYERS}
       docker load -q -i image.tar | sort; docker run --rm $id /bin/sh -c 'echo $A'
       echo junk | docker load > /dev/null 2>&1; echo $?
       docker rmi --force $id | ${WITHOUT_LAYERS}`,
