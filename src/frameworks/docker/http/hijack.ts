@@ -8,6 +8,7 @@ import { DOCKER_JSON_BYTES_MAX } from "./limits.ts";
 import { readBytes, readLine } from "./stream-reader.ts";
 
 const HIJACKING_PATH = /^(\/v[\d.]+)?\/(containers\/[^?]+\/attach|exec\/[^?]+\/start)\/?(\?|$)/;
+const LINGER_MS = 1_000;
 const CHUNK_HEADER_BYTES_MAX = 64;
 
 export class EngineRequest extends IncomingMessage {
@@ -25,7 +26,11 @@ export function responseOnReleased(request: IncomingMessage, socket: Socket): Se
   const response = new ServerResponse(request);
   response.shouldKeepAlive = false;
   response.assignSocket(socket);
-  response.once("finish", () => socket.resume().destroySoon());
+  response.once("finish", () => {
+    // Closing at once would fail the writes of a client that is still sending, which then misses the response.
+    socket.resume().end();
+    setTimeout(() => socket.destroy(), LINGER_MS).unref();
+  });
   return response;
 }
 
