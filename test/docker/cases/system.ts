@@ -31,6 +31,18 @@ export const cases: readonly Case[] = [
       docker top two || docker top three || true`,
   },
   {
+    name: "a paused container makes no progress, and can be killed",
+    script: `
+      ${RUN} --name one busybox sh -c 'while :; do echo tick; usleep 10000; done'
+      ticks() { docker logs one | wc -l; }
+      docker pause one
+      docker top one -o pid > /dev/null
+      before=$(ticks); sleep 0.3; test "$(ticks)" = "$before" && echo frozen
+      docker unpause one
+      until test "$(ticks)" -gt "$before"; do :; done
+      docker pause one; docker kill one; docker wait one`,
+  },
+  {
     name: "stats reports memory, processes and traffic, and zeros for a stopped container",
     script: `
       ${RUN} --name one -m 64m busybox sleep 100

@@ -18,6 +18,7 @@ const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
   DELEGATED_ADDRESSES_MAX: "agents/networks/delegation.test.ts",
   DEFINITION_CHARACTERS_MAX: "frameworks/services/api/server.test.ts",
   CONTAINER_NAME_CHARACTERS_MAX: "frameworks/docker/core/state.test.ts",
+  DOCKER_CONNECTIONS_MAX: "frameworks/docker/server/http.test.ts",
   DOCKER_CONTAINERS_MAX: "frameworks/docker/core/lifecycle.test.ts",
   DOCKER_OBJECT_CHARACTERS_MAX: "frameworks/docker/core/state.test.ts",
   DOCKERFILE_BYTES_MAX: "frameworks/docker/build/dockerfile.test.ts",

@@ -5,8 +5,11 @@ import { connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { connect as connectTls } from "node:tls";
 import { expect, test, vi } from "vitest";
+import { DOCKER_ROUTES } from "../../../../../src/frameworks/docker/hosting/certificate-route.ts";
 import { DOCKER_LEADER_WAIT_MS_MAX } from "../../../../../src/frameworks/docker/hosting/limits.ts";
+import type { ApiContext } from "../../../../../src/frameworks/services/api/context.ts";
 import { VERDICT_CACHE_MS } from "../../../../../src/frameworks/services/api/limits.ts";
+import type { ApiRequest } from "../../../../../src/frameworks/services/api/request.ts";
 import { createCa, issueCertificate } from "../../../../../src/http/ca.ts";
 import { call, createCluster, readResponse, requestText } from "./harness.ts";
 
@@ -108,6 +111,19 @@ test("a standby passes on its client's identity, which a client cannot claim its
   const claim = open();
   claim.write(`{"grant":null,"address":null}\n${requestText("POST /things/a")}`);
   expect(await readResponse(claim)).toMatchObject({ status: 400 });
+});
+
+test("the services API names the missing setting, and validates certificate requests", async () => {
+  const { leader } = await createCluster();
+  const post = async (docker: ApiContext["docker"], body: unknown) => {
+    const request = { body: Buffer.from(JSON.stringify(body)), credential: KIM } as unknown as ApiRequest;
+    const { status, content } = await DOCKER_ROUTES[0].handle({ docker } as ApiContext, request);
+    return { status, body: content?.kind === "json" ? content.value : undefined };
+  };
+  expect(await post(undefined, {})).toEqual(refusal(501, '"docker-port": 2376'));
+  for (const body of [[], { request: 1 }, { request: "text", namespace: " Shop" }])
+    expect(await post(leader.api, body)).toEqual(refusal(422, "certificate signing request"));
+  expect(await post(leader.api, { request: "", role: "admin" })).toEqual(refusal(422, "Unknown field role"));
 });
 
 test("a connection waits for a leader, and then gets the reason", async () => {

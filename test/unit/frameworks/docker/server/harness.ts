@@ -129,7 +129,8 @@ export async function createCluster() {
       socketPath,
       servicesPort,
       port: api.port ?? 0,
-      local: () => connect({ path: socketPath, allowHalfOpen: true }),
+      // A client may still be sending a rejected body when its test ends.
+      local: () => connect({ path: socketPath, allowHalfOpen: true }).on("error", () => undefined),
     };
   }
 
