@@ -10,7 +10,8 @@ import { MaintenancePage } from "./pages/maintenance.tsx";
 import { NamespacesPage } from "./pages/namespaces.tsx";
 import { OverviewPage } from "./pages/overview.tsx";
 import { RolesPage } from "./pages/roles.tsx";
-import { ServicePage, ServicesPage } from "./pages/services.tsx";
+import { ServicesPage } from "./services/list.tsx";
+import { ServicePage } from "./services/page.tsx";
 import { TaskPage } from "./task/page.tsx";
 
 const decode = decodeURIComponent;

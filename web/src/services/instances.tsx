@@ -1,0 +1,68 @@
+// A service's instances.
+import { Link } from "../components/link.tsx";
+import { StateLabel } from "../components/status.tsx";
+import { formatDateTime, formatNumber, formatTime } from "../format.ts";
+import type { Service } from "./types.ts";
+
+export function InstanceTable({ service }: { readonly service: Service }) {
+  const { instances, notShown, frameworkId, version } = service;
+  return (
+    <>
+      <h2 className="section-title">Instances</h2>
+      <div className="scroll">
+        {instances.length === 0 && <p className="empty">No instances.</p>}
+        {instances.length > 0 && (
+          <table>
+            <thead>
+              <tr>
+                <th>Instance</th>
+                <th>State</th>
+                <th>Agent</th>
+                <th className="optional">Version</th>
+                <th className="number">Since</th>
+              </tr>
+            </thead>
+            <tbody>
+              {instances.map((item) => (
+                <tr key={item.id}>
+                  <td title={item.id}>
+                    {item.taskIds.length === 0 || frameworkId === null
+                      ? shortId(item.id)
+                      : item.taskIds.map((taskId) => (
+                          <Link
+                            key={taskId}
+                            page={`tasks/${encodeURIComponent(frameworkId)}/${encodeURIComponent(taskId)}`}
+                          >
+                            {shortId(item.id)}
+                          </Link>
+                        ))}
+                  </td>
+                  <td>
+                    <StateLabel name={item.isHealthy === false ? "unhealthy" : item.state} />
+                  </td>
+                  <td>
+                    {item.agentId === null ? (
+                      "not placed"
+                    ) : (
+                      <Link page={`agents/${encodeURIComponent(item.agentId)}`}>{item.host}</Link>
+                    )}
+                  </td>
+                  <td className="optional">{item.version === version ? "latest" : "earlier"}</td>
+                  <td className="number">
+                    <time title={formatDateTime(item.since)}>{formatTime(item.since)}</time>
+                  </td>
+                </tr>
+              ))}
+            </tbody>
+          </table>
+        )}
+        {notShown > 0 && <p className="muted">and {formatNumber(notShown)} more</p>}
+      </div>
+    </>
+  );
+}
+
+/** The first eight digits of the UUID are enough to tell instances apart. */
+function shortId(id: string): string {
+  return id.replace(/^.*instance-/, "").slice(0, 8);
+}

@@ -1,0 +1,72 @@
+// The service list.
+import { Link } from "../components/link.tsx";
+import { StateLabel } from "../components/status.tsx";
+import { type Column, Table } from "../components/table.tsx";
+import { formatMemory, formatNumber, formatTimestamp } from "../format.ts";
+import { InstanceGauge, statusName } from "./status.tsx";
+import type { ServiceRow } from "./types.ts";
+
+const SERVICE_COLUMNS: readonly Column<ServiceRow>[] = [
+  {
+    field: "id",
+    title: "Service",
+    width: 1.6,
+    render: ({ id }) => <Link page={`services/${encodeURIComponent(id)}`}>{id.slice(1)}</Link>,
+  },
+  {
+    field: "state",
+    title: "State",
+    width: 1.7,
+    render: ({ state, cause }) => <StateLabel name={statusName(state, cause)} />,
+  },
+  { field: "running", title: "Instances", width: 1.8, render: (row) => <InstanceGauge row={row} /> },
+  {
+    field: "runs",
+    title: "Image or command",
+    width: 1.6,
+    isOptional: true,
+    render: ({ runs }) => <code title={runs}>{runs}</code>,
+  },
+  {
+    field: "cpus",
+    title: "CPUs",
+    isNumber: true,
+    width: 0.75,
+    isOptional: true,
+    render: ({ cpus }) => formatNumber(cpus),
+  },
+  {
+    field: "mem",
+    title: "Memory",
+    isNumber: true,
+    width: 0.95,
+    isOptional: true,
+    render: ({ mem }) => formatMemory(mem),
+  },
+  {
+    field: "version",
+    title: "Updated",
+    isNumber: true,
+    width: 1.2,
+    isOptional: true,
+    render: ({ version }) => <time title={version}>{formatTimestamp(Date.parse(version))}</time>,
+  },
+];
+
+export function ServicesPage() {
+  return (
+    <Table
+      path="services"
+      title="Services"
+      columns={SERVICE_COLUMNS}
+      rowKey={({ id }) => id}
+      sort="id"
+      states={["failing", "waiting", "deploying", "unhealthy"]}
+      emptyMessage={
+        <>
+          No services. Create one with <code>npx tepui service run --name site --image nginx -p 80</code>.
+        </>
+      }
+    />
+  );
+}

@@ -1,0 +1,40 @@
+// The service details page. Each section has its own file.
+import { ServiceActions } from "../actions/service-actions.tsx";
+import { useView } from "../api/history.ts";
+import { ErrorMessage, Loading, StateLabel } from "../components/status.tsx";
+import { useUiLocation } from "../navigation.ts";
+import { DiagnosisNotices } from "../pages/diagnosis.tsx";
+import { Definition } from "./definition.tsx";
+import { DeploymentProgress } from "./deployment.tsx";
+import { LastFailure } from "./failure.tsx";
+import { InstanceTable } from "./instances.tsx";
+import { statusName } from "./status.tsx";
+import type { Service } from "./types.ts";
+import { VersionTable } from "./versions.tsx";
+
+export function ServicePage({ id }: { readonly id: string }) {
+  const { at } = useUiLocation();
+  const { data, error } = useView<Service>(`services/${encodeURIComponent(id)}`);
+  if (data === null) return <Loading error={error} />;
+  const { state, cause, deployments } = data;
+  return (
+    <section>
+      <header className="page-header">
+        <h1>{id.slice(1)}</h1>
+        <StateLabel name={statusName(state, cause)} />
+        {at === "" && <ServiceActions service={data} />}
+      </header>
+      <ErrorMessage error={error} />
+      {deployments.map((item) => (
+        <DeploymentProgress key={item.id} deployment={item} />
+      ))}
+      <DiagnosisNotices name={id} frameworkId={data.frameworkId} />
+      <div className="cards">
+        <Definition service={data} />
+        <LastFailure service={data} />
+      </div>
+      <InstanceTable service={data} />
+      <VersionTable service={data} isLive={at === ""} />
+    </section>
+  );
+}

@@ -1,0 +1,58 @@
+// The responses of the history API's service views.
+
+export interface ServiceRow {
+  readonly id: string;
+  readonly kind: "app" | "pod";
+  readonly runs: string;
+  readonly state: string;
+  readonly cause: string | null;
+  readonly wanted: number;
+  readonly running: number;
+  readonly waiting: number;
+  readonly unhealthy: number;
+  readonly cpus: number;
+  readonly mem: number;
+  readonly role: string;
+  readonly version: string;
+}
+
+export interface Service extends ServiceRow {
+  readonly frameworkId: string | null;
+  readonly instances: readonly {
+    readonly id: string;
+    readonly state: string;
+    readonly since: number;
+    readonly host: string | null;
+    readonly agentId: string | null;
+    readonly version: string;
+    readonly taskIds: readonly string[];
+    readonly isHealthy: boolean | null;
+    readonly message: string | null;
+  }[];
+  /** The number of instances omitted from `instances`. */
+  readonly notShown: number;
+  readonly deployments: readonly Deployment[];
+  readonly versions: readonly Version[];
+  readonly lastFailure: {
+    readonly state: string;
+    readonly message: string;
+    readonly host: string;
+    readonly at: number;
+  } | null;
+}
+
+export interface Deployment {
+  readonly id: string;
+  readonly startedAt: number;
+  readonly step: number;
+  readonly steps: number;
+  readonly actions: readonly { readonly action: string; readonly specId: string }[];
+}
+
+export interface Version {
+  readonly version: string;
+  readonly runs: string;
+  readonly wanted: number;
+  readonly cpus: number;
+  readonly mem: number;
+}

@@ -1,0 +1,50 @@
+// A service's versions.
+import { RollBackToVersion } from "../actions/service-actions.tsx";
+import { formatDateTime, formatMemory, formatNumber } from "../format.ts";
+import type { Service } from "./types.ts";
+
+export function VersionTable({ service, isLive }: { readonly service: Service; readonly isLive: boolean }) {
+  const { versions, version } = service;
+  return (
+    <>
+      <h2 className="section-title">Versions</h2>
+      <div className="scroll">
+        <table>
+          <thead>
+            <tr>
+              <th>Version</th>
+              <th>Image or command</th>
+              <th className="number">Instances</th>
+              <th className="number optional">CPUs</th>
+              <th className="number optional">Memory</th>
+              <th>
+                <span className="visually-hidden">Actions</span>
+              </th>
+            </tr>
+          </thead>
+          <tbody>
+            {versions.map((item) => (
+              <tr key={item.version}>
+                <td>
+                  <time title={item.version}>{formatDateTime(Date.parse(item.version))}</time>
+                  {item.version === version && " (current)"}
+                </td>
+                <td>
+                  <code title={item.runs}>{item.runs}</code>
+                </td>
+                <td className="number">{formatNumber(item.wanted)}</td>
+                <td className="number optional">{formatNumber(item.cpus)}</td>
+                <td className="number optional">{formatMemory(item.mem)}</td>
+                <td className="number">
+                  {isLive && item.version !== version && (
+                    <RollBackToVersion service={service} version={item.version} title="Revert" />
+                  )}
+                </td>
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      </div>
+    </>
+  );
+}
