@@ -5,7 +5,7 @@ import { reportLines } from "../frameworks/diagnosis/format.ts";
 import type { Millis } from "../kernel/ids.ts";
 import type { Event } from "../state/events.ts";
 import type { ClusterState, Task } from "../state/model.ts";
-import { type Reader, ReadFilter } from "../state/read-filter.ts";
+import { createReadFilter, type Reader, type ReadFilter } from "../state/read-filter.ts";
 import { findSubjects, type Readable, type WhyReport, why, whyJson } from "../state/why.ts";
 import type { HistoryReader, PointInTime, StateView } from "./history-reader.ts";
 import { EVENTS_PER_RESPONSE_MAX, MARKS_PER_RESPONSE_MAX, WHATIF_EVENTS_MAX } from "./limits.ts";
@@ -93,6 +93,7 @@ const VIEWS: Readonly<Record<string, (state: ClusterState, query: ListQuery, inf
   jobs: (state, query, inflate) => paginate(jobRows(state, inflate), query),
   diagnoses: (state, { search = "" }, inflate) => ({ diagnoses: diagnoseByName(state, search, inflate) }),
   maintenance: maintenanceView,
+  namespaces: (state) => ({ names: [...state.namespaces.keys()].sort() }),
   waiting: (state, _query, inflate) => pendingView(state, inflate),
   find: (state, { search = "" }, inflate) => ({ found: searchObjects(state, search, inflate) }),
 };
@@ -128,7 +129,7 @@ export async function handleHistoryRequest(
   { path, query, reader }: HistoryRequest,
   dependencies: HistoryDependencies,
 ): Promise<HistoryResponse> {
-  const filter = reader === undefined ? null : new ReadFilter(reader);
+  const filter = createReadFilter(reader, query.namespace);
   const historyReader = filter === null ? unfiltered : withReadFilter(unfiltered, filter);
   const at = parsePointInTime(query.at, dependencies.parseTime);
   if (at === null) return { status: 400, value: `"at" must be ${POINT_IN_TIME_SYNTAX}` };
@@ -200,7 +201,15 @@ export function parsePointInTime(
   return Number.isNaN(ms) ? null : { kind: "wall", ms };
 }
 
-const LIST_PARAMS: ReadonlySet<string> = new Set(["at", "search", "sort", "desc", "offset", "limit"]);
+const LIST_PARAMS: ReadonlySet<string> = new Set([
+  "at",
+  "namespace",
+  "search",
+  "sort",
+  "desc",
+  "offset",
+  "limit",
+]);
 
 /** Every other parameter is a filter on the field with that name. */
 function parseListQuery(query: Readonly<Record<string, string>>): ListQuery {

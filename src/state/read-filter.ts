@@ -43,6 +43,16 @@ export function readerOf(acls: Acls | null, principal: Principal | null): Reader
   return { principal, acls: acls === null ? null : { permissive: acls.permissive, rules: [...acls.rules] } };
 }
 
+/**
+ * Returns null if nothing is hidden.
+ * @param namespace as the user typed it; empty for all
+ */
+export function createReadFilter(reader: Reader | undefined, namespace = ""): ReadFilter | null {
+  const name = namespace.trim().toLowerCase();
+  if (name !== "") return new ReadFilter(reader ?? { principal: null, acls: null }, name);
+  return reader === undefined ? null : new ReadFilter(reader);
+}
+
 export function visibleState(
   state: ClusterState,
   acls: Acls | null,
@@ -66,14 +76,23 @@ const CREDENTIAL_EVENT_KINDS = /^(Token|Principal|Certificate|AgentClaimed|Agent
 export class ReadFilter {
   readonly #principal: Principal | null;
   readonly #acls: Acls | null;
+  /** A viewer of the namespace to which the user has narrowed the view. An object must be visible to both. */
+  readonly #viewer: Principal | null;
+  readonly #isMember: boolean;
   readonly #canViewAllWorkloads: boolean;
 
-  constructor({ principal, acls }: Reader) {
+  /** @param namespace narrows the view to what the members of this namespace see */
+  constructor({ principal, acls }: Reader, namespace?: string) {
     this.#principal = principal;
+    this.#viewer =
+      namespace === undefined
+        ? null
+        : { name: "(viewer)", role: "member", memberships: [{ namespace, role: "viewer" }] };
+    this.#isMember = isMember(this.#viewer ?? principal);
     this.#acls = acls === null ? null : { permissive: acls.permissive, rules: new Map(acls.rules) };
-    this.#canViewAllWorkloads = WORKLOAD_PERMISSIONS.every((permission) =>
-      isAllowedForAll(this.#acls, principal, permission),
-    );
+    this.#canViewAllWorkloads =
+      this.#viewer === null &&
+      WORKLOAD_PERMISSIONS.every((permission) => isAllowedForAll(this.#acls, principal, permission));
   }
 
   /** Resource totals still cover the whole cluster. */
@@ -109,7 +128,7 @@ export class ReadFilter {
       agents: new Map(agents),
       offers: new Map([...state.offers].filter(([, { frameworkId }]) => frameworks.has(frameworkId))),
     };
-    return isMember(this.#principal)
+    return this.#isMember
       ? toMemberState(filtered, state.offers, (role) => this.#canViewRole(role))
       : filtered;
   }
@@ -123,7 +142,7 @@ export class ReadFilter {
     about,
     via,
   }: Pick<OperatorAction, "kind"> & Partial<OperatorAction>): boolean {
-    if (isMember(this.#principal)) {
+    if (this.#isMember) {
       const [first] = about ?? [];
       if (ROLE_EVENT_KINDS.test(kind)) return about?.every((role) => this.#canViewRole(role)) === true;
       if (NAMESPACE_EVENT_KINDS.test(kind)) return first !== undefined && this.#canViewRole(first);
@@ -145,17 +164,15 @@ export class ReadFilter {
       readonly taskId?: string;
     };
     if (store !== undefined) return this.#canViewWholeStore(store);
-    if (isMember(this.#principal) && this.#namesHiddenReservation(event)) return false;
+    if (this.#isMember && this.#namesHiddenReservation(event)) return false;
     if (this.canViewOperatorAction({ kind: event.kind, about: auditSubjects(event) ?? [] })) return true;
     const framework = findAnyFramework(state, frameworkId ?? "");
     if (framework === undefined) return false;
     const owner = frameworkAclObject(framework);
-    if (isMember(this.#principal) && !FRAMEWORK_EVENT_KINDS.test(event.kind)) return false;
+    if (this.#isMember && !FRAMEWORK_EVENT_KINDS.test(event.kind)) return false;
     if (taskId !== undefined)
       return this.#canView("view_tasks", taskAclObject(owner, taskId, roleOfTask(framework, taskId)));
-    return (
-      isMember(this.#principal) && owner.namespace !== undefined && this.#canView("view_frameworks", owner)
-    );
+    return this.#isMember && owner.namespace !== undefined && this.#canView("view_frameworks", owner);
   }
 
   #namesHiddenReservation(event: Event): boolean {
@@ -181,7 +198,7 @@ export class ReadFilter {
   canViewMark({ kind, text }: { readonly kind: string; readonly text: string }): boolean {
     if (kind === "order" && CREDENTIAL_EVENT_KINDS.test(text)) return this.#canView("manage_tokens", {});
     if (this.#canViewAllWorkloads || kind === "election" || kind === "agent") return true;
-    const paths = isMember(this.#principal) ? pathsInMark(kind, text) : [];
+    const paths = this.#isMember ? pathsInMark(kind, text) : [];
     return paths.length > 0 && paths.every((path) => this.#canView("view_services", { path }));
   }
 
@@ -190,6 +207,7 @@ export class ReadFilter {
   }
 
   #canView(permission: Permission, object: AclObject): boolean {
+    if (this.#viewer !== null && !isVisible(null, this.#viewer, permission, object)) return false;
     return isVisible(this.#acls, this.#principal, permission, object);
   }
 
@@ -197,7 +215,7 @@ export class ReadFilter {
     const visible: ClusterState["frameworks"] = new Map();
     for (const [id, framework] of all) {
       const owner = frameworkAclObject(framework);
-      const roles = isMember(this.#principal) ? framework.spec.roles : [];
+      const roles = this.#isMember ? framework.spec.roles : [];
       if (!canViewFramework((permission, object) => this.#canView(permission, object), owner, roles))
         continue;
       const isReadable = (task: Task): boolean =>

@@ -1,4 +1,4 @@
-// The URL holds the page and the point in time that all pages show, so that a link reproduces both.
+// The URL holds the page, and the point in time and the namespace that all pages show, so that a link reproduces them.
 import { navigate, usePathname, useSearch } from "wouter/use-browser-location";
 
 interface UiLocation {
@@ -6,21 +6,29 @@ interface UiLocation {
   readonly page: string;
   /** The point in time; "" for live. */
   readonly at: string;
+  /** The namespace to which all pages are narrowed; "" for all. */
+  readonly namespace: string;
   readonly query: Readonly<Record<string, string>>;
 }
 
+/** Without a namespace, the selected one stays. */
+type Target = Omit<UiLocation, "namespace"> & { readonly namespace?: string };
+
 export function useUiLocation(): UiLocation {
   const page = usePathname().replace(/^\/ui\/?|\/$/g, "");
-  const { at = "", ...query } = Object.fromEntries(new URLSearchParams(useSearch()));
-  return { page, at, query };
+  const { at = "", namespace = "", ...query } = Object.fromEntries(new URLSearchParams(useSearch()));
+  return { page, at, namespace, query };
 }
 
-export function toUrl({ page, at, query }: UiLocation): string {
-  const search = new URLSearchParams(Object.entries({ ...query, at }).filter(([, value]) => value !== ""));
+export function toUrl({ page, at, query, ...target }: Target): string {
+  const namespace = target.namespace ?? new URLSearchParams(location.search).get("namespace") ?? "";
+  const search = new URLSearchParams(
+    Object.entries({ namespace, ...query, at }).filter(([, value]) => value !== ""),
+  );
   return `/ui/${page}${search.size === 0 ? "" : `?${search}`}`;
 }
 
-export function navigateTo(target: UiLocation, { replace = false } = {}): void {
+export function navigateTo(target: Target, { replace = false } = {}): void {
   navigate(toUrl(target), { replace });
 }
 

@@ -72,6 +72,7 @@ const VIEW_DOCS: Readonly<Record<string, OperationDoc>> = {
     required: ["subject"],
     responses: NOT_FOUND,
   }),
+  namespaces: ok("List the names of namespaces", UNSPECIFIED),
   whatif: ok("Replay history with other weights, quotas or preemption", UNSPECIFIED, {
     query: {
       from: [STRING, "The first log index or time. Default: one hour ago."],

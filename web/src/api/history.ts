@@ -27,9 +27,13 @@ export function useView<View>(path: string, params: Params = {}): ViewResult<Vie
   return useHistoryQuery(path, { ...params, at }, at === "");
 }
 
-/** When the parameters change, the previous result stays until the new one has arrived. */
+/**
+ * Narrows the view to the namespace in the URL, unless `params` has its own. When the parameters change, the previous
+ * result stays until the new one has arrived.
+ */
 export function useHistoryQuery<View>(path: string, params: Params, isLive: boolean): ViewResult<View> {
-  const queryKey: HistoryKey = ["history", isLive ? "live" : "fixed", path, params];
+  const { namespace } = useUiLocation();
+  const queryKey: HistoryKey = ["history", isLive ? "live" : "fixed", path, { namespace, ...params }];
   const { data: result, failureReason } = useQuery({
     queryKey,
     queryFn: loadView<View>,
@@ -117,6 +121,7 @@ const DEPENDENCIES: Readonly<Record<string, readonly string[]>> = {
   jobs: ["stores"],
   maintenance: ["maintenance", "agents", "tasks"],
   marks: ["marks"],
+  namespaces: ["cluster"],
 };
 const ALL_BUT_OFFERS = ["cluster", "agents", "frameworks", "tasks", "roles", "maintenance", "stores"];
 

@@ -9,6 +9,7 @@ import { useUiLocation } from "../navigation.ts";
 import { useTimeZone } from "../time-zone.ts";
 import { ConnectionBanner } from "./connection-banner.tsx";
 import { ErrorBoundary } from "./error-boundary.tsx";
+import { NamespaceSwitcher } from "./namespace-switcher.tsx";
 import { MODIFIER_KEY, NAV_GROUPS } from "./nav-items.ts";
 import { openSearch, Search } from "./search.tsx";
 import { TimeSlider } from "./time-slider.tsx";
@@ -50,6 +51,7 @@ export function Layout({ children }: { readonly children: ReactNode }) {
           </button>
         </div>
         <nav id="main-nav" aria-label="Main" className={isOpen ? "open" : undefined}>
+          <NamespaceSwitcher />
           {NAV_GROUPS.map(([group, items]) => (
             <ul key={group} aria-label={group === "" ? "Cluster" : group}>
               {group !== "" && (
