@@ -13,7 +13,7 @@ import socket
 s = socket.create_connection(('$API_HOST', $port)); s.sendall(b'x' * 300000); s.shutdown(socket.SHUT_WR)
 print(s.makefile().read().strip())"; done
       docker create --name second -p 18080:80 busybox true; docker start second 2>&1 | grep -o 'Bind for.*allocated'
-      docker run -d --name range -p 18080-18082:80 busybox sleep 300; docker port range 80 | sort
+      docker run -d --name range -p 18080-18082:80 busybox sleep 300; docker port range 80 | grep -c ':1808[12]$'
       docker stop -t 0 count; docker inspect -f '{{json .NetworkSettings.Ports}}' count; docker start second`,
   },
   {
