@@ -4,7 +4,7 @@ import { asId, type FrameworkId, type TaskId } from "../../kernel/ids.ts";
 import { isMessageObject } from "../../kernel/is-object.ts";
 import { findTask } from "../../state/lookups.ts";
 import type { Membership } from "../../state/network/model.ts";
-import { frameworkAclObject } from "../../state/visibility/acl-objects.ts";
+import { findAnyFramework, frameworkAclObject } from "../../state/visibility/acl-objects.ts";
 import { type ApiContext, replyToOutcome } from "../context.ts";
 import { isString, parseJsonFields } from "../endpoints/json-body.ts";
 import type { PathRequest } from "../endpoints/request.ts";
@@ -21,7 +21,7 @@ export async function setTaskNetworks(context: ApiContext, request: PathRequest)
   if (!isId(fields.frameworkId) || !isId(fields.taskId) || networks === null) return badRequest(EXPECTED);
   const [frameworkId, taskId] = [asId<FrameworkId>(fields.frameworkId), asId<TaskId>(fields.taskId)];
   const state = context.master.state();
-  const framework = state.frameworks.get(frameworkId);
+  const framework = findAnyFramework(state, frameworkId);
   const object = framework === undefined ? {} : frameworkAclObject(framework);
   const denial = context.gate.authorize(request.principal, [{ permission: "manage_networks", object }]);
   if (denial !== null) return denial;
