@@ -88,8 +88,9 @@ export async function getFromAgent(
   agent: string,
   path: string,
   headers: HttpHeaders = {},
+  signal?: AbortSignal,
 ): Promise<IncomingMessage> {
-  const response = await streamFromAgent(agent, path, { headers, timeoutMs: IDLE_TIMEOUT_MS });
+  const response = await streamFromAgent(agent, path, { headers, timeoutMs: IDLE_TIMEOUT_MS, signal });
   const { statusCode } = response;
   if (statusCode === 200 || statusCode === 206) return response;
   if (isAccessDenied(statusCode)) throw new AccessDeniedError(String(await readBody(response)).trim());

@@ -49,13 +49,15 @@ export class TaskLogReader {
 
   /**
    * Copies the output written since the last call. After a failure, the next call continues at the same byte.
+   * @param followUntil continues until this signal is aborted or the task exits, if the task runs and its agent can
    * @returns whether the sandbox has output files
    * @throws Error if the agent is unreachable
    */
-  async copy(sandbox: SandboxAddress): Promise<boolean> {
+  async copy(sandbox: SandboxAddress, followUntil?: AbortSignal): Promise<boolean> {
     let response: IncomingMessage;
     try {
-      response = await getFromAgent(sandbox.agent, `${LOGS_PATH}?${this.#query(sandbox.path)}`);
+      const path = `${LOGS_PATH}?${this.#query(sandbox.path)}${followUntil === undefined ? "" : "&follow=true"}`;
+      response = await getFromAgent(sandbox.agent, path, {}, followUntil);
     } catch (error) {
       if (!(error instanceof FileNotFoundError)) throw error;
       return error.body !== LOGS_NOT_FOUND && (await this.#copyFiles(sandbox));

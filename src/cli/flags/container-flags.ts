@@ -94,11 +94,12 @@ export function validateContainerFlags(flags: ContainerFlags): string | null {
 export function toContainerFields(
   flags: ContainerFlags,
   window: TerminalWindow | null = null,
+  hasInput = false,
 ): Pick<TaskRequest, "container" | "environment" | "limits"> {
   const environment = Object.fromEntries((flags.env ?? []).map(splitVariable));
   const { memoryLimit } = flags;
   const terminal = window === null ? {} : { tty_info: { window_size: window } };
-  const container = { ...withConfigFiles(toContainerInfo(flags), flags), ...terminal };
+  const container = { ...withConfigFiles(toContainerInfo(flags, hasInput), flags), ...terminal };
   return {
     ...(Object.keys(container).length === 0 ? {} : { container }),
     ...(Object.keys(environment).length === 0 ? {} : { environment }),
@@ -116,7 +117,7 @@ function withConfigFiles(
   return files.length === 0 ? info : { ...info, volumes: [...(info.volumes ?? []), ...files] };
 }
 
-function toContainerInfo(flags: ContainerFlags): Partial<ContainerInfo> {
+function toContainerInfo(flags: ContainerFlags, hasInput: boolean): Partial<ContainerInfo> {
   const { image, hostname, volume = [], privileged = false } = flags;
   const mounts = volume
     .map((value) => ({ key: "volume", value }))
@@ -124,7 +125,11 @@ function toContainerInfo(flags: ContainerFlags): Partial<ContainerInfo> {
   const named = hostname === undefined ? {} : { hostname };
   if (image === undefined)
     return { ...named, ...(mounts.length === 0 ? {} : { volumes: volumesFromOptions(mounts) }) };
-  const parameters = [...mounts, ...toDockerParameters(flags)];
+  const parameters = [
+    ...mounts,
+    ...toDockerParameters(flags),
+    ...(hasInput ? [{ key: "interactive", value: "true" }] : []),
+  ];
   if (parameters.length === 0 && !privileged && flags.pull !== true) return named;
   const pull = flags.pull === true ? { force_pull_image: true } : {};
   return { ...named, docker: { image, ...pull, ...(privileged ? { privileged } : {}), parameters } };

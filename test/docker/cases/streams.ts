@@ -34,8 +34,16 @@ export const cases: Case[] = [
   },
   {
     name: "stdin stays open for the next client without StdinOnce",
-    script: `docker run -di --name box busybox sh -c 'read a; read b; echo "$a $b"' > /dev/null
-      echo one | docker attach box > /dev/null; echo two | docker attach box > /dev/null
+    script: `docker run -di --name box busybox sh -c 'read a; echo "$a"; read b; echo "$a $b"' > /dev/null
+      $NODE -e '(async () => {
+        const box = new (require("dockerode"))().getContainer("box");
+        for (const line of ["one\\n", "two\\n"]) {
+          const stream = await box.attach({ stream: true, stdin: true, stdout: true, hijack: true, _body: "" });
+          stream.write(line);
+          while (!String(await box.logs({ stdout: true })).includes(line));
+          await stream.end().toArray();
+        }
+      })()'
       docker wait box; docker logs box`,
   },
   {
@@ -60,7 +68,7 @@ SH
       docker logs -t --details box 2>/dev/null | sed -E 's/[0-9T:-]{19}\\.[0-9]{9}Z/TIME/g'`,
   },
   {
-    name: "exec has a user, variables, a directory, input, privileges, exit codes and events",
+    name: "exec has a user, variables, a directory, input, exit codes and events",
     script: `since=$(date +%s.%N); docker run -d --init --name box -e A=1 -w /tmp busybox sleep 60 > /dev/null
       docker exec -u 1234:5 -e B=2 -e UNSET -w /etc box sh -c 'id; pwd; echo $A $B; echo err >&2; exit 7' 2> err
       echo "exit $?"; cat err; docker exec box pwd
@@ -69,7 +77,7 @@ SH
       for options in "box nope" "box /etc" "-u nope box id" "-w /nope box id" "-w rel box id" "-d box nope"; do
         docker exec $options; echo "exit $?"
       done
-      docker events --since $since --until 0s -f container=box --format '{{.Action}} {{.Actor.Attributes.exitCode}}' | grep ^exec
+      docker events --since $since --until $(date +%s.%N) -f container=box --format '{{.Action}} {{.Actor.Attributes.exitCode}}' | grep ^exec
       docker exec -d box sh -c 'sleep 0.2; echo detached > f'; docker exec box sh -c 'until [ -s f ]; do sleep 0.05; done; cat f'
       docker kill box; docker wait box; docker exec box id; echo "exit $?"`,
   },
@@ -102,16 +110,16 @@ PY
   {
     name: "health checks report their results and never stop the container",
     script: `since=$(date +%s.%N)
-      status() { until [ "$(docker inspect -f '{{.State.Health.Status}}' c)" = $1 ]; do sleep 0.1; done; }
+      status() { until [ "$(docker inspect -f '{{.State.Health.Status}}' box)" = $1 ]; do sleep 0.1; done; }
       last() { docker inspect -f '{{json (index .State.Health.Log (len (slice .State.Health.Log 1)))}}' box | cut -d, -f3-; }
       docker run -d --init --name box --health-cmd 'sh /check' --health-interval 100ms --health-timeout 1s --health-retries 1 \\
         --health-start-period 1m --health-start-interval 100ms busybox sleep 60 > /dev/null
-      until [ "$(docker inspect -f '{{len .State.Health.Log}}' c)" != 0 ]; do sleep 0.1; done
+      until [ "$(docker inspect -f '{{len .State.Health.Log}}' box)" != 0 ]; do sleep 0.1; done
       docker inspect -f '{{.State.Health.Status}} {{.State.Health.FailingStreak}}' box
       check() { docker exec box sh -c "echo '$1' > /new; mv /new /check"; status $2; last; }
       check 'echo fine' healthy; check 'echo broken >&2; exit 3' unhealthy; check true healthy
       check 'echo slow; exec sleep 9' unhealthy
       docker inspect -f '{{.State.Status}}' box
-      docker events --since $since --until 0s -f container=box -f event=health_status --format '{{.Action}}'`,
+      docker events --since $since --until $(date +%s.%N) -f container=box -f event=health_status --format '{{.Action}}'`,
   },
 ];

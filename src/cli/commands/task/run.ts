@@ -142,7 +142,12 @@ export function runCommand(): Command {
     );
 }
 
-async function run(args: readonly string[], flags: RunFlags, command: Command): Promise<void> {
+async function run(
+  args: readonly string[],
+  flags: RunFlags,
+  command: Command,
+  isOldAgent = false,
+): Promise<void> {
   if (flags.detach === true) command.error(`error: ${NO_DETACHING}`);
   const flagError =
     args.length === 0 && flags.image === undefined && flags.tty !== true
@@ -178,14 +183,14 @@ async function run(args: readonly string[], flags: RunFlags, command: Command): 
   );
   const ports = new PortNotices();
   const isSession = flags.interactive === true || flags.tty === true;
-  const session = isSession ? new RunSession(args, flags) : null;
+  const session = isSession ? new RunSession(args, flags, isOldAgent) : null;
   const task = toTaskRequest(taskId, session?.taskArgs ?? args, flags);
   try {
     const volumeNames = toNamedVolumes(flags).map(({ name }) => name);
     await requireOwnVolumes(framework, volumeNames, flags.master);
     const [outcome] = await runTasks(
       framework,
-      [{ ...task, ...toContainerFields(flags, terminalWindow(flags)) }],
+      [{ ...task, ...toContainerFields(flags, terminalWindow(flags), session?.hasTaskInput) }],
       {
         attemptsMax: 1,
         relaunchPreempted: false,
@@ -210,6 +215,10 @@ async function run(args: readonly string[], flags: RunFlags, command: Command): 
       },
     );
     await output.finish();
+    if (outcome !== undefined && session?.needsNestedSession(outcome.status) === true) {
+      interruption.end();
+      return await run(args, flags, command, true);
+    }
     if (outcome !== undefined && session?.hasStarted !== true && EXIT_STATES.has(outcome.status.state))
       onUpdate(outcome.status, output);
     const code = (await session?.code()) ?? null;
@@ -255,11 +264,12 @@ function handleInterrupts(
   framework: Framework,
   taskId: string,
   teardown: () => Promise<void>,
-): { launched(): void } {
+): { launched(): void; end(): void } {
   let isLaunched = false;
   const kill = (): void => void framework.kill(taskId).catch(() => undefined);
+  const end = (): void => void process.off("SIGINT", interrupt).off("SIGTERM", interrupt);
   const interrupt = (): void => {
-    process.off("SIGINT", interrupt).off("SIGTERM", interrupt);
+    end();
     if (!isLaunched) {
       void teardown();
       return;
@@ -271,6 +281,7 @@ function handleInterrupts(
   };
   process.on("SIGINT", interrupt).on("SIGTERM", interrupt);
   return {
+    end,
     launched() {
       isLaunched = true;
     },

@@ -7,13 +7,13 @@ import { LogPrinter } from "./log-printer.ts";
 
 const OUTPUT_POLL_MS = 200;
 
-/** Polls the task's output while it runs, and copies the rest when it exits. */
+/** Follows the task's output while it runs, and copies the rest when it exits. */
 export class TaskOutput {
   private readonly taskId: string;
   private sandbox: SandboxAddress | undefined;
   private following: Promise<void> | undefined;
   private wake: () => void = () => undefined;
-  private isFinished = false;
+  private readonly finished = new AbortController();
   private readonly reader: TaskLogReader;
   /** The last connection error, or null if the agent responded. */
   private connectionError: string | null = null;
@@ -40,7 +40,7 @@ export class TaskOutput {
   }
 
   async finish(): Promise<void> {
-    this.isFinished = true;
+    this.finished.abort();
     this.wake();
     await this.following;
     await this.copy();
@@ -52,9 +52,10 @@ export class TaskOutput {
 
   /** Copies run sequentially so that no output is duplicated. */
   private async poll(): Promise<void> {
-    while (!this.isFinished) {
-      await this.copy();
-      if (!this.isFinished) await this.pause();
+    const { signal } = this.finished;
+    while (!signal.aborted) {
+      await this.copy(signal);
+      if (!signal.aborted) await this.pause();
     }
   }
 
@@ -68,10 +69,10 @@ export class TaskOutput {
     });
   }
 
-  private async copy(): Promise<void> {
+  private async copy(followUntil?: AbortSignal): Promise<void> {
     if (this.sandbox === undefined) return;
     try {
-      await this.reader.copy(this.sandbox);
+      await this.reader.copy(this.sandbox, followUntil);
       this.connectionError = null;
     } catch (error) {
       // The agent is unreachable. The next poll or `finish` copies the rest.
