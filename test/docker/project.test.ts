@@ -25,6 +25,7 @@ const visitSoon = (host?: string) => eventually("the application", () => visit(h
 const visitsIn = (page: string) => Number(/visit (\d+)/.exec(page)?.[1]);
 const startTimes = () =>
   run("docker inspect --format '{{.Name}} {{.State.StartedAt}}' $(docker compose ps -q)");
+const healthLog = () => run("docker inspect --format '{{json .State.Health.Log}}' $(docker compose ps -q db)");
 
 async function machinesWith(pattern: string): Promise<Machine[]> {
   const lines = (await run("tepui ps")).split("\n").filter((line) => line.match(pattern));
@@ -71,7 +72,22 @@ test("the containers keep running when the framework, the leading master and an 
     await cluster.start(machine, daemon);
     await eventually("the Engine API", () => run("docker compose exec db true"), RECOVERY_TIMEOUT_MS);
     expect(await startTimes()).toBe(before);
+    const checks = await healthLog();
+    await eventually("the next health check", async () => (await healthLog()) !== checks);
   }
+});
+
+test("an attached client loses neither input nor output while the agent is down", async () => {
+  const attached = run(`{ echo one; until [ -e ~/agent-down ]; do sleep 0.1; done; echo two; } |
+    docker run -i --name echoing busybox cat`);
+  await eventually("the first line", async () => (await run("docker logs echoing")) === "one\n");
+  const machine = assertDefined((await machinesWith("echoing"))[0], "the container's machine");
+  await expect(run("docker exec --privileged echoing true")).rejects.toThrow("privileged");
+  await cluster.kill(machine, "agent");
+  await run("touch ~/agent-down");
+  await cluster.start(machine, "agent");
+  expect(await attached).toBe("one\ntwo\n");
+  await run("docker rm echoing");
 });
 
 test("a change recreates only its service, and the data survives docker compose down", async () => {

@@ -107,6 +107,7 @@ export const AGENT_DOCS: RouteDocs<AgentRoute> = {
       stderr: [INTEGER, "The offset in `stderr` at which to continue."],
       since: [INTEGER, "Omit output from before this time, in milliseconds since the epoch."],
       tail: [INTEGER, "Return only this many lines from the end of each stream."],
+      follow: [STRING, "With `true`, continue until the container has exited and all its output is sent."],
     },
   }),
   "POST /tepui/v1/agent/container/signal": ok(

@@ -60,6 +60,13 @@ test.concurrent("retains 2 MB of 60 MB with max-size=1m and max-file=2, while te
   expect((await download.text()) === stdout).toBe(true);
 });
 
+test.concurrent("run -i gives a container's own process the input and its end", async () => {
+  const task = run("piped", [...image("container"), "-i"], "cat; echo $$; exit 4");
+  task.child.stdin?.end(numbers(1, 100_000));
+  const { code, stdout } = await task.ended;
+  expect([code, stdout === `${numbers(1, 100_000)}1\n`]).toEqual([4, true]);
+});
+
 test.concurrent.each(KINDS)("prints both streams of a %s in order, with timestamps", async (kind) => {
   const name = `order-${kind}`;
   const task = run(name, image(kind), `echo a; ${waitFor("b")}; echo b >&2; ${waitFor("c")}; echo c`);

@@ -81,6 +81,38 @@ describe("containerd", () => {
     await watched.runtime.stop();
   });
 
+  test("keeps stdin open across clients and an agent restart until it is closed", async () => {
+    const first = await startWatched(makeRuntime(plan()));
+    const spec = await workspace.spec({ image, hasInput: true, argv: ["/bin/sh", "-c", "cat; echo end >&2"] });
+    const { pid } = await first.runtime.launch(spec);
+    first.runtime.terminalInput?.(spec.id, pid)?.stdin.end("one\n");
+    await eventually(async () => (await readOutput(spec, "stdout")) === "one\n");
+    await first.runtime.stop();
+    const { runtime, exitOf } = await startWatched(makeRuntime(plan()));
+    await runtime.recover(spec.id);
+    const input = runtime.terminalInput?.(spec.id, pid);
+    input?.stdin.end("two\n");
+    await input?.close?.();
+    expect(await exitOf(spec.id)).toMatchObject({ waitStatus: 0 });
+    expect([await readOutput(spec, "stdout"), await readOutput(spec, "stderr")]).toEqual(["one\ntwo\n", "end\n"]);
+    await runtime.remove(spec.id);
+    await runtime.stop();
+  });
+
+  test("gives an exec its own directory and capabilities, and retains its last output for a late reader", async () => {
+    const { runtime, exitOf } = await startWatched(makeRuntime(plan()));
+    const outer = await workspace.spec({ image, argv: ["/bin/sleep", "1000"] });
+    await runtime.launch(outer);
+    const script = "pwd; hostname other && hostname; head -c 250000 /dev/zero";
+    const inner = await workspace.spec({ image, argv: ["/bin/sh", "-c", script], inside: outer.id });
+    await runtime.launch({ ...inner, workingFolder: "/bin", hasAllCapabilities: true, io: { terminal: null } });
+    await exitOf(inner.id);
+    const output = Buffer.concat((await runtime.streams?.(inner.id)?.stdout.toArray()) ?? []);
+    expect([output.toString("utf8", 0, 11), output.length]).toEqual(["/bin\nother\n", 250_011]);
+    for (const { id } of [inner, outer]) await runtime.remove(id);
+    await runtime.stop();
+  });
+
   test("mounts the sandbox as working directory and hides the host's files", async () => {
     const watched = await startWatched(makeRuntime(plan()));
     const spec = await workspace.spec({

@@ -20,6 +20,7 @@ const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
   CONTAINER_NAME_CHARACTERS_MAX: "frameworks/docker/core/state.test.ts",
   DOCKER_CONNECTIONS_MAX: "frameworks/docker/server/http.test.ts",
   DOCKER_CONTAINERS_MAX: "frameworks/docker/core/lifecycle.test.ts",
+  DOCKER_EXECS_MAX: "frameworks/docker/streams/execs.test.ts",
   DOCKER_OBJECT_CHARACTERS_MAX: "frameworks/docker/core/state.test.ts",
   DOCKERFILE_BYTES_MAX: "frameworks/docker/build/dockerfile.test.ts",
   EXPANDED_CHARACTERS_MAX: "frameworks/docker/build/dockerfile.test.ts",
