@@ -25,7 +25,8 @@ const visitSoon = (host?: string) => eventually("the application", () => visit(h
 const visitsIn = (page: string) => Number(/visit (\d+)/.exec(page)?.[1]);
 const startTimes = () =>
   run("docker inspect --format '{{.Name}} {{.State.StartedAt}}' $(docker compose ps -q)");
-const healthLog = () => run("docker inspect --format '{{json .State.Health.Log}}' $(docker compose ps -q db)");
+const healthLog = () =>
+  run("docker inspect --format '{{json .State.Health.Log}}' $(docker compose ps -q db)");
 
 async function machinesWith(pattern: string): Promise<Machine[]> {
   const lines = (await run("tepui ps")).split("\n").filter((line) => line.match(pattern));

@@ -3,7 +3,7 @@ import type { Case } from "../case.ts";
 
 /** Runs a program in a pseudo-terminal of 30 × 100, and types each of its arguments once the output has the one before. */
 const TYPIST = `cat > typist.py <<'PY'
-import fcntl, os, pty, struct, sys, termios
+import fcntl, os, pty, select, signal, struct, sys, termios
 command, *steps = sys.argv[1:]
 pid, terminal = pty.fork()
 if pid == 0:
@@ -12,6 +12,8 @@ if pid == 0:
 seen = b""
 def read():
     global seen
+    # The CLI misses a resize that comes before it has installed its handler.
+    while seen and not select.select([terminal], [], [], 0.2)[0]: os.kill(pid, signal.SIGWINCH)
     try: seen += os.read(terminal, 65536); return True
     except OSError: return False
 for prompt, keys in zip(steps[::2], steps[1::2]):
@@ -22,7 +24,7 @@ while read(): pass
 print(seen, "exit", os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]))
 PY
 `;
-const UNTIL_RESIZED = 'until [ "$(stty size)" = "40 120" ]; do sleep 0.05; done';
+const untilSize = (size: string) => `until [ "$(stty size 2>&1)" = "${size}" ]; do sleep 0.05; done`;
 
 export const cases: Case[] = [
   {
@@ -50,11 +52,11 @@ export const cases: Case[] = [
     name: "terminals have the client's size, follow a resize, and can be detached from",
     script: `${TYPIST}
       cat > session <<'SH'
-stty size; read line; echo "got $line"; ${UNTIL_RESIZED}; echo resized; read line; exit 5
+${untilSize("30 100")}; stty size; read line; echo "got $line"; ${untilSize("40 120")}; echo resized; read line; exit 5
 SH
-      $PYTHON typist.py 'docker run -it --name box --detach-keys ctrl-a,x busybox sh -c "$(cat session)"' \\
+      timeout -s KILL 20 $PYTHON typist.py 'docker run -it --name box --detach-keys ctrl-a,x busybox sh -c "$(cat session)"' \\
         100 'hi\\r' 'got hi' RESIZE resized '\\x01x'
-      $PYTHON typist.py 'docker exec -it box sh -c "$(cat session)"' 100 'hi\\r' 'got hi' RESIZE resized '\\r'
+      timeout -s KILL 20 $PYTHON typist.py 'docker exec -it box sh -c "$(cat session)"' 100 'hi\\r' 'got hi' RESIZE resized '\\r'
       docker inspect -f '{{.State.Status}}' box; docker logs box | od -c`,
   },
   {
@@ -91,7 +93,7 @@ id = api.exec_create(c.id, ["sh", "-c", "echo out; echo err >&2; exit 2"], user=
 def show():
     found = api.exec_inspect(id); found["Pid"] = found["Pid"] > 0; print(sorted(found.items()))
 show(); print(api.inspect_container(c.id)["ExecIDs"])
-print(api.exec_start(id, demux=True)); show(); print(api.inspect_container(c.id)["ExecIDs"], api.exec_start(id))
+print(api.exec_start(id, demux=True)); show(); print(api.inspect_container(c.id)["ExecIDs"])
 print(c.exec_run("sh -c 'echo out; echo err >&2'", stdout=False))
 for call in (lambda: api.exec_inspect("nope"), lambda: api.exec_create(c.id, []), lambda: c.logs(stdout=False, stderr=False)):
     try: call()

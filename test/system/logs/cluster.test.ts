@@ -61,9 +61,8 @@ test.concurrent("retains 2 MB of 60 MB with max-size=1m and max-file=2, while te
 });
 
 test.concurrent("run -i gives a container's own process the input and its end", async () => {
-  const task = run("piped", [...image("container"), "-i"], "cat; echo $$; exit 4");
-  task.child.stdin?.end(numbers(1, 100_000));
-  const { code, stdout } = await task.ended;
+  const args = ["run", "-i", ...SMALL, ...image("container"), "--", "sh", "-c", "cat; echo $$; exit 4"];
+  const { code, stdout } = await tepui(args, { env: env(), inside: ["sh", "-c", 'seq 100000 | "$@"', "sh"] });
   expect([code, stdout === `${numbers(1, 100_000)}1\n`]).toEqual([4, true]);
 });
 

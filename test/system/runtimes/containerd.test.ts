@@ -83,7 +83,11 @@ describe("containerd", () => {
 
   test("keeps stdin open across clients and an agent restart until it is closed", async () => {
     const first = await startWatched(makeRuntime(plan()));
-    const spec = await workspace.spec({ image, hasInput: true, argv: ["/bin/sh", "-c", "cat; echo end >&2"] });
+    const spec = await workspace.spec({
+      image,
+      hasInput: true,
+      argv: ["/bin/sh", "-c", "cat; echo end >&2"],
+    });
     const { pid } = await first.runtime.launch(spec);
     first.runtime.terminalInput?.(spec.id, pid)?.stdin.end("one\n");
     await eventually(async () => (await readOutput(spec, "stdout")) === "one\n");
@@ -94,7 +98,10 @@ describe("containerd", () => {
     input?.stdin.end("two\n");
     await input?.close?.();
     expect(await exitOf(spec.id)).toMatchObject({ waitStatus: 0 });
-    expect([await readOutput(spec, "stdout"), await readOutput(spec, "stderr")]).toEqual(["one\ntwo\n", "end\n"]);
+    expect([await readOutput(spec, "stdout"), await readOutput(spec, "stderr")]).toEqual([
+      "one\ntwo\n",
+      "end\n",
+    ]);
     await runtime.remove(spec.id);
     await runtime.stop();
   });
@@ -105,7 +112,12 @@ describe("containerd", () => {
     await runtime.launch(outer);
     const script = "pwd; hostname other && hostname; head -c 250000 /dev/zero";
     const inner = await workspace.spec({ image, argv: ["/bin/sh", "-c", script], inside: outer.id });
-    await runtime.launch({ ...inner, workingFolder: "/bin", hasAllCapabilities: true, io: { terminal: null } });
+    await runtime.launch({
+      ...inner,
+      workingFolder: "/bin",
+      hasAllCapabilities: true,
+      io: { terminal: null },
+    });
     await exitOf(inner.id);
     const output = Buffer.concat((await runtime.streams?.(inner.id)?.stdout.toArray()) ?? []);
     expect([output.toString("utf8", 0, 11), output.length]).toEqual(["/bin\nother\n", 250_011]);

@@ -242,7 +242,10 @@ export class ExecProcesses {
 
   async #userOf(user: string, containerId: ContainerId): Promise<OciUser> {
     const { connection, snapshotter } = this.#options.session;
-    const { mounts } = await connection.call(snapshotMounts, { snapshotter, key: containerId });
+    // The snapshot of a writable layer is not named after the container.
+    const { container } = await connection.call(getContainer, { id: containerId });
+    const key = container?.snapshotKey ?? containerId;
+    const { mounts } = await connection.call(snapshotMounts, { snapshotter, key });
     const { uid, gid, groups } = await resolveUser(user, "of the container", mounts);
     return { uid, gid, additionalGids: groups };
   }

@@ -114,7 +114,7 @@ function rethrowLaunchError(error: unknown): never {
   if (!(error instanceof AgentError) || error.status === 503)
     throw new EngineError(503, `the container's agent is unavailable: ${errorMessage(error)}`);
   const [, program, reason] = /cannot run "(.*)" in the image: (.*)/s.exec(error.message) ?? [];
-  const user = /\(unknown-user\).*?["'](.*?)["']/.exec(error.message)?.[1];
+  const user = /has no user "(.*?)"/.exec(error.message)?.[1];
   let message = /OCI runtime exec failed.*/s.exec(error.message)?.[0] ?? error.message;
   if (program !== undefined)
     message = `${RUNC_PREFIX}unable to start container process: exec: "${program}": ${reason}: unknown`;

@@ -4,7 +4,10 @@ import type { Engine } from "../../../../../src/frameworks/docker/engine.ts";
 import type { Container } from "../../../../../src/frameworks/docker/model.ts";
 import { parseExecConfig } from "../../../../../src/frameworks/docker/streams/exec-request.ts";
 import { ExecRegistry } from "../../../../../src/frameworks/docker/streams/execs.ts";
-import { DOCKER_EXEC_RETENTION_MS, DOCKER_EXECS_MAX } from "../../../../../src/frameworks/docker/streams/limits.ts";
+import {
+  DOCKER_EXEC_RETENTION_MS,
+  DOCKER_EXECS_MAX,
+} from "../../../../../src/frameworks/docker/streams/limits.ts";
 import { seededRandom } from "../../../../../src/kernel/random.ts";
 import { VirtualClock } from "../../../agents/rig/virtual-clock.ts";
 
@@ -53,5 +56,7 @@ test.each([
   [{ Cmd: ["a"], Tty: true, ConsoleSize: [1, 65_536] }, "ConsoleSize"],
   [{ Cmd: ["a"], DetachKeys: "shift-q" }, "detach keys"],
 ])("refuses %j", (body, reason) => {
-  expect(() => parseExecConfig(body, container)).toThrow(expect.objectContaining({ status: 400, message: expect.stringContaining(reason) }));
+  expect(() => parseExecConfig(body, container)).toThrow(
+    expect.objectContaining({ status: 400, message: expect.stringContaining(reason) }),
+  );
 });

@@ -1,24 +1,37 @@
 // Docker's rules for health checks.
 import { expect, test } from "vitest";
-import { checkOf, delayBeforeCheck, formatGoDuration, withResult } from "../../../../../src/frameworks/docker/health/rules.ts";
+import {
+  checkOf,
+  delayBeforeCheck,
+  formatGoDuration,
+  withResult,
+} from "../../../../../src/frameworks/docker/health/rules.ts";
 import type { Health } from "../../../../../src/frameworks/docker/model.ts";
 import { assertDefined } from "../../../../../src/kernel/assert.ts";
 
 const SECOND = 1_000_000_000;
 const STARTING: Health = { status: "starting", failingStreak: 0, log: [] };
-const check = assertDefined(checkOf({ Healthcheck: { Test: ["CMD", "ok"], StartPeriod: 10 * SECOND, Retries: 2, Interval: 0 } }), "the check");
+const check = assertDefined(
+  checkOf({ Healthcheck: { Test: ["CMD", "ok"], StartPeriod: 10 * SECOND, Retries: 2, Interval: 0 } }),
+  "the check",
+);
 
 /** @param results exit codes by the second in which the check started */
 function after(results: Readonly<Record<number, number>>): Health {
   return Object.entries(results).reduce(
-    (health, [second, exitCode]) => withResult(check, health, { start: Number(second) * 1_000, end: 0, exitCode, output: "" }, 0),
+    (health, [second, exitCode]) =>
+      withResult(check, health, { start: Number(second) * 1_000, end: 0, exitCode, output: "" }, 0),
     STARTING,
   );
 }
 
 test("runs CMD-SHELL in the image's shell, and nothing for NONE", () => {
   expect(checkOf({ Healthcheck: { Test: ["CMD-SHELL", "a b"] } })?.argv).toEqual(["/bin/sh", "-c", "a b"]);
-  expect(checkOf({ Healthcheck: { Test: ["CMD-SHELL", "a"] }, Shell: ["bash", "-c"] })?.argv).toEqual(["bash", "-c", "a"]);
+  expect(checkOf({ Healthcheck: { Test: ["CMD-SHELL", "a"] }, Shell: ["bash", "-c"] })?.argv).toEqual([
+    "bash",
+    "-c",
+    "a",
+  ]);
   expect(checkOf({ Healthcheck: { Test: ["NONE"] } })).toBeUndefined();
 });
 

@@ -15,7 +15,10 @@ test.each([3, 1_000, 100_000])("splits chunks of up to %i bytes of two interleav
   for (let at = 0; at < output.length; ) {
     const bytes = output.subarray(at, at + between(random, 1, at < 20 ? sizeMax : Math.max(sizeMax, 1_000)));
     at += bytes.length;
-    batches.push(splitter.push({ stream: "stdout", time: at, bytes }), splitter.push({ stream: "stderr", time: at, bytes }));
+    batches.push(
+      splitter.push({ stream: "stdout", time: at, bytes }),
+      splitter.push({ stream: "stderr", time: at, bytes }),
+    );
   }
   const lines = [...batches.flat(), ...splitter.unfinished()];
   for (const name of ["stdout", "stderr"])
