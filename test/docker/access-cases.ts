@@ -32,13 +32,13 @@ export function accessCases(current: () => DockerCluster): void {
     ]);
     const id = await client.run("docker create --name private -e PASSWORD=hunter2 busybox");
     try {
-      expect(await viewer.run("docker ps -a --format '{{.Names}}'")).toBe("private");
+      expect(await viewer.run("docker ps -a --format '{{.Names}}'")).toBe("private\n");
       expect(await viewer.run("docker inspect private")).not.toContain("hunter2");
       for (const command of ["rm private", "logs private", "cp private:/etc/passwd .", "volume create"])
         expect(await viewer.shell(`docker ${command}`)).toMatchObject(denied("Permission denied"));
       for (const other of [outsider, root]) {
         expect(await other.run("docker ps -aq")).toBe("");
-        expect(await other.shell(`docker rm ${id}`)).toMatchObject(denied("No such container"));
+        expect(await other.shell(`docker rm ${id.trim()}`)).toMatchObject(denied("No such container"));
       }
       expect(await outsider.shell("tepui docker context --namespace shop")).toMatchObject({ code: 1 });
       expect(
@@ -59,7 +59,7 @@ export function accessCases(current: () => DockerCluster): void {
     await eventually("the token's access to end", isRefused, REVOCATION_TIMEOUT_MS);
     await rex.run("tepui docker context --remove");
     expect(await rex.run("docker context ls -q; docker context show; find ~/.docker -name '*.pem'")).toBe(
-      "default\ndefault",
+      "default\ndefault\n",
     );
   });
 
@@ -70,7 +70,7 @@ export function accessCases(current: () => DockerCluster): void {
     );
     const anonymous = await client.shell('curl -sk "https://$API_HOST:2376/_ping"');
     expect([anonymous.code === 0, anonymous.stdout]).toEqual([false, ""]);
-    expect(await client.run(`${API}\n"$PYTHON" -c '${STRICT_PYTHON}'`)).toBe("OK");
+    expect(await client.run(`${API}\n"$PYTHON" -c '${STRICT_PYTHON}'`)).toBe("OK\n");
   });
 
   test("every services process serves the API, including streams", async () => {
@@ -79,7 +79,7 @@ export function accessCases(current: () => DockerCluster): void {
       client.run(`export DOCKER_CONFIG=$PWD; tepui docker context --server ${address} > /dev/null
         echo hello | docker run --rm -i busybox sh -c 'cat; echo bye'`),
     );
-    expect(await Promise.all(throughEach)).toEqual(servers.map(() => "hello\nbye"));
+    expect(await Promise.all(throughEach)).toEqual(servers.map(() => "hello\nbye\n"));
   });
 
   test("malformed bodies get a 4xx and create nothing", async () => {
@@ -94,6 +94,6 @@ export function accessCases(current: () => DockerCluster): void {
         done | xargs
       done
       objects | diff before -`);
-    expect(output.split("\n")).toEqual(Array(3).fill("400 400 400 413"));
+    expect(output).toBe("400 400 400 413\n".repeat(3));
   });
 }

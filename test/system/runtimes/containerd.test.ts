@@ -23,6 +23,7 @@ import { makeRuntime } from "./make-runtime.ts";
 import {
   createWorkspace,
   eventually,
+  newContainerId,
   readOutput,
   realClock,
   startWatched,
@@ -63,6 +64,27 @@ describe("containerd", () => {
     workspace = await createWorkspace();
   });
   afterAll(() => workspace.remove());
+
+  test("keeps containers paused across a restart, and resumes them to kill or remove them", async () => {
+    const first = await startWatched(makeRuntime(plan()));
+    const launchPaused = async () => {
+      const spec = await workspace.spec({ image, argv: ["/bin/sh", "-c", "exec sleep 1000"] });
+      await first.runtime.launch(spec);
+      await first.runtime.controls?.(spec.id)?.pause();
+      return spec;
+    };
+    const [recovered, orphan] = [await launchPaused(), await launchPaused()];
+    await first.runtime.stop();
+    const { runtime, exitOf } = await startWatched(makeRuntime(plan()));
+    await runtime.recover(recovered.id);
+    const exec = { ...recovered, id: newContainerId(), inside: recovered.id, io: { terminal: null } };
+    await expect(runtime.launch(exec)).rejects.toThrow(/paused/);
+    await runtime.signal(recovered.id, "SIGKILL");
+    expect((await exitOf(recovered.id)).waitStatus).toBe(9);
+    for (const { id } of [recovered, orphan]) await runtime.remove(id);
+    expect(await runtime.list()).toEqual([]);
+    await runtime.stop();
+  });
 
   test("prunes unused images and imports them again on demand", async () => {
     const first = await startWatched(makeRuntime(plan()));

@@ -137,7 +137,10 @@ async function setPaused(
 /** A frozen process acts on no signal, with cgroup v1 not even on SIGKILL. */
 async function resumeIfPaused({ session, containers }: RuntimeState, id: ContainerId): Promise<void> {
   const tracked = containers.get(id);
-  if (tracked?.isPaused !== undefined && !tracked.ended)
+  // An earlier agent process may have paused an orphan.
+  if (tracked === undefined)
+    await session.connection.call(resumeTask, { containerId: id }).catch(() => undefined);
+  else if (tracked.isPaused !== undefined && !tracked.ended)
     await setPaused(session, id, tracked, false).catch(() => undefined);
 }
 
