@@ -24,7 +24,9 @@ export function statusText(container: Container, now: number): string {
   const { status, exitCode, health, startedAt = now, finishedAt = now } = container;
   switch (status) {
     case "running": {
-      const note = health?.status === "starting" ? "health: starting" : health?.status;
+      const healthNote = health?.status === "starting" ? "health: starting" : health?.status;
+      // A running container has an error only while its agent is unreachable.
+      const note = container.error === "" ? healthNote : "agent unreachable";
       return `Up ${humanDuration(now - startedAt)}${note === undefined ? "" : ` (${note})`}`;
     }
     case "paused":

@@ -108,7 +108,7 @@ export function stopContainer(step: Step, container: Tracked, request: StopReque
   emit(step, container, "kill", { signal: String(stop.signal) });
   if (killDelayMs === 0 && home !== undefined)
     call(step, { kind: "kill", taskId: task.id, agentId: home.agentId, graceSeconds: stop.graceSeconds });
-  return task.isUnreachable ? unreachableRefusal(container) : "pending";
+  return task.isUnreachable ? deferredStop(container) : "pending";
 }
 
 /** A launch in progress is killed. The goal is given up when its task has ended. */
@@ -122,7 +122,12 @@ function cancelGoal(step: Step, container: Tracked): Progress {
   const stop = { cause: "kill", signal: SIGKILL, killAt: step.nowMs, graceSeconds: 0 } as const;
   save(step, container, { task: { ...task, stop, isStoppedByUser: true } });
   call(step, { kind: "kill", taskId: task.id, agentId: home.agentId, graceSeconds: 0 });
-  return task.isUnreachable ? unreachableRefusal(container) : "pending";
+  return task.isUnreachable ? deferredStop(container) : "pending";
+}
+
+function deferredStop(container: Tracked): Refusal {
+  const { status, message } = unreachableRefusal(container);
+  return { status, message: `${message}; the container will be stopped when the agent returns` };
 }
 
 export function unreachableRefusal({ home }: Tracked): Refusal {
