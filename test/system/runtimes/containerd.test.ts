@@ -132,7 +132,7 @@ describe("containerd", () => {
     const { runtime, exitOf } = await startWatched(makeRuntime(plan()));
     const outer = await workspace.spec({ image, argv: ["/bin/sleep", "1000"] });
     await runtime.launch(outer);
-    const script = "pwd; hostname other && hostname; head -c 250000 /dev/zero";
+    const script = "pwd; grep CapEff /proc/self/status; head -c 250000 /dev/zero";
     const inner = await workspace.spec({ image, argv: ["/bin/sh", "-c", script], inside: outer.id });
     await runtime.launch({
       ...inner,
@@ -142,9 +142,10 @@ describe("containerd", () => {
     });
     await exitOf(inner.id);
     const output = Buffer.concat((await runtime.streams?.(inner.id)?.stdout.toArray()) ?? []);
-    expect([output.toString("utf8", 0, 11), output.length]).toEqual(["/bin\nother\n", 250_011]);
     for (const { id } of [inner, outer]) await runtime.remove(id);
     await runtime.stop();
+    const all = /CapBnd:(.*)/.exec(await readFile("/proc/self/status", "utf8"))?.[1];
+    expect(output.subarray(0, -250_000).toString()).toBe(`/bin\nCapEff:${all}\n`);
   });
 
   test("mounts the sandbox as working directory and hides the host's files", async () => {
