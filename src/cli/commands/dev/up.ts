@@ -27,6 +27,8 @@ import { webUiUrl } from "./web-ui-address.ts";
 
 /** The services port is relative to the base port, so that several clusters can run on one machine. */
 const SERVICES_PORT_OFFSET = DEFAULT_PORTS.services - DEFAULT_PORTS.api;
+/** Leaves 8080 to `docker run -p 8080:80`. */
+const SERVICES_PORT_OFFSET_WITH_DOCKER = 9;
 /** The cluster is usable without the services, so it is reported as ready after this time regardless. */
 const SERVICES_TIMEOUT_MS = 30_000;
 const SERVICES_POLL_MS = 50;
@@ -68,7 +70,7 @@ const settings: readonly Setting[] = [
   {
     flags: "--services-port <p>",
     description: "port of the services API (Marathon's REST API)",
-    defaultText: `--port plus ${SERVICES_PORT_OFFSET}, normally ${DEFAULT_PORTS.services}`,
+    defaultText: `--port plus ${SERVICES_PORT_OFFSET}, normally ${DEFAULT_PORTS.services}; plus ${SERVICES_PORT_OFFSET_WITH_DOCKER} with --docker`,
     parse: parsePort,
   },
   { flags: "--no-services", description: "do not start the scheduler for services and jobs" },
@@ -291,7 +293,8 @@ async function waitForResponse(url: string): Promise<void> {
 async function chooseServicesPort(flags: UpFlags): Promise<number | undefined> {
   // With --once, the cluster stops before the services could be used.
   if (!flags.services || flags.once === true) return undefined;
-  const port = flags.servicesPort ?? flags.port + SERVICES_PORT_OFFSET;
+  const offset = flags.docker === true ? SERVICES_PORT_OFFSET_WITH_DOCKER : SERVICES_PORT_OFFSET;
+  const port = flags.servicesPort ?? flags.port + offset;
   if (await isPortFree("127.0.0.1", port)) return port;
   if (clusterNetworkFlag(flags) !== undefined)
     throw new Error(`port ${port} for the services API is in use; choose another with --services-port`);

@@ -1,0 +1,16 @@
+// What the Engine API does only on a cluster, and dockerd therefore cannot be compared with.
+import { afterAll, beforeAll, describe } from "vitest";
+import { accessCases } from "./access-cases.ts";
+import { buildCases } from "./build-cases.ts";
+import { type DockerCluster, startDockerCluster } from "./cluster.ts";
+
+let cluster: DockerCluster;
+
+beforeAll(async () => {
+  cluster = await startDockerCluster();
+  await cluster.client.run("docker pull busybox");
+});
+afterAll(() => cluster?.destroy());
+
+describe("access", () => accessCases(() => cluster));
+describe("builds", () => buildCases(() => cluster));
