@@ -29,7 +29,6 @@ const PENDING_ROWS_MAX = 5;
 
 export function OverviewPage() {
   const { data, error } = useView<Overview>("overview");
-  const pending = useView<PendingView>("waiting").data;
   if (data === null) return <Loading error={error} />;
   const { total, used, offered, leader } = data;
   return (
@@ -42,13 +41,14 @@ export function OverviewPage() {
       </header>
       <ErrorMessage error={error} />
       <div className="cards">
-        <article className={pending !== null && pending.total > 0 ? "wide alert" : "wide"}>
-          <h2>Pending workloads</h2>
-          {pending?.total === 0 && <p className="muted">No pending workloads.</p>}
-          <PendingList rows={pending?.rows.slice(0, PENDING_ROWS_MAX) ?? []} />
-          {pending !== null && pending.total > PENDING_ROWS_MAX && (
-            <Link page="why">View all {formatNumber(pending.total)}</Link>
-          )}
+        <PendingWorkloads />
+        <article>
+          <h2>Tasks</h2>
+          <StateCounts page="tasks" counts={data.tasks} emptyMessage="No active tasks." />
+        </article>
+        <article>
+          <h2>Agents</h2>
+          <StateCounts page="agents" counts={data.agents} emptyMessage="No agents." />
         </article>
         <article className="wide">
           <h2>Resources</h2>
@@ -58,18 +58,22 @@ export function OverviewPage() {
             <UsageBar label="GPUs" used={used.gpus} offered={offered.gpus} total={total.gpus} />
           )}
         </article>
-        <article>
-          <h2>Tasks</h2>
-          <StateCounts page="tasks" counts={data.tasks} emptyMessage="No active tasks." />
-        </article>
-        <article>
-          <h2>Agents</h2>
-          <StateCounts page="agents" counts={data.agents} emptyMessage="No agents." />
-        </article>
         <TopFrameworks total={total} />
         <RecentEvents />
       </div>
     </section>
+  );
+}
+
+function PendingWorkloads() {
+  const { data } = useView<PendingView>("waiting");
+  if (data === null || data.total === 0) return null;
+  return (
+    <article className="wide alert">
+      <h2>Pending workloads</h2>
+      <PendingList rows={data.rows.slice(0, PENDING_ROWS_MAX)} />
+      {data.total > PENDING_ROWS_MAX && <Link page="why">View all {formatNumber(data.total)}</Link>}
+    </article>
   );
 }
 
