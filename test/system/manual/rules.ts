@@ -38,6 +38,10 @@ export const RULES: readonly Rule[] = [
     command: /^tepui kubernetes |^helm |^kubectl /,
     skip: "needs Kubernetes; `npm run test:kubernetes` runs it",
   },
+  {
+    command: /^tepui docker |^docker |^export DOCKER_BUILDKIT|--allow user-namespaces/,
+    skip: "needs Docker's clients; `npm run test:docker` runs it",
+  },
   { command: /^tepui service run web .*--cpus 0\.1 -p 80$/, skip: "part of the Kubernetes example" },
   { command: /^tepui namespace create |^tepui tokens create .*--namespace/, admin: true, last: 1 },
   // An unused guarantee would keep the later examples from getting offers.
