@@ -9,6 +9,8 @@ import { reportAttachments } from "./networks/events.ts";
 import { DockerNetworks } from "./networks/networks.ts";
 import { PublishedPorts, type Publishing } from "./ports/ports.ts";
 import { ExecRegistry } from "./streams/execs.ts";
+import { followApps } from "./swarm/follow-apps.ts";
+import { DockerServices } from "./swarm/services.ts";
 import { DockerVolumes } from "./volumes/volumes.ts";
 
 type Parts = Omit<Engine, keyof EngineBase>;
@@ -29,11 +31,13 @@ export function assemble(
     images: createImages(engine),
     networks: new DockerNetworks(engine),
     ports: new PublishedPorts(engine, publishing),
+    services: new DockerServices(engine),
     volumes: new DockerVolumes(engine, new NamedVolumes({ masters: base.masters, platform: base.platform })),
   } satisfies Partial<Parts>);
   // Background work that uses other parts starts here.
   engine.containers.watch((before, after) => reportAttachments(engine, before, after));
   monitorHealth(engine);
   removeAbandonedBuilders(engine);
+  followApps(engine);
   return engine;
 }

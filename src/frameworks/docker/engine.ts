@@ -7,6 +7,7 @@ import type { UserRequest } from "../../kernel/user-request.ts";
 import type { AgentClient } from "../sdk/agent/client.ts";
 import type { Images as ClusterImages } from "../sdk/images.ts";
 import type { Platform } from "../sdk/platform.ts";
+import type { LocalServicesApi } from "../services/api/server.ts";
 import type { NamespaceCache } from "../services/store/namespace-cache.ts";
 import type { ContainerConfig } from "./containers/api-types.ts";
 import type { Caller } from "./http/route.ts";
@@ -21,6 +22,7 @@ import type {
 } from "./model.ts";
 import type { Network, NetworkRequest } from "./networks/model.ts";
 import type { Execs } from "./streams/model.ts";
+import type { SwarmServices } from "./swarm/model.ts";
 import type { Volume, VolumeSpec } from "./volumes/model.ts";
 
 /** What every part is built from. */
@@ -31,6 +33,7 @@ export interface EngineBase {
   readonly random: Random;
   readonly logger: Logger;
   readonly namespaces: NamespaceCache;
+  readonly servicesApi: LocalServicesApi;
   readonly events: Events;
   readonly agents: Agents;
   /** Sends requests to agents with the identity of the process. */
@@ -50,6 +53,7 @@ export interface Engine extends EngineBase {
   readonly networks: Networks;
   readonly volumes: Volumes;
   readonly ports: Ports;
+  readonly services: SwarmServices;
 }
 
 /** JSON values in the store under `KIND/NAMESPACE/KEY`. Reads see a write at once. */

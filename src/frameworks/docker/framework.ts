@@ -9,6 +9,7 @@ import type { AgentClient } from "../sdk/agent/client.ts";
 import { connectToAgents } from "../sdk/agent/connect.ts";
 import type { KeyStore, StoreEntry } from "../sdk/index.ts";
 import type { Platform } from "../sdk/platform.ts";
+import type { LocalServicesApi } from "../services/api/server.ts";
 import type { NamespaceCache } from "../services/store/namespace-cache.ts";
 import { assemble } from "./assemble.ts";
 import { DockerCore } from "./core/driver.ts";
@@ -36,6 +37,7 @@ export interface DockerFrameworkOptions {
   readonly logger: Logger;
   readonly namespaces: NamespaceCache;
   readonly publishing: Publishing;
+  readonly servicesApi: LocalServicesApi;
   readonly diagnoseDemand: DiagnoseDemand;
 }
 
@@ -70,6 +72,7 @@ function startTerm(
   const view = new ContainerView(stored.containers, logger);
   const base: EngineBase = {
     ...{ masters, platform, clock, random, logger, namespaces, agentClient },
+    servicesApi: options.servicesApi,
     events: createEventLog(clock),
     agents: cachedAgents(() => fetchAgents(masters, platform), clock),
     signal: term.signal,

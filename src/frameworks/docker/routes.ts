@@ -9,6 +9,7 @@ import { lifecycleRoutes } from "./lifecycle/routes.ts";
 import { monitoringRoutes } from "./monitoring/routes.ts";
 import { networkRoutes } from "./networks/routes.ts";
 import { streamRoutes } from "./streams/routes.ts";
+import { swarmRoutes } from "./swarm/routes.ts";
 import { volumeRoutes } from "./volumes/routes.ts";
 
 const groups: readonly (readonly Route[])[] = [
@@ -22,6 +23,7 @@ const groups: readonly (readonly Route[])[] = [
   monitoringRoutes,
   volumeRoutes,
   networkRoutes,
+  swarmRoutes,
 ];
 
 export const engineRoutes: readonly Route[] = groups.flat();

@@ -129,6 +129,8 @@ export interface InstanceTask {
   /** In the order of the definition's ports, with 0 for a port that has no host port. */
   readonly hostPorts: readonly number[];
   readonly ipAddresses: readonly IpAddress[];
+  /** The agent's id of the container. Absent before the first status update. */
+  readonly containerId?: string;
   /** The combined health check result. Absent without health checks and before the first result. */
   readonly health?: Health;
   /** The agent runs the image's HEALTHCHECK. */

@@ -28,7 +28,7 @@ import type { LiveTlsFiles } from "../tls/live-files.ts";
 import { packageVersion } from "../version.ts";
 
 export interface DockerHostingOptions
-  extends Pick<DockerFrameworkOptions, "masters" | "platform" | "logger" | "namespaces"> {
+  extends Pick<DockerFrameworkOptions, "masters" | "platform" | "logger" | "namespaces" | "servicesApi"> {
   readonly listeners: DockerListeners;
   /** The host ports that containers may publish. */
   readonly publishedPorts: readonly PortRange[];
@@ -91,6 +91,7 @@ export function hostDocker(options: DockerHostingOptions): DockerHosting {
         dockerFramework({
           diagnoseDemand,
           publishing,
+          servicesApi: options.servicesApi,
           store,
           scheduler,
           masters,

@@ -100,13 +100,14 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     config.docker &&
     (await import("./docker-hosting.ts")).hostDocker({
       ...{ masters, platform, logger, namespaces, authorizer, advertisedHost },
+      servicesApi: { services: () => api.services(), request: (request) => api.request(request) },
       listeners: config.docker,
       builderImage: config.docker.builderImage,
       publishedPorts: config.docker.publishedPorts,
       listenHost: config.listenHost,
       tlsFiles: tls?.files,
     });
-  const api = createServicesApi({
+  const api: ServicesApi = createServicesApi({
     kubernetes,
     docker: docker?.api,
     namespaces,

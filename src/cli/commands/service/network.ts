@@ -91,7 +91,7 @@ export function virtualAddressLines(addresses: readonly VirtualAddressInfo[]): r
 export function virtualAddressNamesOf(definition: Definition): readonly string[] {
   const { id, networks = [], portDefinitions = [], container, containers = [] } = definition;
   const services = networks.flatMap(({ name, labels }) =>
-    name === undefined ? [] : [hostNameOf(id), labels?.[SERVICE_LABEL] ?? []].flat(),
+    name === undefined ? [] : [hostNameOf(id), labels?.[SERVICE_LABEL]?.split(/\s*,\s*/) ?? []].flat(),
   );
   const endpoints = containers.flatMap((each) => each.endpoints ?? []);
   const vips = [...portDefinitions, ...(container?.portMappings ?? []), ...endpoints]

@@ -116,6 +116,11 @@ export class DockerNetworks implements Networks {
           403,
           `error while removing network: network ${name} id ${id} has active endpoints`,
         );
+      const service = this.#engine.services
+        .list(namespace)
+        .find(({ spec }) => spec.TaskTemplate.Networks?.some(({ Target }) => Target === id));
+      if (service !== undefined)
+        throw new EngineError(403, `network ${name} is in use by service ${service.spec.Name}`);
       const request = userRequestOf(caller, "removed network", network.taskNetwork);
       await Promise.all([
         network.isAdopted ? undefined : this.#removed.put(namespace, network.taskNetwork, network),

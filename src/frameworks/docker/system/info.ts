@@ -4,6 +4,7 @@ import { errorMessage } from "../../../kernel/errors.ts";
 import type { Call, Reply } from "../http/route.ts";
 import { API_VERSION, API_VERSION_MIN } from "../http/versions.ts";
 import type { ContainerStatus } from "../model.ts";
+import { swarmInfo } from "../swarm/nodes.ts";
 
 export interface ServerFacts {
   /** Tepui's version. */
@@ -104,16 +105,7 @@ export async function info(facts: ServerFacts, call: Call): Promise<Reply> {
     ServerVersion: DOCKER_VERSION,
     SystemTime: new Date(engine.clock.wallMs()).toISOString(),
     Labels: namespace === "" ? [] : [`tepui.namespace=${namespace}`],
-    Swarm: {
-      NodeID: engine.frameworkId() ?? "",
-      NodeAddr: "",
-      LocalNodeState: "active",
-      ControlAvailable: true,
-      Error: "",
-      RemoteManagers: [],
-      Nodes: agents.length,
-      Managers: engine.masters.length,
-    },
+    Swarm: swarmInfo(engine, agents, facts.hostname),
     Warnings: warnings,
   };
   return { status: 200, body };

@@ -86,6 +86,34 @@ export async function dispatch(
   }
 }
 
+/** A request from another framework of this process, which has authenticated the user. */
+export interface LocalRequest {
+  /** Null if everything is allowed. */
+  readonly rights: Rights | null;
+  readonly method: "GET" | "PUT" | "POST" | "DELETE";
+  readonly path: string;
+  readonly query?: Readonly<Record<string, string>>;
+  readonly body?: object;
+}
+
+export async function dispatchLocal(
+  services: Services,
+  context: ApiContext,
+  { rights, method, path, query, body }: LocalRequest,
+): Promise<Reply> {
+  const match = matchRoute(method, path);
+  if (match.kind !== "found") return URI_NOT_FOUND;
+  const { route, params } = match;
+  const request = {
+    ...{ method, path, params, clientIp: "", origin: "" },
+    query: new URLSearchParams(query),
+    body: Buffer.from(body === undefined ? "" : JSON.stringify(body)),
+  };
+  const current = await withNamespaces(context, route);
+  if (rights === null) return await route.handle(current, request);
+  return await handleAs(rights, { ...current, services }, route, request);
+}
+
 /** A change sees the latest namespaces, and so does `/v2/info`, with which the CLI validates definitions. */
 async function withNamespaces(context: ApiContext, { permission, path }: Route): Promise<ApiContext> {
   const { namespaces: cache, jobs, settings } = context;

@@ -17,7 +17,7 @@ import { type Authorizer, Gate } from "./auth/gate.ts";
 import { eventForMember } from "./auth/member-events.ts";
 import type { Rights } from "./auth/rights.ts";
 import type { ApiContext, ServerInfo } from "./context.ts";
-import { dispatch, type Target, targetOf } from "./dispatch.ts";
+import { dispatch, dispatchLocal, type LocalRequest, type Target, targetOf } from "./dispatch.ts";
 import { type EventFilter, EventHub } from "./event-hub.ts";
 import * as limits from "./limits.ts";
 import { accepts } from "./media-types.ts";
@@ -49,7 +49,15 @@ export interface ServicesApiOptions {
   readonly verbosity?: Verbosity;
 }
 
-export interface ServicesApi {
+/** The API for other frameworks of this process. */
+export interface LocalServicesApi {
+  /** Undefined unless this process is the leader. */
+  services(): Pick<Services, "state" | "listen"> | undefined;
+  /** Validates, authorizes and audits the request like one over HTTP. */
+  request(request: LocalRequest): Promise<Reply>;
+}
+
+export interface ServicesApi extends LocalServicesApi {
   /** Rejects if the port is in use. */
   listen(host: string, port: number): Promise<{ readonly host: string; readonly port: number }>;
   close(): Promise<void>;
@@ -99,6 +107,16 @@ class HttpApi implements ServicesApi {
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
     this.#server.closeAllConnections();
     await closed;
+  }
+
+  services(): Services | undefined {
+    return this.#options.leadership.now().services;
+  }
+
+  async request(request: LocalRequest): Promise<Reply> {
+    const services = this.services();
+    if (services === undefined) return message(503, "This process is not the leader");
+    return await dispatchLocal(services, this.#contextOf(services), request);
   }
 
   /** An unexpected exception is logged and fails only this request, with HTTP 500. */

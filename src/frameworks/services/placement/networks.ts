@@ -1,5 +1,5 @@
 // Apps, pods and jobs on the cluster network: the agents that can run them, and the labels that name them.
-import { isDnsName, SCOPE_LABEL, SERVICE_LABEL } from "../../../contract/cluster-network.ts";
+import { ALIAS_LABEL, isDnsName, SCOPE_LABEL, SERVICE_LABEL } from "../../../contract/cluster-network.ts";
 import { canJoinNetwork, isOnClusterNetwork } from "../../../contract/offered-networks.ts";
 import type { ContainerInfo, Label, NetworkInfo } from "../../../contract/types.ts";
 import type { Network, PathId } from "../definitions/types.ts";
@@ -53,7 +53,7 @@ export function withNetworkIdentity(
 
 /** A scope in the definition replaces the group's. A service name in the definition is an additional name. */
 function withLabels(info: NetworkInfo, { service = "", scope }: NetworkIdentity): NetworkInfo {
-  const own = info.labels?.labels ?? [];
+  const own = (info.labels?.labels ?? []).flatMap(splitNames);
   const hasScope = own.some(({ key }) => key === SCOPE_LABEL);
   const hasService = own.some(({ key, value }) => key === SERVICE_LABEL && value === service);
   const labels: readonly Label[] = [
@@ -62,4 +62,11 @@ function withLabels(info: NetworkInfo, { service = "", scope }: NetworkIdentity)
     ...(hasScope || !isDnsName(scope) ? [] : [{ key: SCOPE_LABEL, value: scope }]),
   ];
   return labels.length === 0 ? info : { ...info, labels: { labels } };
+}
+
+/** A definition cannot repeat a label, so it separates several names with commas. */
+function splitNames(label: Label): readonly Label[] {
+  const { key, value = "" } = label;
+  if (key !== SERVICE_LABEL && key !== ALIAS_LABEL) return [label];
+  return value.split(",").map((name) => ({ key, value: name.trim() }));
 }

@@ -129,11 +129,13 @@ function withStatus(core: Core, task: InstanceTask, status: TaskStatus): Instanc
   const ms = status.timestamp === undefined ? core.nowMs : Math.round(status.timestamp * 1_000);
   const startedAt = task.startedAt ?? (status.state === "TASK_RUNNING" ? ms : undefined);
   const addresses = addressesOf(status);
+  const containerId = status.container_status?.container_id?.value;
   return {
     ...task,
     state: status.state,
     ...(status.message === undefined ? {} : { message: status.message }),
     ...(startedAt === undefined ? {} : { startedAt }),
+    ...(containerId === undefined ? {} : { containerId }),
     ipAddresses: addresses.length === 0 ? task.ipAddresses : addresses,
   };
 }

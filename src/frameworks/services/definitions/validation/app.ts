@@ -122,7 +122,7 @@ export function* validateApp(app: App, roles: Roles, settings: DefinitionSetting
   yield* when(
     app.container?.type === "DOCKER" &&
       countNetworks(app, "container") > 1 &&
-      !networks?.some(({ name }) => name === CLUSTER_NETWORK),
+      !networks?.some(usesClusterNetwork),
     "",
     "may only specify a single container network when using the Docker container engine",
   );
@@ -131,6 +131,11 @@ export function* validateApp(app: App, roles: Roles, settings: DefinitionSetting
   yield* validatePortsForNetworks(app);
   yield* validateRole(role, roles);
   yield* within("/acceptedResourceRoles", validateAppAcceptedRoles(app, role));
+}
+
+/** Only `cluster` and named networks have `tepui.` labels. */
+function usesClusterNetwork({ name, labels = {} }: Network): boolean {
+  return name === CLUSTER_NETWORK || Object.keys(labels).some((key) => key.startsWith("tepui."));
 }
 
 function isDvdi(volume: AppVolume): boolean {

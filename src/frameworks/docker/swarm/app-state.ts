@@ -1,0 +1,57 @@
+// Reads the state of a service from its app.
+import { instancesOf, specOf } from "../../services/api/render/specs.ts";
+import { isServing } from "../../services/core/instances/serving.ts";
+import type { Instance, ServicesState, TaskFailure } from "../../services/model.ts";
+import { SERVICE_ID_LABEL, type Service, type ServiceRecord } from "./model.ts";
+
+/** Docker's default for `UpdateConfig.Monitor`. */
+const MONITOR_NS_DEFAULT = 5e9;
+
+/** Undefined if the app was deleted. */
+export function serviceOf(record: ServiceRecord, state: ServicesState): Service | undefined {
+  const found = state.desired.specs.get(record.appId);
+  if (found?.kind !== "app" || found.definition.labels[SERVICE_ID_LABEL] !== record.id) return undefined;
+  const app = found.definition;
+  const { TaskTemplate, Mode } = record.spec;
+  const image = app.container?.docker?.image ?? record.image;
+  const Image = image === record.image ? TaskTemplate.ContainerSpec.Image : image;
+  const spec = {
+    ...record.spec,
+    Mode: Mode.Global === undefined ? { Replicated: { Replicas: app.instances } } : Mode,
+    TaskTemplate: { ...TaskTemplate, ContainerSpec: { ...TaskTemplate.ContainerSpec, Image } },
+  };
+  return { ...record, spec, image, app, state };
+}
+
+export function isReady(state: ServicesState, instance: Instance): boolean {
+  const spec = specOf(state, instance);
+  return spec !== undefined && isServing(spec, instance);
+}
+
+export function readyInstancesOf({ state, appId }: Service): readonly Instance[] {
+  return instancesOf(state, appId).filter((each) => each.goal === "Running" && isReady(state, each));
+}
+
+/** @param version of the app; versions are timestamps */
+export function isUpToDate({ app }: Service, version: string): boolean {
+  return version >= app.versionInfo.lastConfigChangeAt;
+}
+
+export function isDeploying({ state, appId }: Service): boolean {
+  return [...state.deployments.values()].some(({ after }) => after.has(appId));
+}
+
+/** A failure of a new task during the update, or within `UpdateConfig.Monitor` after it. */
+export function updateFailureOf(service: Service): TaskFailure | undefined {
+  const { update, spec, state, appId } = service;
+  const failure = state.lastFailures.get(appId);
+  if (update === undefined || failure === undefined || !isUpToDate(service, failure.specVersion))
+    return undefined;
+  const until = (update.completedAt ?? Infinity) + (spec.UpdateConfig?.Monitor ?? MONITOR_NS_DEFAULT) / 1e6;
+  return failure.at >= update.startedAt && failure.at <= until ? failure : undefined;
+}
+
+export function needsRollback(service: Service): boolean {
+  const isRequested = service.spec.UpdateConfig?.FailureAction === "rollback";
+  return isRequested && service.update?.rollback === undefined && updateFailureOf(service) !== undefined;
+}

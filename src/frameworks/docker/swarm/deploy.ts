@@ -1,0 +1,85 @@
+// Sends a service's app to the services' API.
+import type { AppDefinition } from "../../services/definitions/types.ts";
+import type { Engine } from "../engine.ts";
+import type { Caller } from "../http/route.ts";
+import { hasStatus } from "../images/catalog.ts";
+import { swarmIdOf } from "./find.ts";
+import { REVISION_LABEL, SERVICE_ID_LABEL, type ServiceRecord } from "./model.ts";
+import { callServices } from "./services-api.ts";
+import { type AppConfig, type AppContext, appConfigOf } from "./spec/app.ts";
+import { volumeMountsOf } from "./spec/container.ts";
+import { upgradeStrategyOf } from "./spec/scheduling.ts";
+import type { ServiceSpec } from "./spec/types.ts";
+
+/** Clients pin images from registries. This pins those that were built or loaded here, so that a new build rolls out. */
+export async function imageOf({ images }: Engine, namespace: string, spec: ServiceSpec): Promise<string> {
+  const name = spec.TaskTemplate.ContainerSpec.Image.trim();
+  if (name.includes("@")) return name;
+  try {
+    const { repoDigests, digest, id, reference } = await images.inspect(namespace, name);
+    if (id.startsWith(name) || id.startsWith(`sha256:${name}`)) return reference;
+    return repoDigests.length === 0 ? `${name}@${digest}` : name;
+  } catch (error) {
+    if (hasStatus(error, 404)) return name;
+    throw error;
+  }
+}
+
+export async function prepareApp(
+  context: AppContext,
+  spec: ServiceSpec,
+  image: string,
+): Promise<{ readonly config: AppConfig; readonly digest: string }> {
+  const config = await appConfigOf(context, spec, image);
+  return { config, digest: swarmIdOf(JSON.stringify([config, spec.TaskTemplate.ForceUpdate], canonical)) };
+}
+
+/** The order of a map's keys has no meaning. */
+function canonical(_: string, value: unknown): unknown {
+  if (typeof value !== "object" || value === null || Array.isArray(value)) return value;
+  return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)));
+}
+
+interface Deployment {
+  /** Undefined if the tasks stay. */
+  readonly config: AppConfig | undefined;
+  /** Absent for a new service. */
+  readonly app?: AppDefinition;
+}
+
+/** As in Swarm, a change supersedes an update in progress. */
+export async function deployApp(
+  engine: Engine,
+  caller: Caller,
+  record: ServiceRecord,
+  { config, app }: Deployment,
+) {
+  const { id, appId, spec, digest, update } = record;
+  const instances = spec.Mode.Replicated?.Replicas ?? app?.instances;
+  const put = (body: object, partialUpdate: string) =>
+    callServices(engine, caller, {
+      method: "PUT",
+      path: `/v2/apps${appId}`,
+      query: { force: "true", partialUpdate },
+      body,
+    });
+  if (config === undefined) return void (instances === app?.instances || (await put({ instances }, "true")));
+  const settings = update?.rollback === undefined ? spec.UpdateConfig : spec.RollbackConfig;
+  const body = {
+    ...config,
+    id: appId,
+    instances,
+    upgradeStrategy: upgradeStrategyOf(settings, instances ?? 1),
+    labels: { ...config.labels, [SERVICE_ID_LABEL]: id, [REVISION_LABEL]: digest },
+  };
+  await (app === undefined
+    ? callServices(engine, caller, { method: "POST", path: "/v2/apps", body })
+    : put(body, "false"));
+  // The records give the volumes their labels. The app works without them.
+  for (const { Source: name, VolumeOptions } of volumeMountsOf(spec.TaskTemplate.ContainerSpec)) {
+    if (name === undefined) continue;
+    await engine.volumes
+      .ensure(caller, { name, labels: VolumeOptions?.Labels ?? {}, options: {} })
+      .catch(() => undefined);
+  }
+}

@@ -1,0 +1,32 @@
+// Synchronizes the services after the scheduler's events, so that published ports follow the instances at once.
+import type { Engine } from "../engine.ts";
+import { SERVICE_SYNC_INTERVAL_MS } from "./limits.ts";
+
+export function followApps({ servicesApi, services, clock, signal }: Engine): void {
+  let unsubscribe: (() => void) | undefined;
+  let isRunning = false;
+  let isStale = false;
+  async function synchronize(): Promise<void> {
+    isStale = true;
+    if (isRunning) return;
+    isRunning = true;
+    while (isStale && !signal.aborted) {
+      // Lets the scheduler finish its batch of events.
+      await new Promise<void>((resolve) => clock.after(0, resolve));
+      isStale = false;
+      await services.synchronize();
+    }
+    isRunning = false;
+  }
+  // The scheduler may become active later than this framework, and not every change has an event.
+  function tick(): void {
+    unsubscribe ??= servicesApi.services()?.listen(() => void synchronize());
+    void synchronize();
+    timer = clock.after(SERVICE_SYNC_INTERVAL_MS, tick);
+  }
+  let timer = clock.after(0, tick);
+  signal.addEventListener("abort", () => {
+    timer.cancel();
+    unsubscribe?.();
+  });
+}

@@ -1,0 +1,10 @@
+// Limits and intervals of Docker's services.
+
+/** Docker's own limit for the names of services. */
+export const SERVICE_NAME_LENGTH = 63;
+/** How often services are compared with their apps when the scheduler reports no event. */
+export const SERVICE_SYNC_INTERVAL_MS = 1_000;
+/** How often `docker service logs --follow` looks for new tasks. */
+export const SERVICE_LOGS_POLL_MS = 500;
+/** How long `docker node ls` shows an agent that is unreachable or was removed. */
+export const DOWN_NODE_RETENTION_MS = 86_400_000;

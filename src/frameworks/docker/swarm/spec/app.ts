@@ -1,0 +1,93 @@
+// Builds the definition of a service's app, without the fields whose change must not replace its tasks.
+import { posix } from "node:path";
+import { IMAGE_HEALTHCHECK_LABEL } from "../../../../contract/image-labels.ts";
+import { EVERY_AGENT_LABEL } from "../../../services/core/run-spec.ts";
+import type { Warn } from "../../containers/request/decode.ts";
+import type { Engine } from "../../engine.ts";
+import type { Caller } from "../../http/route.ts";
+import { configStore, secretPathOf, secretStore } from "../file-stores.ts";
+import { findByReference } from "../find.ts";
+import { environmentOf, healthChecksOf, namedVolumesOf, parametersOf, secondsOf } from "./container.ts";
+import { networksOf } from "./names.ts";
+import { constraintsOf, resourcesOf } from "./scheduling.ts";
+import type { ContainerSpec, Labels, ServiceSpec } from "./types.ts";
+
+export interface AppContext {
+  readonly engine: Engine;
+  readonly caller: Caller;
+  readonly warn: Warn;
+}
+
+export interface AppConfig {
+  readonly labels: Labels;
+  readonly [field: string]: unknown;
+}
+
+/** @param image the reference that the tasks run */
+export async function appConfigOf(context: AppContext, spec: ServiceSpec, image: string): Promise<AppConfig> {
+  const { engine, caller, warn } = context;
+  const { namespace } = caller;
+  const task = spec.TaskTemplate;
+  const { ContainerSpec: container } = task;
+  const [available, agents, secrets, configs] = await Promise.all([
+    engine.networks.list(namespace),
+    engine.agents.list(),
+    secretsOf(context, container),
+    configsOf(context, container),
+  ]);
+  const networks = networksOf(namespace, spec, available);
+  return {
+    args: [...(container.Command?.slice(1) ?? []), ...(container.Args ?? [])],
+    env: environmentOf(container),
+    user: container.User,
+    tty: container.TTY,
+    container: {
+      type: "DOCKER",
+      docker: { image, parameters: parametersOf(task, mayGainPrivileges(context)) },
+      volumes: [...namedVolumesOf(container, warn), ...secrets.map(({ volume }) => volume)],
+    },
+    networks,
+    // Otherwise an app gets a host port.
+    ...(networks[0]?.mode === "host" ? { portDefinitions: [] } : {}),
+    secrets: Object.fromEntries(secrets.map(({ volume, source }) => [volume.secret, { source }])),
+    configs,
+    ...resourcesOf(task),
+    constraints: constraintsOf(task, agents, warn),
+    healthChecks: healthChecksOf(container.Healthcheck, warn),
+    taskKillGracePeriodSeconds: secondsOf(container.StopGracePeriod),
+    backoffSeconds: secondsOf(task.RestartPolicy?.Delay),
+    labels: labelsOf(spec),
+  };
+}
+
+function mayGainPrivileges({ engine, caller }: AppContext): boolean {
+  return engine.namespaces.current.policies.get(caller.namespace)?.root !== "none";
+}
+
+/** A change of an app's labels replaces its tasks, so it gets only those service labels that Tepui reads. */
+function labelsOf({ Labels = {}, Mode, TaskTemplate: { ContainerSpec } }: ServiceSpec): Labels {
+  return {
+    ...ContainerSpec.Labels,
+    ...Object.fromEntries(Object.entries(Labels).filter(([key]) => /^(TEPUI_|traefik\.)/.test(key))),
+    ...(Mode.Global === undefined ? {} : { [EVERY_AGENT_LABEL]: "true" }),
+    ...(ContainerSpec.Healthcheck?.Test?.[0] === "NONE" ? { [IMAGE_HEALTHCHECK_LABEL]: "false" } : {}),
+  };
+}
+
+async function secretsOf(context: AppContext, { Secrets = [] }: ContainerSpec) {
+  const all = Secrets.length === 0 ? [] : await secretStore.list(context);
+  return Secrets.map(({ File, SecretID, SecretName }) => {
+    const { name } = findByReference("secret", all, SecretID ?? SecretName ?? "");
+    const containerPath = posix.resolve("/run/secrets", File?.Name ?? name);
+    return { volume: { containerPath, secret: name }, source: secretPathOf(context.caller.namespace, name) };
+  });
+}
+
+async function configsOf(context: AppContext, { Configs = [] }: ContainerSpec) {
+  const all = await configStore.list(context);
+  return Configs.map(({ File, ConfigID, ConfigName }) => {
+    const { name, data } = findByReference("config", all, ConfigID ?? ConfigName ?? "");
+    const mode = (File?.Mode ?? 0o444).toString(8).padStart(4, "0");
+    return { containerPath: posix.resolve("/", File?.Name ?? name), content: data, encoding: "base64", mode };
+  });
+}
