@@ -104,7 +104,8 @@ export class DockerWorld {
     this.#specs.set(id, spec);
     const { namespace = "", restart: Name = "no", retries: MaximumRetryCount = 0, autoRemove = false } = spec;
     const hostConfig = { AutoRemove: autoRemove, RestartPolicy: { Name, MaximumRetryCount } };
-    const definition = { config: { Image: "busybox", Labels: {} }, hostConfig } as ContainerDefinition;
+    const config = { Image: "busybox", Labels: {} };
+    const definition = { config, hostConfig, mounts: [] } as unknown as ContainerDefinition;
     const record = { id, namespace, name: id, createdBy: null, definition, endpoints: [] };
     return ignorable(this.core.run((step) => operations.createContainer(step, record)));
   }
