@@ -10,7 +10,7 @@ const allowedImports = {
   state: ["access", "allocator"],
   master: ["log", "raft", "state", "allocator"],
   debugger: ["log", "raft", "state", "allocator"],
-  history: ["log", "raft", "state", "allocator", "debugger", "frameworks"],
+  history: ["access", "log", "raft", "state", "allocator", "debugger", "frameworks"],
   api: ["access", "contract", "http", "state", "master", "allocator"],
   agents: ["access", "contract", "http"],
   frameworks: ["contract", "http"],

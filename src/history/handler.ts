@@ -28,6 +28,8 @@ import { roleRows } from "./views/roles.ts";
 import { searchObjects } from "./views/search.ts";
 import { serviceDetail, serviceRows } from "./views/services.ts";
 import type { Inflate } from "./views/store-records.ts";
+import type { Decoders } from "./views/task-status/outcome.ts";
+import { workloadTasks } from "./views/task-status/workload-tasks.ts";
 import { taskDetail, taskList } from "./views/tasks.ts";
 import { parseRolePolicies, whatifView } from "./views/whatif.ts";
 import { type AgentVerdictFormatter, whyBrief } from "./views/why-brief.ts";
@@ -69,7 +71,7 @@ export interface HistoryResponse {
 }
 
 /** Injected functions for parsing, formatting and I/O, which belong to other layers. */
-export interface HistoryDependencies {
+export interface HistoryDependencies extends Decoders {
   /** Returns milliseconds since the epoch, or NaN if the text is not a time. */
   readonly parseTime: (text: string) => number;
   /** Matches tasks by name or ID. */
@@ -77,16 +79,17 @@ export interface HistoryDependencies {
   /** Formats a report as lines of text. */
   readonly formatWhy: (report: Readable<WhyReport>) => readonly string[];
   readonly formatAgentVerdict: AgentVerdictFormatter;
-  readonly inflate: Inflate;
   /** Yields to the event loop. */
   readonly yieldToEventLoop: () => Promise<void>;
 }
 
-const VIEWS: Readonly<Record<string, (state: ClusterState, query: ListQuery, inflate: Inflate) => object>> = {
+const VIEWS: Readonly<
+  Record<string, (state: ClusterState, query: ListQuery, inflate: Inflate, decoders: Decoders) => object>
+> = {
   overview,
   agents: (state, query) => paginate(agentRows(state), query),
   frameworks: (state, query) => paginate(frameworkRows(state), query),
-  tasks: taskList,
+  tasks: (state, query, _inflate, decoders) => taskList(state, query, decoders),
   roles: (state, query) => paginate(roleRows(state), query),
   offers: (state, query) => paginate(offerRows(state), query),
   services: (state, query, inflate) => paginate(serviceRows(state, inflate), query),
@@ -99,13 +102,14 @@ const VIEWS: Readonly<Record<string, (state: ClusterState, query: ListQuery, inf
 };
 /** Views of a single object, by ID. */
 const DETAILS: Readonly<
-  Record<string, (state: ClusterState, id: string, inflate: Inflate) => object | null>
+  Record<string, (state: ClusterState, id: string, inflate: Inflate, decoders: Decoders) => object | null>
 > = {
   waiting: findPendingWorkload,
   agents: agentDetail,
   frameworks: frameworkDetail,
   services: serviceDetail,
   jobs: jobDetail,
+  "workload-tasks": (state, id, _inflate, decoders) => workloadTasks(state, id, decoders),
 };
 const VIEW_NAMES = [...Object.keys(VIEWS), "events", "marks", "span", "whatif", "why"];
 /** Every path that `handleHistoryRequest` serves. */
@@ -144,11 +148,13 @@ export async function handleHistoryRequest(
     return { status: 403, value: "whatif replays the whole cluster, and you may not view all of its tasks" };
   if (view === "whatif") return await whatifSince(historyReader, query, dependencies);
   if (view === "tasks" && ids.length === 2)
-    return await renderAt(historyReader, at, ({ state }) => taskDetail(state, ids[0] ?? "", ids[1] ?? ""));
+    return await renderAt(historyReader, at, ({ state }) =>
+      taskDetail(state, ids[0] ?? "", ids[1] ?? "", dependencies),
+    );
   const detail = ids.length === 1 && Object.hasOwn(DETAILS, view) ? DETAILS[view] : undefined;
   if (detail !== undefined)
     return await renderAt(historyReader, at, ({ state }) =>
-      detail(state, ids[0] ?? "", dependencies.inflate),
+      detail(state, ids[0] ?? "", dependencies.inflate, dependencies),
     );
   const render = ids.length === 0 && Object.hasOwn(VIEWS, view) ? VIEWS[view] : undefined;
   if (render === undefined)
@@ -157,7 +163,7 @@ export async function handleHistoryRequest(
       value: `Unknown view. Available views: ${VIEW_NAMES.join(", ")}`,
     };
   return await renderAt(historyReader, at, ({ state }) =>
-    render(state, parseListQuery(query), dependencies.inflate),
+    render(state, parseListQuery(query), dependencies.inflate, dependencies),
   );
 }
 

@@ -16,6 +16,8 @@ export const MARKS_PER_RESPONSE_MAX = 500;
 export const EVENTS_PER_RESPONSE_MAX = 1_000;
 /** The number of segments that one query searches, newest first. The response says how far back the search went. */
 export const SEGMENTS_SEARCHED_MAX = 10;
+/** The current and previous tasks of a service or job whose output the web UI merges. */
+export const WORKLOAD_TASKS_MAX = 20;
 export const ROWS_PER_RESPONSE_MAX = 1_000;
 export const ROWS_PER_RESPONSE_DEFAULT = 100;
 /** A what-if request simulates at most this many of the newest events, which takes a few seconds. */

@@ -51,6 +51,7 @@ import type { findPendingWorkload, pendingView } from "../../../src/history/view
 import type { roleRows } from "../../../src/history/views/roles.ts";
 import type { searchObjects } from "../../../src/history/views/search.ts";
 import type { serviceDetail, serviceRows } from "../../../src/history/views/services.ts";
+import type { workloadTasks } from "../../../src/history/views/task-status/workload-tasks.ts";
 import type { taskDetail, taskList } from "../../../src/history/views/tasks.ts";
 import type { ReachabilityReport } from "../../../src/http/reachability.ts";
 import type {
@@ -155,6 +156,7 @@ export interface Bodies {
   HistoryFramework: AtPosition<Returned<typeof frameworkDetail>>;
   HistoryTasks: AtPosition<Returned<typeof taskList>>;
   HistoryTask: AtPosition<Returned<typeof taskDetail>>;
+  HistoryWorkloadTasks: AtPosition<Returned<typeof workloadTasks>>;
   HistoryRoles: AtPosition<Page<Item<typeof roleRows>>>;
   HistoryOffers: AtPosition<Page<Item<typeof offerRows>>>;
   HistoryServices: AtPosition<Page<Item<typeof serviceRows>>>;

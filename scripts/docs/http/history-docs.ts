@@ -35,6 +35,10 @@ const VIEW_DOCS: Readonly<Record<string, OperationDoc>> = {
   "services/{id}": view("Get a service", "HistoryService"),
   jobs: list("List jobs", "HistoryJobs"),
   "jobs/{id}": view("Get a job", "HistoryJob"),
+  "workload-tasks/{id}": view(
+    "List the newest tasks of a service or job, and its last failure",
+    "HistoryWorkloadTasks",
+  ),
   waiting: view("List pending workloads", "HistoryPendingList"),
   "waiting/{id}": view("Get a pending service or job", "HistoryPending"),
   maintenance: view("Get the maintenance status", "HistoryMaintenance"),

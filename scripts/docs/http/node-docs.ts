@@ -106,6 +106,7 @@ export const AGENT_DOCS: RouteDocs<AgentRoute> = {
       stdout: [INTEGER, "The offset in `stdout` at which to continue."],
       stderr: [INTEGER, "The offset in `stderr` at which to continue."],
       since: [INTEGER, "Omit output from before this time, in milliseconds since the epoch."],
+      until: [INTEGER, "Omit output from after this time. Cannot be combined with offsets or `follow`."],
       tail: [INTEGER, "Return only this many lines from the end of each stream."],
       follow: [STRING, "With `true`, continue until the container has exited and all its output is sent."],
     },

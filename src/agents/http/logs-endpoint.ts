@@ -22,6 +22,7 @@ import {
   findStart,
   type LogFile,
   type LogQuery,
+  logUntil,
   type OpenLog,
   type OutputChunk,
   readLog,
@@ -33,6 +34,8 @@ interface LogsRequest extends LogQuery {
   readonly path: string;
   readonly streams: readonly LogStream[];
   readonly follows: boolean;
+  /** Milliseconds since the epoch. */
+  readonly until: number | undefined;
 }
 
 const NO_INDEX: LogView = {
@@ -65,7 +68,9 @@ export async function serveLogs(
     const file = files.stdout ?? files.stderr;
     if (file === undefined) return sendText(response, { status: 404, text: LOGS_NOT_FOUND });
     const { view, reload } = await logOf(api.logs, file);
-    await sendLog({ files, view, nowMs: Date.now() }, reload, query.value, response);
+    const log = { files, view, nowMs: Date.now() };
+    const { until } = query.value;
+    await sendLog(until === undefined ? log : logUntil(log, until), reload, query.value, response);
   } finally {
     for (const stream of LOG_STREAMS) await files[stream]?.handle.close();
   }
@@ -137,14 +142,17 @@ function parseQuery(query: URLSearchParams): Result<LogsRequest, string> {
   if (path === "") return err("Expecting 'path=value' in query.\n");
   const streams = LOG_STREAMS.filter((stream) => (query.get("stream") ?? stream) === stream);
   if (streams.length === 0) return err("Expecting 'stream' to be 'stdout' or 'stderr'.\n");
-  const invalid = ["stdout", "stderr", "since", "tail"].find(
+  const invalid = ["stdout", "stderr", "since", "until", "tail"].find(
     (name) => !/^\d{1,16}$/.test(query.get(name) ?? "0"),
   );
   if (invalid !== undefined) return err(`Expecting '${invalid}' to be a non-negative integer.\n`);
   const number = (name: string) => (query.has(name) ? Number(query.get(name)) : undefined);
   const offsets = { stdout: number("stdout") ?? 0, stderr: number("stderr") ?? 0 };
   const follows = query.get("follow") === "true";
-  return ok({ path, streams, follows, offsets, since: number("since"), tail: number("tail") });
+  const until = number("until");
+  if (until !== undefined && (follows || query.has("stdout") || query.has("stderr")))
+    return err("'until' cannot be combined with 'follow' or offsets.\n");
+  return ok({ path, streams, follows, offsets, until, since: number("since"), tail: number("tail") });
 }
 
 /** Follows an output file like followFile, and keeps rotation from overtaking the reader. */

@@ -35,6 +35,18 @@ export interface OutputChunk {
   readonly bytes: Buffer;
 }
 
+/** Returns the log without the lines that were completed after a time, in milliseconds since the epoch. */
+export function logUntil(log: OpenLog, untilMs: number): OpenLog {
+  const shorten = (stream: LogStream): LogFile | undefined => {
+    const file = log.files[stream];
+    if (file === undefined) return undefined;
+    // The part that rotation has discarded must stay before the end, or the file would count as truncated.
+    const end = Math.max(offsetAt(log, stream, file, untilMs + 1), log.view.start[stream]);
+    return { ...file, size: Math.min(file.size, end) };
+  };
+  return { ...log, files: { stdout: shorten("stdout"), stderr: shorten("stderr") } };
+}
+
 export async function findStart(log: OpenLog, query: LogQuery): Promise<LogOffsets> {
   const start = { stdout: 0, stderr: 0 };
   for (const stream of LOG_STREAMS) {

@@ -1,6 +1,7 @@
 // The allowlist of requests that a master proxies for the web UI. The upstream server authorizes them.
 import type { AgentCallName } from "../../contract/calls/agent-calls.ts";
 import type { KnownCallType } from "../../contract/calls/master-calls.ts";
+import { LOGS_PATH } from "../../contract/task-logs.ts";
 import type { MasterCallType } from "../../contract/types.ts";
 
 export type UpstreamKind = "leader" | "agents" | "services";
@@ -36,7 +37,7 @@ const CALLS: Readonly<Record<UpstreamKind, readonly string[]>> = {
 
 const PATHS: Readonly<Record<UpstreamKind, readonly string[]>> = {
   leader: ["GET /tasks", "POST /tepui/v1/can-i"],
-  agents: ["GET /files/download"],
+  agents: ["GET /files/download", `GET ${LOGS_PATH}`],
   services: [],
 };
 

@@ -3,11 +3,13 @@
 
 import type { DiagnosisReport } from "../../frameworks/diagnosis/format.ts";
 import { isTransient } from "../../frameworks/diagnosis/model.ts";
+import { isServing } from "../../frameworks/services/core/instances/serving.ts";
+import type { RunSpec, Instance as StoredInstance } from "../../frameworks/services/model.ts";
 import { groupBy } from "../../kernel/group-by.ts";
 import { asId } from "../../kernel/ids.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { serviceDiagnoser } from "./diagnoses.ts";
-import { type Inflate, readRecords } from "./store-records.ts";
+import { type Inflate, readRecord, readRecords } from "./store-records.ts";
 
 const STORE = "marathon";
 
@@ -40,6 +42,7 @@ interface Instance {
   readonly id: string;
   readonly specId: string;
   readonly specVersion: string;
+  readonly incarnation?: number;
   readonly condition: string;
   readonly goal: string;
   readonly since: number;
@@ -211,7 +214,10 @@ export function serviceDetail(state: ClusterState, id: string, inflate: Inflate)
   return {
     ...row,
     frameworkId: frameworkId ?? null,
-    instances: instanceRows(instances.map((each) => withAgentState(state, each))),
+    instances: instanceRows(instances.map((each) => withAgentState(state, each))).map((each) => ({
+      ...each,
+      isServing: isInstanceServing(state, each.id, inflate),
+    })),
     notShown: Math.max(0, instances.length - INSTANCES_LISTED_MAX),
     deployments: [...readRecords<Deployment>(state, STORE, "deployment/", inflate)]
       .filter(([, deployment]) => affectsService(deployment, id))
@@ -221,6 +227,18 @@ export function serviceDetail(state: ClusterState, id: string, inflate: Inflate)
       .reverse(),
     lastFailure: failure?.[1] ?? null,
   };
+}
+
+/** Whether the instance runs and has passed all health and readiness checks of its version. */
+function isInstanceServing(state: ClusterState, id: string, inflate: Inflate): boolean {
+  const instance = readRecord<StoredInstance>(state, STORE, `instance/${id}`, inflate);
+  const spec = readRecord<RunSpec>(
+    state,
+    STORE,
+    `spec/${instance?.specId}@${instance?.specVersion}`,
+    inflate,
+  );
+  return instance !== undefined && (spec === undefined || isServing(spec, instance));
 }
 
 /** The scheduler learns of a lost agent later than the master does; until then its record of the instance is stale. */
@@ -233,7 +251,7 @@ function withAgentState({ agents }: ClusterState, instance: Instance): Instance 
 }
 
 function instanceRow(instance: Instance) {
-  const { id, condition, goal, since, place, tasks, specVersion } = instance;
+  const { id, condition, goal, since, place, tasks, specVersion, incarnation = 1 } = instance;
   const all = Object.values(tasks);
   const health = all.flatMap((task) => (task.health === undefined ? [] : [task.health.isHealthy]));
   return {
@@ -243,6 +261,7 @@ function instanceRow(instance: Instance) {
     host: place?.host ?? null,
     agentId: place?.agentId ?? null,
     version: specVersion,
+    restarts: Math.max(0, incarnation - 1),
     taskIds: all.map((task) => task.id),
     isHealthy: health.length === 0 ? null : health.every(Boolean),
     message: all.find(({ message = "" }) => message !== "")?.message ?? null,

@@ -40,6 +40,18 @@ export function* readRecords<Value>(
   }
 }
 
+/** Returns undefined if the key has no valid value. */
+export function readRecord<Value>(
+  state: ClusterState,
+  store: string,
+  key: string,
+  inflate: Inflate,
+): Value | undefined {
+  const entry = findStoreByName(state, store)?.entries.get(key);
+  const value = entry && readValue(entry, inflate);
+  return hasFields(value, REQUIRED_FIELDS[key.split("/")[0] ?? ""] ?? []) ? (value as Value) : undefined;
+}
+
 export function findStoreByName({ stores }: ClusterState, name: string): Store | undefined {
   return (
     findStore(stores, { owner: BUILT_IN_PRINCIPAL, name }) ??

@@ -3,6 +3,7 @@ import { isKubernetes } from "../../state/lookups.ts";
 import type { ClusterState, Framework, Task } from "../../state/model.ts";
 import { amountsOf } from "./amounts.ts";
 import { type Cell, type ListQuery, paginateItems } from "./paginate.ts";
+import { type Decoders, outcomeOf, ownerOf } from "./task-status/outcome.ts";
 
 /** A task with the context that its row needs. */
 interface TaskContext {
@@ -24,6 +25,7 @@ const TEXT_FIELDS = {
 } satisfies Readonly<Record<string, (context: TaskContext) => string | null>>;
 const FIELDS = {
   ...TEXT_FIELDS,
+  owner: ({ framework, task }) => ownerOf(framework, task),
   cpus: ({ task }) => amountsOf(task.resources).cpus,
   mem: ({ task }) => amountsOf(task.resources).mem,
   launchedAt: ({ task }) => task.launchedAt,
@@ -36,12 +38,12 @@ export function taskTitle(framework: Framework, { id, wire }: Task): string {
   return typeof wire !== "string" && isKubernetes(framework.spec.name) ? String(wire.name) : id;
 }
 
-export function taskList(state: ClusterState, query: ListQuery) {
+export function taskList(state: ClusterState, query: ListQuery, decoders: Decoders) {
   const fields: Readonly<Record<string, (context: TaskContext) => Cell>> = FIELDS;
   const cell = (context: TaskContext, field: string) =>
     Object.hasOwn(fields, field) ? fields[field]?.(context) : undefined;
   const cells = (context: TaskContext) => Object.values(TEXT_FIELDS).map((read) => read(context));
-  return paginateItems(allTasks(state), query, { cell, cells, row: taskRow });
+  return paginateItems(allTasks(state), query, { cell, cells, row: (context) => taskRow(context, decoders) });
 }
 
 function* allTasks(state: ClusterState): Generator<TaskContext> {
@@ -52,12 +54,15 @@ function* allTasks(state: ClusterState): Generator<TaskContext> {
   }
 }
 
-function taskRow(context: TaskContext) {
-  return Object.fromEntries(Object.entries(FIELDS).map(([name, read]) => [name, read(context)]));
+function taskRow(context: TaskContext, decoders: Decoders) {
+  return {
+    ...Object.fromEntries(Object.entries(FIELDS).map(([name, read]) => [name, read(context)])),
+    ...outcomeOf(context.state, context.framework, context.task, decoders),
+  };
 }
 
 /** Returns null for an unknown task. */
-export function taskDetail(state: ClusterState, frameworkId: string, taskId: string) {
+export function taskDetail(state: ClusterState, frameworkId: string, taskId: string, decoders: Decoders) {
   for (const framework of [...state.frameworks.values(), ...state.completedFrameworks.values()]) {
     if (framework.id !== frameworkId) continue;
     const all = [
@@ -69,7 +74,7 @@ export function taskDetail(state: ClusterState, frameworkId: string, taskId: str
     if (task === undefined) continue;
     const statuses = [...task.statuses, ...(task.unacknowledged === null ? [] : [task.unacknowledged])];
     const history = statuses.map((status) => ({ state: status.state, at: status.at }));
-    return { ...taskRow({ state, framework, task }), history };
+    return { ...taskRow({ state, framework, task }, decoders), history };
   }
   return null;
 }

@@ -1,8 +1,10 @@
 // The decoding and formatting functions that the host provides to history queries.
 import { setTimeout as pause } from "node:timers/promises";
 import { inflateRawSync } from "node:zlib";
+import { decodeStatus } from "../../contract/codec/encoded-status.ts";
 import { taskNameMatcher } from "../../contract/codec/task-name.ts";
 import type { HistoryDependencies } from "../../history/index.ts";
+import { encodedMessageBytes } from "../../kernel/encoded-message.ts";
 import { describeAgent, formatWhyReport } from "../format/why-report.ts";
 
 export const historyQueryHelpers: HistoryDependencies = {
@@ -14,5 +16,11 @@ export const historyQueryHelpers: HistoryDependencies = {
   formatWhy: formatWhyReport,
   formatAgentVerdict: describeAgent,
   inflate: (compressed) => inflateRawSync(Buffer.from(compressed, "base64")).toString("utf8"),
+  decodeStatus({ wire }) {
+    const bytes = typeof wire === "string" ? encodedMessageBytes(wire) : wire;
+    if (!(bytes instanceof Uint8Array)) return bytes;
+    const status = decodeStatus({ bytes, data: null });
+    return status.ok ? status.value : {};
+  },
   yieldToEventLoop: () => pause(0),
 };

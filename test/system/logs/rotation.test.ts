@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { LOG_HOLD_MS, LOG_INDEX_RECORDS_MAX, LOG_ROTATION_MS } from "../../../src/agents/logs/limits.ts";
 import { replaceIndex } from "../../../src/agents/logs/log-index.ts";
-import { findStart, type LogQuery, readLog } from "../../../src/agents/logs/read-log.ts";
+import { findStart, type LogQuery, logUntil, readLog } from "../../../src/agents/logs/read-log.ts";
 import { TaskLogs } from "../../../src/agents/logs/task-logs.ts";
 import { createHostSandboxes } from "../../../src/agents/sandboxes/host-sandboxes.ts";
 import type { LogStream } from "../../../src/contract/task-logs.ts";
@@ -51,14 +51,15 @@ function write(stream: LogStream, text: string, flag = "a"): void {
   logs.view(sandbox);
 }
 
-async function read(query: Partial<LogQuery> = {}): Promise<string> {
+async function read(query: Partial<LogQuery> = {}, untilMs?: number): Promise<string> {
   const openFile = async (stream: LogStream) => {
     const handle = await open(join(sandbox, stream));
     const { size, mtimeMs } = await handle.stat();
     return { handle, size, mtimeMs };
   };
   const files = { stdout: await openFile("stdout"), stderr: await openFile("stderr") };
-  const log = { files, view: logs.view(sandbox), nowMs: clock.wallMs() };
+  const whole = { files, view: logs.view(sandbox), nowMs: clock.wallMs() };
+  const log = untilMs === undefined ? whole : logUntil(whole, untilMs);
   let text = "";
   for await (const { bytes } of readLog(log, await findStart(log, { offsets: {}, ...query }))) text += bytes;
   for (const { handle } of Object.values(files)) await handle.close();
@@ -91,6 +92,9 @@ test("orders the streams and selects by time, lines and offsets", async () => {
   expect(await read({ since: times[3] })).toBe("44\n5\n");
   expect(await read({ since: clock.wallMs() + 1 })).toBe("");
   expect(await read({ tail: 1 })).toBe("44\n5\n");
+  expect(await read({}, times[2])).toBe("1\n2\n3\n");
+  expect(await read({ tail: 1 }, times[3])).toBe("2\n44\n");
+  expect(await read({}, 0)).toBe("");
   expect(await read({ offsets: { stdout: 4, stderr: 4 } })).toBe("44\n");
 });
 
@@ -102,6 +106,7 @@ test("discards whole lines, but not those that a reader still needs", async () =
   logs.exited(id);
   await advanceUntil("rotation up to the limit", () => isDiscardedUpTo(80_000));
   expect(await read()).toBe(LINES.slice(80_000));
+  expect(await read({}, 0)).toBe("");
   expect(await read({ tail: 5_000 })).toBe(LINES.slice(80_000));
 });
 

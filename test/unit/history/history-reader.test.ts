@@ -162,7 +162,8 @@ test("routes requests to views by path", async () => {
           ({ id }) =>
             id === name,
         formatWhy: () => [],
-        formatAgentVerdict: () => "",
+        decodeStatus: () => ({}),
+  formatAgentVerdict: () => "",
         inflate: (packed) => packed,
         yieldToEventLoop: async () => undefined,
         parseTime: Date.parse,

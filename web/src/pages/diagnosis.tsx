@@ -1,27 +1,24 @@
-// Explains why a service or job is not running. The master supplies the text; a crashed task's stderr comes from its agent.
-import { useQuery } from "@tanstack/react-query";
+// Explains why a service or job is not running, and shows its last failure. The master supplies the diagnosis.
 import { useView } from "../api/history.ts";
-import { readFile } from "../task/sandbox-api.ts";
-import { fetchTaskLocation } from "../task/task-location.ts";
+import { formatTimestamp } from "../format.ts";
+import { LastFailure } from "../logs/last-failure.tsx";
+import { useWorkloadTasks, type WorkloadTask } from "../logs/workload-tasks.ts";
 
-interface FailedTask {
-  readonly id: string;
-  readonly agentId: string;
+interface Cause {
+  readonly kind: string;
+  readonly label: string;
+  readonly text: string;
+  readonly task?: { readonly id: string };
+  readonly runId?: string;
+  readonly restarts?: number;
+  readonly nextAttemptAt?: number | null;
 }
 
 export interface Diagnosis {
   readonly kind: "service" | "job" | "container";
   readonly summary: string;
-  readonly causes: readonly {
-    readonly kind: string;
-    readonly label: string;
-    readonly text: string;
-    readonly task?: FailedTask;
-  }[];
+  readonly causes: readonly Cause[];
 }
-
-const STDERR_BYTES_MAX = 2_048;
-const STDERR_LINES_MAX = 5;
 
 /** Matches the CLI's text output. The API keeps the label "health check" for compatibility. */
 export function displayLabel(kind: string, label: string): string {
@@ -29,39 +26,40 @@ export function displayLabel(kind: string, label: string): string {
 }
 
 /** @param name a job ID, or a service ID, which starts with a slash */
-export function DiagnosisNotices({
-  name,
-  frameworkId,
-}: {
-  readonly name: string;
-  readonly frameworkId: string | null;
-}) {
+export function DiagnosisNotices({ name }: { readonly name: string }) {
   const { data } = useView<{ diagnoses: readonly Diagnosis[] }>("diagnoses", { search: name });
+  const workload = useWorkloadTasks(name).data;
   const kind = name.startsWith("/") ? "service" : "job";
   const causes = data?.diagnoses.find((diagnosis) => diagnosis.kind === kind)?.causes ?? [];
-  return causes.map(({ kind: cause, label, text, task }) => (
-    <div className="notice diagnosis" key={cause}>
-      <strong>{displayLabel(cause, label)}:</strong> {text}
-      {cause === "crash-loop" && task !== undefined && frameworkId !== null && (
-        <StderrTail frameworkId={frameworkId} id={task.id} agentId={task.agentId} />
+  const failed = workload?.lastFailure ?? null;
+  const explained = failed === null ? undefined : causes.find((cause) => isExplainedBy(cause, failed));
+  return (
+    <>
+      {causes
+        .filter((cause) => cause !== explained)
+        .map(({ kind: cause, label, text }) => (
+          <div className="notice diagnosis" key={cause}>
+            <strong>{displayLabel(cause, label)}:</strong> {withLocalTimes(text)}
+          </div>
+        ))}
+      {failed !== null && (
+        <LastFailure
+          task={failed}
+          cause={explained ? { ...explained, label: displayLabel(explained.kind, explained.label) } : null}
+          restarts={explained?.restarts ?? workload?.restarts ?? null}
+        />
       )}
-    </div>
-  ));
+    </>
+  );
 }
 
-function StderrTail({ frameworkId, id, agentId }: FailedTask & { readonly frameworkId: string }) {
-  const { data, error } = useQuery({
-    queryKey: ["stderr-tail", frameworkId, id, agentId],
-    queryFn: () => fetchStderrTail(frameworkId, { id, agentId }),
-  });
-  const text = error === null ? data : `stderr is unavailable: ${error.message}`;
-  return text ? <pre>{text}</pre> : null;
+function isExplainedBy({ kind, task, runId, restarts }: Cause, { id }: WorkloadTask): boolean {
+  if (kind === "health-check") return restarts !== 0;
+  return runId === undefined ? task?.id === id : id.includes(`_${runId}.`);
 }
 
-async function fetchStderrTail(frameworkId: string, task: FailedTask): Promise<string> {
-  const { agentId, sandbox } = await fetchTaskLocation({ frameworkId, ...task });
-  const path = `${sandbox}/stderr`;
-  const { size } = await readFile(agentId, path, 0, 0);
-  const { bytes } = await readFile(agentId, path, Math.max(0, size - STDERR_BYTES_MAX), STDERR_BYTES_MAX);
-  return new TextDecoder().decode(bytes).trimEnd().split("\n").slice(-STDERR_LINES_MAX).join("\n");
+function withLocalTimes(text: string): string {
+  return text.replace(/(?<=(?:attempt at|since) )\d{4}-[\d-]+T[\d:]+Z/g, (time) =>
+    formatTimestamp(Date.parse(time)),
+  );
 }

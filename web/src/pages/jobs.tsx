@@ -14,6 +14,7 @@ import {
   formatResource,
   formatTimestamp,
 } from "../format.ts";
+import { WorkloadTabs } from "../logs/workload-tabs.tsx";
 import { useUiLocation } from "../navigation.ts";
 import { DiagnosisNotices } from "./diagnosis.tsx";
 
@@ -117,36 +118,38 @@ export function JobPage({ id }: { readonly id: string }) {
         {at === "" && <JobActions id={id} activeRuns={activeRuns} />}
       </header>
       <ErrorMessage error={error} />
-      <DiagnosisNotices name={id} frameworkId={frameworkId} />
-      <div className="cards">
-        <article>
-          <h2>Definition</h2>
-          <PropertyList
-            items={[
-              ...(description === "" ? [] : [["Description", description] as const]),
-              ["Image or command", <code key="runs">{runs}</code>],
-              ["Schedule", when || "on demand"],
-              ["Resources per task", `${formatResource("cpus", cpus)}, ${formatMemory(mem)}`],
-            ]}
-          />
-        </article>
-        <article>
-          <h2>Completed runs</h2>
-          <ul className="counts">
-            <li>
-              <strong>{formatNumber(succeeded)}</strong> <StateLabel name="succeeded" />
-            </li>
-            <li>
-              <strong>{formatNumber(failed)}</strong> <StateLabel name="failed" />
-            </li>
-          </ul>
-        </article>
-      </div>
-      <h2 className="section-title">Runs</h2>
-      <div className="scroll">
-        {history.length === 0 && <p className="empty">This job has no runs.</p>}
-        {history.length > 0 && <RunTable history={history} frameworkId={frameworkId} />}
-      </div>
+      <WorkloadTabs id={id}>
+        <DiagnosisNotices name={id} />
+        <div className="cards">
+          <article>
+            <h2>Definition</h2>
+            <PropertyList
+              items={[
+                ...(description === "" ? [] : [["Description", description] as const]),
+                ["Image or command", <code key="runs">{runs}</code>],
+                ["Schedule", when || "on demand"],
+                ["Resources per task", `${formatResource("cpus", cpus)}, ${formatMemory(mem)}`],
+              ]}
+            />
+          </article>
+          <article>
+            <h2>Completed runs</h2>
+            <ul className="counts">
+              <li>
+                <strong>{formatNumber(succeeded)}</strong> <StateLabel name="succeeded" />
+              </li>
+              <li>
+                <strong>{formatNumber(failed)}</strong> <StateLabel name="failed" />
+              </li>
+            </ul>
+          </article>
+        </div>
+        <h2 className="section-title">Runs</h2>
+        <div className="scroll">
+          {history.length === 0 && <p className="empty">This job has no runs.</p>}
+          {history.length > 0 && <RunTable history={history} frameworkId={frameworkId} />}
+        </div>
+      </WorkloadTabs>
     </section>
   );
 }

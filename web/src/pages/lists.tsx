@@ -6,6 +6,7 @@ import { Meter } from "../components/meter.tsx";
 import { StateLabel } from "../components/status.tsx";
 import { type Column, Table } from "../components/table.tsx";
 import { formatCount, formatDateTime, formatMemory, formatNumber, formatTime } from "../format.ts";
+import { OwnerLink, type TaskOutcome, TaskState } from "../task/task-state.tsx";
 import type { PendingView } from "./pending.tsx";
 
 const CPU_COLUMN: Column<{ readonly cpus: number }> = {
@@ -25,11 +26,10 @@ const MEMORY_COLUMN: Column<{ readonly mem: number }> = {
   render: ({ mem }) => formatMemory(mem),
 };
 
-interface TaskRow {
+interface TaskRow extends TaskOutcome {
   readonly id: string;
   /** The id, or a pod's name. Older masters omit it. */
   readonly title?: string;
-  readonly state: string;
   readonly frameworkId: string;
   readonly framework: string;
   readonly agentId: string;
@@ -49,7 +49,14 @@ const TASK_COLUMNS: readonly Column<TaskRow>[] = [
       <Link page={`tasks/${encodeURIComponent(frameworkId)}/${encodeURIComponent(id)}`}>{title}</Link>
     ),
   },
-  { field: "state", title: "State", render: ({ state }) => <StateLabel name={state} /> },
+  { field: "state", title: "State", width: 1.9, render: (task) => <TaskState task={task} /> },
+  {
+    field: "owner",
+    title: "Service or job",
+    width: 1.2,
+    isOptional: true,
+    render: ({ owner }) => owner && <OwnerLink owner={owner} />,
+  },
   {
     field: "framework",
     title: "Framework",

@@ -18,8 +18,9 @@ export function InstanceTable({ service }: { readonly service: Service }) {
                 <th>Instance</th>
                 <th>State</th>
                 <th>Agent</th>
+                <th className="number">Restarts</th>
                 <th className="optional">Version</th>
-                <th className="number">Since</th>
+                <th className="number optional">Since</th>
               </tr>
             </thead>
             <tbody>
@@ -38,7 +39,7 @@ export function InstanceTable({ service }: { readonly service: Service }) {
                         ))}
                   </td>
                   <td>
-                    <StateLabel name={item.isHealthy === false ? "unhealthy" : item.state} />
+                    <StateLabel name={instanceState(item)} />
                   </td>
                   <td>
                     {item.agentId === null ? (
@@ -47,8 +48,9 @@ export function InstanceTable({ service }: { readonly service: Service }) {
                       <Link page={`agents/${encodeURIComponent(item.agentId)}`}>{item.host}</Link>
                     )}
                   </td>
+                  <td className="number">{formatNumber(item.restarts)}</td>
                   <td className="optional">{item.version === version ? "latest" : "earlier"}</td>
-                  <td className="number">
+                  <td className="number optional">
                     <time title={formatDateTime(item.since)}>{formatTime(item.since)}</time>
                   </td>
                 </tr>
@@ -60,6 +62,12 @@ export function InstanceTable({ service }: { readonly service: Service }) {
       </div>
     </>
   );
+}
+
+function instanceState({ state, isHealthy, isServing }: Service["instances"][number]): string {
+  if (state !== "running") return state;
+  if (isHealthy === false) return "unhealthy";
+  return isServing ? state : "waiting for checks";
 }
 
 /** The first eight digits of the UUID are enough to tell instances apart. */

@@ -2,11 +2,11 @@
 import { ServiceActions } from "../actions/service-actions.tsx";
 import { useView } from "../api/history.ts";
 import { ErrorMessage, Loading, StateLabel } from "../components/status.tsx";
+import { WorkloadTabs } from "../logs/workload-tabs.tsx";
 import { useUiLocation } from "../navigation.ts";
 import { DiagnosisNotices } from "../pages/diagnosis.tsx";
 import { Definition } from "./definition.tsx";
 import { DeploymentProgress } from "./deployment.tsx";
-import { LastFailure } from "./failure.tsx";
 import { InstanceTable } from "./instances.tsx";
 import { statusName } from "./status.tsx";
 import type { Service } from "./types.ts";
@@ -25,16 +25,17 @@ export function ServicePage({ id }: { readonly id: string }) {
         {at === "" && <ServiceActions service={data} />}
       </header>
       <ErrorMessage error={error} />
-      {deployments.map((item) => (
-        <DeploymentProgress key={item.id} deployment={item} />
-      ))}
-      <DiagnosisNotices name={id} frameworkId={data.frameworkId} />
-      <div className="cards">
-        <Definition service={data} />
-        <LastFailure service={data} />
-      </div>
-      <InstanceTable service={data} />
-      <VersionTable service={data} isLive={at === ""} />
+      <WorkloadTabs id={id}>
+        {deployments.map((item) => (
+          <DeploymentProgress key={item.id} deployment={item} />
+        ))}
+        <DiagnosisNotices name={id} />
+        <div className="cards">
+          <Definition service={data} />
+        </div>
+        <InstanceTable service={data} />
+        <VersionTable service={data} isLive={at === ""} />
+      </WorkloadTabs>
     </section>
   );
 }

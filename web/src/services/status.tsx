@@ -14,8 +14,12 @@ export function InstanceGauge({ row: { wanted, running, unhealthy } }: { readonl
       ? `${formatNumber(running)} running, ${formatNumber(wanted)} desired`
       : `${formatNumber(running)}/${formatNumber(wanted)} running`;
   return (
-    <span className="gauge instances">
-      <Meter label={text} parts={[running]} total={Math.max(wanted, running)} />
+    <span className={unhealthy > 0 ? "gauge instances has-unhealthy" : "gauge instances"}>
+      <Meter
+        label={text}
+        parts={[Math.max(0, running - unhealthy), unhealthy]}
+        total={Math.max(wanted, running)}
+      />
       <span>
         {text}
         {unhealthy > 0 && <span className="unhealthy-count">{formatNumber(unhealthy)} unhealthy</span>}

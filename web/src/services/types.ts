@@ -26,6 +26,9 @@ export interface Service extends ServiceRow {
     readonly agentId: string | null;
     readonly version: string;
     readonly taskIds: readonly string[];
+    readonly restarts: number;
+    /** Whether it has passed all health and readiness checks. */
+    readonly isServing: boolean;
     readonly isHealthy: boolean | null;
     readonly message: string | null;
   }[];
@@ -33,12 +36,6 @@ export interface Service extends ServiceRow {
   readonly notShown: number;
   readonly deployments: readonly Deployment[];
   readonly versions: readonly Version[];
-  readonly lastFailure: {
-    readonly state: string;
-    readonly message: string;
-    readonly host: string;
-    readonly at: number;
-  } | null;
 }
 
 export interface Deployment {

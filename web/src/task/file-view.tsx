@@ -104,9 +104,18 @@ interface LineProps {
 }
 
 function Line({ text, lineId, term }: LineProps) {
-  let index = 0;
   return (
     <div className={term === null ? "line" : "line match"} data-line={lineId}>
+      <LineText text={text} term={term} />
+    </div>
+  );
+}
+
+/** Renders a line with its ANSI styles, and highlights the term. */
+export function LineText({ text, term }: Omit<LineProps, "lineId">) {
+  let index = 0;
+  return (
+    <>
       {parseAnsi(text).map((segment) => {
         const key = index;
         index += segment.text.length;
@@ -117,7 +126,7 @@ function Line({ text, lineId, term }: LineProps) {
         );
       })}
       {"\n"}
-    </div>
+    </>
   );
 }
 

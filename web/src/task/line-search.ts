@@ -24,7 +24,7 @@ export function findLastLine(
   return null;
 }
 
-function toSearchText(line: string): string {
+export function toSearchText(line: string): string {
   const text = line.includes("\u001b")
     ? parseAnsi(line)
         .map((segment) => segment.text)

@@ -11,13 +11,14 @@ type Stream = (typeof STREAMS)[number];
 interface LogsProps {
   readonly taskLocation: TaskLocation;
   readonly isLive: boolean;
+  readonly hasFailed: boolean;
 }
 
-export function Logs({ taskLocation: { agentId, sandbox }, isLive }: LogsProps) {
+export function Logs({ taskLocation: { agentId, sandbox }, isLive, hasFailed }: LogsProps) {
   const [selected, setSelected] = useState<Stream | null>(null);
-  const { data: initial = "stdout" } = useQuery({
-    queryKey: ["initial-stream", agentId, sandbox],
-    queryFn: () => findInitialStream(agentId, sandbox),
+  const { data: initial = hasFailed ? "stderr" : "stdout" } = useQuery({
+    queryKey: ["initial-stream", agentId, sandbox, hasFailed],
+    queryFn: () => findInitialStream(agentId, sandbox, hasFailed),
   });
   const name = selected ?? initial;
   return (
@@ -39,9 +40,9 @@ export function Logs({ taskLocation: { agentId, sandbox }, isLive }: LogsProps) 
   );
 }
 
-/** Returns stderr if the task has written only to stderr. */
-async function findInitialStream(agentId: string, sandbox: string): Promise<Stream> {
+/** Returns stderr if the task has written to it, and has either failed or written nothing else. */
+async function findInitialStream(agentId: string, sandbox: string, hasFailed: boolean): Promise<Stream> {
   const files = await listFiles(agentId, sandbox);
   const sizeOf = (stream: Stream) => files.find(({ name }) => name === stream)?.size ?? 0;
-  return sizeOf("stdout") === 0 && sizeOf("stderr") > 0 ? "stderr" : "stdout";
+  return (hasFailed || sizeOf("stdout") === 0) && sizeOf("stderr") > 0 ? "stderr" : "stdout";
 }

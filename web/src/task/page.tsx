@@ -1,5 +1,6 @@
 // The task details page, with tabs for logs, files and a shell.
 
+import { useState } from "react";
 import { StopTask } from "../actions/task-actions.tsx";
 import { useHistoryQuery, useView } from "../api/history.ts";
 import { useIsOffered } from "../api/identity.ts";
@@ -13,12 +14,12 @@ import { Logs } from "./logs.tsx";
 import { Shell } from "./shell.tsx";
 import { Statistics } from "./statistics.tsx";
 import { type TaskLocation, useTaskLocation } from "./task-location.ts";
+import { extraMessage, OwnerLink, type TaskOutcome } from "./task-state.tsx";
 import "./task.css";
 
-interface Task {
+interface Task extends TaskOutcome {
   readonly id: string;
   readonly title?: string;
-  readonly state: string;
   readonly framework: string;
   readonly frameworkId: string;
   readonly agent: string | null;
@@ -31,7 +32,7 @@ interface Task {
 }
 
 const TABS = [
-  ["", "Overview"],
+  ["overview", "Overview"],
   ["logs", "Logs"],
   ["files", "Files"],
   ["terminal", "Terminal"],
@@ -46,12 +47,18 @@ export function TaskPage({ frameworkId, id }: { readonly frameworkId: string; re
   const path = `tasks/${encodeURIComponent(frameworkId)}/${encodeURIComponent(id)}`;
   const { data, error } = useView<Task>(path);
   if (data === null) return <Loading error={error} />;
-  return <TaskDetails task={data} at={at} />;
+  return <TaskDetails key={data.id} task={data} at={at} />;
 }
 
 function TaskDetails({ task, at }: { readonly task: Task; readonly at: string }) {
   const { page, query } = useUiLocation();
-  const tab = query.show ?? "";
+  // The default tab does not change under the user when the task fails.
+  const [hadFailed] = useState(task.termination?.isFailure === true);
+  const tab =
+    query.show ??
+    (hadFailed && task.termination?.reason !== "launch failed" && task.history.length > 1
+      ? "logs"
+      : "overview");
   const { taskLocation, error } = useTaskLocation(task);
   const isPod = POD_TASK_ID.test(task.id);
   const hasAgentTabs = useIsOffered([["read", "task", task.id]]) && !isPod;
@@ -60,10 +67,11 @@ function TaskDetails({ task, at }: { readonly task: Task; readonly at: string })
     <section>
       <header className="task-header">
         <h1>
-          {task.title ?? task.id} <StateLabel name={task.state} />
+          {task.title ?? task.id} <StateLabel name={task.isUnhealthy ? "unhealthy" : task.state} />
         </h1>
         {taskLocation !== null && !isPod && <StopTask {...task} {...taskLocation} isRunning={isRunning} />}
       </header>
+      <Summary task={task} />
       {isPod && (
         <p className="muted">
           This task only holds the resources of a Kubernetes pod. Use kubectl to read its logs, open a shell
@@ -71,7 +79,7 @@ function TaskDetails({ task, at }: { readonly task: Task; readonly at: string })
         </p>
       )}
       <nav aria-label="Task" className="tabs">
-        {TABS.filter(([name]) => name === "" || hasAgentTabs)
+        {TABS.filter(([name]) => name === "overview" || hasAgentTabs)
           .filter(([name]) => name !== "terminal" || taskLocation?.hasTerminal === true)
           .map(([name, title]) => (
             <Link key={name} page={page} query={{ show: name }} isCurrent={name === tab}>
@@ -79,7 +87,7 @@ function TaskDetails({ task, at }: { readonly task: Task; readonly at: string })
             </Link>
           ))}
       </nav>
-      {tab === "" || !hasAgentTabs ? (
+      {tab === "overview" || !hasAgentTabs ? (
         <Overview task={task} at={at} taskLocation={isRunning && !isPod ? taskLocation : null} />
       ) : (
         <AgentTab
@@ -87,10 +95,30 @@ function TaskDetails({ task, at }: { readonly task: Task; readonly at: string })
           taskLocation={taskLocation}
           error={error}
           isRunning={isRunning}
+          hasFailed={hadFailed}
           isPast={at !== ""}
         />
       )}
     </section>
+  );
+}
+
+/** The task's service or job, and why the task terminated. */
+function Summary({ task: { owner, termination } }: { readonly task: Task }) {
+  const details = termination === null ? [] : [termination.reason, extraMessage(termination)].filter(Boolean);
+  return (
+    <>
+      {owner !== null && (
+        <p className="muted task-owner">
+          Task of the {owner.startsWith("/") ? "service" : "job"} <OwnerLink owner={owner} />
+        </p>
+      )}
+      {details.length > 0 && (
+        <p className={termination?.isFailure ? "notice task-termination" : "muted task-termination"}>
+          <strong>{details[0]}</strong> {details[1]}
+        </p>
+      )}
+    </>
   );
 }
 
@@ -100,11 +128,12 @@ interface AgentTabProps {
   /** Why the task's location could not be loaded. */
   readonly error: string | null;
   readonly isRunning: boolean;
+  readonly hasFailed: boolean;
   readonly isPast: boolean;
 }
 
 /** The tabs that query the agent. The agent has no history, so they always show the present. */
-function AgentTab({ tab, taskLocation, error, isRunning, isPast }: AgentTabProps) {
+function AgentTab({ tab, taskLocation, error, isRunning, hasFailed, isPast }: AgentTabProps) {
   if (taskLocation === null) return <p className="empty">{error ?? "Loading…"}</p>;
   if ((tab === "shell" || tab === "terminal") && !isRunning)
     return (
@@ -115,7 +144,7 @@ function AgentTab({ tab, taskLocation, error, isRunning, isPast }: AgentTabProps
   return (
     <>
       {isPast && <p className="muted">Files have no history. Showing their current contents.</p>}
-      {tab === "logs" && <Logs taskLocation={taskLocation} isLive={isRunning} />}
+      {tab === "logs" && <Logs hasFailed={hasFailed} taskLocation={taskLocation} isLive={isRunning} />}
       {tab === "files" && <Files taskLocation={taskLocation} isLive={isRunning} />}
       {tab === "shell" && <Shell key="shell" taskLocation={taskLocation} isAttach={false} />}
       {tab === "terminal" && <Shell key="terminal" taskLocation={taskLocation} isAttach />}

@@ -1,0 +1,138 @@
+// The current and previous tasks of a service or job, with their sandboxes, and its last failure.
+import type { Task as JobTask, Run } from "../../../frameworks/jobs/core/model.ts";
+import type { Instance, TaskFailure } from "../../../frameworks/services/model.ts";
+import { isTerminal } from "../../../kernel/task-states.ts";
+import type { ClusterState, Framework, Task } from "../../../state/model.ts";
+import { WORKLOAD_TASKS_MAX } from "../../limits.ts";
+import { readRecord, readRecords } from "../store-records.ts";
+import { type Decoders, outcomeOf, recordedTermination } from "./outcome.ts";
+import { type DecodeStatus, describeTermination, type Termination } from "./termination.ts";
+
+interface WorkloadTask {
+  readonly id: string;
+  readonly frameworkId: string;
+  readonly agentId: string;
+  readonly host: string | null;
+  readonly state: string;
+  /** The virtual path on the agent. */
+  readonly sandbox: string;
+  readonly endedAt: number | null;
+  readonly termination: Termination | null;
+  /** False if the masters no longer retain the task, so that it has no details view. */
+  readonly isRetained: boolean;
+}
+
+/** A task as its framework recorded it. */
+type TaskRecord = Pick<WorkloadTask, "id" | "agentId" | "host" | "state" | "endedAt" | "termination">;
+
+interface Workload {
+  readonly store: string;
+  /** The start of its tasks' IDs. */
+  readonly prefix: string;
+  /** Terminated tasks, which may be older than those that the masters retain. */
+  readonly records: readonly TaskRecord[];
+  /** The launches of the current instances after their first. Null for a job. */
+  readonly restarts: number | null;
+}
+
+/** @param id a job ID, or a service ID, which starts with a slash @returns null for an unknown ID */
+export function workloadTasks(state: ClusterState, id: string, decoders: Decoders) {
+  const workload = (id.startsWith("/") ? findService : findJob)(state, id, decoders);
+  if (workload === null) return null;
+  const { store, prefix, records, restarts } = workload;
+  const frameworkId = readRecord<string>(state, store, "framework", decoders.inflate) ?? "";
+  const framework = [...state.frameworks.values()].find((each) => each.id === frameworkId);
+  const retained = framework === undefined ? [] : tasksOf(framework, prefix);
+  const rows = (tasks: readonly Task[]) =>
+    framework === undefined ? [] : tasks.map((task) => taskRow(state, framework, task, decoders));
+  const active = retained.filter((task) => !isTerminal(task.state));
+  const retainedIds = new Set<string>(retained.map((task) => task.id));
+  const ended = [
+    ...rows(retained.filter((task) => isTerminal(task.state))),
+    ...records.filter((each) => !retainedIds.has(each.id)).map((each) => recordRow(frameworkId, each)),
+  ].sort((a, b) => (b.endedAt ?? 0) - (a.endedAt ?? 0));
+  // Previous tasks get at least half of the places.
+  const shown = rows(active.slice(-Math.max(WORKLOAD_TASKS_MAX / 2, WORKLOAD_TASKS_MAX - ended.length)));
+  const isLastFailure = (task: WorkloadTask) =>
+    store === "jobs" ? task.termination?.isFailure === true : task.id === records[0]?.id;
+  return {
+    total: active.length + ended.length,
+    tasks: [...shown, ...ended].slice(0, WORKLOAD_TASKS_MAX),
+    lastFailure: ended.find(isLastFailure) ?? null,
+    restarts,
+  };
+}
+
+function findService(state: ClusterState, id: string, { inflate }: Decoders): Workload | null {
+  const store = "marathon";
+  if (readRecord(state, store, `wanted/${id}`, inflate) === undefined) return null;
+  const prefix = `${id.slice(1).replaceAll("/", "_")}.instance-`;
+  const failure = readRecord<TaskFailure>(state, store, `failure/${id}`, inflate);
+  let restarts = 0;
+  for (const [, { incarnation }] of readRecords<Instance>(state, store, `instance/${prefix}`, inflate))
+    restarts += Math.max(0, incarnation - 1);
+  return { store, prefix, restarts, records: failure === undefined ? [] : [failureRecord(failure)] };
+}
+
+function failureRecord(failure: TaskFailure): TaskRecord {
+  const { taskId: id, agentId, host, state, at: endedAt } = failure;
+  return { id, agentId, host, state, endedAt, termination: recordedTermination(failure) };
+}
+
+function findJob(state: ClusterState, id: string, { inflate }: Decoders): Workload | null {
+  const store = "jobs";
+  // Only the job's record is subject to the read filter, so this check also guards its runs.
+  if (readRecord(state, store, `job/${id}`, inflate) === undefined) return null;
+  const runs = new Map(readRecords<Run>(state, store, "run/", inflate));
+  const records: TaskRecord[] = [];
+  for (const [key, task] of readRecords<JobTask>(state, store, "task/", inflate)) {
+    const run = runs.get(key.slice(0, key.indexOf("/")));
+    if (run?.jobId !== id || task.phase === "live") continue;
+    const { agentId, host, endedAt = task.launchedAt } = task;
+    const termination = describeTermination(task.state, task);
+    const taskId = `${id}_${run.id}.${task.index}.${task.attempt}`;
+    records.push({ id: taskId, agentId, host, state: task.state, endedAt, termination });
+  }
+  return { store, prefix: `${id}_`, restarts: null, records };
+}
+
+function tasksOf({ tasks, unreachableTasks, completedTasks }: Framework, prefix: string): readonly Task[] {
+  const found: Task[] = [];
+  for (const group of [tasks.values(), unreachableTasks.values(), completedTasks])
+    for (const task of group) if (task.id.startsWith(prefix)) found.push(task);
+  return found;
+}
+
+function taskRow(state: ClusterState, framework: Framework, task: Task, decoders: Decoders): WorkloadTask {
+  return {
+    id: task.id,
+    frameworkId: framework.id,
+    agentId: task.agentId,
+    host: state.agents.get(task.agentId)?.spec.hostname ?? null,
+    state: task.state,
+    sandbox: sandboxPath(framework.id, task.executorId ?? task.id, runOf(task, decoders.decodeStatus)),
+    endedAt: isTerminal(task.state) ? (task.statuses.at(-1)?.at ?? task.launchedAt) : null,
+    termination: outcomeOf(state, framework, task, decoders).termination,
+    isRetained: true,
+  };
+}
+
+function recordRow(frameworkId: string, record: TaskRecord): WorkloadTask {
+  return {
+    ...record,
+    frameworkId,
+    sandbox: sandboxPath(frameworkId, record.id, "latest"),
+    isRetained: false,
+  };
+}
+
+function sandboxPath(frameworkId: string, executorId: string, run: string): string {
+  return `/frameworks/${frameworkId}/executors/${executorId}/runs/${run}`;
+}
+
+/** The task of a pod runs in a nested container. Any other task is the only run of its executor. */
+function runOf({ executorId, statuses }: Task, decode: DecodeStatus): string {
+  const containers = executorId === null ? [] : statuses.map((each) => decode(each).container_status);
+  const id = containers.findLast((each) => each?.container_id !== undefined)?.container_id;
+  return id?.parent === undefined ? "latest" : `${id.parent.value}/containers/${id.value}`;
+}

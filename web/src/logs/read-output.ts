@@ -1,0 +1,83 @@
+// Reads a task's output from its agent. It is polled, because a browser opens only six connections to a master.
+import { queryOptions } from "@tanstack/react-query";
+import { HttpError, proxyUrl } from "../api/proxy.ts";
+import { fromBase64 } from "../task/bytes.ts";
+import { readFile } from "../task/sandbox-api.ts";
+import { FILE_TAIL_BYTES, POLL_MS } from "./limits.ts";
+import { appendChunks, type Chunk, NO_OUTPUT, STREAMS, type Stream, type TaskOutput } from "./task-output.ts";
+import type { WorkloadTask } from "./workload-tasks.ts";
+
+interface Selection {
+  /** Null for both streams. */
+  readonly stream: Stream | null;
+  /** Lines per stream. */
+  readonly tail: number;
+  /** Milliseconds since the epoch; null for the present. */
+  readonly until: number | null;
+}
+
+interface Result {
+  readonly output: TaskOutput;
+  /** Whether no further output can follow. */
+  readonly isComplete: boolean;
+}
+
+/** The start of the agent's 404 response for a sandbox. An agent without the endpoint sends another body. */
+const NO_SANDBOX = "The sandbox does not exist";
+
+/** Each refetch continues where the previous one ended. */
+export function outputQuery(task: WorkloadTask, selection: Selection, isFollowing: boolean) {
+  const isComplete = task.endedAt !== null || selection.until !== null;
+  return queryOptions<Result>({
+    queryKey: ["task-output", task.agentId, task.sandbox, selection],
+    async queryFn({ client, queryKey, signal }) {
+      const output = client.getQueryData<Result>(queryKey)?.output ?? NO_OUTPUT;
+      const chunks = await readChunks(task, selection, output.offsets, signal);
+      return { output: appendChunks(output, chunks, STREAMS.length * selection.tail), isComplete };
+    },
+    structuralSharing: false,
+    refetchInterval: ({ state }) =>
+      isFollowing && state.data?.isComplete !== true && !(isComplete && state.error !== null) && POLL_MS,
+  });
+}
+
+async function readChunks(
+  task: WorkloadTask,
+  selection: Selection,
+  offsets: TaskOutput["offsets"],
+  signal: AbortSignal,
+): Promise<readonly Chunk[]> {
+  const params = Object.entries({ path: task.sandbox, ...selection, ...offsets });
+  const search = new URLSearchParams(
+    params.flatMap(([name, value]) => (value === null ? [] : [[name, String(value)]])),
+  );
+  const response = await fetch(proxyUrl(`agents/${task.agentId}/tepui/v1/agent/logs?${search}`), { signal });
+  const text = await response.text();
+  if (response.status === 404 && !text.startsWith(NO_SANDBOX)) return readFiles(task, selection, offsets);
+  // A task that is starting has no sandbox yet.
+  if (response.status === 404 && task.endedAt === null) return [];
+  if (!response.ok) throw new HttpError(response.status, text);
+  // The first line only says where the response starts.
+  const lines = text.trimEnd().split("\n").slice(1);
+  return lines.map((line) => {
+    const { data, ...chunk } = JSON.parse(line) as Omit<Chunk, "bytes"> & { readonly data: string };
+    return { ...chunk, bytes: fromBase64(data) };
+  });
+}
+
+/** An older agent records no times, so output gets the time at which the task ended, or at which it was read. */
+async function readFiles(
+  { agentId, sandbox, endedAt }: WorkloadTask,
+  { stream: only, until }: Selection,
+  offsets: TaskOutput["offsets"],
+): Promise<readonly Chunk[]> {
+  if (until !== null && endedAt === null)
+    throw new Error("This agent's release records no times for output.");
+  const read = async (stream: Stream): Promise<Chunk> => {
+    const { size } = await readFile(agentId, `${sandbox}/${stream}`, 0, 0);
+    const offset = Math.max(offsets[stream] ?? 0, size - FILE_TAIL_BYTES);
+    const { bytes } = await readFile(agentId, `${sandbox}/${stream}`, offset, FILE_TAIL_BYTES);
+    return { stream, offset, time: endedAt ?? Date.now(), bytes };
+  };
+  return await Promise.all((only === null ? STREAMS : [only]).map(read));
+}

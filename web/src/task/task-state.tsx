@@ -1,0 +1,42 @@
+// A task's state with its health or the reason for its termination, and the link to its service or job.
+import { Link } from "../components/link.tsx";
+import { StateLabel } from "../components/status.tsx";
+
+export interface Termination {
+  readonly isFailure: boolean;
+  readonly exitCode: number | null;
+  readonly reason: string | null;
+  readonly message: string;
+}
+
+export interface TaskOutcome {
+  readonly state: string;
+  readonly isUnhealthy: boolean;
+  readonly termination: Termination | null;
+  /** A job ID, or a service ID, which starts with a slash. */
+  readonly owner: string | null;
+}
+
+export function TaskState({ task: { state, isUnhealthy, termination } }: { readonly task: TaskOutcome }) {
+  return (
+    <>
+      <StateLabel name={isUnhealthy ? "unhealthy" : state} />
+      {termination?.reason && state !== "TASK_FINISHED" && (
+        <span className="muted" title={termination.message}>
+          {" "}
+          {termination.reason}
+        </span>
+      )}
+    </>
+  );
+}
+
+/** Returns the status message, or "" if it only repeats the exit code. */
+export function extraMessage({ message, exitCode }: Termination): string {
+  return message === `Command exited with status ${exitCode}` ? "" : message;
+}
+
+export function OwnerLink({ owner }: { readonly owner: string }) {
+  const list = owner.startsWith("/") ? "services" : "jobs";
+  return <Link page={`${list}/${encodeURIComponent(owner)}`}>{owner.replace(/^\//, "")}</Link>;
+}
