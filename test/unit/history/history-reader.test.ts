@@ -163,7 +163,7 @@ test("routes requests to views by path", async () => {
             id === name,
         formatWhy: () => [],
         decodeStatus: () => ({}),
-  formatAgentVerdict: () => "",
+        formatAgentVerdict: () => "",
         inflate: (packed) => packed,
         yieldToEventLoop: async () => undefined,
         parseTime: Date.parse,

@@ -33,9 +33,14 @@ export function MergedLogs({ id }: { readonly id: string }) {
   const term = useDeferredValue(search.trim().toLowerCase());
   const tasks = data?.tasks ?? [];
   const results = useQueries({
-    queries: tasks.map((task) => 
+    queries: tasks.map((task) =>
       // The output of a task that had ended is the same at every later time, so moving the slider does not reload it.
-      outputQuery(task, { stream, tail: TAIL_LINES, until: task.endedAt === null ? until : null }, isFollowing)),
+      outputQuery(
+        task,
+        { stream, tail: TAIL_LINES, until: task.endedAt === null ? until : null },
+        isFollowing,
+      ),
+    ),
   });
   if (data === null) return <Loading error={error} />;
   const entries = tasks

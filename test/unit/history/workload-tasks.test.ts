@@ -1,0 +1,96 @@
+// Tests why tasks terminated, and the tasks that the views list for a service or job.
+import { expect, test } from "vitest";
+import { WORKLOAD_TASKS_MAX } from "../../../src/history/limits.ts";
+import { workloadTasks } from "../../../src/history/views/task-status/workload-tasks.ts";
+import { taskDetail } from "../../../src/history/views/tasks.ts";
+import { historyQueryHelpers as decoders } from "../../../src/host/read-replica/query-helpers.ts";
+import { FORMAT_VERSION } from "../../../src/state/format.ts";
+import type { TaskStateName } from "../../../src/state/model.ts";
+import { Cluster, scalars, taskSpec } from "../state/support/cluster.ts";
+
+const INSTANCE = "shop_web.instance-0123abcd-0000-0000-0000-000000000000";
+const taskId = (launch: number) => `${INSTANCE}._app.${launch}`;
+
+function setUp(name: string, ids: readonly string[]) {
+  const cluster = new Cluster();
+  cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
+  const agentId = cluster.agent(scalars({ cpus: 100 }));
+  const frameworkId = cluster.subscribe({ name });
+  const resources = scalars({ cpus: 1 });
+  cluster.accept(
+    [cluster.offer()],
+    ids.map((id) => taskSpec(id, agentId, { cpus: 1, resources })),
+  );
+  const store = (values: Readonly<Record<string, unknown>>) => {
+    const put = Object.entries(values).map(([key, value]) => ({ key, value: JSON.stringify(value) }));
+    cluster.do({ kind: "change-store", store: { owner: "", name }, expect: [], put, deleted: [] });
+  };
+  store({ framework: frameworkId });
+  return {
+    store,
+    update(id: string, state: TaskStateName, fields = {}) {
+      cluster.wait(1);
+      cluster.acknowledge(
+        frameworkId,
+        id,
+        cluster.status(frameworkId, id, state, state, agentId, fields).uuid,
+      );
+    },
+    task: (id: string) => taskDetail(cluster.state, frameworkId, id, decoders),
+    workload: (id: string) => workloadTasks(cluster.state, id, decoders),
+  };
+}
+
+test.each([
+  ["TASK_FAILED", { message: "Command exited with status 3" }, true, "exit code 3"],
+  ["TASK_FAILED", { message: "Command terminated with signal Segmentation fault" }, true, "exit code 139"],
+  ["TASK_FAILED", { reason: "REASON_CONTAINER_LIMITATION_MEMORY" }, true, "out of memory"],
+  ["TASK_KILLED", { healthy: false }, true, "health check failed"],
+  ["TASK_KILLED", { message: "Command terminated with signal Terminated" }, false, null],
+] as const)("explains %s with %o", (state, fields, isFailure, reason) => {
+  const { update, task } = setUp("marathon", [taskId(1)]);
+  update(taskId(1), state, fields);
+  expect(task(taskId(1))).toMatchObject({ owner: "/shop/web", termination: { isFailure, reason } });
+});
+
+test("reports the health checks that the services framework runs", () => {
+  const [id, message] = [taskId(1), "HTTP 500"];
+  const { store, update, task } = setUp("marathon", [id]);
+  update(id, "TASK_RUNNING");
+  expect(task(id)?.isUnhealthy).toBe(false);
+  store({
+    [`instance/${INSTANCE}`]: { specId: "/shop/web", tasks: { _app: { id, health: { isHealthy: false } } } },
+  });
+  expect(task(id)?.isUnhealthy).toBe(true);
+  store({ "failure//shop/web": { taskId: id, state: "TASK_KILLED", message } });
+  update(id, "TASK_KILLED");
+  expect(task(id)?.termination).toMatchObject({ reason: "health check failed", message });
+});
+
+test("divides a limited list between a service's running and newest previous tasks", () => {
+  const ids = Array.from({ length: 2 * WORKLOAD_TASKS_MAX }, (_, i) => taskId(i));
+  const { store, update, workload } = setUp("marathon", [...ids, `shop_web2.${INSTANCE.slice(9)}._app.1`]);
+  for (const id of ids.slice(0, WORKLOAD_TASKS_MAX)) update(id, "TASK_FAILED");
+  expect(workload("/shop/web")).toBeNull();
+  store({
+    "wanted//shop/web": "1",
+    [`instance/${INSTANCE}`]: { specId: "/shop/web", tasks: {}, incarnation: 5 },
+  });
+  const view = workload("/shop/web");
+  expect(view).toMatchObject({ total: ids.length, restarts: 4 });
+  expect(view?.tasks.map(({ id }) => id)).toEqual([...ids.slice(30), ...ids.slice(10, 20).reverse()]);
+});
+
+test("finds a job's failed task after the masters have dropped it", () => {
+  const { store, workload } = setUp("jobs", []);
+  store({
+    "job/report": { dependencies: [], schedules: [], run: {} },
+    "run/r1": { id: "r1", jobId: "report", work: {}, cause: {} },
+    "task/r1/0": { index: 0, attempt: 2, state: "TASK_FAILED", message: "Command exited with status 1" },
+  });
+  expect(workload("report")?.lastFailure).toMatchObject({
+    id: "report_r1.0.2",
+    isRetained: false,
+    termination: { exitCode: 1 },
+  });
+});
