@@ -1,6 +1,7 @@
 // The agent's interface to other modules: its options, its operations and its status.
 
 import type { DnsContact } from "../contract/agent-protocol.ts";
+import type { DiskStatus } from "../contract/metrics/disk-pressure.ts";
 import type { ExecutorCall, ExecutorEvent, ResourceStatistics } from "../contract/types.ts";
 import type { ContainerId } from "../kernel/ids.ts";
 import type { Clock, Disk, Logger, Network, Random } from "../kernel/ports.ts";
@@ -48,6 +49,8 @@ export interface AgentOptions {
   readonly network: Pick<Network, "dial">;
   /** Stores the checkpoints. */
   readonly disk: Disk;
+  /** The free space of the work directory. If omitted, the agent reports no disk pressure. */
+  readonly diskStatus?: () => DiskStatus | null;
   readonly runtime: Runtime;
   readonly sandboxes: Sandboxes;
   /** If omitted, output is neither indexed nor rotated. */

@@ -1,7 +1,9 @@
 // The agent's connection to the leading master: finds the leader, registers, detects timeouts and reconnects with
 // backoff. Only the latest connection is used; frames from older ones are ignored.
+
 import type { FromAgent, RegisterAgent, StatusReport } from "../contract/agent-protocol.ts";
 import { STATUSES_FRAME_BYTES_MAX } from "../contract/agent-protocol.ts";
+import type { DiskStatus } from "../contract/metrics/disk-pressure.ts";
 import type { Clock, Connection, Logger, Network, Random, Timer } from "../kernel/ports.ts";
 import { below } from "../kernel/random.ts";
 import type { Result } from "../kernel/result.ts";
@@ -33,6 +35,8 @@ export interface MasterLinkOptions {
   readonly random: Random;
   readonly logger: Logger;
   readonly backoffMsMax?: number;
+  /** Reported with every pong. */
+  readonly diskStatus?: () => DiskStatus | null;
   /**
    * Called for every new connection. Call `register` with this attempt once all frames from older connections are
    * handled.
@@ -202,7 +206,8 @@ export class MasterLink {
 
   #handleFrame(frame: FromMaster): void {
     if (frame.kind === "ping") {
-      this.#write({ kind: "pong" });
+      const disk = this.#options.diskStatus?.()?.pressure ?? "none";
+      this.#write({ kind: "pong", ...(disk === "none" ? {} : { disk }) });
       return;
     }
     if (frame.kind === "redirect") {

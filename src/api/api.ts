@@ -2,12 +2,13 @@
 // subscribers.
 
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
-import type { AddressInfo } from "node:net";
+import type { AddressInfo, Server as TcpServer } from "node:net";
 import { hostname } from "node:os";
 import type { Duplex } from "node:stream";
 import { parsePrincipal } from "../access/principal.ts";
 import { peerCertificate } from "../contract/auth/request-credential.ts";
 import { MASTER_PATHS } from "../contract/calls/master-calls.ts";
+import { listenAlso } from "../http/extra-port.ts";
 import { combineFileSources, singleFileSource } from "../http/file-source.ts";
 import { STATUS_CODES } from "../http/node-http.ts";
 import { createOriginGuard, type OriginGuard } from "../http/origin-guard.ts";
@@ -28,8 +29,11 @@ import { EndpointDispatcher, type PathExchange } from "./endpoints/dispatcher.ts
 import { findRoute, isPublicRoute, type Route } from "./endpoints/routes.ts";
 import { MASTER_LOG_PATH } from "./endpoints/system.ts";
 import { issueProxyToken } from "./endpoints/tepui/tokens.ts";
+import { redirectToUi } from "./endpoints/ui/files.ts";
 import { LiveUpdates } from "./endpoints/ui/live-updates.ts";
 import { ResponseCache } from "./endpoints/ui/response-cache.ts";
+import { fetchDiskPressure } from "./health/master-disks.ts";
+import { HealthMonitor } from "./health/monitor.ts";
 import { Backlog } from "./http/backlog.ts";
 import { Compressor } from "./http/compressor.ts";
 import { httpDate } from "./http/date.ts";
@@ -60,6 +64,9 @@ class HttpApi implements Api {
   private readonly frameworks: FrameworkSessions;
   private readonly operators: OperatorStreams;
   private readonly agents: AgentSessions;
+  /** Undefined without a disk gauge, as in simulations. */
+  private readonly health: HealthMonitor | undefined;
+  private uiListener: TcpServer | null = null;
   private readonly scheduler: SchedulerEndpoint;
   private readonly operator: OperatorEndpoint;
   private readonly endpoints: EndpointDispatcher;
@@ -77,7 +84,13 @@ class HttpApi implements Api {
     this.context = this.createContext(options);
     this.frameworks = new FrameworkSessions(this.context);
     this.operators = new OperatorStreams(this.context);
-    this.agents = new AgentSessions(this.context);
+    this.health =
+      options.disk &&
+      new HealthMonitor({
+        ...this.context,
+        diskPressureOf: (member) => fetchDiskPressure(this.context, member),
+      });
+    this.agents = new AgentSessions(this.context, this.health);
     this.scheduler = new SchedulerEndpoint(this.context, this.frameworks, this.agents);
     this.operator = new OperatorEndpoint(this.context, this.operators);
     this.endpoints = new EndpointDispatcher(this.context, this.operator, options.allowJsonp === true);
@@ -88,7 +101,14 @@ class HttpApi implements Api {
     this.server = this.createServer(options.tls);
   }
 
-  listen(host: string, port: number): Promise<{ readonly host: string; readonly port: number }> {
+  async listen(host: string, port: number): Promise<{ readonly host: string; readonly port: number }> {
+    const bound = await this.listenOnApiPort(host, port);
+    const { uiPort } = this.advertised;
+    if (uiPort !== undefined) this.uiListener = await listenAlso(this.server, host, uiPort);
+    return bound;
+  }
+
+  private listenOnApiPort(host: string, port: number): ReturnType<Api["listen"]> {
     return new Promise((resolve, reject) => {
       this.server.once("error", reject);
       this.server.listen(port, host, () => {
@@ -108,6 +128,8 @@ class HttpApi implements Api {
   }
 
   async close(): Promise<void> {
+    this.health?.stop();
+    this.uiListener?.close();
     this.frameworks.endAll();
     this.frameworks.dropPending();
     this.operators.endAll();
@@ -152,11 +174,13 @@ class HttpApi implements Api {
 
   onLeading(term: Term): void {
     this.leading = true;
+    this.health?.start();
     this.context.logger.debug("api is accepting calls", { term });
   }
 
   onNotLeading(leader: MemberId | null): void {
     this.leading = false;
+    this.health?.stop();
     this.frameworks.endAll();
     this.operators.endLeaderStreams();
     this.context.watchers.endAll();
@@ -202,6 +226,7 @@ class HttpApi implements Api {
       gate: options.gate ?? ALLOW_ALL_GATE,
       insecureReason: options.insecureReason ?? null,
       expiries: options.expiries ?? (() => []),
+      disk: options.disk ?? (() => null),
       signer: options.signer ?? null,
       secrets: options.secrets ?? null,
       watchers: new StoreWatchers({ ...base, backlog }),
@@ -294,7 +319,7 @@ class HttpApi implements Api {
       const rejection = this.originGuard(request.headers);
       const routed = rejection === null ? findRoute(request.url ?? "/") : null;
       if (rejection !== null) this.reply(response, forbidden(rejection));
-      else if (routed === null) this.reply(response, notFound());
+      else if (routed === null) this.reply(response, redirectToUi(request) ?? notFound());
       else {
         const isPublic = isPublicRoute(routed.route, request.method);
         whenAuthenticated(this.context.gate, request, isPublic, onError, (identity) => {

@@ -1,5 +1,6 @@
 // The context that every API handler receives, and the leadership checks that the handlers share.
 
+import type { DiskStatus } from "../contract/metrics/disk-pressure.ts";
 import type { Trust } from "../http/client.ts";
 import type { FileSource } from "../http/file-source.ts";
 import type { TcpProber } from "../http/reachability.ts";
@@ -9,7 +10,7 @@ import { asId } from "../kernel/ids.ts";
 import { randomUuid } from "../kernel/random.ts";
 import type { Outcome } from "../master/types.ts";
 import type { Rejection } from "../state/commands.ts";
-import type { Expiry } from "./auth/expiries.ts";
+import type { Expiry } from "../state/health/expiries.ts";
 import type { CallObserver, Gate } from "./auth/gate.ts";
 import type { BaseContext } from "./base-context.ts";
 import type { LiveUpdates } from "./endpoints/ui/live-updates.ts";
@@ -46,6 +47,8 @@ export interface ApiContext extends BaseContext {
   readonly insecureReason: string | null;
   /** Certificates and tokens that expire soon. */
   expiries(): readonly Expiry[];
+  /** The free space of the data directory, or null if it is unknown. */
+  disk(): DiskStatus | null;
   readonly ui: UiFiles;
   /** The web UI's terminal sessions in containers. */
   readonly sessions: TerminalSessions;

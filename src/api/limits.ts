@@ -123,12 +123,6 @@ export const WARM_UP_CALLS = 40;
 export const WARM_UP_TASKS_PER_CALL = 25;
 export const WARM_UP_PAUSE_FACTOR = 4;
 
-/** How long before its expiry a certificate or token causes a warning: 30 days. */
-export const EXPIRY_WARNING_MS = 30 * 24 * 60 * 60 * 1_000;
-
-/** The lifetime of a login token: 30 days. */
-export const LOGIN_TTL_MS = 30 * 24 * 60 * 60 * 1_000;
-
 /** The lifetime of a ticket for agents. */
 export const TICKET_TTL_MS = 5 * 60 * 1_000;
 
@@ -141,3 +135,12 @@ export const AGENT_LOCAL_NETWORKS_MAX = 256;
 export const AGENT_NETWORK_TEXT_CHARACTERS_MAX = 512;
 /** How long a change of a task's networks waits for an agent's confirmation. */
 export const NETWORK_BARRIER_TIMEOUT_MS = 5_000;
+
+/** How often the leader compares the conditions of masters and agents with the recorded ones. */
+export const CONDITION_CHECK_MS = 1_000;
+/** How long a condition must last before it is recorded. */
+export const CONDITION_RAISE_MS = 4_000;
+/** How long a recorded condition must be absent before it is cleared. A master in a crash loop stays down. */
+export const CONDITION_CLEAR_MS = 30_000;
+/** How often the leader asks the other masters about their disks, and the timeout of that request. */
+export const MASTER_DISK_POLL_MS = 5_000;

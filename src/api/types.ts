@@ -1,6 +1,8 @@
 // The interfaces between the API and the composition root.
+
 import type { DnsContact } from "../contract/agent-protocol.ts";
 import type { Chunks } from "../contract/codec/composer.ts";
+import type { DiskStatus } from "../contract/metrics/disk-pressure.ts";
 import type { Trust } from "../http/client.ts";
 import type { DeflatedChunk } from "../http/gzip-chunks.ts";
 import type { AllowedHost } from "../http/origin-guard.ts";
@@ -10,8 +12,8 @@ import type { LogIndex, MemberId } from "../kernel/ids.ts";
 import type { Clock, Connection, ConnectionHandler, Logger, Random } from "../kernel/ports.ts";
 import type { Result } from "../kernel/result.ts";
 import type { EffectSink, Master } from "../master/types.ts";
+import type { Expiry } from "../state/health/expiries.ts";
 import type { NetworkRanges } from "../state/network/model.ts";
-import type { Expiry } from "./auth/expiries.ts";
 import type { CallObserver, Gate } from "./auth/gate.ts";
 import type { ViewFilter } from "./lists/filter-list.ts";
 import type { ListQuery } from "./lists/queries.ts";
@@ -165,6 +167,8 @@ export interface ApiOptions {
   /** For metrics: the main thread's monitor and the directory of the log. */
   readonly threadMonitor?: ThreadMonitor;
   readonly dataDir?: string;
+  /** Measures the disk of that directory. If omitted, the leader records no conditions of masters and agents. */
+  readonly disk?: () => DiskStatus | null;
   /** Why unauthenticated clients have full access and how to fix that. Null or absent if they do not. */
   readonly insecureReason?: string | null;
   /** Certificates and tokens that expire soon. */
@@ -213,6 +217,8 @@ export interface Advertised {
   readonly ip?: string;
   /** 0 is replaced by the port that the server binds to. */
   readonly port: number;
+  /** A second port for browsers, which block some ports. It serves the same as `port`. */
+  readonly uiPort?: number;
   /** Tepui's own version, such as `0.1.0`. */
   readonly version: string;
   readonly build?: {

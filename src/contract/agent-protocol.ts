@@ -64,7 +64,8 @@ export type FromAgent =
   | NetworkStatusFrame
   | NetworkAppliedFrame
   | ImageReport
-  | { readonly kind: "pong" }
+  /** `disk` is the pressure on the work directory's disk. Omitted if there is none, and by older agents. */
+  | { readonly kind: "pong"; readonly disk?: "low" | "full" }
   /** The agent is shutting down permanently (SIGUSR1) and has killed its tasks. */
   | { readonly kind: "unregister" };
 

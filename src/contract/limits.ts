@@ -42,3 +42,11 @@ export const ROLE_LEVELS_MAX = 32;
 export const DECLARED_BACKENDS_MAX = 1_000;
 /** The addresses that an agent reserves for one executor. It has 253. */
 export const DELEGATED_ADDRESSES_MAX = 240;
+
+/** A disk is low below this fraction of free space, as in the TepuiDiskNearlyFull alert, but only below DISK_LOW_BYTES. */
+export const DISK_LOW_FRACTION = 0.1;
+export const DISK_LOW_BYTES = 20 * 1024 ** 3;
+/** A disk is full below this much free space. */
+export const DISK_FULL_BYTES = 128 * 1024 ** 2;
+/** A low or full disk has recovered once its free space is this multiple of the threshold. */
+export const DISK_RECOVERY_FACTOR = 1.25;

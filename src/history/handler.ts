@@ -15,6 +15,7 @@ import { diagnoseByName } from "./views/diagnoses.ts";
 import { frameworkDetail, frameworkRows } from "./views/frameworks.ts";
 import { jobDetail, jobRows } from "./views/jobs.ts";
 import { maintenanceView } from "./views/maintenance.ts";
+import { currentTime, mastersView } from "./views/masters.ts";
 import { offerRows } from "./views/offers.ts";
 import { overview } from "./views/overview.ts";
 import { type ListQuery, paginate } from "./views/paginate.ts";
@@ -24,6 +25,7 @@ import {
   formatResourceRequest,
   pendingView,
 } from "./views/pending.ts";
+import { problemsView } from "./views/problems.ts";
 import { roleRows } from "./views/roles.ts";
 import { searchObjects } from "./views/search.ts";
 import { serviceDetail, serviceRows } from "./views/services.ts";
@@ -96,6 +98,8 @@ const VIEWS: Readonly<
   jobs: (state, query, inflate) => paginate(jobRows(state, inflate), query),
   diagnoses: (state, { search = "" }, inflate) => ({ diagnoses: diagnoseByName(state, search, inflate) }),
   maintenance: maintenanceView,
+  masters: (state, { only }) => mastersView(state, currentTime(state, only?.now)),
+  problems: (state, { only }, inflate) => problemsView(state, currentTime(state, only?.now), inflate),
   namespaces: (state) => ({ names: [...state.namespaces.keys()].sort() }),
   waiting: (state, _query, inflate) => pendingView(state, inflate),
   find: (state, { search = "" }, inflate) => ({ found: searchObjects(state, search, inflate) }),

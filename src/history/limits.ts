@@ -22,3 +22,9 @@ export const ROWS_PER_RESPONSE_MAX = 1_000;
 export const ROWS_PER_RESPONSE_DEFAULT = 100;
 /** A what-if request simulates at most this many of the newest events, which takes a few seconds. */
 export const WHATIF_EVENTS_MAX = 100_000;
+/** Further problems of one kind are only counted. */
+export const PROBLEMS_PER_KIND_MAX = 5;
+/** A deployment that takes longer is reported as stuck. Kubernetes' progress deadline has the same default. */
+export const DEPLOYMENT_STUCK_MS = 10 * 60 * 1_000;
+/** A certificate or token that expires within this time is a critical problem. */
+export const EXPIRY_CRITICAL_MS = 2 * 24 * 60 * 60 * 1_000;

@@ -50,6 +50,8 @@ export const COMMITTED_PAGE_BYTES = 1024 * 1024;
 export const OPEN_LOG_POLL_MS = 5;
 /** How often the Raft thread reports follower progress and pings the main thread. */
 export const MEMBER_STATUS_MS = 250;
+/** A follower that the leader has not heard from for longer is reported as not responding. */
+export const FOLLOWER_SILENCE_MS_MAX = 2_000;
 /** The timeout for collecting metrics from the Raft thread. */
 export const METRICS_TIMEOUT_MS = 500;
 /** A leader transfers leadership if its main thread is unresponsive for this long. */

@@ -6,7 +6,7 @@ import { ConstraintCache } from "../allocator/index.ts";
 import { InvariantError } from "../kernel/assert.ts";
 import { asIndex, asTerm, type LogIndex, type MemberId, type Millis, type Term } from "../kernel/ids.ts";
 import type { Clock } from "../kernel/ports.ts";
-import { type Entry, isInternalEntry, type RoleStatus } from "../raft/index.ts";
+import { DEFAULT_TUNING, type Entry, isInternalEntry, type RoleStatus } from "../raft/index.ts";
 import { decodeEntry } from "../state/codec.ts";
 import type { Command } from "../state/commands.ts";
 import type { Effect } from "../state/effects.ts";
@@ -94,7 +94,8 @@ class MasterLoop implements Master {
     );
     this.checkpoints = this.createCheckpoints(opened.snapshotIndex);
     this.node = new RemoteMember(channel, opened.status, this.decider());
-    this.membership = new Members(this.node, options.members, options.clock);
+    const tickMs = options.tuning?.raft?.tickMs ?? DEFAULT_TUNING.tickMs;
+    this.membership = new Members(this.node, options.members, options.clock, tickMs);
   }
 
   async start(): Promise<void> {

@@ -10,7 +10,7 @@ import {
   type RaftStatus,
 } from "../raft/index.ts";
 import type { RemoteMember } from "./consensus/remote-member.ts";
-import { TRANSFER_POLL_MS, TRANSFER_TIMEOUT_MS } from "./limits.ts";
+import { FOLLOWER_SILENCE_MS_MAX, TRANSFER_POLL_MS, TRANSFER_TIMEOUT_MS } from "./limits.ts";
 import type { MasterMember } from "./options.ts";
 
 export type { MembershipChange } from "../raft/index.ts";
@@ -28,6 +28,8 @@ export interface MemberView {
     readonly state: "probe" | "replicate" | "snapshot";
     /** The member lost data and does not count toward a quorum until its log is repaired. */
     readonly healing: boolean;
+    /** The leader has heard from it within FOLLOWER_SILENCE_MS_MAX. */
+    readonly isResponding: boolean;
   } | null;
 }
 
@@ -49,12 +51,14 @@ export class Members {
   private readonly node: RemoteMember;
   private readonly configured: readonly MasterMember[];
   private readonly clock: Clock;
+  private readonly tickMs: number;
 
   /** @param configured fallback addresses for members whose contacts are not in the membership */
-  constructor(node: RemoteMember, configured: readonly MasterMember[], clock: Clock) {
+  constructor(node: RemoteMember, configured: readonly MasterMember[], clock: Clock, tickMs: number) {
     this.node = node;
     this.configured = configured;
     this.clock = clock;
+    this.tickMs = tickMs;
   }
 
   /** Sorted by id. */
@@ -113,7 +117,12 @@ export class Members {
       progress:
         follower === undefined
           ? null
-          : { match: follower.match, state: follower.state, healing: follower.healing },
+          : {
+              match: follower.match,
+              state: follower.state,
+              healing: follower.healing,
+              isResponding: follower.silentTicks * this.tickMs <= FOLLOWER_SILENCE_MS_MAX,
+            },
     };
   }
 }

@@ -1,6 +1,12 @@
 // The public interface of the Raft module.
 
-export { ENTRY_BYTES_MAX, type RaftTuning, TRAILING_ENTRIES_MAX, UNCOMMITTED_BYTES_MAX } from "./limits.ts";
+export {
+  DEFAULT_TUNING,
+  ENTRY_BYTES_MAX,
+  type RaftTuning,
+  TRAILING_ENTRIES_MAX,
+  UNCOMMITTED_BYTES_MAX,
+} from "./limits.ts";
 export { generateGroupId } from "./membership/group-id.ts";
 export {
   decodeMembershipEntry,

@@ -22,6 +22,7 @@ import type {
 } from "../kernel/ids.ts";
 import type { UserRequest } from "../kernel/user-request.ts";
 import type { AgentCorrections, QuotaAmounts, RoleWeight } from "./events.ts";
+import type { SetCondition } from "./health/types.ts";
 import type { ImageCommand } from "./images/types.ts";
 import type {
   AccessToken,
@@ -235,6 +236,7 @@ type CommandBody =
   /** Unbinds the agent id from its certificate, so that the next agent to register with the id takes it over. */
   | VolumeCommand
   | ImageCommand
+  | SetCondition
   | { readonly kind: "release-agent"; readonly agentId: AgentId }
   /** All masters can read `format`. */
   | { readonly kind: "raise-format"; readonly format: number }

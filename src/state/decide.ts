@@ -54,6 +54,7 @@ import {
 } from "./decide/tasks.ts";
 import { decideCreateToken, decideRevokeToken } from "./decide/tokens.ts";
 import { decideUpdateWeights } from "./decide/weights.ts";
+import { decideSetCondition } from "./health/conditions.ts";
 import { decideImages } from "./images/decide.ts";
 import { OFFERS_BYTES_MAX, OFFERS_PER_CYCLE_MAX } from "./limits.ts";
 import type { ClusterState, Offer } from "./model.ts";
@@ -117,6 +118,8 @@ function dispatch(state: ClusterState, command: Command, context: Context): Deci
   switch (command.kind) {
     case "lead":
       return decideLead(state, command, context);
+    case "set-condition":
+      return decideSetCondition(state, command);
     case "subscribe":
       return decideSubscribe(state, command);
     case "update-framework":

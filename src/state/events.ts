@@ -18,6 +18,7 @@ import type {
   Term,
 } from "../kernel/ids.ts";
 import type { UserRequest } from "../kernel/user-request.ts";
+import type { ConditionEvent } from "./health/types.ts";
 import type { ImageEvent } from "./images/types.ts";
 import type {
   AccessToken,
@@ -58,6 +59,7 @@ type EventBody =
   | AgentResourcesConverted
   | VolumeEvent
   | ImageEvent
+  | ConditionEvent
   | OperationEvent
   | TaskEvent
   | ExecutorExited

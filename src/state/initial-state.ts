@@ -37,6 +37,7 @@ export function createClusterState(): ClusterState {
     network: createNetworkState(),
     namedVolumes: new Map(),
     images: new Map(),
+    conditions: new Map(),
     namespaces: new Map(),
     confined: new Map(),
     preemption: createPreemptionState(),

@@ -29,6 +29,7 @@ import type {
   Term,
   WallMillis,
 } from "../kernel/ids.ts";
+import type { RecordedCondition } from "./health/types.ts";
 import type { ImageCatalog } from "./images/types.ts";
 import type { NamedVolume } from "./named-volumes/types.ts";
 import type { NetworkState, TaskNetwork } from "./network/model.ts";
@@ -98,6 +99,8 @@ export interface ClusterState {
   namedVolumes: Map<string, NamedVolume>;
   /** Cluster images by owner. Since format 10. */
   images: Map<string, ImageCatalog>;
+  /** The lasting problems of masters and agents, by `conditionKey`. Since format 10. */
+  conditions: Map<string, RecordedCondition>;
   /** The audit log of recent operator actions. Newest last, at most OPERATOR_ACTIONS_MAX. */
   orders: OperatorAction[];
   /** State digests computed by the leader, which replicas compare with their own. Newest last, at most DIGESTS_MAX. */

@@ -32,6 +32,7 @@ import { hasJoined } from "../../src/state/network/model.ts";
 import { pairsOf } from "../../src/state/pairs.ts";
 import { digest, digestOf, encodeSnapshot } from "../../src/state/snapshot.ts";
 import { Cluster, frameworkSpec, taskSpec } from "../unit/state/support/cluster.ts";
+import { useConditions } from "../unit/state/support/conditions.ts";
 import { useImage } from "../unit/state/support/images.ts";
 
 import { createMemberToken, createNamespace } from "../unit/state/support/namespaces.ts";
@@ -111,6 +112,7 @@ function simulate(seed: string): History {
     useNetwork,
     useNamedVolume,
     useImage,
+    useConditions,
     useNamespace,
     useNamespaceNetworkAndVolume,
     preemptOnce,

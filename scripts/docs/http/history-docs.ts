@@ -17,6 +17,12 @@ import {
 const AT: Parameters = {
   at: [STRING, "A log index, or a time such as `2026-12-21T03:12:00Z`. Default: now."],
 };
+const NOW: Parameters = {
+  now: [
+    INTEGER,
+    "The Unix time in milliseconds to compare deadlines with. Default: that of the latest entry.",
+  ],
+};
 const NOT_FOUND = {
   404: ["The object does not exist at that time, or the log no longer reaches back to it.", TEXT],
 } as const;
@@ -41,6 +47,8 @@ const VIEW_DOCS: Readonly<Record<string, OperationDoc>> = {
   ),
   waiting: view("List pending workloads", "HistoryPendingList"),
   "waiting/{id}": view("Get a pending service or job", "HistoryPending"),
+  problems: view("List the problems of agents, workloads and credentials", "HistoryProblems", NOW),
+  masters: view("Get the recorded conditions of the masters", "HistoryMasters", NOW),
   maintenance: view("Get the maintenance status", "HistoryMaintenance"),
   diagnoses: view("Diagnose a service or job", "HistoryDiagnoses", {
     search: [STRING, "The name of the service or job."],

@@ -22,6 +22,7 @@ import type { Command, RegisterAgent as RegisterCommand, Rejection } from "../..
 import type { AgentMessage, ConnectionMessage } from "../../state/effects.ts";
 import type { BaseContext } from "../base-context.ts";
 import { registerCommand, reportCommand } from "../convert/agents.ts";
+import type { HealthMonitor } from "../health/monitor.ts";
 import type { ImageHolders } from "../images/holders.ts";
 import { withImages } from "../images/lookup.ts";
 import {
@@ -79,6 +80,7 @@ export class AgentSessions {
   private readonly secrets: SecretBox | null;
   private readonly links: AgentLinks;
   private readonly images: ImageHolders | undefined;
+  private readonly health: HealthMonitor | undefined;
   private readonly packr = new Packr({ useRecords: false });
   private readonly byConnection = new Map<string, Session>();
   private readonly byAgent = new Map<AgentId, Session>();
@@ -91,7 +93,9 @@ export class AgentSessions {
       readonly agentLinks?: AgentLinks;
       readonly imageHolders?: ImageHolders;
     },
+    health?: HealthMonitor,
   ) {
+    this.health = health;
     this.links = context.agentLinks ?? new AgentLinks();
     this.images = context.imageHolders;
     this.context = context;
@@ -220,7 +224,7 @@ export class AgentSessions {
     if (message === null)
       this.closeWithReason(session, "received a frame that is not an agent protocol message");
     else if (message.kind === "register") this.register(session, message);
-    else if (message.kind === "pong") this.onPong(session);
+    else if (message.kind === "pong") this.onPong(session, message.disk);
     else if (message.kind === "network-applied") session.network?.barriers?.confirm(message.barrier);
     else if (session.phase === "registered" && session.agentId !== null) {
       this.report(session, session.agentId, message);
@@ -285,8 +289,9 @@ export class AgentSessions {
     this.sendTo(session, { kind: "ping" });
   }
 
-  private onPong(session: Session): void {
+  private onPong(session: Session, disk: unknown): void {
     session.liveness.recordPong();
+    if (session.agentId !== null) this.health?.reportDisk("agent", session.agentId, disk);
     const { registration } = session;
     if (session.phase !== "confirming" || registration === null) return;
     session.registration = null;

@@ -6,6 +6,7 @@ import type { MASTER_PATHS, PathName } from "../../contract/calls/master-calls.t
 import type { Chunks } from "../../contract/codec/composer.ts";
 import { formatAddress } from "../../kernel/address.ts";
 import { type ApiContext, redirectTo, replyIfConfirmed, unconfirmedReply } from "../context.ts";
+import { diskPressureReply } from "../health/master-disks.ts";
 import { empty, legacyJson, longLegacyJson, type Reply, redirect, text } from "../http/reply.ts";
 import {
   inspectImage,
@@ -111,6 +112,7 @@ export const PATH_HANDLERS: Readonly<Record<Exclude<PathName, CallPath>, Endpoin
     snapshotReply(visibleMetrics(context, principal), query, jsonp),
   "ANY /tepui/v1/status": statusReply,
   "GET /tepui/v1/committed": getCommitIndex,
+  "GET /tepui/v1/disk-pressure": diskPressureReply,
   "GET /tepui/v1/reachability": reachabilityReply,
   "GET /tepui/v1/members": listMembers,
   "POST /tepui/v1/members": changeMembers,

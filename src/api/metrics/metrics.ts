@@ -3,7 +3,7 @@
 import { CallTimes } from "../../contract/metrics/call-times.ts";
 import { type Exposition, PrometheusRenderer } from "../../contract/metrics/exposition.ts";
 import { diskSpace, machineLoad } from "../../contract/metrics/machine.ts";
-import type { Expiry } from "../auth/expiries.ts";
+import type { Expiry } from "../../state/health/expiries.ts";
 import type { BaseContext } from "../base-context.ts";
 import type { Backlog } from "../http/backlog.ts";
 import { addFrameworkMetrics } from "./mesos-frameworks.ts";

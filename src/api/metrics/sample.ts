@@ -8,8 +8,8 @@ import type { ClusterCounts } from "../../master/metrics/cluster-counts.ts";
 import { SCALARS, type Scalar, type Scalars } from "../../master/metrics/scalar-sums.ts";
 import type { MasterMetrics } from "../../master/metrics/types.ts";
 import type { MasterStatus } from "../../master/types.ts";
+import type { Expiry } from "../../state/health/expiries.ts";
 import type { ClusterState } from "../../state/model.ts";
-import type { Expiry } from "../auth/expiries.ts";
 
 export interface MetricsSample {
   readonly isLeader: boolean;

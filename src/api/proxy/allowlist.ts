@@ -4,7 +4,7 @@ import type { KnownCallType } from "../../contract/calls/master-calls.ts";
 import { LOGS_PATH } from "../../contract/task-logs.ts";
 import type { MasterCallType } from "../../contract/types.ts";
 
-export type UpstreamKind = "leader" | "agents" | "services";
+export type UpstreamKind = "leader" | "masters" | "agents" | "services";
 
 /** The path of the operator API on masters and agents. */
 const CALLS_PATH = "/api/v1";
@@ -31,6 +31,7 @@ const AGENT_CALLS: readonly AgentCallName[] = [
 
 const CALLS: Readonly<Record<UpstreamKind, readonly string[]>> = {
   leader: LEADER_CALLS,
+  masters: [],
   agents: AGENT_CALLS,
   services: [],
 };
@@ -38,6 +39,7 @@ const CALLS: Readonly<Record<UpstreamKind, readonly string[]>> = {
 const PATHS: Readonly<Record<UpstreamKind, readonly string[]>> = {
   leader: ["GET /tasks", "POST /tepui/v1/can-i"],
   agents: ["GET /files/download", `GET ${LOGS_PATH}`],
+  masters: ["GET /tepui/v1/status"],
   services: [],
 };
 

@@ -12,7 +12,7 @@ import { callTypeOf, checkAllowlist, type UpstreamKind } from "./allowlist.ts";
 import { forwardedHeaders, relayResponse, sendUpstream, type Upstream } from "./relay.ts";
 import { resolveUpstream } from "./upstreams.ts";
 
-const PATH_PATTERN = /^\/(?:(leader|services)|(agents)\/([^/]+))(\/.*)$/;
+const PATH_PATTERN = /^\/(?:(leader|services)|(agents|masters)\/([^/]+))(\/.*)$/;
 /**
  * On an agent: starts a command in a container, or attaches to its terminal. The browser then joins the session over a
  * WebSocket.
@@ -28,8 +28,8 @@ export async function proxyRequest(
   { rest, method, query, body, principal }: PathRequest,
   { request, response }: { readonly request: IncomingMessage; readonly response: ServerResponse },
 ): Promise<Reply | null> {
-  const [, singleton, agents, id = "", subpath = ""] = PATH_PATTERN.exec(rest) ?? [];
-  const upstreamKind = (singleton ?? agents) as UpstreamKind | undefined;
+  const [, singleton, collection, id = "", subpath = ""] = PATH_PATTERN.exec(rest) ?? [];
+  const upstreamKind = (singleton ?? collection) as UpstreamKind | undefined;
   if (upstreamKind === undefined) return text(404, "Expecting leader/…, agents/ID/… or services/…");
   // Normalizes the path as the upstream would.
   const { pathname: path } = new URL(`http://upstream${subpath}`);

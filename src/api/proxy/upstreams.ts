@@ -25,7 +25,7 @@ export interface UpstreamContext extends Pick<BaseContext, "master" | "memberApi
 }
 
 /**
- * @param id the agent's id, if the upstream is an agent
+ * @param id the id of the agent or master
  * @param isAuthenticated whether the client is authenticated
  */
 export function resolveUpstream(
@@ -42,6 +42,12 @@ export function resolveUpstream(
       return address === null
         ? err(text(503, "No leader elected"))
         : ok({ name: "the leader", address, trust });
+    }
+    case "masters": {
+      const member = context.master.members().find((each) => encodeURIComponent(each.id) === id);
+      return member === undefined || member.apiAddress === ""
+        ? err(text(404, `No master '${id}' with a known address is a member of the cluster`))
+        : ok({ name: `master ${member.id}`, address: member.apiAddress, trust });
     }
     case "agents": {
       const agent = context.master.state().agents.get(asId<AgentId>(id));

@@ -165,6 +165,8 @@ export const MASTER_PATHS = {
   "ANY /tepui/v1/status": { servedBy: "each", needs: [] },
   /** The commit index. Followers request it before they serve a read. */
   "GET /tepui/v1/committed": { servedBy: "leader", isPublic: true, needs: [] },
+  /** The leader polls it on the other masters. */
+  "GET /tepui/v1/disk-pressure": { servedBy: "each", isPublic: true, needs: [] },
   /** Whether this master can connect to the other masters and to agents. */
   "GET /tepui/v1/reachability": { servedBy: "each", needs: ["get_endpoints"] },
   "GET /tepui/v1/members": { servedBy: "leader", needs: ["get_endpoints"] },

@@ -1,8 +1,8 @@
 // Logs a warning about each certificate or token that expires soon, and repeats it daily.
 import { X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
-import { type Expiry, expiresSoon } from "../../api/auth/expiries.ts";
 import type { Logger } from "../../kernel/ports.ts";
+import { type Expiry, expiresSoon } from "../../state/health/expiries.ts";
 import type { TlsPaths } from "../tls/files.ts";
 
 const CHECK_INTERVAL_MS = 60_000;

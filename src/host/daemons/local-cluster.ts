@@ -12,6 +12,7 @@ const PORT_STEP = 10;
 const AGENT_PORT_OFFSET = 1;
 const RAFT_PORT_OFFSET = 2;
 const DNS_PORT_OFFSET = 3;
+const UI_PORT_OFFSET = 5;
 const PORT_MAX = 65_535;
 /** A process is killed if it has not exited this long after the signal. Generous, for busy machines. Milliseconds. */
 const STOP_TIMEOUT_MS = 60_000;
@@ -36,6 +37,8 @@ export interface LocalClusterOptions {
   readonly dataDirectory: string;
   /** The DNS ports of each master. DNS is disabled if omitted. */
   readonly dnsPorts?: readonly DnsPorts[];
+  /** The additional web UI port of each master that needs one. */
+  readonly uiPorts?: readonly (number | undefined)[];
   /** Additional flags for every master and every agent. */
   readonly masterFlags: readonly string[];
   readonly agentFlags: readonly string[];
@@ -172,6 +175,22 @@ export function findDnsPorts(
   );
 }
 
+/** Picks a web UI port for each master whose API port browsers block: that port plus 5, or any free port. */
+export function findUiPorts(
+  masters: number,
+  firstPort: number,
+  blocked: readonly number[],
+  host = "127.0.0.1",
+): Promise<readonly (number | undefined)[]> {
+  const pick = async (api: number) => {
+    if (!blocked.includes(api)) return undefined;
+    const usual = api + UI_PORT_OFFSET;
+    const free = blocked.includes(usual) ? null : await freePort(host, usual);
+    return free ?? (await freePort(host, 0)) ?? usual;
+  };
+  return Promise.all(times(masters, (i) => pick(firstPort + i * PORT_STEP)));
+}
+
 function dnsFlags(ports: DnsPorts | undefined): readonly string[] {
   return ports === undefined ? [] : ["--dns-port", `${ports.dns}`, "--dns-http-port", `${ports.http}`];
 }
@@ -193,6 +212,7 @@ function masterProcess(options: LocalClusterOptions, i: number, hooks: Lifecycle
     "--data-dir",
     join(options.dataDirectory, name),
     ...dnsFlags(options.dnsPorts?.[i]),
+    ...(options.uiPorts?.[i] === undefined ? [] : ["--ui-port", `${options.uiPorts[i]}`]),
   ];
   return localProcess(options, {
     kind: "master",

@@ -27,6 +27,7 @@ import { createProcessRuntime } from "../../agents/runtimes/process/process-runt
 import { createHostSandboxes } from "../../agents/sandboxes/host-sandboxes.ts";
 import { createHostVolumes } from "../../agents/volumes/host-volumes.ts";
 import type { LogRotation } from "../../contract/container-options/log-options.ts";
+import { createDiskGauge } from "../../contract/metrics/disk-pressure.ts";
 import type { Attribute } from "../../contract/types.ts";
 import type { AllowedHost } from "../../http/origin-guard.ts";
 import type { Verbosity } from "../../http/verbosity.ts";
@@ -295,6 +296,7 @@ function buildAgent(
     random: nodeRandom(),
     ...parts,
     disk: createNodeDisk(join(workDirectory, "meta")),
+    diskStatus: createDiskGauge(workDirectory),
     sandboxes: createHostSandboxes(workDirectory, parts.logs),
     volumes: createHostVolumes(workDirectory),
     fetcher: createFetcher({

@@ -1,7 +1,7 @@
 // Runs a master process: wires the master to the real clock, disk and network, and starts the HTTP API.
+
 import { randomUUID } from "node:crypto";
 import { RateLimiter } from "../../access/rate-limits.ts";
-import { credentialExpiries } from "../../api/auth/expiries.ts";
 import {
   type Advertised,
   AgentLinks,
@@ -13,6 +13,7 @@ import {
   warmUp,
   withRateLimits,
 } from "../../api/index.ts";
+import { createDiskGauge } from "../../contract/metrics/disk-pressure.ts";
 import type { Trust } from "../../http/client.ts";
 import type { AllowedHost } from "../../http/origin-guard.ts";
 import type { Verbosity } from "../../http/verbosity.ts";
@@ -21,6 +22,7 @@ import type { Logger } from "../../kernel/ports.ts";
 import { createDecider, type FatalCause, type MasterMember } from "../../master/master.ts";
 import type { Master } from "../../master/types.ts";
 import type { Settings } from "../../state/commands.ts";
+import { credentialExpiries } from "../../state/health/expiries.ts";
 import type { Policy } from "../../state/policy.ts";
 import type { AccessFiles } from "../auth/access-files.ts";
 import { certificateFiles, type ExpiryWatch, watchExpiries } from "../auth/expiries.ts";
@@ -65,6 +67,8 @@ export interface MasterConfig {
   readonly dataDirectory: string;
   /** The address on which the API and Raft listen. The ports come from this master's member entry. */
   readonly listenHost: string;
+  /** See `--ui-port`. */
+  readonly uiPort?: number | undefined;
   /** The certificate, key and CA for Raft connections; empty for plain TCP on loopback. */
   readonly raftTls: Partial<TlsPaths>;
   /** Allow plain TCP on non-loopback addresses. */
@@ -305,6 +309,7 @@ function buildApi(config: MasterConfig, parts: ApiParts): Api {
       id: randomUUID(),
       ...address,
       version: packageVersion(),
+      ...(config.uiPort === undefined ? {} : { uiPort: config.uiPort }),
       ...(config.settings.domain === undefined ? {} : { domain: config.settings.domain }),
       ...(config.dnsDomain === undefined ? {} : { dnsDomain: config.dnsDomain }),
       ...(config.settings.network === undefined ? {} : { network: config.settings.network }),
@@ -316,6 +321,7 @@ function buildApi(config: MasterConfig, parts: ApiParts): Api {
     allowJsonp: config.allowJsonp === true,
     threadMonitor: lagMonitor,
     dataDir: config.dataDirectory,
+    disk: createDiskGauge(config.dataDirectory),
     logFile: config.logFile ?? null,
     ...(config.verbosity === undefined ? {} : { verbosity: config.verbosity }),
     ...(tls === null ? {} : { tls: tls.port, trust: () => clusterTrust(tls, master) }),

@@ -1,9 +1,9 @@
 // Checks certificates: their validity period, key, issuer and names.
 import { X509Certificate } from "node:crypto";
 import { access, constants } from "node:fs/promises";
-import { expiresSoon } from "../../api/auth/expiries.ts";
 import { ipVersionOf } from "../../kernel/address.ts";
 import { errorMessage, hasCode } from "../../kernel/errors.ts";
+import { expiresSoon } from "../../state/health/expiries.ts";
 import { readTlsFiles } from "../tls/files.ts";
 import type { CertificateFiles, Daemon } from "./daemon.ts";
 import { type Finding, finding, needsRoot, orOk, type Remedy } from "./finding.ts";

@@ -1,8 +1,10 @@
 // Checks the free space and the sync time of the disks that hold data directories.
+
 import { constants, existsSync } from "node:fs";
 import { type FileHandle, open, unlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { diskPressureOf } from "../../contract/metrics/disk-pressure.ts";
 import { type DiskSpace, diskSpace } from "../../contract/metrics/machine.ts";
 import { errorMessage, hasCode } from "../../kernel/errors.ts";
 import { type Daemon, severityFor } from "./daemon.ts";
@@ -17,9 +19,9 @@ const SAMPLE = Buffer.alloc(4_096, 1);
 export function checkFreeSpace(subject: string, { freeBytes, sizeBytes }: DiskSpace): Finding {
   const gib = (bytes: number) => (bytes / 1024 ** 3).toFixed(1);
   const message = `${subject} has ${gib(freeBytes)} of ${gib(sizeBytes)} GiB free`;
-  const lowBytes = Math.min(sizeBytes * limits.FREE_WARNING_FRACTION, limits.FREE_WARNING_BYTES);
-  if (freeBytes >= Math.max(lowBytes, limits.FREE_FAILURE_BYTES)) return finding("disk", "ok", message);
-  return finding("disk", freeBytes < limits.FREE_FAILURE_BYTES ? "failure" : "warning", message, {
+  const pressure = diskPressureOf({ freeBytes, sizeBytes });
+  if (pressure === "none") return finding("disk", "ok", message);
+  return finding("disk", pressure === "full" ? "failure" : "warning", message, {
     fix: "Free space or enlarge the disk. See log-archive-bytes for a master and image-disk-headroom for an agent.",
   });
 }

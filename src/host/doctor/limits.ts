@@ -19,10 +19,5 @@ export const SYNC_SAMPLES_MAX = 15;
 export const SYNC_SAMPLING_MS_MAX = 1_500;
 export const SYNC_TIMEOUT_MS = 6_000;
 
-/** The threshold of the TepuiDiskNearlyFull alert. It applies only below FREE_WARNING_BYTES. */
-export const FREE_WARNING_FRACTION = 0.1;
-export const FREE_WARNING_BYTES = 20 * 1024 ** 3;
-export const FREE_FAILURE_BYTES = 128 * 1024 ** 2;
-
 /** The threshold of the TepuiMasterBehind alert. */
 export const LAG_WARNING_ENTRIES = 10_000;

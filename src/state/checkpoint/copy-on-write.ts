@@ -73,6 +73,10 @@ export class CopyOnWrite {
     this.#images.preserveList(SECTIONS.stores, store.entries, valuesOf);
   }
 
+  conditions(): void {
+    this.#images.preserveList(SECTIONS.lists, this.state.conditions, valuesOf);
+  }
+
   imageCatalogs(): void {
     this.#images.preserveList(SECTIONS.lists, this.state.images, valuesOf);
   }

@@ -4,6 +4,8 @@
 import { emptyCapabilityCounts } from "../../allocator/capabilities.ts";
 import { detachString } from "../../kernel/detach-string.ts";
 import type { ExecutorId, FrameworkId, TaskId } from "../../kernel/ids.ts";
+import { conditionKey } from "../health/conditions.ts";
+import type { RecordedCondition } from "../health/types.ts";
 import { imageReader } from "../images/snapshot.ts";
 import type {
   AccessToken,
@@ -65,6 +67,7 @@ const readers: ReadonlyMap<number, UnitReader> = new Map<number, UnitReader>([
     (draft, ids: readonly Offer["id"][]) => addKeys(requireParent(draft.framework).offers, ids),
   ],
   imageReader,
+  [TAGS.conditions, addConditions],
   [TAGS.namedVolumes, ({ state }, list: readonly NamedVolume[]) => addById(state.namedVolumes, list)],
   [TAGS.agent, addAgent],
   [TAGS.tasksOnAgent, enterFrameworkOnAgent],
@@ -106,6 +109,10 @@ function addHosts({ state, hosts }: Draft, more: readonly string[]): void {
 
 function addOffers({ state }: Draft, offers: readonly Offer[]): void {
   for (const offer of offers) state.offers.set(offer.id, offer);
+}
+
+function addConditions({ state }: Draft, conditions: readonly RecordedCondition[]): void {
+  for (const condition of conditions) state.conditions.set(conditionKey(condition), condition);
 }
 
 function addOperations({ state }: Draft, operations: readonly FinishedOperation[]): void {

@@ -83,6 +83,8 @@ export const TAGS = {
   preemption: 91,
   /** [owner, cluster image]. */
   image: 100,
+  /** A list of conditions of masters and agents. */
+  conditions: 115,
 } as const;
 
 /** Maximum number of list items per unit. */

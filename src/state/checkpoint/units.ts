@@ -36,6 +36,7 @@ export function* unitsOf(state: ClusterState, images: BeforeImages): Generator<U
   yield* unitsOfList(TAGS.revokedCertificates, images.list(state.revokedCertificates, valuesOf));
   yield* unitsOfList(TAGS.namedVolumes, images.list(state.namedVolumes, valuesOf));
   yield* imageUnits(images.list(state.images, valuesOf));
+  yield* unitsOfList(TAGS.conditions, images.list(state.conditions, valuesOf));
   yield* networkUnits(allocation, state.network, images);
   yield* preemptionUnits(state.preemption, images);
   images.enter(SECTIONS.allocator);

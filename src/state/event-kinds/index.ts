@@ -1,4 +1,5 @@
 // The registry of all event kinds.
+import { CONDITION_EVENTS } from "../health/conditions.ts";
 import { IMAGE_EVENTS } from "../images/events.ts";
 import { VOLUME_EVENTS } from "../named-volumes/events.ts";
 import { NAMESPACE_EVENTS } from "../namespaces/events.ts";
@@ -30,4 +31,5 @@ export const EVENT_KINDS: EventKinds = {
   ...TASK_EVENTS,
   ...VOLUME_EVENTS,
   ...IMAGE_EVENTS,
+  ...CONDITION_EVENTS,
 };

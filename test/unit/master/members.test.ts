@@ -38,7 +38,7 @@ test("lists members with addresses and kind, and only the leader reports progres
   await cluster.clock.advance(200);
   for (const { id, progress } of leader.master.members())
     expect(progress).toEqual(
-      id === leader.id ? null : { match: lastIndex, state: "replicate", healing: false },
+      id === leader.id ? null : { match: lastIndex, state: "replicate", healing: false, isResponding: true },
     );
   for (const { master } of cluster.followers())
     expect(master.members().every(({ progress }) => progress === null)).toBe(true);

@@ -2,9 +2,10 @@
 // it without confirmation from the others.
 
 import { isMember } from "../../../access/workloads.ts";
+import type { DiskStatus } from "../../../contract/metrics/disk-pressure.ts";
 import type { MemberView } from "../../../master/members.ts";
 import type { MasterStatus } from "../../../master/types.ts";
-import type { Expiry } from "../../auth/expiries.ts";
+import type { Expiry } from "../../../state/health/expiries.ts";
 import type { ApiContext } from "../../context.ts";
 import { legacyJson, type Reply } from "../../http/reply.ts";
 import type { PathRequest } from "../request.ts";
@@ -35,6 +36,10 @@ export interface MasterStatusView {
   readonly openness: string | null;
   /** Certificates and tokens that expire soon. Only the leader reports those of clients. */
   readonly expiries: readonly Expiry[];
+  /** The file system of the data directory, or null if it could not be measured. */
+  readonly disk: DiskStatus | null;
+  /** The value of `--ui-port`, or null. */
+  readonly uiPort: number | null;
   readonly members: readonly MemberView[];
 }
 
@@ -64,6 +69,8 @@ function statusView(context: ApiContext): MasterStatusView {
     archive: status.archive,
     openness: context.insecureReason,
     expiries: context.expiries(),
+    disk: context.disk(),
+    uiPort: context.advertised().uiPort ?? null,
     members: status.members,
   };
 }

@@ -1,4 +1,5 @@
 // /tepui/v1/login, /tokens and /tickets: issues, lists and revokes tokens. Used by `tepui login` and `tepui tokens`.
+
 import { createHash } from "node:crypto";
 import { TOKEN_GROUPS_MAX } from "../../../access/limits.ts";
 import { isMemberRole, MEMBER_ROLES } from "../../../access/namespaces.ts";
@@ -12,11 +13,12 @@ import { generateToken } from "../../../access/tokens.ts";
 import { DEFAULT_PORTS, parseAddress } from "../../../kernel/address.ts";
 import type { CreateToken } from "../../../state/commands.ts";
 import { CERTIFICATES_SINCE, NAMESPACES_SINCE } from "../../../state/format.ts";
+import { LOGIN_TTL_MS } from "../../../state/health/limits.ts";
 import type { AccessToken, ClusterState } from "../../../state/model.ts";
 import type { BaseContext } from "../../base-context.ts";
 import { type ApiContext, confirmReply, replyToOutcome } from "../../context.ts";
 import { badRequest, empty, legacyJson, type Reply, text } from "../../http/reply.ts";
-import { ID_CHARACTERS_MAX, LOGIN_TTL_MS, TICKET_TTL_MS, TOKEN_SECONDS_MAX } from "../../limits.ts";
+import { ID_CHARACTERS_MAX, TICKET_TTL_MS, TOKEN_SECONDS_MAX } from "../../limits.ts";
 import { isString, parseJsonFields } from "../json-body.ts";
 import type { PathRequest } from "../request.ts";
 import { normalizeName } from "./namespaces/request.ts";

@@ -156,6 +156,13 @@ export const settings: readonly Setting[] = [
   ...clusterNetworkSettings,
   allowedHostsSetting,
   {
+    flags: "--ui-port <port>",
+    description:
+      "also serve the web UI and the API on this port, for an API port that browsers block, such as 5060",
+    defaultText: "none",
+    parse: wholeNumber(1, 65_535),
+  },
+  {
     flags: "--allow-jsonp",
     description:
       "support ?jsonp= on Mesos' v0 endpoints; any website open in a user's browser can then read them",
@@ -194,6 +201,7 @@ export interface MasterFlags
   readonly exportRedis?: string;
   readonly allowedHosts?: readonly string[];
   readonly allowJsonp?: boolean;
+  readonly uiPort?: number;
   readonly logLevel: LogLevel;
   readonly logFormat: string;
   readonly externalLogFile?: string;
@@ -243,6 +251,7 @@ async function run(flags: MasterFlags): Promise<void> {
     dnsDomain: flags.dnsDomain,
     allowedHosts: parseAllowedHosts(flags.allowedHosts ?? []),
     allowJsonp: flags.allowJsonp === true,
+    uiPort: flags.uiPort,
     access: toMasterAccessConfig(flags),
     flags: reportedMasterFlags(flags),
     logger,

@@ -7,6 +7,7 @@ import { newStoreKey } from "../../../host/auth/store-key.ts";
 import { chooseRuntime, type PreparedRuntime } from "../../../host/containers/prepare-runtime.ts";
 import {
   findDnsPorts,
+  findUiPorts,
   isPortFree,
   type LocalCluster,
   startLocalCluster,
@@ -23,7 +24,7 @@ import { print } from "../../output/terminal.ts";
 import { untilStopped } from "../../stop-signal.ts";
 import { preemptionSettings } from "../daemons/offer-settings.ts";
 import { runPiJob, waitForLeader } from "./pi-job.ts";
-import { webUiUrl } from "./web-ui-address.ts";
+import { BLOCKED_PORTS, webUiUrl } from "./web-ui-address.ts";
 
 /** The services port is relative to the base port, so that several clusters can run on one machine. */
 const SERVICES_PORT_OFFSET = DEFAULT_PORTS.services - DEFAULT_PORTS.api;
@@ -192,7 +193,8 @@ async function runCluster(
   // With --once, the cluster stops before DNS could be used.
   const dnsPorts = flags.once === true ? [] : await findDnsPorts(flags.masters, flags.port);
   const options = clusterOptions(flags, dataDirectory, runtime, servicesPort);
-  const cluster = await startLocalCluster({ ...options, dnsPorts });
+  const uiPorts = await findUiPorts(flags.masters, flags.port, BLOCKED_PORTS);
+  const cluster = await startLocalCluster({ ...options, dnsPorts, uiPorts });
   cluster.onUnexpectedExit((member, code, signal) => {
     print([
       "",
@@ -204,6 +206,7 @@ async function runCluster(
     runtime,
     dataDirectory,
     dnsPorts.map(({ dns }) => dns),
+    uiPorts,
   );
   try {
     const outcome = await Promise.race([
@@ -355,9 +358,12 @@ function printMembers(
   runtime: PreparedRuntime,
   dataDirectory: string,
   dnsPorts: readonly number[],
+  uiPorts: readonly (number | undefined)[],
 ): void {
-  for (const { kind, name, api } of [...cluster.masters, ...cluster.agents])
-    print(`${kind.padEnd(6)} ${name}  http://${api}`);
+  for (const [i, { kind, name, api }] of [...cluster.masters, ...cluster.agents].entries()) {
+    const ui = uiPorts[i] === undefined ? "" : `  (in a browser: http://127.0.0.1:${uiPorts[i]})`;
+    print(`${kind.padEnd(6)} ${name}  http://${api}${ui}`);
+  }
   if (cluster.services !== undefined)
     print(`services   http://${cluster.services.api}  (Marathon's REST API)`);
   if (dnsPorts.length > 0)

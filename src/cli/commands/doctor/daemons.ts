@@ -122,6 +122,7 @@ function fromMaster(flags: MasterFlags) {
     listeners: [
       ...tcp("the master's API port", listen, api.port, "member", "all"),
       ...tcp("the master's Raft port", listen, raft.port, "member", "masters"),
+      ...tcp("the master's web UI port", listen, flags.uiPort, "ui-port", "users"),
       ...dns.flatMap((listener): readonly Listener[] => [{ ...listener, protocol: "udp" }, listener]),
       ...tcp("the master's DNS HTTP port", listen, dnsHttpPort, "dns-http-port", "users"),
     ],

@@ -71,6 +71,7 @@ describe("a secured master", () => {
       "/version",
       "/redirect",
       "/tepui/v1/committed",
+      "/tepui/v1/disk-pressure",
       "/ui",
       "/tepui/v1/sign-in",
       "/tepui/v1/authority",

@@ -3,11 +3,11 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { credentialExpiries } from "../../../../src/api/auth/expiries.ts";
 import { certificateFiles, watchExpiries } from "../../../../src/host/auth/expiries.ts";
 import { createCa, issueCertificate } from "../../../../src/http/ca.ts";
 import { asWallMillis } from "../../../../src/kernel/ids.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
+import { credentialExpiries } from "../../../../src/state/health/expiries.ts";
 import { Cluster } from "../../state/support/cluster.ts";
 
 const DAY_MS = 86_400_000;

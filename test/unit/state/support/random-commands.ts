@@ -36,6 +36,7 @@ import {
   scalars,
   taskSpec,
 } from "./cluster.ts";
+import { changeConditions } from "./conditions.ts";
 import { changeImages } from "./images.ts";
 import { changeNamespaces } from "./namespaces.ts";
 import { changeNetwork, randomNetworkRequest } from "./network.ts";
@@ -285,6 +286,7 @@ function withoutNamedVolumes(resources: Resources): Resources {
 /** Older formats support neither named volumes nor images. */
 function changeVolumesAndImages(cluster: Cluster, a: number, c: number): void {
   changeImages(cluster, a, c);
+  changeConditions(cluster, a, c);
   const volume = { owner: "", name: `data-${a % 5}`, askedBy: "ops" };
   if (c % 2 === 0) cluster.try({ kind: "remove-volume", ...volume });
   else cluster.try({ kind: "create-volume", ...volume, sizeMb: 8, agentId: null });

@@ -1,7 +1,7 @@
 // Finds tokens and certificates that expire soon, so that operators are warned before a client is locked out.
 import { INVITED_AGENTS } from "../../access/principal.ts";
-import type { ClusterState } from "../../state/model.ts";
-import { EXPIRY_WARNING_MS, LOGIN_TTL_MS } from "../limits.ts";
+import type { ClusterState } from "../model.ts";
+import { EXPIRY_WARNING_MS, LOGIN_TTL_MS } from "./limits.ts";
 
 export interface Expiry {
   /** `token`, `certificate`, or the flag that names the file. */

@@ -1,0 +1,30 @@
+// Passes on only the changes of conditions that last, so that a flapping master or disk does not fill the log.
+import { conditionKey, isRecorded } from "../../state/health/conditions.ts";
+import type { Condition, SetCondition } from "../../state/health/types.ts";
+import type { ClusterState } from "../../state/model.ts";
+import { CONDITION_CLEAR_MS, CONDITION_RAISE_MS } from "../limits.ts";
+
+export class ConditionFilter {
+  /** Since when each observation has differed from the state, by change. */
+  #differsSince = new Map<string, number>();
+
+  /** @param nowMs any monotonic clock */
+  lastingChanges(
+    state: Pick<ClusterState, "conditions">,
+    observed: readonly Condition[],
+    nowMs: number,
+  ): readonly SetCondition[] {
+    const keys = new Set(observed.map(conditionKey));
+    const raised = observed.filter((condition) => !isRecorded(state, condition));
+    const cleared = [...state.conditions.values()].filter((condition) => !keys.has(conditionKey(condition)));
+    const changes = [...raised, ...cleared].map((condition) => {
+      const isRaised = keys.has(conditionKey(condition));
+      const key = `${isRaised} ${conditionKey(condition)}`;
+      return { key, condition, isRaised, since: this.#differsSince.get(key) ?? nowMs };
+    });
+    this.#differsSince = new Map(changes.map(({ key, since }) => [key, since]));
+    return changes
+      .filter(({ isRaised, since }) => nowMs - since >= (isRaised ? CONDITION_RAISE_MS : CONDITION_CLEAR_MS))
+      .map(({ condition, isRaised }) => ({ kind: "set-condition", condition, isRaised }));
+  }
+}

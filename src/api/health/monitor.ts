@@ -1,0 +1,97 @@
+// While this master leads, it watches the other masters and the disks of masters and agents, and records lasting changes.
+import { type DiskPressure, parseDiskPressure } from "../../contract/metrics/disk-pressure.ts";
+import { type AgentId, asId } from "../../kernel/ids.ts";
+import type { MemberView } from "../../master/members.ts";
+import { TimerGroup } from "../../master/timers.ts";
+import { CONDITIONS_SINCE, type Condition } from "../../state/health/types.ts";
+import type { BaseContext } from "../base-context.ts";
+import { CONDITION_CHECK_MS, MASTER_DISK_POLL_MS } from "../limits.ts";
+import { ConditionFilter } from "./condition-filter.ts";
+
+type Subject = Condition["subject"];
+
+export interface HealthMonitorOptions extends Pick<BaseContext, "master" | "clock"> {
+  /** Resolves to null if the master does not respond. */
+  diskPressureOf(member: MemberView): Promise<DiskPressure | null>;
+}
+
+export class HealthMonitor {
+  readonly #options: HealthMonitorOptions;
+  readonly #timers: TimerGroup;
+  #filter = new ConditionFilter();
+  /** Only the disks that are low or full. */
+  readonly #disks = { master: new Map<string, DiskPressure>(), agent: new Map<string, DiskPressure>() };
+  /** The commit index at the previous check. A follower that does not have it yet is lagging. */
+  #previousCommit = 0;
+
+  constructor(options: HealthMonitorOptions) {
+    this.#options = options;
+    this.#timers = new TimerGroup(options.clock);
+  }
+
+  start(): void {
+    this.stop();
+    // A disk counts as unchanged until its master or agent has reported to this leader.
+    for (const { subject, id, type } of this.#options.master.state().conditions.values())
+      if (type === "disk-full" || (type === "disk-low" && !this.#disks[subject].has(id)))
+        this.reportDisk(subject, id, type === "disk-full" ? "full" : "low");
+    this.#timers.every(CONDITION_CHECK_MS, () => this.#check());
+    this.#timers.every(MASTER_DISK_POLL_MS, () => this.#pollMasters());
+  }
+
+  stop(): void {
+    this.#timers.cancelAll();
+    this.#filter = new ConditionFilter();
+    this.#disks.master.clear();
+    this.#disks.agent.clear();
+  }
+
+  reportDisk(subject: Subject, id: string, reported: unknown): void {
+    const pressure = parseDiskPressure(reported);
+    if (pressure === "none") this.#disks[subject].delete(id);
+    else this.#disks[subject].set(id, pressure);
+  }
+
+  #pollMasters(): void {
+    for (const member of this.#options.master.members())
+      void this.#options.diskPressureOf(member).then((pressure) => {
+        if (pressure !== null) this.reportDisk("master", member.id, pressure);
+      });
+  }
+
+  #check(): void {
+    const { master, clock } = this.#options;
+    const state = master.state();
+    if (state.format < CONDITIONS_SINCE) return;
+    const { members, commitIndex } = master.status();
+    const observed = [
+      ...replicationConditions(members, this.#previousCommit),
+      ...this.#diskConditions("master", (id) => members.some((member) => member.id === id)),
+      ...this.#diskConditions("agent", (id) => state.agents.has(asId<AgentId>(id))),
+    ];
+    this.#previousCommit = commitIndex;
+    // A command that fails is submitted again at the next check.
+    for (const command of this.#filter.lastingChanges(state, observed, clock.monotonicMs()))
+      void master.submit(command);
+  }
+
+  /** A full disk is also low, so that a change between the two levels never reads as a recovery. */
+  #diskConditions(subject: Subject, exists: (id: string) => boolean): readonly Condition[] {
+    const disks = this.#disks[subject];
+    for (const id of disks.keys()) if (!exists(id)) disks.delete(id);
+    return [...disks].flatMap(([id, pressure]): readonly Condition[] => [
+      { subject, id, type: "disk-low" },
+      ...(pressure === "full" ? [{ subject, id, type: "disk-full" } as const] : []),
+    ]);
+  }
+}
+
+function replicationConditions(members: readonly MemberView[], previousCommit: number): readonly Condition[] {
+  const voters = members.filter(({ kind }) => kind !== "learner").map(({ id }) => id);
+  return members.flatMap(({ id, progress }): readonly Condition[] => {
+    if (progress === null) return [];
+    if (!progress.isResponding) return [{ subject: "master", id, type: "down", voters }];
+    const isLagging = progress.healing || progress.match < previousCommit;
+    return isLagging ? [{ subject: "master", id, type: "lagging", voters }] : [];
+  });
+}

@@ -1,0 +1,193 @@
+// The problems of agents, workloads and credentials, most severe first. Those of the masters are in the masters view,
+// because the log does not know when there is no leader.
+import { causeLine, type DiagnosisReport } from "../../frameworks/diagnosis/format.ts";
+import type { Deployment } from "../../frameworks/services/model.ts";
+import { describeCondition } from "../../state/health/conditions.ts";
+import type { Agent, ClusterState } from "../../state/model.ts";
+import { DEPLOYMENT_STUCK_MS, EXPIRY_CRITICAL_MS, PROBLEMS_PER_KIND_MAX } from "../limits.ts";
+import { diagnoseByName, jobDiagnosis } from "./diagnoses.ts";
+import { jobRows } from "./jobs.ts";
+import { expiriesAt } from "./masters.ts";
+import { BUILT_IN_FRAMEWORKS } from "./pending.ts";
+import { type Inflate, readRecords } from "./store-records.ts";
+
+/** In display order. Each has the list that shows all of its problems, and the plural for counting them. */
+const KINDS = {
+  "scheduler-down": ["frameworks", "built-in frameworks are disconnected"],
+  "agent-unreachable": ["agents", "agents are unreachable"],
+  "disk-full": ["agents", "agents have a full disk"],
+  "crash-loop": ["services", "services are in a crash loop"],
+  "launch-failure": ["services", "services cannot launch"],
+  unhealthy: ["services", "services are unhealthy"],
+  "agent-disconnected": ["agents", "agents are disconnected"],
+  "deployment-stuck": ["services", "services have a stuck deployment"],
+  "job-failed": ["jobs", "jobs failed in their last run"],
+  "disk-low": ["agents", "agents are low on disk space"],
+  expiry: ["masters", "certificates and tokens expire soon"],
+} as const;
+
+type Kind = keyof typeof KINDS;
+
+export interface Problem {
+  readonly kind: Kind;
+  readonly severity: "critical" | "warning";
+  /** One sentence. */
+  readonly text: string;
+  /** The view that has the cause. Without `id`, its list. */
+  readonly view: string;
+  readonly id?: string;
+  /** When the problem began, if known. */
+  readonly since?: number;
+  /** How many problems this entry stands for, if more than one. */
+  readonly count?: number;
+}
+
+/** @param wallMs the time for deadlines, which may be long after the latest entry of an idle cluster */
+export function problemsView(state: ClusterState, wallMs: number, inflate: Inflate) {
+  const all = [
+    ...schedulerProblems(state),
+    ...absentAgentProblems(state),
+    ...diskProblems(state),
+    ...serviceProblems(state, wallMs, inflate),
+    ...jobProblems(state, inflate),
+    ...expiryProblems(state, wallMs),
+  ];
+  const withSeverity = (severity: Problem["severity"]) =>
+    Object.keys(KINDS).flatMap((kind) =>
+      fold(all.filter((each) => each.kind === kind && each.severity === severity)),
+    );
+  return { problems: [...withSeverity("critical"), ...withSeverity("warning")] };
+}
+
+/** @param problems of one kind and severity */
+function fold(problems: readonly Problem[]): readonly Problem[] {
+  const [first] = problems;
+  if (first === undefined || problems.length <= PROBLEMS_PER_KIND_MAX) return problems;
+  const { kind, severity } = first;
+  const [view, plural] = KINDS[kind];
+  const count = problems.length - (PROBLEMS_PER_KIND_MAX - 1);
+  const rest = { kind, severity, text: `${count} more ${plural}.`, view, count };
+  return [...problems.slice(0, PROBLEMS_PER_KIND_MAX - 1), rest];
+}
+
+/** One process runs all built-in frameworks, so they are one problem. */
+function schedulerProblems({ frameworks }: ClusterState): readonly Problem[] {
+  const all = [...frameworks.values()];
+  const isConnected = (name: string) =>
+    all.some(({ spec, connection }) => spec.name === name && connection.kind === "connected");
+  const names = Object.values<string>(BUILT_IN_FRAMEWORKS).filter((name) => !isConnected(name));
+  const down = all.find(({ spec }) => names.includes(spec.name));
+  if (down?.connection.kind !== "disconnected") return [];
+  const text = "The services process is down: nothing restarts failed instances or starts jobs.";
+  const { since } = down.connection;
+  return [{ kind: "scheduler-down", severity: "critical", text, view: "frameworks", id: down.id, since }];
+}
+
+function absentAgentProblems({ absentAgents, agents }: ClusterState): readonly Problem[] {
+  return [...absentAgents.keys()].flatMap((id): readonly Problem[] => {
+    const agent = agents.get(id);
+    if (agent === undefined || agent.connection.kind === "connected") return [];
+    const { kind, since } = agent.connection;
+    const text = `Agent ${agent.spec.hostname} is ${kind}${affectedTasks(agent)}.`;
+    const severity = kind === "unreachable" ? "critical" : "warning";
+    return [{ kind: `agent-${kind}`, severity, text, view: "agents", id, since }];
+  });
+}
+
+function affectedTasks({ tasks }: Agent): string {
+  const count = [...tasks.values()].reduce((sum, ids) => sum + ids.size, 0);
+  return count === 0 ? "" : `, which affects ${count} ${count === 1 ? "task" : "tasks"}`;
+}
+
+function diskProblems(state: ClusterState): readonly Problem[] {
+  const agents: ReadonlyMap<string, Agent> = state.agents;
+  const all = [...state.conditions.values()].filter(
+    ({ subject, id }) => subject === "agent" && agents.has(id),
+  );
+  const full = new Set(all.filter(({ type }) => type === "disk-full").map(({ id }) => id));
+  return all
+    .filter(({ id, type }) => type === "disk-full" || !full.has(id))
+    .map((condition) => ({
+      ...(full.has(condition.id)
+        ? { kind: "disk-full", severity: "critical" }
+        : { kind: "disk-low", severity: "warning" }),
+      text: `${describeCondition({ kind: "ConditionRaised", condition }, state)}.`,
+      view: "agents",
+      id: condition.id,
+      since: condition.since,
+    }));
+}
+
+/** Each service has at most one problem: a failure also explains why its deployment is stuck. */
+function serviceProblems(state: ClusterState, wallMs: number, inflate: Inflate): readonly Problem[] {
+  const stuckSince = new Map<string, number>();
+  for (const [, { steps, step, startedAt }] of readRecords<Deployment>(
+    state,
+    "marathon",
+    "deployment/",
+    inflate,
+  ))
+    if (wallMs - startedAt >= DEPLOYMENT_STUCK_MS)
+      for (const { specId } of steps[step] ?? []) stuckSince.set(specId, startedAt);
+  return diagnoseByName(state, "", inflate).flatMap(
+    (diagnosis) => failureProblem(diagnosis) ?? stuckProblem(diagnosis, stuckSince.get(diagnosis.name)) ?? [],
+  );
+}
+
+function failureProblem({ name, causes, running }: DiagnosisReport): Problem | null {
+  const problem = (kind: Kind, severity: Problem["severity"], predicate: string): Problem => ({
+    ...{ kind, severity, view: "services", id: name },
+    text: sentence(`Service ${name} ${predicate}`),
+  });
+  for (const cause of causes) {
+    if (cause.kind === "crash-loop")
+      return problem("crash-loop", "critical", `is in a crash loop: ${cause.message}`);
+    if (cause.kind === "image-pull" || cause.kind === "launch-failure")
+      return problem(
+        "launch-failure",
+        running === 0 ? "critical" : "warning",
+        `cannot launch: ${cause.message}`,
+      );
+    // Without a message, the check is still in its grace period.
+    if (cause.kind === "health-check" && cause.message !== null)
+      return problem("unhealthy", "warning", `is unhealthy: ${cause.check} fails: ${cause.message}`);
+  }
+  return null;
+}
+
+function stuckProblem({ name, causes: [cause] }: DiagnosisReport, since: number | undefined): Problem | null {
+  if (since === undefined || cause === undefined) return null;
+  const text = sentence(`The deployment of ${name} is stuck (${causeLine(cause)})`);
+  return { kind: "deployment-stuck", severity: "warning", text, view: "services", id: name, since };
+}
+
+function jobProblems(state: ClusterState, inflate: Inflate): readonly Problem[] {
+  const failed = [...jobRows(state, inflate)].filter((job) => job.state === "failed");
+  return failed.map(({ id, lastRunAt }, position) => {
+    // A diagnosis reads all runs, and the later jobs are only counted.
+    const [cause] = position < PROBLEMS_PER_KIND_MAX ? (jobDiagnosis(state, id, inflate)?.causes ?? []) : [];
+    const text = sentence(
+      `The last run of job ${id} failed${cause?.kind === "run-failed" ? `: ${cause.message}` : ""}`,
+    );
+    const since = lastRunAt === null ? {} : { since: lastRunAt };
+    return { kind: "job-failed", severity: "warning", text, view: "jobs", id, ...since };
+  });
+}
+
+function expiryProblems(state: ClusterState, wallMs: number): readonly Problem[] {
+  return expiriesAt(state, wallMs).map(({ what, name, at }) => {
+    const days = Math.round((at - wallMs) / DAY_MS);
+    return {
+      kind: "expiry",
+      severity: at - wallMs < EXPIRY_CRITICAL_MS ? "critical" : "warning",
+      text: `The ${what} of ${name} expires ${days < 2 ? "within two days" : `in ${days} days`}.`,
+      view: "masters",
+    };
+  });
+}
+
+const DAY_MS = 24 * 60 * 60 * 1_000;
+
+function sentence(text: string): string {
+  return `${text.trimEnd().replace(/\.$/, "")}.`;
+}

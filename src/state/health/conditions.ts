@@ -1,0 +1,65 @@
+// The command and the events that raise and clear conditions.
+import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
+import { accepted, type Decision } from "../decide/decision.ts";
+import type { EventKinds } from "../event-kinds/event-kind.ts";
+import { noEffects } from "../event-kinds/receivers.ts";
+import type { Agent, ClusterState } from "../model.ts";
+import { CONDITIONS_SINCE, type Condition, type ConditionEvent, type SetCondition } from "./types.ts";
+
+export function conditionKey({ subject, id, type }: Condition): string {
+  return `${subject}/${type}/${id}`;
+}
+
+export function isRecorded({ conditions }: Pick<ClusterState, "conditions">, condition: Condition): boolean {
+  const recorded = conditions.get(conditionKey(condition));
+  return recorded !== undefined && recorded.voters?.join() === condition.voters?.join();
+}
+
+export function decideSetCondition(state: ClusterState, { condition, isRaised }: SetCondition): Decision {
+  if (isRaised) return accepted(isRecorded(state, condition) ? [] : [{ kind: "ConditionRaised", condition }]);
+  const { subject, id, type } = condition;
+  const event = { kind: "ConditionCleared", condition: { subject, id, type } } as const;
+  return accepted(state.conditions.has(conditionKey(condition)) ? [event] : []);
+}
+
+const CONDITION_EVENT = {
+  since: CONDITIONS_SINCE,
+  preserve: (cow: CopyOnWrite) => cow.conditions(),
+  effects: noEffects,
+  text: ({ condition: { subject, id, type } }: ConditionEvent) => `${subject} ${id}: ${type}`,
+};
+
+export const CONDITION_EVENTS = {
+  ConditionRaised: {
+    ...CONDITION_EVENT,
+    evolve: ({ conditions }, { condition }, wall) => {
+      const key = conditionKey(condition);
+      conditions.set(key, { ...condition, since: conditions.get(key)?.since ?? wall });
+    },
+  },
+  ConditionCleared: {
+    ...CONDITION_EVENT,
+    evolve: ({ conditions }, { condition }) => void conditions.delete(conditionKey(condition)),
+  },
+} satisfies Partial<EventKinds>;
+
+const PREDICATES: Readonly<Record<Condition["type"], Record<ConditionEvent["kind"], string>>> = {
+  down: { ConditionRaised: "is down", ConditionCleared: "is no longer down" },
+  lagging: {
+    ConditionRaised: "lags behind the leader",
+    ConditionCleared: "no longer lags behind the leader",
+  },
+  "disk-low": {
+    ConditionRaised: "is low on disk space",
+    ConditionCleared: "is no longer low on disk space",
+  },
+  "disk-full": { ConditionRaised: "has a full disk", ConditionCleared: "no longer has a full disk" },
+};
+
+/** Such as "Master m2 is down". */
+export function describeCondition({ kind, condition }: ConditionEvent, state: ClusterState): string {
+  const { subject, id, type } = condition;
+  const agents: ReadonlyMap<string, Agent> = state.agents;
+  const name = subject === "master" ? `Master ${id}` : `Agent ${agents.get(id)?.spec.hostname ?? id}`;
+  return `${name} ${PREDICATES[type][kind]}`;
+}

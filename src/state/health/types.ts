@@ -1,0 +1,28 @@
+// Conditions are lasting problems of masters and agents. The leader records them, so that the history can show them.
+import type { WallMillis } from "../../kernel/ids.ts";
+
+export const CONDITIONS_SINCE = 10;
+
+export interface Condition {
+  readonly subject: "master" | "agent";
+  /** The member id or the agent id. */
+  readonly id: string;
+  readonly type: "down" | "lagging" | "disk-low" | "disk-full";
+  /** For a master that is down or lagging: the voters of the Raft group, which the state does not have otherwise. */
+  readonly voters?: readonly string[];
+}
+
+export interface RecordedCondition extends Condition {
+  readonly since: WallMillis;
+}
+
+export type ConditionEvent =
+  /** Also replaces the voters of a condition that is already raised. */
+  | { readonly kind: "ConditionRaised"; readonly condition: Condition }
+  | { readonly kind: "ConditionCleared"; readonly condition: Condition };
+
+export interface SetCondition {
+  readonly kind: "set-condition";
+  readonly condition: Condition;
+  readonly isRaised: boolean;
+}
