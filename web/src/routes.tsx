@@ -1,5 +1,7 @@
 // Maps URLs to pages.
+
 import { Route, Switch } from "wouter";
+import { MastersPage } from "./health/masters-page.tsx";
 import { AgentPage } from "./pages/agent.tsx";
 import { EventsPage } from "./pages/events.tsx";
 import { ExplainPage } from "./pages/explain.tsx";
@@ -30,6 +32,7 @@ export function Routes() {
       </Route>
       <Route path="/ui/frameworks" component={FrameworksPage} />
       <Route path="/ui/frameworks/:id">{({ id }) => <FrameworkPage id={decode(id)} />}</Route>
+      <Route path="/ui/masters" component={MastersPage} />
       <Route path="/ui/agents" component={AgentsPage} />
       <Route path="/ui/agents/:id">{({ id }) => <AgentPage id={decode(id)} />}</Route>
       <Route path="/ui/maintenance" component={MaintenancePage} />

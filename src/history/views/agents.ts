@@ -1,5 +1,7 @@
 // The agent list and details views: address, state, and total and used resources.
+
 import { formatResources } from "../../allocator/index.ts";
+import { conditionKey } from "../../state/health/conditions.ts";
 import type { Agent, ClusterState } from "../../state/model.ts";
 import { amountsOf } from "./amounts.ts";
 import { countTasks } from "./maintenance.ts";
@@ -37,8 +39,11 @@ export function agentDetail(state: ClusterState, id: string) {
   const agent = [...state.agents.values()].find((candidate) => candidate.id === id);
   if (agent === undefined) return null;
   const { spec, registeredAt, reregisteredAt, tasks } = agent;
+  const has = (type: "disk-low" | "disk-full") =>
+    state.conditions.has(conditionKey({ subject: "agent", id, type }));
   return {
     ...agentRow(state, agent),
+    diskPressure: has("disk-full") ? "full" : has("disk-low") ? "low" : "none",
     attributes: spec.attributes,
     resources: formatResources(spec.resources),
     registeredAt,

@@ -107,7 +107,7 @@ test("detects when the initial members could bootstrap a second cluster", () => 
       raftAddress: id,
       apiAddress: id,
     }));
-    return new Members(node, configured, new VirtualClock()).hasOutgrownInitialMembers();
+    return new Members(node, configured, new VirtualClock(), 10).hasOutgrownInitialMembers();
   };
   expect(outgrown(["m1"], [])).toBe(false);
   expect(outgrown(["m1"], ["m1"])).toBe(false);

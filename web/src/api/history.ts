@@ -1,7 +1,7 @@
 // Queries to the master's history API. A live query is refetched when the part of the cluster state that it depends on changes.
 import { keepPreviousData, type QueryFunctionContext, useIsFetching, useQuery } from "@tanstack/react-query";
 import { useUiLocation } from "../navigation.ts";
-import { latestIndex } from "./live-updates.ts";
+import { checkAccess, latestIndex } from "./live-updates.ts";
 import { HttpError } from "./proxy.ts";
 import { queryClient } from "./query-client.ts";
 import { RefetchLimiter, sleep } from "./refetch-limiter.ts";
@@ -73,6 +73,7 @@ export async function fetchView<View>(
     headers: { Accept: "application/json", ...(minIndex > 0 ? { "Tepui-As-Of": String(minIndex) } : {}) },
     signal,
   });
+  if (response.status === 401 || response.status === 403) void checkAccess();
   if (!response.ok) throw new HttpError(response.status, await response.text());
   return (await response.json()) as View;
 }
@@ -111,7 +112,7 @@ function limiterFor(queryKey: object): RefetchLimiter {
 const DEPENDENCIES: Readonly<Record<string, readonly string[]>> = {
   overview: ["cluster", "agents", "frameworks", "tasks", "offers"],
   waiting: ["agents", "frameworks", "tasks", "offers", "stores"],
-  agents: ["agents", "tasks", "maintenance"],
+  agents: ["cluster", "agents", "tasks", "maintenance"],
   frameworks: ["frameworks", "tasks", "offers"],
   tasks: ["tasks", "frameworks", "agents", "stores"],
   roles: ["roles", "frameworks", "tasks", "offers"],
@@ -123,6 +124,8 @@ const DEPENDENCIES: Readonly<Record<string, readonly string[]>> = {
   maintenance: ["maintenance", "agents", "tasks"],
   marks: ["marks"],
   namespaces: ["cluster"],
+  masters: ["cluster"],
+  problems: ["cluster", "agents", "frameworks", "stores"],
 };
 const ALL_BUT_OFFERS = ["cluster", "agents", "frameworks", "tasks", "roles", "maintenance", "stores"];
 

@@ -3,7 +3,8 @@
 import { useSyncExternalStore } from "react";
 
 interface LiveStatus {
-  readonly isConnected: boolean;
+  /** "denied": the master rejects the user's credentials or permissions. */
+  readonly connection: "connecting" | "open" | "lost" | "denied";
   /** The leader that this master follows; null while there is none. */
   readonly leader: string | null;
   /** Time of the latest log entry in milliseconds since the epoch; 0 before the first notification. */
@@ -22,13 +23,17 @@ type ChangeListener = (changed: readonly string[] | null) => void;
 
 /** The master sends a heartbeat at least every five seconds. */
 const HEARTBEAT_TIMEOUT_MS = 12_000;
+/** An open stream outlives its credentials, so they are checked this often. */
+const ACCESS_CHECK_MS = 30_000;
+const STREAM_URL = "/tepui/v1/history/live";
 const BACKOFF_MIN_MS = 500;
 const BACKOFF_MAX_MS = 4_000;
 
 const statusListeners = new Set<() => void>();
 let onChange: ChangeListener = () => undefined;
-let status: LiveStatus = { isConnected: true, leader: "", time: 0 };
+let status: LiveStatus = { connection: "connecting", leader: "", time: 0 };
 let lastIndex = 0;
+let isCheckingAccess = false;
 let source: EventSource | null = null;
 /** The heartbeat timeout while the stream is open, the reconnect delay while it is closed. */
 let timer: number | undefined;
@@ -40,6 +45,21 @@ export function startLiveUpdates(listener: ChangeListener): void {
   const followVisibility = (): void => (document.hidden ? disconnect() : connect());
   document.addEventListener("visibilitychange", followVisibility);
   followVisibility();
+  window.setInterval(() => source !== null && void checkAccess(), ACCESS_CHECK_MS);
+}
+
+/** EventSource hides the status of a response, so this requests the stream once more. */
+export async function checkAccess(): Promise<void> {
+  if (isCheckingAccess || status.connection === "denied") return;
+  isCheckingAccess = true;
+  const response = await fetch(STREAM_URL, { signal: AbortSignal.timeout(HEARTBEAT_TIMEOUT_MS) }).catch(
+    () => null,
+  );
+  isCheckingAccess = false;
+  response?.body?.cancel().catch(() => undefined);
+  if (response?.status !== 401 && response?.status !== 403) return;
+  disconnect();
+  updateStatus({ connection: "denied" });
 }
 
 /** The latest log index that the stream has reported; 0 if unknown. */
@@ -63,12 +83,14 @@ function updateStatus(update: Partial<LiveStatus>): void {
 
 function connect(): void {
   disconnect();
-  source = new EventSource("/tepui/v1/history/live");
+  // Each attempt would open the browser's password prompt again.
+  if (status.connection === "denied") return;
+  source = new EventSource(STREAM_URL);
   source.onopen = () => {
     // The stream does not replay the changes that happened while it was closed.
     lastIndex = 0;
     backoffMs = BACKOFF_MIN_MS;
-    updateStatus({ isConnected: true });
+    updateStatus({ connection: "open" });
     onChange(null);
   };
   source.onmessage = ({ data }: MessageEvent<string>) => {
@@ -80,11 +102,14 @@ function connect(): void {
     } = JSON.parse(data) as ChangeNotification;
     lastIndex = index;
     resetHeartbeatTimeout();
-    if (leader !== status.leader || time !== status.time || !status.isConnected)
-      updateStatus({ isConnected: true, leader, time });
+    if (leader !== status.leader || time !== status.time) updateStatus({ leader, time });
     if (touched.length > 0) onChange(touched);
   };
-  source.onerror = reconnectLater;
+  source.onerror = () => {
+    // The browser closes the stream after an error response, but not after a network error.
+    if (source?.readyState === EventSource.CLOSED) void checkAccess();
+    reconnectLater();
+  };
   resetHeartbeatTimeout();
 }
 
@@ -101,7 +126,7 @@ function disconnect(): void {
 
 function reconnectLater(): void {
   disconnect();
-  updateStatus({ isConnected: false });
+  updateStatus({ connection: "lost" });
   timer = window.setTimeout(connect, backoffMs);
   backoffMs = Math.min(BACKOFF_MAX_MS, backoffMs * 2);
 }

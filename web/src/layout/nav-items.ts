@@ -27,6 +27,7 @@ export const NAV_GROUPS: readonly (readonly [string, readonly NavItem[]])[] = [
   [
     "Infrastructure",
     [
+      { page: "masters", title: "Masters", icon: "masters" },
       { page: "agents", title: "Agents", icon: "agents" },
       { page: "maintenance", title: "Maintenance", icon: "maintenance" },
     ],

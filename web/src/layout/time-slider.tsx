@@ -1,5 +1,7 @@
 // The footer that selects the point in time that all pages show: live, or any time in the log.
+
 import { useEffect, useEffectEvent, useState } from "react";
+import { useLiveStatus } from "../api/live-updates.ts";
 import { Icon, type IconName } from "../components/icons.tsx";
 import { formatTimestamp } from "../format.ts";
 import { navigateTo, toUrl, useUiLocation } from "../navigation.ts";
@@ -30,7 +32,7 @@ export function TimeSlider() {
     <footer className={isLive ? "time-slider" : "time-slider past"}>
       <PlaybackControls range={range} selected={selected} position={position} seek={seek} />
       <Timeline range={range} selected={selected} position={position} seek={seek} />
-      <output>{isLive ? <span className="live">Live</span> : formatTimestamp(selected)}</output>
+      <output>{isLive ? <LiveIndicator /> : formatTimestamp(selected)}</output>
       {/* Always rendered, so that the timeline keeps its width during a drag. */}
       <div className="time-actions">
         <CopyLink url={toUrl(isLive ? { ...uiLocation, at: new Date(to).toISOString() } : uiLocation)} />
@@ -52,6 +54,21 @@ export function TimeSlider() {
       <TimeZoneSelect />
     </footer>
   );
+}
+
+const NOT_LIVE = {
+  connecting: ["neutral", "Connecting"],
+  lost: ["critical", "Offline"],
+  denied: ["critical", "No access"],
+  open: ["warning", "No leader"],
+} as const;
+
+/** Says "Live" only while changes reach the page. */
+function LiveIndicator() {
+  const { connection, leader } = useLiveStatus();
+  if (connection === "open" && leader !== null) return <span className="live">Live</span>;
+  const [severity, text] = NOT_LIVE[connection];
+  return <span className={`state ${severity}`}>{text}</span>;
 }
 
 /** The time that playback takes for the whole timeline. */

@@ -14,6 +14,7 @@ interface Agent extends AgentRow {
   readonly version: string;
   readonly gpus: number;
   readonly gpusUsed: number;
+  readonly diskPressure: "none" | "low" | "full";
   readonly attributes: Readonly<Record<string, string>>;
   readonly resources: string;
   readonly registeredAt: number;
@@ -41,6 +42,13 @@ export function AgentPage({ id }: { readonly id: string }) {
           )}
         </header>
         <ErrorMessage error={error} />
+        {data.diskPressure !== "none" && (
+          <p className="notice">
+            The disk of this agent's work directory is{" "}
+            {data.diskPressure === "full" ? "full" : "low on space"}. It holds sandboxes, logs and volumes.
+            Run <code>tepui doctor</code> on the machine for details.
+          </p>
+        )}
         <div className="cards">
           <article>
             <h2>Resources</h2>

@@ -1,9 +1,12 @@
 // The cluster overview: pending workloads, resource usage, top frameworks and recent events.
+
 import { useHistoryQuery, useView } from "../api/history.ts";
+import { useLiveStatus } from "../api/live-updates.ts";
 import { Link } from "../components/link.tsx";
 import { Meter, UsageBar } from "../components/meter.tsx";
 import { ErrorMessage, Loading, StateLabel } from "../components/status.tsx";
 import { formatNumber, formatTimestamp } from "../format.ts";
+import { ProblemsCard } from "../health/problems.tsx";
 import type { Mark } from "../layout/timeline.tsx";
 import { navigateTo, useUiLocation } from "../navigation.ts";
 import { groupMarks } from "./group-marks.ts";
@@ -29,6 +32,7 @@ const PENDING_ROWS_MAX = 5;
 
 export function OverviewPage() {
   const { data, error } = useView<Overview>("overview");
+  const [{ at }, live] = [useUiLocation(), useLiveStatus()];
   if (data === null) return <Loading error={error} />;
   const { total, used, offered, leader } = data;
   return (
@@ -36,11 +40,14 @@ export function OverviewPage() {
       <header className="page-header">
         <h1>Overview</h1>
         <span className="muted">
-          {leader === null ? "No leader" : `Leader: ${leader.id} (term ${leader.term})`}
+          {leader === null || (at === "" && live.leader === null)
+            ? "No leader"
+            : `Leader: ${leader.id} (term ${leader.term})`}
         </span>
       </header>
       <ErrorMessage error={error} />
       <div className="cards">
+        <ProblemsCard />
         <PendingWorkloads />
         <article>
           <h2>Tasks</h2>
