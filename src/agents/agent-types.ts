@@ -35,6 +35,7 @@ import type { ContainerCall, ContainerPath } from "./supervisor/container-call-t
 import type { SupervisorSettings } from "./supervisor/core.ts";
 import type { CallReply } from "./supervisor/effects.ts";
 import type { SupervisorSummary } from "./supervisor/supervisor.ts";
+import type { UsageHistory } from "./usage/usage-history.ts";
 import type { AgentState } from "./views/agent-state.ts";
 
 export interface AgentOptions {
@@ -62,6 +63,8 @@ export interface AgentOptions {
   readonly clusterNetwork?: ClusterNetworkLink;
   /** If omitted, the agent holds no cluster images. */
   readonly images?: Pick<ClusterImages, "start" | "connect" | "receive" | "stop">;
+  /** If omitted, the agent keeps no usage history. */
+  readonly usageHistory?: Pick<UsageHistory, "start" | "wake" | "connect" | "receive" | "stop">;
   readonly probes: Probes;
   readonly logger: Logger;
   /** `host:port` of every master. Not empty. */

@@ -142,6 +142,7 @@ class AgentDriver implements Agent {
     resumeVolumes(this.#core);
     replaceAll(this.#inputs, [...found, ...this.#inputs]);
     await this.#pump();
+    this.#options.usageHistory?.start(this.#core);
     this.#watchDisks();
     this.#collectOnLowDisk();
     this.#link.start();
@@ -171,6 +172,7 @@ class AgentDriver implements Agent {
     this.#halt();
     await this.#pumping;
     await this.#fetches.stop();
+    await this.#options.usageHistory?.stop();
     for (const stream of this.#streams.values()) stream.close();
     await this.#options.runtime.stop();
     await this.#checkpoints?.close();
@@ -280,16 +282,22 @@ class AgentDriver implements Agent {
   #onFrame(frame: MasterFrame): void {
     // A shutdown in response to a registration means that the master rejected the agent.
     if (frame.kind === "shutdown" && !this.#link.status().registered) this.#isRejected = true;
-    if (frame.kind === "registered") this.#options.onDnsConfig?.(frame.names ?? null);
-    if (frame.kind === "registered")
-      this.#options.images?.connect(frame.agentId, (report) => {
-        if (frame.takesImages === true) this.#link.send(report);
-      });
+    if (frame.kind === "registered") this.#onRegistered(frame);
     if (frame.kind === "network-config" || frame.kind === "network-changes")
       this.#options.clusterNetwork?.receive(frame, (status) => this.#link.send(status));
     else if (frame.kind === "images-plan" || frame.kind === "image-sources")
       this.#options.images?.receive(frame);
+    else if (frame.kind === "usage-query") this.#options.usageHistory?.receive(frame);
     else this.#enqueueInput({ kind: "frame", frame });
+  }
+
+  #onRegistered(frame: Extract<MasterFrame, { readonly kind: "registered" }>): void {
+    const { onDnsConfig, images, usageHistory } = this.#options;
+    onDnsConfig?.(frame.names ?? null);
+    images?.connect(frame.agentId, (report) => {
+      if (frame.takesImages === true) this.#link.send(report);
+    });
+    usageHistory?.connect(frame.takesUsage === true ? (report) => this.#link.send(report) : null);
   }
 
   /** Exits after a rejected registration. Tasks and executors keep running. */
@@ -331,6 +339,7 @@ class AgentDriver implements Agent {
       await this.#exitIfDone();
     } while (this.#inputs.length > 0 && this.#phase === "running");
     this.#armTimer();
+    this.#options.usageHistory?.wake();
   }
 
   /**

@@ -10,6 +10,7 @@ import {
 import { readTaskInfo } from "../contract/codec/encoded.ts";
 import { encodeReports } from "../contract/codec/status-reports.ts";
 import type { FrameworkInfo, TaskInfo } from "../contract/types.ts";
+import { isUsageWindow } from "../contract/usage/frames.ts";
 import { isObject } from "../kernel/is-object.ts";
 import { err, ok, type Result } from "../kernel/result.ts";
 
@@ -157,6 +158,12 @@ const toAgentFields: Readonly<Record<string, Readonly<Record<string, Check>>>> =
   "network-changes": { changes: (value) => Array.isArray(value) && value.every(isObject) },
   "images-plan": { kept: isStrings, cached: isStrings, dropped: isStrings, copied: isStrings },
   "image-sources": { digest: isString, sources: (value) => Array.isArray(value) && value.every(isObject) },
+  "usage-query": {
+    id: isNumber,
+    scope: isObject,
+    window: isUsageWindow,
+    only: (value) => value === undefined || isStrings(value),
+  },
   ping: {},
 };
 

@@ -53,6 +53,8 @@ import { SchedulerEndpoint } from "./scheduler/endpoint.ts";
 import { FrameworkSessions } from "./scheduler/sessions.ts";
 import { StoreWatchers } from "./store/watchers.ts";
 import type { Advertised, Api, ApiOptions } from "./types.ts";
+import { UsageAgents } from "./usage/agents.ts";
+import { UsageCache } from "./usage/cache.ts";
 
 /** Creates the API without listening yet. The caller attaches the result to the master. */
 export function createApi(options: ApiOptions): Api {
@@ -217,6 +219,9 @@ class HttpApi implements Api {
       ...base,
       reads: new Reads(base, options.lists ?? null, new LeaderCommit({ ...base, trust })),
       imageHolders: new ImageHolders(base),
+      usageAgents: new UsageAgents(clock),
+      usageCache: new UsageCache(clock),
+      ownCertificate: () => options.ownCertificate?.() ?? null,
       agentLinks: options.agentLinks ?? new AgentLinks(),
       backlog,
       metrics,

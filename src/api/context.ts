@@ -26,11 +26,15 @@ import type { TerminalSessions } from "./proxy/terminal-sessions.ts";
 import type { Tickets } from "./proxy/tickets.ts";
 import type { SecretBox } from "./store/secrets.ts";
 import type { StoreWatchers } from "./store/watchers.ts";
-import type { CertificateSigner, SignInProvider, UiFiles } from "./types.ts";
+import type { CertificateSigner, OwnCertificate, SignInProvider, UiFiles } from "./types.ts";
+import type { UsageAgents } from "./usage/agents.ts";
+import type { UsageCache } from "./usage/cache.ts";
 
 export interface ApiContext extends BaseContext {
   readonly agentLinks: AgentLinks;
   readonly imageHolders: ImageHolders;
+  readonly usageAgents: UsageAgents;
+  readonly usageCache: UsageCache;
   /** Serves cluster-wide list queries. */
   readonly reads: Reads;
   /** Tracks the unsent bytes of all clients. */
@@ -56,6 +60,8 @@ export interface ApiContext extends BaseContext {
   readonly prober: TcpProber;
   /** The TLS settings for requests that are proxied for the web UI. Null for plain HTTP. */
   trust(): Trust | null;
+  /** This master's certificate and key. Null for plain HTTP. */
+  ownCertificate(): OwnCertificate | null;
   /** Null if this master does not serve history. */
   readonly history: { readonly cache: ResponseCache; readonly liveUpdates: LiveUpdates } | null;
   /** The single sign-on provider, or null if none is configured. */

@@ -141,6 +141,8 @@ export interface SigningRequest {
   readonly hosts: readonly string[];
 }
 
+export type OwnCertificate = Pick<Trust, "cert" | "key">;
+
 export interface ApiOptions {
   /** Shared with the network feed. */
   readonly agentLinks?: AgentLinks;
@@ -180,6 +182,8 @@ export interface ApiOptions {
    * it, the proxy uses plain HTTP.
    */
   readonly trust?: () => Trust;
+  /** Presented to the leader when this master forwards the usage query of a client with a certificate. */
+  readonly ownCertificate?: () => OwnCertificate;
   /** The web UI's files. Without it, no web UI is served. */
   readonly ui?: UiFiles;
   /** Serves history queries. Without it, they get a 501. */

@@ -24,6 +24,7 @@ import type {
   TaskState,
   TaskStatus,
 } from "./types.ts";
+import type { UsageQueryFrame, UsageReport } from "./usage/frames.ts";
 import type { NamespacePolicy } from "./workload-policy/violation.ts";
 
 export const PROTOCOL_VERSION = 2;
@@ -66,6 +67,7 @@ export type FromAgent =
   | ImageReport
   /** `disk` is the pressure on the work directory's disk. Omitted if there is none, and by older agents. */
   | { readonly kind: "pong"; readonly disk?: "low" | "full" }
+  | UsageReport
   /** The agent is shutting down permanently (SIGUSR1) and has killed its tasks. */
   | { readonly kind: "unregister" };
 
@@ -145,6 +147,8 @@ export type ToAgent =
       readonly policies?: readonly NamespacePolicy[];
       /** The master supports `images-held` and `image-wanted` frames. */
       readonly takesImages?: boolean;
+      /** The master supports `usage-index` and `usage-result` frames. */
+      readonly takesUsage?: boolean;
     }
   /**
    * The master does not admit the agent and closes the connection. Either it is not the leader (`leader` is the
@@ -192,6 +196,7 @@ export type ToAgent =
   | NetworkConfigFrame
   | NetworkChangesFrame
   | ImageOrder
+  | UsageQueryFrame
   /** Ids of revoked certificates, in addition to those sent earlier. Requires `takesRevoked`. */
   | { readonly kind: "revoked"; readonly certificates: readonly string[] }
   /** A namespace's workload policy has changed; null if the namespace was deleted. Requires `takesPolicies`. */

@@ -11,6 +11,7 @@ import type { HistoryReader, PointInTime, StateView } from "./history-reader.ts"
 import { EVENTS_PER_RESPONSE_MAX, MARKS_PER_RESPONSE_MAX, WHATIF_EVENTS_MAX } from "./limits.ts";
 import type { Mark } from "./marks.ts";
 import { agentDetail, agentRows } from "./views/agents.ts";
+import { findDeployers } from "./views/deployers.ts";
 import { diagnoseByName } from "./views/diagnoses.ts";
 import { frameworkDetail, frameworkRows } from "./views/frameworks.ts";
 import { jobDetail, jobRows } from "./views/jobs.ts";
@@ -115,7 +116,7 @@ const DETAILS: Readonly<
   jobs: jobDetail,
   "workload-tasks": (state, id, _inflate, decoders) => workloadTasks(state, id, decoders),
 };
-const VIEW_NAMES = [...Object.keys(VIEWS), "events", "marks", "span", "whatif", "why"];
+const VIEW_NAMES = [...Object.keys(VIEWS), "deployers", "events", "marks", "span", "whatif", "why"];
 /** Every path that `handleHistoryRequest` serves. */
 export const HISTORY_PATHS: readonly string[] = [
   ...VIEW_NAMES,
@@ -125,7 +126,13 @@ export const HISTORY_PATHS: readonly string[] = [
 const POINT_IN_TIME_SYNTAX = "a log index or a time such as 2026-12-21T03:12:00Z";
 
 /** The views that read log entries or marks, even without `at`. */
-const PAST_VIEWS: ReadonlySet<string | undefined> = new Set(["events", "marks", "span", "whatif"]);
+const PAST_VIEWS: ReadonlySet<string | undefined> = new Set([
+  "deployers",
+  "events",
+  "marks",
+  "span",
+  "whatif",
+]);
 
 /** Whether the request needs more than the current state. */
 export function readsPast({ path, query }: HistoryRequest): boolean {
@@ -144,6 +151,7 @@ export async function handleHistoryRequest(
   const parts = splitPath(path);
   if (parts === null) return { status: 400, value: `Invalid percent-encoding in path "${path}"` };
   const [view = "", ...ids] = parts;
+  if (view === "deployers") return await deployers(filter === null ? unfiltered : null, query, dependencies);
   if (view === "span") return { status: 200, value: span(historyReader) };
   if (view === "marks") return { status: 200, value: await marks(historyReader, query, dependencies) };
   if (view === "events") return await events(historyReader, query, dependencies);
@@ -244,6 +252,20 @@ function span(historyReader: HistorySource): object {
     first: { index: first.first, time: first.wallMin },
     last: { index: last.index, time: last.state.wall },
   };
+}
+
+/** @param historyReader null for a restricted reader, who gets the deployers of visible workloads with their usage */
+async function deployers(
+  historyReader: HistoryReader | null,
+  { to, workloads = "" }: HistoryRequest["query"],
+  { parseTime }: HistoryDependencies,
+): Promise<HistoryResponse> {
+  if (historyReader === null)
+    return { status: 403, value: "deployers covers the whole cluster, and you may not view all of it" };
+  const point = parsePointInTime(to, parseTime);
+  if (point === null || point.kind === "index") return { status: 400, value: '"to" must be a time' };
+  const all = historyReader.marksBySegment(point.kind === "wall" ? point.ms : Number.MAX_SAFE_INTEGER);
+  return { status: 200, value: { deployers: await findDeployers(all, workloads.split(",")) } };
 }
 
 async function marks(

@@ -161,6 +161,12 @@ export class HistoryReader {
     return found.slice(-Math.min(count, MARKS_PER_RESPONSE_MAX));
   }
 
+  /** Yields the marks up to `to` of each segment, from the newest segment to the oldest. */
+  async *marksBySegment(to: number): AsyncGenerator<readonly Mark[]> {
+    for (const candidate of this.#segments().toReversed())
+      if (candidate.wallMin <= to) yield (await this.#marksOf(candidate)).filter(({ wall }) => wall <= to);
+  }
+
   /** Returns the events newest first, and the index back to which the log was searched. */
   async events({ about, limit, ...query }: EventQuery): Promise<EventSearchResult> {
     const { from, to } = query;

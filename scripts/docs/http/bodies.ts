@@ -4,6 +4,7 @@
 import type { MemberRole, Membership } from "../../../src/access/namespaces.ts";
 import type { ApiContext } from "../../../src/api/context.ts";
 import type { MasterStatusView } from "../../../src/api/endpoints/tepui/status.ts";
+import type { Usage } from "../../../src/api/usage/collect.ts";
 import type { NetworkMembership } from "../../../src/contract/cluster-network.ts";
 import type { VolumeInfo, VolumeListing } from "../../../src/contract/named-volumes.ts";
 import type {
@@ -212,6 +213,7 @@ export interface Bodies {
   KubernetesCreate: CreateRequest;
   KubernetesUpgrade: UpgradeRequest;
   Leader: { leader: string };
+  Usage: Usage;
   LogLevel: {
     logger: string;
     level: "trace" | "debug" | "info" | "warn" | "error";

@@ -85,6 +85,13 @@ const VIEW_DOCS: Readonly<Record<string, OperationDoc>> = {
     responses: NOT_FOUND,
   }),
   namespaces: ok("List the names of namespaces", UNSPECIFIED),
+  deployers: ok("Find the users who last deployed services and jobs", UNSPECIFIED, {
+    query: {
+      workloads: [STRING, "For example, `service /shop/web,job /shop/report`."],
+      to: [STRING, "The end time. Default: now."],
+    },
+    required: ["workloads"],
+  }),
   whatif: ok("Replay history with other weights, quotas or preemption", UNSPECIFIED, {
     query: {
       from: [STRING, "The first log index or time. Default: one hour ago."],

@@ -241,6 +241,24 @@ function form(properties: object): Content {
 const VOLUME_OWNER = [STRING, "The principal that owns the volume. Default: the client's."] as const;
 
 export const VOLUME_DOCS: RouteDocs = {
+  "GET /tepui/v1/usage": ok("Get allocated and used CPU and memory over time", typed("Usage"), {
+    description: "Sums the samples of the tasks that match all parameters and that the client may view.",
+    query: {
+      at: [STRING, "The end of the window. Default: now."],
+      window: [STRING, "A duration from `1m` to `24h`. Default: `1h`."],
+      namespace: [STRING, "A namespace."],
+      service: [STRING, "The path of a service."],
+      job: [STRING, "The ID of a job."],
+      framework: [STRING, "The ID of a framework."],
+      agent: [STRING, "The ID of an agent."],
+      task: [STRING, "The ID of a task. Requires `framework` and `agent`."],
+    },
+    responses: { 404: ["The agent is not in the cluster.", TEXT] },
+  }),
+  "POST /tepui/v1/forwarded-usage": ok("Get usage on behalf of a client (between masters)", typed("Usage"), {
+    description: "Requires the certificate of a master.",
+    body: UNSPECIFIED,
+  }),
   "GET /tepui/v1/volumes": ok("List the named volumes that the client may view", typed("NamedVolumeList"), {
     query: {
       owner: [STRING, "Only the volumes of this principal."],

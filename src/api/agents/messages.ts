@@ -11,6 +11,7 @@ import { isImageReport } from "../../contract/images/frames.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import type { ExecutorInfo, FrameworkInfo, KillPolicy } from "../../contract/types.ts";
 import { enumNumbers } from "../../contract/types.ts";
+import { isUsageReport } from "../../contract/usage/frames.ts";
 import { isMessageObject } from "../../kernel/is-object.ts";
 import type { AgentMessage } from "../../state/effects.ts";
 import type { DrainConfig } from "../../state/model.ts";
@@ -160,6 +161,9 @@ function isFromAgent(
     case "images-held":
     case "image-wanted":
       return isImageReport(value);
+    case "usage-index":
+    case "usage-result":
+      return isUsageReport(value);
     case "pong":
     case "unregister":
       return true;

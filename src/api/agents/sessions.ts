@@ -40,6 +40,7 @@ import { Barriers } from "../network/barriers.ts";
 import { mayHaveScope, withScope } from "../network/task-scope.ts";
 import type { SecretBox } from "../store/secrets.ts";
 import { mayHoldSecrets, withResolvedSecrets } from "../task-secrets/resolve.ts";
+import type { UsageAgents } from "../usage/agents.ts";
 import { LaunchBatcher } from "./launch-batcher.ts";
 import { LivenessProbe } from "./liveness-probe.ts";
 import { type AgentReport, decodeAgentFrame, toAgentMessage, toDrainRequest } from "./messages.ts";
@@ -81,6 +82,7 @@ export class AgentSessions {
   private readonly links: AgentLinks;
   private readonly images: ImageHolders | undefined;
   private readonly health: HealthMonitor | undefined;
+  private readonly usage: UsageAgents | undefined;
   private readonly packr = new Packr({ useRecords: false });
   private readonly byConnection = new Map<string, Session>();
   private readonly byAgent = new Map<AgentId, Session>();
@@ -92,12 +94,14 @@ export class AgentSessions {
       readonly secrets?: SecretBox | null;
       readonly agentLinks?: AgentLinks;
       readonly imageHolders?: ImageHolders;
+      readonly usageAgents?: UsageAgents;
     },
     health?: HealthMonitor,
   ) {
     this.health = health;
     this.links = context.agentLinks ?? new AgentLinks();
     this.images = context.imageHolders;
+    this.usage = context.usageAgents;
     this.context = context;
     this.secrets = context.secrets ?? null;
   }
@@ -387,6 +391,7 @@ export class AgentSessions {
       ...(drain === undefined ? {} : { drain: toDrainRequest(drain) }),
       ...(names === undefined ? {} : { names: names() }),
       ...(this.images === undefined ? {} : { takesImages: true }),
+      ...(this.usage === undefined ? {} : { takesUsage: true }),
       ...(session.takesPolicies && policies.length > 0 ? { policies } : {}),
     });
     this.sendRevoked(session, [...this.context.master.state().revokedCertificates.keys()]);
@@ -430,6 +435,8 @@ export class AgentSessions {
       session.network.status = message.status;
     if (message.kind === "images-held" || message.kind === "image-wanted")
       this.images?.receive(agentId, message, (frame) => this.sendTo(session, frame));
+    if (message.kind === "usage-index" || message.kind === "usage-result")
+      this.usage?.receive(agentId, message, (frame) => this.sendTo(session, frame));
     const now = this.context.clock.wallMs();
     const command = this.tryDecode(session, () => reportCommand(message, agentId, now));
     if (command === undefined || command === null) return;
@@ -517,6 +524,7 @@ export class AgentSessions {
       this.byAgent.delete(session.agentId);
       this.links.remove(session.agentId);
       this.images?.disconnect(session.agentId);
+      this.usage?.disconnect(session.agentId, this.context.master.state().agents.has(session.agentId));
     }
   }
 

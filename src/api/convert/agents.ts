@@ -65,6 +65,8 @@ export function reportCommand(frame: AgentReport, agentId: AgentId, now: Millis)
       return { kind: "report-network", agentId, report: frame.status };
     case "images-held":
     case "image-wanted":
+    case "usage-index":
+    case "usage-result":
     case "register":
     case "network-applied":
     case "pong":

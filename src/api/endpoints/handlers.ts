@@ -24,6 +24,7 @@ import { expositionReply, snapshotReply } from "../metrics/replies.ts";
 import { setTaskNetworks } from "../network/task-networks.ts";
 import { proxyRequest } from "../proxy/handler.ts";
 import { changeStore, getStores, removeStore } from "../store/handlers.ts";
+import { forwardedUsageReply, usageReply } from "../usage/endpoint.ts";
 import { help } from "./help.ts";
 import {
   maintenanceSchedule,
@@ -119,6 +120,8 @@ export const PATH_HANDLERS: Readonly<Record<Exclude<PathName, CallPath>, Endpoin
   "ANY /tepui/v1/why": whyReply,
   "GET /ui": uiReply,
   "GET /tepui/v1/history": historyReply,
+  "GET /tepui/v1/usage": usageReply,
+  "POST /tepui/v1/forwarded-usage": forwardedUsageReply,
   "GET /tepui/v1/pass": proxyRequest,
   "POST /tepui/v1/pass": proxyRequest,
   "PUT /tepui/v1/pass": proxyRequest,

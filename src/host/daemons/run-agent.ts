@@ -20,11 +20,13 @@ import { createNetworks, type NetworkSettings } from "../../agents/networks/netw
 import type { DnsServers } from "../../agents/ports.ts";
 import type { Runtime } from "../../agents/runtime.ts";
 import { AgentCgroups } from "../../agents/runtimes/cgroups/agent-cgroups.ts";
+import { createUsageMeters } from "../../agents/runtimes/cgroups/usage-meter.ts";
 import { createCompositeRuntime } from "../../agents/runtimes/composite-runtime.ts";
 import { DEFAULT_CDI_DIRS } from "../../agents/runtimes/containerd/default-paths.ts";
 import type { Isolation } from "../../agents/runtimes/containerd/spec/isolation.ts";
 import { createProcessRuntime } from "../../agents/runtimes/process/process-runtime.ts";
 import { createHostSandboxes } from "../../agents/sandboxes/host-sandboxes.ts";
+import { UsageHistory } from "../../agents/usage/usage-history.ts";
 import { createHostVolumes } from "../../agents/volumes/host-volumes.ts";
 import type { LogRotation } from "../../contract/container-options/log-options.ts";
 import { createDiskGauge } from "../../contract/metrics/disk-pressure.ts";
@@ -304,6 +306,12 @@ function buildAgent(
       ...(config.fetcherCache === undefined ? {} : { cacheBytesMax: config.fetcherCache.bytesMax }),
     }),
     networks,
+    usageHistory: new UsageHistory({
+      clock: nodeClock,
+      disk: createNodeDisk(join(workDirectory, "usage")),
+      logger: config.logger,
+      openMeter: createUsageMeters(),
+    }),
     probes: networkProbes,
     logger: config.logger,
     masters: config.masters,

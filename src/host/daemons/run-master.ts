@@ -325,6 +325,7 @@ function buildApi(config: MasterConfig, parts: ApiParts): Api {
     logFile: config.logFile ?? null,
     ...(config.verbosity === undefined ? {} : { verbosity: config.verbosity }),
     ...(tls === null ? {} : { tls: tls.port, trust: () => clusterTrust(tls, master) }),
+    ...(tls === null ? {} : { ownCertificate: () => ownCertificate(tls) }),
     ...(signer === null ? {} : { signer }),
     ...(secrets === null ? {} : { secrets }),
     ...(signIn === undefined ? {} : { signIn }),
@@ -333,6 +334,11 @@ function buildApi(config: MasterConfig, parts: ApiParts): Api {
     ui: uiFiles(),
     failures: openFailureCounts(config.dataDirectory),
   });
+}
+
+function ownCertificate({ files }: OpenTls): Trust {
+  const { cert, key } = files.current();
+  return { cert, key };
 }
 
 /** Trusts the cluster's CA, without presenting this master's certificate. */

@@ -111,6 +111,11 @@ export function masterPaths(work: Work): Probes {
     ...all("filtered", "GET /tepui/v1/committed, GET /tepui/v1/whoami, GET /tepui/v1/orders"),
     ...all("filtered", "GET /tepui/v1/networks, GET /tepui/v1/virtual-addresses, GET /tepui/v1/volumes"),
     "ANY /tepui/v1/why": { access: "other", suffixes: WHY_SUBJECTS.map((each) => `?subject=${each}`) },
+    "GET /tepui/v1/usage": {
+      access: "filtered",
+      suffixes: ["", `?namespace=${MARKER}`, `?agent=${work.agentId}`, `?framework=${work.frameworkId}`],
+    },
+    "POST /tepui/v1/forwarded-usage": cluster({ name: "admin", role: "admin" }),
     "GET /tepui/v1/history": {
       access: "other",
       suffixes: [

@@ -1,0 +1,37 @@
+// Shares usage queries that are in progress, and caches their results.
+import { USAGE_FINE_STEP_MS } from "../../contract/usage/limits.ts";
+import type { Clock } from "../../kernel/ports.ts";
+import type { Usage } from "./collect.ts";
+import { USAGE_QUERIES_MAX, USAGE_RESULT_TTL_MS, USAGE_RESULTS_CACHED_MAX } from "./limits.ts";
+
+export class UsageCache {
+  readonly #clock: Clock;
+  readonly #running = new Map<string, Promise<Usage>>();
+  readonly #results = new Map<string, { readonly usage: Usage; readonly untilMs: number }>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Resolves to null if too many other queries are in progress. */
+  async get(key: string, collect: () => Promise<Usage>): Promise<Usage | null> {
+    const cached = this.#results.get(key);
+    if (cached !== undefined && cached.untilMs > this.#clock.monotonicMs()) return cached.usage;
+    const shared = this.#running.get(key);
+    if (shared !== undefined) return await shared;
+    if (this.#running.size >= USAGE_QUERIES_MAX) return null;
+    const running = collect().finally(() => this.#running.delete(key));
+    this.#running.set(key, running);
+    const usage = await running;
+    this.#store(key, usage);
+    return usage;
+  }
+
+  #store(key: string, usage: Usage): void {
+    const ttlMs = usage.missingAgents.notResponding > 0 ? USAGE_FINE_STEP_MS : USAGE_RESULT_TTL_MS;
+    this.#results.delete(key);
+    this.#results.set(key, { usage, untilMs: this.#clock.monotonicMs() + ttlMs });
+    const [oldest] = this.#results.keys();
+    if (this.#results.size > USAGE_RESULTS_CACHED_MAX && oldest !== undefined) this.#results.delete(oldest);
+  }
+}

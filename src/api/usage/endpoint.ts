@@ -1,0 +1,82 @@
+// GET /tepui/v1/usage: allocated and used CPU and memory over time. Only the leader is connected to the agents, so
+// followers forward the request.
+import type { AclObject } from "../../access/actions.ts";
+import { inRole, isMember, workloadsOf } from "../../access/workloads.ts";
+import type { Principal } from "../../contract/auth/permissions.ts";
+import type { Workload } from "../../contract/usage/frames.ts";
+import { type AgentId, asId } from "../../kernel/ids.ts";
+import { readerOf } from "../../state/read-filter.ts";
+import type { ApiContext } from "../context.ts";
+import type { EndpointHandler } from "../endpoints/request.ts";
+import { badRequest, legacyJson, type Reply, text } from "../http/reply.ts";
+import { collectUsage, type Usage, type UsageViewer } from "./collect.ts";
+import { forwardUsage, parseForwarded } from "./forward.ts";
+import { parseUsageQuery } from "./query.ts";
+
+export const usageReply: EndpointHandler = (context, { query, principal }, { request }) =>
+  context.isLeading()
+    ? serveUsage(context, query, principal)
+    : forwardUsage(context, query, principal, request);
+
+export const forwardedUsageReply: EndpointHandler = (context, { query, body }, { request }) => {
+  const principal = parseForwarded(context, request, body);
+  return principal.ok ? serveUsage(context, query, principal.value) : principal.error;
+};
+
+async function serveUsage(
+  context: ApiContext,
+  parameters: URLSearchParams,
+  principal: Principal | null,
+): Promise<Reply> {
+  const { clock, gate, usageAgents, usageCache } = context;
+  const { agents } = context.master.state();
+  const parsed = parseUsageQuery(parameters, clock.wallMs(), agents.size);
+  if (!parsed.ok) return badRequest(parsed.error);
+  const query = parsed.value;
+  if (query.agent !== undefined && !agents.has(asId<AgentId>(query.agent)))
+    return text(404, `Agent '${query.agent}' is not in the cluster, so its usage history is not available`);
+  const reader = readerOf(gate.acls(), principal);
+  const usage = await usageCache.get(JSON.stringify([query, reader]), async () => {
+    usageAgents.retain(agents);
+    const viewer = reader === undefined ? UNRESTRICTED : viewerOf(context, principal);
+    return await withDeployers(context, await collectUsage({ clock, usageAgents, agents }, query, viewer));
+  });
+  if (usage === null) return text(503, "Too many usage queries are in progress: try again");
+  return legacyJson(JSON.stringify(usage), null);
+}
+
+const UNRESTRICTED: UsageViewer = { canViewWorkload: () => true, mayViewNamespace: () => true };
+
+function viewerOf({ gate }: ApiContext, principal: Principal | null): UsageViewer {
+  return {
+    canViewWorkload: (workload) =>
+      gate.canView(principal, { permission: "view_tasks", object: aclObjectOf(workload) }),
+    mayViewNamespace: (role) =>
+      !isMember(principal) || gate.canView(principal, { permission: "view_roles", object: { role } }),
+  };
+}
+
+/** The same object as that of the workload's tasks. It does not depend on the state, which may have dropped them. */
+function aclObjectOf({ kind, name, role, frameworkId, frameworkUser, principal }: Workload): AclObject {
+  const owner = { id: frameworkId, user: frameworkUser, ...(principal === null ? {} : { principal }) };
+  if (kind === "service" || kind === "job")
+    return inRole({ ...owner, workloads: kind === "job" ? "jobs" : "services", path: name }, role);
+  return inRole({ ...owner, ...(kind === "framework" ? workloadsOf(name) : {}) }, role);
+}
+
+/** Services and jobs run under the scheduler's principal. The event log has the user who last changed each of them. */
+async function withDeployers({ history, gate }: ApiContext, usage: Usage): Promise<Usage> {
+  const needsUser = usage.consumers.some(({ kind }) => kind === "service" || kind === "job");
+  if (history === null || !gate.isSecured || !needsUser) return usage;
+  const to = String(usage.fromMs + usage.stepMs * usage.series.cpusUsed.length);
+  const names = usage.consumers.map(({ kind, name }) => `${kind} ${name}`);
+  const request = { path: "deployers", query: { to, workloads: names.join(",") } };
+  const { status, body } = await history.cache.get(request, undefined);
+  if (status !== 200) return usage;
+  const { deployers } = JSON.parse(String(body)) as { readonly deployers: Readonly<Record<string, string>> };
+  const consumers = usage.consumers.map((each, i) => ({
+    ...each,
+    user: deployers[names[i] ?? ""] ?? each.user,
+  }));
+  return { ...usage, consumers };
+}

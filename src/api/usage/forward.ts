@@ -1,0 +1,72 @@
+// Forwards a usage query from a follower to the leader, with the client's Authorization header. A client certificate
+// cannot be forwarded, so the follower then presents its own certificate and names the client.
+import type { IncomingMessage } from "node:http";
+import type { TLSSocket } from "node:tls";
+import { anyCertificateInfo } from "../../contract/auth/certificate-info.ts";
+import type { Principal } from "../../contract/auth/permissions.ts";
+import { err, ok, type Result } from "../../kernel/result.ts";
+import type { ApiContext } from "../context.ts";
+import { badRequest, forbidden, legacyJson, notFound, type Reply, text } from "../http/reply.ts";
+import { sendUpstream } from "../proxy/relay.ts";
+import { resolveUpstream } from "../proxy/upstreams.ts";
+
+/** Prevents a loop between masters that each take the other for the leader. */
+const FORWARDED_HEADER = "tepui-forwarded";
+const NO_LEADER = text(503, "The leader has changed: try again");
+
+export async function forwardUsage(
+  context: ApiContext,
+  query: URLSearchParams,
+  principal: Principal | null,
+  { headers: { authorization, [FORWARDED_HEADER]: forwarded } }: IncomingMessage,
+): Promise<Reply> {
+  if (forwarded !== undefined) return NO_LEADER;
+  const leader = resolveUpstream(context, "leader", "");
+  if (!leader.ok) return leader.error;
+  const hasCertificate = principal !== null && authorization === undefined;
+  const trust = hasCertificate ? { ...context.trust(), ...context.ownCertificate() } : leader.value.trust;
+  const request = hasCertificate
+    ? { method: "POST", path: `/tepui/v1/forwarded-usage?${query}`, body: JSON.stringify(principal) }
+    : { method: "GET", path: `/tepui/v1/usage?${query}`, body: "" };
+  const headers = { [FORWARDED_HEADER]: "true", ...(authorization === undefined ? {} : { authorization }) };
+  const { signal } = new AbortController();
+  const response = await sendUpstream({ ...leader.value, trust }, { ...request, headers }, signal);
+  if ("body" in response) return response;
+  const chunks = await response.toArray().catch(() => null);
+  if (chunks === null) return NO_LEADER;
+  const body = Buffer.concat(chunks).toString("utf8");
+  const { statusCode = 502 } = response;
+  if (body === notFound().body) return text(501, "The leader runs an older release, without usage history");
+  return statusCode === 200 ? legacyJson(body, null) : text(statusCode, body);
+}
+
+/** Returns the client that a follower has authenticated. */
+export function parseForwarded(
+  context: ApiContext,
+  request: IncomingMessage,
+  body: string,
+): Result<Principal, Reply> {
+  if (!isFromMaster(context, request)) return err(forbidden(NOT_A_MASTER));
+  if (!context.isLeading()) return err(NO_LEADER);
+  try {
+    const principal = JSON.parse(body) as Principal;
+    return typeof principal.name === "string" ? ok(principal) : err(badRequest("Expecting a principal"));
+  } catch {
+    return err(badRequest("Expecting a principal"));
+  }
+}
+
+/** A master's certificate has its member id as the common name. Unlike a client's, it has no role. */
+function isFromMaster({ master }: ApiContext, request: IncomingMessage): boolean {
+  const socket = request.socket as Partial<TLSSocket>;
+  const certificate = socket.authorized === true ? socket.getPeerX509Certificate?.() : undefined;
+  const info = certificate === undefined ? null : anyCertificateInfo(certificate);
+  return (
+    info?.role === "server" &&
+    !master.state().revokedCertificates.has(info.id) &&
+    master.members().some(({ id }) => id === info.name)
+  );
+}
+
+const NOT_A_MASTER =
+  "Only a master whose certificate has its id as the common name can forward a usage query: send the query to the leader, or sign in with a token";

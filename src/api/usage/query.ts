@@ -1,0 +1,81 @@
+// Parses the parameters of a usage query, and aligns its window with the agents' samples.
+import { pathOfJob } from "../../access/service-rules.ts";
+import type { UsageScope, UsageWindow } from "../../contract/usage/frames.ts";
+import {
+  USAGE_COARSE_STEP_MS,
+  USAGE_FINE_RETENTION_MS,
+  USAGE_FINE_STEP_MS,
+  USAGE_POINTS_MAX,
+} from "../../contract/usage/limits.ts";
+import { parseDurationMs } from "../../kernel/parse-duration.ts";
+import { err, ok, type Result } from "../../kernel/result.ts";
+import { USAGE_WINDOW_MS_MAX, USAGE_WINDOW_MS_MIN } from "./limits.ts";
+
+export interface UsageQuery {
+  readonly scope: UsageScope;
+  readonly agent: string | undefined;
+  readonly window: UsageWindow;
+}
+
+const PARAMETERS = ["at", "window", "namespace", "service", "job", "framework", "task", "agent"];
+/** The time that agents get to take a sample. */
+const SAMPLING_DELAY_MS = 2_000;
+/** In a larger cluster, a window over many agents advances only once a minute, so that its result is shared longer. */
+const SMALL_CLUSTER_AGENTS = 500;
+const LARGE_CLUSTER_ALIGNMENT_MS = 60_000;
+
+export function parseUsageQuery(
+  parameters: URLSearchParams,
+  nowMs: number,
+  agentCount: number,
+): Result<UsageQuery, string> {
+  const unknown = [...parameters.keys()].find((name) => !PARAMETERS.includes(name));
+  if (unknown !== undefined) return err(`Unknown parameter '${unknown}': expecting ${PARAMETERS.join(", ")}`);
+  const get = (name: string) => parameters.get(name)?.trim() || undefined;
+  const atMs = parseTime(get("at") ?? "now", nowMs);
+  if (Number.isNaN(atMs))
+    return err(`Invalid at '${get("at")}': expecting a time such as 2026-12-21T03:12:00Z`);
+  const windowMs = parseDurationMs(get("window") ?? "1h") ?? 0;
+  if (windowMs < USAGE_WINDOW_MS_MIN || windowMs > USAGE_WINDOW_MS_MAX)
+    return err(`Invalid window '${get("window")}': expecting a duration from 1m to 24h`);
+  const [agent, service, job] = [get("agent"), get("service"), get("job")];
+  if (get("task") !== undefined && (agent === undefined || get("framework") === undefined))
+    return err("The parameter 'task' requires 'framework' and 'agent'");
+  const scope = Object.entries({
+    namespace: get("namespace")?.toLowerCase(),
+    service: service?.replace(/^\/?/, "/"),
+    job: job === undefined || job.startsWith("/") ? job : pathOfJob(job),
+    framework: get("framework"),
+    task: get("task"),
+  }).filter(([, value]) => value !== undefined);
+  const isLarge = agent === undefined && agentCount > SMALL_CLUSTER_AGENTS;
+  const window = alignWindow(
+    atMs,
+    windowMs,
+    nowMs,
+    isLarge ? LARGE_CLUSTER_ALIGNMENT_MS : USAGE_FINE_STEP_MS,
+  );
+  return ok({ scope: Object.fromEntries(scope), agent, window });
+}
+
+function parseTime(text: string, nowMs: number): number {
+  if (text === "now") return nowMs;
+  if (/^\d{13}$/.test(text)) return Number(text);
+  return /^\d{4}-\d\d-\d\d/.test(text) ? Date.parse(text) : Number.NaN;
+}
+
+/** The window ends with the step that contains `atMs`, or with the last step that has been sampled. */
+function alignWindow(atMs: number, windowMs: number, nowMs: number, fineAlignmentMs: number): UsageWindow {
+  const isFine = Math.min(atMs, nowMs) - windowMs - 2 * fineAlignmentMs >= nowMs - USAGE_FINE_RETENTION_MS;
+  const sampleMs = isFine ? USAGE_FINE_STEP_MS : USAGE_COARSE_STEP_MS;
+  const alignmentMs = isFine ? fineAlignmentMs : sampleMs;
+  const last = Math.min(Math.ceil(atMs / alignmentMs), Math.floor((nowMs - SAMPLING_DELAY_MS) / alignmentMs));
+  const stepMs = Math.ceil(windowMs / USAGE_POINTS_MAX / sampleMs) * sampleMs;
+  const points = Math.ceil(windowMs / stepMs);
+  return {
+    fromMs: last * alignmentMs - points * stepMs,
+    stepMs,
+    points,
+    resolution: isFine ? "fine" : "coarse",
+  };
+}

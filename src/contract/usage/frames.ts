@@ -1,0 +1,122 @@
+// The frames with which the leader reads an agent's usage history. An agent that supports them says so by sending a
+// `usage-index` frame, and sends it only to a master that registered it with `takesUsage`.
+import { isObject } from "../../kernel/is-object.ts";
+import { USAGE_POINTS_MAX, USAGE_WORKLOADS_MAX } from "./limits.ts";
+
+/** CPUs and megabytes. */
+export const USAGE_METRICS = ["cpusUsed", "cpusAllocated", "memUsed", "memAllocated"] as const;
+export type UsageMetrics<Value> = Record<(typeof USAGE_METRICS)[number], Value>;
+
+/** A service, a job, a Docker container, or all tasks of another framework in one role. */
+export interface Workload {
+  readonly kind: "service" | "job" | "container" | "framework";
+  /** The path of a service, job or container, or the name of a framework. */
+  readonly name: string;
+  readonly role: string;
+  readonly frameworkId: string;
+  /** The framework's Unix user and principal, for authorization. */
+  readonly frameworkUser: string;
+  readonly principal: string | null;
+  /** The user who created a container. */
+  readonly createdBy: string | null;
+}
+
+/** Selects the tasks that match all fields that are present. */
+export interface UsageScope {
+  readonly namespace?: string;
+  readonly service?: string;
+  readonly job?: string;
+  readonly framework?: string;
+  readonly task?: string;
+}
+
+/** Point `i` is the mean from `fromMs + i * stepMs` to the next point. */
+export interface UsageWindow {
+  readonly fromMs: number;
+  readonly stepMs: number;
+  readonly points: number;
+  readonly resolution: "fine" | "coarse";
+}
+
+export interface UsageQueryFrame {
+  readonly kind: "usage-query";
+  readonly id: number;
+  readonly scope: UsageScope;
+  readonly window: UsageWindow;
+  /** Selects only the workloads with these keys. */
+  readonly only?: readonly string[];
+}
+
+export interface UsageResultFrame {
+  readonly kind: "usage-result";
+  readonly id: number;
+  /** The sum over `workloads`. */
+  readonly series: UsageMetrics<readonly number[]>;
+  /** With their means over the whole window. */
+  readonly workloads: readonly (Workload & UsageMetrics<number>)[];
+}
+
+/** What the agent has samples of. Sent after registration, and when something is added. */
+export interface UsageIndexFrame {
+  readonly kind: "usage-index";
+  readonly namespaces: readonly string[];
+  /** The paths of services and jobs; null if there are more than USAGE_WORKLOADS_MAX. */
+  readonly paths: readonly string[] | null;
+}
+
+export type UsageReport = UsageIndexFrame | UsageResultFrame;
+
+export function workloadKey({ frameworkId, role, name }: Workload): string {
+  return `${frameworkId} ${role} ${name}`;
+}
+
+export function mapMetrics<Value>(
+  compute: (metric: keyof UsageMetrics<Value>) => Value,
+): UsageMetrics<Value> {
+  return {
+    cpusUsed: compute("cpusUsed"),
+    cpusAllocated: compute("cpusAllocated"),
+    memUsed: compute("memUsed"),
+    memAllocated: compute("memAllocated"),
+  };
+}
+
+export function isUsageWindow(value: unknown): boolean {
+  if (!isObject(value)) return false;
+  const { fromMs, stepMs, points, resolution } = value;
+  return (
+    [fromMs, stepMs, points].every(Number.isSafeInteger) &&
+    Number(points) > 0 &&
+    Number(points) <= USAGE_POINTS_MAX &&
+    (resolution === "fine" || resolution === "coarse")
+  );
+}
+
+export function isUsageReport(frame: { readonly [field: string]: unknown }): boolean {
+  const { kind, namespaces, paths, id, series, workloads } = frame;
+  if (kind === "usage-index")
+    return isListOf(namespaces, isText) && (paths === null || isListOf(paths, isText));
+  return (
+    Number.isSafeInteger(id) &&
+    isObject(series) &&
+    USAGE_METRICS.every((metric) => isListOf(series[metric], Number.isFinite)) &&
+    isListOf(workloads, isWorkloadUsage)
+  );
+}
+
+function isWorkloadUsage(value: unknown): boolean {
+  return (
+    isObject(value) &&
+    [value.kind, value.name, value.role, value.frameworkId, value.frameworkUser].every(isText) &&
+    [value.principal, value.createdBy].every((each) => each === null || isText(each)) &&
+    USAGE_METRICS.every((metric) => Number.isFinite(value[metric]))
+  );
+}
+
+function isText(value: unknown): boolean {
+  return typeof value === "string";
+}
+
+function isListOf(list: unknown, isItem: (item: unknown) => boolean): boolean {
+  return Array.isArray(list) && list.length <= USAGE_WORKLOADS_MAX && list.every(isItem);
+}
