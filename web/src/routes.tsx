@@ -1,6 +1,7 @@
 // Maps URLs to pages.
-
+import { lazy, Suspense } from "react";
 import { Route, Switch } from "wouter";
+import { Loading } from "./components/status.tsx";
 import { MastersPage } from "./health/masters-page.tsx";
 import { AgentPage } from "./pages/agent.tsx";
 import { EventsPage } from "./pages/events.tsx";
@@ -15,6 +16,8 @@ import { RolesPage } from "./pages/roles.tsx";
 import { ServicesPage } from "./services/list.tsx";
 import { ServicePage } from "./services/page.tsx";
 import { TaskPage } from "./task/page.tsx";
+
+const UsagePage = lazy(async () => ({ default: (await import("./usage/page.tsx")).UsagePage }));
 
 const decode = decodeURIComponent;
 
@@ -37,6 +40,11 @@ export function Routes() {
       <Route path="/ui/agents/:id">{({ id }) => <AgentPage id={decode(id)} />}</Route>
       <Route path="/ui/maintenance" component={MaintenancePage} />
       <Route path="/ui/namespaces" component={NamespacesPage} />
+      <Route path="/ui/usage">
+        <Suspense fallback={<Loading error={null} />}>
+          <UsagePage />
+        </Suspense>
+      </Route>
       <Route path="/ui/roles" component={RolesPage} />
       <Route path="/ui/offers" component={OffersPage} />
       <Route path="/ui/events" component={EventsPage} />

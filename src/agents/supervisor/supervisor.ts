@@ -235,6 +235,7 @@ function handleFrame(core: Core, frame: MasterFrame): void {
     case "network-changes":
     case "images-plan":
     case "image-sources":
+    case "usage-query":
       return;
     default:
       assertNever(frame);

@@ -1,4 +1,4 @@
-// Horizontal bars for resource usage.
+// Horizontal bars for resource allocations.
 import { formatMemory, formatNumber } from "../format.ts";
 
 interface UsageBarProps {
@@ -11,7 +11,7 @@ interface UsageBarProps {
 
 export function UsageBar({ label, used, offered = 0, total, isMemory = false }: UsageBarProps) {
   const format = isMemory ? formatMemory : formatNumber;
-  const text = `${format(used)} of ${format(total)} used${offered > 0 ? `, ${format(offered)} offered` : ""}`;
+  const text = `${format(used)} of ${format(total)} allocated${offered > 0 ? `, ${format(offered)} offered` : ""}`;
   return (
     <div className="bar">
       <span className="bar-label">{label}</span>
@@ -23,7 +23,7 @@ export function UsageBar({ label, used, offered = 0, total, isMemory = false }: 
 
 interface MeterProps {
   readonly label: string;
-  /** The stacked amounts: used, then offered. */
+  /** The stacked amounts: allocated, then offered. */
   readonly parts: readonly number[];
   readonly total: number;
   /** Draws a line at this amount, such as a quota guarantee. */

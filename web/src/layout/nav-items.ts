@@ -36,6 +36,7 @@ export const NAV_GROUPS: readonly (readonly [string, readonly NavItem[]])[] = [
     "Allocation",
     [
       { page: "namespaces", title: "Namespaces", icon: "namespaces" },
+      { page: "usage", title: "Usage", icon: "usage" },
       { page: "roles", title: "Roles", icon: "roles" },
       { page: "offers", title: "Offers", icon: "offers" },
     ],

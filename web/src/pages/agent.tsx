@@ -8,6 +8,7 @@ import { PropertyList } from "../components/property-list.tsx";
 import { ErrorMessage, Loading, StateLabel } from "../components/status.tsx";
 import { formatDateTime, formatMemory, formatNumber } from "../format.ts";
 import { useUiLocation } from "../navigation.ts";
+import { UsageChart } from "../usage/chart.tsx";
 import { type AgentRow, TaskList } from "./lists.tsx";
 
 interface Agent extends AgentRow {
@@ -81,6 +82,7 @@ export function AgentPage({ id }: { readonly id: string }) {
             {/* A separate list: operators choose attribute names, which may collide with the labels above. */}
             <PropertyList items={Object.entries(attributes)} />
           </article>
+          <UsageChart scope={{ agent: id }} />
         </div>
       </section>
       <TaskList title="Tasks" fixedFilters={{ agentId: id }} />

@@ -16,6 +16,7 @@ import {
 } from "../format.ts";
 import { WorkloadTabs } from "../logs/workload-tabs.tsx";
 import { useUiLocation } from "../navigation.ts";
+import { UsageChart } from "../usage/chart.tsx";
 import { DiagnosisNotices } from "./diagnosis.tsx";
 
 interface JobRow {
@@ -143,6 +144,7 @@ export function JobPage({ id }: { readonly id: string }) {
               </li>
             </ul>
           </article>
+          <UsageChart scope={{ job: id }} />
         </div>
         <h2 className="section-title">Runs</h2>
         <div className="scroll">

@@ -167,7 +167,7 @@ const AGENT_COLUMNS: readonly Column<AgentRow>[] = [
   },
   {
     field: "cpusUsed",
-    title: "CPUs",
+    title: "Allocated CPUs",
     width: 1.4,
     render: ({ cpus, cpusUsed }) => (
       <UsageGauge used={cpusUsed} total={cpus} format={formatNumber} label="CPUs" />
@@ -175,7 +175,7 @@ const AGENT_COLUMNS: readonly Column<AgentRow>[] = [
   },
   {
     field: "memUsed",
-    title: "Memory",
+    title: "Allocated memory",
     width: 1.4,
     isOptional: true,
     render: ({ mem, memUsed }) => (
@@ -195,7 +195,7 @@ function UsageGauge({ used, total, label, format }: UsageGaugeProps) {
   const text = `${format(used)} of ${format(total)}`;
   return (
     <span className="gauge">
-      <Meter label={`${label}: ${text} used`} parts={[used]} total={total} />
+      <Meter label={`${label}: ${text} allocated`} parts={[used]} total={total} />
       <span>{text}</span>
     </span>
   );

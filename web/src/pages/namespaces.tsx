@@ -1,14 +1,17 @@
 // The namespaces page: each namespace's quota, usage, members and workload policy.
+
 import { useMutation, useQuery } from "@tanstack/react-query";
 import type { FormEvent } from "react";
 import { useView } from "../api/history.ts";
 import { useIdentity } from "../api/identity.ts";
 import { proxyRequest } from "../api/proxy.ts";
 import { queryClient } from "../api/query-client.ts";
+import { Link } from "../components/link.tsx";
 import { PropertyList } from "../components/property-list.tsx";
 import { ErrorMessage, Loading } from "../components/status.tsx";
 import { formatMemory, formatResource } from "../format.ts";
 import { useUiLocation } from "../navigation.ts";
+import { UsageChart } from "../usage/chart.tsx";
 import { QuotaBar, type Role } from "./roles.tsx";
 
 interface Member {
@@ -27,9 +30,11 @@ interface Namespace {
 const PATH = "leader/tepui/v1/namespaces";
 const QUERY_KEY = ["namespaces"];
 const REFRESH_MS = 5_000;
+/** Each chart is a query to agents. With more namespaces, only the selected one has a chart. */
+const CHARTS_MAX = 4;
 
 export function NamespacesPage() {
-  const { at } = useUiLocation();
+  const { at, namespace: selected } = useUiLocation();
   const { data, error } = useQuery({
     queryKey: QUERY_KEY,
     queryFn: () => proxyRequest<{ namespaces: readonly Namespace[] }>(PATH),
@@ -49,13 +54,23 @@ export function NamespacesPage() {
         </p>
       )}
       {data?.namespaces.map((namespace) => (
-        <NamespaceCards key={namespace.name} namespace={namespace} />
+        <NamespaceCards
+          key={namespace.name}
+          namespace={namespace}
+          hasChart={data.namespaces.length <= CHARTS_MAX || namespace.name === selected}
+        />
       ))}
     </section>
   );
 }
 
-function NamespaceCards({ namespace }: { readonly namespace: Namespace }) {
+function NamespaceCards({
+  namespace,
+  hasChart,
+}: {
+  readonly namespace: Namespace;
+  readonly hasChart: boolean;
+}) {
   const { name, policy } = namespace;
   const [role] = useView<{ rows: readonly Role[] }>("roles", { name }).data?.rows ?? [];
   return (
@@ -66,11 +81,17 @@ function NamespaceCards({ namespace }: { readonly namespace: Namespace }) {
           <span>
             Allocated: {formatResource("cpus", role?.cpus ?? 0)}, {formatMemory(role?.mem ?? 0)}
           </span>
+          {!hasChart && (
+            <Link page="usage" query={{ namespace: name }}>
+              View usage
+            </Link>
+          )}
         </header>
         {role?.quota.map((quota) => (
           <QuotaBar key={quota.name} quota={quota} />
         ))}
       </article>
+      {hasChart && <UsageChart scope={{ namespace: name }} />}
       <Members namespace={namespace} />
       <article>
         <h2>Workload policy</h2>

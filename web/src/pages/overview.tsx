@@ -9,6 +9,7 @@ import { formatNumber, formatTimestamp } from "../format.ts";
 import { ProblemsCard } from "../health/problems.tsx";
 import type { Mark } from "../layout/timeline.tsx";
 import { navigateTo, useUiLocation } from "../navigation.ts";
+import { UsageChart } from "../usage/chart.tsx";
 import { groupMarks } from "./group-marks.ts";
 import { PendingList, type PendingView } from "./pending.tsx";
 
@@ -65,6 +66,7 @@ export function OverviewPage() {
             <UsageBar label="GPUs" used={used.gpus} offered={offered.gpus} total={total.gpus} />
           )}
         </article>
+        <UsageChart />
         <TopFrameworks total={total} />
         <RecentEvents />
       </div>
@@ -134,7 +136,11 @@ function TopFrameworks({ total }: { readonly total: Resources }) {
                 ...(ended > 0 ? [`${formatNumber(ended)} completed`] : []),
               ].join(", ")}
             </span>
-            <Meter label={`${name} uses ${formatNumber(cpus)} CPUs`} parts={[cpus]} total={total.cpus} />
+            <Meter
+              label={`${formatNumber(cpus)} CPUs allocated to ${name}`}
+              parts={[cpus]}
+              total={total.cpus}
+            />
           </li>
         ))}
       </ul>

@@ -120,13 +120,13 @@ export function QuotaBar({ quota: { name, used, guarantee, limit } }: { readonly
     <div className="bar">
       <span className="bar-label">Quota</span>
       <Meter
-        label={`${formatResourceName(name)}: ${formatResource(name, used)} used, ${bounds}`}
+        label={`${formatResourceName(name)}: ${formatResource(name, used)} allocated, ${bounds}`}
         parts={[used]}
         total={limit ?? Math.max(guarantee * 1.25, used)}
         mark={guarantee}
       />
       <span className="bar-value">
-        {formatResource(name, used)} used; {bounds}
+        {formatResource(name, used)} allocated; {bounds}
       </span>
     </div>
   );

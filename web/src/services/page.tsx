@@ -1,10 +1,12 @@
 // The service details page. Each section has its own file.
+
 import { ServiceActions } from "../actions/service-actions.tsx";
 import { useView } from "../api/history.ts";
 import { ErrorMessage, Loading, StateLabel } from "../components/status.tsx";
 import { WorkloadTabs } from "../logs/workload-tabs.tsx";
 import { useUiLocation } from "../navigation.ts";
 import { DiagnosisNotices } from "../pages/diagnosis.tsx";
+import { UsageChart } from "../usage/chart.tsx";
 import { Definition } from "./definition.tsx";
 import { DeploymentProgress } from "./deployment.tsx";
 import { InstanceTable } from "./instances.tsx";
@@ -32,6 +34,7 @@ export function ServicePage({ id }: { readonly id: string }) {
         <DiagnosisNotices name={id} />
         <div className="cards">
           <Definition service={data} />
+          <UsageChart scope={{ service: id }} />
         </div>
         <InstanceTable service={data} />
         <VersionTable service={data} isLive={at === ""} />

@@ -9,10 +9,10 @@ import { PropertyList } from "../components/property-list.tsx";
 import { Loading, StateLabel } from "../components/status.tsx";
 import { formatDateTime, formatMemory, formatResource } from "../format.ts";
 import { useUiLocation } from "../navigation.ts";
+import { UsageChart } from "../usage/chart.tsx";
 import { Files } from "./files.tsx";
 import { Logs } from "./logs.tsx";
 import { Shell } from "./shell.tsx";
-import { Statistics } from "./statistics.tsx";
 import { type TaskLocation, useTaskLocation } from "./task-location.ts";
 import { extraMessage, OwnerLink, type TaskOutcome } from "./task-state.tsx";
 import "./task.css";
@@ -88,7 +88,7 @@ function TaskDetails({ task, at }: { readonly task: Task; readonly at: string })
           ))}
       </nav>
       {tab === "overview" || !hasAgentTabs ? (
-        <Overview task={task} at={at} taskLocation={isRunning && !isPod ? taskLocation : null} />
+        <Overview task={task} at={at} />
       ) : (
         <AgentTab
           tab={tab}
@@ -155,11 +155,9 @@ function AgentTab({ tab, taskLocation, error, isRunning, hasFailed, isPast }: Ag
 interface OverviewProps {
   readonly task: Task;
   readonly at: string;
-  /** Null unless the task is running now. */
-  readonly taskLocation: TaskLocation | null;
 }
 
-function Overview({ task, at, taskLocation }: OverviewProps) {
+function Overview({ task, at }: OverviewProps) {
   return (
     <div className="cards">
       <article>
@@ -196,12 +194,11 @@ function Overview({ task, at, taskLocation }: OverviewProps) {
           ))}
         </ol>
       </article>
-      {taskLocation !== null && taskLocation.containers.length > 0 && (
-        <article className="wide">
-          <h2>Resource usage</h2>
-          <Statistics taskLocation={taskLocation} />
-        </article>
-      )}
+      <UsageChart
+        scope={{ agent: task.agentId, framework: task.frameworkId, task: task.id }}
+        sinceMs={task.launchedAt}
+        hasEnded={task.state !== "TASK_RUNNING"}
+      />
       <TaskEvents id={task.id} since={task.launchedAt} at={at} />
     </div>
   );

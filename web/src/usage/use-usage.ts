@@ -1,0 +1,81 @@
+// Queries the usage history. It is polled, because samples are not in the log and so have nothing to do with commits.
+import { keepPreviousData, useQuery } from "@tanstack/react-query";
+import { fetchView } from "../api/history.ts";
+import { HttpError } from "../api/proxy.ts";
+import { sleep } from "../api/refetch-limiter.ts";
+import { useUiLocation } from "../navigation.ts";
+
+/** Parameters of /tepui/v1/usage. Without any, the whole cluster or the selected namespace. */
+export type UsageScope = Readonly<
+  Partial<Record<"namespace" | "service" | "job" | "agent" | "framework" | "task", string>>
+>;
+
+type Metrics<Value> = Readonly<Record<"cpusUsed" | "cpusAllocated" | "memUsed" | "memAllocated", Value>>;
+
+export interface Consumer extends Metrics<number> {
+  readonly kind: "service" | "job" | "container" | "framework";
+  readonly name: string;
+  readonly frameworkId: string;
+  readonly namespace: string;
+  readonly user: string | null;
+}
+
+export interface Usage {
+  readonly fromMs: number;
+  readonly stepMs: number;
+  readonly series: Metrics<readonly number[]>;
+  readonly consumers: readonly Consumer[];
+  readonly workloads: number;
+  readonly missingAgents: { readonly notResponding: number; readonly olderRelease: number };
+}
+
+/** The agents' sampling interval. */
+const STEP_MS = 10_000;
+/** Skips the points in time that the slider only passes while it is dragged. */
+const DEBOUNCE_MS = 250;
+const TIMEOUT_MS = 40_000;
+
+export function useUsage(scope: UsageScope, window: string): { usage: Usage | null; error: string | null } {
+  const { at, namespace } = useUiLocation();
+  const atMs = wallTimeOf(at);
+  const end = atMs === null ? at : String(Math.ceil(atMs / STEP_MS) * STEP_MS);
+  const params = { namespace, ...scope, window };
+  const { data, error } = useQuery({
+    queryKey: ["usage", params, end],
+    queryFn: ({ signal }) => fetchUsage(params, end, signal),
+    placeholderData: keepPreviousData,
+    staleTime: STEP_MS,
+    // The samples of a recent point in time may still have been due.
+    refetchInterval: ({ state }) =>
+      at === "" || state.error !== null || state.dataUpdatedAt < Number(end) + STEP_MS ? STEP_MS / 2 : false,
+  });
+  if (error === null) return { usage: data ?? null, error: null };
+  return {
+    usage: data ?? null,
+    error: error instanceof HttpError ? error.message : "Cannot connect to the master",
+  };
+}
+
+/** Returns null for the present and for a log index. */
+export function wallTimeOf(at: string): number | null {
+  const ms = /^\d{13}$/.test(at) ? Number(at) : /^\d*$/.test(at) ? Number.NaN : Date.parse(at);
+  return Number.isNaN(ms) ? null : ms;
+}
+
+async function fetchUsage(
+  params: Readonly<Record<string, string>>,
+  end: string,
+  signal: AbortSignal,
+): Promise<Usage> {
+  if (end !== "") await sleep(DEBOUNCE_MS);
+  const isIndex = /^\d{1,12}$/.test(end);
+  const at = isIndex
+    ? String((await fetchView<{ time: number }>("namespaces", { at: end }, signal)).time)
+    : end;
+  const search = new URLSearchParams(Object.entries({ ...params, at }).filter(([, value]) => value !== ""));
+  const response = await fetch(`/tepui/v1/usage?${search}`, {
+    signal: AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]),
+  });
+  if (!response.ok) throw new HttpError(response.status, await response.text());
+  return (await response.json()) as Usage;
+}
