@@ -21,11 +21,11 @@ const TEXT_FIELDS = {
   framework: ({ framework }) => framework.spec.name,
   agentId: ({ task }) => task.agentId,
   agent: ({ state, task }) => state.agents.get(task.agentId)?.spec.hostname ?? null,
+  owner: ({ framework, task }) => ownerOf(framework, task),
   role: ({ task }) => task.role,
 } satisfies Readonly<Record<string, (context: TaskContext) => string | null>>;
 const FIELDS = {
   ...TEXT_FIELDS,
-  owner: ({ framework, task }) => ownerOf(framework, task),
   cpus: ({ task }) => amountsOf(task.resources).cpus,
   mem: ({ task }) => amountsOf(task.resources).mem,
   launchedAt: ({ task }) => task.launchedAt,

@@ -6,11 +6,12 @@ import { formatCount, formatDateTime, formatNumber, formatState, formatTimestamp
 import { useUiLocation } from "../navigation.ts";
 import { LineText } from "../task/file-view.tsx";
 import { toSearchText } from "../task/line-search.ts";
+import { shortTaskId } from "../task/task-state.tsx";
 import { LINES_SHOWN_MAX, TAIL_LINES } from "./limits.ts";
 import { outputQuery } from "./read-output.ts";
 import { TaskLink } from "./task-link.tsx";
 import { type OutputLine, STREAMS, type Stream } from "./task-output.ts";
-import { shortTaskId, useWorkloadTasks, type WorkloadTask } from "./workload-tasks.ts";
+import { useWorkloadTasks, type WorkloadTask } from "./workload-tasks.ts";
 import "./logs.css";
 
 interface Entry {
@@ -183,7 +184,9 @@ const EntryRow = memo(function EntryRow(
   const ending = task.termination?.isFailure === true ? "ending failure" : "ending";
   return (
     <div className={`log-entry ${line?.stream ?? ending}${isFirstOfTask ? " first" : ""}`}>
-      <time title={formatDateTime(time)}>{formatTimestamp(time)}</time>
+      <time dateTime={new Date(time).toJSON()} title={formatDateTime(time)}>
+        {formatTimestamp(time)}
+      </time>
       <span className="source" title={task.host ?? undefined}>
         {isFirstOfTask && <TaskLink task={task} />}
       </span>

@@ -36,10 +36,3 @@ function timeOf(at: string): number | null {
   if (/^\d+$/.test(at)) return at.length === 13 ? Number(at) : null;
   return Date.parse(at) || null;
 }
-
-/** Shortens `web.instance-UUID._app.3` to `1a2b3c4d.3`, and `report_RUN.0.1` to the end of the run's ID and `.0.1`. */
-export function shortTaskId(id: string): string {
-  const [, instance, container, launch] = /\.instance-(\w{8})[^.]*\.(.+)\.(\d+)$/.exec(id) ?? [];
-  if (instance === undefined) return id.replace(/^.*_\d{14}/, "");
-  return container === "_app" ? `${instance}.${launch}` : `${instance}.${container}.${launch}`;
-}

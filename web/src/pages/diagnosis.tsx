@@ -38,7 +38,7 @@ export function DiagnosisNotices({ name }: { readonly name: string }) {
       {causes
         .filter((cause) => cause !== explained)
         .map(({ kind: cause, label, text }) => (
-          <div className="notice diagnosis" key={cause}>
+          <div className="notice diagnosis" key={`${cause} ${text}`}>
             <strong>{displayLabel(cause, label)}:</strong> {withLocalTimes(text)}
           </div>
         ))}
@@ -55,7 +55,8 @@ export function DiagnosisNotices({ name }: { readonly name: string }) {
 
 function isExplainedBy({ kind, task, runId, restarts }: Cause, { id }: WorkloadTask): boolean {
   if (kind === "health-check") return restarts !== 0;
-  return runId === undefined ? task?.id === id : id.includes(`_${runId}.`);
+  // The diagnosis and the failure arrive separately, so in a fast crash loop they can name different tasks.
+  return runId === undefined ? task !== undefined : id.includes(`_${runId}.`);
 }
 
 function withLocalTimes(text: string): string {

@@ -6,7 +6,7 @@ import { Meter } from "../components/meter.tsx";
 import { StateLabel } from "../components/status.tsx";
 import { type Column, Table } from "../components/table.tsx";
 import { formatCount, formatDateTime, formatMemory, formatNumber, formatTime } from "../format.ts";
-import { OwnerLink, type TaskOutcome, TaskState } from "../task/task-state.tsx";
+import { OwnerLink, type TaskOutcome, TaskState, taskName } from "../task/task-state.tsx";
 import type { PendingView } from "./pending.tsx";
 
 const CPU_COLUMN: Column<{ readonly cpus: number }> = {
@@ -44,26 +44,25 @@ const TASK_COLUMNS: readonly Column<TaskRow>[] = [
   {
     field: "id",
     title: "Task",
-    width: 2.4,
-    render: ({ id, title = id, frameworkId }) => (
-      <Link page={`tasks/${encodeURIComponent(frameworkId)}/${encodeURIComponent(id)}`}>{title}</Link>
+    width: 2,
+    render: (task) => (
+      <Link page={`tasks/${encodeURIComponent(task.frameworkId)}/${encodeURIComponent(task.id)}`}>
+        {taskName(task)}
+      </Link>
     ),
   },
-  { field: "state", title: "State", width: 1.9, render: (task) => <TaskState task={task} /> },
+  { field: "state", title: "State", width: 1.8, render: (task) => <TaskState task={task} /> },
   {
     field: "owner",
-    title: "Service or job",
-    width: 1.2,
+    title: "Owner",
+    width: 1.3,
     isOptional: true,
-    render: ({ owner }) => owner && <OwnerLink owner={owner} />,
-  },
-  {
-    field: "framework",
-    title: "Framework",
-    isOptional: true,
-    render: ({ framework, frameworkId }) => (
-      <Link page={`frameworks/${encodeURIComponent(frameworkId)}`}>{framework}</Link>
-    ),
+    render: ({ owner, framework, frameworkId }) =>
+      owner === null ? (
+        <Link page={`frameworks/${encodeURIComponent(frameworkId)}`}>{framework}</Link>
+      ) : (
+        <OwnerLink owner={owner} />
+      ),
   },
   {
     field: "agent",

@@ -14,7 +14,7 @@ import { Files } from "./files.tsx";
 import { Logs } from "./logs.tsx";
 import { Shell } from "./shell.tsx";
 import { type TaskLocation, useTaskLocation } from "./task-location.ts";
-import { extraMessage, OwnerLink, type TaskOutcome } from "./task-state.tsx";
+import { extraMessage, OwnerLink, type TaskOutcome, taskName } from "./task-state.tsx";
 import "./task.css";
 
 interface Task extends TaskOutcome {
@@ -67,7 +67,7 @@ function TaskDetails({ task, at }: { readonly task: Task; readonly at: string })
     <section>
       <header className="task-header">
         <h1>
-          {task.title ?? task.id} <StateLabel name={task.isUnhealthy ? "unhealthy" : task.state} />
+          {taskName(task)} <StateLabel name={task.isUnhealthy ? "unhealthy" : task.state} />
         </h1>
         {taskLocation !== null && !isPod && <StopTask {...task} {...taskLocation} isRunning={isRunning} />}
       </header>
@@ -176,6 +176,7 @@ function Overview({ task, at }: OverviewProps) {
                 {task.agent ?? task.agentId}
               </Link>,
             ],
+            ["ID", <code key="id">{task.id}</code>],
             ["Role", task.role],
             ["Resources", `${formatResource("cpus", task.cpus)}, ${formatMemory(task.mem)}`],
           ]}

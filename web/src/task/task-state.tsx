@@ -1,4 +1,4 @@
-// A task's state with its health or the reason for its termination, and the link to its service or job.
+// A task's name, its state with its health or the reason for its termination, and the link to its service or job.
 import { Link } from "../components/link.tsx";
 import { StateLabel } from "../components/status.tsx";
 
@@ -39,4 +39,20 @@ export function extraMessage({ message, exitCode }: Termination): string {
 export function OwnerLink({ owner }: { readonly owner: string }) {
   const list = owner.startsWith("/") ? "services" : "jobs";
   return <Link page={`${list}/${encodeURIComponent(owner)}`}>{owner.replace(/^\//, "")}</Link>;
+}
+
+/** Shortens `web.instance-UUID._app.3` to `1a2b3c4d.3`, and `report_RUN.0.1` to the end of the run's ID and `.0.1`. */
+export function shortTaskId(id: string): string {
+  const [, instance, container, launch] = /\.instance-(\w{8})[^.]*\.(.+)\.(\d+)$/.exec(id) ?? [];
+  if (instance === undefined) return id.replace(/^.*_\d{14}/, "");
+  return container === "_app" ? `${instance}.${launch}` : `${instance}.${container}.${launch}`;
+}
+
+/** The name of a task in lists and headings, such as "shop/web 1a2b3c4d.3". */
+export function taskName({
+  id,
+  title = id,
+  owner,
+}: Pick<TaskOutcome, "owner"> & { readonly id: string; readonly title?: string }): string {
+  return owner === null || title !== id ? title : `${owner.replace(/^\//, "")} ${shortTaskId(id)}`;
 }
