@@ -9,7 +9,7 @@ const VIEWS = {
   overview: ["cluster", "agents", "frameworks", "tasks", "offers"],
   waiting: ["agents", "frameworks", "tasks", "offers", "stores"],
   "frameworks?sort=cpus&desc=true&limit=6": ["frameworks", "tasks", "offers"],
-  "marks?limit=100&newest=true": ["marks"],
+  "timeline?limit=8": ["marks"],
   "marks?limit=200": ["marks"],
 };
 const BURST_MAX = 3;

@@ -2,7 +2,7 @@
 import type { Event } from "../state/events.ts";
 import type { LogFollower } from "./follower.ts";
 import { writesKubernetesObjects } from "./kubernetes-objects.ts";
-import { toMark } from "./marks.ts";
+import { toMarks } from "./timeline/to-marks.ts";
 
 type StatePart =
   | "cluster"
@@ -40,7 +40,7 @@ export class ChangeTracker {
       if (writesKubernetesObjects(event)) return;
       const part = PART_BY_EVENT[event.kind];
       if (part !== null) this.#touched.add(part);
-      const isMark = !this.#touched.has("marks") && toMark(event, NO_POSITION, follower.state) !== null;
+      const isMark = !this.#touched.has("marks") && toMarks(event, NO_POSITION, follower.state).length > 0;
       if (isMark) this.#touched.add("marks");
     });
   }

@@ -1,6 +1,7 @@
 // Applies the log entry by entry, holds the latest state, and splits the applied entries into history segments.
 import { decodeLogEntry } from "../debugger/index.ts";
 import { assert } from "../kernel/assert.ts";
+import { pushAll } from "../kernel/lists.ts";
 import { type Entry, encodeEntry } from "../state/codec.ts";
 import type { Event } from "../state/events.ts";
 import { evolve } from "../state/evolve.ts";
@@ -8,8 +9,10 @@ import type { ClusterState } from "../state/model.ts";
 import { decodeAnchor, encodeAnchor } from "./anchor.ts";
 import { removeKubernetesObjects, withoutKubernetesObjects } from "./kubernetes-objects.ts";
 import { MARKS_PER_SEGMENT_MAX, SEGMENT_EVENTS_MIN, SEGMENT_EVENTS_PER_OBJECT } from "./limits.ts";
-import { downsampleMarks, type Mark, toMark } from "./marks.ts";
 import type { LoggedEntry, Segment } from "./segment.ts";
+import { limitMarks } from "./timeline/fold.ts";
+import type { Mark } from "./timeline/model.ts";
+import { toMarks } from "./timeline/to-marks.ts";
 
 export interface MemorySegment {
   readonly segment: Segment;
@@ -73,8 +76,7 @@ export class LogFollower {
     const at = { index: entry.index, wall: content.wall };
     for (const event of content.events) {
       for (const before of this.#watchers) before(event);
-      const mark = this.#currentSegment === null ? null : toMark(event, at, this.state);
-      if (mark !== null) this.#currentSegment?.marks.push(mark);
+      if (this.#currentSegment !== null) pushAll(this.#currentSegment.marks, toMarks(event, at, this.state));
       evolve(this.state, event, content.time, content.wall);
       for (const after of this.#afterWatchers) after(event);
     }
@@ -109,7 +111,7 @@ export class LogFollower {
   cut(): MemorySegment {
     const open = this.currentSegment();
     this.#currentSegment = this.#newSegment();
-    return { ...open, marks: downsampleMarks(open.marks, MARKS_PER_SEGMENT_MAX) };
+    return { ...open, marks: limitMarks(open.marks, MARKS_PER_SEGMENT_MAX) };
   }
 
   #requireOpenSegment(): OpenSegment {

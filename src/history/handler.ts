@@ -8,8 +8,16 @@ import type { ClusterState, Task } from "../state/model.ts";
 import { createReadFilter, type Reader, type ReadFilter } from "../state/read-filter.ts";
 import { findSubjects, type Readable, type WhyReport, why, whyJson } from "../state/why.ts";
 import type { HistoryReader, PointInTime, StateView } from "./history-reader.ts";
-import { EVENTS_PER_RESPONSE_MAX, MARKS_PER_RESPONSE_MAX, WHATIF_EVENTS_MAX } from "./limits.ts";
-import type { Mark } from "./marks.ts";
+import {
+  EVENTS_PER_RESPONSE_MAX,
+  MARKS_PER_RESPONSE_MAX,
+  ROWS_PER_RESPONSE_DEFAULT,
+  WHATIF_EVENTS_MAX,
+} from "./limits.ts";
+import { compareInventories, takeInventory } from "./timeline/compare.ts";
+import { eventSearchText, summarizeEvent, withDecodedStatus } from "./timeline/event-summary.ts";
+import { nameMatcher } from "./timeline/name-matcher.ts";
+import { type MarkSource, marksView, timelineView } from "./timeline/view.ts";
 import { agentDetail, agentRows } from "./views/agents.ts";
 import { findDeployers } from "./views/deployers.ts";
 import { diagnoseByName } from "./views/diagnoses.ts";
@@ -46,21 +54,19 @@ export interface HistoryRequest {
 }
 
 /** The methods of the history reader that the views use. */
-type HistorySource = Pick<HistoryReader, "readState" | "span" | "marks" | "newestMarks" | "events" | "slice">;
+type HistorySource = Pick<HistoryReader, "readState" | "span" | "now" | "events" | "slice">;
 
 function withReadFilter(historyReader: HistoryReader, filter: ReadFilter): HistorySource {
-  const visibleMarks = (all: readonly Mark[]): readonly Mark[] =>
-    all.filter((mark) => filter.canViewMark(mark));
   return {
     readState: (at, read) =>
       historyReader.readState(at, (view) => read({ ...view, state: filter.state(view.state) })),
     span: () => historyReader.span(),
-    marks: async (from, to, count) => visibleMarks(await historyReader.marks(from, to, count)),
-    newestMarks: async (to, count) => visibleMarks(await historyReader.newestMarks(to, count)),
+    now: () => historyReader.now(),
     events: (query) =>
       historyReader.events({
         ...query,
-        isVisible: (event) => filter.canViewEvent(event, historyReader.now().state),
+        isVisible: (event) =>
+          filter.canViewEvent(event, historyReader.now().state) && query.isVisible?.(event) !== false,
       }),
     slice: (from, eventsMax) => historyReader.slice(from, eventsMax),
   };
@@ -116,7 +122,7 @@ const DETAILS: Readonly<
   jobs: jobDetail,
   "workload-tasks": (state, id, _inflate, decoders) => workloadTasks(state, id, decoders),
 };
-const VIEW_NAMES = [...Object.keys(VIEWS), "deployers", "events", "marks", "span", "whatif", "why"];
+const VIEW_NAMES = [...Object.keys(VIEWS), "deployers", "events", "marks", "timeline", "compare", "span", "whatif", "why"];
 /** Every path that `handleHistoryRequest` serves. */
 export const HISTORY_PATHS: readonly string[] = [
   ...VIEW_NAMES,
@@ -130,6 +136,8 @@ const PAST_VIEWS: ReadonlySet<string | undefined> = new Set([
   "deployers",
   "events",
   "marks",
+  "timeline",
+  "compare",
   "span",
   "whatif",
 ]);
@@ -153,7 +161,9 @@ export async function handleHistoryRequest(
   const [view = "", ...ids] = parts;
   if (view === "deployers") return await deployers(filter === null ? unfiltered : null, query, dependencies);
   if (view === "span") return { status: 200, value: span(historyReader) };
-  if (view === "marks") return { status: 200, value: await marks(historyReader, query, dependencies) };
+  if (view === "marks") return await marks({ reader: unfiltered, filter }, query, dependencies);
+  if (view === "timeline") return await timeline({ reader: unfiltered, filter }, at, query);
+  if (view === "compare") return await compare(historyReader, filter, at, query, dependencies);
   if (view === "events") return await events(historyReader, query, dependencies);
   if (view === "why") return await explainAt(historyReader, at, query, dependencies);
   if (view === "whatif" && filter?.canViewAllWorkloads === false)
@@ -264,27 +274,63 @@ async function deployers(
     return { status: 403, value: "deployers covers the whole cluster, and you may not view all of it" };
   const point = parsePointInTime(to, parseTime);
   if (point === null || point.kind === "index") return { status: 400, value: '"to" must be a time' };
-  const all = historyReader.marksBySegment(point.kind === "wall" ? point.ms : Number.MAX_SAFE_INTEGER);
-  return { status: 200, value: { deployers: await findDeployers(all, workloads.split(",")) } };
+  const until = point.kind === "wall" ? point.ms : Infinity;
+  const all = historyReader.marksBySegment(0, until, "newest-first");
+  return { status: 200, value: { deployers: await findDeployers(all, until, workloads.split(",")) } };
 }
 
 async function marks(
-  historyReader: HistorySource,
+  source: MarkSource,
   { from, to, limit, newest }: HistoryRequest["query"],
   { parseTime }: HistoryDependencies,
-): Promise<object> {
+): Promise<HistoryResponse> {
   const wall = (text: string | undefined, fallback: number): number => {
     const point = parsePointInTime(text, parseTime);
     return point?.kind === "wall" ? point.ms : fallback;
   };
+  const isNewest = newest === "true";
+  const range = { from: isNewest ? 0 : wall(from, 0), to: wall(to, Infinity) };
   const count = parseCount(limit, MARKS_PER_RESPONSE_MAX);
-  const until = wall(to, Number.MAX_SAFE_INTEGER);
-  const isSampled = newest !== "true";
-  return {
-    marks: await (isSampled
-      ? historyReader.marks(wall(from, 0), until, count)
-      : historyReader.newestMarks(until, count)),
-  };
+  return { status: 200, value: await marksView(source, { ...range, limit: count, isNewest }) };
+}
+
+async function timeline(
+  source: MarkSource,
+  at: PointInTime,
+  query: HistoryRequest["query"],
+): Promise<HistoryResponse> {
+  const value = await timelineView(source, {
+    to: at.kind === "wall" ? at.ms : Infinity,
+    before: Math.min(parseCount(query.before, Infinity), at.kind === "index" ? at.index : Infinity),
+    search: query.search ?? "",
+    isProblemsOnly: query.problems === "true",
+    limit: parseCount(query.limit, ROWS_PER_RESPONSE_DEFAULT),
+    later: parseCount(query.later, 0),
+  });
+  return { status: 200, value };
+}
+
+async function compare(
+  historyReader: HistorySource,
+  filter: ReadFilter | null,
+  at: PointInTime,
+  query: HistoryRequest["query"],
+  { parseTime, inflate }: HistoryDependencies,
+): Promise<HistoryResponse> {
+  const from = parsePointInTime(query.from, parseTime);
+  if (from === null || from.kind === "now")
+    return { status: 400, value: `"from" must be ${POINT_IN_TIME_SYNTAX}` };
+  const read = (point: PointInTime) =>
+    historyReader.readState(point, (view) => ({
+      position: positionFields(view),
+      inventory: takeInventory(view.state, inflate),
+    }));
+  const [old, next] = [await read(from), await read(at)];
+  if (old === null || next === null)
+    return { status: 404, value: "The requested time is before the start of the retained log" };
+  const isRedacted = (path: string): boolean => filter?.isRedacted(path) === true;
+  const differences = compareInventories(old.inventory, next.inventory, isRedacted);
+  return { status: 200, value: { ...next.position, from: old.position, ...differences } };
 }
 
 /** Events about unused offers. They make up most of a busy cluster's log. */
@@ -300,7 +346,7 @@ const NONE: typeof UNUSED_OFFER_EVENTS = new Set();
 async function events(
   historyReader: HistorySource,
   query: HistoryRequest["query"],
-  { parseTime }: HistoryDependencies,
+  { parseTime, decodeStatus }: HistoryDependencies,
 ): Promise<HistoryResponse> {
   const [from, to] = [parsePointInTime(query.from, parseTime), parsePointInTime(query.to, parseTime)];
   if (from === null || to === null)
@@ -309,7 +355,13 @@ async function events(
   const limit = parseCount(query.limit, EVENTS_PER_RESPONSE_MAX);
   const about = query.about?.trim() || null;
   const without = query.offers === "false" ? UNUSED_OFFER_EVENTS : NONE;
-  const result = await historyReader.events({ from: start, to, about, without, limit });
+  const { state } = historyReader.now();
+  const matches = nameMatcher(query.search ?? "");
+  const result = await historyReader.events({
+    ...{ from: start, to, about, without, limit },
+    isVisible: (event) => matches === null || matches(eventSearchText(event, state)),
+    summarize: (event) => summarizeEvent(withDecodedStatus(event, decodeStatus), state),
+  });
   return { status: 200, value: result };
 }
 

@@ -1,7 +1,6 @@
 // Reads the history: the state at any point in time, the events in a range, and the timeline's marks.
 
 import { decodeLogEntry, describeEvent, mentionsAnyId, toWallClockEvent } from "../debugger/index.ts";
-import { pushAll } from "../kernel/lists.ts";
 import type { Entry } from "../state/codec.ts";
 import type { Event } from "../state/events.ts";
 import type { ClusterState } from "../state/model.ts";
@@ -9,10 +8,10 @@ import { encodeSnapshot } from "../state/snapshot.ts";
 import { Cursor } from "./cursor.ts";
 import type { LogFollower, MemorySegment } from "./follower.ts";
 import { writesKubernetesObjects } from "./kubernetes-objects.ts";
-import { EVENTS_PER_RESPONSE_MAX, MARKS_PER_RESPONSE_MAX, SEGMENTS_SEARCHED_MAX } from "./limits.ts";
-import { downsampleMarks, type Mark } from "./marks.ts";
+import { EVENTS_PER_RESPONSE_MAX, SEGMENTS_SEARCHED_MAX } from "./limits.ts";
 import type { LoggedEntry, Segment } from "./segment.ts";
 import type { CachedSegment, SegmentCache } from "./segment-cache.ts";
+import type { Mark } from "./timeline/model.ts";
 
 export type PointInTime =
   | { readonly kind: "now" }
@@ -32,6 +31,7 @@ export interface FormattedEvent {
   readonly wall: number;
   readonly kind: Event["kind"];
   readonly text: string;
+  readonly summary: string | undefined;
 }
 
 interface LocatedSegment {
@@ -67,6 +67,7 @@ interface EventQuery {
   readonly limit: number;
   /** The authorization filter. Without it, all events are visible. */
   readonly isVisible?: (event: Event) => boolean;
+  readonly summarize?: (event: Event) => string;
 }
 
 export class HistoryReader {
@@ -136,35 +137,15 @@ export class HistoryReader {
     return { first: oldest ?? this.#newest().currentSegment(), last: this.now() };
   }
 
-  async marks(from: number, to: number, count: number): Promise<readonly Mark[]> {
-    const found: Mark[] = [];
-    for (const candidate of this.#segments()) {
-      if (candidate.wallMax < from || candidate.wallMin > to) continue;
-      const marks = await this.#marksOf(candidate);
-      pushAll(
-        found,
-        marks.filter(({ wall }) => wall >= from && wall <= to),
-      );
-    }
-    return downsampleMarks(found, Math.min(count, MARKS_PER_RESPONSE_MAX));
-  }
-
-  /** Returns the latest marks up to `to`, oldest first. */
-  async newestMarks(to: number, count: number): Promise<readonly Mark[]> {
-    let found: readonly Mark[] = [];
-    for (const candidate of this.#segments().toReversed()) {
-      if (found.length >= count) break;
-      if (candidate.wallMin > to) continue;
-      const marks = await this.#marksOf(candidate);
-      found = [...marks.filter(({ wall }) => wall <= to), ...found];
-    }
-    return found.slice(-Math.min(count, MARKS_PER_RESPONSE_MAX));
-  }
-
-  /** Yields the marks up to `to` of each segment, from the newest segment to the oldest. */
-  async *marksBySegment(to: number): AsyncGenerator<readonly Mark[]> {
-    for (const candidate of this.#segments().toReversed())
-      if (candidate.wallMin <= to) yield (await this.#marksOf(candidate)).filter(({ wall }) => wall <= to);
+  /** Yields the marks of each segment that overlaps the wall times. A segment's marks are oldest first. */
+  async *marksBySegment(
+    from: number,
+    to: number,
+    order: "oldest-first" | "newest-first",
+  ): AsyncGenerator<readonly Mark[]> {
+    const segments = this.#segments().filter(({ wallMin, wallMax }) => wallMax >= from && wallMin <= to);
+    for (const each of order === "oldest-first" ? segments : segments.reverse())
+      yield await this.#marksOf(each);
   }
 
   /** Returns the events newest first, and the index back to which the log was searched. */
@@ -263,7 +244,7 @@ function copySegment({ anchor, entries }: Segment): Segment {
 
 function collectEvents(
   { entries }: Segment,
-  { from, to, ids, without, limit, isVisible }: SegmentEventQuery,
+  { from, to, ids, without, limit, isVisible, summarize }: SegmentEventQuery,
   found: FormattedEvent[],
 ): void {
   for (const entry of [...entries].reverse()) {
@@ -277,7 +258,8 @@ function collectEvents(
       if (without.has(event.kind) || (ids !== null && !mentionsAnyId(event, ids))) continue;
       if (isVisible?.(event) === false) continue;
       const wallClockEvent = toWallClockEvent(event, content);
-      found.push({ index: entry.index, wall, kind: event.kind, text: describeEvent(wallClockEvent) });
+      const [text, summary] = [describeEvent(wallClockEvent), summarize?.(wallClockEvent)];
+      found.push({ index: entry.index, wall, kind: event.kind, text, summary });
     }
   }
 }

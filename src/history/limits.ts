@@ -10,8 +10,15 @@ export const SEGMENT_EVENTS_PER_OBJECT = 0.5;
 export const CACHE_BYTES_MAX = 1_073_741_824;
 /** The uncompressed size of one segment. */
 export const SEGMENT_BYTES_MAX = 1_073_741_824;
-/** A segment with more marks is downsampled. */
-export const MARKS_PER_SEGMENT_MAX = 200;
+/** In a segment with more marks, repeats are folded, and then the marks are downsampled. */
+export const MARKS_PER_SEGMENT_MAX = 1_000;
+/** One page of the timeline folds about this many marks. */
+export const MARKS_FOLDED_MAX = 20_000;
+/** The task ids and hostnames by which a search finds a folded mark. */
+export const MARK_NAMES_MAX = 32;
+export const MARK_TEXT_CHARACTERS_MAX = 300;
+/** The differences of each kind in a comparison. */
+export const COMPARED_ROWS_MAX = 200;
 export const MARKS_PER_RESPONSE_MAX = 500;
 export const EVENTS_PER_RESPONSE_MAX = 1_000;
 /** The number of segments that one query searches, newest first. The response says how far back the search went. */

@@ -4,8 +4,8 @@ import type { Disk } from "../kernel/ports.ts";
 import type { Compressor } from "../log/index.ts";
 import { FORMAT_VERSION } from "../state/format.ts";
 import { CACHE_BYTES_MAX, SEGMENT_BYTES_MAX } from "./limits.ts";
-import type { Mark } from "./marks.ts";
 import { decodeSegment, encodeSegment, type Segment } from "./segment.ts";
+import type { Mark } from "./timeline/model.ts";
 
 /** The metadata in a segment's file name. */
 export interface CachedSegment {
@@ -18,7 +18,7 @@ export interface CachedSegment {
 }
 
 /** The file format. Segments in another format are deleted and rebuilt. */
-const FORMAT = `stretch-2-${FORMAT_VERSION}`;
+const FORMAT = `stretch-3-${FORMAT_VERSION}`;
 const MARKS_SUFFIX = ".marks";
 const FILE_NAME = /^([0-9a-f]{14})-([0-9a-f]{14})-([0-9a-f]{12})-([0-9a-f]{12})\.([a-z0-9-]+)(\.[a-z]+)$/;
 

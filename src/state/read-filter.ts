@@ -2,7 +2,7 @@
 // state, so they need no checks of their own.
 import type { Acls, Rule } from "../access/acls.ts";
 import type { AclObject, Action, Permission } from "../access/actions.ts";
-import { isAllowedForAll, isVisible } from "../access/authorizer.ts";
+import { authorize, isAllowedForAll, isVisible } from "../access/authorizer.ts";
 import { canViewFramework } from "../access/member-filter.ts";
 import type { Principal } from "../access/principal.ts";
 import { pathOfJob } from "../access/service-rules.ts";
@@ -22,6 +22,7 @@ import type { ClusterState, Framework, OperatorAction, Task } from "./model.ts";
 import { servicesOwnersOf } from "./named-volumes/namespaces.ts";
 import type { Store } from "./stores.ts";
 import { findAnyFramework, frameworkAclObject, roleOfTask } from "./visibility/acl-objects.ts";
+import type { MarkAccess } from "./visibility/mark-access.ts";
 import { toMemberState } from "./visibility/member-state.ts";
 import { type NamedWork, withOrigin } from "./visibility/unfiltered.ts";
 
@@ -194,12 +195,14 @@ export class ReadFilter {
     return this.#canView("view_roles", { role });
   }
 
-  /** Marks are stored as text without ids, so they are filtered by kind, and for members by the paths in the text. */
-  canViewMark({ kind, text }: { readonly kind: string; readonly text: string }): boolean {
-    if (kind === "order" && CREDENTIAL_EVENT_KINDS.test(text)) return this.#canView("manage_tokens", {});
-    if (this.#canViewAllWorkloads || kind === "election" || kind === "agent") return true;
-    const paths = this.#isMember ? pathsInMark(kind, text) : [];
-    return paths.length > 0 && paths.every((path) => this.#canView("view_services", { path }));
+  canViewMark(access: MarkAccess): boolean {
+    if ("kind" in access) return this.canViewOperatorAction(access);
+    return this.#canView(access.permission, access.object);
+  }
+
+  /** Whether the user is only a viewer of the path's namespace, and gets no confidential values of its definitions. */
+  isRedacted(path: string): boolean {
+    return !authorize(this.#acls, this.#principal, "view_environment", { path }).isAllowed;
   }
 
   get canViewAllWorkloads(): boolean {
@@ -264,16 +267,6 @@ function containerPathsIn(key: string, value: string): readonly string[] | null 
   const [, namespace, name] = /"namespace":"([^"\\]*)","name":"([^"\\]+)"/.exec(value) ?? [];
   if (!key.startsWith("container-state/") || name === undefined) return null;
   return [namespace === "" ? `/${name}` : `/${namespace}/${name}`];
-}
-
-/** Returns the services and jobs that a mark is about. `/` stands for anything else. */
-function pathsInMark(kind: string, text: string): readonly string[] {
-  if (kind === "failure") {
-    const id = text.slice("Task ".length, text.lastIndexOf(":"));
-    return [pathInId("services", id) ?? pathInId("jobs", id) ?? "/"];
-  }
-  if (kind !== "deployment" && !/\(via [^)]*\)$/.test(text)) return [];
-  return text.split("; ").flatMap((request) => request.match(/(?<= )\/[^\s,]*/g) ?? ["/"]);
 }
 
 /**

@@ -4,6 +4,7 @@ import { currentTimeZone } from "./time-zone.ts";
 const DATE_STYLES = {
   time: { timeStyle: "medium" },
   date: { dateStyle: "short" },
+  day: { dateStyle: "full" },
   dateTime: { dateStyle: "medium", timeStyle: "medium" },
   timestamp: { month: "short", day: "numeric", hour: "2-digit", minute: "2-digit", second: "2-digit" },
 } satisfies Record<string, Intl.DateTimeFormatOptions>;
@@ -24,6 +25,10 @@ function formatDate(ms: number, style: keyof typeof DATE_STYLES): string {
 
 export function formatTime(ms: number): string {
   return formatDate(ms, "time");
+}
+
+export function formatDay(ms: number): string {
+  return formatDate(ms, "day");
 }
 
 export function formatDateTime(ms: number): string {

@@ -4,7 +4,6 @@ import { Route, Switch } from "wouter";
 import { Loading } from "./components/status.tsx";
 import { MastersPage } from "./health/masters-page.tsx";
 import { AgentPage } from "./pages/agent.tsx";
-import { EventsPage } from "./pages/events.tsx";
 import { ExplainPage } from "./pages/explain.tsx";
 import { FrameworkPage } from "./pages/framework.tsx";
 import { JobPage, JobsPage } from "./pages/jobs.tsx";
@@ -18,6 +17,7 @@ import { ServicePage } from "./services/page.tsx";
 import { TaskPage } from "./task/page.tsx";
 
 const UsagePage = lazy(async () => ({ default: (await import("./usage/page.tsx")).UsagePage }));
+const HistoryRoutes = lazy(async () => ({ default: (await import("./timeline/routes.tsx")).HistoryRoutes }));
 
 const decode = decodeURIComponent;
 
@@ -47,7 +47,11 @@ export function Routes() {
       </Route>
       <Route path="/ui/roles" component={RolesPage} />
       <Route path="/ui/offers" component={OffersPage} />
-      <Route path="/ui/events" component={EventsPage} />
+      <Route path={/^\/ui\/(?:timeline|compare|events)\/?$/}>
+        <Suspense fallback={<Loading error={null} />}>
+          <HistoryRoutes />
+        </Suspense>
+      </Route>
       <Route path="/ui/why/:subject?">
         {({ subject = "" }) => <ExplainPage subject={decode(subject)} />}
       </Route>

@@ -62,6 +62,10 @@ const VIEW_DOCS: Readonly<Record<string, OperationDoc>> = {
       from: [STRING, "The first log index or time."],
       to: [STRING, "The last log index or time."],
       about: [STRING, "Selects the events that mention this ID or name."],
+      search: [
+        STRING,
+        "Selects the events that contain these words, such as the name of a service or a host.",
+      ],
       offers: [BOOLEAN, "`false` omits events about unused offers."],
       limit: [INTEGER, "The maximum number of events."],
     },
@@ -73,6 +77,21 @@ const VIEW_DOCS: Readonly<Record<string, OperationDoc>> = {
       newest: [BOOLEAN, "Returns the newest events instead of a sample of the period."],
       limit: [INTEGER, "The maximum number of events."],
     },
+  }),
+  timeline: ok("List notable events, newest first, with repeats folded", UNSPECIFIED, {
+    query: {
+      ...AT,
+      search: [STRING, "The name of a service, job, namespace, agent, user or task."],
+      problems: [BOOLEAN, "Selects only warnings and failures."],
+      before: [INTEGER, "The `older` field of the previous page."],
+      limit: [INTEGER, "The approximate number of lines."],
+      later: [INTEGER, "The approximate number of lines after `at` to return in `later`."],
+    },
+  }),
+  compare: ok("Compare the cluster at two points in time", UNSPECIFIED, {
+    query: { ...AT, from: [STRING, "The log index or time to compare with."] },
+    required: ["from"],
+    responses: NOT_FOUND,
   }),
   why: ok("Explain a scheduling decision", UNSPECIFIED, {
     query: {

@@ -10,7 +10,7 @@ export type Inflate = (packed: string) => string;
  * The principal of the built-in frameworks on a secured cluster. Its stores take precedence over other stores with the
  * same name.
  */
-const BUILT_IN_PRINCIPAL = "services";
+export const BUILT_IN_PRINCIPAL = "services";
 /** The required fields of a value, by key prefix. Other clients can store unrelated values under such keys. */
 const REQUIRED_FIELDS: Readonly<Record<string, readonly string[]>> = {
   spec: ["definition"],

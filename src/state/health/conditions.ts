@@ -43,7 +43,7 @@ export const CONDITION_EVENTS = {
   },
 } satisfies Partial<EventKinds>;
 
-const PREDICATES: Readonly<Record<Condition["type"], Record<ConditionEvent["kind"], string>>> = {
+export const CONDITION_PREDICATES: Readonly<Record<Condition["type"], Record<ConditionEvent["kind"], string>>> = {
   down: { ConditionRaised: "is down", ConditionCleared: "is no longer down" },
   lagging: {
     ConditionRaised: "lags behind the leader",
@@ -61,5 +61,5 @@ export function describeCondition({ kind, condition }: ConditionEvent, state: Cl
   const { subject, id, type } = condition;
   const agents: ReadonlyMap<string, Agent> = state.agents;
   const name = subject === "master" ? `Master ${id}` : `Agent ${agents.get(id)?.spec.hostname ?? id}`;
-  return `${name} ${PREDICATES[type][kind]}`;
+  return `${name} ${CONDITION_PREDICATES[type][kind]}`;
 }

@@ -153,7 +153,7 @@ test("the audit log records the user behind a change and omits rejected requests
     "[kim changed service /shop/new]",
   );
   expect((await request("admin", `${master}/tepui/v1/history/marks`)).text).toContain(
-    "kim changed service /shop/new",
+    "shop/new created by kim",
   );
   expect((await cli("admin", "why", bankTask.id)).stdout).toContain("admin changed service /bank/");
 }, 90_000);

@@ -264,8 +264,8 @@ test("marks operator actions, but not their effects or file reads", async () => 
   cluster.do({ kind: "deactivate-agent", agentId, askedBy: "kim" });
   const { request } = await followCluster(cluster);
   const { marks } = (await request("marks")) as { marks: { kind: string; text: string }[] };
-  const actions = marks.filter(({ kind }) => kind === "order");
-  expect(actions.map(({ text }) => text.split(" ")[0])).toEqual(["AgentDeactivated"]);
+  const actions = marks.filter(({ text }) => text.includes("kim"));
+  expect(actions.map(({ text }) => text)).toEqual(["host deactivated by kim"]);
 });
 
 test("reports each change once, with the affected parts", async () => {

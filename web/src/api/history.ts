@@ -123,6 +123,8 @@ const DEPENDENCIES: Readonly<Record<string, readonly string[]>> = {
   "workload-tasks": ["stores", "tasks"],
   maintenance: ["maintenance", "agents", "tasks"],
   marks: ["marks"],
+  timeline: ["marks"],
+  compare: ["stores", "tasks", "agents", "roles"],
   namespaces: ["cluster"],
   masters: ["cluster"],
   problems: ["cluster", "agents", "frameworks", "stores"],

@@ -41,7 +41,14 @@ export const NAV_GROUPS: readonly (readonly [string, readonly NavItem[]])[] = [
       { page: "offers", title: "Offers", icon: "offers" },
     ],
   ],
-  ["History", [{ page: "events", title: "Events", icon: "events" }]],
+  [
+    "History",
+    [
+      { page: "timeline", title: "Timeline", icon: "timeline" },
+      { page: "compare", title: "Compare", icon: "compare" },
+      { page: "events", title: "Events", icon: "events" },
+    ],
+  ],
 ];
 
 /** The label of the modifier key for keyboard shortcuts. */

@@ -9,10 +9,10 @@ interface LogSpan {
   readonly last: { readonly time: number };
 }
 
-export interface Mark {
+interface Mark {
   readonly index: number;
   readonly wall: number;
-  readonly kind: string;
+  readonly severity: string;
   readonly text: string;
 }
 
@@ -36,7 +36,9 @@ export function useTimeRange(rangeMs: number): TimeRange {
   const from = Math.min(rangeMs === 0 ? first : Math.max(first, to - rangeMs), to - 1);
   const marksFrom = rangeMs === 0 ? "" : String(Math.floor(from / MINUTE_MS) * MINUTE_MS);
   const { data } = useHistoryQuery<{ marks: Mark[] }>("marks", { limit: "200", from: marksFrom }, true);
-  const marks = (data?.marks ?? []).filter(({ wall }) => wall >= from && wall <= to);
+  // One log entry can hold the same mark several times.
+  const distinct = new Map(data?.marks.map((mark) => [`${mark.index}-${mark.text}`, mark]));
+  const marks = [...distinct.values()].filter(({ wall }) => wall >= from && wall <= to);
   return { from, to, marks, isLoaded: span !== null };
 }
 
@@ -72,7 +74,7 @@ export function Timeline({ range: { from, to, marks, isLoaded }, selected, posit
         {marks.map((mark) => (
           <rect
             key={`${mark.index}-${mark.text}`}
-            className={mark === caption ? `${mark.kind} highlighted` : mark.kind}
+            className={mark === caption ? `${mark.severity} highlighted` : mark.severity}
             x={1_000 * fractionOf(mark) - 1}
             width="2"
             height="20"

@@ -1,16 +1,13 @@
 // The cluster overview: pending workloads, resource usage, top frameworks and recent events.
-
-import { useHistoryQuery, useView } from "../api/history.ts";
-import { useLiveStatus } from "../api/live-updates.ts";
+import { useView } from "../api/history.ts";
 import { Link } from "../components/link.tsx";
 import { Meter, UsageBar } from "../components/meter.tsx";
 import { ErrorMessage, Loading, StateLabel } from "../components/status.tsx";
-import { formatNumber, formatTimestamp } from "../format.ts";
+import { formatNumber } from "../format.ts";
+import { RecentEvents } from "../timeline/recent-events.tsx";
+import { useLiveStatus } from "../api/live-updates.ts";
 import { ProblemsCard } from "../health/problems.tsx";
-import type { Mark } from "../layout/timeline.tsx";
-import { navigateTo, useUiLocation } from "../navigation.ts";
 import { UsageChart } from "../usage/chart.tsx";
-import { groupMarks } from "./group-marks.ts";
 import { PendingList, type PendingView } from "./pending.tsx";
 
 interface Resources {
@@ -144,45 +141,6 @@ function TopFrameworks({ total }: { readonly total: Resources }) {
           </li>
         ))}
       </ul>
-    </article>
-  );
-}
-
-const RECENT_LINES_MAX = 8;
-/** More marks are fetched than shown, because similar ones collapse into one line. */
-const RECENT_MARKS_MAX = 100;
-
-function RecentEvents() {
-  const uiLocation = useUiLocation();
-  const { at } = uiLocation;
-  const { data } = useHistoryQuery<{ marks: Mark[] }>(
-    "marks",
-    { to: at, limit: String(RECENT_MARKS_MAX), newest: "true" },
-    at === "",
-  );
-  const lines = groupMarks(data?.marks.toReversed() ?? []).slice(0, RECENT_LINES_MAX);
-  return (
-    <article>
-      <h2>Recent events</h2>
-      {data?.marks.length === 0 && <p className="muted">No recent events.</p>}
-      <ul className="plain marks">
-        {lines.map(({ mark: { index, wall, text, kind }, others }) => (
-          <li key={`${index}-${text}`} className={kind}>
-            <button
-              type="button"
-              title="View the cluster at this time"
-              onClick={() => navigateTo({ ...uiLocation, at: new Date(wall).toISOString() })}
-            >
-              <time>{formatTimestamp(wall)}</time>
-            </button>
-            {text}
-            {others > 0 && ` (and ${others + 1 < RECENT_MARKS_MAX ? formatNumber(others) : "many"} similar)`}
-          </li>
-        ))}
-      </ul>
-      <p className="muted">
-        <Link page="events">View all events</Link>
-      </p>
     </article>
   );
 }

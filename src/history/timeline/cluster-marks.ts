@@ -1,0 +1,234 @@
+// The marks of masters, agents, frameworks and operators' actions.
+import { formatMember } from "../../access/namespaces.ts";
+import { describeEvent } from "../../debugger/index.ts";
+import { familiarName, shortId } from "../../kernel/images/short-names.ts";
+import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
+import type { Event, EventOf, RoleQuota } from "../../state/events.ts";
+import { auditSubjects } from "../../state/evolve/audit-log.ts";
+import type { ClusterState, MachineId } from "../../state/model.ts";
+import { CONDITION_PREDICATES } from "../../state/health/conditions.ts";
+import type { MarkContent, Subject } from "./model.ts";
+import { atPath, hostOf, ownedFramework } from "./subjects.ts";
+
+/** The defaults are those of an operator's action. */
+type Content = Pick<MarkContent, "subject" | "action"> & Partial<MarkContent>;
+
+export function clusterMark(event: Event, state: ClusterState): MarkContent | null {
+  const content =
+    masterContent(event, state) ??
+    conditionContent(event, state) ??
+    agentContent(event, state) ??
+    frameworkContent(event, state) ??
+    policyContent(event) ??
+    storageContent(event) ??
+    otherAction(event);
+  if (content === null) return null;
+  const access = { kind: event.kind, about: auditSubjects(event) ?? [] };
+  return { kind: "order", severity: "neutral", by: event.askedBy, access, ...content };
+}
+
+function named(type: Subject["type"], id: string, name = id): Subject {
+  return { type, id, name };
+}
+
+function masterContent(event: Event, { leader }: ClusterState): Content | null {
+  if (event.kind !== "LeaderElected") return null;
+  const isNewLeader = leader !== null && leader.memberId !== event.memberId;
+  return {
+    kind: "election",
+    severity: isNewLeader ? "warning" : "neutral",
+    subject: named("master", event.memberId, `Master ${event.memberId}`),
+    action: `was elected leader${isNewLeader ? `, replacing ${leader.memberId}` : ""}`,
+    detail: `term ${event.term}`,
+  };
+}
+
+function conditionContent(event: Event, state: ClusterState): Content | null {
+  if (event.kind !== "ConditionRaised" && event.kind !== "ConditionCleared") return null;
+  const { subject, id, type } = event.condition;
+  const severity = type === "down" || type === "disk-full" ? "critical" : "warning";
+  return {
+    kind: subject === "master" ? "election" : "agent",
+    severity: event.kind === "ConditionRaised" ? severity : "success",
+    subject: named(subject, id, subject === "master" ? `Master ${id}` : hostOf(state, id)),
+    action: CONDITION_PREDICATES[type][event.kind],
+  };
+}
+
+const REMOVALS: Readonly<Record<EventOf<"AgentRemoved">["cause"], string>> = {
+  unregistered: "shut down",
+  gone: "marked as gone",
+  maintenance: "removed for maintenance",
+  expired: "removed after being unreachable",
+};
+
+const AGENT_PORT_DEFAULT = 5051;
+
+/** Several agents on one host differ by their ports. */
+function agentName({ agents }: ClusterState, event: Extract<Event, { readonly agentId: unknown }>): string {
+  const spec = "spec" in event ? event.spec : agents.get(event.agentId)?.spec;
+  if (spec === undefined) return event.agentId;
+  return spec.port === AGENT_PORT_DEFAULT ? spec.hostname : `${spec.hostname}:${spec.port}`;
+}
+
+function agentContent(event: Event, state: ClusterState): Content | null {
+  if (!("agentId" in event)) return null;
+  const { agentId } = event;
+  const mark = (action: string, severity: MarkContent["severity"] = "neutral"): Content => ({
+    kind: "agent",
+    severity,
+    subject: named("agent", agentId, agentName(state, event)),
+    action,
+  });
+  switch (event.kind) {
+    case "AgentRegistered":
+      return mark("joined the cluster");
+    case "AgentDisconnected":
+      return mark("disconnected", "warning");
+    case "AgentReregistered": {
+      const access = { kind: "AgentDisconnected", about: [] };
+      return { ...mark(event.wasUnreachable ? "is reachable again" : "reconnected", "success"), access };
+    }
+    case "AgentUnreachable":
+      return { ...mark("unreachable", "critical"), outage: { agentId, effect: "unreachable" } };
+    case "AgentRemoved":
+      return mark(REMOVALS[event.cause], "warning");
+    case "AgentDrainStarted":
+      return mark("drain started");
+    case "AgentDrained":
+      return mark("drained");
+    case "AgentDeactivated":
+      return mark("deactivated");
+    case "AgentReactivated":
+      return mark("reactivated");
+    default:
+      return null;
+  }
+}
+
+function frameworkContent(event: Event, { frameworks }: ClusterState): Content | null {
+  if (event.kind !== "FrameworkRemoved") return null;
+  const framework = frameworks.get(event.frameworkId);
+  if (framework === undefined) return null;
+  const isExpired = event.cause === "failover-timeout";
+  return {
+    ...ownedFramework(framework),
+    kind: "framework",
+    severity: isExpired ? "warning" : "neutral",
+    action: isExpired ? "removed after its failover timeout" : "torn down",
+    names: framework.spec.roles,
+  };
+}
+
+function policyContent(event: Event): Content | null {
+  const namespace = (name: string, action: string): Content => ({
+    subject: named("namespace", name, `Namespace ${name}`),
+    action,
+  });
+  switch (event.kind) {
+    case "NamespaceCreated":
+      return namespace(event.namespace.name, "created");
+    case "NamespaceDeleted":
+      return namespace(event.name, "deleted");
+    case "NamespacePolicyChanged":
+      return namespace(event.name, "policy changed");
+    case "NamespaceMemberSet":
+      return namespace(event.name, `member ${formatMember(event.member)} set to ${event.member.role}`);
+    case "NamespaceMemberRemoved":
+      return namespace(event.name, `member ${formatMember(event.member)} removed`);
+    case "QuotasUpdated":
+      return roleContent(event.quotas, "quota changed", quotaText);
+    case "WeightsUpdated":
+      return roleContent(event.weights, "weight changed", (each) => `weight ${each.weightMillis / 1_000}`);
+    case "MaintenanceScheduled":
+      return maintenanceContent(
+        "schedule changed",
+        event.windows.flatMap(({ machines }) => machines),
+      );
+    case "MaintenanceStarted":
+      return maintenanceContent("started", event.machines);
+    case "MaintenanceStopped":
+      return maintenanceContent("ended", event.machines);
+    default:
+      return null;
+  }
+}
+
+function roleContent<Change extends { readonly role: string }>(
+  changes: readonly Change[],
+  action: string,
+  describe: (change: Change) => string,
+): Content | null {
+  const [first] = changes;
+  if (first === undefined) return null;
+  if (changes.length === 1) return { subject: named("role", first.role), action, detail: describe(first) };
+  const detail = changes.map((change) => `${change.role}: ${describe(change)}`).join("; ");
+  return { subject: named("role", first.role, `${changes.length} roles`), action, detail };
+}
+
+export function quotaText({ quota }: Pick<RoleQuota, "quota">): string {
+  const part = (title: string, amounts: readonly (readonly [string, number])[] = []) =>
+    amounts.length === 0 ? [] : [`${title} ${amounts.map(amountText).join(", ")}`];
+  return [...part("guarantee", quota?.guarantees), ...part("limit", quota?.limits)].join("; ") || "no quota";
+}
+
+function amountText([name, millis]: readonly [string, number]): string {
+  return `${millis / 1_000} ${name === "mem" || name === "disk" ? "MB " : ""}${name}`;
+}
+
+function maintenanceContent(action: string, machines: readonly MachineId[]): Content {
+  const hosts = machines.map(({ hostname, ip }) => hostname ?? ip ?? "");
+  return { subject: named("maintenance", "", "Maintenance"), action, detail: hosts.join(", ") };
+}
+
+function storageContent(event: Event): Content | null {
+  switch (event.kind) {
+    case "ImageAdded": {
+      const { id, tags, origin } = event.image;
+      return imageContent(event, tags[0]?.name ?? id, origin === undefined ? "added" : "pulled");
+    }
+    case "ImageTagged":
+      return imageContent(event, event.tag, "tagged");
+    case "ImageUntagged":
+      return imageContent(event, event.tag, "untagged");
+    case "ImageRemoved":
+      return imageContent(event, event.id, "removed");
+    case "VolumeCreated":
+      return { ...volumeContent(event.name, "created"), detail: `${event.sizeMb} MB on ${event.hostname}` };
+    case "VolumeRemoved":
+      return volumeContent(event.name, "removed");
+    default:
+      return null;
+  }
+}
+
+function imageContent(
+  { owner, user }: { readonly owner: string; readonly user?: string },
+  reference: string,
+  action: string,
+): Content {
+  const name = reference.startsWith("sha256:") ? shortId(reference) : familiarName(reference);
+  const names = namespacesOfOwner(owner);
+  return {
+    subject: named("image", reference, `Image ${name}`),
+    action,
+    names,
+    ...(user === undefined ? {} : { by: user }),
+    ...(names.length === 1 ? { access: atPath("image", `/${names[0]}`).access } : {}),
+  };
+}
+
+function volumeContent(name: string, action: string): Content {
+  const { access } = atPath("volume", name.includes("/") ? `/${name}` : "/");
+  return { subject: named("volume", name, `Volume ${name}`), action, access };
+}
+
+/** Turns `TokenRevoked ID` into "Token revoked". */
+function otherAction(event: Event): Content | null {
+  const about = event.askedBy === undefined ? undefined : auditSubjects(event);
+  if (about === undefined) return null;
+  const { askedBy: _, ...body } = event;
+  const [noun = "", ...words] = event.kind.split(/(?=[A-Z])/);
+  const detail = describeEvent(body).slice(event.kind.length + 1);
+  return { subject: named("cluster", about[0] ?? "", noun), action: words.join(" ").toLowerCase(), detail };
+}

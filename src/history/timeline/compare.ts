@@ -1,0 +1,150 @@
+// The `compare` view: what differs between two states of the cluster.
+
+import { redacted } from "../../frameworks/services/api/auth/redaction.ts";
+import { isDeepEqual } from "../../frameworks/services/core/deep-equal.ts";
+import { isTerminal } from "../../kernel/task-states.ts";
+import type { ClusterState } from "../../state/model.ts";
+import { canViewRole } from "../../state/visibility/hidden-roles.ts";
+import { COMPARED_ROWS_MAX } from "../limits.ts";
+import { amountsOf } from "../views/amounts.ts";
+import { type Inflate, readRecords } from "../views/store-records.ts";
+import { quotaText } from "./cluster-marks.ts";
+import type { Subject } from "./model.ts";
+import { changedFields } from "./service-marks.ts";
+import { atPath, ownedFramework, ownedJob, ownerOfTask } from "./subjects.ts";
+
+type Objects<Value> = ReadonlyMap<string, { readonly subject: Subject; readonly value: Value }>;
+
+/** What is compared of a state. It shares nothing mutable with the state. */
+export interface Inventory {
+  readonly services: Objects<object>;
+  readonly jobs: Objects<object>;
+  /** The ids of the active tasks of each workload. */
+  readonly tasks: Objects<ReadonlySet<string>>;
+  readonly agents: Objects<string>;
+  readonly quotas: Objects<string>;
+}
+
+export function takeInventory(state: ClusterState, inflate: Inflate): Inventory {
+  const specs = new Map(readRecords<{ definition: object }>(state, "marathon", "spec/", inflate));
+  const services = [...readRecords<string>(state, "marathon", "wanted/", inflate)].flatMap(
+    ([id, version]) => {
+      const value = specs.get(`${id}@${version}`)?.definition;
+      return value === undefined ? [] : [{ subject: atPath("service", id).subject, value }];
+    },
+  );
+  const jobs = [...readRecords<object>(state, "jobs", "job/", inflate)].map(([id, value]) => ({
+    subject: ownedJob(id).subject,
+    value,
+  }));
+  return {
+    services: byId(services),
+    jobs: byId(jobs),
+    tasks: tasksByWorkload(state),
+    agents: byId(agentStates(state)),
+    quotas: byId(roleSettings(state)),
+  };
+}
+
+function byId<Item extends { readonly subject: Subject }>(items: readonly Item[]): ReadonlyMap<string, Item> {
+  return new Map(items.map((item) => [item.subject.id, item]));
+}
+
+function tasksByWorkload(state: ClusterState): Inventory["tasks"] {
+  const workloads = new Map<string, { readonly subject: Subject; readonly value: Set<string> }>();
+  for (const framework of state.frameworks.values())
+    for (const task of framework.tasks.values()) {
+      if (isTerminal(task.state)) continue;
+      const owner = ownerOfTask(state, framework, task).subject;
+      const subject = owner.type === "task" ? ownedFramework(framework).subject : owner;
+      const key = `${subject.type} ${subject.id}`;
+      const workload = workloads.get(key) ?? { subject, value: new Set() };
+      workloads.set(key, workload);
+      workload.value.add(task.id);
+    }
+  return workloads;
+}
+
+function agentStates({ agents }: ClusterState) {
+  return [...agents.values()].map(({ id, spec, connection, deactivation }) => {
+    const { cpus, mem } = amountsOf(spec.resources);
+    const exclusion = deactivation === undefined ? [] : [deactivation.drain?.state ?? "deactivated"];
+    const value = [connection.kind, ...exclusion, `${cpus} cpus`, `${mem} MB mem`].join(", ");
+    return { subject: { type: "agent", id, name: spec.hostname } as const, value };
+  });
+}
+
+const DEFAULT_WEIGHT_MILLIS = 1_000;
+
+function roleSettings(state: ClusterState) {
+  return [...state.allocator.roles].flatMap(([name, { quota, weightMillis }]) => {
+    const amounts = quota && { guarantees: [...quota.guarantees], limits: [...quota.limits] };
+    const parts = [
+      ...(amounts ? [quotaText({ quota: amounts })] : []),
+      ...((weightMillis ?? DEFAULT_WEIGHT_MILLIS) === DEFAULT_WEIGHT_MILLIS
+        ? []
+        : [`weight ${(weightMillis ?? 0) / DEFAULT_WEIGHT_MILLIS}`]),
+    ];
+    if (parts.length === 0 || !canViewRole(state, name)) return [];
+    return [{ subject: { type: "role", id: name, name } as const, value: parts.join("; ") }];
+  });
+}
+
+export type Comparison = ReturnType<typeof compareInventories>;
+
+/** @param isRedacted whether the user must not read the confidential values of a path */
+export function compareInventories(old: Inventory, next: Inventory, isRedacted: (path: string) => boolean) {
+  const definitions = (name: "services" | "jobs") =>
+    limited(
+      differences(old[name], next[name], (a, b) => changedFields(a, b).length === 0),
+      (row) => {
+        const show = (value: object | null) => {
+          if (value === null) return null;
+          const { version: _, versionInfo: _info, ...definition } = value as Record<string, unknown>;
+          return isRedacted(`/${row.subject.name}`) ? redacted(definition) : definition;
+        };
+        const fields = row.before === null || row.after === null ? [] : changedFields(row.before, row.after);
+        return { subject: row.subject, fields, before: show(row.before), after: show(row.after) };
+      },
+    );
+  const texts = (name: "agents" | "quotas") =>
+    limited(differences(old[name], next[name], isDeepEqual), (row) => row);
+  const isSameSet = (a: ReadonlySet<string>, b: ReadonlySet<string>) =>
+    a.size === b.size && countMissing(a, b) === 0;
+  return {
+    services: definitions("services"),
+    jobs: definitions("jobs"),
+    tasks: limited(differences(old.tasks, next.tasks, isSameSet), ({ subject, before, after }) => ({
+      subject,
+      before: before?.size ?? 0,
+      after: after?.size ?? 0,
+      started: countMissing(after, before),
+      ended: countMissing(before, after),
+    })),
+    agents: texts("agents"),
+    quotas: texts("quotas"),
+  };
+}
+
+function differences<Value>(
+  old: Objects<Value>,
+  next: Objects<Value>,
+  isSame: (a: Value, b: Value) => boolean,
+) {
+  return [...new Map([...old, ...next])]
+    .map(([key, { subject }]) => ({
+      subject,
+      before: old.get(key)?.value ?? null,
+      after: next.get(key)?.value ?? null,
+    }))
+    .filter(({ before, after }) => before === null || after === null || !isSame(before, after))
+    .sort((a, b) => (a.subject.name < b.subject.name ? -1 : 1));
+}
+
+function limited<Item, Row>(items: readonly Item[], toRow: (item: Item) => Row) {
+  return { total: items.length, rows: items.slice(0, COMPARED_ROWS_MAX).map(toRow) };
+}
+
+function countMissing(ids: ReadonlySet<string> | null, other: ReadonlySet<string> | null): number {
+  return [...(ids ?? [])].filter((id) => other?.has(id) !== true).length;
+}

@@ -1,0 +1,81 @@
+// A mark is one notable change, in the terms that users have for it. The timeline and the time slider show marks.
+import type { MarkAccess } from "../../state/visibility/mark-access.ts";
+
+/** `order` is any other action of an operator or a user. */
+export type MarkKind =
+  | "election"
+  | "agent"
+  | "framework"
+  | "failure"
+  | "deployment"
+  | "job"
+  | "container"
+  | "preemption"
+  | "order";
+
+export interface Subject {
+  readonly type:
+    | "service"
+    | "job"
+    | "container"
+    | "project"
+    | "kubernetes"
+    | "task"
+    | "framework"
+    | "agent"
+    | "master"
+    | "namespace"
+    | "role"
+    | "image"
+    | "volume"
+    | "network"
+    | "maintenance"
+    | "cluster";
+  readonly id: string;
+  readonly name: string;
+  /** Of a task. */
+  readonly frameworkId?: string;
+}
+
+export interface MarkContent {
+  readonly kind: MarkKind;
+  readonly severity: "neutral" | "success" | "warning" | "critical";
+  readonly subject: Subject;
+  /** Completes a sentence that starts with the subject's name: `v7 deployed`. */
+  readonly action: string;
+  readonly by?: string | undefined;
+  readonly detail?: string | undefined;
+  /** Replaces `detail` for a user who also has this access. */
+  readonly restricted?: { readonly detail: string; readonly access: MarkAccess };
+  /** Further names by which a search finds the mark, such as a task id and a hostname. */
+  readonly names?: readonly string[];
+  /** The subject of the line that combines similar marks: a container's project, or a task's framework. */
+  readonly parent?: Subject | undefined;
+  /** Set if the mark is a consequence of an unreachable agent. */
+  readonly outage?: { readonly agentId: string; readonly effect: "unreachable" | "lost" | "replaced" };
+  readonly access: MarkAccess;
+}
+
+export interface LogPosition {
+  readonly index: number;
+  /** Milliseconds since the epoch, by the leader's wall clock. */
+  readonly wall: number;
+}
+
+export interface Mark extends MarkContent, LogPosition {
+  /** Set if the mark stands for several. Its own position is that of the newest. */
+  readonly repeats?: { readonly count: number; readonly first: LogPosition };
+}
+
+export function markText({ subject, action, by }: MarkContent): string {
+  return `${subject.name} ${action}${by === undefined ? "" : ` by ${by}`}`;
+}
+
+export function countOf({ repeats }: Mark): number {
+  return repeats?.count ?? 1;
+}
+
+/** "1 task", "2 tasks". */
+export function formatCount(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? "" : "s"}`;
+}

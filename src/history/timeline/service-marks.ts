@@ -1,0 +1,148 @@
+// The marks of services: deployments, crashes, and instances that are replaced because their agent is unreachable.
+import { isDeepEqual } from "../../frameworks/services/core/deep-equal.ts";
+import { VERSIONS_MAX } from "../../frameworks/services/core/limits.ts";
+import type { Deployment, Instance, TaskFailure } from "../../frameworks/services/model.ts";
+import { asId } from "../../kernel/ids.ts";
+import { formatCount, type MarkContent } from "./model.ts";
+import type { KeyChange, StoreChange } from "./store-change.ts";
+import { atPath, parseRecord } from "./subjects.ts";
+
+interface Definition {
+  readonly instances?: number;
+  readonly scaling?: { readonly instances: number };
+  readonly container?: { readonly docker?: { readonly image?: string } };
+  readonly [field: string]: unknown;
+}
+
+export function serviceMarks(change: StoreChange): readonly MarkContent[] {
+  let specKeys: readonly string[] | undefined;
+  const versionName = (id: string, version: string): string => {
+    specKeys ??= change.keys("spec/");
+    const own = specKeys.filter((key) => key.startsWith(`spec/${id}@`));
+    // Once the oldest versions are pruned, a position no longer identifies a version.
+    if (own.length >= VERSIONS_MAX) return "new version";
+    return `v${own.filter((key) => key <= `spec/${id}@${version}`).length}`;
+  };
+  return [
+    ...change.changes("wanted/").map((each) => versionMark(change, each, versionName)),
+    ...change.changes("failure/").flatMap((each) => failureMark(each) ?? []),
+    ...change.changes("instance/").flatMap((each) => replacementMark(change, each) ?? []),
+    ...change.changes("deployment/").flatMap((each) => completionMarks(change, each)),
+  ];
+}
+
+function versionMark(
+  change: StoreChange,
+  { id, before, after }: KeyChange,
+  versionName: (id: string, version: string) => string,
+): MarkContent {
+  const mark = (action: string, detail?: string): MarkContent => ({
+    ...atPath("service", id),
+    kind: "deployment",
+    severity: "neutral",
+    action,
+    detail,
+  });
+  const [oldVersion, version] = [parseRecord<string>(before), parseRecord<string>(after)];
+  if (version === undefined) return mark("deleted");
+  const definitionOf = (text: string | undefined) =>
+    parseRecord<{ definition: Definition }>(text)?.definition;
+  const next = definitionOf(change.after(`spec/${id}@${version}`));
+  if (oldVersion === undefined) return mark("created", next && summaryOf(next));
+  const old = definitionOf(change.before(`spec/${id}@${oldVersion}`));
+  const fields = old && next && changedFields(old, next);
+  const detail = old && next && fields?.map((field) => fieldText(field, old, next)).join(", ");
+  if (version < oldVersion) return mark(`rolled back to ${versionName(id, version)}`, detail);
+  if (fields?.length === 0) return mark("restarted");
+  if (old && next && fields?.every((field) => field === "instances" || field === "scaling"))
+    return mark(`scaled from ${instancesOf(old)} to ${instancesOf(next)}`);
+  return mark(`${versionName(id, version)} deployed`, detail);
+}
+
+function instancesOf({ instances, scaling }: Definition): number {
+  return instances ?? scaling?.instances ?? 0;
+}
+
+function summaryOf(definition: Definition): string {
+  const image = definition.container?.docker?.image;
+  return `${formatCount(instancesOf(definition), "instance")}${image === undefined ? "" : ` of ${image}`}`;
+}
+
+export function changedFields(old: object, next: object): readonly string[] {
+  const [before, after] = [new Map(Object.entries(old)), new Map(Object.entries(next))];
+  return [...new Set([...before.keys(), ...after.keys()])].filter(
+    (name) => name !== "version" && name !== "versionInfo" && !isDeepEqual(before.get(name), after.get(name)),
+  );
+}
+
+/** Shows only numbers and images, because other values can be confidential. */
+function fieldText(field: string, old: Definition, next: Definition): string {
+  const [oldImage, image] = [old.container?.docker?.image, next.container?.docker?.image];
+  if (field === "container" && oldImage !== image) return `image ${oldImage ?? "none"} → ${image ?? "none"}`;
+  const isNumber = typeof old[field] === "number" && typeof next[field] === "number";
+  return isNumber ? `${field} ${old[field]} → ${next[field]}` : `${field} changed`;
+}
+
+/** The other states are the agent's fault, and have a mark of their own. */
+const FAILURES = new Map([
+  ["TASK_FAILED", "crashed"],
+  ["TASK_ERROR", "failed to launch"],
+  ["TASK_FINISHED", "exited"],
+  ["TASK_KILLED", "failed its health check"],
+]);
+
+function failureMark({ id, before, after }: KeyChange): MarkContent | null {
+  const failure = parseRecord<TaskFailure & { readonly neverStarted?: true }>(after);
+  const action = FAILURES.get(failure?.state ?? "");
+  if (failure === undefined || action === undefined) return null;
+  if (parseRecord<TaskFailure>(before)?.taskId === failure.taskId) return null;
+  const { taskId, agentId, host, message, neverStarted } = failure;
+  return {
+    ...atPath("service", id),
+    kind: "failure",
+    severity: "critical",
+    action: neverStarted === true ? "failed to start" : action,
+    detail: `on ${host}${message ? `: ${message}` : ""}`,
+    names: [taskId, agentId, host],
+  };
+}
+
+/** The scheduler replaces an instance when it stops counting it. */
+function replacementMark(change: StoreChange, { before, after }: KeyChange): MarkContent | null {
+  // This avoids parsing the instances of reachable agents, which are nearly all.
+  const [, agentId = ""] = /"agentId":"([^"]+)"/.exec(before ?? "") ?? [];
+  if (change.state.agents.get(asId(agentId))?.connection.kind !== "unreachable") return null;
+  const [old, next] = [parseRecord<Instance>(before), parseRecord<Instance>(after)];
+  const isCounted = (instance: Instance | undefined): boolean =>
+    instance?.goal === "Running" &&
+    instance.condition !== "UnreachableInactive" &&
+    instance.place?.agentId === agentId;
+  if (old === undefined || !isCounted(old) || isCounted(next)) return null;
+  const key = `wanted/${old.specId}`;
+  if (change.after(key) === undefined || change.after(key) !== change.before(key)) return null;
+  const host = old.place?.host ?? agentId;
+  return {
+    ...atPath("service", old.specId),
+    kind: "agent",
+    severity: "neutral",
+    action: `task on ${host} replaced`,
+    names: [agentId, ...Object.values(old.tasks).map((task) => task.id)],
+    outage: { agentId, effect: "replaced" },
+  };
+}
+
+/** A deployment is also deleted when it is canceled or superseded. */
+function completionMarks(change: StoreChange, { before, after }: KeyChange): readonly MarkContent[] {
+  const deployment = after === undefined ? parseRecord<Deployment>(before) : undefined;
+  const actions = deployment?.steps.flat().filter(({ action }) => !action.startsWith("Stop")) ?? [];
+  const isCompleted = (id: string): boolean =>
+    change.after(`wanted/${id}`) !== undefined &&
+    change.after(`wanted/${id}`) === change.before(`wanted/${id}`) &&
+    change.requestedAction(id) === undefined;
+  return [...new Set(actions.map(({ specId }) => specId))].filter(isCompleted).map((id) => ({
+    ...atPath("service", id),
+    kind: "deployment",
+    severity: "success",
+    action: "deployment finished",
+  }));
+}

@@ -1,0 +1,84 @@
+// The marks of services, jobs, containers and Kubernetes clusters, which their schedulers record in their stores.
+import { DOCKER_FRAMEWORK } from "../../access/workloads.ts";
+import type { UserRequest } from "../../kernel/user-request.ts";
+import type { StoreChanged } from "../../state/events.ts";
+import type { ClusterState } from "../../state/model.ts";
+import { storeIdOf } from "../../state/stores.ts";
+import { BUILT_IN_PRINCIPAL, findStoreByName } from "../views/store-records.ts";
+import type { MarkContent, Subject } from "./model.ts";
+import { serviceMarks } from "./service-marks.ts";
+import { StoreChange } from "./store-change.ts";
+import { atPath, ownedJob } from "./subjects.ts";
+import { containerMarks, jobMarks, kubernetesMarks } from "./workload-marks.ts";
+
+const READERS = new Map<string, (change: StoreChange) => readonly MarkContent[]>([
+  ["marathon", serviceMarks],
+  ["jobs", jobMarks],
+  [DOCKER_FRAMEWORK, containerMarks],
+  ["kubernetes", kubernetesMarks],
+]);
+
+export function storeMarks(event: StoreChanged, state: ClusterState): readonly MarkContent[] {
+  const marks = recordMarks(event, state);
+  return event.onBehalfOf === undefined ? marks : withRequests(marks, event.onBehalfOf);
+}
+
+function recordMarks(event: StoreChanged, state: ClusterState): readonly MarkContent[] {
+  const { owner, name } = event.store;
+  const read = READERS.get(name);
+  if (read === undefined) return [];
+  // Any principal can have a store of this name. The views read only one of them.
+  if (owner !== BUILT_IN_PRINCIPAL && (findStoreByName(state, name)?.owner ?? owner) !== owner) return [];
+  const entries = state.stores.all.get(storeIdOf(event.store))?.entries ?? new Map();
+  try {
+    return read(new StoreChange(event, entries, state));
+  } catch {
+    // The values are not validated, and one of the wrong shape must not stop the history.
+    return [];
+  }
+}
+
+/** The kinds of marks that a user's request can cause. */
+const REQUESTED_KINDS: ReadonlySet<string> = new Set(["deployment", "job", "container", "order"]);
+
+/** Attributes the marks to the users who requested them. A request without a mark gets its own. */
+function withRequests(
+  marks: readonly MarkContent[],
+  requests: readonly UserRequest[],
+): readonly MarkContent[] {
+  const unclaimed = new Map(requests.flatMap((request) => request.about.map((path) => [path, request])));
+  const attributed = marks.map((mark) => {
+    const path = mark.subject.type === "kubernetes" ? mark.subject.id : `/${mark.subject.name}`;
+    const request = unclaimed.get(path);
+    if (request === undefined || !REQUESTED_KINDS.has(mark.kind)) return mark;
+    unclaimed.delete(path);
+    return { ...mark, by: request.principal };
+  });
+  // A request about a service also names the groups that it creates.
+  const isGroup = (path: string): boolean => marks.some(({ subject }) => subject.id.startsWith(`${path}/`));
+  const rest = [...unclaimed].filter(([path]) => !isGroup(path));
+  return [...attributed, ...rest.flatMap(([path, request]) => requestMark(path, request) ?? [])];
+}
+
+const SUBJECT_TYPES: readonly Subject["type"][] = ["job", "container", "kubernetes", "network", "volume"];
+const ACTIONS = new Map([
+  ["killed instances of", "instances killed"],
+  ["cancelled the deployment of", "deployment canceled"],
+  ["marked a success of job", "marked as successful"],
+  ["stopped a run of job", "run stopped"],
+  ["changed networks of container", "networks changed"],
+  ["got a kubeconfig for Kubernetes", "kubeconfig requested"],
+  ["rolled back", "rolled back"],
+]);
+
+/** Turns "kim stopped container /shop/db" into "shop/db stopped by kim". */
+function requestMark(path: string, { principal, action }: UserRequest): MarkContent | null {
+  const [verb = "", ...nouns] = action.toLowerCase().split(" ");
+  const type = SUBJECT_TYPES.find((each) => each === nouns.at(-1)) ?? "service";
+  // The master's own events mark these.
+  if (type === "volume" && verb === "removed") return null;
+  const owned = type === "job" ? ownedJob(path.slice(1).replaceAll("/", ".")) : atPath(type, path);
+  const noun = type === "service" || type === "job" ? "" : `${nouns.join(" ")} `;
+  const text = ACTIONS.get(action) ?? `${type === "kubernetes" ? "Kubernetes " : noun}${verb}`;
+  return { ...owned, kind: "order", severity: "neutral", action: text, by: principal };
+}

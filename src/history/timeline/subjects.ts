@@ -1,0 +1,97 @@
+// Names the objects that marks are about, and says who may view them.
+import { pathOfJob } from "../../access/service-rules.ts";
+import { DOCKER_FRAMEWORK, pathInId, taskAclObject, workloadsOf } from "../../access/workloads.ts";
+import { asId } from "../../kernel/ids.ts";
+import type { ClusterState, Framework, Task } from "../../state/model.ts";
+import { frameworkAclObject } from "../../state/visibility/acl-objects.ts";
+import { findStoreByName } from "../views/store-records.ts";
+import { taskTitle } from "../views/tasks.ts";
+import type { MarkContent, Subject } from "./model.ts";
+
+export type Owned = Pick<MarkContent, "subject" | "access" | "parent">;
+
+/** An object that is visible to those who may view its path. */
+export function atPath(type: Subject["type"], path: string, id = path): Owned {
+  return {
+    subject: { type, id, name: path.replace(/^\//, "") },
+    access: { permission: "view_services", object: { path } },
+  };
+}
+
+export function ownedJob(id: string): Owned {
+  return atPath("job", pathOfJob(id), id);
+}
+
+export function ownedFramework(framework: Framework): Owned {
+  return {
+    subject: { type: "framework", id: framework.id, name: framework.spec.name },
+    access: { permission: "view_frameworks", object: frameworkAclObject(framework) },
+  };
+}
+
+export function hostOf({ agents }: ClusterState, agentId: string): string {
+  return agents.get(asId(agentId))?.spec.hostname ?? agentId;
+}
+
+/** Returns the service, job or container that the task runs, or else the task itself. */
+export function ownerOfTask(state: ClusterState, framework: Framework, task: Task): Owned {
+  const { workloads } = workloadsOf(framework.spec.name);
+  const path = workloads === undefined ? undefined : pathInId(workloads, task.id);
+  if (path !== undefined)
+    return workloads === "jobs" ? ownedJob(path.slice(1).replaceAll("/", ".")) : atPath("service", path);
+  const container =
+    framework.spec.name === DOCKER_FRAMEWORK ? findContainer(state, task.id.split(".")[0] ?? "") : undefined;
+  return (
+    container ?? {
+      subject: { type: "task", id: task.id, name: taskTitle(framework, task), frameworkId: framework.id },
+      parent: ownedFramework(framework).subject,
+      access: {
+        permission: "view_tasks",
+        object: taskAclObject(frameworkAclObject(framework), task.id, task.role),
+      },
+    }
+  );
+}
+
+function findContainer(state: ClusterState, id: string): Owned | undefined {
+  const entries = findStoreByName(state, DOCKER_FRAMEWORK)?.entries;
+  const container = parseRecord<ContainerName>(entries?.get(`container-state/${id}`)?.value);
+  const stored = parseRecord<StoredContainer>(entries?.get(`container/${id}`)?.value);
+  return container === undefined ? undefined : ownedContainer(id, container, stored);
+}
+
+export interface ContainerName {
+  readonly namespace: string;
+  readonly name: string;
+}
+
+export interface StoredContainer {
+  readonly definition?: {
+    readonly isInternal?: true;
+    readonly config?: { readonly Image?: string; readonly Labels?: Readonly<Record<string, string>> };
+  };
+}
+
+export function ownedContainer(
+  id: string,
+  { namespace, name }: ContainerName,
+  stored: StoredContainer | undefined,
+): Owned {
+  const prefix = namespace === "" ? "" : `${namespace}/`;
+  const project = stored?.definition?.config?.Labels?.["com.docker.compose.project"];
+  return {
+    ...atPath("container", `/${prefix}${name}`, id),
+    parent:
+      project === undefined ? undefined : { type: "project", id: prefix + project, name: prefix + project },
+  };
+}
+
+/** Returns undefined for a value that is missing, compressed or not JSON. */
+export function parseRecord<Value>(text: string | undefined): Value | undefined {
+  if (text === undefined || text.startsWith('{"deflated":')) return undefined;
+  try {
+    return (JSON.parse(text) ?? undefined) as Value | undefined;
+  } catch {
+    return undefined;
+  }
+}

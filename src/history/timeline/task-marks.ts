@@ -1,0 +1,105 @@
+// The marks of tasks that fail, are lost or are preempted.
+import { inRole } from "../../access/workloads.ts";
+import { isTerminal } from "../../kernel/task-states.ts";
+import type { Event, EventOf, TaskRef } from "../../state/events.ts";
+import type { ClusterState, Task } from "../../state/model.ts";
+import { preemptionMessage } from "../../state/preemption/status.ts";
+import { frameworkAclObject } from "../../state/visibility/acl-objects.ts";
+import type { NamedWork } from "../../state/visibility/unfiltered.ts";
+import { formatCount, type MarkContent } from "./model.ts";
+import { atPath, hostOf, type Owned, ownedFramework, ownedJob, ownerOfTask } from "./subjects.ts";
+
+export function taskMark(event: Event, state: ClusterState): MarkContent | null {
+  switch (event.kind) {
+    case "TaskStatusUpdated":
+      return isFailure(event.status.state) ? failureMark(event, state) : null;
+    case "TaskUnreachable":
+      return lossMark(event, state);
+    case "TaskKillRequested":
+      return victimMark(event, state);
+    case "PreemptionStarted":
+      return preemptorMark(event, state);
+    default:
+      return null;
+  }
+}
+
+function isFailure(state: string): boolean {
+  return isTerminal(state) && state !== "TASK_FINISHED" && state !== "TASK_KILLED";
+}
+
+function findTask(state: ClusterState, { frameworkId, taskId }: TaskRef) {
+  const framework = state.frameworks.get(frameworkId);
+  const task = framework?.tasks.get(taskId);
+  if (framework === undefined || task === undefined) return undefined;
+  const host = hostOf(state, task.agentId);
+  const names = [task.id, task.role, task.agentId, host];
+  return { task, host, content: { ...ownerOfTask(state, framework, task), names } };
+}
+
+function failureMark(event: EventOf<"TaskStatusUpdated">, state: ClusterState): MarkContent | null {
+  const found = findTask(state, event);
+  // An agent repeats an update until it is acknowledged.
+  if (found === undefined || found.task.unacknowledged?.state === event.status.state) return null;
+  const { host, content } = found;
+  const isFailed = event.status.state === "TASK_FAILED" || event.status.state === "TASK_ERROR";
+  const { type } = content.subject;
+  // Their schedulers record the failure with its cause.
+  if (isFailed && (type === "service" || type === "container")) return null;
+  const outcome = isFailed ? "failed" : "lost";
+  const action = type === "task" ? outcome : `task ${outcome}`;
+  return { ...content, kind: "failure", severity: "critical", action, detail: `on ${host}` };
+}
+
+function lossMark(event: EventOf<"TaskUnreachable">, state: ClusterState): MarkContent | null {
+  const found = findTask(state, event);
+  if (found === undefined) return null;
+  return {
+    ...found.content,
+    kind: "failure",
+    severity: "warning",
+    action: `${found.content.subject.type === "task" ? "" : "task "}unreachable on ${found.host}`,
+    outage: { agentId: event.agentId, effect: "lost" },
+  };
+}
+
+/** A victim is marked when it is killed, because a preemption can be withdrawn during its notice period. */
+function victimMark(event: EventOf<"TaskKillRequested">, state: ClusterState): MarkContent | null {
+  const task: Task | undefined = state.frameworks.get(event.frameworkId)?.tasks.get(event.taskId);
+  const preempted = task?.kill === null ? task.preempted : undefined;
+  const found = preempted && findTask(state, event);
+  if (preempted === undefined || found === undefined) return null;
+  const detail = (isHidden: boolean): string =>
+    preemptionMessage({ ...preempted, isHidden }).replace("Preempted", `on ${found.host}`);
+  const access = ownerOfWork(state, preempted)?.access;
+  return {
+    ...found.content,
+    kind: "preemption",
+    severity: "warning",
+    action: found.content.subject.type === "task" ? "preempted" : "task preempted",
+    detail: detail(true),
+    ...(access === undefined ? {} : { restricted: { detail: detail(false), access } }),
+  };
+}
+
+function preemptorMark(
+  { preemption }: EventOf<"PreemptionStarted">,
+  state: ClusterState,
+): MarkContent | null {
+  const owner = ownerOfWork(state, preemption);
+  const count = preemption.victims.reduce((sum, { taskIds }) => sum + taskIds.length, 0);
+  if (owner === undefined || count === 0) return null;
+  const detail = `${formatCount(count, "task")} on ${hostOf(state, preemption.agentId)}`;
+  const names = [preemption.role];
+  return { ...owner, kind: "preemption", severity: "neutral", action: "started a preemption", detail, names };
+}
+
+/** The services and jobs name their demand after the service's path or the job's id. */
+function ownerOfWork(state: ClusterState, { frameworkId, role, name }: NamedWork): Owned | undefined {
+  const framework = state.frameworks.get(frameworkId);
+  if (framework === undefined) return undefined;
+  const object = inRole(frameworkAclObject(framework), role);
+  if (object.workloads !== undefined)
+    return object.workloads === "jobs" ? ownedJob(name) : atPath("service", name);
+  return { subject: ownedFramework(framework).subject, access: { permission: "view_tasks", object } };
+}

@@ -1,0 +1,130 @@
+// The `timeline` and `marks` views: the marks that a user may view, searched, folded and paged.
+import type { ReadFilter } from "../../state/read-filter.ts";
+import type { HistoryReader } from "../history-reader.ts";
+import { MARKS_FOLDED_MAX, MARKS_PER_RESPONSE_MAX } from "../limits.ts";
+import { downsampleMarks, foldMarks, repeatKey } from "./fold.ts";
+import { countOf, type Mark, markText } from "./model.ts";
+import { nameMatcher } from "./name-matcher.ts";
+
+export interface MarkSource {
+  readonly reader: Pick<HistoryReader, "marksBySegment">;
+  readonly filter: ReadFilter | null;
+}
+
+export interface TimelineQuery {
+  /** The last wall time. */
+  readonly to: number;
+  /** The last log index, for paging. */
+  readonly before: number;
+  readonly search: string;
+  readonly isProblemsOnly: boolean;
+  readonly limit: number;
+  /** The number of lines after `to` to return as well. */
+  readonly later: number;
+}
+
+export type TimelineLine = ReturnType<typeof toLine>;
+
+export async function timelineView(source: MarkSource, query: TimelineQuery) {
+  const { to, before, later } = query;
+  const select = markSelector(source.filter, query);
+  const earlier = await readPage(source.reader.marksBySegment(0, to, "newest-first"), query.limit, (marks) =>
+    select(marks.filter(({ wall, index }) => wall <= to && index <= before).reverse()),
+  );
+  const following = await readPage(
+    source.reader.marksBySegment(to, Infinity, "oldest-first"),
+    later,
+    (marks) => select(marks.filter(({ wall }) => wall > to)),
+  );
+  return {
+    lines: foldMarks(earlier.marks).map(toLine),
+    /** The `before` of the next page; null at the start of the log. */
+    older: earlier.next?.index ?? null,
+    later: foldMarks(following.marks.toReversed()).map(toLine),
+  };
+}
+
+/** Reads marks until they make `limit` lines. A log entry is never split between pages. */
+async function readPage(
+  segments: AsyncIterable<readonly Mark[]>,
+  limit: number,
+  select: (marks: readonly Mark[]) => readonly Mark[],
+): Promise<{ readonly marks: readonly Mark[]; readonly next?: Mark }> {
+  const marks: Mark[] = [];
+  const keys = new Set<string>();
+  if (limit === 0) return { marks };
+  for await (const segment of segments)
+    for (const mark of select(segment)) {
+      keys.add(lineKey(mark));
+      const isFull = keys.size > Math.min(limit, MARKS_PER_RESPONSE_MAX) || marks.length >= MARKS_FOLDED_MAX;
+      if (isFull && mark.index !== marks.at(-1)?.index) return { marks, next: mark };
+      marks.push(mark);
+    }
+  return { marks };
+}
+
+/** Approximates the line into which the mark is folded. */
+function lineKey(mark: Mark): string {
+  const { outage, subject, parent, action } = mark;
+  if (outage !== undefined) return outage.agentId;
+  return subject.type === "agent" || parent !== undefined ? `${parent?.id} ${action}` : repeatKey(mark);
+}
+
+function markSelector(
+  filter: ReadFilter | null,
+  { search, isProblemsOnly }: Pick<TimelineQuery, "search" | "isProblemsOnly">,
+): (marks: readonly Mark[]) => readonly Mark[] {
+  const matches = nameMatcher(search);
+  const isProblem = ({ severity, outage }: Mark): boolean =>
+    severity === "critical" || severity === "warning" || outage !== undefined;
+  return (marks) =>
+    marks
+      .filter((mark) => (!isProblemsOnly || isProblem(mark)) && filter?.canViewMark(mark.access) !== false)
+      .map((mark) => withDetail(mark, filter))
+      .filter((mark) => matches === null || matches(searchText(mark)));
+}
+
+function withDetail(mark: Mark, filter: ReadFilter | null): Mark {
+  const { restricted } = mark;
+  const isAllowed = restricted !== undefined && filter?.canViewMark(restricted.access) !== false;
+  return isAllowed ? { ...mark, detail: restricted.detail } : mark;
+}
+
+function searchText(mark: Mark): string {
+  return [markText(mark), mark.subject.id, mark.parent?.name, mark.detail, ...(mark.names ?? [])].join(" ");
+}
+
+function toLine(mark: Mark) {
+  const { index, wall, kind, severity, subject, action, by = null, detail = null, repeats } = mark;
+  const first = repeats?.first ?? { index, wall };
+  const text = markText(mark);
+  return { index, wall, kind, text, severity, subject, action, by, detail, count: countOf(mark), first };
+}
+
+export interface MarksQuery {
+  readonly from: number;
+  readonly to: number;
+  readonly limit: number;
+  /** Returns the newest marks instead of a sample of the period. */
+  readonly isNewest: boolean;
+}
+
+/** Repeats are not folded, so that the slider shows when each one happened. Oldest first. */
+export async function marksView({ reader, filter }: MarkSource, { from, to, limit, isNewest }: MarksQuery) {
+  const count = Math.min(limit, MARKS_PER_RESPONSE_MAX);
+  const select = markSelector(filter, { search: "", isProblemsOnly: false });
+  const isShown = ({ wall, outage }: Mark): boolean =>
+    wall >= from && wall <= to && (outage === undefined || outage.effect === "unreachable");
+  const segments: (readonly Mark[])[] = [];
+  let total = 0;
+  for await (const marks of reader.marksBySegment(from, to, "newest-first")) {
+    const visible = select(marks.filter(isShown));
+    segments.push(visible);
+    total += visible.length;
+    if (isNewest && total >= count) break;
+  }
+  const all = segments.reverse().flat();
+  return {
+    marks: (isNewest ? all.slice(Math.max(0, total - count)) : downsampleMarks(all, count)).map(toLine),
+  };
+}

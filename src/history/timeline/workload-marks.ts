@@ -1,0 +1,106 @@
+// The marks of jobs, Docker containers and Kubernetes clusters.
+import type { Tracked } from "../../frameworks/docker/core/model.ts";
+import type { Run } from "../../frameworks/jobs/core/model.ts";
+import type { MarkContent } from "./model.ts";
+import type { KeyChange, StoreChange } from "./store-change.ts";
+import { atPath, ownedContainer, ownedJob, parseRecord, type StoredContainer } from "./subjects.ts";
+
+type Content = Pick<MarkContent, "action"> & Partial<MarkContent>;
+
+export function jobMarks(change: StoreChange): readonly MarkContent[] {
+  const definitions = change.changes("job/").map(
+    ({ id, before, after }): MarkContent => ({
+      ...ownedJob(id),
+      kind: "job",
+      severity: "neutral",
+      action: `job ${after === undefined ? "deleted" : before === undefined ? "created" : "changed"}`,
+    }),
+  );
+  return [...definitions, ...change.changes("run/").flatMap((each) => runMark(each) ?? [])];
+}
+
+const CAUSES = { request: "", schedule: " on schedule", dependencies: " after its dependencies" } as const;
+const OUTCOMES = { succeeded: "success", failed: "critical", stopped: "neutral" } as const;
+
+function runMark({ id, before, after }: KeyChange): MarkContent | null {
+  const run = parseRecord<Run>(after);
+  if (run === undefined) return null;
+  const content = { ...ownedJob(run.jobId), kind: "job", names: [id] } as const;
+  const { end, cause, createdAt } = run;
+  if (end === undefined)
+    return before === undefined
+      ? { ...content, severity: "neutral", action: `run started${CAUSES[cause.kind]}` }
+      : null;
+  if (parseRecord<Run>(before)?.end !== undefined) return null;
+  return {
+    ...content,
+    kind: end.outcome === "failed" ? "failure" : "job",
+    severity: OUTCOMES[end.outcome],
+    action: `run ${end.outcome}`,
+    detail: `after ${Math.round((end.at - createdAt) / 1_000)} s${end.message ? `: ${end.message}` : ""}`,
+  };
+}
+
+export function containerMarks(change: StoreChange): readonly MarkContent[] {
+  return change.changes("container-state/").flatMap(({ id, before, after }) => {
+    const [old, next] = [parseRecord<Tracked>(before), parseRecord<Tracked>(after)];
+    const [container, content] = [next ?? old, containerContent(old, next)];
+    if (container === undefined || content === null) return [];
+    const key = `container/${id}`;
+    const stored = parseRecord<StoredContainer>(change.after(key) ?? change.before(key));
+    if (stored?.definition?.isInternal === true) return [];
+    return {
+      ...ownedContainer(id, container, stored),
+      kind: "container",
+      severity: "neutral",
+      detail: old === undefined ? stored?.definition?.config?.Image : undefined,
+      names: container.home === undefined ? [] : [container.home.hostname],
+      ...content,
+      action: `container ${content.action}`,
+    };
+  });
+}
+
+function containerContent(old: Tracked | undefined, next: Tracked | undefined): Content | null {
+  if (old === undefined) return { action: "created" };
+  if (next === undefined) return null;
+  if (next.status === "removing" && old.status !== "removing") return { action: "removed" };
+  if (next.goal === "start" && old.goal !== "start") return { action: "started" };
+  if (next.finishedAt !== old.finishedAt) return exitContent(next, old.task?.isStoppedByUser === true);
+  if (next.error !== "" && next.error !== old.error && old.goal === "start")
+    return { kind: "failure", severity: "critical", action: "failed to start", detail: next.error };
+  if (next.task?.isStoppedByUser === true && old.task?.isStoppedByUser !== true) return { action: "stopped" };
+  if (next.health?.status === "unhealthy" && old.health?.status !== "unhealthy")
+    return { kind: "failure", severity: "warning", action: "became unhealthy" };
+  return null;
+}
+
+function exitContent({ exitCode, isOomKilled, error }: Tracked, isStoppedByUser: boolean): Content | null {
+  if (isStoppedByUser) return null;
+  const action = isOomKilled ? "ran out of memory" : `exited with code ${exitCode}`;
+  const isFailure = exitCode !== 0 || isOomKilled;
+  return isFailure ? { kind: "failure", severity: "critical", action, detail: error } : { action };
+}
+
+interface ClusterRecord {
+  readonly spec: { readonly name: string; readonly role: string; readonly generation: number };
+  readonly deletion?: object;
+}
+
+export function kubernetesMarks(change: StoreChange): readonly MarkContent[] {
+  return change.changes("cluster/").flatMap(({ before, after }) => {
+    const [old, next] = [parseRecord<ClusterRecord>(before), parseRecord<ClusterRecord>(after)];
+    if (next === undefined) return [];
+    const { name, role, generation } = next.spec;
+    const path = role === "*" ? name : `/${role}/${name}`;
+    const changed = generation === old?.spec.generation ? "scaled" : "upgraded";
+    const verb = old === undefined ? "created" : next.deletion === undefined ? changed : "deleted";
+    return {
+      subject: atPath("kubernetes", path).subject,
+      access: atPath("kubernetes", role === "*" ? "/" : path).access,
+      kind: "deployment",
+      severity: "neutral",
+      action: `Kubernetes ${verb}`,
+    };
+  });
+}

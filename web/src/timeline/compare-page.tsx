@@ -1,0 +1,191 @@
+// The Compare page: what differs between an earlier point in time and the selected one.
+import type { ReactNode } from "react";
+import { stringify } from "yaml";
+import { useHistoryQuery, useView } from "../api/history.ts";
+import { Diff } from "../components/diff.tsx";
+import { Chip } from "../components/list-header.tsx";
+import { ErrorMessage, Loading } from "../components/status.tsx";
+import { formatDateTime, formatNumber } from "../format.ts";
+import { navigateTo, useUiLocation } from "../navigation.ts";
+import { SubjectLink } from "./subject-link.tsx";
+import { TimeField } from "./time-field.tsx";
+import "./timeline.css";
+import type { Subject } from "./types.ts";
+
+/** Null means that the object does not exist at that time. */
+interface Change<Value> {
+  readonly subject: Subject;
+  readonly before: Value | null;
+  readonly after: Value | null;
+}
+
+type DefinitionChange = Change<object> & { readonly fields: readonly string[] };
+type TaskChange = Change<number> & { readonly started: number; readonly ended: number };
+
+interface Changes<Row> {
+  readonly total: number;
+  readonly rows: readonly Row[];
+}
+
+interface Comparison {
+  readonly services: Changes<DefinitionChange>;
+  readonly jobs: Changes<DefinitionChange>;
+  readonly tasks: Changes<TaskChange>;
+  readonly agents: Changes<Change<string>>;
+  readonly quotas: Changes<Change<string>>;
+}
+
+const MINUTE_MS = 60_000;
+const HOUR_MS = 60 * MINUTE_MS;
+const PRESETS = [
+  [5 * MINUTE_MS, "5 minutes"],
+  [HOUR_MS, "1 hour"],
+  [24 * HOUR_MS, "1 day"],
+] as const;
+
+export function ComparePage() {
+  const uiLocation = useUiLocation();
+  const { at, query } = uiLocation;
+  const { data: span, error } = useHistoryQuery<Record<"first" | "last", { time: number }>>(
+    "span",
+    {},
+    false,
+  );
+  if (span === null) return <Loading error={error} />;
+  const to = Date.parse(at) || span.last.time;
+  const requested = Date.parse(query.from ?? "") || to - HOUR_MS;
+  const from = new Date(Math.max(requested, span.first.time)).toISOString();
+  const setFrom = (time: string): void => navigateTo({ ...uiLocation, query: { from: time } });
+  return (
+    <section className="compare">
+      <header className="page-header">
+        <h1>Compare</h1>
+        <span className="muted">
+          {formatDateTime(Date.parse(from))}
+          {requested < span.first.time && " (start of the history)"} →{" "}
+          {at === "" ? "now" : formatDateTime(to)}
+        </span>
+      </header>
+      <div className="compare-times">
+        <TimeField
+          label="From"
+          selects="start"
+          onTime={(time) => setFrom(time || new Date().toISOString())}
+        />
+        <TimeField
+          label="To"
+          selects="end"
+          onTime={(time) => navigateTo({ ...uiLocation, at: time, query: { from } })}
+        />
+        <div>
+          {PRESETS.map(([ms, title]) => (
+            <Chip
+              key={ms}
+              onClick={() => setFrom(new Date((Date.parse(at) || Date.now()) - ms).toISOString())}
+            >
+              {title} earlier
+            </Chip>
+          ))}
+        </div>
+      </div>
+      <Differences from={from} />
+    </section>
+  );
+}
+
+function Differences({ from }: { readonly from: string }) {
+  const { data, error } = useView<Comparison>("compare", { from });
+  if (data === null) return <Loading error={error} />;
+  const { services, jobs, tasks, agents, quotas } = data;
+  const isSame = [services, jobs, tasks, agents, quotas].every(({ total }) => total === 0);
+  return (
+    <>
+      <ErrorMessage error={error} />
+      {isSame && <p className="empty">Nothing differs between these two points in time.</p>}
+      <Card title="Services" changes={services} from={from} render={definitionChange} />
+      <Card title="Jobs" changes={jobs} from={from} render={definitionChange} />
+      <Card title="Tasks" changes={tasks} from={from} render={taskChange} />
+      <Card title="Agents" changes={agents} from={from} render={textChange} />
+      <Card title="Quotas and weights" changes={quotas} from={from} render={textChange} />
+    </>
+  );
+}
+
+interface CardProps<Row> {
+  readonly title: string;
+  readonly changes: Changes<Row>;
+  readonly from: string;
+  readonly render: (row: Row) => ReactNode;
+}
+
+function Card<Row extends Change<unknown>>({
+  title,
+  changes: { total, rows },
+  from,
+  render,
+}: CardProps<Row>) {
+  if (total === 0) return null;
+  return (
+    <article>
+      <h2>
+        {title} <span className="muted">{formatNumber(total)}</span>
+      </h2>
+      <ul className="plain changes">
+        {rows.map((row) => (
+          <li key={`${row.subject.type} ${row.subject.id}`}>
+            <span>
+              <SubjectLink subject={row.subject} at={row.after ? undefined : from} />
+            </span>
+            <div>{render(row)}</div>
+          </li>
+        ))}
+      </ul>
+      {total > rows.length && (
+        <p className="muted">{formatNumber(total - rows.length)} more are not shown.</p>
+      )}
+    </article>
+  );
+}
+
+function ChangeLabel({ before, after }: Pick<Change<unknown>, "before" | "after">) {
+  if (before === null) return <span className="state success">added</span>;
+  return after === null ? (
+    <span className="state critical">removed</span>
+  ) : (
+    <span className="state warning">changed</span>
+  );
+}
+
+function definitionChange({ subject, before, after, fields }: DefinitionChange) {
+  const [old, next] = [before, after].map((each) => (each === null ? "" : stringify(each, { lineWidth: 0 })));
+  return (
+    <details open={fields.length > 0}>
+      <summary>
+        <ChangeLabel before={before} after={after} /> <span className="muted">{fields.join(", ")}</span>
+      </summary>
+      {old === next ? (
+        <p className="muted">Only values that you may not view have changed.</p>
+      ) : (
+        <Diff before={old ?? ""} after={next ?? ""} label={`Changes of ${subject.name}`} />
+      )}
+    </details>
+  );
+}
+
+function taskChange({ before, after, started, ended }: TaskChange) {
+  const parts = [started > 0 && `${formatNumber(started)} new`, ended > 0 && `${formatNumber(ended)} ended`];
+  return (
+    <>
+      {formatNumber(before ?? 0)} → {formatNumber(after ?? 0)} active{" "}
+      <span className="muted">({parts.filter(Boolean).join(", ")})</span>
+    </>
+  );
+}
+
+function textChange({ before, after }: Change<string>) {
+  return (
+    <>
+      <ChangeLabel before={before} after={after} /> {[before, after].filter(Boolean).join(" → ")}
+    </>
+  );
+}

@@ -1,0 +1,50 @@
+// The parts of a timeline line that the Timeline page and the overview share.
+import { formatNumber, formatTimestamp } from "../format.ts";
+import { navigateTo, useUiLocation } from "../navigation.ts";
+import { SubjectLink } from "./subject-link.tsx";
+import "./timeline.css";
+import type { Line } from "./types.ts";
+
+interface SeekButtonProps {
+  readonly wall: number;
+  readonly format?: (ms: number) => string;
+}
+
+/** Moves the time slider. */
+export function SeekButton({ wall, format = formatTimestamp }: SeekButtonProps) {
+  const uiLocation = useUiLocation();
+  const at = new Date(wall).toISOString();
+  const query = { ...uiLocation.query, before: "" };
+  return (
+    <button
+      type="button"
+      className="seek"
+      title="View the cluster at this time"
+      onClick={() => navigateTo({ ...uiLocation, at, query })}
+    >
+      <time dateTime={at}>{format(wall)}</time>
+    </button>
+  );
+}
+
+/** The object no longer exists after these actions. */
+const REMOVAL = /\b(deleted|removed|shut down|gone)\b/;
+
+export function LineText({ line }: { readonly line: Line }) {
+  const { subject, action, by, count, first, severity } = line;
+  const at = REMOVAL.test(action) ? new Date(first.wall - 1).toISOString() : undefined;
+  return (
+    <span className={`line-text ${severity}`}>
+      <SubjectLink subject={subject} at={at} /> <span className="line-action">{action}</span>
+      {by !== null && ` by ${by}`}
+      {count > 1 && (
+        <>
+          {" "}
+          <span className="repeats">
+            {formatNumber(count)} times since {formatTimestamp(first.wall)}
+          </span>
+        </>
+      )}
+    </span>
+  );
+}
