@@ -141,7 +141,7 @@ test("reads services and jobs from their stores, compressed or not", async () =>
   expect(await request("waiting")).toMatchObject({
     rows: [{ kind: "service", name: "/web" }, { kind: "job" }],
   });
-  expect(await request("marks")).toMatchObject({ marks: [{}, { kind: "deployment" }] });
+  expect(await request("marks")).toMatchObject({ marks: [{}, { kind: "deployment" }, { kind: "job" }, {}, {}] });
   expect(await request("find", { search: "WE" })).toMatchObject({ found: [{ kind: "service", id: "/web" }] });
 });
 
@@ -291,7 +291,7 @@ test("limits a constantly changing part to one notification per second, without 
     return tracker.take(ms).touched;
   };
   expect([touchedAt(100), touchedAt(200), touchedAt(300)]).toEqual([["tasks"], ["tasks"], []]);
-  expect(touchedAt(400, 2_000)).toEqual(["roles"]);
+  expect(touchedAt(400, 2_000)).toEqual(["roles", "marks"]);
   expect([touchedAt(1_000), touchedAt(1_100)]).toEqual([["tasks"], []]);
 });
 

@@ -1,0 +1,223 @@
+// Tests the timeline, the readable events and the comparison of two points in time.
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import type { MemberRole } from "../../../src/access/namespaces.ts";
+import { HistoryReader, handleHistoryRequest, LogFollower, SegmentCache } from "../../../src/history/index.ts";
+import { COMPARED_ROWS_MAX, MARKS_PER_SEGMENT_MAX } from "../../../src/history/limits.ts";
+import type { Comparison } from "../../../src/history/timeline/compare.ts";
+import type { timelineView } from "../../../src/history/timeline/view.ts";
+import { flushSegment } from "../../../src/host/log-tools/history-cache.ts";
+import { compressors } from "../../../src/host/node/compression.ts";
+import { createNodeDisk } from "../../../src/host/node/disk.ts";
+import { historyQueryHelpers } from "../../../src/host/read-replica/query-helpers.ts";
+import { encodeEntry } from "../../../src/state/codec.ts";
+import { FORMAT_VERSION } from "../../../src/state/format.ts";
+import type { Reader } from "../../../src/state/read-filter.ts";
+import { createClusterState } from "../../../src/state/snapshot.ts";
+import { demand, PreemptingCluster } from "../state/support/preempting-cluster.ts";
+
+type Timeline = Awaited<ReturnType<typeof timelineView>>;
+
+/** @param entriesPerSegment the log is cut into cached segments of this size */
+async function follow(cluster: PreemptingCluster, entriesPerSegment = 1_000) {
+  const directory = await mkdtemp(join(tmpdir(), "tepui-timeline-"));
+  onTestFinished(() => rm(directory, { recursive: true }));
+  const cache = await SegmentCache.open(createNodeDisk(directory), compressors());
+  const follower = new LogFollower(createClusterState(), 0).startCollecting();
+  for (const [i, entry] of cluster.entries().entries()) {
+    follower.apply({ index: i + 1, payload: encodeEntry(entry, FORMAT_VERSION) });
+    if ((i + 1) % entriesPerSegment === 0) await flushSegment(cache, follower);
+  }
+  await flushSegment(cache, follower);
+  const history = new HistoryReader(cache, [follower]);
+  const get = async <View>(path: string, query = {}, reader?: Reader) =>
+    (await handleHistoryRequest(history, { path, query, ...(reader && { reader }) }, historyQueryHelpers))
+      .value as View;
+  const lines = async (query = {}, reader?: Reader) =>
+    (await get<Timeline>("timeline", query, reader)).lines.map(
+      ({ text, count, detail }) => `${text}${count > 1 ? ` ×${count}` : ""}${detail ? ` (${detail})` : ""}`,
+    );
+  return { get, lines };
+}
+
+function member(namespace: string, role: MemberRole = "developer"): Reader {
+  const principal = { name: "kim", role: "member", memberships: [{ namespace, role }] } as const;
+  return { principal, acls: { permissive: false, rules: [] } };
+}
+
+/** An undefined value deletes the key. @param request the user and the path */
+function write(cluster: PreemptingCluster, name: string, values: object, request?: [string, string]): void {
+  const entries = Object.entries(values);
+  cluster.wait(1_000);
+  cluster.do({
+    kind: "change-store",
+    store: { owner: "services", name },
+    expect: [],
+    put: entries.flatMap(([key, value]) => (value === undefined ? [] : { key, value: JSON.stringify(value) })),
+    deleted: entries.flatMap(([key, value]) => (value === undefined ? key : [])),
+    ...(request && { onBehalfOf: [{ principal: request[0], action: "changed service", about: [request[1]] }] }),
+    askedBy: "services",
+  });
+}
+
+function deploy(cluster: PreemptingCluster, id: string, version: string, fields: object, by = "ci"): void {
+  const definition = { id, version, instances: 2, mem: 64, ...fields };
+  write(cluster, "marathon", { [`spec/${id}@${version}`]: { definition }, [`wanted/${id}`]: version }, [by, id]);
+}
+
+function crash(cluster: PreemptingCluster, id: string, taskId: string): void {
+  const failure = { taskId, agentId: "a", host: "host-1", state: "TASK_FAILED", message: "status 3" };
+  write(cluster, "marathon", { [`failure/${id}`]: failure });
+}
+
+test("describes a service's changes, folds its crashes and hides them from other namespaces", async () => {
+  const cluster = new PreemptingCluster();
+  deploy(cluster, "/shop/web", "a", {}, "kim");
+  deploy(cluster, "/shop/web", "b", { instances: 3 });
+  deploy(cluster, "/shop/web", "c", { instances: 3, mem: 32, env: { KEY: "hunter2" } });
+  crash(cluster, "/shop/web", "shop_web.1");
+  deploy(cluster, "/bank/ledger", "a", {}, "lee");
+  crash(cluster, "/shop/web", "shop_web.2");
+  write(cluster, "marathon", { "wanted//shop/web": "b" });
+  write(cluster, "marathon", { "failure//shop/web": 7, "deployment/x": {} });
+  write(cluster, "marathon", { "deployment/x": undefined });
+  const { lines } = await follow(cluster, 3);
+  expect(await lines({ search: " /SHOP/web " })).toEqual([
+    "shop/web rolled back to v2 (mem 32 → 64, env changed)",
+    "shop/web crashed ×2 (on host-1: status 3)",
+    "shop/web v3 deployed by ci (mem 64 → 32, env changed)",
+    "shop/web scaled from 2 to 3 by ci",
+    "shop/web created by kim (2 instances)",
+  ]);
+  expect(await lines({ search: "shop_web.1" })).toEqual(["shop/web crashed (on host-1: status 3)"]);
+  expect(await lines({ problems: "true" })).toHaveLength(1);
+  expect(await lines({}, member("bank"))).toEqual([
+    "bank/ledger created by lee (2 instances)",
+    "Master m1 was elected leader (term 1)",
+  ]);
+});
+
+test("counts the lost and replaced tasks of an unreachable agent in its line", async () => {
+  const cluster = new PreemptingCluster();
+  const agentId = cluster.cpuAgent(4);
+  const frameworkId = cluster.subscribe({ name: "marathon", failoverTimeoutMs: 1_000_000 });
+  const ids = ["shop_web", "bank_ledger"].map((name) => `${name}.instance-0123abcd-1`);
+  cluster.run(frameworkId, agentId, Object.fromEntries(ids.map((id) => [id, 1])));
+  deploy(cluster, "/shop/web", "a", {});
+  const instance = { specId: "/shop/web", goal: "Running", place: { agentId, host: "host" }, tasks: {} };
+  write(cluster, "marathon", { "instance/1": instance });
+  cluster.disconnectAgent(agentId);
+  cluster.wait(75_000);
+  cluster.do({ kind: "expire" });
+  write(cluster, "marathon", { "instance/1": undefined });
+  const { lines } = await follow(cluster);
+  expect((await lines())[0]).toBe("host unreachable: 2 tasks affected, 1 replaced (shop/web, bank/ledger)");
+  expect((await lines({}, member("shop")))[0]).toBe("host unreachable: 1 task replaced (shop/web)");
+  expect(await lines({ search: "ledger" })).toEqual(["bank/ledger task unreachable on host"]);
+});
+
+test("members see the preemptions of their namespace, without the other namespace's name", async () => {
+  const cluster = new PreemptingCluster();
+  const agentId = cluster.cpuAgent(1);
+  cluster.quota("bank", { cpus: 1 });
+  const [shop, bank] = [cluster.team("shop"), cluster.team("bank")];
+  cluster.run(shop, agentId, { batch: 1 });
+  cluster.victimsFor(bank, demand("bank", 1, { name: "ledger" }));
+  cluster.tick(120_000);
+  const { lines } = await follow(cluster);
+  expect((await lines())[0]).toMatch(/^batch preempted \(on host for ledger,/);
+  expect((await lines({}, member("shop")))[0]).toMatch(/^batch preempted \(on host for a task of another/);
+  expect(await lines({ search: "ledger" }, member("shop"))).toEqual([]);
+  expect((await lines({}, member("bank"))).slice(0, 2)).toEqual([
+    expect.stringMatching(/started a preemption \(1 task on host\)$/),
+    "bank quota changed (guarantee 1 cpus)",
+  ]);
+});
+
+test("describes runs, Compose projects, Kubernetes and many agents", async () => {
+  const cluster = new PreemptingCluster();
+  for (let i = 0; i < 3; i++) cluster.cpuAgent(1);
+  const run = { jobId: "shop.report", createdAt: 0, cause: { kind: "schedule" } };
+  write(cluster, "jobs", { "run/r": run });
+  write(cluster, "jobs", { "run/r": { ...run, end: { outcome: "failed", message: "status 1", at: 4_000 } } });
+  const definition = { config: { Labels: { "com.docker.compose.project": "app" } } };
+  for (const name of ["a", "b", "c"])
+    write(cluster, "docker", {
+      [`container/${name}`]: { definition },
+      [`container-state/${name}`]: { namespace: "shop", name, error: "" },
+    });
+  const exited = { namespace: "shop", name: "a", error: "", exitCode: 2, finishedAt: 1 };
+  write(cluster, "docker", { "container-state/a": exited });
+  write(cluster, "kubernetes", { "cluster/dev": { spec: { name: "dev", role: "shop" } } }, ["kim", "/shop/dev"]);
+  expect((await (await follow(cluster)).lines({}, member("shop"))).slice(0, -1)).toEqual([
+    "shop/dev Kubernetes created by kim",
+    "shop/a container exited with code 2",
+    "shop/app 3 containers created (shop/c, shop/b, shop/a)",
+    "shop/report run failed (after 4 s: status 1)",
+    "shop/report run started on schedule",
+    "3 agents joined the cluster (host)",
+  ]);
+});
+
+test("pages through a long log, finds a name at its start, and shows what followed a time", async () => {
+  const cluster = new PreemptingCluster();
+  for (let i = 0; i < 30; i++) deploy(cluster, `/s${i}`, "a", {});
+  const { get, lines } = await follow(cluster, 2);
+  expect(await lines({ search: "s1" })).toEqual(["s1 created by ci (2 instances)"]);
+  const first = await get<Timeline>("timeline", { limit: "20" });
+  const second = await get<Timeline>("timeline", { limit: "20", before: String(first.older) });
+  expect([first.lines.length, second.lines.length, second.older]).toEqual([20, 11, null]);
+  const at = new Date(first.lines[9]?.wall ?? 0).toISOString();
+  const around = await get<Timeline>("timeline", { at, limit: "1", later: "2" });
+  expect([...around.later, ...around.lines].map(({ subject }) => subject.name)).toEqual(["s22", "s21", "s20"]);
+});
+
+test("a segment with too many marks keeps the count of a crash loop and the deployment before it", async () => {
+  const cluster = new PreemptingCluster();
+  deploy(cluster, "/web", "a", {});
+  for (let i = 0; i < MARKS_PER_SEGMENT_MAX; i++) crash(cluster, "/web", `web.${i}`);
+  expect(await (await follow(cluster, Infinity)).lines({ search: "web" })).toEqual([
+    `web crashed ×${MARKS_PER_SEGMENT_MAX} (on host-1: status 3)`,
+    "web created by ci (2 instances)",
+  ]);
+});
+
+test("finds raw events by a service's name, and summarizes them without JSON", async () => {
+  const cluster = new PreemptingCluster();
+  cluster.run(cluster.subscribe(), cluster.cpuAgent(2), { "shop_web.1": 1, other: 1 });
+  crash(cluster, "/shop/web", "shop_web.1");
+  const { get } = await follow(cluster);
+  const { events } = await get<{ events: { kind: string; summary: string }[] }>("events", { search: "shop/web" });
+  expect(events[0]?.summary).toBe("marathon: put failure//shop/web (state TASK_FAILED, host host-1)");
+  expect(events.filter(({ kind }) => kind === "TaskLaunched")).toHaveLength(1);
+});
+
+test("compares two points in time, and redacts definitions for viewers", async () => {
+  const cluster = new PreemptingCluster();
+  const [agentId, frameworkId] = [cluster.cpuAgent(2), cluster.team("shop")];
+  deploy(cluster, "/shop/web", "a", { env: { KEY: "hunter1" } });
+  const from = String(cluster.entries().length);
+  deploy(cluster, "/shop/web", "b", { env: { KEY: "hunter2" }, mem: 32 });
+  const added = Array.from({ length: COMPARED_ROWS_MAX + 1 }, (_, i) => `bank.j${i}`);
+  const job = { dependencies: [], schedules: [], run: {} };
+  write(cluster, "jobs", Object.fromEntries(added.map((id) => [`job/${id}`, job])));
+  cluster.run(frameworkId, agentId, { t: 1 });
+  cluster.quota("bank", { cpus: 1 });
+  cluster.do({ kind: "deactivate-agent", agentId });
+  const { get } = await follow(cluster);
+  const all = await get<Comparison>("compare", { from });
+  expect(all).toMatchObject({
+    services: { rows: [{ fields: ["mem", "env"], after: { env: { KEY: "hunter2" } } }] },
+    jobs: { total: COMPARED_ROWS_MAX + 1, rows: { length: COMPARED_ROWS_MAX } },
+    tasks: { rows: [{ before: 0, after: 1, started: 1, ended: 0 }] },
+    agents: { rows: [{ after: expect.stringContaining("deactivated") }] },
+    quotas: { rows: [{ before: null, after: "guarantee 1 cpus" }] },
+  });
+  const seenBy = async (role: MemberRole) => JSON.stringify(await get("compare", { from }, member("shop", role)));
+  expect(await seenBy("developer")).toContain("hunter2");
+  expect(await seenBy("viewer")).toContain("(redacted)");
+  expect(await seenBy("viewer")).not.toMatch(/hunter|bank/);
+  expect(await get("compare", {})).toContain('"from" must be');
+});
