@@ -122,7 +122,17 @@ const DETAILS: Readonly<
   jobs: jobDetail,
   "workload-tasks": (state, id, _inflate, decoders) => workloadTasks(state, id, decoders),
 };
-const VIEW_NAMES = [...Object.keys(VIEWS), "deployers", "events", "marks", "timeline", "compare", "span", "whatif", "why"];
+const VIEW_NAMES = [
+  ...Object.keys(VIEWS),
+  "deployers",
+  "events",
+  "marks",
+  "timeline",
+  "compare",
+  "span",
+  "whatif",
+  "why",
+];
 /** Every path that `handleHistoryRequest` serves. */
 export const HISTORY_PATHS: readonly string[] = [
   ...VIEW_NAMES,

@@ -5,8 +5,8 @@ import { familiarName, shortId } from "../../kernel/images/short-names.ts";
 import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
 import type { Event, EventOf, RoleQuota } from "../../state/events.ts";
 import { auditSubjects } from "../../state/evolve/audit-log.ts";
-import type { ClusterState, MachineId } from "../../state/model.ts";
 import { CONDITION_PREDICATES } from "../../state/health/conditions.ts";
+import type { ClusterState, MachineId } from "../../state/model.ts";
 import type { MarkContent, Subject } from "./model.ts";
 import { atPath, hostOf, ownedFramework } from "./subjects.ts";
 

@@ -43,7 +43,9 @@ export const CONDITION_EVENTS = {
   },
 } satisfies Partial<EventKinds>;
 
-export const CONDITION_PREDICATES: Readonly<Record<Condition["type"], Record<ConditionEvent["kind"], string>>> = {
+export const CONDITION_PREDICATES: Readonly<
+  Record<Condition["type"], Record<ConditionEvent["kind"], string>>
+> = {
   down: { ConditionRaised: "is down", ConditionCleared: "is no longer down" },
   lagging: {
     ConditionRaised: "lags behind the leader",

@@ -4,7 +4,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import type { MemberRole } from "../../../src/access/namespaces.ts";
-import { HistoryReader, handleHistoryRequest, LogFollower, SegmentCache } from "../../../src/history/index.ts";
+import {
+  HistoryReader,
+  handleHistoryRequest,
+  LogFollower,
+  SegmentCache,
+} from "../../../src/history/index.ts";
 import { COMPARED_ROWS_MAX, MARKS_PER_SEGMENT_MAX } from "../../../src/history/limits.ts";
 import type { Comparison } from "../../../src/history/timeline/compare.ts";
 import type { timelineView } from "../../../src/history/timeline/view.ts";
@@ -55,16 +60,23 @@ function write(cluster: PreemptingCluster, name: string, values: object, request
     kind: "change-store",
     store: { owner: "services", name },
     expect: [],
-    put: entries.flatMap(([key, value]) => (value === undefined ? [] : { key, value: JSON.stringify(value) })),
+    put: entries.flatMap(([key, value]) =>
+      value === undefined ? [] : { key, value: JSON.stringify(value) },
+    ),
     deleted: entries.flatMap(([key, value]) => (value === undefined ? key : [])),
-    ...(request && { onBehalfOf: [{ principal: request[0], action: "changed service", about: [request[1]] }] }),
+    ...(request && {
+      onBehalfOf: [{ principal: request[0], action: "changed service", about: [request[1]] }],
+    }),
     askedBy: "services",
   });
 }
 
 function deploy(cluster: PreemptingCluster, id: string, version: string, fields: object, by = "ci"): void {
   const definition = { id, version, instances: 2, mem: 64, ...fields };
-  write(cluster, "marathon", { [`spec/${id}@${version}`]: { definition }, [`wanted/${id}`]: version }, [by, id]);
+  write(cluster, "marathon", { [`spec/${id}@${version}`]: { definition }, [`wanted/${id}`]: version }, [
+    by,
+    id,
+  ]);
 }
 
 function crash(cluster: PreemptingCluster, id: string, taskId: string): void {
@@ -150,7 +162,10 @@ test("describes runs, Compose projects, Kubernetes and many agents", async () =>
     });
   const exited = { namespace: "shop", name: "a", error: "", exitCode: 2, finishedAt: 1 };
   write(cluster, "docker", { "container-state/a": exited });
-  write(cluster, "kubernetes", { "cluster/dev": { spec: { name: "dev", role: "shop" } } }, ["kim", "/shop/dev"]);
+  write(cluster, "kubernetes", { "cluster/dev": { spec: { name: "dev", role: "shop" } } }, [
+    "kim",
+    "/shop/dev",
+  ]);
   expect((await (await follow(cluster)).lines({}, member("shop"))).slice(0, -1)).toEqual([
     "shop/dev Kubernetes created by kim",
     "shop/a container exited with code 2",
@@ -171,7 +186,11 @@ test("pages through a long log, finds a name at its start, and shows what follow
   expect([first.lines.length, second.lines.length, second.older]).toEqual([20, 11, null]);
   const at = new Date(first.lines[9]?.wall ?? 0).toISOString();
   const around = await get<Timeline>("timeline", { at, limit: "1", later: "2" });
-  expect([...around.later, ...around.lines].map(({ subject }) => subject.name)).toEqual(["s22", "s21", "s20"]);
+  expect([...around.later, ...around.lines].map(({ subject }) => subject.name)).toEqual([
+    "s22",
+    "s21",
+    "s20",
+  ]);
 });
 
 test("a segment with too many marks keeps the count of a crash loop and the deployment before it", async () => {
@@ -189,7 +208,9 @@ test("finds raw events by a service's name, and summarizes them without JSON", a
   cluster.run(cluster.subscribe(), cluster.cpuAgent(2), { "shop_web.1": 1, other: 1 });
   crash(cluster, "/shop/web", "shop_web.1");
   const { get } = await follow(cluster);
-  const { events } = await get<{ events: { kind: string; summary: string }[] }>("events", { search: "shop/web" });
+  const { events } = await get<{ events: { kind: string; summary: string }[] }>("events", {
+    search: "shop/web",
+  });
   expect(events[0]?.summary).toBe("marathon: put failure//shop/web (state TASK_FAILED, host host-1)");
   expect(events.filter(({ kind }) => kind === "TaskLaunched")).toHaveLength(1);
 });
@@ -215,7 +236,8 @@ test("compares two points in time, and redacts definitions for viewers", async (
     agents: { rows: [{ after: expect.stringContaining("deactivated") }] },
     quotas: { rows: [{ before: null, after: "guarantee 1 cpus" }] },
   });
-  const seenBy = async (role: MemberRole) => JSON.stringify(await get("compare", { from }, member("shop", role)));
+  const seenBy = async (role: MemberRole) =>
+    JSON.stringify(await get("compare", { from }, member("shop", role)));
   expect(await seenBy("developer")).toContain("hunter2");
   expect(await seenBy("viewer")).toContain("(redacted)");
   expect(await seenBy("viewer")).not.toMatch(/hunter|bank/);

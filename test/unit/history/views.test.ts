@@ -141,7 +141,9 @@ test("reads services and jobs from their stores, compressed or not", async () =>
   expect(await request("waiting")).toMatchObject({
     rows: [{ kind: "service", name: "/web" }, { kind: "job" }],
   });
-  expect(await request("marks")).toMatchObject({ marks: [{}, { kind: "deployment" }, { kind: "job" }, {}, {}] });
+  expect(await request("marks")).toMatchObject({
+    marks: [{}, { kind: "deployment" }, { kind: "job" }, {}, {}],
+  });
   expect(await request("find", { search: "WE" })).toMatchObject({ found: [{ kind: "service", id: "/web" }] });
 });
 

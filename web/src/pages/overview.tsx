@@ -1,12 +1,13 @@
 // The cluster overview: pending workloads, resource usage, top frameworks and recent events.
 import { useView } from "../api/history.ts";
+import { useLiveStatus } from "../api/live-updates.ts";
 import { Link } from "../components/link.tsx";
 import { Meter, UsageBar } from "../components/meter.tsx";
 import { ErrorMessage, Loading, StateLabel } from "../components/status.tsx";
 import { formatNumber } from "../format.ts";
-import { RecentEvents } from "../timeline/recent-events.tsx";
-import { useLiveStatus } from "../api/live-updates.ts";
 import { ProblemsCard } from "../health/problems.tsx";
+import { useUiLocation } from "../navigation.ts";
+import { RecentEvents } from "../timeline/recent-events.tsx";
 import { UsageChart } from "../usage/chart.tsx";
 import { PendingList, type PendingView } from "./pending.tsx";
 

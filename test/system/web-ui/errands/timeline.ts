@@ -50,7 +50,7 @@ async function run(site: ErrandSite): Promise<void> {
     "kim",
     `tepui service run flaky --detach ${RUN} -- 'exit 3'
     (docker run --name once busybox sh -c 'exit 4' || docker rm once) &
-    tepui job run report &
+    tepui job run --name report &
     tepui service run clock ${RUN} -e NOTE=plain -- 'trap exit TERM; sleep 9999 & wait'
     sleep 1
     tepui service update clock --detach --mem 48 -e 'NOTE=${MARKUP}'
@@ -84,6 +84,7 @@ async function run(site: ErrandSite): Promise<void> {
 export const errands: readonly Errand[] = [
   {
     name: "finds out what happened at a time",
-    run: (site) => run(site).finally(() => site.as("kim", "tepui service rm clock; tepui service rm flaky || true")),
+    run: (site) =>
+      run(site).finally(() => site.as("kim", "tepui service rm clock; tepui service rm flaky || true")),
   },
 ];
