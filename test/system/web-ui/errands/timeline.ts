@@ -30,7 +30,7 @@ async function readTimeline(site: ErrandSite, page: Page) {
   const deployed = line(page, "shop/clock v2 deployed by kim");
   await deployed.getByRole("button", { name: /^Events of/ }).press("Enter");
   await deployed.getByText("TaskLaunched").first().waitFor();
-  assert.doesNotMatch(await deployed.innerText(), /\\"|\b\d{13}\b/);
+  assert.doesNotMatch((await deployed.textContent()) ?? "", /\\"|\b\d{13}\b/);
   await assertAccessible(page);
   await assertFitsPhone(page);
   return deployed;
@@ -39,7 +39,7 @@ async function readTimeline(site: ErrandSite, page: Page) {
 async function assertHiddenFromOthers(site: ErrandSite): Promise<void> {
   const page = await site.open("lee", "timeline");
   await line(page, "bank/ledger created by lee").waitFor();
-  assert.doesNotMatch(await page.locator("main").innerText(), /shop|kim/);
+  assert.doesNotMatch((await page.locator("main").textContent()) ?? "", /shop|kim/);
   await page.getByRole("link", { name: "Compare" }).click();
   await page.getByRole("link", { name: "bank/ledger" }).first().waitFor();
   assert.doesNotMatch((await page.locator("main").textContent()) ?? "", /shop/);
