@@ -19,6 +19,7 @@ import { eventSearchText, summarizeEvent, withDecodedStatus } from "./timeline/e
 import { nameMatcher } from "./timeline/name-matcher.ts";
 import { type MarkSource, marksView, timelineView } from "./timeline/view.ts";
 import { agentDetail, agentRows } from "./views/agents.ts";
+import { definitionView } from "./views/definition.ts";
 import { findDeployers } from "./views/deployers.ts";
 import { diagnoseByName } from "./views/diagnoses.ts";
 import { frameworkDetail, frameworkRows } from "./views/frameworks.ts";
@@ -137,6 +138,7 @@ const VIEW_NAMES = [
 export const HISTORY_PATHS: readonly string[] = [
   ...VIEW_NAMES,
   ...Object.keys(DETAILS).map((view) => `${view}/{id}`),
+  "definitions/{id}",
   "tasks/{framework}/{task}",
 ];
 const POINT_IN_TIME_SYNTAX = "a log index or a time such as 2026-12-21T03:12:00Z";
@@ -183,6 +185,13 @@ export async function handleHistoryRequest(
     return await renderAt(historyReader, at, ({ state }) =>
       taskDetail(state, ids[0] ?? "", ids[1] ?? "", dependencies),
     );
+  if (view === "definitions" && ids.length === 1) {
+    const isRedacted = (of: string) => filter?.isRedacted(of) === true;
+    const subject = { id: ids[0] ?? "", version: query.version, isRedacted };
+    return await renderAt(historyReader, at, ({ state }) =>
+      definitionView(state, subject, dependencies.inflate),
+    );
+  }
   const detail = ids.length === 1 && Object.hasOwn(DETAILS, view) ? DETAILS[view] : undefined;
   if (detail !== undefined)
     return await renderAt(historyReader, at, ({ state }) =>

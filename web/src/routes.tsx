@@ -1,4 +1,5 @@
 // Maps URLs to pages.
+
 import { lazy, Suspense } from "react";
 import { Route, Switch } from "wouter";
 import { Loading } from "./components/status.tsx";
@@ -16,6 +17,7 @@ import { ServicesPage } from "./services/list.tsx";
 import { ServicePage } from "./services/page.tsx";
 import { TaskPage } from "./task/page.tsx";
 
+const EditorPage = lazy(async () => ({ default: (await import("./editor/page.tsx")).EditorPage }));
 const UsagePage = lazy(async () => ({ default: (await import("./usage/page.tsx")).UsagePage }));
 const HistoryRoutes = lazy(async () => ({ default: (await import("./timeline/routes.tsx")).HistoryRoutes }));
 
@@ -29,6 +31,17 @@ export function Routes() {
       <Route path="/ui/services/:id">{({ id }) => <ServicePage id={decode(id)} />}</Route>
       <Route path="/ui/jobs" component={JobsPage} />
       <Route path="/ui/jobs/:id">{({ id }) => <JobPage id={decode(id)} />}</Route>
+      {(["services", "jobs"] as const).flatMap((kind) =>
+        [`/ui/new/${kind}`, `/ui/${kind}/:id/edit`].map((path) => (
+          <Route<{ id?: string }> key={path} path={path}>
+            {({ id }) => (
+              <Suspense>
+                <EditorPage kind={kind} id={id === undefined ? null : decode(id)} />
+              </Suspense>
+            )}
+          </Route>
+        )),
+      )}
       <Route path="/ui/tasks" component={TasksPage} />
       <Route path="/ui/tasks/:frameworkId/:id">
         {({ frameworkId, id }) => <TaskPage frameworkId={decode(frameworkId)} id={decode(id)} />}

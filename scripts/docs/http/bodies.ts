@@ -41,6 +41,7 @@ import type { App, GroupUpdate, Pod } from "../../../src/frameworks/services/def
 import type { TargetGroup } from "../../../src/frameworks/services/discovery/prometheus.ts";
 import type { TraefikConfiguration } from "../../../src/frameworks/services/discovery/traefik.ts";
 import type { agentDetail, agentRow } from "../../../src/history/views/agents.ts";
+import type { definitionView } from "../../../src/history/views/definition.ts";
 import type { diagnoseByName } from "../../../src/history/views/diagnoses.ts";
 import type { frameworkDetail, frameworkRow } from "../../../src/history/views/frameworks.ts";
 import type { jobDetail, jobRows } from "../../../src/history/views/jobs.ts";
@@ -166,6 +167,7 @@ export interface Bodies {
   HistoryService: AtPosition<Returned<typeof serviceDetail>>;
   HistoryJobs: AtPosition<Page<Item<typeof jobRows>>>;
   HistoryJob: AtPosition<Returned<typeof jobDetail>>;
+  HistoryDefinition: AtPosition<Returned<typeof definitionView>>;
   HistoryDiagnoses: AtPosition<{ diagnoses: Returned<typeof diagnoseByName> }>;
   HistoryProblems: AtPosition<Returned<typeof problemsView>>;
   HistoryMasters: AtPosition<Returned<typeof mastersView>>;

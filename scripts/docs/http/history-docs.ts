@@ -45,6 +45,9 @@ const VIEW_DOCS: Readonly<Record<string, OperationDoc>> = {
     "List the newest tasks of a service or job, and its last failure",
     "HistoryWorkloadTasks",
   ),
+  "definitions/{id}": view("Get the definition of a service or job", "HistoryDefinition", {
+    version: [STRING, "A version of the service. Default: the current one."],
+  }),
   waiting: view("List pending workloads", "HistoryPendingList"),
   "waiting/{id}": view("Get a pending service or job", "HistoryPending"),
   problems: view("List the problems of agents, workloads and credentials", "HistoryProblems", NOW),

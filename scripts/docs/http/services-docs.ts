@@ -33,6 +33,14 @@ const PARTIAL: Parameters = {
   ...PULL,
   partialUpdate: [BOOLEAN, "`false` replaces the whole definition. Default: `true`."],
 };
+const APPLY_DEFINITION = {
+  body: json(UNSPECIFIED),
+  query: {
+    revision: [STRING, "The revision that the definition replaces. Omit it to create one."],
+    dryRun: [BOOLEAN, "Returns `before`, `after` and `warnings`, and changes nothing."],
+  },
+  responses: { 412: ["The definition has changed since `revision`.", typed("Message")] },
+} satisfies Partial<OperationDoc>;
 const HEALTHY: Parameters = { healthy: [BOOLEAN, "Lists only the versions that became healthy."] };
 const EMBED_APPS: Parameters = {
   embed: [
@@ -130,6 +138,19 @@ export const SERVICES_DOCS: RouteDocs = {
     query: KILL,
     body: typed("KillRequest"),
   }),
+  "GET /v2/definitions/services/{id}": ok(
+    "Get an app or pod without its defaults, and its `revision`",
+    json(UNSPECIFIED),
+  ),
+  "POST /v2/definitions/services": ok("Create or replace an app or pod", json(UNSPECIFIED), {
+    ...APPLY_DEFINITION,
+    query: { ...APPLY_DEFINITION.query, ...FORCE },
+  }),
+  "GET /v2/definitions/jobs/{id}": ok(
+    "Get a job without its defaults, and its `revision`",
+    json(UNSPECIFIED),
+  ),
+  "POST /v2/definitions/jobs": ok("Create or replace a job", json(UNSPECIFIED), APPLY_DEFINITION),
   "GET /v2/volumes": ok("List persistent volumes", typed("VolumeList")),
   "DELETE /v2/volumes/{id}": ok("Delete the retained volumes of a service or group", typed("VolumeList")),
   "GET /v2/discovery/traefik": ok(

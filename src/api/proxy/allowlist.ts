@@ -40,7 +40,7 @@ const PATHS: Readonly<Record<UpstreamKind, readonly string[]>> = {
   leader: ["GET /tasks", "POST /tepui/v1/can-i"],
   agents: ["GET /files/download", `GET ${LOGS_PATH}`],
   masters: ["GET /tepui/v1/status"],
-  services: [],
+  services: ["GET /v2/volumes"],
 };
 
 /** All methods and subpaths are allowed. */
@@ -48,7 +48,7 @@ const NAMESPACES_PATH = "/tepui/v1/namespaces";
 
 /** The REST API of services and jobs. All methods and subpaths are allowed. */
 const SERVICES_PATHS = [
-  ...["/v2/apps", "/v2/pods", "/v2/groups", "/v2/deployments", "/v2/queue", "/v2/tasks"],
+  ...["/v2/apps", "/v2/pods", "/v2/groups", "/v2/definitions", "/v2/deployments", "/v2/queue", "/v2/tasks"],
   ...["/v1/jobs", "/v1/queue"],
 ];
 

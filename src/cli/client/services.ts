@@ -1,8 +1,8 @@
 // Client for the services API. Its address comes from `--services` or is discovered through the masters.
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Detail, RejectionBody } from "../../frameworks/services/definitions/index.ts";
+import { describeErrors } from "../../frameworks/services/definitions/input/messages.ts";
 import type { ServiceFlags } from "../flags/client-settings.ts";
-import { withFeatureHint } from "./feature-hint.ts";
 import {
   AccessDeniedError,
   DEFAULT_TIMEOUT_MS,
@@ -172,32 +172,6 @@ export function formatValidationError({ details, message }: RejectionBody): stri
   return details.map(formatDetail).join("; ");
 }
 
-function formatDetail({ errors, path }: Detail): string {
-  const messages = errors.map((error) => MESSAGES[error] ?? withFeatureHint(error)).join(", ");
-  const rule = path.endsWith("/id") && errors.includes("error.pattern") ? ` (${ID_RULE})` : "";
-  return path === "/" ? messages : `${path}: ${messages}${rule}`;
+function formatDetail(detail: Detail): string {
+  return detail.path === "/" ? describeErrors(detail) : `${detail.path}: ${describeErrors(detail)}`;
 }
-
-const ID_RULE = "use lowercase letters and digits, with dashes, dots or slashes between them";
-
-/** Readable versions of Marathon's validation errors. */
-const MESSAGES: Readonly<Record<string, string>> = {
-  "Persistent volumes can not be changed!": "persistent volumes cannot be changed",
-  "Resident apps cannot have the role *":
-    'a persistent volume needs the role of the top-level group: "role: data" for /data/db',
-  "error.expected.jsstring": "must be a string",
-  "error.expected.jsnumber": "must be a number",
-  "error.expected.int": "must be a whole number",
-  "error.expected.long": "must be a whole number",
-  "error.expected.jsboolean": "must be true or false",
-  "error.expected.jsarray": "must be a list",
-  "error.expected.jsobject": "must be an object",
-  "error.expected.date.isoformat": "must be a timestamp such as 2026-01-31T12:00:00.000Z",
-  "error.min": "is too small",
-  "error.max": "is too large",
-  "error.minLength": "is too short",
-  "error.maxLength": "is too long",
-  "error.pattern": "contains invalid characters",
-  "error.unknown.enum.literal": "is not one of the allowed values",
-  "error.path.missing": "is missing",
-};

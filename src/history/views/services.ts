@@ -169,6 +169,11 @@ function stateOf({ wanted, running, waiting, unhealthy, isDeploying }: Counts): 
   return running >= wanted ? "running" : "starting";
 }
 
+function isUpdated(instance: Instance, version: string): boolean {
+  const { specVersion, goal, condition } = instance;
+  return specVersion === version && goal === "Running" && condition === "Running" && !isUnhealthy(instance);
+}
+
 function isUnhealthy({ tasks }: Instance): boolean {
   return Object.values(tasks).some(({ health }) => health?.isHealthy === false);
 }
@@ -218,6 +223,7 @@ export function serviceDetail(state: ClusterState, id: string, inflate: Inflate)
       ...each,
       isServing: isInstanceServing(state, each.id, inflate),
     })),
+    updated: instances.filter((each) => isUpdated(each, row.version)).length,
     notShown: Math.max(0, instances.length - INSTANCES_LISTED_MAX),
     deployments: [...readRecords<Deployment>(state, STORE, "deployment/", inflate)]
       .filter(([, deployment]) => affectsService(deployment, id))

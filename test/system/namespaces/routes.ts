@@ -88,6 +88,7 @@ function historySuffixes({ agentId, frameworkId }: Work): readonly string[] {
     agents: agentId,
     frameworks: frameworkId,
     services: encodeURIComponent("/hush/web"),
+    definitions: encodeURIComponent("/hush/web"),
   };
   return HISTORY_PATHS.map((path) =>
     `/${path}`

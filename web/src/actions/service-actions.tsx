@@ -3,8 +3,10 @@
 import { useState } from "react";
 import { type Permissions, useIsMember } from "../api/identity.ts";
 import { HttpError, proxyRequest } from "../api/proxy.ts";
+import { EditLink } from "../editor/links.tsx";
 import { formatCount, formatDateTime, formatNumber } from "../format.ts";
 import { Action } from "./action.tsx";
+import { DeleteAction } from "./delete-action.tsx";
 
 interface Service {
   readonly id: string;
@@ -30,27 +32,15 @@ export function ServiceActions({ service }: { readonly service: Service }) {
     await proxyRequest(`services/v2/apps${id}/restart`, "POST");
     return `Started a rolling restart of ${name}.`;
   };
-  const cancelDeployment = async (): Promise<string> => {
-    await proxyRequest(`services/v2/deployments/${deployment?.id}`, "DELETE");
-    return `Started rolling back ${name}.`;
-  };
   return (
     <span className="actions">
+      <EditLink kind="services" id={id} />
       <Scale service={service} />
       {kind === "app" && (
         <Action title="Restart" heading={`Restart ${name}?`} permissions={permissions} run={restart}>
           <p>All instances are replaced in a rolling restart, using the service's upgrade strategy.</p>
         </Action>
       )}
-      <Action
-        title="Roll back"
-        heading={`Roll back ${name}?`}
-        permissions={permissions}
-        isAvailable={deployment !== undefined}
-        run={cancelDeployment}
-      >
-        <p>This cancels the current deployment and restores the last healthy version.</p>
-      </Action>
       {rollbackTarget !== undefined && (
         <RollBackToVersion
           service={service}
@@ -59,6 +49,47 @@ export function ServiceActions({ service }: { readonly service: Service }) {
           isAvailable={deployment === undefined}
         />
       )}
+      <DeleteAction kind={kind} id={id} permissions={permissions} />
+    </span>
+  );
+}
+
+export function DeploymentActions({
+  id,
+  deploymentId,
+}: {
+  readonly id: string;
+  readonly deploymentId: string;
+}) {
+  const permissions = usePermissions(id);
+  const cancel = (force: boolean) => async (): Promise<string> => {
+    await proxyRequest(`services/v2/deployments/${deploymentId}?force=${force}`, "DELETE");
+    return force ? "Stopped the deployment." : "Started the rollback.";
+  };
+  return (
+    <span className="actions">
+      <Action
+        title="Roll back"
+        heading={`Roll back ${id.slice(1)}?`}
+        permissions={permissions}
+        run={cancel(false)}
+      >
+        <p>
+          This cancels the deployment and restores the last healthy version. If the deployment creates the
+          service, this deletes it.
+        </p>
+      </Action>
+      <Action
+        title="Stop deployment"
+        heading="Stop the deployment?"
+        permissions={permissions}
+        run={cancel(true)}
+      >
+        <p>
+          No further instances are replaced. Running instances keep their versions, and new ones use the new
+          version.
+        </p>
+      </Action>
     </span>
   );
 }
@@ -154,6 +185,7 @@ export function JobActions({ id, activeRuns }: JobActionsProps) {
   };
   return (
     <span className="actions">
+      <EditLink kind="jobs" id={id} />
       <Action title="Run now" heading={`Run ${id} now?`} permissions={permissions} run={runNow}>
         <p>This starts one run, in addition to any scheduled runs.</p>
       </Action>
@@ -167,6 +199,7 @@ export function JobActions({ id, activeRuns }: JobActionsProps) {
       >
         <p>This stops {formatCount(activeRuns.length, "active run")}. The job's schedules stay enabled.</p>
       </Action>
+      <DeleteAction kind="job" id={id} permissions={permissions} />
     </span>
   );
 }

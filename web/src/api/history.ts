@@ -120,6 +120,7 @@ const DEPENDENCIES: Readonly<Record<string, readonly string[]>> = {
   diagnoses: ["stores", "agents", "frameworks", "tasks", "roles", "maintenance"],
   services: ["agents", "roles", "stores"],
   jobs: ["stores"],
+  definitions: ["stores"],
   "workload-tasks": ["stores", "tasks"],
   maintenance: ["maintenance", "agents", "tasks"],
   marks: ["marks"],

@@ -4,9 +4,13 @@
 export class HttpError extends Error {
   readonly status: number;
 
-  constructor(status: number, message: string) {
+  /** Empty unless the response is a JSON object. */
+  readonly body: object;
+
+  constructor(status: number, message: string, body: object = {}) {
     super(message || `Request failed with status ${status}`);
     this.status = status;
+    this.body = body;
   }
 }
 
@@ -34,17 +38,17 @@ export async function proxyRequest<Body>(
     body: body === undefined ? null : JSON.stringify(body),
   });
   const text = await response.text();
-  if (!response.ok) throw new HttpError(response.status, parseErrorBody(text));
+  if (!response.ok) throw toHttpError(response.status, text);
   return (text === "" ? undefined : JSON.parse(text)) as Body;
 }
 
 /** Agents and masters send errors as plain text, the services framework as JSON. */
-function parseErrorBody(text: string): string {
+function toHttpError(status: number, text: string): HttpError {
   try {
-    const { message } = JSON.parse(text) as { readonly message?: unknown };
-    return typeof message === "string" ? message : text;
+    const body = JSON.parse(text) as { readonly message?: unknown };
+    return new HttpError(status, typeof body.message === "string" ? body.message : text, body);
   } catch {
-    return text;
+    return new HttpError(status, text);
   }
 }
 

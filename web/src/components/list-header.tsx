@@ -11,6 +11,7 @@ interface ListHeaderProps {
   readonly placeholder?: string;
   readonly search: string;
   readonly onSearch: (search: string) => void;
+  readonly action?: ReactNode;
   /** Filter chips. */
   readonly children?: ReactNode;
 }
@@ -29,6 +30,7 @@ export function ListHeader(props: ListHeaderProps) {
         value={search}
         onChange={(event) => onSearch(event.target.value)}
       />
+      {props.action}
     </header>
   );
 }

@@ -7,7 +7,7 @@ import { Chip, ListHeader } from "./list-header.tsx";
 import { ErrorMessage } from "./status.tsx";
 
 export interface Column<Row> {
-  /** The row field that the column sorts by. */
+  /** The row field that the column sorts by; empty for a column of actions. */
   readonly field: string;
   readonly title: string;
   readonly isNumber?: boolean;
@@ -29,6 +29,8 @@ interface TableProps<Row> {
   readonly states?: readonly string[];
   /** Shown when the unfiltered list is empty. */
   readonly emptyMessage?: ReactNode;
+  /** A control at the end of the header. */
+  readonly action?: ReactNode;
   /** Filters that always apply and have no chip. */
   readonly fixedFilters?: Readonly<Record<string, string>>;
 }
@@ -45,7 +47,7 @@ export function Table<Row>(props: TableProps<Row>) {
   const isUnfiltered = search === "" && Object.keys(filters).length === 0;
   return (
     <section>
-      <Filters title={title} total={data?.total ?? null} states={states} view={view} />
+      <Filters title={title} total={data?.total ?? null} states={states} view={view} action={props.action} />
       <ErrorMessage error={error} />
       <div className="scroll">
         <table>
@@ -107,15 +109,17 @@ interface FiltersProps {
   readonly total: number | null;
   readonly states: readonly string[];
   readonly view: TableView;
+  readonly action: ReactNode;
 }
 
-function Filters({ title, total, states, view: { search, filters, change } }: FiltersProps) {
+function Filters({ title, total, states, action, view: { search, filters, change } }: FiltersProps) {
   return (
     <ListHeader
       title={title}
       total={total}
       label={`Search ${title.toLowerCase()}`}
       search={search}
+      action={action}
       onSearch={(text) => change({ search: text }, true)}
     >
       {Object.entries(filters).map(([field, value]) => (
@@ -160,12 +164,16 @@ function TableHead<Row>({ columns, view: { sort, desc, change } }: TableHeadProp
               className={cellClass(isNumber, isOptional)}
               aria-sort={sort === field ? (desc === "true" ? "descending" : "ascending") : undefined}
             >
-              <button
-                type="button"
-                onClick={() => change({ sort: field, desc: String(sort === field && desc !== "true") })}
-              >
-                {title}
-              </button>
+              {field === "" ? (
+                <span className="visually-hidden">{title}</span>
+              ) : (
+                <button
+                  type="button"
+                  onClick={() => change({ sort: field, desc: String(sort === field && desc !== "true") })}
+                >
+                  {title}
+                </button>
+              )}
             </th>
           ))}
         </tr>

@@ -6,6 +6,7 @@ import { Link } from "../components/link.tsx";
 import { PropertyList } from "../components/property-list.tsx";
 import { ErrorMessage, Loading, StateLabel } from "../components/status.tsx";
 import { type Column, Table } from "../components/table.tsx";
+import { EditLink, NewLink } from "../editor/links.tsx";
 import {
   formatDateTime,
   formatDuration,
@@ -16,6 +17,8 @@ import {
 } from "../format.ts";
 import { WorkloadTabs } from "../logs/workload-tabs.tsx";
 import { useUiLocation } from "../navigation.ts";
+import { DefinitionDetails } from "../services/definition-details.tsx";
+import { useDefinition } from "../services/definition-fields.ts";
 import { UsageChart } from "../usage/chart.tsx";
 import { DiagnosisNotices } from "./diagnosis.tsx";
 
@@ -69,6 +72,14 @@ const JOB_COLUMNS: readonly Column<JobRow>[] = [
     isOptional: true,
     render: ({ lastRunAt }) => (lastRunAt === null ? "never" : <time>{formatTimestamp(lastRunAt)}</time>),
   },
+  {
+    field: "",
+    title: "Actions",
+    isNumber: true,
+    width: 0.7,
+    isOptional: true,
+    render: ({ id }) => <EditLink kind="jobs" id={id} isInTable />,
+  },
 ];
 
 export function JobsPage() {
@@ -79,6 +90,7 @@ export function JobsPage() {
       columns={JOB_COLUMNS}
       rowKey={({ id }) => id}
       sort="id"
+      action={<NewLink kind="jobs" />}
       states={["running", "waiting", "failed"]}
       emptyMessage={
         <>
@@ -108,6 +120,7 @@ interface Run {
 export function JobPage({ id }: { readonly id: string }) {
   const { at } = useUiLocation();
   const { data, error } = useView<Job>(`jobs/${encodeURIComponent(id)}`);
+  const nextRunAt = useDefinition(id).data?.nextRunAt ?? null;
   if (data === null) return <Loading error={error} />;
   const { state, description, runs, when, cpus, mem, succeeded, failed, history, frameworkId } = data;
   const activeRuns = history.filter(({ endedAt }) => endedAt === null).map((run) => run.id);
@@ -129,21 +142,13 @@ export function JobPage({ id }: { readonly id: string }) {
                 ...(description === "" ? [] : [["Description", description] as const]),
                 ["Image or command", <code key="runs">{runs}</code>],
                 ["Schedule", when || "on demand"],
+                ...(nextRunAt === null ? [] : [["Next run", formatDateTime(nextRunAt)] as const]),
                 ["Resources per task", `${formatResource("cpus", cpus)}, ${formatMemory(mem)}`],
+                ["Completed runs", `${formatNumber(succeeded)} succeeded, ${formatNumber(failed)} failed`],
               ]}
             />
           </article>
-          <article>
-            <h2>Completed runs</h2>
-            <ul className="counts">
-              <li>
-                <strong>{formatNumber(succeeded)}</strong> <StateLabel name="succeeded" />
-              </li>
-              <li>
-                <strong>{formatNumber(failed)}</strong> <StateLabel name="failed" />
-              </li>
-            </ul>
-          </article>
+          <DefinitionDetails id={id} />
           <UsageChart scope={{ job: id }} />
         </div>
         <h2 className="section-title">Runs</h2>

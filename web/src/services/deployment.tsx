@@ -1,17 +1,34 @@
 // The progress of a service's deployment.
+import { DeploymentActions } from "../actions/service-actions.tsx";
 import { Meter } from "../components/meter.tsx";
-import { formatTime } from "../format.ts";
-import type { Deployment } from "./types.ts";
+import { formatCount, formatNumber, formatTimestamp } from "../format.ts";
+import { useUiLocation } from "../navigation.ts";
+import type { Deployment, Service } from "./types.ts";
 
-export function DeploymentProgress({ deployment }: { readonly deployment: Deployment }) {
+export function DeploymentProgress({
+  service,
+  deployment,
+}: {
+  readonly service: Service;
+  readonly deployment: Deployment;
+}) {
+  const { at } = useUiLocation();
   const { step, steps, startedAt, actions } = deployment;
+  const { id, updated, wanted } = service;
+  const progress = `${formatNumber(Math.min(updated, wanted))} of ${formatCount(wanted, "instance")} up to date`;
+  const current = actions
+    .map(({ action, specId }) => `${formatAction(action)} ${specId.slice(1)}`)
+    .join(", ");
   return (
-    <div className="notice">
-      <strong>Deployment in progress</strong> since <time>{formatTime(startedAt)}</time>: step {step} of{" "}
-      {steps}
-      {actions.length > 0 &&
-        `, ${actions.map(({ action, specId }) => `${formatAction(action)} ${specId}`).join(", ")}`}
-      <Meter label={`Step ${step} of ${steps}`} parts={[step - 1, 1]} total={steps} />
+    <div className="notice deployment">
+      <header>
+        <span>
+          <strong>Deployment in progress</strong> since <time>{formatTimestamp(startedAt)}</time>: {progress}
+          {steps > 1 && ` (step ${step} of ${steps}: ${current})`}
+        </span>
+        {at === "" && <DeploymentActions id={id} deploymentId={deployment.id} />}
+      </header>
+      <Meter label={progress} parts={[updated]} total={wanted} />
     </div>
   );
 }

@@ -1,7 +1,9 @@
 // The service list.
+
 import { Link } from "../components/link.tsx";
 import { StateLabel } from "../components/status.tsx";
 import { type Column, Table } from "../components/table.tsx";
+import { EditLink, NewLink } from "../editor/links.tsx";
 import { formatMemory, formatNumber, formatTimestamp } from "../format.ts";
 import { InstanceGauge, statusName } from "./status.tsx";
 import type { ServiceRow } from "./types.ts";
@@ -51,6 +53,14 @@ const SERVICE_COLUMNS: readonly Column<ServiceRow>[] = [
     isOptional: true,
     render: ({ version }) => <time title={version}>{formatTimestamp(Date.parse(version))}</time>,
   },
+  {
+    field: "",
+    title: "Actions",
+    isNumber: true,
+    width: 0.7,
+    isOptional: true,
+    render: ({ id }) => <EditLink kind="services" id={id} isInTable />,
+  },
 ];
 
 export function ServicesPage() {
@@ -61,6 +71,7 @@ export function ServicesPage() {
       columns={SERVICE_COLUMNS}
       rowKey={({ id }) => id}
       sort="id"
+      action={<NewLink kind="services" />}
       states={["failing", "waiting", "deploying", "unhealthy"]}
       emptyMessage={
         <>

@@ -8,6 +8,7 @@ import { useUiLocation } from "../navigation.ts";
 import { DiagnosisNotices } from "../pages/diagnosis.tsx";
 import { UsageChart } from "../usage/chart.tsx";
 import { Definition } from "./definition.tsx";
+import { DefinitionDetails } from "./definition-details.tsx";
 import { DeploymentProgress } from "./deployment.tsx";
 import { InstanceTable } from "./instances.tsx";
 import { statusName } from "./status.tsx";
@@ -29,11 +30,12 @@ export function ServicePage({ id }: { readonly id: string }) {
       <ErrorMessage error={error} />
       <WorkloadTabs id={id}>
         {deployments.map((item) => (
-          <DeploymentProgress key={item.id} deployment={item} />
+          <DeploymentProgress key={item.id} service={data} deployment={item} />
         ))}
         <DiagnosisNotices name={id} />
         <div className="cards">
           <Definition service={data} />
+          <DefinitionDetails id={id} />
           <UsageChart scope={{ service: id }} />
         </div>
         <InstanceTable service={data} />

@@ -34,6 +34,8 @@ export interface Service extends ServiceRow {
   }[];
   /** The number of instances omitted from `instances`. */
   readonly notShown: number;
+  /** The number of running instances of the current version that are not unhealthy. */
+  readonly updated: number;
   readonly deployments: readonly Deployment[];
   readonly versions: readonly Version[];
 }

@@ -1,7 +1,10 @@
 // A service's versions.
+import { lazy, Suspense } from "react";
 import { RollBackToVersion } from "../actions/service-actions.tsx";
 import { formatDateTime, formatMemory, formatNumber } from "../format.ts";
 import type { Service } from "./types.ts";
+
+const VersionDiff = lazy(async () => ({ default: (await import("./version-diff.tsx")).VersionDiff }));
 
 export function VersionTable({ service, isLive }: { readonly service: Service; readonly isLive: boolean }) {
   const { versions, version } = service;
@@ -13,8 +16,8 @@ export function VersionTable({ service, isLive }: { readonly service: Service; r
           <thead>
             <tr>
               <th>Version</th>
-              <th>Image or command</th>
-              <th className="number">Instances</th>
+              <th className="optional">Image or command</th>
+              <th className="number optional">Instances</th>
               <th className="number optional">CPUs</th>
               <th className="number optional">Memory</th>
               <th>
@@ -23,16 +26,17 @@ export function VersionTable({ service, isLive }: { readonly service: Service; r
             </tr>
           </thead>
           <tbody>
-            {versions.map((item) => (
+            {versions.map((item, index) => (
               <tr key={item.version}>
                 <td>
+                  <strong>v{versions.length - index}</strong>{" "}
                   <time title={item.version}>{formatDateTime(Date.parse(item.version))}</time>
                   {item.version === version && " (current)"}
                 </td>
-                <td>
+                <td className="optional">
                   <code title={item.runs}>{item.runs}</code>
                 </td>
-                <td className="number">{formatNumber(item.wanted)}</td>
+                <td className="number optional">{formatNumber(item.wanted)}</td>
                 <td className="number optional">{formatNumber(item.cpus)}</td>
                 <td className="number optional">{formatMemory(item.mem)}</td>
                 <td className="number">
@@ -45,6 +49,7 @@ export function VersionTable({ service, isLive }: { readonly service: Service; r
           </tbody>
         </table>
       </div>
+      <Suspense>{versions.length > 1 && <VersionDiff service={service} />}</Suspense>
     </>
   );
 }

@@ -1,7 +1,8 @@
 // Reads app, pod and group definitions from files in lenient JSON or YAML.
 import { dirname } from "node:path";
 import { text as textOf } from "node:stream/consumers";
-import { isMap, isPair, isScalar, isSeq, parseAllDocuments, visit } from "yaml";
+import { parseAllDocuments } from "yaml";
+import { keepStrings, STRING_MAPS } from "../../../frameworks/services/definitions/input/yaml.ts";
 import { parseLenientJson } from "../../../host/config/lenient-json.ts";
 import { readText, toFilePath } from "../../../host/config/text-files.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
@@ -74,25 +75,11 @@ function parseYaml(text: string, name: string): readonly unknown[] {
         `${name}:${line}: invalid YAML: ${error.message.split("\n")[0]?.replace(/ at line .*/, "")}`,
       );
     }
-    visit(document, {
-      // `VERSION: 1.10` means the string "1.10", not the number 1.1, and `mode: 0644` is not the number 644.
-      Pair(_, { key, value }) {
-        const name = isScalar(key) ? String(key.value) : "";
-        const maps = name === "configs" && isSeq(value) ? value.items : STRING_MAPS.has(name) ? [value] : [];
-        for (const item of maps.flatMap((each) => (isMap(each) ? each.items : []))) {
-          if (isPair(item) && isScalar(item.value) && item.value.value !== null) {
-            item.value.value = item.value.source ?? item.value.value;
-          }
-        }
-      },
-    });
+    keepStrings(document);
     const value: unknown = document.toJS();
     return value === null ? [] : [value];
   });
 }
-
-/** Fields that are string maps. Numbers and booleans in them are converted to strings. */
-const STRING_MAPS: ReadonlySet<string> = new Set(["env", "environment", "labels"]);
 
 function stringifyMaps(value: Fields): Fields {
   return Object.fromEntries(

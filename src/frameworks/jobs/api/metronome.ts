@@ -221,7 +221,7 @@ function validationError(path: string, error: string): Reply {
   return errorReply(validationRejection([{ path, errors: [error] }]));
 }
 
-function rejectionReply(rejection: JobRejection, request: ApiRequest): Reply {
+export function rejectionReply(rejection: JobRejection, request: ApiRequest): Reply {
   switch (rejection.kind) {
     case "job-not-found":
       return jobNotFound(request);

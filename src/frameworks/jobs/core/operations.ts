@@ -81,7 +81,10 @@ function unlinkJob({ jobs, dependents }: JobsState, id: string): void {
   jobs.delete(id);
 }
 
-function validateDependencies({ jobs }: JobsState, { id, dependencies }: JobDefinition): JobRejection | null {
+export function validateDependencies(
+  { jobs }: JobsState,
+  { id, dependencies }: JobDefinition,
+): JobRejection | null {
   const parents = dependencies.map((dependency) => dependency.id);
   const unknown = parents.filter((parent) => parent !== id && !jobs.has(parent));
   if (unknown.length > 0) return { kind: "unknown-dependencies", ids: unknown };

@@ -25,7 +25,7 @@ export interface Target {
 
 /** Routes that are authorized by service path. Includes `info`, which clients read before they deploy. */
 const SERVICE_PATHS =
-  /^\/v2\/(apps|pods|groups|deployments|queue|tasks|volumes|secrets|kubernetes|docker|discovery|info)(\/|$)/;
+  /^\/v2\/(apps|pods|groups|definitions|deployments|queue|tasks|volumes|secrets|kubernetes|docker|discovery|info)(\/|$)/;
 /** Metronome and Chronos routes, which are authorized by job path. */
 const JOB_PATHS = /^\/(v0|v1\/(jobs|queue|scheduler)|scheduler)(\/|$)/;
 

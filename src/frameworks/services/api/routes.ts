@@ -1,11 +1,13 @@
 // The API's route table: method, path, required permission and handler.
 
 import { DOCKER_ROUTES } from "../../docker/hosting/certificate-route.ts";
+import { getJobDefinition, postJobDefinition } from "../../jobs/api/definitions.ts";
 import { JOB_ROUTES } from "../../jobs/api/routes.ts";
 import { KUBERNETES_ROUTES } from "../../kubernetes/api/routes.ts";
 import type { ApiContext } from "./context.ts";
 import { deleteApp, postApp, restartApp, updateApp, updateApps } from "./handlers/app-changes.ts";
 import { getAppOrApps, listApps } from "./handlers/apps.ts";
+import { getServiceDefinition, postServiceDefinition } from "./handlers/definitions.ts";
 import { cancelDeployment, listDeployments } from "./handlers/deployments.ts";
 import { getTraefikConfiguration, listLabelErrors, listPrometheusTargets } from "./handlers/discovery.ts";
 import {
@@ -138,6 +140,23 @@ export const ROUTES: readonly Route[] = [
   { method: "PUT", path: "/v2/groups/{id+}", permission: "change", handle: putGroup, body: "any" },
   { method: "PATCH", path: "/v2/groups/{id+}", permission: "change", handle: patchOneGroup, body: "any" },
   { method: "DELETE", path: "/v2/groups/{id+}", permission: "change", handle: deleteGroup },
+
+  { method: "GET", path: "/v2/definitions/services/{id+}", permission: "view", handle: getServiceDefinition },
+  {
+    method: "POST",
+    path: "/v2/definitions/services",
+    permission: "change",
+    handle: postServiceDefinition,
+    body: "json",
+  },
+  { method: "GET", path: "/v2/definitions/jobs/{id}", permission: "view", handle: getJobDefinition },
+  {
+    method: "POST",
+    path: "/v2/definitions/jobs",
+    permission: "change",
+    handle: postJobDefinition,
+    body: "json",
+  },
 
   { method: "GET", path: "/v2/deployments", permission: "view", handle: listDeployments },
   { method: "DELETE", path: "/v2/deployments/{id}", permission: "change", handle: cancelDeployment },

@@ -2,7 +2,7 @@
 
 export interface Rejection {
   readonly kind: "rejected";
-  readonly status: 400 | 403 | 404 | 409 | 422 | 500 | 503;
+  readonly status: 400 | 403 | 404 | 409 | 412 | 422 | 500 | 503;
   /** Sent verbatim. */
   readonly body: RejectionBody;
 }

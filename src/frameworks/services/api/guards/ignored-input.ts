@@ -5,6 +5,7 @@ import { toFieldWarnings } from "../../definitions/validation/field-warnings.ts"
 import { message, type Reply } from "../reply.ts";
 
 const BOOLEANS = ["dryRun", "force", "partialUpdate", "scale", "stopCurrentJobRuns", "volumes", "wipe"];
+const DRY_RUN_ROUTES = /^(PUT \/v2\/groups|POST \/v2\/definitions)/;
 const WARNED_FIELDS_MAX = 10;
 const WARNING_CHARACTERS_MAX = 1_000;
 
@@ -25,8 +26,8 @@ export function validateQuery(
     if (canonical !== name)
       return message(400, `Unknown query parameter ${name}; did you mean ${canonical}?`);
     if (value !== "true" && value !== "false") return message(400, `${name} must be true or false`);
-    if (name === "dryRun" && value === "true" && !(method === "PUT" && path.startsWith("/v2/groups")))
-      return message(400, "dryRun is only supported by PUT /v2/groups");
+    if (name === "dryRun" && value === "true" && !DRY_RUN_ROUTES.test(`${method} ${path}`))
+      return message(400, "dryRun is only supported by PUT /v2/groups and POST /v2/definitions");
   }
   return undefined;
 }

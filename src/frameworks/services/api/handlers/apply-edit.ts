@@ -4,7 +4,7 @@ import type { Result } from "../../../../kernel/result.ts";
 import type { Edit, Rejection } from "../../definitions/index.ts";
 import type { AppDefinition, PathId, PodDefinition } from "../../definitions/types.ts";
 import type { ChangeOptions, ChangeResult } from "../../interfaces.ts";
-import type { DesiredState } from "../../model.ts";
+import type { DesiredState, ServicesState } from "../../model.ts";
 import type { ApiContext } from "../context.ts";
 import { checkDefinitionSizes } from "../guards/definition-size.ts";
 import { withWarning } from "../guards/ignored-input.ts";
@@ -40,12 +40,7 @@ export async function applyEdit(
   let requested: DesiredState | undefined;
   const changed = await services.change((desired, version) => {
     isNew = !desired.specs.has(id) && !desired.groups.has(id);
-    const checked = checkVolumesUnchanged(
-      desired,
-      checkDefinitionSizes(desired, edited(desired, version)),
-      state,
-    );
-    const next = checkNamespaceRules(desired, checked, settings.namespaces);
+    const next = checkChange(desired, edited(desired, version), state, settings);
     if (next.ok) requested = next.value;
     return next;
   }, options);
@@ -54,6 +49,17 @@ export async function applyEdit(
     respond({ ...changed.value, id, isNew, requested: requested ?? changed.value.desired }),
     edit.value,
   );
+}
+
+/** The checks that every change must pass. @param next the result of a change to `desired` */
+export function checkChange(
+  desired: DesiredState,
+  next: Result<DesiredState, Rejection>,
+  state: ServicesState,
+  { namespaces }: ApiContext["settings"],
+): Result<DesiredState, Rejection> {
+  const checked = checkVolumesUnchanged(desired, checkDefinitionSizes(desired, next), state);
+  return checkNamespaceRules(desired, checked, namespaces);
 }
 
 /** DELETE deletes persistent volumes, as in Marathon, unless the request has `keepVolumes=true`. */

@@ -1,6 +1,7 @@
 // Finds known app fields that have no effect. Marathon accepts them silently, so they cause warnings instead of errors.
 import { CLUSTER_NETWORK } from "../../../../contract/cluster-network.ts";
 import { undelegableChecks } from "../../checks/delegation.ts";
+import { withNamespaceNetwork } from "../namespaces.ts";
 import { isNonEmpty, migratePartialApp, usesHostNetwork } from "../normalization/legacy-fields.ts";
 import type { IgnoredField } from "../schema/combinators.ts";
 import type { DefinitionSettings } from "../settings.ts";
@@ -10,7 +11,9 @@ const UNREACHABLE_CHECK =
   "has a check that fails unless tepui services runs on a machine with an agent; give its port a hostPort and refer to it by index or name";
 
 export function ineffectiveFields(app: Partial<App>, settings: DefinitionSettings): readonly IgnoredField[] {
-  const migrated = migratePartialApp(app, settings);
+  const { id } = app;
+  const connected = id === undefined ? app : withNamespaceNetwork({ ...app, id }, settings.namespaces);
+  const migrated = migratePartialApp(connected, settings);
   const { container, networks = [], readinessChecks = [] } = migrated;
   const isOnCluster = networks.some(({ name }) => name === CLUSTER_NETWORK);
   const checks = isOnCluster ? undelegableChecks({ ...migrated, networks, requirePorts: false }) : [];

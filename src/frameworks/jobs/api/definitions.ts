@@ -1,0 +1,76 @@
+// `/v2/definitions/jobs`, which Metronome does not have: reads a job for editing, previews a change, and applies it unless
+// somebody else has changed the job since.
+import { pathOfJob } from "../../../contract/auth/service-rules.ts";
+import { err, type Result } from "../../../kernel/result.ts";
+import { requirementsOfJob } from "../../services/api/auth/launch-requirements.ts";
+import type { ApiContext } from "../../services/api/context.ts";
+import { checkRevision, revisionOf } from "../../services/api/guards/revision.ts";
+import { errorReply, json, message, notFound, type Reply } from "../../services/api/reply.ts";
+import { type ApiRequest, bodyOf, queryFlag } from "../../services/api/request.ts";
+import { omitDefaults } from "../../services/definitions/omit-defaults.ts";
+import type { Rejection } from "../../services/definitions/rejection.ts";
+import { validateDependencies } from "../core/operations.ts";
+import { confinedRunSpec } from "../definitions/namespaces.ts";
+import { parseJob } from "../definitions/parse.ts";
+import type { JobDefinition } from "../definitions/types.ts";
+import { rejectionReply } from "./metronome.ts";
+import { admitJob } from "./namespaces.ts";
+import { renderDefinition } from "./render.ts";
+
+const NOT_STARTED = message(503, "The jobs framework has not started on the leader yet");
+
+export function getJobDefinition({ jobs, settings }: ApiContext, { params: { id = "" } }: ApiRequest): Reply {
+  if (jobs === undefined) return NOT_STARTED;
+  const job = jobs.state().jobs.get(id);
+  if (job === undefined) return notFound(`Job '${id}' does not exist`);
+  const fields = renderDefinition(job.definition);
+  const definition = omitDefaults(fields, (candidate) => {
+    const parsed = parseJob(candidate);
+    return parsed.ok
+      ? { ...parsed.value, run: confinedRunSpec(id, parsed.value.run, settings.namespaces) }
+      : undefined;
+  });
+  return json({ revision: revisionOf(fields), definition });
+}
+
+export async function postJobDefinition(context: ApiContext, request: ApiRequest): Promise<Reply> {
+  const { jobs } = context;
+  if (jobs === undefined) return NOT_STARTED;
+  const admitted = await admit(context, request);
+  if (!admitted.ok) return errorReply(admitted.error);
+  // The user's verdicts are loaded, so no other request runs between this check and the change.
+  const { id } = admitted.value;
+  const current = jobs.state().jobs.get(id);
+  const before = current && renderDefinition(current.definition);
+  const conflict = checkRevision(request, id, before);
+  if (conflict !== undefined) return errorReply(conflict);
+  if (!queryFlag(request, "dryRun")) {
+    const defined = await jobs.define(admitted.value, current === undefined ? "create" : "replace");
+    return defined.ok ? json({ id }) : rejectionReply(defined.error, request);
+  }
+  const rejection = validateDependencies(jobs.state(), admitted.value);
+  if (rejection !== null) return rejectionReply(rejection, request);
+  return json({
+    id,
+    before: before ?? null,
+    after: renderDefinition(admitted.value),
+    warnings: [],
+    needsForce: false,
+  });
+}
+
+async function admit(
+  { rights, settings }: ApiContext,
+  request: ApiRequest,
+): Promise<Result<JobDefinition, Rejection>> {
+  const body = bodyOf(request);
+  const parsed = body.ok ? parseJob(body.value) : body;
+  if (!parsed.ok) return parsed;
+  const { id, run } = parsed.value;
+  const denial = rights?.checkChange(pathOfJob(id));
+  if (denial !== undefined) return err(denial);
+  const requirements = requirementsOfJob(id, run);
+  await rights?.loadUserVerdicts(requirements);
+  const launchDenial = rights?.checkLaunch(requirements);
+  return launchDenial === undefined ? admitJob(parsed.value, settings.namespaces) : err(launchDenial);
+}

@@ -1,0 +1,152 @@
+// `/v2/definitions/services`, which Marathon does not have: reads an app or pod for editing, previews a change, and applies
+// it unless somebody else has changed the service since.
+import { isObject } from "../../../../kernel/is-object.ts";
+import { err, ok, type Result } from "../../../../kernel/result.ts";
+import { ServicePorts } from "../../core/state/service-ports.ts";
+import {
+  absolutePath,
+  changeApp,
+  changePod,
+  type Detail,
+  type Edit,
+  type Rejection,
+  toFieldWarnings,
+} from "../../definitions/index.ts";
+import { normalizeApp } from "../../definitions/normalization/app.ts";
+import { normalizePod } from "../../definitions/normalization/pod.ts";
+import { omitDefaults } from "../../definitions/omit-defaults.ts";
+import { ROOT } from "../../definitions/paths.ts";
+import { createRejection } from "../../definitions/rejection.ts";
+import { appSchema } from "../../definitions/schema/app.ts";
+import { NULL_NUMBER } from "../../definitions/schema/combinators.ts";
+import { parseWithSchema } from "../../definitions/schema/parse.ts";
+import { podSchema } from "../../definitions/schema/pod.ts";
+import { rolesFor } from "../../definitions/validation/roles.ts";
+import { labelErrors } from "../../discovery/label-errors.ts";
+import type { DesiredState, RunSpec } from "../../model.ts";
+import { requirementsOfSpec } from "../auth/launch-requirements.ts";
+import { type ApiContext, currentTimestamp } from "../context.ts";
+import { checkRevision, revisionOf } from "../guards/revision.ts";
+import { errorReply, json, notFound, type Reply } from "../reply.ts";
+import { type ApiRequest, bodyOf, idParam, queryFlag } from "../request.ts";
+import { versionHistoryOf } from "../version-history.ts";
+import { applyEdit, checkChange } from "./apply-edit.ts";
+
+export function getServiceDefinition(context: ApiContext, request: ApiRequest): Reply {
+  const id = idParam(request);
+  const spec = context.services.state().desired.specs.get(id);
+  if (spec === undefined) return notFound(`Service '${id}' does not exist`);
+  const fields = fieldsOf(spec);
+  return json({
+    revision: revisionOf(fields),
+    definition: omitDefaults(fields, normalizerOf(context, spec)),
+  });
+}
+
+function normalizerOf({ services, settings }: ApiContext, spec: RunSpec): (candidate: object) => unknown {
+  const { id, version } = spec.definition;
+  const context = { roles: rolesFor(id, services.state().desired, settings), settings, version };
+  return (candidate) => {
+    if (spec.kind === "pod") {
+      const parsed = parseWithSchema(podSchema, candidate);
+      const pod = parsed.ok ? normalizePod(parsed.value, context) : parsed;
+      return pod.ok ? pod.value : undefined;
+    }
+    const parsed = parseWithSchema(appSchema, candidate);
+    const storedChecks = spec.definition.healthChecks;
+    const app = parsed.ok ? normalizeApp(parsed.value, { ...context, base: ROOT, storedChecks }) : parsed;
+    return app.ok ? app.value : undefined;
+  };
+}
+
+function fieldsOf({ definition }: RunSpec): object {
+  const { version: _, versionInfo: __, ...fields } = { versionInfo: undefined, ...definition };
+  return fields;
+}
+
+export async function postServiceDefinition(context: ApiContext, request: ApiRequest): Promise<Reply> {
+  const edit = parseEdit(context, request);
+  if (!edit.ok) return errorReply(edit.error);
+  if (queryFlag(request, "dryRun")) return await dryRun(context, edit.value);
+  return await applyEdit(context, edit, { force: queryFlag(request, "force") }, ({ id }) => json({ id }));
+}
+
+function parseEdit(context: ApiContext, request: ApiRequest): Result<Edit, Rejection> {
+  const body = bodyOf(request);
+  if (!body.ok) return body;
+  const fields = isObject(body.value) ? body.value : {};
+  if (typeof fields.id !== "string")
+    return invalid([{ path: "/id", errors: ["is required, and must be a string"] }]);
+  const id = absolutePath(fields.id);
+  const denial = context.rights?.checkChange(id);
+  if (denial !== undefined) return err(denial);
+  const state = context.services.state();
+  const complete = { ...instanceCountOf(state.desired.specs.get(id)), ...fields };
+  const options = { partial: false, create: true, force: false };
+  const edit = Array.isArray(fields.containers)
+    ? changePod(id, complete, options, context.settings)
+    : changeApp(id, complete, options, versionHistoryOf(state), context.settings);
+  if (!edit.ok) return edit;
+  const nulls = fieldWarnings(edit.value).filter(({ errors }) => errors.includes(NULL_NUMBER));
+  if (nulls.length > 0) return invalid(nulls);
+  const change: Edit["change"] = (desired, version) => {
+    const current = desired.specs.get(id);
+    const conflict = checkRevision(request, id, current && fieldsOf(current));
+    return conflict === undefined ? edit.value.change(desired, version) : err(conflict);
+  };
+  return ok({ ...edit.value, change });
+}
+
+function invalid(details: readonly Detail[]): Result<never, Rejection> {
+  return err(createRejection(422, "Object is not valid", details));
+}
+
+/** As in `tepui service apply`, a definition without an instance count keeps the current one. */
+function instanceCountOf(spec: RunSpec | undefined): object {
+  if (spec === undefined) return {};
+  return spec.kind === "app"
+    ? { instances: spec.definition.instances }
+    : { scaling: spec.definition.scaling };
+}
+
+async function dryRun(context: ApiContext, edit: Edit): Promise<Reply> {
+  const { services, settings, rights } = context;
+  const state = services.state();
+  const { desired, deployments } = state;
+  const [id = ROOT] = edit.ids;
+  const warnings = fieldWarnings(edit);
+  const next = checkChange(desired, edit.change(desired, currentTimestamp(context)), state, settings);
+  // A misspelled field is often the cause of a validation error.
+  if (!next.ok) return json({ ...next.error.body, warnings }, next.error.status);
+  const [before, after] = [desired.specs.get(id), next.value.specs.get(id)];
+  if (after === undefined) return notFound(`Service '${id}' does not exist`);
+  const requirements = requirementsOfSpec(after);
+  await rights?.loadUserVerdicts(requirements);
+  const denial = rights?.checkLaunch(requirements);
+  if (denial !== undefined) return errorReply(denial);
+  return json({
+    id,
+    before: before === undefined ? null : fieldsOf(before),
+    after: fieldsOf(before === undefined ? after : withServicePorts(after, before, desired)),
+    warnings: [...warnings, ...labelWarnings(context, after)],
+    needsForce: [...deployments.values()].some((each) => each.after.has(id)),
+  });
+}
+
+function withServicePorts(spec: RunSpec, old: RunSpec, { specs }: DesiredState): RunSpec {
+  const ports = new ServicePorts();
+  for (const each of specs.values()) ports.use(each);
+  return ports.assign(spec, old);
+}
+
+function fieldWarnings({ ignoredFields }: Edit): readonly Detail[] {
+  return toFieldWarnings(ignoredFields).map(({ path, nearest, reason }) => {
+    const hint = nearest === undefined ? "" : `; did you mean ${nearest}?`;
+    return { path, errors: [reason ?? `is not a known field and is ignored${hint}`] };
+  });
+}
+
+function labelWarnings({ settings }: ApiContext, spec: RunSpec): readonly Detail[] {
+  const errors = spec.kind === "app" ? labelErrors(spec.definition, settings.namespaces) : [];
+  return errors.map(({ label, message }) => ({ path: `/labels/${label}`, errors: [message] }));
+}

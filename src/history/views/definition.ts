@@ -1,0 +1,47 @@
+// The definition of a job, or of one version of a service.
+import { pathOfJob } from "../../access/service-rules.ts";
+import { renderDefinition } from "../../frameworks/jobs/api/render.ts";
+import type { JobDefinition } from "../../frameworks/jobs/definitions/types.ts";
+import { createCalendar } from "../../frameworks/jobs/schedule/calendar.ts";
+import { redacted } from "../../frameworks/services/api/auth/redaction.ts";
+import type { ClusterState } from "../../state/model.ts";
+import { type Inflate, readRecords } from "./store-records.ts";
+
+interface DefinitionQuery {
+  /** A service's id starts with a slash, and a job's does not. */
+  readonly id: string;
+  /** Default: the service's current version. */
+  readonly version: string | undefined;
+  readonly isRedacted: (path: string) => boolean;
+}
+
+/** Returns null for an unknown id or version. */
+export function definitionView(state: ClusterState, query: DefinitionQuery, inflate: Inflate): object | null {
+  const { id, isRedacted } = query;
+  const read = <Value>(store: string, key: string): Value | undefined =>
+    [...readRecords<Value>(state, store, key, inflate)].find(([rest]) => rest === "")?.[1];
+  if (!id.startsWith("/")) {
+    const job = read<JobDefinition>("jobs", `job/${id}`);
+    if (job === undefined) return null;
+    const definition = toVisible(renderDefinition(job), isRedacted(pathOfJob(id)));
+    return { definition, nextRunAt: nextRunOf(job, state.wall) };
+  }
+  const version = query.version ?? read<string>("marathon", `wanted/${id}`);
+  const spec = read<{ readonly definition: object }>("marathon", `spec/${id}@${version}`);
+  return spec === undefined ? null : { definition: toVisible(spec.definition, isRedacted(id)) };
+}
+
+/** The digest of a config file would let a viewer confirm a guess at its content. */
+function toVisible(definition: object, isRedacted: boolean): object {
+  if (!isRedacted) return definition;
+  const withoutDigests = JSON.stringify(definition, (name, value) =>
+    name === "contentKey" ? undefined : value,
+  );
+  return redacted(JSON.parse(withoutDigests) as object);
+}
+
+function nextRunOf({ schedules }: JobDefinition, nowMs: number): number | null {
+  const calendar = createCalendar();
+  const times = schedules.flatMap((each) => (each.enabled ? (calendar.next(each, nowMs) ?? []) : []));
+  return times.length === 0 ? null : times.reduce((a, b) => Math.min(a, b));
+}

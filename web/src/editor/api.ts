@@ -1,0 +1,68 @@
+// Requests to `/v2/definitions` of the services API.
+
+import { describeErrors } from "../../../src/frameworks/services/definitions/input/messages.ts";
+import type { Detail, RejectionBody } from "../../../src/frameworks/services/definitions/rejection.ts";
+import { HttpError, proxyRequest } from "../api/proxy.ts";
+import type { Kind } from "./links.tsx";
+
+export interface StoredDefinition {
+  /** Empty for a definition that does not exist yet. */
+  readonly revision: string;
+  readonly definition: object;
+}
+
+export interface Preview {
+  readonly id: string;
+  readonly before: object | null;
+  readonly after: object;
+  readonly warnings: readonly Detail[];
+  /** Whether a running deployment blocks the change. */
+  readonly needsForce: boolean;
+}
+
+export interface Finding {
+  /** Such as `/container/volumes(0)/mode`. */
+  readonly path: string;
+  readonly message: string;
+  readonly severity: "error" | "warning";
+}
+
+export function fetchDefinition(kind: Kind, id: string): Promise<StoredDefinition> {
+  return proxyRequest(`services/v2/definitions/${kind}/${encodeURIComponent(id)}`);
+}
+
+export function previewDefinition(kind: Kind, { revision, definition }: StoredDefinition): Promise<Preview> {
+  return proxyRequest(`services/v2/definitions/${kind}?dryRun=true&revision=${revision}`, "POST", definition);
+}
+
+export async function applyDefinition(
+  kind: Kind,
+  { revision, definition }: StoredDefinition,
+  force: boolean,
+): Promise<void> {
+  await proxyRequest(
+    `services/v2/definitions/${kind}?force=${force}&revision=${revision}`,
+    "POST",
+    definition,
+  );
+}
+
+/** Whether somebody else has changed or deleted the definition. */
+export function isConflict(error: Error | null): boolean {
+  return error instanceof HttpError && error.status === 412;
+}
+
+/** Returns the errors and warnings that concern specific fields. */
+export function findingsOf(preview: Preview | undefined, error: Error | null): readonly Finding[] {
+  const body: Partial<RejectionBody & Preview> = error instanceof HttpError ? error.body : (preview ?? {});
+  const { details = [], warnings = [] } = body;
+  const toFinding = (severity: Finding["severity"]) => (detail: Detail) => ({
+    path: detail.path,
+    message: describeErrors(detail),
+    severity,
+  });
+  return [
+    ...(typeof details === "string" ? [] : details.map(toFinding("error"))),
+    ...warnings.map(toFinding("warning")),
+  ];
+}
