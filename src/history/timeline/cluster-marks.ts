@@ -1,5 +1,5 @@
 // The marks of masters, agents, frameworks and operators' actions.
-import { formatMember } from "../../access/namespaces.ts";
+import { formatMember, type MemberRef } from "../../access/namespaces.ts";
 import { describeEvent } from "../../debugger/index.ts";
 import { familiarName, shortId } from "../../kernel/images/short-names.ts";
 import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
@@ -19,7 +19,7 @@ export function clusterMark(event: Event, state: ClusterState): MarkContent | nu
     conditionContent(event, state) ??
     agentContent(event, state) ??
     frameworkContent(event, state) ??
-    policyContent(event) ??
+    policyContent(event, state) ??
     storageContent(event) ??
     otherAction(event);
   if (content === null) return null;
@@ -120,7 +120,12 @@ function frameworkContent(event: Event, { frameworks }: ClusterState): Content |
   };
 }
 
-function policyContent(event: Event): Content | null {
+/** A token's principal means more to a reader than its id. */
+function memberName({ tokens }: ClusterState, member: MemberRef): string {
+  return (member.kind === "token" ? tokens.get(member.name)?.principal : undefined) ?? formatMember(member);
+}
+
+function policyContent(event: Event, state: ClusterState): Content | null {
   const namespace = (name: string, action: string): Content => ({
     subject: named("namespace", name, `Namespace ${name}`),
     action,
@@ -133,9 +138,9 @@ function policyContent(event: Event): Content | null {
     case "NamespacePolicyChanged":
       return namespace(event.name, "policy changed");
     case "NamespaceMemberSet":
-      return namespace(event.name, `member ${formatMember(event.member)} set to ${event.member.role}`);
+      return namespace(event.name, `member ${memberName(state, event.member)} set to ${event.member.role}`);
     case "NamespaceMemberRemoved":
-      return namespace(event.name, `member ${formatMember(event.member)} removed`);
+      return namespace(event.name, `member ${memberName(state, event.member)} removed`);
     case "QuotasUpdated":
       return roleContent(event.quotas, "quota changed", quotaText);
     case "WeightsUpdated":

@@ -11,6 +11,8 @@ import { parseRecord } from "./subjects.ts";
 
 /** The id of a framework, an agent or an offer, which starts with the cluster's id. */
 const GENERATED_ID = /\b[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}-([OS]?\d+)\b/g;
+/** A UUID, the id of a status update or that of a container. Its first digits identify it well enough. */
+const LONG_ID = /\b([\da-f]{8})(?:(?:-[\da-f]{4}){3}-[\da-f]{12}|[\da-f]{56}|[\da-f]{24})\b/g;
 const KEYS_LISTED_MAX = 8;
 /** The fields of stored values that tell what changed and are never confidential. */
 const SHOWN_FIELDS = ["name", "condition", "goal", "state", "status", "exitCode", "step", "host"];
@@ -25,7 +27,8 @@ export function summarizeEvent(event: Event, state: ClusterState): string {
       GENERATED_ID,
       (id, short: string) =>
         state.agents.get(asId(id))?.spec.hostname ?? findAnyFramework(state, id)?.spec.name ?? short,
-    );
+    )
+    .replace(LONG_ID, "$1");
 }
 
 function storeText({ store, put, deleted, onBehalfOf = [] }: StoreChanged): string {

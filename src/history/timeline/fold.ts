@@ -14,8 +14,18 @@ export function repeatKey({ subject, action, by }: Mark): string {
   return `${subject.type} ${subject.id} ${action} ${by}`;
 }
 
+/** Returns a `repeatKey` that changes at a service's deployments, so that crashes before and after one stay apart. */
+function keyPerDeployment(): (mark: Mark) => string {
+  const latest = new Map<string, string>();
+  return (mark) => {
+    const { kind, severity, subject, action } = mark;
+    if (kind === "deployment" && severity === "neutral") latest.set(subject.id, action);
+    return `${repeatKey(mark)} ${latest.get(subject.id)}`;
+  };
+}
+
 export function foldMarks(marks: readonly Mark[]): readonly Mark[] {
-  const repeats = groupRuns(foldOutages(marks), repeatKey, REPEAT_GAP_MS).map(merge);
+  const repeats = groupRuns(foldOutages(marks), keyPerDeployment(), REPEAT_GAP_MS).map(merge);
   return groupRuns(repeats, burstKey, BURST_GAP_MS)
     .flatMap((group) => (countSubjects(group) < BURST_SIZE_MIN ? group : [mergeBurst(group)]))
     .sort((a, b) => b.index - a.index);

@@ -23,8 +23,6 @@ export interface TimelineQuery {
   readonly later: number;
 }
 
-export type TimelineLine = ReturnType<typeof toLine>;
-
 export async function timelineView(source: MarkSource, query: TimelineQuery) {
   const { to, before, later } = query;
   const select = markSelector(source.filter, query);

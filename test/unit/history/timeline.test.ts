@@ -111,6 +111,15 @@ test("describes a service's changes, folds its crashes and hides them from other
   ]);
 });
 
+test("does not fold the crashes before and after a deployment", async () => {
+  const cluster = new PreemptingCluster();
+  for (const version of ["a", "b"]) {
+    deploy(cluster, "/web", version, { cmd: version });
+    crash(cluster, "/web", version);
+  }
+  expect(await (await follow(cluster)).lines({ search: "web" })).toHaveLength(4);
+});
+
 test("counts the lost and replaced tasks of an unreachable agent in its line", async () => {
   const cluster = new PreemptingCluster();
   const agentId = cluster.cpuAgent(4);

@@ -30,9 +30,16 @@ export function SeekButton({ wall, format = formatTimestamp }: SeekButtonProps) 
 /** The object no longer exists after these actions. */
 const REMOVAL = /\b(deleted|removed|shut down|gone)\b/;
 
-export function LineText({ line }: { readonly line: Line }) {
+interface LineTextProps {
+  readonly line: Line;
+  /** Links to the object as it was at the line's time instead of the selected one. */
+  readonly linksToPast?: boolean;
+}
+
+export function LineText({ line, linksToPast = false }: LineTextProps) {
   const { subject, action, by, count, first, severity } = line;
-  const at = REMOVAL.test(action) ? new Date(first.wall - 1).toISOString() : undefined;
+  const wall = REMOVAL.test(action) ? first.wall - 1 : linksToPast ? line.wall : undefined;
+  const at = wall === undefined ? undefined : new Date(wall).toISOString();
   return (
     <span className={`line-text ${severity}`}>
       <SubjectLink subject={subject} at={at} /> <span className="line-action">{action}</span>

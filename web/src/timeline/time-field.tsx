@@ -34,7 +34,7 @@ export function TimeField({ label, selects, onTime }: TimeFieldProps) {
         {label}
         <input
           value={text}
-          placeholder="03:12"
+          placeholder="e.g. 03:12"
           autoComplete="off"
           aria-invalid={isInvalid}
           aria-describedby={isInvalid ? errorId : undefined}

@@ -105,7 +105,8 @@ function LineRow({ line, isLater }: { readonly line: Line; readonly isLater: boo
       <SeekButton wall={line.wall} format={formatTime} />
       <span className={`dot ${line.severity}`} />
       <div className="line-body">
-        <LineText line={line} /> {line.detail !== null && <span className="line-detail">{line.detail}</span>}
+        <LineText line={line} linksToPast />{" "}
+        {line.detail !== null && <span className="line-detail">{line.detail}</span>}
       </div>
       <button
         type="button"

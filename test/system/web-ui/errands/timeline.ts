@@ -57,7 +57,7 @@ async function run(site: ErrandSite): Promise<void> {
     wait`,
   );
   const page = await site.open("ops", "", { timezoneId: "Asia/Kolkata" });
-  const deployed = await readTimeline(site, page);
+  const [deployed] = await Promise.all([readTimeline(site, page), assertHiddenFromOthers(site)]);
 
   // The second before the deployment, as the user's clock showed it.
   const time = Date.parse((await deployed.locator("time").first().getAttribute("datetime")) ?? "") - 1_000;
@@ -69,6 +69,9 @@ async function run(site: ErrandSite): Promise<void> {
   assert.equal(Date.parse(at), time - (time % 1_000) + 999);
   await assertAccessible(page);
 
+  await deployed.getByRole("link", { name: "shop/clock" }).first().click();
+  await page.getByRole("heading", { name: "shop/clock" }).waitFor();
+
   await page.goto(`compare?from=${at}`);
   const diff = page.getByRole("figure", { name: "Changes of shop/clock" });
   await diff.locator("ins", { hasText: MARKUP }).waitFor();
@@ -78,7 +81,6 @@ async function run(site: ErrandSite): Promise<void> {
 
   await page.goto("events?about=shop/clock");
   await page.getByText("shop_clock.instance").first().waitFor();
-  await assertHiddenFromOthers(site);
 }
 
 export const errands: readonly Errand[] = [
