@@ -7,6 +7,7 @@ import type { Event, EventOf, RoleQuota } from "../../state/events.ts";
 import { auditSubjects } from "../../state/evolve/audit-log.ts";
 import { CONDITION_PREDICATES } from "../../state/health/conditions.ts";
 import type { ClusterState, MachineId } from "../../state/model.ts";
+import { BUILT_IN_PRINCIPAL } from "../views/store-records.ts";
 import type { MarkContent, Subject } from "./model.ts";
 import { atPath, hostOf, ownedFramework } from "./subjects.ts";
 
@@ -230,7 +231,9 @@ function volumeContent(name: string, action: string): Content {
 
 /** Turns `TokenRevoked ID` into "Token revoked". */
 function otherAction(event: Event): Content | null {
-  const about = event.askedBy === undefined ? undefined : auditSubjects(event);
+  // What the built-in frameworks do follows from a user's request, which has its own mark.
+  const isOperator = event.askedBy !== undefined && event.askedBy !== BUILT_IN_PRINCIPAL;
+  const about = isOperator ? auditSubjects(event) : undefined;
   if (about === undefined) return null;
   const { askedBy: _, ...body } = event;
   const [noun = "", ...words] = event.kind.split(/(?=[A-Z])/);

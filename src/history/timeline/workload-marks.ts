@@ -63,7 +63,7 @@ export function containerMarks(change: StoreChange): readonly MarkContent[] {
 
 function containerContent(old: Tracked | undefined, next: Tracked | undefined): Content | null {
   if (old === undefined) return { action: "created" };
-  if (next === undefined) return null;
+  if (next === undefined) return old.status === "removing" ? null : { action: "removed" };
   if (next.status === "removing" && old.status !== "removing") return { action: "removed" };
   if (next.goal === "start" && old.goal !== "start") return { action: "started" };
   if (next.finishedAt !== old.finishedAt) return exitContent(next, old.task?.isStoppedByUser === true);

@@ -171,12 +171,14 @@ test("describes runs, Compose projects, Kubernetes and many agents", async () =>
     });
   const exited = { namespace: "shop", name: "a", error: "", exitCode: 2, finishedAt: 1 };
   write(cluster, "docker", { "container-state/a": exited });
+  write(cluster, "docker", { "container-state/a": undefined });
   write(cluster, "kubernetes", { "cluster/dev": { spec: { name: "dev", role: "shop" } } }, [
     "kim",
     "/shop/dev",
   ]);
   expect((await (await follow(cluster)).lines({}, member("shop"))).slice(0, -1)).toEqual([
     "shop/dev Kubernetes created by kim",
+    "shop/a container removed",
     "shop/a container exited with code 2",
     "shop/app 3 containers created (shop/c, shop/b, shop/a)",
     "shop/report run failed (after 4 s: status 1)",
