@@ -1,6 +1,8 @@
 // The bounds of usage queries on the leader.
 
+/** The shortest window of a query. */
 export const USAGE_WINDOW_MS_MIN = 60_000;
+/** The longest window of a query. */
 export const USAGE_WINDOW_MS_MAX = 86_400_000;
 /** The agents that one query waits for at a time. */
 export const USAGE_REQUESTS_IN_FLIGHT_MAX = 128;

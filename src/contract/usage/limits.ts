@@ -6,9 +6,11 @@ export const USAGE_FINE_STEP_MS = 10_000;
 export const USAGE_FINE_RETENTION_MS = 7_200_000;
 /** Older samples are averaged over this interval. */
 export const USAGE_COARSE_STEP_MS = 300_000;
+/** A day, and an hour more for windows that end in the past. */
 export const USAGE_RETENTION_MS = 90_000_000;
 /** The size of an agent's history at each of the two resolutions. The oldest samples are deleted first. */
 export const USAGE_HISTORY_BYTES_MAX = 32 * 1024 * 1024;
 /** The workloads that one agent reports for a query. Those that used the least CPU are left out. */
 export const USAGE_WORKLOADS_MAX = 2_000;
+/** The points of one series. */
 export const USAGE_POINTS_MAX = 120;

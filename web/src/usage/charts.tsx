@@ -14,6 +14,7 @@ export function formatCpus(cpus: number): string {
 }
 
 export function formatUsedMemory(megabytes: number): string {
+  if (megabytes > 0 && megabytes < 0.05) return `<${formatMemory(0.1)}`;
   return formatMemory(Math.round(megabytes * 10) / 10);
 }
 

@@ -2,7 +2,7 @@
 import { useState } from "react";
 import { Link } from "../components/link.tsx";
 import { Meter } from "../components/meter.tsx";
-import { formatCount } from "../format.ts";
+import { formatCount, formatTimestamp } from "../format.ts";
 import { formatCpus, formatUsedMemory } from "./charts.tsx";
 import type { Consumer, Usage } from "./use-usage.ts";
 
@@ -21,7 +21,7 @@ export function ConsumerLink({ consumer: { kind, name, frameworkId } }: { readon
   );
 }
 
-export function Consumers({ usage: { consumers, workloads } }: { readonly usage: Usage }) {
+export function Consumers({ usage: { consumers, workloads, fromMs } }: { readonly usage: Usage }) {
   const [sort, setSort] = useState<SortKey>("cpusUsed");
   const rows = consumers.toSorted((a, b) => b[sort] - a[sort]).slice(0, ROWS);
   const sortable = (key: SortKey, title: string) => (
@@ -37,7 +37,7 @@ export function Consumers({ usage: { consumers, workloads } }: { readonly usage:
       <h2 className="section-title">
         Top consumers{" "}
         <span className="muted">
-          averages over the period
+          averages since {formatTimestamp(fromMs)}
           {workloads > rows.length && `, ${rows.length} of ${formatCount(workloads, "workload")}`}
         </span>
       </h2>

@@ -78,25 +78,29 @@ function plotOptions(parent: HTMLElement, timeZone: string, props: () => PlotPro
     color("warning"),
   ];
   const axis = { font: FONT, stroke: muted, ticks: { show: false }, gap: 4 };
-  const clock = new Intl.DateTimeFormat(undefined, { timeStyle: "short", timeZone });
+  const formatTimes = (all: readonly number[]) => {
+    const timeStyle = all.every((ms) => ms % 60_000 === 0) ? "short" : "medium";
+    return all.map((ms) => new Date(ms).toLocaleTimeString(undefined, { timeStyle, timeZone }));
+  };
   const { isMemory } = props();
   const points = { show: false };
   return {
     width: parent.clientWidth,
     height: HEIGHT,
     ms: 1,
-    padding: [10, 10, 0, 0],
+    padding: [10, 32, 0, 0],
     tzDate: (ms) => uPlot.tzDate(new Date(ms), timeZone),
     legend: { show: false },
-    cursor: { y: false, drag: { x: false, y: false } },
+    // By default, uPlot swallows a click during which the pointer has moved.
+    cursor: { y: false, drag: { x: false, y: false, click: () => undefined } },
     scales: { y: { range: (_plot, _min, max) => [0, (max || 1) * 1.1] } },
     axes: [
       {
         ...axis,
         size: 22,
-        space: 80,
+        space: 96,
         grid: { show: false },
-        values: (_plot, all) => all.map((ms) => clock.format(ms)),
+        values: (_plot, all) => formatTimes(all),
       },
       {
         ...axis,

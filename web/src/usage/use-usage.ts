@@ -77,5 +77,33 @@ async function fetchUsage(
     signal: AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]),
   });
   if (!response.ok) throw new HttpError(response.status, await response.text());
-  return (await response.json()) as Usage;
+  return trimStart((await response.json()) as Usage);
+}
+
+/**
+ * Cuts off the empty start of the window but for one point, so that a new workload is not a sliver at the right edge.
+ * The consumers' means are scaled to the remaining period.
+ */
+function trimStart(usage: Usage): Usage {
+  const { fromMs, stepMs, series, consumers } = usage;
+  const skipped = series.cpusAllocated.findIndex((cpus, i) => cpus + (series.memAllocated[i] ?? 0) > 0) - 1;
+  if (skipped <= 0) return usage;
+  const scale = series.cpusAllocated.length / (series.cpusAllocated.length - skipped);
+  return {
+    ...usage,
+    fromMs: fromMs + skipped * stepMs,
+    series: {
+      cpusUsed: series.cpusUsed.slice(skipped),
+      cpusAllocated: series.cpusAllocated.slice(skipped),
+      memUsed: series.memUsed.slice(skipped),
+      memAllocated: series.memAllocated.slice(skipped),
+    },
+    consumers: consumers.map((each) => ({
+      ...each,
+      cpusUsed: each.cpusUsed * scale,
+      cpusAllocated: each.cpusAllocated * scale,
+      memUsed: each.memUsed * scale,
+      memAllocated: each.memAllocated * scale,
+    })),
+  };
 }

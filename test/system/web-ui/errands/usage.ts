@@ -18,7 +18,7 @@ async function waitForSample(site: ErrandSite, service: string): Promise<void> {
   const path = `/tepui/v1/usage?service=${service}&window=1m`;
   for (let attempt = 0; attempt < 60; attempt++, await sleep(500)) {
     const usage: Usage = JSON.parse(await curlWithCertificate(site, site.servers[0]?.address ?? "", path));
-    if (usage.series.cpusUsed.some((cpus) => cpus > 0.02)) return;
+    if (usage.series.cpusUsed.some((cpus) => cpus > 0.005)) return;
   }
   assert.fail(`${service} has no sample with CPU usage`);
 }
@@ -54,14 +54,14 @@ async function findTopConsumer(site: ErrandSite): Promise<void> {
   const miner = page.getByRole("table", { name: "Top consumers" }).getByRole("row", { name: /shop\/miner/ });
   await miner.getByRole("cell", { name: MARKUP_USER, exact: true }).waitFor();
   await page.getByText("Show as a table").click();
-  await page.getByRole("table", { name: "Usage over time" }).getByRole("row").nth(60).waitFor();
+  await page.getByRole("table", { name: "Usage over time" }).getByRole("row").nth(2).waitFor();
   await assertAccessible(page);
 
   // The left end of the chart is before the service started.
   await page
     .locator(".u-over")
     .first()
-    .click({ position: { x: 2, y: 20 } });
+    .click({ position: { x: 1, y: 20 } });
   await page.waitForURL(/at=/);
   await miner.waitFor({ state: "detached" });
   await page.goBack();
@@ -87,10 +87,10 @@ export const errands: Errand[] = [
   {
     name: "finds what used the CPU, and who deployed it",
     async run(site) {
-      const env = await site.user(MARKUP_USER, "operator");
+      const env = await site.user(`'${MARKUP_USER}'`, "operator");
       const run = (script: string) => site.workstation.run(script, { env });
       await run(
-        "tepui service run /shop/miner --image busybox --cpus 0.1 --mem 32 --network cluster -- 'timeout 1 yes > /dev/null; exec sleep 9999'",
+        "tepui service run /shop/miner --image busybox --cpus 0.5 --mem 32 --network cluster -- 'timeout 2 yes > /dev/null; exec sleep 9999'",
       );
       try {
         await waitForSample(site, "shop/miner");

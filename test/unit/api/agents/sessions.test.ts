@@ -36,6 +36,8 @@ describe("an agent", () => {
       agentId: `${CLUSTER}-S0`,
       silenceMsMax: 20_000,
       statusesMax: 100,
+      takesImages: true,
+      takesUsage: true,
     });
     const [known] = master.state().agents.values();
     expect(known?.spec).toMatchObject({

@@ -73,6 +73,7 @@ describe("a secured master", () => {
       "/tepui/v1/committed",
       "/tepui/v1/disk-pressure",
       "/ui",
+      "/tepui/v1/forwarded-usage",
       "/tepui/v1/sign-in",
       "/tepui/v1/authority",
     ]);
