@@ -1,10 +1,10 @@
 // The Compare page: what differs between an earlier point in time and the selected one.
 import type { ReactNode } from "react";
-import { stringify } from "yaml";
 import { useHistoryQuery, useView } from "../api/history.ts";
 import { Diff } from "../components/diff.tsx";
 import { Chip } from "../components/list-header.tsx";
 import { ErrorMessage, Loading } from "../components/status.tsx";
+import { toYaml } from "../editor/to-yaml.ts";
 import { formatDateTime, formatNumber } from "../format.ts";
 import { navigateTo, useUiLocation } from "../navigation.ts";
 import { SubjectLink } from "./subject-link.tsx";
@@ -157,7 +157,7 @@ function ChangeLabel({ before, after }: Pick<Change<unknown>, "before" | "after"
 }
 
 function definitionChange({ subject, before, after, fields }: DefinitionChange) {
-  const [old, next] = [before, after].map((each) => (each === null ? "" : stringify(each, { lineWidth: 0 })));
+  const [old, next] = [before, after].map((each) => (each === null ? "" : toYaml(each)));
   return (
     <details open={fields.length > 0}>
       <summary>
