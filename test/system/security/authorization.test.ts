@@ -283,7 +283,7 @@ test("creating a token without a role prints a warning, and a token signs in to 
     });
     const page = await context.newPage();
     await page.goto(`${master}/ui/services`);
-    await page.getByRole("link", { name: "shop/web" }).waitFor();
+    await page.getByRole("link", { name: "shop/web", exact: true }).waitFor();
     expect(await page.content()).not.toContain(MARKER);
   } finally {
     await browser.close();
