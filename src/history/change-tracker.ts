@@ -13,6 +13,9 @@ type StatePart =
   | "roles"
   | "maintenance"
   | "stores"
+  | "volumes"
+  | "networks"
+  | "images"
   | "marks";
 
 /** The changes that were committed since the previous notification. */
@@ -92,14 +95,14 @@ const PART_BY_EVENT: { readonly [Kind in Event["kind"]]: StatePart | null } = {
   CertificateRevoked: "cluster",
   NetworkRangesSet: null,
   AgentNetworkChanged: null,
-  NetworkCreated: null,
-  NetworkDeleted: null,
+  NetworkCreated: "networks",
+  NetworkDeleted: "networks",
   VirtualAddressAssigned: null,
   BackendsDeclared: null,
   VirtualAddressesRenewed: null,
   VirtualAddressesReleased: null,
   TaskNetworkAttached: null,
-  TaskNetworksChanged: null,
+  TaskNetworksChanged: "networks",
   DemandStated: "frameworks",
   TaskHealthChanged: null,
   PreemptionStarted: "tasks",
@@ -109,15 +112,15 @@ const PART_BY_EVENT: { readonly [Kind in Event["kind"]]: StatePart | null } = {
   PreemptionEnded: "tasks",
   AgentClaimed: null,
   AgentReleased: null,
-  VolumeCreated: null,
-  VolumeMounted: null,
-  VolumeInitialized: null,
-  VolumeAdopted: null,
-  VolumeRemoved: null,
-  ImageAdded: null,
-  ImageTagged: null,
-  ImageUntagged: null,
-  ImageRemoved: null,
+  VolumeCreated: "volumes",
+  VolumeMounted: "volumes",
+  VolumeInitialized: "volumes",
+  VolumeAdopted: "volumes",
+  VolumeRemoved: "volumes",
+  ImageAdded: "images",
+  ImageTagged: "images",
+  ImageUntagged: "images",
+  ImageRemoved: "images",
   ConditionRaised: "cluster",
   ConditionCleared: "cluster",
   WeightsUpdated: "roles",

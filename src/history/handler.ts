@@ -36,6 +36,7 @@ import {
   pendingView,
 } from "./views/pending.ts";
 import { problemsView } from "./views/problems.ts";
+import { POOL_VIEWS } from "./views/pool/lists.ts";
 import { roleRows } from "./views/roles.ts";
 import { searchObjects } from "./views/search.ts";
 import { serviceDetail, serviceRows } from "./views/services.ts";
@@ -100,6 +101,7 @@ const VIEWS: Readonly<
   agents: (state, query) => paginate(agentRows(state), query),
   frameworks: (state, query) => paginate(frameworkRows(state), query),
   tasks: (state, query, _inflate, decoders) => taskList(state, query, decoders),
+  ...POOL_VIEWS,
   roles: (state, query) => paginate(roleRows(state), query),
   offers: (state, query) => paginate(offerRows(state), query),
   services: (state, query, inflate) => paginate(serviceRows(state, inflate), query),

@@ -105,10 +105,10 @@ export class ReadFilter {
     const visible = {
       ...state,
       orders: operatorActions,
-      images: new Map(),
+      images: new Map([...state.images].filter(([owner]) => this.#canViewImages(state, owner))),
       stores: { ...state.stores, all, recent: new Map() },
     };
-    if (this.#canViewAllWorkloads) return visible;
+    if (this.#canViewAllWorkloads) return withOrigin(visible, { state, canViewWork: () => true });
     const frameworks = this.#frameworks(state.frameworks);
     const agents = [...state.agents].map(([id, agent]) => {
       const isReadable = ([frameworkId]: readonly [Framework["id"], unknown]) => frameworks.has(frameworkId);
@@ -242,6 +242,14 @@ export class ReadFilter {
         this.#canView("view_services", { path: name.includes("/") ? `/${name}` : "/" }),
     );
     return new Map(visible.map(([id, volume]) => [id, { ...volume, users: [] }]));
+  }
+
+  /** The images of a namespace and of the services are visible by path, and all others by their owner. */
+  #canViewImages(state: ClusterState, owner: string): boolean {
+    const [namespace] = namespacesOfOwner(owner);
+    return namespace !== undefined || servicesOwnersOf(state).includes(owner)
+      ? this.#canView("view_services", { path: `/${namespace ?? ""}` })
+      : !this.#isMember && this.#canView("view_frameworks", { principal: owner });
   }
 
   #canViewWholeStore({ owner, name }: Pick<Store, "owner" | "name">): boolean {

@@ -115,9 +115,15 @@ export function formatState(state: string): string {
 type Severity = "success" | "warning" | "critical" | "neutral";
 
 const SEVERITIES: readonly (readonly [RegExp, Severity])[] = [
-  [/^(task_)?running$|^connected|^succeeded|^healthy/, "success"],
-  [/finished|killed$|completed|stopped|ending|never run|drained|deactivated/, "neutral"],
-  [/staging|starting|killing|deploying|waiting|scheduled|provisioned|draining|planned|in use/, "warning"],
+  [/^(task_)?running$|^connected|^succeeded|^healthy|^available/, "success"],
+  [
+    /finished|killed$|completed|stopped|ending|never run|drained|deactivated|^created$|^paused$|^exited \(0\)/,
+    "neutral",
+  ],
+  [
+    /staging|starting|killing|deploying|waiting|scheduled|provisioned|draining|planned|in use|^pending$|^notified$|^removing$|^degraded$/,
+    "warning",
+  ],
 ];
 
 export function stateSeverity(state: string): Severity {

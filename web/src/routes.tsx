@@ -20,6 +20,9 @@ import { TaskPage } from "./task/page.tsx";
 const EditorPage = lazy(async () => ({ default: (await import("./editor/page.tsx")).EditorPage }));
 const UsagePage = lazy(async () => ({ default: (await import("./usage/page.tsx")).UsagePage }));
 const HistoryRoutes = lazy(async () => ({ default: (await import("./timeline/routes.tsx")).HistoryRoutes }));
+const PoolRoutes = lazy(async () => ({ default: (await import("./pool/routes.tsx")).PoolRoutes }));
+const POOL_PATH =
+  /^\/ui\/(?:docker|containers|kubernetes|pods|spark|volumes|networks|images|preemptions)(?:\/|$)/;
 
 const decode = decodeURIComponent;
 
@@ -51,6 +54,11 @@ export function Routes() {
       <Route path="/ui/masters" component={MastersPage} />
       <Route path="/ui/agents" component={AgentsPage} />
       <Route path="/ui/agents/:id">{({ id }) => <AgentPage id={decode(id)} />}</Route>
+      <Route path={POOL_PATH}>
+        <Suspense fallback={<Loading error={null} />}>
+          <PoolRoutes />
+        </Suspense>
+      </Route>
       <Route path="/ui/maintenance" component={MaintenancePage} />
       <Route path="/ui/namespaces" component={NamespacesPage} />
       <Route path="/ui/usage">

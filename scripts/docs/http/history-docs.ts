@@ -16,6 +16,7 @@ import {
 
 const AT: Parameters = {
   at: [STRING, "A log index, or a time such as `2026-12-21T03:12:00Z`. Default: now."],
+  namespace: [STRING, "Narrows the response to what the members of this namespace see."],
 };
 const NOW: Parameters = {
   now: [
@@ -35,6 +36,15 @@ const VIEW_DOCS: Readonly<Record<string, OperationDoc>> = {
   "frameworks/{id}": view("Get a framework", "HistoryFramework"),
   tasks: list("List tasks", "HistoryTasks"),
   "tasks/{framework}/{task}": view("Get a task", "HistoryTask"),
+  "docker-projects": list("List Docker Compose projects", "HistoryDockerProjects"),
+  "docker-containers": list("List Docker containers", "HistoryDockerContainers"),
+  "kubernetes-clusters": list("List Kubernetes clusters", "HistoryKubernetesClusters"),
+  "kubernetes-pods": list("List Kubernetes pods", "HistoryKubernetesPods"),
+  "spark-applications": list("List Spark applications", "HistorySparkApplications"),
+  volumes: list("List named volumes", "HistoryVolumes"),
+  networks: list("List networks", "HistoryNetworks"),
+  images: list("List images", "HistoryImages"),
+  preemptions: list("List preempted tasks", "HistoryPreemptions"),
   roles: list("List roles", "HistoryRoles"),
   offers: list("List outstanding offers", "HistoryOffers"),
   services: list("List services", "HistoryServices"),

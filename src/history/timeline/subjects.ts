@@ -5,7 +5,7 @@ import { asId } from "../../kernel/ids.ts";
 import type { ClusterState, Framework, Task } from "../../state/model.ts";
 import { frameworkAclObject } from "../../state/visibility/acl-objects.ts";
 import { findStoreByName } from "../views/store-records.ts";
-import { taskTitle } from "../views/tasks.ts";
+import { launchTitle } from "../views/pool/workloads.ts";
 import type { MarkContent, Subject } from "./model.ts";
 
 export type Owned = Pick<MarkContent, "subject" | "access" | "parent">;
@@ -43,7 +43,7 @@ export function ownerOfTask(state: ClusterState, framework: Framework, task: Tas
     framework.spec.name === DOCKER_FRAMEWORK ? findContainer(state, task.id.split(".")[0] ?? "") : undefined;
   return (
     container ?? {
-      subject: { type: "task", id: task.id, name: taskTitle(framework, task), frameworkId: framework.id },
+      subject: { type: "task", id: task.id, name: launchTitle(framework, task), frameworkId: framework.id },
       parent: ownedFramework(framework).subject,
       access: {
         permission: "view_tasks",

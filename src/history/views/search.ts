@@ -3,12 +3,33 @@
 import type { ClusterState } from "../../state/model.ts";
 import { canViewRole } from "../../state/visibility/hidden-roles.ts";
 import { jobRows } from "./jobs.ts";
+import { containerRows, imageRows, projectRows } from "./pool/docker.ts";
+import { clusterRows, podRows } from "./pool/kubernetes.ts";
+import { networkRows } from "./pool/networks.ts";
+import { preemptionRows } from "./pool/preemptions.ts";
+import { sparkRows } from "./pool/spark.ts";
+import { volumeRows } from "./pool/volumes.ts";
+import { taskTitle } from "./pool/workloads.ts";
 import { serviceRows } from "./services.ts";
 import type { Inflate } from "./store-records.ts";
-import { taskTitle } from "./tasks.ts";
 
 export interface SearchHit {
-  readonly kind: "service" | "job" | "framework" | "agent" | "role" | "task";
+  readonly kind:
+    | "service"
+    | "job"
+    | "framework"
+    | "agent"
+    | "role"
+    | "task"
+    | "project"
+    | "container"
+    | "kubernetes"
+    | "pod"
+    | "spark"
+    | "volume"
+    | "network"
+    | "image"
+    | "preemption";
   readonly id: string;
   readonly name: string;
   readonly state: string | null;
@@ -22,8 +43,23 @@ const HITS_PER_KIND_MAX = 5;
 export function searchObjects(state: ClusterState, text: string, inflate: Inflate): readonly SearchHit[] {
   const term = text.trim().toLowerCase();
   if (term === "") return [];
-  const kinds = [services, jobs, frameworks, agents, roles, tasks];
-  return kinds.flatMap((all) => bestMatches(all(state, inflate), term));
+  const kinds = [
+    hits("service", serviceRows(state, inflate)),
+    hits("job", jobRows(state, inflate)),
+    hits("project", projectRows(state, inflate)),
+    hits("container", containerRows(state, inflate)),
+    hits("kubernetes", clusterRows(state)),
+    hits("pod", podRows(state, inflate)),
+    hits("spark", sparkRows(state)),
+    hits(
+      "volume",
+      volumeRows(state, inflate).map((row) => ({ ...row, id: row.name })),
+    ),
+    hits("network", networkRows(state, inflate)),
+    hits("image", imageRows(state, inflate)),
+    ...[frameworks(state), agents(state), roles(state), tasks(state, inflate), preemptions(state, inflate)],
+  ];
+  return kinds.flatMap((all) => bestMatches(all, term));
 }
 
 /** Prefix matches come before other substring matches. */
@@ -40,14 +76,22 @@ function bestMatches(all: Iterable<SearchHit>, term: string): readonly SearchHit
   return [...prefixMatches, ...otherMatches].slice(0, HITS_PER_KIND_MAX);
 }
 
-function* services(state: ClusterState, inflate: Inflate): Generator<SearchHit> {
-  for (const row of serviceRows(state, inflate))
-    yield { kind: "service", id: row.id, name: row.id, state: row.state };
+/** A row has an id, a name or both. */
+function* hits(
+  kind: SearchHit["kind"],
+  rows: Iterable<{ readonly id?: string; readonly name?: string; readonly state?: string }>,
+): Generator<SearchHit> {
+  for (const { id, name, state = null } of rows)
+    yield { kind, id: id ?? name ?? "", name: name ?? id ?? "", state };
 }
 
-function* jobs(state: ClusterState, inflate: Inflate): Generator<SearchHit> {
-  for (const row of jobRows(state, inflate))
-    yield { kind: "job", id: row.id, name: row.id, state: row.state };
+/** One hit for each workload that lost or took resources. */
+function preemptions(state: ClusterState, inflate: Inflate): Iterable<SearchHit> {
+  const names = [...preemptionRows(state, inflate)].flatMap(({ name, preemptedFor }) => [name, preemptedFor]);
+  return hits(
+    "preemption",
+    [...new Set(names)].flatMap((name) => (name === null ? [] : { name })),
+  );
 }
 
 function* frameworks({ frameworks: all, completedFrameworks }: ClusterState): Generator<SearchHit> {
@@ -65,11 +109,17 @@ function* roles(state: ClusterState): Generator<SearchHit> {
     if (canViewRole(state, name)) yield { kind: "role", id: name, name, state: null };
 }
 
-function* tasks(state: ClusterState): Generator<SearchHit> {
+function* tasks(state: ClusterState, inflate: Inflate): Generator<SearchHit> {
   for (const framework of [...state.frameworks.values(), ...state.completedFrameworks.values()]) {
     const { id: frameworkId } = framework;
     for (const list of [framework.tasks.values(), framework.completedTasks.toReversed()])
       for (const task of list)
-        yield { kind: "task", id: task.id, name: taskTitle(framework, task), state: task.state, frameworkId };
+        yield {
+          kind: "task",
+          id: task.id,
+          name: taskTitle({ state, framework, task, inflate }),
+          state: task.state,
+          frameworkId,
+        };
   }
 }

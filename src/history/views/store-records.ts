@@ -18,7 +18,7 @@ const REQUIRED_FIELDS: Readonly<Record<string, readonly string[]>> = {
   deployment: ["steps"],
   job: ["dependencies", "schedules", "run"],
   run: ["jobId", "work", "cause"],
-  "container-state": ["namespace", "name", "status", "error"],
+  "container-state": ["namespace", "name", "status", "error", "runs", "ports"],
   task: ["attempt", "state"],
 };
 /** Caches parsed values. Store entries are immutable. */

@@ -1,21 +1,17 @@
 // The task list and details views, covering active, unreachable and recently completed tasks.
-import { isKubernetes } from "../../state/lookups.ts";
-import type { ClusterState, Framework, Task } from "../../state/model.ts";
+import type { ClusterState } from "../../state/model.ts";
+import { namespaceOfTask } from "../../state/network/task-namespace.ts";
 import { amountsOf } from "./amounts.ts";
 import { type Cell, type ListQuery, paginateItems } from "./paginate.ts";
+import { networksOf } from "./pool/networks.ts";
+import { allTasks, type TaskContext, taskTitle, workloadOfTask } from "./pool/workloads.ts";
 import { type Decoders, outcomeOf, ownerOf } from "./task-status/outcome.ts";
-
-/** A task with the context that its row needs. */
-interface TaskContext {
-  readonly state: ClusterState;
-  readonly framework: Framework;
-  readonly task: Task;
-}
 
 /** One getter per field, because filtering and sorting a long list reads only a few fields. */
 const TEXT_FIELDS = {
   id: ({ task }) => task.id,
-  title: ({ framework, task }) => taskTitle(framework, task),
+  title: taskTitle,
+  workload: (context) => workloadOfTask(context).name,
   state: ({ task }) => task.state,
   frameworkId: ({ framework }) => framework.id,
   framework: ({ framework }) => framework.spec.name,
@@ -26,32 +22,26 @@ const TEXT_FIELDS = {
 } satisfies Readonly<Record<string, (context: TaskContext) => string | null>>;
 const FIELDS = {
   ...TEXT_FIELDS,
+  workloadKind: (context) => workloadOfTask(context).kind,
+  workloadId: (context) => workloadOfTask(context).id,
+  namespace: ({ state, framework, task }) => namespaceOfTask(state, framework.spec.name, task) ?? null,
   cpus: ({ task }) => amountsOf(task.resources).cpus,
   mem: ({ task }) => amountsOf(task.resources).mem,
   launchedAt: ({ task }) => task.launchedAt,
   changedAt: ({ task }) => (task.unacknowledged ?? task.statuses.at(-1))?.at ?? task.launchedAt,
 } satisfies Readonly<Record<string, (context: TaskContext) => Cell>>;
 
-/** A Kubernetes task's id is generated, while its name is the pod's, as in `default/web-0`. */
-export function taskTitle(framework: Framework, { id, wire }: Task): string {
-  // The TaskInfo of a custom executor's task is stored as an object.
-  return typeof wire !== "string" && isKubernetes(framework.spec.name) ? String(wire.name) : id;
-}
-
 export function taskList(state: ClusterState, query: ListQuery, decoders: Decoders) {
   const fields: Readonly<Record<string, (context: TaskContext) => Cell>> = FIELDS;
   const cell = (context: TaskContext, field: string) =>
     Object.hasOwn(fields, field) ? fields[field]?.(context) : undefined;
+  // A task can be on several networks, so this filter is not a field.
+  const { network, ...only } = query.only ?? {};
+  const all = allTasks(state, decoders.inflate);
+  const tasks =
+    network === undefined ? all : [...all].filter(({ task }) => networksOf(task).includes(network));
   const cells = (context: TaskContext) => Object.values(TEXT_FIELDS).map((read) => read(context));
-  return paginateItems(allTasks(state), query, { cell, cells, row: (context) => taskRow(context, decoders) });
-}
-
-function* allTasks(state: ClusterState): Generator<TaskContext> {
-  for (const framework of [...state.frameworks.values(), ...state.completedFrameworks.values()]) {
-    for (const task of framework.tasks.values()) yield { state, framework, task };
-    for (const task of framework.unreachableTasks.values()) yield { state, framework, task };
-    for (const task of framework.completedTasks) yield { state, framework, task };
-  }
+  return paginateItems(tasks, { ...query, only }, { cell, cells, row: (context) => taskRow(context, decoders) });
 }
 
 function taskRow(context: TaskContext, decoders: Decoders) {
@@ -74,7 +64,7 @@ export function taskDetail(state: ClusterState, frameworkId: string, taskId: str
     if (task === undefined) continue;
     const statuses = [...task.statuses, ...(task.unacknowledged === null ? [] : [task.unacknowledged])];
     const history = statuses.map((status) => ({ state: status.state, at: status.at }));
-    return { ...taskRow({ state, framework, task }, decoders), history };
+    return { ...taskRow({ state, framework, task, inflate: decoders.inflate }, decoders), history };
   }
   return null;
 }

@@ -22,7 +22,7 @@ function reasonText(reason: Reason): string {
   return `whose role was ${amountText(reason.resource, reason.millis)} below its guarantee`;
 }
 
-function amountText(resource: string, millis: number): string {
+export function amountText(resource: string, millis: number): string {
   const [amount, plural] = [formatMillis(millis), millis === 1_000 ? "" : "s"];
   if (resource === "cpus") return `${amount} CPU${plural}`;
   if (resource === "gpus") return `${amount} GPU${plural}`;

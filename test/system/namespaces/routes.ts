@@ -126,6 +126,7 @@ export function masterPaths(work: Work): Probes {
         "/compare?from=1",
         "/timeline?search=hus",
         "/events?search=hus",
+        ...["tasks", "roles", "services", "volumes"].map((view) => `/${view}?namespace=${MARKER}`),
         "/roles?at=2999-01-01T00:00:00Z",
       ],
     },

@@ -129,6 +129,15 @@ const DEPENDENCIES: Readonly<Record<string, readonly string[]>> = {
   namespaces: ["cluster"],
   masters: ["cluster"],
   problems: ["cluster", "agents", "frameworks", "stores"],
+  "docker-projects": ["stores", "tasks"],
+  "docker-containers": ["stores", "tasks"],
+  "kubernetes-clusters": ["frameworks", "tasks"],
+  "kubernetes-pods": ["frameworks", "tasks"],
+  "spark-applications": ["frameworks", "tasks"],
+  volumes: ["volumes", "tasks", "agents"],
+  networks: ["networks", "tasks"],
+  images: ["images", "stores"],
+  preemptions: ["tasks"],
 };
 const ALL_BUT_OFFERS = ["cluster", "agents", "frameworks", "tasks", "roles", "maintenance", "stores"];
 

@@ -124,7 +124,7 @@ function Filters({ title, total, states, action, view: { search, filters, change
     >
       {Object.entries(filters).map(([field, value]) => (
         <Chip key={field} removeLabel="remove filter" onClick={() => change({ [field]: "" })}>
-          {field}: {formatState(value)}
+          {field}: {field === "state" ? formatState(value) : value}
         </Chip>
       ))}
       {filters.state === undefined &&

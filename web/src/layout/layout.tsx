@@ -10,7 +10,7 @@ import { useTimeZone } from "../time-zone.ts";
 import { ConnectionBanner } from "./connection-banner.tsx";
 import { ErrorBoundary } from "./error-boundary.tsx";
 import { NamespaceSwitcher } from "./namespace-switcher.tsx";
-import { MODIFIER_KEY, NAV_GROUPS } from "./nav-items.ts";
+import { findNavItem, MODIFIER_KEY, NAV_GROUPS } from "./nav-items.ts";
 import { openSearch, Search } from "./search.tsx";
 import { TimeSlider } from "./time-slider.tsx";
 
@@ -20,6 +20,7 @@ export function Layout({ children }: { readonly children: ReactNode }) {
   const [menuPage, setMenuPage] = useState<string | null>(null);
   if (menuPage !== null && menuPage !== page) setMenuPage(null);
   const isOpen = menuPage === page;
+  const currentItem = findNavItem(page);
   const isOutdated = useIsOutdated();
   // Rerenders the layout when the time zone changes.
   useTimeZone();
@@ -61,7 +62,7 @@ export function Layout({ children }: { readonly children: ReactNode }) {
               )}
               {items.map((item) => (
                 <li key={item.page}>
-                  <Link page={item.page} isCurrent={page.split("/")[0] === item.page}>
+                  <Link page={item.page} isCurrent={item === currentItem}>
                     <Icon name={item.icon} />
                     {item.title}
                     {item.page === "why" && <PendingBadge />}
@@ -76,12 +77,29 @@ export function Layout({ children }: { readonly children: ReactNode }) {
       <div className="content">
         <ConnectionBanner />
         <main id="main" tabIndex={-1} aria-busy={isOutdated}>
+          <SectionTabs />
           <ErrorBoundary key={page}>{children}</ErrorBoundary>
         </main>
         <TimeSlider />
       </div>
       <Search />
     </>
+  );
+}
+
+/** The related pages that share an item of the sidebar. */
+function SectionTabs() {
+  const { page } = useUiLocation();
+  const { title, tabs = [] } = findNavItem(page) ?? {};
+  if (!tabs.some((tab) => tab.page === page)) return null;
+  return (
+    <nav className="tabs section-tabs" aria-label={`${title} pages`}>
+      {tabs.map((tab) => (
+        <Link key={tab.page} page={tab.page} isCurrent={tab.page === page}>
+          {tab.title}
+        </Link>
+      ))}
+    </nav>
   );
 }
 

@@ -4,15 +4,8 @@ import { useHistoryQuery } from "../api/history.ts";
 import { Icon, type IconName } from "../components/icons.tsx";
 import { StateLabel } from "../components/status.tsx";
 import { navigateTo, useUiLocation } from "../navigation.ts";
+import { locationOf, OBJECT_KINDS, type ObjectRef } from "../pool/object-kinds.ts";
 import { MODIFIER_KEY, NAV_GROUPS } from "./nav-items.ts";
-
-interface SearchHit {
-  readonly kind: "service" | "job" | "framework" | "agent" | "role" | "task";
-  readonly id: string;
-  readonly name: string;
-  readonly state: string | null;
-  readonly frameworkId?: string;
-}
 
 interface SearchResult {
   readonly key: string;
@@ -24,10 +17,10 @@ interface SearchResult {
   readonly query?: Readonly<Record<string, string>>;
 }
 
-const PAGE_RESULTS: readonly SearchResult[] = NAV_GROUPS.flatMap(([, items]) =>
-  items.map(({ page, title, icon }) => ({
-    key: `page ${page}`,
-    icon,
+const PAGE_RESULTS: readonly SearchResult[] = NAV_GROUPS.flatMap(([, items]) => items).flatMap((item) =>
+  [item, ...(item.tabs ?? []).filter(({ title }) => !title.startsWith("All "))].map(({ page, title }) => ({
+    key: `page ${title}`,
+    icon: item.icon,
     title,
     kind: "page",
     state: null,
@@ -35,14 +28,14 @@ const PAGE_RESULTS: readonly SearchResult[] = NAV_GROUPS.flatMap(([, items]) =>
   })),
 );
 
-function toResult({ kind, id, name, state, frameworkId }: SearchHit): SearchResult {
-  const section = `${kind}s` as IconName;
-  const encodedId = encodeURIComponent(id);
-  const common = { key: `${kind} ${frameworkId ?? ""} ${id}`, icon: section, title: name, kind, state };
-  if (kind === "role") return { ...common, page: "roles", query: { search: id } };
-  if (kind === "task")
-    return { ...common, page: `tasks/${encodeURIComponent(frameworkId ?? "")}/${encodedId}` };
-  return { ...common, page: `${section}/${encodedId}` };
+interface SearchHit extends ObjectRef {
+  readonly state: string | null;
+}
+
+function toResult(hit: SearchHit): SearchResult {
+  const { kind, id, name, state, frameworkId = "" } = hit;
+  const { icon, label } = OBJECT_KINDS[kind];
+  return { key: `${kind} ${frameworkId} ${id}`, icon, title: name, kind: label, state, ...locationOf(hit) };
 }
 
 const OPEN_EVENT = "tepui-search";
@@ -139,8 +132,8 @@ function SearchForm({ onDone }: { readonly onDone: () => void }) {
         aria-expanded={results.length > 0}
         aria-controls="search-results"
         aria-activedescendant={current === undefined ? undefined : optionId(current)}
-        aria-label="Search for services, jobs, tasks, agents, frameworks, roles and pages"
-        placeholder="Search services, tasks, agents, pages…"
+        aria-label="Search for workloads, tasks, agents, volumes, networks, images and pages"
+        placeholder="Search services, containers, pods, agents…"
         value={text}
         onChange={(event) => {
           setText(event.target.value);

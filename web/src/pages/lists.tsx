@@ -6,10 +6,12 @@ import { Meter } from "../components/meter.tsx";
 import { StateLabel } from "../components/status.tsx";
 import { type Column, Table } from "../components/table.tsx";
 import { formatCount, formatDateTime, formatMemory, formatNumber, formatTime } from "../format.ts";
-import { OwnerLink, type TaskOutcome, TaskState, taskName } from "../task/task-state.tsx";
+import { NAMESPACE_COLUMN, WorkloadLink } from "../pool/links.tsx";
+import type { ObjectRef } from "../pool/object-kinds.ts";
+import { type TaskOutcome, TaskState, taskName } from "../task/task-state.tsx";
 import type { PendingView } from "./pending.tsx";
 
-const CPU_COLUMN: Column<{ readonly cpus: number }> = {
+export const CPU_COLUMN: Column<{ readonly cpus: number }> = {
   field: "cpus",
   title: "CPUs",
   isNumber: true,
@@ -17,7 +19,7 @@ const CPU_COLUMN: Column<{ readonly cpus: number }> = {
   isOptional: true,
   render: ({ cpus }) => formatNumber(cpus),
 };
-const MEMORY_COLUMN: Column<{ readonly mem: number }> = {
+export const MEMORY_COLUMN: Column<{ readonly mem: number }> = {
   field: "mem",
   title: "Memory",
   isNumber: true,
@@ -35,6 +37,10 @@ interface TaskRow extends TaskOutcome {
   readonly agentId: string;
   readonly agent: string | null;
   readonly role: string;
+  readonly workload: string;
+  readonly workloadKind: ObjectRef["kind"];
+  readonly workloadId: string;
+  readonly namespace: string | null;
   readonly cpus: number;
   readonly mem: number;
   readonly launchedAt: number;
@@ -53,17 +59,15 @@ const TASK_COLUMNS: readonly Column<TaskRow>[] = [
   },
   { field: "state", title: "State", width: 1.8, render: (task) => <TaskState task={task} /> },
   {
-    field: "owner",
-    title: "Owner",
-    width: 1.3,
+    field: "workload",
+    title: "Workload",
+    width: 1.5,
     isOptional: true,
-    render: ({ owner, framework, frameworkId }) =>
-      owner === null ? (
-        <Link page={`frameworks/${encodeURIComponent(frameworkId)}`}>{framework}</Link>
-      ) : (
-        <OwnerLink owner={owner} />
-      ),
+    render: ({ workload, workloadKind, workloadId }) => (
+      <WorkloadLink workload={{ kind: workloadKind, id: workloadId, name: workload }} />
+    ),
   },
+  NAMESPACE_COLUMN,
   {
     field: "agent",
     title: "Agent",

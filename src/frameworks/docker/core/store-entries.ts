@@ -5,8 +5,8 @@ import type { Leftover, Tracked } from "./model.ts";
 export type Entry = readonly [key: string, value: unknown, isSecret?: boolean];
 
 export const FRAMEWORK_KEY = "framework";
-const DEFINITION_PREFIX = "container/";
-const STATE_PREFIX = "container-state/";
+export const DEFINITION_PREFIX = "container/";
+export const STATE_PREFIX = "container-state/";
 const LEFTOVER_PREFIX = "removed-container/";
 
 export interface Stored {

@@ -3,10 +3,7 @@ import { normalizeReference, parseReference } from "../../../contract/container-
 import { errorMessage } from "../../../kernel/errors.ts";
 import { EngineError } from "../http/errors.ts";
 
-/** `docker.io/library/busybox:latest` becomes `busybox:latest`. */
-export function familiarName(name: string): string {
-  return name.replace(/^docker\.io\/(?:library\/(?=[^/]+$))?/, "");
-}
+export { familiarName, shortId } from "../../../kernel/images/short-names.ts";
 
 /** Adds the default registry and tag. Throws 400 if the name is invalid. */
 export function qualifiedName(name: string): string {
@@ -38,8 +35,4 @@ export function joinName(repository: string, tag: string | undefined): string {
 
 export function repositoryOf(name: string): string {
   return name.replace(/@.*/, "").replace(/:[^:/]*$/, "");
-}
-
-export function shortId(id: string): string {
-  return id.replace(/^sha256:/, "").slice(0, 12);
 }

@@ -94,7 +94,7 @@ public class MesosSchedulerDriver extends SessionDriver implements SchedulerDriv
     Masters masters = Masters.read(master);
     String principal = credential == null ? null : credential.getPrincipal();
     Access access = Access.toMasters(masters, principal, credential == null ? null : credential.getSecret());
-    config = new FrameworkConfig(framework, suppressedRoles);
+    config = new FrameworkConfig(SparkDrivers.labeled(framework, scheduler.getClass().getName()), suppressedRoles);
     isImplicit = implicitAcknowledgements;
     session = new SchedulerSession(this, scheduler, config, masters, access, implicitAcknowledgements);
   }

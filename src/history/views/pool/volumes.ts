@@ -1,0 +1,30 @@
+// The list of named volumes, with the tasks that mount them.
+import { prefixOf } from "../../../kernel/namespaced-names.ts";
+import type { ClusterState } from "../../../state/model.ts";
+import { liveUsers, volumeStatus } from "../../../state/named-volumes/model.ts";
+import { unfilteredState } from "../../../state/visibility/unfiltered.ts";
+import type { Inflate } from "../store-records.ts";
+import { namespaceOf, taskLink, workloadOfTask } from "./workloads.ts";
+
+export function volumeRows(state: ClusterState, inflate: Inflate) {
+  return [...state.namedVolumes.values()].map((volume) => {
+    const { id, name, agentId, hostname, sizeMb, createdAt } = volume;
+    const status = volumeStatus(state, volume);
+    // The read filter removes a volume's users, so each is looked up among the visible tasks.
+    const all = liveUsers(state, unfilteredState(state).namedVolumes.get(id) ?? volume);
+    const users = all.flatMap(({ frameworkId, taskId }) => {
+      const framework = state.frameworks.get(frameworkId);
+      const task = framework?.tasks.get(taskId) ?? framework?.unreachableTasks.get(taskId);
+      if (framework === undefined || task === undefined) return [];
+      const context = { state, framework, task, inflate };
+      return { task: taskLink(context), workload: workloadOfTask(context) };
+    });
+    return {
+      ...{ id, name, agentId, agent: hostname, sizeMb, createdAt, users },
+      namespace: namespaceOf(state, prefixOf(name)),
+      state: status.status,
+      reason: status.status === "available" ? null : status.reason,
+      tasks: users.length,
+    };
+  });
+}

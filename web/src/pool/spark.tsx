@@ -1,0 +1,68 @@
+// The list of Spark applications.
+import { type Column, Table } from "../components/table.tsx";
+import { CPU_COLUMN, MEMORY_COLUMN } from "../pages/lists.tsx";
+import { countColumn, NAMESPACE_COLUMN, NONE, ObjectLink, STATE_COLUMN, timeColumn } from "./links.tsx";
+
+interface Application {
+  readonly id: string;
+  readonly name: string;
+  readonly namespace: string | null;
+  readonly state: string;
+  readonly user: string;
+  readonly executors: number;
+  readonly failed: number;
+  readonly cpus: number;
+  readonly mem: number;
+  readonly registeredAt: number;
+  readonly page: string | null;
+}
+
+const COLUMNS: readonly Column<Application>[] = [
+  {
+    field: "name",
+    title: "Application",
+    width: 1.8,
+    render: ({ id, name }) => <ObjectLink to={{ kind: "spark", id, name }} />,
+  },
+  STATE_COLUMN,
+  NAMESPACE_COLUMN,
+  { field: "user", title: "User", width: 0.7, isOptional: true, render: ({ user }) => user },
+  countColumn("executors", "Executors"),
+  { ...countColumn("failed", "Failed"), width: 0.6 },
+  CPU_COLUMN,
+  MEMORY_COLUMN,
+  timeColumn("registeredAt", "Started"),
+  {
+    field: "page",
+    title: "Web UI",
+    width: 0.8,
+    // The application supplies this URL, so other schemes, such as `javascript:`, are not linked.
+    render: ({ page }) =>
+      page !== null && /^https?:\/\//.test(page) ? (
+        <a href={page} rel="noreferrer">
+          Spark UI
+        </a>
+      ) : (
+        NONE
+      ),
+  },
+];
+
+export function SparkPage() {
+  return (
+    <Table
+      path="spark-applications"
+      title="Spark applications"
+      columns={COLUMNS}
+      rowKey={({ id }) => id}
+      sort="registeredAt"
+      isDescending
+      states={["running", "waiting", "completed"]}
+      emptyMessage={
+        <>
+          No applications. Run <code>tepui spark setup</code>, and then <code>spark-submit</code>.
+        </>
+      }
+    />
+  );
+}
