@@ -35,8 +35,8 @@ import {
   formatResourceRequest,
   pendingView,
 } from "./views/pending.ts";
-import { problemsView } from "./views/problems.ts";
 import { POOL_VIEWS } from "./views/pool/lists.ts";
+import { problemsView } from "./views/problems.ts";
 import { roleRows } from "./views/roles.ts";
 import { searchObjects } from "./views/search.ts";
 import { serviceDetail, serviceRows } from "./views/services.ts";

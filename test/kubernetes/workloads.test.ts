@@ -1,8 +1,11 @@
 // Runs common workloads on one Kubernetes cluster, from `tepui kubernetes create` to `delete`, as a developer of a namespace.
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { assertDefined } from "../../src/kernel/assert.ts";
 import type { Machine } from "../machines/machine.ts";
+import { launcherScript } from "../machines/site.ts";
+import { accessibilityViolations, CHROMIUM, launchBrowser } from "../support/browser.ts";
 import { eventually } from "../support/cluster.ts";
 import { testAdmission } from "./admission-cases.ts";
 import { CREATE, HOST_STATE, type KubernetesSite, startKubernetesSite } from "./cluster.ts";
@@ -137,10 +140,27 @@ test("each running pod has a task of its name, also in a DaemonSet or with nodeN
     expect(await podTasks()).toEqual(running.map(({ metadata }) => `default/${metadata.name}`).sort());
     return true;
   });
-  const view = `https://${site.servers[0]?.address}:5050/tepui/v1/history/tasks?search=pinned`;
-  await until("the web UI's task list", async () =>
-    (await run(`${CURL} '${view}'`)).includes('"title":"default/pinned"'),
-  );
+});
+
+test("the web UI shows a cluster's pods two clicks from the overview", async () => {
+  const launcher = join(site.directory, "chromium");
+  await writeFile(launcher, launcherScript([...site.workstation.inside(), CHROMIUM]), { mode: 0o755 });
+  const browser = await launchBrowser(launcher);
+  onTestFinished(() => browser.close());
+  const httpCredentials = { username: "kim", password: site.developer.TEPUI_TOKEN ?? "" };
+  const page = await browser.newPage({ httpCredentials, ignoreHTTPSErrors: true });
+  page.setDefaultTimeout(TIMEOUT_MS / 2);
+  const link = (name: string) => page.getByRole("link", { name, exact: true });
+  await page.goto(`https://${site.servers[0]?.address}:5050/ui/`);
+  await link("Kubernetes").click();
+  await page.getByRole("heading", { name: "Kubernetes clusters" }).waitFor();
+  await link("dev").click();
+  const hostname = await run("kubectl get pod pinned -o jsonpath={.spec.nodeName}");
+  const pod = page.getByRole("row").filter({ has: link("default/pinned") });
+  await pod.filter({ hasText: "running" }).getByRole("link", { name: hostname }).waitFor();
+  expect(await accessibilityViolations(page)).toEqual([]);
+  await link("default/pinned").click();
+  await page.getByText("Task of the Kubernetes cluster dev in the namespace platform").waitFor();
 });
 
 test("a pod that fits nowhere says why, and runs when there is room", async () => {

@@ -4,8 +4,8 @@ import { DOCKER_FRAMEWORK, pathInId, taskAclObject, workloadsOf } from "../../ac
 import { asId } from "../../kernel/ids.ts";
 import type { ClusterState, Framework, Task } from "../../state/model.ts";
 import { frameworkAclObject } from "../../state/visibility/acl-objects.ts";
-import { findStoreByName } from "../views/store-records.ts";
 import { launchTitle } from "../views/pool/workloads.ts";
+import { findStoreByName } from "../views/store-records.ts";
 import type { MarkContent, Subject } from "./model.ts";
 
 export type Owned = Pick<MarkContent, "subject" | "access" | "parent">;

@@ -41,7 +41,11 @@ export function taskList(state: ClusterState, query: ListQuery, decoders: Decode
   const tasks =
     network === undefined ? all : [...all].filter(({ task }) => networksOf(task).includes(network));
   const cells = (context: TaskContext) => Object.values(TEXT_FIELDS).map((read) => read(context));
-  return paginateItems(tasks, { ...query, only }, { cell, cells, row: (context) => taskRow(context, decoders) });
+  return paginateItems(
+    tasks,
+    { ...query, only },
+    { cell, cells, row: (context) => taskRow(context, decoders) },
+  );
 }
 
 function taskRow(context: TaskContext, decoders: Decoders) {

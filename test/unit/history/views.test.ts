@@ -15,11 +15,13 @@ import { paginate } from "../../../src/history/views/paginate.ts";
 import { compressors } from "../../../src/host/node/compression.ts";
 import { createNodeDisk } from "../../../src/host/node/disk.ts";
 import { historyQueryHelpers } from "../../../src/host/read-replica/query-helpers.ts";
+import { toEncodedMessage } from "../../../src/kernel/encoded-message.ts";
 import { asId, asTerm } from "../../../src/kernel/ids.ts";
 import { encodeEntry } from "../../../src/state/codec.ts";
 import { FORMAT_VERSION } from "../../../src/state/format.ts";
 import { createClusterState } from "../../../src/state/snapshot.ts";
 import { Cluster, scalars, taskSpec } from "../state/support/cluster.ts";
+import { demand } from "../state/support/preempting-cluster.ts";
 
 /** Dedicated to the segment cache, which removes files that it does not recognize. */
 let dir: string;
@@ -58,6 +60,58 @@ function putRecords(cluster: Cluster, name: string, values: Readonly<Record<stri
     deleted: [],
   });
 }
+
+test("names Kubernetes clusters, their pods and their tasks", async () => {
+  const cluster = new Cluster();
+  cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
+  const agentId = cluster.agent(scalars({ cpus: 4, mem: 4096 }));
+  const frameworkId = cluster.subscribe({ name: "kubernetes-lab" });
+  const names = { "control-plane.1": "control-plane", "node.1": "node", "pod.a.1": "default/web-0" };
+  const tasks = Object.entries(names).map(([id, name]) => taskSpec(id, agentId, { wire: { name } }));
+  cluster.accept([cluster.offer()], tasks);
+  for (const id of Object.keys(names)) cluster.status(frameworkId, id, "TASK_RUNNING");
+  const demands = ["default/big", "node for default/big"].map((name) => demand("dev", 9, { name }));
+  cluster.do({ kind: "request", frameworkId, demands, budgets: [], protectsOtherTasks: false });
+  const { request } = await followCluster(cluster);
+  expect(await request("kubernetes-clusters")).toMatchObject({
+    rows: [{ name: "lab", state: "running", controlPlane: 1, nodes: 1, pods: 1, pending: 1 }],
+  });
+  expect(await request("kubernetes-pods", { sort: "name" })).toMatchObject({
+    rows: [
+      { name: "default/big", state: "pending", task: null, cpus: 9 },
+      { name: "default/web-0", cluster: "lab", state: "TASK_RUNNING", task: { id: "pod.a.1" }, agentId },
+    ],
+  });
+  expect(await request("tasks", { search: "web-0" })).toMatchObject({
+    rows: [{ workload: "lab", workloadKind: "kubernetes" }],
+  });
+  expect(await request("find", { search: "BIG" })).toMatchObject({ found: [{ kind: "pod" }] });
+  expect(await request("kubernetes-pods", { namespace: " Dev " })).toMatchObject({ total: 2 });
+  expect(await request("kubernetes-pods", { namespace: "other" })).toMatchObject({ total: 0 });
+});
+
+test("recognizes a Spark application by its executors or by the driver's label", async () => {
+  const cluster = new Cluster();
+  cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
+  const agentId = cluster.agent(scalars({ cpus: 4, mem: 4096 }));
+  cluster.subscribe({ name: "Pi", wire: { webui_url: "http://driver:4040" } });
+  const command = "spark-class org.apache.spark.executor.CoarseGrainedExecutorBackend --executor-id 0";
+  const wire = toEncodedMessage(Buffer.from(command));
+  cluster.accept([cluster.offer()], [taskSpec("0", agentId, { wire })]);
+  cluster.subscribe({
+    name: "Queued",
+    wire: { labels: { labels: [{ key: "io.tepui.spark-application" }] } },
+  });
+  cluster.subscribe({ name: "spark-like" });
+  const { request } = await followCluster(cluster);
+  expect(await request("spark-applications")).toMatchObject({
+    rows: [
+      { name: "Pi", state: "running", executors: 1, page: "http://driver:4040" },
+      { name: "Queued", state: "waiting", executors: 0, page: null },
+    ],
+  });
+  expect(await request("tasks")).toMatchObject({ rows: [{ title: "Pi executor 0", workloadKind: "spark" }] });
+});
 
 test("reports a request that is larger than any agent", async () => {
   const cluster = new Cluster();

@@ -6,8 +6,7 @@ import { Meter } from "../components/meter.tsx";
 import { StateLabel } from "../components/status.tsx";
 import { type Column, Table } from "../components/table.tsx";
 import { formatCount, formatDateTime, formatMemory, formatNumber, formatTime } from "../format.ts";
-import { NAMESPACE_COLUMN, WorkloadLink } from "../pool/links.tsx";
-import type { ObjectRef } from "../pool/object-kinds.ts";
+import { NAMESPACE_COLUMN, type TaskWorkload, WorkloadLink } from "../pool/links.tsx";
 import { type TaskOutcome, TaskState, taskName } from "../task/task-state.tsx";
 import type { PendingView } from "./pending.tsx";
 
@@ -28,7 +27,7 @@ export const MEMORY_COLUMN: Column<{ readonly mem: number }> = {
   render: ({ mem }) => formatMemory(mem),
 };
 
-interface TaskRow extends TaskOutcome {
+interface TaskRow extends TaskOutcome, TaskWorkload {
   readonly id: string;
   /** The id, or a pod's name. Older masters omit it. */
   readonly title?: string;
@@ -37,10 +36,6 @@ interface TaskRow extends TaskOutcome {
   readonly agentId: string;
   readonly agent: string | null;
   readonly role: string;
-  readonly workload: string;
-  readonly workloadKind: ObjectRef["kind"];
-  readonly workloadId: string;
-  readonly namespace: string | null;
   readonly cpus: number;
   readonly mem: number;
   readonly launchedAt: number;

@@ -51,7 +51,10 @@ const COLUMNS: readonly Column<Preemption>[] = [
         {killAt !== null && <span className="cell-note">runs until {formatTime(killAt)}</span>}
         {victim !== null && (
           <span className="cell-line">
-            <TaskLink task={victim.task} text={victim.task.title === victim.task.id ? shortTaskId(victim.task.id) : victim.task.title} />
+            <TaskLink
+              task={victim.task}
+              text={victim.task.title === victim.task.id ? shortTaskId(victim.task.id) : victim.task.title}
+            />
           </span>
         )}
       </>

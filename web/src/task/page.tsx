@@ -9,15 +9,17 @@ import { PropertyList } from "../components/property-list.tsx";
 import { Loading, StateLabel } from "../components/status.tsx";
 import { formatDateTime, formatMemory, formatResource } from "../format.ts";
 import { useUiLocation } from "../navigation.ts";
+import { ObjectLink, type TaskWorkload } from "../pool/links.tsx";
+import { OBJECT_KINDS } from "../pool/object-kinds.ts";
 import { UsageChart } from "../usage/chart.tsx";
 import { Files } from "./files.tsx";
 import { Logs } from "./logs.tsx";
 import { Shell } from "./shell.tsx";
 import { type TaskLocation, useTaskLocation } from "./task-location.ts";
-import { extraMessage, OwnerLink, type TaskOutcome, taskName } from "./task-state.tsx";
+import { extraMessage, type TaskOutcome, taskName } from "./task-state.tsx";
 import "./task.css";
 
-interface Task extends TaskOutcome {
+interface Task extends TaskOutcome, TaskWorkload {
   readonly id: string;
   readonly title?: string;
   readonly framework: string;
@@ -103,16 +105,16 @@ function TaskDetails({ task, at }: { readonly task: Task; readonly at: string })
   );
 }
 
-/** The task's service or job, and why the task terminated. */
-function Summary({ task: { owner, termination } }: { readonly task: Task }) {
+/** The task's workload, and why the task terminated. */
+function Summary({ task }: { readonly task: Task }) {
+  const { workloadKind: kind, workloadId: id, workload: name, namespace, termination } = task;
   const details = termination === null ? [] : [termination.reason, extraMessage(termination)].filter(Boolean);
   return (
     <>
-      {owner !== null && (
-        <p className="muted task-owner">
-          Task of the {owner.startsWith("/") ? "service" : "job"} <OwnerLink owner={owner} />
-        </p>
-      )}
+      <p className="muted task-owner">
+        Task of the {OBJECT_KINDS[kind].label} <ObjectLink to={{ kind, id, name }} />
+        {namespace !== null && ` in the namespace ${namespace}`}
+      </p>
       {details.length > 0 && (
         <p className={termination?.isFailure ? "notice task-termination" : "muted task-termination"}>
           <strong>{details[0]}</strong> {details[1]}

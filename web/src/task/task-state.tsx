@@ -1,5 +1,4 @@
-// A task's name, its state with its health or the reason for its termination, and the link to its service or job.
-import { Link } from "../components/link.tsx";
+// A task's name, and its state with its health or the reason for its termination.
 import { StateLabel } from "../components/status.tsx";
 
 export interface Termination {
@@ -34,11 +33,6 @@ export function TaskState({ task: { state, isUnhealthy, termination } }: { reado
 /** Returns the status message, or "" if it only repeats the exit code. */
 export function extraMessage({ message, exitCode }: Termination): string {
   return message === `Command exited with status ${exitCode}` ? "" : message;
-}
-
-export function OwnerLink({ owner }: { readonly owner: string }) {
-  const list = owner.startsWith("/") ? "services" : "jobs";
-  return <Link page={`${list}/${encodeURIComponent(owner)}`}>{owner.replace(/^\//, "")}</Link>;
 }
 
 /** Shortens `web.instance-UUID._app.3` to `1a2b3c4d.3`, and `report_RUN.0.1` to the end of the run's ID and `.0.1`. */

@@ -35,7 +35,9 @@ export function* allTasks(state: ClusterState, inflate: Inflate): Generator<Task
 /** A Docker container's task has a generated id, and only the store has the container's current name. */
 export function taskTitle(context: TaskContext): string {
   const { framework, task } = context;
-  return isContainerTask(context) ? (containerOf(context)?.name ?? shortId(task.id)) : launchTitle(framework, task);
+  return isContainerTask(context)
+    ? (containerOf(context)?.name ?? shortId(task.id))
+    : launchTitle(framework, task);
 }
 
 /** Pods and Spark executors have generated ids too. A pod's task has its name, as in `default/web-0`. */
