@@ -1,0 +1,87 @@
+// Docker's services and stacks on a secured cluster. The cases share a running cluster, in which `busybox` is available,
+// and leave nothing behind.
+import { expect, test } from "vitest";
+import { eventually } from "../support/cluster.ts";
+import type { DockerCluster } from "./cluster.ts";
+
+const TIMEOUT_MS = 30_000;
+/** `web` serves what it gets from the secret, the config, the environment and `store`, by two of its names. */
+const STACK = `services:
+  web:
+    image: busybox
+    entrypoint: [sh, -c]
+    command:
+      - until wget -qO /a store && wget -qO /b blog_store; do sleep 0.2; done;
+        mkdir /www; echo $$(cat /run/secrets/key /greeting /a /b) $$VERSION > /www/index.html;
+        echo serving; exec httpd -f -h /www
+    environment: { VERSION: "\${VERSION:-1}" }
+    stop_grace_period: 0s
+    healthcheck: { test: [CMD, wget, -qO, /dev/null, 127.0.0.1], interval: 1s, start_period: 30s }
+    ports: ["9310:80"]
+    secrets: [key]
+    configs: [{ source: greeting, target: /greeting }]
+    networks: [front, back]
+    deploy: { update_config: { order: start-first, monitor: 1ms, failure_action: rollback } }
+  store:
+    image: busybox
+    command: [sh, -c, "echo stored > /data/index.html; exec httpd -f -h /data"]
+    stop_grace_period: 0s
+    volumes: ["data:/data"]
+    networks: [back]
+    deploy: { update_config: { monitor: 1ms } }
+networks: { front: {}, back: {} }
+volumes: { data: {} }
+secrets: { key: { file: key.txt } }
+configs: { greeting: { file: greeting.txt } }`;
+const DEPLOY = "docker stack deploy --detach=false --compose-file stack.yaml";
+const TASKS = "docker stack ps blog --quiet --filter desired-state=running | sort";
+const REPLICAS = "docker service ls --format '{{.Name}} {{.Replicas}}'";
+
+export function swarmCases(current: () => DockerCluster): void {
+  const run = async (script: string) => (await current().client.run(`mkdir -p ~/stack; cd ~/stack\n${script}`)).trim();
+  const page = () => eventually("the published port", () => run("curl -fsS -m 5 $API_HOST:9310"), TIMEOUT_MS);
+  const soon = (script: string) => expect.poll(() => run(script), { timeout: TIMEOUT_MS, interval: 200 });
+
+  test("a stack gets its secrets, configs, names and ports, and deploying it again replaces nothing", async () => {
+    await run(`cat > stack.yaml <<'END'\n${STACK}\nEND\necho sesame > key.txt; echo hello > greeting.txt; ${DEPLOY} blog`);
+    expect(await page()).toBe("sesame hello stored stored 1");
+    expect(await run("docker service logs blog_web")).toMatch(/^blog_web\.1\.\w+@\S+ +\| serving$/m);
+    const tasks = await run(TASKS);
+    expect(await run(`${DEPLOY} blog > /dev/null; ${TASKS}`)).toBe(tasks);
+    for (const object of ["secret rm blog_key", "config rm blog_greeting", "network rm blog_back"])
+      await expect(run(`docker ${object}`)).rejects.toThrow(/in use by .*blog_/);
+  });
+
+  test("an update rolls out and back, and a failed one is rolled back", async () => {
+    await run("docker service update --env-add VERSION=2 blog_web");
+    expect(await page()).toMatch(/ 2$/);
+    await run("docker service rollback blog_web");
+    await soon("curl -sS -m 5 $API_HOST:9310 || true").toMatch(/ 1$/);
+    await run("docker service update --detach --args false blog_web");
+    await soon("docker service inspect --format '{{.UpdateStatus.State}}' blog_web").toBe("rollback_completed");
+    expect(await page()).toMatch(/ 1$/);
+  });
+
+  test("changes through Tepui show in docker, and removing a stack keeps only its volume", async () => {
+    await run("tepui service scale blog/web 0");
+    expect(await run(REPLICAS)).toBe("blog_store 1/1\nblog_web 0/0");
+    await run("tepui service rm blog/web");
+    expect(await run(REPLICAS)).toBe("blog_store 1/1");
+    await run("docker stack rm blog");
+    expect(await run("docker stack ls --format '{{.Name}}'; docker secret ls -q; docker config ls -q")).toBe("");
+    expect(await run("docker run --rm -v blog_data:/data busybox cat /data/index.html")).toBe("stored");
+    await eventually("the volume to be unused", () => run("docker volume rm blog_data"), TIMEOUT_MS);
+  });
+
+  test("what a service cannot have is refused by name and changes nothing", async () => {
+    const create = "docker service create --detach --no-resolve-image --name refused";
+    const refusals = {
+      [`${create} --mode replicated-job busybox`]: "Mode.ReplicatedJob is not supported",
+      [`${create} --env 'SLOT={{.Task.Slot}}' busybox`]: "Env[0] has a template",
+      [`${create} --publish 9311:80 --mount type=bind,source=/etc,target=/host busybox`]: "host-mounts",
+      "docker swarm leave": "docker swarm leave is not supported",
+    };
+    for (const [command, message] of Object.entries(refusals)) await expect(run(command)).rejects.toThrow(message);
+    expect(await run("docker service ls -q")).toBe("");
+  });
+}
