@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe } from "vitest";
 import { accessCases } from "./access-cases.ts";
 import { buildCases } from "./build-cases.ts";
 import { type DockerCluster, startDockerCluster } from "./cluster.ts";
+import { swarmCases } from "./swarm-cases.ts";
 
 let cluster: DockerCluster;
 
@@ -14,3 +15,4 @@ afterAll(() => cluster?.destroy());
 
 describe("access", () => accessCases(() => cluster));
 describe("builds", () => buildCases(() => cluster));
+describe("services and stacks", () => swarmCases(() => cluster));

@@ -38,12 +38,15 @@ const TASKS = "docker stack ps blog --quiet --filter desired-state=running | sor
 const REPLICAS = "docker service ls --format '{{.Name}} {{.Replicas}}'";
 
 export function swarmCases(current: () => DockerCluster): void {
-  const run = async (script: string) => (await current().client.run(`mkdir -p ~/stack; cd ~/stack\n${script}`)).trim();
+  const run = async (script: string) =>
+    (await current().client.run(`mkdir -p ~/stack; cd ~/stack\n${script}`)).trim();
   const page = () => eventually("the published port", () => run("curl -fsS -m 5 $API_HOST:9310"), TIMEOUT_MS);
   const soon = (script: string) => expect.poll(() => run(script), { timeout: TIMEOUT_MS, interval: 200 });
 
   test("a stack gets its secrets, configs, names and ports, and deploying it again replaces nothing", async () => {
-    await run(`cat > stack.yaml <<'END'\n${STACK}\nEND\necho sesame > key.txt; echo hello > greeting.txt; ${DEPLOY} blog`);
+    await run(
+      `cat > stack.yaml <<'END'\n${STACK}\nEND\necho sesame > key.txt; echo hello > greeting.txt; ${DEPLOY} blog`,
+    );
     expect(await page()).toBe("sesame hello stored stored 1");
     expect(await run("docker service logs blog_web")).toMatch(/^blog_web\.1\.\w+@\S+ +\| serving$/m);
     const tasks = await run(TASKS);
@@ -58,17 +61,28 @@ export function swarmCases(current: () => DockerCluster): void {
     await run("docker service rollback blog_web");
     await soon("curl -sS -m 5 $API_HOST:9310 || true").toMatch(/ 1$/);
     await run("docker service update --detach --args false blog_web");
-    await soon("docker service inspect --format '{{.UpdateStatus.State}}' blog_web").toBe("rollback_completed");
+    await soon("docker service inspect --format '{{.UpdateStatus.State}}' blog_web").toBe(
+      "rollback_completed",
+    );
     expect(await page()).toMatch(/ 1$/);
   });
 
   test("changes through Tepui show in docker, and removing a stack keeps only its volume", async () => {
-    await run("tepui service scale blog/web 0");
-    expect(await run(REPLICAS)).toBe("blog_store 1/1\nblog_web 0/0");
-    await run("tepui service rm blog/web");
+    await run(
+      "docker service update --detach --args one blog_store; docker service update --detach --args two blog_store",
+    );
+    await run("tepui service rollback --detach --force blog/store");
+    await soon(
+      "docker service inspect --format '{{.Spec.TaskTemplate.ContainerSpec.Args}}' blog_store",
+    ).toContain("httpd");
+    await run("tepui service scale --detach blog/web 0");
+    await soon(REPLICAS).toBe("blog_store 1/1\nblog_web 0/0");
+    await run("tepui service rm --detach --force blog/web");
     expect(await run(REPLICAS)).toBe("blog_store 1/1");
     await run("docker stack rm blog");
-    expect(await run("docker stack ls --format '{{.Name}}'; docker secret ls -q; docker config ls -q")).toBe("");
+    expect(await run("docker stack ls --format '{{.Name}}'; docker secret ls -q; docker config ls -q")).toBe(
+      "",
+    );
     expect(await run("docker run --rm -v blog_data:/data busybox cat /data/index.html")).toBe("stored");
     await eventually("the volume to be unused", () => run("docker volume rm blog_data"), TIMEOUT_MS);
   });
@@ -79,9 +93,11 @@ export function swarmCases(current: () => DockerCluster): void {
       [`${create} --mode replicated-job busybox`]: "Mode.ReplicatedJob is not supported",
       [`${create} --env 'SLOT={{.Task.Slot}}' busybox`]: "Env[0] has a template",
       [`${create} --publish 9311:80 --mount type=bind,source=/etc,target=/host busybox`]: "host-mounts",
+      [`${create} --stop-signal NOPE busybox`]: "stop-signal is not supported",
       "docker swarm leave": "docker swarm leave is not supported",
     };
-    for (const [command, message] of Object.entries(refusals)) await expect(run(command)).rejects.toThrow(message);
+    for (const [command, message] of Object.entries(refusals))
+      await expect(run(command)).rejects.toThrow(message);
     expect(await run("docker service ls -q")).toBe("");
   });
 }

@@ -8,3 +8,5 @@ export const SERVICE_SYNC_INTERVAL_MS = 1_000;
 export const SERVICE_LOGS_POLL_MS = 500;
 /** How long `docker node ls` shows an agent that is unreachable or was removed. */
 export const DOWN_NODE_RETENTION_MS = 86_400_000;
+/** How many replaced revisions of a service are recognized after a rollback of its app. */
+export const SERVICE_REVISIONS_KEPT = 5;

@@ -31,6 +31,8 @@ export interface ServiceRecord extends Revision {
   /** In the order of `EndpointSpec.Ports`. */
   readonly ports: readonly PublishedPort[];
   readonly previous?: Revision | undefined;
+  /** The latest revisions whose tasks were replaced, newest first. `tepui service rollback` can return to them. */
+  readonly replaced?: readonly Revision[];
   /** Set if the latest change replaced the tasks. */
   readonly update?: Update | undefined;
 }

@@ -11,6 +11,7 @@ import { checkStoredSize } from "../state/tables.ts";
 import { isDeploying, needsRollback, serviceOf } from "./app-state.ts";
 import { deployApp, imageOf, prepareApp } from "./deploy.ts";
 import { checkVersion, swarmIdOf } from "./find.ts";
+import { SERVICE_REVISIONS_KEPT } from "./limits.ts";
 import {
   REVISION_LABEL,
   type Revision,
@@ -131,9 +132,10 @@ export class DockerServices implements SwarmServices {
     const caller = { namespace, principal: null, rights: null, isRedacted: false, address: null };
     const change = { caller, warn: () => undefined };
     const digest = service.app.labels[REVISION_LABEL];
-    if (previous !== undefined && digest !== record.digest && digest === previous.digest) {
-      const spec = { ...previous.spec, Mode: service.spec.Mode };
-      await this.#change(change, service, { ...previous, spec }, "the app was rolled back");
+    const restored = record.replaced?.find((each) => each.digest === digest && digest !== record.digest);
+    if (restored !== undefined) {
+      const spec = { ...restored.spec, Mode: service.spec.Mode };
+      await this.#change(change, service, { ...restored, spec }, "the app was rolled back");
     } else if (previous !== undefined && needsRollback(service)) {
       await this.#change(
         change,
@@ -157,9 +159,13 @@ export class DockerServices implements SwarmServices {
     const replacesTasks = digest !== app.labels[REVISION_LABEL] || image !== before.image;
     if (!replacesTasks && rollback === undefined && isDeepStrictEqual(spec, before.spec)) return;
     const now = engine.clock.wallMs();
+    const previous = { spec: before.spec, image: before.image, digest: before.digest };
+    const { replaced = [] } = before;
     const record: ServiceRecord = {
       ...{ ...before, spec, image, digest, index: before.index + 1, updatedAt: now },
-      previous: { spec: before.spec, image: before.image, digest: before.digest },
+      previous,
+      replaced:
+        digest === before.digest ? replaced : [previous, ...replaced].slice(0, SERVICE_REVISIONS_KEPT),
       update: replacesTasks || rollback !== undefined ? { startedAt: now, rollback } : undefined,
     };
     checkStoredSize(record);

@@ -2,6 +2,7 @@
 import { parseCapability } from "../../../../contract/container-options/capabilities.ts";
 import { parseDockerParameters } from "../../../../contract/container-options/docker-parameters.ts";
 import { newDraft } from "../../../../contract/container-options/draft.ts";
+import type { Parameter } from "../../../../contract/types.ts";
 import { ipVersionOf } from "../../../../kernel/address.ts";
 import type { ContainerDefinition } from "../../model.ts";
 import type { DeviceRequest, HostConfig, RestartPolicy } from "../api-types.ts";
@@ -134,14 +135,17 @@ function validateDeviceRequest(
 
 /** Applies the agents' parsers, so that an option that they would reject fails now instead of at the start. */
 export function validateParameters(definition: ContainerDefinition): void {
-  for (const [field, parameters] of Object.entries(parametersByField(definition))) {
-    const draft = newDraft();
-    parseDockerParameters(parameters, draft);
-    const [problem] = draft.unsupported;
-    if (problem === undefined) continue;
-    const detail = problem.replace(/^DockerInfo\.parameters "[^"]*" with /, "");
-    throw invalid(`${field} is not supported with ${abbreviated(detail)}`);
-  }
+  for (const [field, parameters] of Object.entries(parametersByField(definition)))
+    validateFieldParameters(field, parameters);
+}
+
+export function validateFieldParameters(field: string, parameters: readonly Parameter[]): void {
+  const draft = newDraft();
+  parseDockerParameters(parameters, draft);
+  const [problem] = draft.unsupported;
+  if (problem === undefined) return;
+  const detail = problem.replace(/^DockerInfo\.parameters "[^"]*" with /, "");
+  throw invalid(`${field} is not supported with ${abbreviated(detail)}`);
 }
 
 /** The CLI sends a seccomp profile's whole text. */

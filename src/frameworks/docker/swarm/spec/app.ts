@@ -3,6 +3,7 @@ import { posix } from "node:path";
 import { IMAGE_HEALTHCHECK_LABEL } from "../../../../contract/image-labels.ts";
 import { EVERY_AGENT_LABEL } from "../../../services/core/run-spec.ts";
 import type { Warn } from "../../containers/request/decode.ts";
+import { validateFieldParameters } from "../../containers/request/host-config.ts";
 import type { Engine } from "../../engine.ts";
 import type { Caller } from "../../http/route.ts";
 import { configStore, secretPathOf, secretStore } from "../file-stores.ts";
@@ -36,6 +37,8 @@ export async function appConfigOf(context: AppContext, spec: ServiceSpec, image:
     configsOf(context, container),
   ]);
   const networks = networksOf(namespace, spec, available);
+  const parameters = parametersOf(task, mayGainPrivileges(context));
+  for (const parameter of parameters) validateFieldParameters(parameter.key, [parameter]);
   return {
     args: [...(container.Command?.slice(1) ?? []), ...(container.Args ?? [])],
     env: environmentOf(container),
@@ -43,7 +46,7 @@ export async function appConfigOf(context: AppContext, spec: ServiceSpec, image:
     tty: container.TTY,
     container: {
       type: "DOCKER",
-      docker: { image, parameters: parametersOf(task, mayGainPrivileges(context)) },
+      docker: { image, parameters },
       volumes: [...namedVolumesOf(container, warn), ...secrets.map(({ volume }) => volume)],
     },
     networks,
