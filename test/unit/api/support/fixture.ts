@@ -32,6 +32,7 @@ export async function startApi(
       | "allowedHosts"
       | "agentLinks"
       | "allowJsonp"
+      | "disk"
       | "flags"
       | "gate"
       | "lists"
