@@ -1,4 +1,5 @@
 // The leader records conditions of masters and agents only for changes that last.
+import { findUiPorts } from "../../../src/host/daemons/local-cluster.ts";
 import { expect, test } from "vitest";
 import { HealthMonitor } from "../../../src/api/health/monitor.ts";
 import { CONDITION_CLEAR_MS, CONDITION_RAISE_MS } from "../../../src/api/limits.ts";
@@ -31,7 +32,11 @@ function monitored() {
     status: () => ({ members: members(), commitIndex: 7 }),
     submit: (command: Command) => cluster.do(command),
   } as unknown as Master;
-  const monitor = new HealthMonitor({ master, clock, diskPressureOf: async ({ id }) => (id === "m2" ? m2.disk : "none") });
+  const monitor = new HealthMonitor({
+    master,
+    clock,
+    diskPressureOf: async ({ id }) => (id === "m2" ? m2.disk : "none"),
+  });
   monitor.start();
   const start = cluster.state.eventCount;
   async function wait(ms: number) {
@@ -120,8 +125,18 @@ test("an agent reports its disk with a pong, and its removal clears the conditio
 test("a disk at a threshold does not flap", () => {
   const at = (freeGib: number, previous: DiskPressure) =>
     diskPressureOf({ sizeBytes: 100 * GIB, freeBytes: freeGib * GIB }, previous);
-  expect([at(10, "none"), at(9.9, "none"), at(12, "low"), at(12.5, "low")]).toEqual(["none", "low", "low", "none"]);
-  expect([at(0.13, "low"), at(0.12, "low"), at(0.15, "full"), at(0.16, "full")]).toEqual(["low", "full", "full", "low"]);
+  expect([at(10, "none"), at(9.9, "none"), at(12, "low"), at(12.5, "low")]).toEqual([
+    "none",
+    "low",
+    "low",
+    "none",
+  ]);
+  expect([at(0.13, "low"), at(0.12, "low"), at(0.15, "full"), at(0.16, "full")]).toEqual([
+    "low",
+    "full",
+    "full",
+    "low",
+  ]);
 });
 
 test("/ redirects browsers to the web UI, and stays 404 for other clients", async () => {
@@ -129,4 +144,16 @@ test("/ redirects browsers to the web UI, and stays 404 for other clients", asyn
   const get = (accept: string) => sendRequest(port, { method: "GET", path: "/", headers: { accept } });
   expect(await get("text/html,*/*")).toMatchObject({ status: 307, headers: { location: "/ui/" } });
   expect(await get("*/*")).toMatchObject({ status: 404 });
+});
+
+test("a master whose API port browsers block also serves on a second port", async () => {
+  // 5065 counts as blocked too, so that the system picks a free port.
+  const [first, uiPort = 0, third] = await findUiPorts(3, 5050, [5060, 5065]);
+  expect([first, third]).toEqual([undefined, undefined]);
+  const advertised = { id: "m2", host: "127.0.0.1", port: 0, version: "0.1.0", uiPort };
+  const { port } = await startApi({}, new ManualClock(), { advertised });
+  for (const each of [port, uiPort]) {
+    const { body } = await sendRequest(each, { method: "GET", path: "/tepui/v1/status" });
+    expect(JSON.parse(String(body))).toMatchObject({ uiPort });
+  }
 });

@@ -39,12 +39,24 @@ test("critical problems come first, and many of one kind are counted", () => {
   expect(problemsOf(cluster)[1]).toBe("critical agent-unreachable 1");
 });
 
-function statusOf(self: string, leader: string | null, size: number, silent: readonly string[]): MasterStatus {
+function statusOf(
+  self: string,
+  leader: string | null,
+  size: number,
+  silent: readonly string[],
+): MasterStatus {
   const members = Array.from({ length: size }, (_, i) => `m${i + 1}`).map((id) => ({
     ...({ id, apiAddress: `${id}:5050`, kind: "voter" } as const),
     progress: self === leader && id !== self ? { match: 5, isResponding: !silent.includes(id) } : null,
   }));
-  return { self, role: "follower", term: 2, leader: leader === null ? null : { id: leader }, commitIndex: 5, members };
+  return {
+    self,
+    role: "follower",
+    term: 2,
+    leader: leader === null ? null : { id: leader },
+    commitIndex: 5,
+    members,
+  };
 }
 
 test.each([
@@ -52,13 +64,26 @@ test.each([
   [3, "m1", [], []],
   [5, "m1", ["m2"], ["warning Master m2 is down"]],
   [3, "m1", ["m2"], ["critical Quorum is at risk", "critical Master m2 is down"]],
-  [3, null, ["m2", "m3"], ["critical Quorum is lost", "critical Master m2 is down", "critical Master m3 is down"]],
+  [
+    3,
+    null,
+    ["m2", "m3"],
+    ["critical Quorum is lost", "critical Master m2 is down", "critical Master m3 is down"],
+  ],
   [3, null, [], ["critical The masters have no leader"]],
 ])("%i masters, leader %s, down %j", (size, leader, down: string[], expected: string[]) => {
   const own = statusOf("m1", leader, size, down);
-  const statuses = own.members.map(({ id }) => [id, down.includes(id) ? "unreachable" : statusOf(id, leader, size, down)]);
-  const masters = liveMasters(mastersView(new Cluster().state, 0), { own, byId: Object.fromEntries(statuses) });
-  const verdicts = masterProblems(masters, 0).map(({ severity, text }) => `${severity} ${text.split(/[:,.]/)[0]}`);
+  const statuses = own.members.map(({ id }) => [
+    id,
+    down.includes(id) ? "unreachable" : statusOf(id, leader, size, down),
+  ]);
+  const masters = liveMasters(mastersView(new Cluster().state, 0), {
+    own,
+    byId: Object.fromEntries(statuses),
+  });
+  const verdicts = masterProblems(masters, 0).map(
+    ({ severity, text }) => `${severity} ${text.split(/[:,.]/)[0]}`,
+  );
   expect(verdicts).toEqual(expected);
 });
 

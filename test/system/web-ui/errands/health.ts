@@ -29,7 +29,10 @@ async function workloadProblems(site: ErrandSite): Promise<void> {
   await problem(/Service \/shop\/sick is unhealthy.*<b>x<\/b>/).waitFor();
   await problem(/The last run of job shop.backup failed/).waitFor();
   await problem(/Service \/shop\/flaky is in a crash loop/).waitFor();
-  assert.match(await problemsOn(page).getByRole("listitem").first().innerText(), /^Critical\s+Service .shop.flaky/);
+  assert.match(
+    (await problemsOn(page).getByRole("listitem").first().textContent()) ?? "",
+    /^CriticalService .shop.flaky/,
+  );
   await assertAccessible(page);
   await problemsOn(lee).getByRole("heading", { name: "No problems" }).waitFor();
   await problem(/flaky/).click();
@@ -40,22 +43,32 @@ async function workloadProblems(site: ErrandSite): Promise<void> {
 
 async function masterOutage(site: ErrandSite): Promise<void> {
   const page = await site.open("ops");
-  const { leader } = await page.evaluate(async () => (await fetch("/tepui/v1/status")).json() as Promise<{ leader: { id: string } }>);
+  const { leader } = await page.evaluate(
+    async () => (await fetch("/tepui/v1/status")).json() as Promise<{ leader: { id: string } }>,
+  );
   // The first master serves the UI.
   const [first, second] = leader.id === "m2" ? ([3, 2] as const) : ([2, 3] as const);
   const stop = (n: number) => site.units.get(`host-${n}/tepui-master`)?.stop("SIGKILL");
   await stop(first);
-  await problemsOn(page).getByRole("link", { name: /Quorum is at risk: 2 of 3/ }).click();
+  await problemsOn(page)
+    .getByRole("link", { name: /Quorum is at risk: 2 of 3/ })
+    .click();
   await masterOn(page, `m${first}`).getByText("down").waitFor();
-  assert.match(await masterOn(page, leader.id).innerText(), /leader.*Version\s+\d.*free of/s);
-  await problemsOn(page).getByText(/^since/).waitFor();
+  assert.match((await masterOn(page, leader.id).textContent()) ?? "", /leader.*Version\d.*free of/s);
+  await problemsOn(page)
+    .getByText(/^since/)
+    .waitFor();
   const at = new Date().toISOString();
   await assertAccessible(page);
 
   await stop(second);
-  await problemsOn(page).getByText(/Quorum is lost: 1 of 3/).waitFor();
+  await problemsOn(page)
+    .getByText(/Quorum is lost: 1 of 3/)
+    .waitFor();
   await page.reload();
-  await masterOn(page, "m1").getByText(/free of/).waitFor();
+  await masterOn(page, "m1")
+    .getByText(/free of/)
+    .waitFor();
   await page.getByRole("contentinfo").getByText("No leader").waitFor();
 
   for (const [i, server] of site.servers.entries()) {
@@ -65,8 +78,12 @@ async function masterOutage(site: ErrandSite): Promise<void> {
   }
   await problemsOn(page).waitFor({ state: "detached" });
   await page.goto(`/ui/?at=${at}`);
-  await problemsOn(page).getByRole("link", { name: `Master m${first} is down.` }).waitFor();
-  await problemsOn(page).getByRole("link", { name: /Quorum is at risk/ }).waitFor();
+  await problemsOn(page)
+    .getByRole("link", { name: `Master m${first} is down.` })
+    .waitFor();
+  await problemsOn(page)
+    .getByRole("link", { name: /Quorum is at risk/ })
+    .waitFor();
   await page.getByRole("button", { name: "Back to live" }).click();
   await problemsOn(page).getByRole("heading", { name: "No problems" }).waitFor();
   await eventually("the services to recover", () => site.as("kim", "tepui service ls"));
@@ -79,7 +96,9 @@ async function expiryAndLockout(site: ErrandSite): Promise<void> {
     site.open("kim", inDays(35)),
     site.open("ops", "../", { httpCredentials: { username: "deploy-bot", password } }),
   ]);
-  await problemsOn(ops).getByRole("link", { name: /The token of deploy-bot .* expires in 5 days/ }).click();
+  await problemsOn(ops)
+    .getByRole("link", { name: /The token of deploy-bot .* expires in 5 days/ })
+    .click();
   await ops.getByRole("heading", { name: "Certificates and tokens that expire soon" }).waitFor();
   await problemsOn(kim).getByRole("heading", { name: "No problems" }).waitFor();
 
@@ -97,7 +116,9 @@ export const errands: readonly Errand[] = [
   {
     name: "health: the overview lists a team's failing workloads, and hides them from other teams",
     run: (site) =>
-      workloadProblems(site).finally(() => site.as("kim", "tepui service rm flaky sick huge & tepui job rm backup; wait")),
+      workloadProblems(site).finally(() =>
+        site.as("kim", "tepui service rm flaky sick huge & tepui job rm backup; wait"),
+      ),
   },
   { name: "health: a token's expiry is announced, and a locked-out user is told so", run: expiryAndLockout },
   { name: "health: quorum at risk and lost, live and in the past", run: masterOutage },

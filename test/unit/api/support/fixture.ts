@@ -32,6 +32,7 @@ export async function startApi(
       | "allowedHosts"
       | "agentLinks"
       | "allowJsonp"
+      | "advertised"
       | "disk"
       | "flags"
       | "gate"
