@@ -137,7 +137,7 @@ function serviceProblems(state: ClusterState, wallMs: number, inflate: Inflate):
 function failureProblem({ name, causes, running }: DiagnosisReport): Problem | null {
   const problem = (kind: Kind, severity: Problem["severity"], predicate: string): Problem => ({
     ...{ kind, severity, view: "services", id: name },
-    text: sentence(`Service ${name} ${predicate}`),
+    text: sentence(`Service ${name.slice(1)} ${predicate}`),
   });
   for (const cause of causes) {
     if (cause.kind === "crash-loop")
@@ -150,14 +150,14 @@ function failureProblem({ name, causes, running }: DiagnosisReport): Problem | n
       );
     // Without a message, the check is still in its grace period.
     if (cause.kind === "health-check" && cause.message !== null)
-      return problem("unhealthy", "warning", `is unhealthy: ${cause.check} fails: ${cause.message}`);
+      return problem("unhealthy", "warning", `is unhealthy: ${cause.check} fails`);
   }
   return null;
 }
 
 function stuckProblem({ name, causes: [cause] }: DiagnosisReport, since: number | undefined): Problem | null {
   if (since === undefined || cause === undefined) return null;
-  const text = sentence(`The deployment of ${name} is stuck (${causeLine(cause)})`);
+  const text = sentence(`The deployment of ${name.slice(1)} is stuck (${causeLine(cause)})`);
   return { kind: "deployment-stuck", severity: "warning", text, view: "services", id: name, since };
 }
 

@@ -1,9 +1,10 @@
 // The leader records conditions of masters and agents only for changes that last.
-import { findUiPorts } from "../../../src/host/daemons/local-cluster.ts";
+
 import { expect, test } from "vitest";
 import { HealthMonitor } from "../../../src/api/health/monitor.ts";
 import { CONDITION_CLEAR_MS, CONDITION_RAISE_MS } from "../../../src/api/limits.ts";
 import { type DiskPressure, diskPressureOf } from "../../../src/contract/metrics/disk-pressure.ts";
+import { findUiPorts } from "../../../src/host/daemons/local-cluster.ts";
 import type { Master } from "../../../src/master/types.ts";
 import type { Command } from "../../../src/state/commands.ts";
 import { CONDITIONS_SINCE } from "../../../src/state/health/types.ts";

@@ -69,12 +69,11 @@ function MasterCard({ master, statuses, isLive }: MasterCardProps) {
     <article aria-label={`Master ${id}`}>
       <header>
         <h2>{id}</h2>
-        {role === "leader" && <span className="chip">leader</span>}
         {state === "lagging" ? <span className="state warning">lagging</span> : <StateLabel name={state} />}
       </header>
       <dl>
         <dt>Role</dt>
-        <dd>{state === "down" ? NO_VALUE : role}</dd>
+        <dd>{state === "down" ? NO_VALUE : role === "leader" ? <strong>leader</strong> : role}</dd>
         {isLive && (
           <>
             <dt>Lag</dt>

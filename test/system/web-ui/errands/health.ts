@@ -26,19 +26,19 @@ async function workloadProblems(site: ErrandSite): Promise<void> {
   );
   const [page, lee] = await Promise.all([site.open("kim"), site.open("lee")]);
   const problem = (name: RegExp) => problemsOn(page).getByRole("link", { name });
-  await problem(/Service \/shop\/sick is unhealthy.*<b>x<\/b>/).waitFor();
+  await problem(/Service shop\/sick is unhealthy.*<b>x<\/b>/).waitFor();
   await problem(/The last run of job shop.backup failed/).waitFor();
-  await problem(/Service \/shop\/flaky is in a crash loop/).waitFor();
+  await problem(/Service shop\/flaky is in a crash loop/).waitFor();
   assert.match(
     (await problemsOn(page).getByRole("listitem").first().textContent()) ?? "",
-    /^CriticalService .shop.flaky/,
+    /^CriticalService shop.flaky/,
   );
   await assertAccessible(page);
   await problemsOn(lee).getByRole("heading", { name: "No problems" }).waitFor();
   await problem(/flaky/).click();
-  await page.getByRole("heading", { name: "/shop/flaky" }).waitFor();
+  await page.getByRole("heading", { name: "shop/flaky" }).waitFor();
   await page.goto(inDays(1).replace("?", "/ui/?"));
-  await problem(/The deployment of \/shop\/huge is stuck \(insufficient resources/).waitFor();
+  await problem(/The deployment of shop\/huge is stuck \(insufficient resources/).waitFor();
 }
 
 async function masterOutage(site: ErrandSite): Promise<void> {
