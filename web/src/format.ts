@@ -117,7 +117,7 @@ type Severity = "success" | "warning" | "critical" | "neutral";
 const SEVERITIES: readonly (readonly [RegExp, Severity])[] = [
   [/^(task_)?running$|^connected|^succeeded|^healthy|^available/, "success"],
   [
-    /finished|killed$|completed|stopped|ending|never run|drained|deactivated|^created$|^paused$|^exited \(0\)/,
+    /finished|killed$|completed|stopped|\bending|never run|drained|deactivated|^created$|^paused$|^exited \(0\)/,
     "neutral",
   ],
   [

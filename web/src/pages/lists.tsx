@@ -77,6 +77,8 @@ const TASK_COLUMNS: readonly Column<TaskRow>[] = [
     field: "launchedAt",
     title: "Launched",
     isNumber: true,
+    width: 1.15,
+    isOptional: true,
     render: ({ launchedAt }) => <time title={formatDateTime(launchedAt)}>{formatTime(launchedAt)}</time>,
   },
 ];

@@ -52,7 +52,7 @@ export const STATE_COLUMN: Column<{ readonly state: string }> = {
 export const NAMESPACE_COLUMN: Column<{ readonly namespace: string | null }> = {
   field: "namespace",
   title: "Namespace",
-  width: 0.9,
+  width: 1.1,
   isOptional: true,
   render: ({ namespace }) => namespace ?? NONE,
 };
@@ -74,7 +74,7 @@ export function countColumn<Field extends string>(
     field,
     title,
     isNumber: true,
-    width: 0.8,
+    width: 0.95,
     isOptional: true,
     render: (row) => formatNumber(row[field]),
   };

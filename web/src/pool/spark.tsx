@@ -8,7 +8,6 @@ interface Application {
   readonly name: string;
   readonly namespace: string | null;
   readonly state: string;
-  readonly user: string;
   readonly executors: number;
   readonly failed: number;
   readonly cpus: number;
@@ -26,9 +25,8 @@ const COLUMNS: readonly Column<Application>[] = [
   },
   STATE_COLUMN,
   NAMESPACE_COLUMN,
-  { field: "user", title: "User", width: 0.7, isOptional: true, render: ({ user }) => user },
   countColumn("executors", "Executors"),
-  { ...countColumn("failed", "Failed"), width: 0.6 },
+  { ...countColumn("failed", "Failed"), width: 0.7 },
   CPU_COLUMN,
   MEMORY_COLUMN,
   timeColumn("registeredAt", "Started"),

@@ -1,7 +1,7 @@
 // Everything on the pool under its own name: a Compose project with its volume, network and image, and a preemption.
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
-import { assertAccessible, type Errand, type ErrandSite } from "../errand-site.ts";
+import { assertAccessible, type Errand, type ErrandSite, type User } from "../errand-site.ts";
 
 const MARKUP = "<b>nowhere";
 const COMPOSE = `cat > compose.yaml <<'END'
@@ -13,7 +13,7 @@ services:
     environment: { PASSWORD: sesame }
     volumes: [state:/state]
   migrate: { image: busybox, command: sh -c 'exit 7' }
-  typo: { image: busybox, command: "${MARKUP}", profiles: [manual] }
+  typo: { image: busybox, command: ["${MARKUP}"], profiles: [manual] }
 volumes: { state: }
 END
 docker compose`;
@@ -118,18 +118,15 @@ async function preemption(site: ErrandSite): Promise<void> {
       kim: /^A task of another namespace.*shop\/rush/,
       lee: /crunch.*A task of another namespace.*Another role was/,
     };
-    for (const [user, hidden] of [
-      ["ops", /another/],
-      ["kim", /crunch|bank/],
-      ["lee", /rush|shop/],
-    ] as const) {
+    const hidden = { ops: /another/, kim: /crunch|bank/, lee: /rush|shop/ };
+    const read = async (user: User): Promise<void> => {
       const page = await site.open(user);
       await follow(page, "Preemptions");
       await row(page, expected[user]).first().waitFor();
-      assert.doesNotMatch((await page.locator("main").textContent()) ?? "", hidden);
+      assert.doesNotMatch((await page.locator("main").textContent()) ?? "", hidden[user]);
       if (user === "ops") await assertUsable(page);
-      await page.close();
-    }
+    };
+    await Promise.all([read("ops"), read("kim"), read("lee")]);
   } finally {
     await asAdmin("tepui quota remove shop");
     await Promise.allSettled([
