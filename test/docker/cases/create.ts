@@ -22,7 +22,7 @@ export const cases: Case[] = [
       --mount type=tmpfs,dst=/u,tmpfs-mode=1770,tmpfs-size=2m --add-host db:10.1.2.3 --ulimit nofile=100:200 \\
       --shm-size 3m --cap-drop ALL --cap-add chown --security-opt no-new-privileges -m 64m --cpus 0.25 \\
       --pids-limit 50 --sysctl net.ipv4.ip_unprivileged_port_start=80 --entrypoint sh busybox -c '
-      hostname; id; pwd; echo $HOME; touch /x; df -k /t /u /dev/shm | awk "{print \\$2, \\$6}"; stat -c %a /u
+      hostname; id; pwd; echo $HOME; touch /x 2>&1; df -k /t /u /dev/shm | awk "{print \\$2, \\$6}"; stat -c %a /u
       grep db$ /etc/hosts; ulimit -Sn; ulimit -Hn; grep -E "CapBnd|NoNewPrivs" /proc/self/status
       cat /proc/sys/net/ipv4/ip_unprivileged_port_start; cd /sys/fs/cgroup
       cat memory.max memory/memory.limit_in_bytes pids.max pids/pids.max cpu.max cpu/cpu.cfs_quota_us 2> /dev/null; true'`,
