@@ -83,6 +83,7 @@ export default defineConfig({
           include: ["test/docker/**/*.test.ts"],
           ...REAL_PROCESSES,
           hookTimeout: 300_000,
+          maxWorkers: 1,
           sequence: { groupOrder: 4 },
         },
       },

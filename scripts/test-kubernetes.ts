@@ -15,6 +15,7 @@ const PROGRAMS: readonly Program[] = [
   "conntrack",
   "iptables",
   "/usr/lib/cni/bridge",
+  "/usr/bin/chromium",
 ];
 
 await Promise.all([ensurePrograms(PROGRAMS), ensureKubernetes()]).catch((error: Error) => {

@@ -1,5 +1,6 @@
 // `npm run test:system`: runs the tests in test/system. As root on Debian it first installs the programs that they need, unless
 // TEPUI_TEST_NO_INSTALL=1; elsewhere it lists the missing ones. Arguments go to vitest: `npm run test:system -- web-ui`.
+import { ensureDocker } from "../test/docker/programs.ts";
 import { ensurePrograms, ensureTraefik } from "../test/support/programs.ts";
 import { runVitest } from "./vitest.ts";
 
@@ -33,6 +34,7 @@ const PROGRAMS = [
 if (process.env.TEPUI_TEST_NO_INSTALL !== "1") {
   await ensurePrograms(PROGRAMS)
     .then(() => ensureTraefik())
+    .then(() => ensureDocker())
     .catch((error: Error) => {
       process.stderr.write(`Cannot run the system tests: ${error.message}\n`);
       process.exit(1);

@@ -64,13 +64,14 @@ test("the containers keep running when the framework, the leading master and an 
   ] as const;
   for (const { daemon, machine } of victims) {
     await cluster.kill(machine, daemon);
-    await visit(
-      assertDefined(
-        cluster.servers.find((other) => other !== machine),
-        "another machine",
-      ).address,
+    const other = assertDefined(
+      cluster.servers.find((each) => each !== machine),
+      "another machine",
     );
+    // The web app resolves an alias for every request, and its agent serves the aliases.
+    if (daemon !== "agent") await visit(other.address);
     await cluster.start(machine, daemon);
+    await visitSoon(other.address);
     await eventually("the Engine API", () => run("docker compose exec db true"), RECOVERY_TIMEOUT_MS);
     expect(await startTimes()).toBe(before);
     const checks = await healthLog();

@@ -20,9 +20,12 @@ const SYSCTLS = [
   "net/netfilter/nf_conntrack_max",
   "net/ipv4/conf/all/route_localnet",
 ];
-/** A script that prints what a node could leave behind. iptables never deletes its tables, so only their rules count. */
+/**
+ * A script that prints what a node could leave behind. iptables never deletes its tables, so only their rules count. The mounts
+ * that a machine inherits can belong to other tests.
+ */
 export const HOST_STATE = `
-cut -d ' ' -f 5 /proc/self/mountinfo | grep -v '^/run/netns/tepui-lab-' | sort
+cut -d ' ' -f 5 /proc/self/mountinfo | grep -vxFf /run/mounts-at-boot | grep -v '//deleted$' | sort
 ip route; ip rule; ip -brief link | cut -d ' ' -f 1
 nft list tables | grep -Ev ' ip6? (filter|nat)$' | sort
 (iptables-save; ip6tables-save) | grep -e '^-A' | sort

@@ -45,6 +45,7 @@ cat /proc/sys/kernel/random/uuid > /run/boot_id
 mount --bind /run/boot_id /proc/sys/kernel/random/boot_id
 mount --make-rshared /
 hostname -F /etc/hostname
+cut -d ' ' -f 5 /proc/self/mountinfo > /run/mounts-at-boot
 echo booted
 cat
 exit`;

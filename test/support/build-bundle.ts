@@ -5,7 +5,8 @@ import { cpSync, rmSync } from "node:fs";
 import { join } from "node:path";
 
 const ROOT = join(import.meta.dirname, "../..");
-const INSTALL_DIR = join(ROOT, "node_modules/.cache/tepui-installed");
+/** Suites that run at the same time each need a directory of their own. */
+const INSTALL_DIR = join(ROOT, "node_modules/.cache", process.env.TEPUI_TEST_BUNDLE ?? "tepui-installed");
 
 export function setup(): void {
   // Vitest calls this once for each project.

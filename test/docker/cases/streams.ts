@@ -1,5 +1,6 @@
 // Attach, logs, exec and health checks.
 import type { Case } from "../case.ts";
+import { CONNECT } from "./sdks.ts";
 
 /** Runs a program in a pseudo-terminal of 30 × 100, and types each of its arguments once the output has the one before. */
 const TYPIST = `cat > typist.py <<'PY'
@@ -36,7 +37,8 @@ export const cases: Case[] = [
   },
   {
     name: "stdin stays open for the next client without StdinOnce",
-    script: `docker run -di --name box busybox sh -c 'read a; echo "$a"; read b; echo "$a $b"' > /dev/null
+    script: `${CONNECT}
+      docker run -di --name box busybox sh -c 'read a; echo "$a"; read b; echo "$a $b"' > /dev/null
       $NODE -e '(async () => {
         const box = new (require("dockerode"))().getContainer("box");
         for (const line of ["one\\n", "two\\n"]) {
@@ -85,7 +87,8 @@ SH
   },
   {
     name: "the SDKs inspect execs, and attach without an upgrade",
-    script: `cat > sdk.py <<'PY'
+    script: `${CONNECT}
+      cat > sdk.py <<'PY'
 import docker
 client = docker.from_env(); api = client.api
 c = client.containers.run("busybox", "sleep 60", detach=True, init=True)
