@@ -10,7 +10,7 @@ import type { Platform } from "../sdk/platform.ts";
 import type { LocalServicesApi } from "../services/api/server.ts";
 import type { NamespaceCache } from "../services/store/namespace-cache.ts";
 import type { ContainerConfig } from "./containers/api-types.ts";
-import type { Caller } from "./http/route.ts";
+import type { Caller } from "./http/caller.ts";
 import type {
   Container,
   ContainerDefinition,

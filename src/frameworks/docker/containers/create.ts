@@ -1,7 +1,7 @@
 // Creates a container from the body of a create request. Nothing is stored until the whole request has been validated.
 import type { Engine, ResolvedImage } from "../engine.ts";
+import type { Caller } from "../http/caller.ts";
 import { EngineError } from "../http/errors.ts";
-import type { Caller } from "../http/route.ts";
 import type { Container, ContainerDefinition } from "../model.ts";
 import { portsOf } from "../ports/requests.ts";
 import type { VolumeSpec } from "../volumes/model.ts";
@@ -138,7 +138,8 @@ async function storageOf({ engine, caller, warn }: Context, config: ContainerCon
   const agentIds = pins[0]?.filter((id) => pins.every((ids) => ids.includes(id)));
   if (agentIds?.length === 0) throw invalid("VolumesFrom combines bind mounts of different machines");
   for (const { Type, Source } of agentIds === undefined ? mounts : [])
-    if (Type === "bind") warn(`The bind mount of ${Source} uses that path on an agent, not on the client's machine`);
+    if (Type === "bind")
+      warn(`The bind mount of ${Source} uses that path on an agent, not on the client's machine`);
   return { mounts, volumes, ...(agentIds === undefined ? {} : { agentIds }) };
 }
 

@@ -6,8 +6,8 @@ import type { CommandInfo, ContainerInfo, Labels, TaskInfo } from "../../../cont
 import { checkTaskPolicy } from "../../../contract/workload-policy/check-task.ts";
 import { killPolicyWithGrace } from "../../sdk/tasks/task-request.ts";
 import type { EngineBase } from "../engine.ts";
+import type { Caller } from "../http/caller.ts";
 import { EngineError } from "../http/errors.ts";
-import type { Caller } from "../http/route.ts";
 import type { Container, ContainerDefinition } from "../model.ts";
 import { taskNetworkFields } from "../networks/task-networks.ts";
 import { clusterVolumeName } from "../volumes/names.ts";

@@ -3,8 +3,9 @@ import type { Clock } from "../../../kernel/ports.ts";
 import type { Gate } from "../../services/api/auth/gate.ts";
 import type { Rights } from "../../services/api/auth/rights.ts";
 import type { NamespaceCache } from "../../services/store/namespace-cache.ts";
+import type { Caller } from "../http/caller.ts";
 import { EngineError } from "../http/errors.ts";
-import type { Caller, Route } from "../http/route.ts";
+import type { Route } from "../http/route.ts";
 import type { Grant } from "./authority.ts";
 
 export interface Client {

@@ -2,21 +2,8 @@
 // an EngineError into its response.
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
-import type { Rights } from "../../services/api/auth/rights.ts";
 import type { Engine } from "../engine.ts";
-
-export interface Caller {
-  /** The only namespace that the request sees; "" outside namespaces. */
-  readonly namespace: string;
-  /** Null on a cluster without authentication. */
-  readonly principal: string | null;
-  /** Null if everything is allowed. */
-  readonly rights: Rights | null;
-  /** A viewer of the namespace, who gets no confidential values such as environment variables. */
-  readonly isRedacted: boolean;
-  /** The client's IP address. Null on the Unix socket. */
-  readonly address: string | null;
-}
+import type { Caller } from "./caller.ts";
 
 export interface Call {
   readonly engine: Engine;

@@ -7,11 +7,12 @@ import { errorMessage } from "../../../kernel/errors.ts";
 import type { Clock, Logger, Timer } from "../../../kernel/ports.ts";
 import { VERDICT_CACHE_MS } from "../../services/api/limits.ts";
 import type { Engine } from "../engine.ts";
+import type { Caller } from "./caller.ts";
 import { EngineError } from "./errors.ts";
 import { EngineRequest, hijack, readReleasedBody, responseOnReleased } from "./hijack.ts";
 import { parseJsonBody, readRequestBody } from "./json-body.ts";
 import { DOCKER_CONNECTIONS_MAX } from "./limits.ts";
-import type { Caller, Reply, Route } from "./route.ts";
+import type { Reply, Route } from "./route.ts";
 import { createRouter, type Router } from "./router.ts";
 import { API_VERSION, splitVersion } from "./versions.ts";
 

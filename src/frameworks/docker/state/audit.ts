@@ -1,6 +1,6 @@
 // Attributes changes to the user who requested them, for the audit log.
 import type { UserRequest } from "../../../kernel/user-request.ts";
-import type { Caller } from "../http/route.ts";
+import type { Caller } from "../http/caller.ts";
 
 /**
  * @param action in the past tense: `created network`

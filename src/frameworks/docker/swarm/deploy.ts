@@ -1,7 +1,7 @@
 // Sends a service's app to the services' API.
 import type { AppDefinition } from "../../services/definitions/types.ts";
 import type { Engine } from "../engine.ts";
-import type { Caller } from "../http/route.ts";
+import type { Caller } from "../http/caller.ts";
 import { hasStatus } from "../images/catalog.ts";
 import { swarmIdOf } from "./find.ts";
 import { REVISION_LABEL, SERVICE_ID_LABEL, type ServiceRecord } from "./model.ts";

@@ -2,7 +2,7 @@
 import type { AppDefinition } from "../../services/definitions/types.ts";
 import type { ServicesState } from "../../services/model.ts";
 import type { Warn } from "../containers/request/decode.ts";
-import type { Caller } from "../http/route.ts";
+import type { Caller } from "../http/caller.ts";
 import type { PublishedPort } from "../model.ts";
 import type { ServiceSpec } from "./spec/types.ts";
 

@@ -2,8 +2,8 @@
 import type { LocalRequest } from "../../services/api/dispatch.ts";
 import type { RejectionBody } from "../../services/definitions/rejection.ts";
 import type { EngineBase } from "../engine.ts";
+import type { Caller } from "../http/caller.ts";
 import { EngineError } from "../http/errors.ts";
-import type { Caller } from "../http/route.ts";
 
 /** @returns the response's body */
 export async function callServices(

@@ -1,5 +1,5 @@
 // Services and tasks as the Engine API shows them.
-import type { Caller } from "../http/route.ts";
+import type { Caller } from "../http/caller.ts";
 import { isDeploying, needsRollback, readyInstancesOf, updateFailureOf } from "./app-state.ts";
 import { timeOf } from "./find.ts";
 import type { Service } from "./model.ts";

@@ -4,8 +4,8 @@ import { type VolumeInfo, volumePath } from "../../../contract/named-volumes.ts"
 import { FrameworkError } from "../../sdk/errors.ts";
 import type { Volumes as NamedVolumes } from "../../sdk/volumes.ts";
 import type { Engine, Table, Volumes } from "../engine.ts";
+import type { Caller } from "../http/caller.ts";
 import { EngineError } from "../http/errors.ts";
-import type { Caller } from "../http/route.ts";
 import type { Container } from "../model.ts";
 import { userRequestOf } from "../state/audit.ts";
 import type { Volume, VolumeRecord, VolumeSpec } from "./model.ts";

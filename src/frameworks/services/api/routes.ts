@@ -4,6 +4,7 @@ import { DOCKER_ROUTES } from "../../docker/hosting/certificate-route.ts";
 import { getJobDefinition, postJobDefinition } from "../../jobs/api/definitions.ts";
 import { JOB_ROUTES } from "../../jobs/api/routes.ts";
 import { KUBERNETES_ROUTES } from "../../kubernetes/api/routes.ts";
+import type { Permission } from "./auth/rights.ts";
 import type { ApiContext } from "./context.ts";
 import { deleteApp, postApp, restartApp, updateApp, updateApps } from "./handlers/app-changes.ts";
 import { getAppOrApps, listApps } from "./handlers/apps.ts";
@@ -51,9 +52,6 @@ import type { Reply } from "./reply.ts";
 import type { ApiRequest } from "./request.ts";
 
 export type Method = "GET" | "HEAD" | "POST" | "PUT" | "PATCH" | "DELETE";
-
-/** `view` covers reads. `change` covers changes to services and to the server itself. */
-export type Permission = "view" | "change";
 
 export type Handler = (context: ApiContext, request: ApiRequest) => Reply | Promise<Reply>;
 

@@ -5,7 +5,7 @@ import { EVERY_AGENT_LABEL } from "../../../services/core/run-spec.ts";
 import type { Warn } from "../../containers/request/decode.ts";
 import { validateFieldParameters } from "../../containers/request/host-config.ts";
 import type { Engine } from "../../engine.ts";
-import type { Caller } from "../../http/route.ts";
+import type { Caller } from "../../http/caller.ts";
 import { configStore, secretPathOf, secretStore } from "../file-stores.ts";
 import { findByReference } from "../find.ts";
 import { environmentOf, healthChecksOf, namedVolumesOf, parametersOf, secondsOf } from "./container.ts";

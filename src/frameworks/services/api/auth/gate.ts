@@ -9,7 +9,7 @@ import type { PlatformClock } from "../../../sdk/platform.ts";
 import { createRejection, type Rejection } from "../../definitions/rejection.ts";
 import { VERDICT_CACHE_MS, VERDICTS_MAX } from "../limits.ts";
 import { message, type Reply } from "../reply.ts";
-import type { Permission } from "../routes.ts";
+import type { Permission } from "./rights.ts";
 import { type Grant, Rights } from "./rights.ts";
 
 /** The client's credential: its Authorization header, or else its TLS client certificate. */

@@ -13,6 +13,9 @@ import { absolutePath } from "../../definitions/paths.ts";
 import { createRejection, type Rejection } from "../../definitions/rejection.ts";
 import type { LaunchRequirements } from "./launch-requirements.ts";
 
+/** `view` covers reads. `change` covers changes to services and to the server itself. */
+export type Permission = "view" | "change";
+
 /** The masters' verdict on one permission. */
 export interface Grant {
   readonly rules: readonly ServiceRule[];
