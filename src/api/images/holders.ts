@@ -230,13 +230,13 @@ function planOf(
   wanted: ReadonlySet<string>,
   counted: ReadonlyMap<string, readonly Holder[]>,
 ): ImageOrder {
-  const isKeeper = (digest: string) =>
+  const isKept = (digest: string) =>
     (counted.get(digest) ?? []).findIndex((each) => each.id === id) < IMAGE_COPIES;
   const listed = [...held].filter((digest) => wanted.has(digest));
   return {
     kind: "images-plan",
-    kept: listed.filter(isKeeper),
-    cached: listed.filter((digest) => !isKeeper(digest)),
+    kept: listed.filter(isKept),
+    cached: listed.filter((digest) => !isKept(digest)),
     dropped: [...held].filter((digest) => !wanted.has(digest)),
     copied: [...copying],
   };

@@ -47,7 +47,7 @@ export async function applyDefinition(
   );
 }
 
-/** Whether somebody else has changed or deleted the definition. */
+/** Whether another user has changed or deleted the definition. */
 export function isConflict(error: Error | null): boolean {
   return error instanceof HttpError && error.status === 412;
 }

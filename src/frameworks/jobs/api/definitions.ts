@@ -1,5 +1,5 @@
 // `/v2/definitions/jobs`, which Metronome does not have: reads a job for editing, previews a change, and applies it unless
-// somebody else has changed the job since.
+// another user has changed the job since.
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
 import { err, type Result } from "../../../kernel/result.ts";
 import { requirementsOfJob } from "../../services/api/auth/launch-requirements.ts";

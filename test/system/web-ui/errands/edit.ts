@@ -77,7 +77,7 @@ export const errands: Errand[] = [
       await added(page, "mem: 999999");
       await site.as("kim", "tepui service update cart -e THEIRS=1 --force --detach");
       await click(page, "Apply");
-      await page.getByText("Somebody else has changed this service").waitFor();
+      await page.getByText("Another user has changed this service").waitFor();
       await added(page, "THEIRS");
       await click(page, "Merge into my text");
       await added(page, "mem: 999999");

@@ -1,5 +1,5 @@
 // `/v2/definitions/services`, which Marathon does not have: reads an app or pod for editing, previews a change, and applies
-// it unless somebody else has changed the service since.
+// it unless another user has changed the service since.
 import { isObject } from "../../../../kernel/is-object.ts";
 import { err, ok, type Result } from "../../../../kernel/result.ts";
 import { ServicePorts } from "../../core/state/service-ports.ts";
