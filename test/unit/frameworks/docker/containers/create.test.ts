@@ -12,7 +12,8 @@ const MB = 2 ** 20;
 const PERMISSIVE = { privileged: true, devices: true, capabilities: ["ALL"], hostMounts: ["/"] };
 const THROTTLE = [{ Path: "/dev/sda", Rate: 1 }];
 
-const createWith = (HostConfig: object) => testEngine({ policy: PERMISSIVE, address: AGENT_ADDRESS }).create({ HostConfig });
+const createWith = (HostConfig: object) =>
+  testEngine({ policy: PERMISSIVE, address: AGENT_ADDRESS }).create({ HostConfig });
 
 describe("the fields of HostConfig", () => {
   test.each<[object, object]>([
@@ -206,7 +207,9 @@ describe("a bind mount", () => {
   });
 
   test("of a client on another machine is never created, and its failure has advice", async () => {
-    const { container, onAgent, warnings } = await testEngine({ policy: PERMISSIVE }).create({ HostConfig: { Binds } });
+    const { container, onAgent, warnings } = await testEngine({ policy: PERMISSIVE }).create({
+      HostConfig: { Binds },
+    });
     expect(warnings[0]).toContain("not on the client's machine");
     expect(container.definition.agentIds).toBeUndefined();
     expect(onAgent.mounts).toMatchObject([{ isMade: false }, { isMade: false }]);
