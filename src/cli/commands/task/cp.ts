@@ -57,9 +57,9 @@ async function copy(from: string, to: string, flags: OperatorFlags): Promise<voi
   if (task.isOver || task.agent.address === null)
     throw new Error(`task ${task.id} is not running (${task.state})`);
   const files = await openTaskFiles(task);
-  if (source !== null && to === "-") await files.read(source.path, process.stdout);
+  if (source !== null && to === "-") await files.download(source.path, process.stdout);
   else if (source !== null) await copyOut(files, source.path, to);
-  else if (from === "-") await files.write(taskPath.path, process.stdin);
+  else if (from === "-") await files.upload(taskPath.path, process.stdin);
   else await copyIn(files, from, taskPath.path);
 }
 
@@ -72,7 +72,7 @@ async function copyOut(files: TaskFiles, path: string, to: string): Promise<void
   const dir = isDir ? to : dirname(resolve(to));
   const rename = isDir || name === "" ? [] : [renameOption(name, basename(to))];
   const unpacking = spawn("tar", ["-x", "-C", dir, ...rename], { stdio: ["pipe", "inherit", "inherit"] });
-  await withTar(unpacking, () => files.read(path, unpacking.stdin));
+  await withTar(unpacking, () => files.download(path, unpacking.stdin));
 }
 
 /** If the destination is a directory, copies into it. Otherwise the copy takes the destination's name. */
@@ -86,7 +86,7 @@ async function copyIn(files: TaskFiles, from: string, path: string): Promise<voi
   });
   // Node discards a child's unread output when the child exits, unless the output is piped.
   await withTar(packing, () =>
-    files.write(isDir ? path : dirname(path), packing.stdout.pipe(new PassThrough())),
+    files.upload(isDir ? path : dirname(path), packing.stdout.pipe(new PassThrough())),
   );
 }
 

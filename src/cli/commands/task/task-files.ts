@@ -13,8 +13,8 @@ import { startSession } from "./container-session.ts";
 export interface TaskFiles {
   isDirectory(path: string): Promise<boolean>;
   /** Writes a tar archive of the path, and does not end `output`. */
-  read(path: string, output: Writable): Promise<void>;
-  write(directory: string, archive: Readable): Promise<void>;
+  download(path: string, output: Writable): Promise<void>;
+  upload(directory: string, archive: Readable): Promise<void>;
 }
 
 export async function openTaskFiles(task: ClusterTask): Promise<TaskFiles> {
@@ -28,12 +28,12 @@ export async function openTaskFiles(task: ClusterTask): Promise<TaskFiles> {
   return {
     isDirectory: async (path) =>
       (((await stat(`${path}/`))?.mode ?? 0) & constants.S_IFMT) === constants.S_IFDIR,
-    async read(path, output) {
+    async download(path, output) {
       // Without a name of its own, the directory's content is copied.
       const source = /(^|\/)\.{0,2}$/.test(path.replace(/(.)\/+$/, "$1")) ? `${path}/.` : path;
       await pipeline(await readArchive(client, agent, { container, path: source }), output, { end: false });
     },
-    write: (path, archive) =>
+    upload: (path, archive) =>
       writeArchive(client, agent, { container, path }, archive, { asContainerUser: true }),
   };
 }
@@ -64,8 +64,8 @@ function throughSession({ agent, containers, id }: ClusterTask): TaskFiles {
   }
   return {
     isDirectory: (path) => run('test -d "$1"', path, null),
-    read: (path, output) =>
+    download: (path, output) =>
       copy('cd "$(dirname -- "$1")" && exec tar -c -- "$(basename -- "$1")"', path, null, output),
-    write: (directory, archive) => copy('exec tar -x -C "$1"', directory, archive),
+    upload: (directory, archive) => copy('exec tar -x -C "$1"', directory, archive),
   };
 }
