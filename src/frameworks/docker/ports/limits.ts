@@ -5,7 +5,8 @@ export const PUBLISHED_PORTS_DEFAULT = "80,443,1024-65535";
 /** Published ports of one namespace. Each is an open socket on every host of the API. */
 export const NAMESPACE_PUBLISHED_PORTS_MAX = 2_000;
 /** The range from which Docker chooses host ports. */
-export const DYNAMIC_PORTS = { begin: 32_768, end: 60_999 };
+export const DYNAMIC_PORT_MIN = 32_768;
+export const DYNAMIC_PORT_MAX = 60_999;
 /** Ports that are tried before a request for any free port fails. */
 export const DYNAMIC_PORT_ATTEMPTS_MAX = 200;
 /** Interval between attempts to listen on a port that is in use on this host. */

@@ -1,6 +1,6 @@
 // Which host ports users may publish.
 import { DEFAULT_PORTS } from "../../../kernel/address.ts";
-import { DYNAMIC_PORTS } from "./limits.ts";
+import { DYNAMIC_PORT_MAX, DYNAMIC_PORT_MIN } from "./limits.ts";
 import type { PortRange } from "./ranges.ts";
 
 export interface PortPolicy {
@@ -37,6 +37,6 @@ export function dynamicRanges(allowed: readonly PortRange[]): readonly PortRange
     allowed
       .map((each) => ({ begin: Math.max(each.begin, begin), end: Math.min(each.end, end) }))
       .filter((each) => each.begin <= each.end);
-  const usual = within(DYNAMIC_PORTS);
+  const usual = within({ begin: DYNAMIC_PORT_MIN, end: DYNAMIC_PORT_MAX });
   return usual.length > 0 ? usual : within({ begin: 1024, end: 65_535 });
 }
