@@ -44,7 +44,8 @@ function formatLimit({ name, value }: Limit): string {
   const units = name.includes("BYTES") ? BYTES : name.includes("_MS") ? TIMES : [];
   const unit = units.find(({ size }) => value % size === 0);
   const rest = units === BYTES ? " bytes" : units === TIMES ? " ms" : "";
-  return unit === undefined ? `${grouped(value)}${rest}` : `${grouped(value / unit.size)} ${unit.name}`;
+  if (unit === undefined) return `${grouped(value)}${rest}`;
+  return `${grouped(value / unit.size)} ${unit.name}`.replace(/^1 days$/, "1 day");
 }
 
 /** Adds thousands separators: 1,500,000. */
