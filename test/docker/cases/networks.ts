@@ -44,7 +44,7 @@ export const cases: Case[] = [
       docker network disconnect back web; reach; count db www; docker network disconnect back web
       docker create --name later --network none busybox true; docker network disconnect none later
       docker network connect back later; docker inspect -f '{{len .NetworkSettings.Networks}}' later
-      docker rm -f db; docker network rm back; docker start later
+      docker rm -f db; docker network rm back; docker start later 2>&1 | sed -E "s/network [0-9a-z]+ not/network not/"
       docker run --rm --network missing busybox true 2>&1 | grep -o 'network missing not found'`,
   },
   {

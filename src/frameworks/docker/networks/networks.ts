@@ -152,7 +152,7 @@ export class DockerNetworks implements Networks {
   checkEndpoints({ namespace, endpoints }: Container): void {
     for (const endpoint of endpoints)
       if (!isBuiltIn(endpoint) && this.#table.get(namespace, endpoint.networkId) === undefined)
-        throw new EngineError(404, `network ${endpoint.networkId} not found`);
+        throw new EngineError(404, `network ${endpoint.name} not found`);
   }
 
   async endpointsFor(
