@@ -21,13 +21,24 @@ const HEALTH = { protocol: "HTTP", path: "/missing", gracePeriodSeconds: 0, inte
 const VOLUME = { containerPath: "data", mode: "RW", persistent: { size: 10 } };
 const SLOW = { backoffSeconds: 300 };
 
+const CARD_TEXTS: Readonly<Record<string, RegExp>> = {
+  crash: /exit code 3.*Next attempt/i,
+  done: /exit code 0|finished/i,
+  killed: /health check.*Restarts/i,
+  "agent-checked": /health check.*Restarts/i,
+};
+
 /** Name, definition, the cause's label and its text. */
 const CASES: readonly (readonly [string, object, string, RegExp])[] = [
   ["crash", { cmd: "echo no database >&2; exit 3", ...SLOW }, "crash loop", /status 3 .*next attempt at 20/],
   ["done", { cmd: "true", ...SLOW }, "crash loop", /status 0/],
   [
     "sick",
-    { cmd: SERVER, ...PORT, healthChecks: [{ ...HEALTH, maxConsecutiveFailures: 0 }] },
+    {
+      cmd: SERVER,
+      ...PORT,
+      healthChecks: [{ ...HEALTH, gracePeriodSeconds: 10, maxConsecutiveFailures: 0 }],
+    },
     "unhealthy",
     /HTTP \/missing fails: HTTP status 404/,
   ],
@@ -121,8 +132,11 @@ async function expectEveryClient(name: string, label: string, text: RegExp): Pro
   }
   expect(await cli("service", "ls", name)).toMatch(new RegExp(`Z +${label}$`, "m"));
   await page.goto(`http://${cluster.apis[0]}/ui/services/${encodeURIComponent(`/${name}`)}`);
-  await page.locator(".diagnosis", { hasText: text }).waitFor();
-  expect(await page.locator(".diagnosis strong").allTextContents()).toEqual([`${label}:`]);
+  // A cause with a failed task is shown as that task's card, with the reason in the web UI's words.
+  const card = page.locator(".last-failure.ongoing", { hasText: CARD_TEXTS[name] ?? text });
+  await page.locator(".diagnosis", { hasText: text }).or(card).waitFor();
+  const labels = await page.locator(".diagnosis strong, .last-failure.ongoing h2").allTextContents();
+  expect(labels.map((each) => each.replace(/:$/, ""))).toEqual([label]);
 }
 
 beforeAll(async () => {
@@ -184,7 +198,7 @@ test("live clients show the stderr of the crashed task, and JSON has the exit co
     diagnosis: { causes: [{ kind: "crash-loop", exitCode: 3 }] },
   });
   await page.goto(`http://${cluster.apis[0]}/ui/services/%2Fcrash`);
-  await page.locator(".diagnosis pre", { hasText: "no database" }).waitFor();
+  await page.locator(".stderr-tail", { hasText: "no database" }).waitFor();
 });
 
 test("a service that keeps crashing is in a crash loop while it runs", async () => {

@@ -17,6 +17,9 @@ import { sourceOf } from "../streams/output.ts";
 import { BUILD_DIRECTORY, SCRIPT_PATH } from "./script.ts";
 import { archiveOf, entriesOf } from "./tar.ts";
 
+const IMAGE_ADVICE =
+  ". An operator can select an image that the agents can pull with `tepui services --docker-builder-image`";
+
 export interface Builder {
   /** About the options that the container does not honor. */
   readonly warnings: readonly string[];
@@ -80,7 +83,7 @@ async function connect(call: Call, layer: string): Promise<Omit<Builder, "warnin
     if (!(error instanceof EngineError)) throw error;
     throw new EngineError(
       error.status === 404 ? 500 : error.status,
-      `cannot create the builder: ${error.message}`,
+      `cannot create the builder: ${error.message}${error.message.includes("no image") ? IMAGE_ADVICE : ""}`,
     );
   });
   const write: Builder["write"] = (files) =>

@@ -87,7 +87,7 @@ export const errands: Errand[] = [
       await page.getByText("Apply failed: Failed to fetch").waitFor();
       await click(page, "Apply");
       await page.getByText("0 of 1 instance up to date").waitFor();
-      await page.getByLabel("From").selectOption({ index: 2 });
+      await page.getByRole("combobox", { name: "From" }).selectOption({ index: 2 });
       await Promise.all([added(page, "THEIRS"), added(page, "mem: 999999")]);
       await assertAccessible(page);
       await click(page, "Roll back");
