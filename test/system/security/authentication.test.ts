@@ -66,6 +66,7 @@ test("returns 401 to unauthenticated clients on every non-public route and call"
     "ANY /version",
     "ANY /redirect",
     "GET /tepui/v1/committed",
+    "GET /tepui/v1/disk-pressure",
     "GET /ui",
     "POST /tepui/v1/forwarded-usage",
     "GET /tepui/v1/sign-in",
