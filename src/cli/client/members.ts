@@ -41,7 +41,7 @@ export type MembershipChange =
   | { readonly kind: "transfer"; readonly id?: string };
 
 export type MembershipResult =
-  | { readonly kind: "done"; readonly response: unknown }
+  | { readonly kind: "done" }
   | { readonly kind: "rejected"; readonly reason: string };
 
 /** Retries while the responding leader has been removed but has not yet transferred leadership. */
@@ -54,23 +54,56 @@ export function fetchMembers(target: ClusterTarget): Promise<MembersView> {
   });
 }
 
-/** Waits for any other membership change to finish. @throws Error on timeout, or if the outcome is unknown */
-export function changeMembers(change: MembershipChange, target: ClusterTarget): Promise<MembershipResult> {
-  return retryOnLeader<MembershipResult>(
+/**
+ * Waits for any other membership change to finish. If the leader is lost before it responds, the next leader's membership
+ * shows whether the change must be sent again.
+ * @throws Error on timeout, or if the outcome is unknown
+ */
+export async function changeMembers(
+  change: MembershipChange,
+  target: ClusterTarget,
+): Promise<MembershipResult> {
+  for (;;) {
+    const result = await sendChange(change, target);
+    if (result !== null) return result;
+    const view = await fetchMembers(target).catch(() => null);
+    if (view !== null && isApplied(change, view)) return { kind: "done" };
+    if (view === null || performance.now() > target.deadlineMs)
+      throw unknownOutcomeError("tepui members list");
+  }
+}
+
+/** Null if the outcome is unknown. */
+function sendChange(change: MembershipChange, target: ClusterTarget): Promise<MembershipResult | null> {
+  return retryOnLeader<MembershipResult | null>(
     target,
     PATH,
     { body: change, timeoutMs: CHANGE_TIMEOUT_MS },
     (response) => {
       const reason =
         response?.status === 409 || response?.status === 503 ? rejectionReason(response.text) : null;
-      if (response === null || (response.status === 503 && reason !== null))
-        throw unknownOutcomeError("tepui members list");
+      if (response === null || (response.status === 503 && reason !== null)) return null;
       if (hasLostLeadership(response)) return NOT_ACCEPTED;
       if (reason === "busy") return BUSY;
       if (reason !== null) return { kind: "rejected", reason };
-      return { kind: "done", response: JSON.parse(expectOk(response)) };
+      expectOk(response);
+      return { kind: "done" };
     },
   );
+}
+
+function isApplied(change: MembershipChange, { leader, members }: MembersView): boolean {
+  const member = members.find(({ id }) => id === change.id);
+  switch (change.kind) {
+    case "add-learner":
+      return member?.kind === "learner" && member.raftAddress === change.raftAddress;
+    case "promote":
+      return member?.kind === "voter";
+    case "remove":
+      return member === undefined;
+    case "transfer":
+      return leader === change.id;
+  }
 }
 
 function rejectionReason(text: string): string | null {
