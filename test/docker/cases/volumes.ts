@@ -16,7 +16,7 @@ export const cases: Case[] = [
     script: `docker run --rm -v /a -v named:/n busybox true; docker volume ls -q
       docker create --name aa -v /a busybox > /dev/null; docker volume prune -f
       name=$(docker inspect -f '{{range .Mounts}}{{.Name}}{{end}}' aa)
-      docker create --name bb -v $name:/a busybox > /dev/null; docker rm -v aa bb
+      docker create --name bb -v $name:/a busybox > /dev/null; docker rm -v aa; docker rm -v bb
       docker volume ls -q | wc -l; docker volume prune -f; docker volume prune -af --filter label=none
       docker volume prune -af; docker volume ls -q`,
   },
