@@ -2,7 +2,7 @@
 
 import { lazy, Suspense } from "react";
 import { Route, Switch } from "wouter";
-import { Loading } from "./components/status.tsx";
+import { Loading, NotFound } from "./components/status.tsx";
 import { MastersPage } from "./health/masters-page.tsx";
 import { AgentPage } from "./pages/agent.tsx";
 import { ExplainPage } from "./pages/explain.tsx";
@@ -77,7 +77,7 @@ export function Routes() {
         {({ subject = "" }) => <ExplainPage subject={decode(subject)} />}
       </Route>
       <Route>
-        <p className="empty">Page not found.</p>
+        <NotFound />
       </Route>
     </Switch>
   );

@@ -76,7 +76,7 @@ test("navigates from the overview to a task, and escapes HTML in its name", asyn
 
 test("shows a pending request for 1,000 CPUs on the overview without a reload, with the reason", async () => {
   await open("");
-  await page.getByRole("heading", { name: "Top frameworks" }).waitFor();
+  await page.getByRole("heading", { name: "Recent events" }).waitFor();
   const greedy = new Framework({
     masters: cluster.apis,
     name: "run big",

@@ -4,6 +4,8 @@ import { formatNumber } from "../format.ts";
 
 interface ListHeaderProps {
   readonly title: string;
+  /** The list is a section of a details page. */
+  readonly isSection?: boolean;
   /** Null while loading; omitted for lists without a count. */
   readonly total?: number | null;
   /** The accessible name of the search field. */
@@ -20,7 +22,7 @@ export function ListHeader(props: ListHeaderProps) {
   const { title, total, label, placeholder = "Filter", search, onSearch, children } = props;
   return (
     <header className="list-header">
-      <h1>{title}</h1>
+      {props.isSection ? <h2>{title}</h2> : <h1>{title}</h1>}
       {total !== undefined && <span className="count">{total === null ? "" : formatNumber(total)}</span>}
       {children}
       <input

@@ -1,5 +1,6 @@
 // State labels, and the messages for loading and failed requests.
 import { formatState, stateSeverity } from "../format.ts";
+import { Link } from "./link.tsx";
 
 export function StateLabel({ name }: { readonly name: string }) {
   return <span className={`state ${stateSeverity(name)}`}>{formatState(name)}</span>;
@@ -10,6 +11,15 @@ export function ErrorMessage({ error }: { readonly error: string | null }) {
     <p className="error" role="status">
       {error}
     </p>
+  );
+}
+
+export function NotFound() {
+  return (
+    <div className="empty">
+      <h1>Page not found</h1>
+      <Link page="">Go to the overview</Link>
+    </div>
   );
 }
 

@@ -1,5 +1,5 @@
 // A paginated table. The master filters, sorts and paginates, so the browser holds only one page of rows.
-import type { ReactNode } from "react";
+import type { PointerEvent, ReactNode } from "react";
 import { useView } from "../api/history.ts";
 import { formatNumber, formatState } from "../format.ts";
 import { navigateTo, useUiLocation } from "../navigation.ts";
@@ -47,7 +47,14 @@ export function Table<Row>(props: TableProps<Row>) {
   const isUnfiltered = search === "" && Object.keys(filters).length === 0;
   return (
     <section>
-      <Filters title={title} total={data?.total ?? null} states={states} view={view} action={props.action} />
+      <Filters
+        title={title}
+        total={data?.total ?? null}
+        states={states}
+        view={view}
+        action={props.action}
+        isSection={Object.keys(fixedFilters).length > 0}
+      />
       <ErrorMessage error={error} />
       <div className="scroll">
         <table>
@@ -56,7 +63,11 @@ export function Table<Row>(props: TableProps<Row>) {
             {data?.rows.map((row) => (
               <tr key={rowKey(row)}>
                 {columns.map(({ field, isNumber = false, isOptional = false, render }) => (
-                  <td key={field} className={cellClass(isNumber, isOptional)}>
+                  <td
+                    key={field}
+                    className={cellClass(isNumber, isOptional)}
+                    onPointerEnter={showTruncatedText}
+                  >
                     {render(row)}
                   </td>
                 ))}
@@ -110,9 +121,17 @@ interface FiltersProps {
   readonly states: readonly string[];
   readonly view: TableView;
   readonly action: ReactNode;
+  readonly isSection: boolean;
 }
 
-function Filters({ title, total, states, action, view: { search, filters, change } }: FiltersProps) {
+function Filters({
+  title,
+  total,
+  states,
+  action,
+  isSection,
+  view: { search, filters, change },
+}: FiltersProps) {
   return (
     <ListHeader
       title={title}
@@ -120,6 +139,7 @@ function Filters({ title, total, states, action, view: { search, filters, change
       label={`Search ${title.toLowerCase()}`}
       search={search}
       action={action}
+      isSection={isSection}
       onSearch={(text) => change({ search: text }, true)}
     >
       {Object.entries(filters).map(([field, value]) => (
@@ -203,6 +223,10 @@ function Pagination({
       </button>
     </nav>
   );
+}
+
+function showTruncatedText({ currentTarget: cell }: PointerEvent<HTMLElement>): void {
+  cell.title = cell.scrollWidth > cell.clientWidth ? (cell.textContent ?? "") : "";
 }
 
 function cellClass(isNumber: boolean, isOptional: boolean): string | undefined {

@@ -6,7 +6,7 @@ import { Link } from "../components/link.tsx";
 import { UsageBar } from "../components/meter.tsx";
 import { PropertyList } from "../components/property-list.tsx";
 import { ErrorMessage, Loading, StateLabel } from "../components/status.tsx";
-import { formatDateTime, formatMemory, formatNumber } from "../format.ts";
+import { formatCount, formatDateTime, formatMemory } from "../format.ts";
 import { useUiLocation } from "../navigation.ts";
 import { UsageChart } from "../usage/chart.tsx";
 import { type AgentRow, TaskList } from "./lists.tsx";
@@ -51,8 +51,8 @@ export function AgentPage({ id }: { readonly id: string }) {
           </p>
         )}
         <div className="cards">
-          <article>
-            <h2>Resources</h2>
+          <article className="allocation">
+            <h2>Allocation</h2>
             <UsageBar label="CPUs" used={data.cpusUsed} total={data.cpus} />
             <UsageBar label="Memory" used={data.memUsed} total={data.mem} isMemory />
             {data.gpus > 0 && <UsageBar label="GPUs" used={data.gpusUsed} total={data.gpus} />}
@@ -64,7 +64,7 @@ export function AgentPage({ id }: { readonly id: string }) {
                   page={`frameworks/${encodeURIComponent(framework.id)}`}
                   className="chip"
                 >
-                  {framework.name} {formatNumber(framework.tasks)}
+                  {framework.name}: {formatCount(framework.tasks, "task")}
                 </Link>
               ))}
             </p>
@@ -76,7 +76,14 @@ export function AgentPage({ id }: { readonly id: string }) {
                 ["ID", <code key="id">{data.id}</code>],
                 ["Registered", formatDateTime(data.registeredAt)],
                 ["Version", data.version],
-                ["Resources", data.resources === "" ? formatMemory(data.mem) : data.resources],
+                [
+                  "Resources",
+                  data.resources === "" ? (
+                    formatMemory(data.mem)
+                  ) : (
+                    <code key="resources">{data.resources}</code>
+                  ),
+                ],
               ]}
             />
             {/* A separate list: operators choose attribute names, which may collide with the labels above. */}

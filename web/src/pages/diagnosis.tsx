@@ -1,6 +1,6 @@
 // Explains why a service or job is not running, and shows its last failure. The master supplies the diagnosis.
 import { useView } from "../api/history.ts";
-import { formatTimestamp } from "../format.ts";
+import { formatMemory, formatTimestamp } from "../format.ts";
 import { LastFailure } from "../logs/last-failure.tsx";
 import { useWorkloadTasks, type WorkloadTask } from "../logs/workload-tasks.ts";
 
@@ -39,7 +39,7 @@ export function DiagnosisNotices({ name }: { readonly name: string }) {
         .filter((cause) => cause !== explained)
         .map(({ kind: cause, label, text }) => (
           <div className="notice diagnosis" key={`${cause} ${text}`}>
-            <strong>{displayLabel(cause, label)}:</strong> {withLocalTimes(text)}
+            <strong>{displayLabel(cause, label)}:</strong> {formatCause(text)}
           </div>
         ))}
       {failed !== null && (
@@ -59,8 +59,13 @@ function isExplainedBy({ kind, task, runId, restarts }: Cause, { id }: WorkloadT
   return runId === undefined ? task !== undefined : id.includes(`_${runId}.`);
 }
 
-function withLocalTimes(text: string): string {
-  return text.replace(/(?<=(?:attempt at|since) )\d{4}-[\d-]+T[\d:]+Z/g, (time) =>
-    formatTimestamp(Date.parse(time)),
-  );
+/** The master writes times in UTC and sizes in megabytes. */
+export function formatCause(text: string): string {
+  return text
+    .replace(/(?<=(?:attempt at|since) )\d{4}-[\d-]+T[\d:]+Z/g, (time) => formatTimestamp(Date.parse(time)))
+    .replace(
+      /(?<=no agent has )([\d.]+) MB( of \w+(?:; the largest has| free; the most is) )([\d.]+)/,
+      (_, needed, between, available) =>
+        formatMemory(Number(needed)) + between + formatMemory(Number(available)),
+    );
 }

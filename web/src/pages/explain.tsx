@@ -15,7 +15,7 @@ import {
   formatState,
 } from "../format.ts";
 import { navigateTo, useUiLocation } from "../navigation.ts";
-import { type Diagnosis, displayLabel } from "./diagnosis.tsx";
+import { type Diagnosis, displayLabel, formatCause } from "./diagnosis.tsx";
 import { PendingList, type PendingView } from "./pending.tsx";
 import { describeFit, type ResourceFit } from "./resource-fit.ts";
 import { WhatIf } from "./what-if.tsx";
@@ -145,10 +145,12 @@ function Reports({ subject, needs, of }: ReportsProps) {
   if (diagnoses.length > 0)
     return diagnoses.map(({ summary, causes }) => (
       <div className="report" key={summary}>
-        <h1>{summary}</h1>
+        <header className="page-header">
+          <h1>{summary}</h1>
+        </header>
         {causes.map(({ kind, label, text }) => (
-          <p className="headline" key={kind}>
-            {displayLabel(kind, label)}: {text}
+          <p className="notice diagnosis" key={kind}>
+            <strong>{displayLabel(kind, label)}:</strong> {formatCause(text)}
           </p>
         ))}
       </div>

@@ -17,6 +17,7 @@ import {
 } from "../format.ts";
 import { WorkloadTabs } from "../logs/workload-tabs.tsx";
 import { useUiLocation } from "../navigation.ts";
+import { programItems } from "../services/definition.tsx";
 import { DefinitionDetails } from "../services/definition-details.tsx";
 import { useDefinition } from "../services/definition-fields.ts";
 import { UsageChart } from "../usage/chart.tsx";
@@ -43,7 +44,7 @@ const JOB_COLUMNS: readonly Column<JobRow>[] = [
     width: 1.4,
     render: ({ id }) => <Link page={`jobs/${encodeURIComponent(id)}`}>{id}</Link>,
   },
-  { field: "state", title: "Status", render: ({ state }) => <StateLabel name={state} /> },
+  { field: "state", title: "State", render: ({ state }) => <StateLabel name={state} /> },
   {
     field: "when",
     title: "Schedule",
@@ -56,6 +57,7 @@ const JOB_COLUMNS: readonly Column<JobRow>[] = [
     title: "Succeeded",
     isNumber: true,
     width: 0.7,
+    isOptional: true,
     render: ({ succeeded }) => formatNumber(succeeded),
   },
   {
@@ -94,7 +96,7 @@ export function JobsPage() {
       states={["running", "waiting", "failed"]}
       emptyMessage={
         <>
-          No jobs. Create one with <code>npx tepui job run --name hello -- echo hello</code>.
+          No jobs. Create one with <code>tepui job run --name hello -- echo hello</code>.
         </>
       }
     />
@@ -120,7 +122,8 @@ interface Run {
 export function JobPage({ id }: { readonly id: string }) {
   const { at } = useUiLocation();
   const { data, error } = useView<Job>(`jobs/${encodeURIComponent(id)}`);
-  const nextRunAt = useDefinition(id).data?.nextRunAt ?? null;
+  const details = useDefinition(id).data;
+  const nextRunAt = details?.nextRunAt ?? null;
   if (data === null) return <Loading error={error} />;
   const { state, description, runs, when, cpus, mem, succeeded, failed, history, frameworkId } = data;
   const activeRuns = history.filter(({ endedAt }) => endedAt === null).map((run) => run.id);
@@ -140,22 +143,22 @@ export function JobPage({ id }: { readonly id: string }) {
             <PropertyList
               items={[
                 ...(description === "" ? [] : [["Description", description] as const]),
-                ["Image or command", <code key="runs">{runs}</code>],
+                ...programItems(runs, details?.definition),
                 ["Schedule", when || "on demand"],
                 ...(nextRunAt === null ? [] : [["Next run", formatDateTime(nextRunAt)] as const]),
-                ["Resources per task", `${formatResource("cpus", cpus)}, ${formatMemory(mem)}`],
+                ["Per task", `${formatResource("cpus", cpus)}, ${formatMemory(mem)}`],
                 ["Completed runs", `${formatNumber(succeeded)} succeeded, ${formatNumber(failed)} failed`],
               ]}
             />
           </article>
           <DefinitionDetails id={id} />
-          <UsageChart scope={{ job: id }} />
         </div>
         <h2 className="section-title">Runs</h2>
         <div className="scroll">
           {history.length === 0 && <p className="empty">This job has no runs.</p>}
           {history.length > 0 && <RunTable history={history} frameworkId={frameworkId} />}
         </div>
+        <UsageChart scope={{ job: id }} />
       </WorkloadTabs>
     </section>
   );
@@ -174,7 +177,7 @@ function RunTable({ history, frameworkId }: Pick<Job, "history" | "frameworkId">
         <tr>
           <th>Started</th>
           <th>State</th>
-          <th>Duration</th>
+          <th className="optional">Duration</th>
           <th className="optional">Trigger</th>
           <th>Tasks</th>
         </tr>
@@ -183,13 +186,13 @@ function RunTable({ history, frameworkId }: Pick<Job, "history" | "frameworkId">
         {history.map(({ id, state, startedAt, endedAt, cause, tasks, message }) => (
           <tr key={id}>
             <td>
-              <time>{formatDateTime(startedAt)}</time>
+              <time title={formatDateTime(startedAt)}>{formatTimestamp(startedAt)}</time>
             </td>
             <td>
               <StateLabel name={state} />
               {message !== null && <span className="muted"> {message}</span>}
             </td>
-            <td>{endedAt === null ? "" : formatDuration(endedAt - startedAt)}</td>
+            <td className="optional">{endedAt === null ? "" : formatDuration(endedAt - startedAt)}</td>
             <td className="optional">{TRIGGER_LABELS[cause] ?? cause}</td>
             <td>
               {tasks.map((task) => (

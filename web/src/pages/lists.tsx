@@ -14,7 +14,7 @@ export const CPU_COLUMN: Column<{ readonly cpus: number }> = {
   field: "cpus",
   title: "CPUs",
   isNumber: true,
-  width: 0.6,
+  width: 0.7,
   isOptional: true,
   render: ({ cpus }) => formatNumber(cpus),
 };
@@ -22,7 +22,7 @@ export const MEMORY_COLUMN: Column<{ readonly mem: number }> = {
   field: "mem",
   title: "Memory",
   isNumber: true,
-  width: 0.8,
+  width: 0.9,
   isOptional: true,
   render: ({ mem }) => formatMemory(mem),
 };
@@ -45,18 +45,18 @@ const TASK_COLUMNS: readonly Column<TaskRow>[] = [
   {
     field: "id",
     title: "Task",
-    width: 2,
+    width: 2.5,
     render: (task) => (
       <Link page={`tasks/${encodeURIComponent(task.frameworkId)}/${encodeURIComponent(task.id)}`}>
         {taskName(task)}
       </Link>
     ),
   },
-  { field: "state", title: "State", width: 1.8, render: (task) => <TaskState task={task} /> },
+  { field: "state", title: "State", width: 1.7, render: (task) => <TaskState task={task} /> },
   {
     field: "workload",
     title: "Workload",
-    width: 1.5,
+    width: 1.8,
     isOptional: true,
     render: ({ workload, workloadKind, workloadId }) => (
       <WorkloadLink workload={{ kind: workloadKind, id: workloadId, name: workload }} />
@@ -77,7 +77,7 @@ const TASK_COLUMNS: readonly Column<TaskRow>[] = [
     field: "launchedAt",
     title: "Launched",
     isNumber: true,
-    width: 1.15,
+    width: 1.2,
     isOptional: true,
     render: ({ launchedAt }) => <time title={formatDateTime(launchedAt)}>{formatTime(launchedAt)}</time>,
   },
@@ -96,7 +96,7 @@ export function TaskList({
     <Table
       path="tasks"
       title={title}
-      columns={TASK_COLUMNS}
+      columns={TASK_COLUMNS.filter(({ field }) => field !== "agent" || fixedFilters.agentId === undefined)}
       rowKey={rowKey}
       sort="launchedAt"
       isDescending
@@ -104,7 +104,7 @@ export function TaskList({
       states={["TASK_RUNNING", "TASK_STAGING", "TASK_FAILED", "TASK_FINISHED"]}
       emptyMessage={
         <>
-          No tasks. Start one with <code>npx tepui run --name hello -- echo hello</code>.
+          No tasks. Start one with <code>tepui run --name hello -- echo hello</code>.
         </>
       }
     />

@@ -35,7 +35,7 @@ export function MaintenancePage() {
       <div className="scroll">
         {agents.length === 0 ? (
           <p className="empty">
-            No agents are drained or deactivated. Drain one with <code>npx tepui agents drain HOST</code>.
+            No agents are drained or deactivated. Drain one with <code>tepui agents drain HOST</code>.
           </p>
         ) : (
           <AgentTable agents={agents} />

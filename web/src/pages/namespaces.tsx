@@ -75,7 +75,7 @@ function NamespaceCards({
   const [role] = useView<{ rows: readonly Role[] }>("roles", { name }).data?.rows ?? [];
   return (
     <section className="cards namespace" aria-label={name}>
-      <article className="role wide">
+      <div className="role wide">
         <header>
           <h2>{name}</h2>
           <span>
@@ -90,7 +90,7 @@ function NamespaceCards({
         {role?.quota.map((quota) => (
           <QuotaBar key={quota.name} quota={quota} />
         ))}
-      </article>
+      </div>
       {hasChart && <UsageChart scope={{ namespace: name }} />}
       <Members namespace={namespace} />
       <article>
@@ -135,6 +135,7 @@ function Members({ namespace: { name, members = [], yourRole } }: { readonly nam
   return (
     <article>
       <h2>Members</h2>
+      {members.length === 0 && <p className="muted">No members.</p>}
       <ul className="plain pending">
         {members.map(({ kind, name: memberName, role }) => {
           const member = kind === "principal" ? memberName : `${kind}:${memberName}`;

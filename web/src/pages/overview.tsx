@@ -1,8 +1,8 @@
-// The cluster overview: pending workloads, resource usage, top frameworks and recent events.
+// The cluster overview: problems, pending workloads, allocation, usage and recent events.
 import { useView } from "../api/history.ts";
 import { useLiveStatus } from "../api/live-updates.ts";
 import { Link } from "../components/link.tsx";
-import { Meter, UsageBar } from "../components/meter.tsx";
+import { UsageBar } from "../components/meter.tsx";
 import { ErrorMessage, Loading, StateLabel } from "../components/status.tsx";
 import { formatNumber } from "../format.ts";
 import { ProblemsCard } from "../health/problems.tsx";
@@ -20,7 +20,6 @@ interface Resources {
 interface Overview {
   readonly leader: { readonly id: string; readonly term: number } | null;
   readonly agents: Readonly<Record<string, number>>;
-  readonly frameworks: number;
   readonly tasks: Readonly<Record<string, number>>;
   readonly total: Resources;
   readonly used: Resources;
@@ -45,19 +44,19 @@ export function OverviewPage() {
         </span>
       </header>
       <ErrorMessage error={error} />
-      <div className="cards">
+      <div className="cards overview">
         <ProblemsCard />
         <PendingWorkloads />
-        <article>
+        <article className="summary">
           <h2>Tasks</h2>
           <StateCounts page="tasks" counts={data.tasks} emptyMessage="No active tasks." />
         </article>
-        <article>
+        <article className="summary">
           <h2>Agents</h2>
           <StateCounts page="agents" counts={data.agents} emptyMessage="No agents." />
         </article>
-        <article className="wide">
-          <h2>Resources</h2>
+        <article className="summary allocation">
+          <h2>Allocation</h2>
           <UsageBar label="CPUs" used={used.cpus} offered={offered.cpus} total={total.cpus} />
           <UsageBar label="Memory" used={used.mem} offered={offered.mem} total={total.mem} isMemory />
           {total.gpus > 0 && (
@@ -65,7 +64,6 @@ export function OverviewPage() {
           )}
         </article>
         <UsageChart />
-        <TopFrameworks total={total} />
         <RecentEvents />
       </div>
     </section>
@@ -104,44 +102,5 @@ function StateCounts({ page, counts, emptyMessage }: StateCountsProps) {
         </li>
       ))}
     </ul>
-  );
-}
-
-interface FrameworkUsage {
-  readonly id: string;
-  readonly name: string;
-  readonly state: string;
-  readonly tasks: number;
-  readonly ended: number;
-  readonly cpus: number;
-}
-
-function TopFrameworks({ total }: { readonly total: Resources }) {
-  const query = { sort: "cpus", desc: "true", limit: "6" };
-  const { data } = useView<{ total: number; rows: FrameworkUsage[] }>("frameworks", query);
-  const frameworks = data?.rows.filter(({ tasks, ended }) => tasks + ended > 0) ?? [];
-  return (
-    <article>
-      <h2>Top frameworks</h2>
-      {data !== null && frameworks.length === 0 && <p className="muted">No framework has tasks.</p>}
-      <ul className="plain top-frameworks">
-        {frameworks.map(({ id, name, tasks, ended, cpus }) => (
-          <li key={id}>
-            <Link page={`frameworks/${encodeURIComponent(id)}`}>{name}</Link>
-            <span className="muted">
-              {[
-                ...(tasks > 0 ? [`${formatNumber(tasks)} active`] : []),
-                ...(ended > 0 ? [`${formatNumber(ended)} completed`] : []),
-              ].join(", ")}
-            </span>
-            <Meter
-              label={`${formatNumber(cpus)} CPUs allocated to ${name}`}
-              parts={[cpus]}
-              total={total.cpus}
-            />
-          </li>
-        ))}
-      </ul>
-    </article>
   );
 }

@@ -2,6 +2,7 @@
 
 import { Link } from "../components/link.tsx";
 import { formatResources } from "../format.ts";
+import { formatCause } from "./diagnosis.tsx";
 import { describeFit, type ResourceFit } from "./resource-fit.ts";
 
 export interface PendingView {
@@ -34,9 +35,9 @@ export function PendingList({ rows }: { readonly rows: readonly PendingRow[] }) 
           <li key={`${kind} ${id}`}>
             <div>
               <strong>{name.replace(/^\//, "")}</strong>{" "}
-              <span className="muted">{formatResources(needs) || kind}</span>
-              <p>{isFramework ? describeFit(row.room, hasRequest) : row.causes.join("; ")}</p>
-              {isFramework && row.causes.length > 0 && <p>{row.causes.join("; ")}</p>}
+              <span className="muted">{hasRequest ? `needs ${formatResources(needs)}` : kind}</span>
+              {isFramework && <p>{describeFit(row.room, hasRequest)}</p>}
+              {row.causes.length > 0 && <p className="sentence">{formatCause(row.causes.join("; "))}</p>}
             </div>
             <Link page={page} className="button">
               Explain<span className="visually-hidden"> {name}</span>

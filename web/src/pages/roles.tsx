@@ -37,6 +37,10 @@ export interface Role {
 }
 
 const ROLES_MAX = "200";
+const BUILT_IN_ROLES = new Map([
+  ["*", "default role"],
+  ["-volumes", "reserves disk for named volumes"],
+]);
 
 export function RolesPage() {
   const uiLocation = useUiLocation();
@@ -81,6 +85,7 @@ function RoleCard({ role }: { readonly role: Role }) {
       <article className="role">
         <header>
           <h2>{name}</h2>
+          {BUILT_IN_ROLES.has(name) && <span>{BUILT_IN_ROLES.get(name)}</span>}
           <span>
             weight <strong>{formatNumber(weight)}</strong>
           </span>

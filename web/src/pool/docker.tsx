@@ -95,7 +95,7 @@ const CONTAINER_COLUMNS: readonly Column<Container>[] = [
   {
     field: "ports",
     title: "Ports",
-    width: 1.2,
+    width: 1.5,
     isOptional: true,
     render: ({ ports }) => ports.join(", ") || NONE,
   },

@@ -61,7 +61,7 @@ const POD_COLUMNS: readonly Column<Pod>[] = [
   {
     field: "name",
     title: "Pod",
-    width: 2.4,
+    width: 3.4,
     render: ({ task, name, frameworkId }) =>
       task === null ? (
         <Link page={`why/${encodeURIComponent(frameworkId)}`}>{name}</Link>

@@ -84,7 +84,14 @@ export function timeColumn<Field extends string>(
   field: Field,
   title: string,
 ): Column<Record<Field, number | null>> {
-  return { field, title, isNumber: true, isOptional: true, render: (row) => timeCell(row[field]) };
+  return {
+    field,
+    title,
+    isNumber: true,
+    width: 1.2,
+    isOptional: true,
+    render: (row) => timeCell(row[field]),
+  };
 }
 
 function timeCell(ms: number | null): ReactNode {

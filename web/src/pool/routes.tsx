@@ -1,5 +1,6 @@
 // Maps URLs to the pages of this directory, which load on demand.
 import { Route, Switch } from "wouter";
+import { NotFound } from "../components/status.tsx";
 import { ContainersPage, ProjectPage, ProjectsPage } from "./docker.tsx";
 import { ImagesPage, NetworksPage, VolumesPage } from "./infrastructure.tsx";
 import { ClusterPage, ClustersPage, PodsPage } from "./kubernetes.tsx";
@@ -24,7 +25,7 @@ export function PoolRoutes() {
       <Route path="/ui/images" component={ImagesPage} />
       <Route path="/ui/preemptions" component={PreemptionsPage} />
       <Route>
-        <p className="empty">Page not found.</p>
+        <NotFound />
       </Route>
     </Switch>
   );

@@ -37,6 +37,9 @@ type Environment = Readonly<Record<string, string | { readonly secret: string }>
 /** The fields of apps, pods, their containers, jobs and their `run`. */
 export interface Fields {
   readonly name?: string;
+  readonly cmd?: string;
+  readonly args?: readonly string[];
+  readonly ucr?: { readonly image?: { readonly id?: string } };
   readonly env?: Environment;
   readonly environment?: Environment;
   readonly secrets?: Readonly<Record<string, { readonly source: string }>>;
@@ -49,7 +52,10 @@ export interface Fields {
   readonly check?: Check;
   readonly volumes?: readonly Volume[];
   readonly configs?: readonly { readonly containerPath: string }[];
-  readonly docker?: { readonly parameters?: readonly { readonly key: string; readonly value: string }[] };
+  readonly docker?: {
+    readonly image?: string;
+    readonly parameters?: readonly { readonly key: string; readonly value: string }[];
+  };
   readonly container?: Fields;
   readonly containers?: readonly Fields[];
   readonly run?: Fields;
@@ -95,14 +101,7 @@ export function environmentRows(definition: Fields): readonly Row[] {
 export function portRows(definition: Fields): readonly Row[] {
   return rowsOf(definition, ({ portDefinitions, portMappings, endpoints }) =>
     (portDefinitions ?? portMappings ?? endpoints ?? []).map((each, index) => {
-      const {
-        name = `Port ${index}`,
-        protocol = "tcp",
-        port,
-        containerPort,
-        hostPort,
-        servicePort = port,
-      } = each;
+      const { name = "Unnamed", protocol = "tcp", port, containerPort, hostPort, servicePort = port } = each;
       const parts = [
         containerPort ? `${containerPort}/${protocol}` : `$PORT${index}/${protocol}`,
         hostPort ? `host port ${hostPort}` : [],

@@ -5,7 +5,7 @@ import { formatDateTime, formatNumber, formatTime } from "../format.ts";
 import type { Service } from "./types.ts";
 
 export function InstanceTable({ service }: { readonly service: Service }) {
-  const { instances, notShown, frameworkId, version } = service;
+  const { instances, notShown, frameworkId } = service;
   return (
     <>
       <h2 className="section-title">Instances</h2>
@@ -18,8 +18,8 @@ export function InstanceTable({ service }: { readonly service: Service }) {
                 <th>Instance</th>
                 <th>State</th>
                 <th>Agent</th>
-                <th className="number">Restarts</th>
                 <th className="optional">Version</th>
+                <th className="number">Restarts</th>
                 <th className="number optional">Since</th>
               </tr>
             </thead>
@@ -48,8 +48,8 @@ export function InstanceTable({ service }: { readonly service: Service }) {
                       <Link page={`agents/${encodeURIComponent(item.agentId)}`}>{item.host}</Link>
                     )}
                   </td>
+                  <td className="optional">{versionName(service, item.version)}</td>
                   <td className="number">{formatNumber(item.restarts)}</td>
-                  <td className="optional">{item.version === version ? "latest" : "earlier"}</td>
                   <td className="number optional">
                     <time title={formatDateTime(item.since)}>{formatTime(item.since)}</time>
                   </td>
@@ -62,6 +62,13 @@ export function InstanceTable({ service }: { readonly service: Service }) {
       </div>
     </>
   );
+}
+
+/** Numbered as in the table of versions. */
+function versionName({ versions, version: current }: Service, version: string): string {
+  const index = versions.findIndex((each) => each.version === version);
+  if (index === -1) return version === current ? "current" : "earlier";
+  return `v${versions.length - index}${version === current ? "" : " (earlier)"}`;
 }
 
 function instanceState({ state, isHealthy, isServing }: Service["instances"][number]): string {

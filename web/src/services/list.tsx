@@ -12,16 +12,16 @@ const SERVICE_COLUMNS: readonly Column<ServiceRow>[] = [
   {
     field: "id",
     title: "Service",
-    width: 1.6,
+    width: 2,
     render: ({ id }) => <Link page={`services/${encodeURIComponent(id)}`}>{id.slice(1)}</Link>,
   },
   {
     field: "state",
     title: "State",
-    width: 1.7,
+    width: 2.05,
     render: ({ state, cause }) => <StateLabel name={statusName(state, cause)} />,
   },
-  { field: "running", title: "Instances", width: 1.8, render: (row) => <InstanceGauge row={row} /> },
+  { field: "running", title: "Instances", width: 1.7, render: (row) => <InstanceGauge row={row} /> },
   {
     field: "runs",
     title: "Image or command",
@@ -75,7 +75,7 @@ export function ServicesPage() {
       states={["failing", "waiting", "deploying", "unhealthy"]}
       emptyMessage={
         <>
-          No services. Create one with <code>npx tepui service run --name site --image nginx -p 80</code>.
+          No services. Create one with <code>tepui service run --name site --image nginx -p 80</code>.
         </>
       }
     />

@@ -36,9 +36,9 @@ export function ServicePage({ id }: { readonly id: string }) {
         <div className="cards">
           <Definition service={data} />
           <DefinitionDetails id={id} />
-          <UsageChart scope={{ service: id }} />
         </div>
         <InstanceTable service={data} />
+        <UsageChart scope={{ service: id }} />
         <VersionTable service={data} isLive={at === ""} />
       </WorkloadTabs>
     </section>

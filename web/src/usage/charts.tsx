@@ -25,7 +25,9 @@ export function Charts({ usage, error }: { readonly usage: Usage | null; readonl
       <ErrorMessage error={error} />
       <MissingAgents {...usage.missingAgents} />
       {usage.workloads === 0 ? (
-        <p className="empty">No samples in this period. Agents sample running tasks every 10 seconds.</p>
+        <p className="empty no-samples">
+          No samples in this period. Agents sample running tasks every 10 seconds.
+        </p>
       ) : (
         <>
           <div className="usage-charts">

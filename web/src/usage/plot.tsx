@@ -18,6 +18,10 @@ interface PlotProps {
 const HEIGHT = 140;
 const FONT = '11px system-ui, "Segoe UI", Roboto, sans-serif';
 const POWERS_OF_TWO = Array.from({ length: 44 }, (_, exponent) => 2 ** (exponent - 2));
+/** uPlot's own steps go from 1 to 5 minutes, which can leave a single label. */
+const TIME_STEPS_MS = [1 / 6, 0.5, 1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720].map((minutes) =>
+  Math.round(minutes * 60_000),
+);
 const DARK = matchMedia("(prefers-color-scheme: dark)");
 
 function subscribeToScheme(listener: () => void): () => void {
@@ -98,7 +102,8 @@ function plotOptions(parent: HTMLElement, timeZone: string, props: () => PlotPro
       {
         ...axis,
         size: 22,
-        space: 96,
+        space: 84,
+        incrs: TIME_STEPS_MS,
         grid: { show: false },
         values: (_plot, all) => formatTimes(all),
       },

@@ -61,7 +61,13 @@ export const errands: Errand[] = [
       assert.equal(await page.locator(".cm-content:focus").count(), 0);
       await click(page, "Apply");
       await page.getByText("1/1 running").waitFor();
-      for (const text of ["1.10", MARKUP, "(secret shop/cart-password)", "volume carts"])
+      for (const text of [
+        "1.10",
+        MARKUP,
+        "(secret shop/cart-password)",
+        "volume carts",
+        "trap exit TERM; sleep 9999 & wait",
+      ])
         await page.getByRole("definition").getByText(text, { exact: true }).waitFor();
       const before = await page.evaluate(
         "fetch('/tepui/v1/history/overview').then((r) => r.json()).then((v) => v.index)",
@@ -87,6 +93,7 @@ export const errands: Errand[] = [
       await page.getByText("Apply failed: Failed to fetch").waitFor();
       await click(page, "Apply");
       await page.getByText("0 of 1 instance up to date").waitFor();
+      await page.getByText("no agent has 976.6 GB of memory; the largest has 4 GB").waitFor();
       await page.getByRole("combobox", { name: "From" }).selectOption({ index: 2 });
       await Promise.all([added(page, "THEIRS"), added(page, "mem: 999999")]);
       await assertAccessible(page);
