@@ -104,6 +104,17 @@ export function formatDuration(ms: number): string {
   return seconds < 36 * 3_600 ? `${Math.round(seconds / 3_600)} h` : `${Math.round(seconds / 86_400)} days`;
 }
 
+/** The master writes times in UTC and sizes in megabytes. */
+export function formatCause(text: string): string {
+  return text
+    .replace(/(?<=(?:attempt at|since) )\d{4}-[\d-]+T[\d:]+Z/g, (time) => formatTimestamp(Date.parse(time)))
+    .replace(
+      /(?<=no agent has )([\d.]+) MB( of \w+(?:; the largest has| free; the most is) )([\d.]+)/,
+      (_, needed, between, available) =>
+        formatMemory(Number(needed)) + between + formatMemory(Number(available)),
+    );
+}
+
 /** Turns `TASK_RUNNING` into "running". */
 export function formatState(state: string): string {
   return state

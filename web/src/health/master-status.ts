@@ -11,20 +11,24 @@ async function fetchOwnStatus(): Promise<MasterStatus> {
   return (await response.json()) as MasterStatus;
 }
 
-async function fetchPeerStatus(id: string): Promise<MasterStatuses["byId"][string]> {
+async function fetchPeerStatus(id: string, hasLeader: boolean): Promise<MasterStatuses["byId"][string]> {
   try {
     const url = proxyUrl(`masters/${encodeURIComponent(id)}/tepui/v1/status`);
     const response = await fetch(url, { signal: AbortSignal.timeout(TIMEOUT_MS) });
     if (response.ok) return (await response.json()) as MasterStatus;
     return response.status === 502 ? "unreachable" : "unknown";
   } catch {
-    return "unreachable";
+    // A timeout can be due to the browser or its network. A leader records the masters that are down.
+    return hasLeader ? "unknown" : "unreachable";
   }
 }
 
 async function fetchStatuses(): Promise<MasterStatuses> {
   const own = await fetchOwnStatus();
-  const entries = own.members.map(async ({ id }) => [id, id === own.self ? own : await fetchPeerStatus(id)]);
+  const entries = own.members.map(async ({ id }) => [
+    id,
+    id === own.self ? own : await fetchPeerStatus(id, own.leader !== null),
+  ]);
   return { own, byId: Object.fromEntries(await Promise.all(entries)) };
 }
 

@@ -37,7 +37,7 @@ export interface MasterStatus {
 export interface MasterStatuses {
   /** Of the master that served the UI. */
   readonly own: MasterStatus;
-  /** "unknown" if the request was refused, which says nothing about the master. */
+  /** "unknown" if the request was refused or timed out, which says nothing about the master. */
   readonly byId: Readonly<Record<string, MasterStatus | "unreachable" | "unknown">>;
 }
 

@@ -3,7 +3,7 @@ import { useView } from "../api/history.ts";
 import { useLiveStatus } from "../api/live-updates.ts";
 import { Icon } from "../components/icons.tsx";
 import { Link } from "../components/link.tsx";
-import { formatCount, formatTimestamp } from "../format.ts";
+import { formatCause, formatCount, formatTimestamp } from "../format.ts";
 import { useUiLocation } from "../navigation.ts";
 import { masterProblems, type Problem } from "./master-problems.ts";
 import { useMasters, useSelectedTime } from "./use-masters.ts";
@@ -74,7 +74,9 @@ export function ProblemList({ problems, hasLinks = false }: ProblemListProps) {
         <li key={`${text} ${id}`}>
           <span className={`severity ${severity}`}>{severity === "critical" ? "Critical" : "Warning"}</span>
           {hasLinks ? (
-            <Link page={id === undefined ? view : `${view}/${encodeURIComponent(id)}`}>{text}</Link>
+            <Link page={id === undefined ? view : `${view}/${encodeURIComponent(id)}`}>
+              {formatCause(text)}
+            </Link>
           ) : (
             <span>{text}</span>
           )}

@@ -1,6 +1,6 @@
 // Explains why a service or job is not running, and shows its last failure. The master supplies the diagnosis.
 import { useView } from "../api/history.ts";
-import { formatMemory, formatTimestamp } from "../format.ts";
+import { formatCause } from "../format.ts";
 import { LastFailure } from "../logs/last-failure.tsx";
 import { useWorkloadTasks, type WorkloadTask } from "../logs/workload-tasks.ts";
 
@@ -57,15 +57,4 @@ function isExplainedBy({ kind, task, runId, restarts }: Cause, { id }: WorkloadT
   if (kind === "health-check") return restarts !== 0;
   // The diagnosis and the failure arrive separately, so in a fast crash loop they can name different tasks.
   return runId === undefined ? task !== undefined : id.includes(`_${runId}.`);
-}
-
-/** The master writes times in UTC and sizes in megabytes. */
-export function formatCause(text: string): string {
-  return text
-    .replace(/(?<=(?:attempt at|since) )\d{4}-[\d-]+T[\d:]+Z/g, (time) => formatTimestamp(Date.parse(time)))
-    .replace(
-      /(?<=no agent has )([\d.]+) MB( of \w+(?:; the largest has| free; the most is) )([\d.]+)/,
-      (_, needed, between, available) =>
-        formatMemory(Number(needed)) + between + formatMemory(Number(available)),
-    );
 }

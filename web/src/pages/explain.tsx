@@ -6,6 +6,7 @@ import { Link } from "../components/link.tsx";
 import { Meter } from "../components/meter.tsx";
 import { ErrorMessage, Loading, StateLabel } from "../components/status.tsx";
 import {
+  formatCause,
   formatNumber,
   formatPercent,
   formatQuantity,
@@ -15,7 +16,7 @@ import {
   formatState,
 } from "../format.ts";
 import { navigateTo, useUiLocation } from "../navigation.ts";
-import { type Diagnosis, displayLabel, formatCause } from "./diagnosis.tsx";
+import { type Diagnosis, displayLabel } from "./diagnosis.tsx";
 import { PendingList, type PendingView } from "./pending.tsx";
 import { describeFit, type ResourceFit } from "./resource-fit.ts";
 import { WhatIf } from "./what-if.tsx";

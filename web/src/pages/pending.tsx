@@ -1,8 +1,7 @@
 // The list of workloads that are waiting for resources, each with its request and the reason.
 
 import { Link } from "../components/link.tsx";
-import { formatResources } from "../format.ts";
-import { formatCause } from "./diagnosis.tsx";
+import { formatCause, formatResources } from "../format.ts";
 import { describeFit, type ResourceFit } from "./resource-fit.ts";
 
 export interface PendingView {

@@ -42,7 +42,16 @@ async function workloadProblems(site: ErrandSite): Promise<void> {
 }
 
 async function masterOutage(site: ErrandSite): Promise<void> {
-  const page = await site.open("ops");
+  const page = await site.open("ops", "masters");
+  // A request that gets no response does not make a master down while there is a leader.
+  await page.route("**/masters/*/tepui/v1/status", (route) => route.abort());
+  await masterOn(page, "m1").waitFor();
+  await masterOn(page, "m2")
+    .getByText(/free of/)
+    .waitFor({ state: "detached" });
+  assert.equal(await page.getByText(/is down/).count(), 0);
+  await page.unrouteAll();
+  await page.getByRole("link", { name: "Overview" }).click();
   const { leader } = await page.evaluate(
     async () => (await fetch("/tepui/v1/status")).json() as Promise<{ leader: { id: string } }>,
   );
