@@ -1,19 +1,21 @@
-// Measures latency in a real browser: the first page load, sorting, filtering and dragging the time slider.
+// Measures latency in a real browser: the first page load, dragging the time slider, sorting and filtering.
 import { setTimeout as pause } from "node:timers/promises";
-import { type Browser, chromium, type Page } from "playwright-core";
+import { type Browser, chromium, type Page, type Request } from "playwright-core";
 import { assert } from "../../src/kernel/assert.ts";
+import { formatLatencies } from "../pipeline/commit-latency.ts";
 
 const PAGE_LOADS = 5;
-/** The delay between two keystrokes or pointer moves. */
-const INPUT_DELAY_MS = 100;
-const DRAG_STEPS = 25;
-/** Where each drag stops, as a fraction of the timeline. Every drag starts at the right end. */
-const DRAG_TARGETS = [0.7, 0.4, 0.1];
+/** The delay between two keystrokes. */
+const KEY_DELAY_MS = 100;
+/** A drag takes half a second. */
+const DRAG_STEPS = 10;
+const DRAG_STEP_MS = 50;
+/** Where each drag stops, as a fraction of the timeline. The first starts at the right end, the others where they are. */
+const DRAG_TARGETS = [0.9, 0.5, 0.97, 0.1, 0.7, 0.3, 0.8, 0.6, 0.2, 0.4];
 const SEARCH_TERMS = ["bench-123", "bench-456", "bench-789"];
 
-/** Returns the latencies in milliseconds, by interaction. */
-export async function measureBrowserLatency(api: string): Promise<ReadonlyMap<string, readonly number[]>> {
-  const browser = await chromium.launch({
+export function launchBrowser(): Promise<Browser> {
+  return chromium.launch({
     executablePath: "/usr/bin/chromium",
     args: [
       "--disable-gpu",
@@ -22,67 +24,105 @@ export async function measureBrowserLatency(api: string): Promise<ReadonlyMap<st
       "--disable-component-update",
     ],
   });
-  try {
-    const pageLoads = await measureEach([...Array(PAGE_LOADS).keys()], () => measurePageLoad(browser, api));
-    const page = await browser.newPage();
-    await page.goto(`http://${api}/ui/tasks`);
-    await page.locator("tbody tr").first().waitFor();
-    const [headers, filter] = [await page.locator("th button").all(), page.getByLabel("Search tasks")];
-    const type = (term: string) =>
-      filter.clear().then(() => filter.pressSequentially(term, { delay: INPUT_DELAY_MS }));
-    return new Map([
-      ["first view", pageLoads],
-      ["tasks sorted", await measureEach(headers, (header) => measureUpdate(page, header.click()))],
-      ["tasks filtered", await measureEach(SEARCH_TERMS, (term) => measureUpdate(page, type(term)))],
-      [
-        "slider dragged",
-        await measureEach(DRAG_TARGETS, (fraction) => measureUpdate(page, drag(page, fraction))),
-      ],
-    ]);
-  } finally {
-    await browser.close();
+}
+
+/** Each load has an empty browser cache. The first one also starts the master's read replica. */
+export async function measureFirstView(browser: Browser, api: string): Promise<void> {
+  const loads = await measureEach([...Array(PAGE_LOADS + 1).keys()], () => loadOverview(browser, api));
+  const [first, ...others] = loads.map(({ ms }) => ms);
+  console.log(`first view, replica not running: ${first?.toFixed(0)} ms`);
+  console.log(`first view: ${formatLatencies(others)}`);
+  const kilobytes = Math.max(...loads.map(({ scriptBytes }) => scriptBytes)) / 1_000;
+  console.log(`scripts of the overview, as transferred: ${kilobytes.toFixed(0)} KB`);
+}
+
+/** The first drag starts as soon as the slider is enabled. */
+export async function measureSlider(browser: Browser, api: string): Promise<void> {
+  for (const [name, path] of [
+    ["overview", ""],
+    ["tasks", "tasks"],
+  ]) {
+    const page = await openPage(browser, `http://${api}/ui/${path}`);
+    await page.locator("input[type=range]:enabled").waitFor();
+    const times = await measureEach(DRAG_TARGETS, (fraction) => measureUpdate(page, drag(page, fraction)));
+    console.log(`slider dragged, ${name}: first ${times[0]?.toFixed(0)} ms; all ${formatLatencies(times)}`);
+    await page.close();
   }
 }
 
-async function measureEach<Item>(
-  items: readonly Item[],
-  measure: (item: Item) => Promise<number>,
-): Promise<readonly number[]> {
-  const latency: number[] = [];
-  for (const item of items) latency.push(await measure(item));
-  return latency;
+export async function measureTaskList(browser: Browser, api: string): Promise<void> {
+  const page = await openPage(browser, `http://${api}/ui/tasks`);
+  await page.locator("tbody tr").first().waitFor();
+  const [headers, filter] = [await page.locator("th button").all(), page.getByLabel("Search tasks")];
+  const type = (term: string) =>
+    filter.clear().then(() => filter.pressSequentially(term, { delay: KEY_DELAY_MS }));
+  const sorted = await measureEach(headers, (header) => measureUpdate(page, header.click()));
+  console.log(`tasks sorted: ${formatLatencies(sorted)}`);
+  const filtered = await measureEach(SEARCH_TERMS, (term) => measureUpdate(page, type(term)));
+  console.log(`tasks filtered: ${formatLatencies(filtered)}`);
+  await page.close();
 }
 
-/** The time until the overview shows the agent count. */
-async function measurePageLoad(browser: Browser, api: string): Promise<number> {
+/** The page records the time of the last input, so that the delays of remote control are not measured. */
+async function openPage(browser: Browser, url: string): Promise<Page> {
   const page = await browser.newPage();
+  await page.addInitScript(`for (const type of ["input", "mouseup"])
+    addEventListener(type, ({ timeStamp }) => { window.lastInputAt = timeStamp; }, true);`);
+  await page.goto(url);
+  return page;
+}
+
+async function measureEach<Item, Result>(
+  items: readonly Item[],
+  measure: (item: Item) => Promise<Result>,
+): Promise<readonly Result[]> {
+  const results: Result[] = [];
+  for (const item of items) results.push(await measure(item));
+  return results;
+}
+
+/** The time until the overview shows the agent count, and the size of all its scripts, including the chart's. */
+async function loadOverview(browser: Browser, api: string) {
+  const page = await browser.newPage();
+  const scripts: Request[] = [];
+  page.on("request", (request) => request.resourceType() === "script" && scripts.push(request));
   const started = performance.now();
   await page.goto(`http://${api}/ui/`);
   await page.getByText("connected").first().waitFor();
-  const latency = performance.now() - started;
+  const ms = performance.now() - started;
+  await page.locator("input[type=range]:enabled").waitFor();
+  const sizes = await Promise.all(scripts.map((request) => request.sizes()));
   await page.close();
-  return latency;
+  return { ms, scriptBytes: sizes.reduce((sum, { responseBodySize }) => sum + responseBodySize, 0) };
 }
 
-/** The time from the end of the interaction until the page shows the result. */
+/** Resolves in the first frame in which no view of the page is outdated. The first frame starts the requests. */
+const UNTIL_UPDATED = `(async () => {
+  do await new Promise(requestAnimationFrame);
+  while (document.querySelector("main").ariaBusy === "true");
+  return performance.now() - lastInputAt;
+})()`;
+
+/** The time from the last input of the interaction until the page shows the result. */
 async function measureUpdate(page: Page, interaction: Promise<void>): Promise<number> {
   await interaction;
-  const started = performance.now();
-  // Waits one frame, so that the page has started its request.
-  await page.evaluate("new Promise(requestAnimationFrame)");
-  while ((await page.locator("main").getAttribute("aria-busy")) === "true") await pause(5);
-  return performance.now() - started;
+  return await page.evaluate(UNTIL_UPDATED);
 }
 
 async function drag(page: Page, fraction: number): Promise<void> {
-  const box = await page.getByRole("slider").boundingBox();
+  const slider = page.getByRole("slider");
+  const box = await slider.boundingBox();
   assert(box !== null, "the slider is visible");
   const { x, y, width, height } = box;
-  await page.mouse.move(x + width - 1, y + height / 2);
+  const start: number = await page.evaluate(
+    `(({ value, min, max }) => (value - min) / (max - min))(document.querySelector("input[type=range]"))`,
+  );
+  const moveTo = (part: number) => page.mouse.move(x + 1 + (width - 2) * part, y + height / 2);
+  await moveTo(start);
   await page.mouse.down();
   for (let step = 1; step <= DRAG_STEPS; step++) {
-    await pause(INPUT_DELAY_MS);
-    await page.mouse.move(x + width * (1 - ((1 - fraction) * step) / DRAG_STEPS), y + height / 2);
+    await pause(DRAG_STEP_MS);
+    await moveTo(start + ((fraction - start) * step) / DRAG_STEPS);
   }
   await page.mouse.up();
 }

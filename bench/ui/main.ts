@@ -1,7 +1,8 @@
 // Measures, on a large cluster of simulated agents, how open web UI pages affect commit latency, how soon a change
 // reaches a page, and latency in a browser. docs/reference/performance.md explains the results.
 // Usage: npm run bench:ui -- [--agents N] [--tasks N for each agent] [--pages N] [--seconds N] [--rounds N]
-import { fork } from "node:child_process";
+//   [--only first-view,slider,task-list,updates,commits]
+import { execFileSync, fork } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
@@ -10,10 +11,12 @@ import { formatCommits, formatLatencies, measureCommits } from "../pipeline/comm
 import { runProgram } from "../pipeline/program.ts";
 import type { Round } from "../pipeline/rounds.ts";
 import { createFixture, type Fixture } from "../pipeline/workloads.ts";
-import { measureBrowserLatency } from "./browser.ts";
+import { launchBrowser, measureFirstView, measureSlider, measureTaskList } from "./browser.ts";
 import { measureUpdateLatency } from "./update-latency.ts";
 
-const CHANGES = 20;
+const CHANGES = 10;
+const BROWSER_PARTS = { "first-view": measureFirstView, slider: measureSlider, "task-list": measureTaskList };
+const PARTS = [...Object.keys(BROWSER_PARTS), "updates", "commits"];
 
 const { values } = parseArgs({
   options: {
@@ -22,23 +25,37 @@ const { values } = parseArgs({
     pages: { type: "string", default: "50" },
     seconds: { type: "string", default: "10" },
     rounds: { type: "string", default: "2" },
+    only: { type: "string", default: PARTS.join(",") },
   },
 });
+const parts = values.only.split(",").map((part) => part.trim());
+const unknown = parts.find((part) => !PARTS.includes(part));
+if (unknown !== undefined) throw new Error(`--only: unknown part "${unknown}"; use ${PARTS.join(", ")}`);
 
 async function measureAll(cluster: BenchCluster): Promise<void> {
   const [agents, tasksPerAgent] = [Number(values.agents), Number(values.tasks)];
-  const fixture = await createFixture(cluster.leader.api, { agents, tasksPerAgent });
+  const { api } = cluster.leader;
+  const fixture = await createFixture(api, { agents, tasksPerAgent });
   console.log(`${agents} agents, ${agents * tasksPerAgent} tasks`);
-  for (const [interaction, times] of await measureBrowserLatency(cluster.leader.api))
-    console.log(`${interaction}: ${formatLatencies(times)}`);
-  console.log(
-    `from commit to page: ${formatLatencies(await measureUpdateLatency(cluster.leader.api, CHANGES))}`,
-  );
-  for (let i = 0; i < Number(values.rounds); i++) {
+  await measureInBrowser(api);
+  if (parts.includes("updates"))
+    console.log(`from commit to page: ${formatLatencies(await measureUpdateLatency(api, CHANGES))}`);
+  for (let i = 0; parts.includes("commits") && i < Number(values.rounds); i++) {
     console.log(formatCommits("no open pages", await measureRound(cluster, fixture)));
     console.log(await measureWithPages(cluster, fixture));
   }
   fixture.close();
+}
+
+async function measureInBrowser(api: string): Promise<void> {
+  const selected = Object.entries(BROWSER_PARTS).filter(([part]) => parts.includes(part));
+  if (selected.length === 0) return;
+  const browser = await launchBrowser();
+  try {
+    for (const [, measure] of selected) await measure(browser, api);
+  } finally {
+    await browser.close();
+  }
 }
 
 async function measureWithPages(cluster: BenchCluster, fixture: Fixture): Promise<string> {
@@ -54,4 +71,8 @@ function measureRound(cluster: BenchCluster, fixture: Fixture): Promise<Round> {
   return measureCommits(cluster, fixture, Number(values.seconds));
 }
 
+// The masters serve the web UI that was built last.
+execFileSync(process.execPath, [join(import.meta.dirname, "../../scripts/prepare.mjs")], {
+  stdio: "inherit",
+});
 await runProgram({ measure: measureAll });

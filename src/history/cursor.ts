@@ -1,82 +1,130 @@
-// A state that moves through one history segment. It is reused between queries, because consecutive queries tend to be
-// close in time.
-import { applyEntry, decodeLogEntry } from "../debugger/index.ts";
+// A state that moves through consecutive history segments. The first replay of their entries leaves checkpoints behind,
+// so that a later seek in either direction replays only the events since the nearest one.
+import { decodeLogEntry } from "../debugger/index.ts";
+import { assert } from "../kernel/assert.ts";
 import type { ClusterState } from "../state/model.ts";
-import { copyState } from "./copy-state.ts";
 import { decodeSegmentAnchor } from "./follower.ts";
-import type { LoggedEntry, Segment } from "./segment.ts";
+import { CHECKPOINTS_MAX } from "./limits.ts";
+import type { LocatedSegment, LoggedEntry } from "./segment.ts";
+import { SharedState } from "./shared-state.ts";
 
-interface ReplayPosition {
-  readonly state: ClusterState;
-  /** The position of the next entry to apply. */
+interface Replay {
+  readonly shared: SharedState;
+  /** The number of entries that have been applied since the cursor's first anchor. */
   position: number;
+  /** The log index of the last applied entry. */
+  index: number;
 }
 
-/**
- * A backward seek is usually followed by more, so a checkpoint is retained this fraction of the segment before the
- * target.
- */
-const CHECKPOINT_DISTANCE = 1 / 8;
+interface TimedEntry extends LoggedEntry {
+  /** Cached, because reading it takes decoding the entry. */
+  wall: number | null;
+}
 
 export class Cursor {
-  /** The log index of the segment's first entry. */
-  readonly first: number;
-  /** The log index of the last entry in `segment`. */
-  last = 0;
-  /** The entries so far. An open segment can still grow. */
-  segment: Segment;
-  #current: ReplayPosition;
-  /** An earlier state from which backward seeks replay. Seeks advance a copy of it. */
-  #checkpoint: ReplayPosition | null = null;
-  /** Caches the wall times of entries, because the web UI sends several queries for the same point in time. */
-  readonly #walls = new Map<number, number>();
+  /** The log index up to which entries have been appended. */
+  last: number;
+  /** The entries after the oldest checkpoint. */
+  readonly #entries: TimedEntry[] = [];
+  #oldest: Replay;
+  /** The checkpoints after the oldest one, in log order. They never change. */
+  readonly #checkpoints: Replay[] = [];
+  /** The state that has advanced furthest. It adds the checkpoints. */
+  readonly #head: Replay;
+  /** The state of the latest seek to an entry before the head. */
+  #current: Replay | null = null;
 
-  constructor(first: number, segment: Segment) {
-    this.first = first;
-    this.segment = segment;
-    this.#current = { state: decodeSegmentAnchor(segment), position: 0 };
+  constructor(located: LocatedSegment) {
+    this.last = located.first - 1;
+    const shared = new SharedState(decodeSegmentAnchor(located.segment));
+    this.#head = { shared, position: 0, index: this.last };
+    this.#oldest = fork(this.#head);
+    this.append(located);
   }
 
-  /** Returns the number of entries up to and including the log index. */
-  positionAtIndex(index: number): number {
-    return this.segment.entries.findLastIndex((entry) => entry.index <= index) + 1;
+  /** The index of the oldest available state. It grows when checkpoints are evicted. */
+  get start(): number {
+    return this.#oldest.index;
+  }
+
+  /** The index up to which the entries have been replayed. */
+  get replayed(): number {
+    return this.#entryAfter(this.#head) === undefined ? this.last : this.#head.index;
+  }
+
+  /** Adds the entries after `last`. An open segment can be appended again when it has grown. */
+  append({ segment, first, last }: LocatedSegment): void {
+    assert(first <= this.last + 1, "the segment does not continue the cursor", { first, last: this.last });
+    for (const { index, payload } of segment.entries)
+      if (index > this.last) this.#entries.push({ index, payload, wall: null });
+    this.last = Math.max(this.last, last, this.#entries.at(-1)?.index ?? 0);
   }
 
   /**
-   * Returns the position after the last entry at or before the wall time. Wall times are not monotonic: a clock can be
-   * set back.
+   * Returns the index of the last entry up to `index` whose wall time is at most `wall`, or `start` if there is none.
+   * Wall times are not monotonic: a clock can be set back.
    */
-  positionAtTime(ms: number): number {
-    return this.segment.entries.findLastIndex((entry) => this.#wallOf(entry) <= ms) + 1;
+  find(index: number, wall: number): number {
+    const isAnyTime = wall === Number.POSITIVE_INFINITY;
+    const matches = (entry: TimedEntry) => entry.index <= index && (isAnyTime || wallOf(entry) <= wall);
+    return this.#entries.findLast(matches)?.index ?? this.start;
   }
 
-  #wallOf(entry: LoggedEntry): number {
-    const wall = this.#walls.get(entry.index) ?? decodeLogEntry(entry)?.wall ?? Number.POSITIVE_INFINITY;
-    this.#walls.set(entry.index, wall);
-    return wall;
-  }
-
-  /** Read the result synchronously; do not retain or mutate it. @param position the number of entries to apply */
-  stateAt(position: number): ClusterState {
-    if (position < this.#current.position) this.#current = this.#copyBefore(position);
-    this.#advance(this.#current, position);
-    return this.#current.state;
-  }
-
-  #copyBefore(position: number): ReplayPosition {
-    if (this.#checkpoint !== null && this.#checkpoint.position > position) this.#checkpoint = null;
-    this.#checkpoint ??= { state: decodeSegmentAnchor(this.segment), position: 0 };
-    const distance = Math.ceil(this.segment.entries.length * CHECKPOINT_DISTANCE);
-    // Forward seeks may have left the checkpoint far behind.
-    this.#advance(this.#checkpoint, Math.max(0, position - distance));
-    return { state: copyState(this.#checkpoint.state), position: this.#checkpoint.position };
-  }
-
-  #advance(replay: ReplayPosition, position: number): void {
-    for (const entry of this.segment.entries.slice(replay.position, position)) {
-      const content = decodeLogEntry(entry);
-      if (content !== null) applyEntry(replay.state, content);
-      replay.position++;
+  /**
+   * Read the result synchronously; do not retain or mutate it.
+   * @param index a result of `find`
+   * @param spacing the number of events between new checkpoints
+   */
+  stateAt(index: number, spacing: number): ClusterState {
+    if (index >= this.#head.index) {
+      while (this.#head.index < index) this.advance(spacing);
+      return this.#head.shared.state;
     }
+    const checkpoint = this.#checkpoints.findLast((each) => each.index <= index) ?? this.#oldest;
+    if (this.#current === null || this.#current.index > index || this.#current.index < checkpoint.index)
+      this.#current = { ...checkpoint, shared: checkpoint.shared.overlay() };
+    while (this.#current.index < index) this.#applyNext(this.#current);
+    return this.#current.shared.state;
   }
+
+  /** Replays the entry after `replayed`. @returns its number of events */
+  advance(spacing: number): number {
+    const events = this.#applyNext(this.#head);
+    const previous = this.#checkpoints.at(-1) ?? this.#oldest;
+    if (this.#head.shared.state.eventCount - previous.shared.state.eventCount >= spacing)
+      this.#addCheckpoint();
+    return events;
+  }
+
+  #addCheckpoint(): void {
+    this.#checkpoints.push(fork(this.#head));
+    const next = this.#checkpoints.length < CHECKPOINTS_MAX ? undefined : this.#checkpoints.shift();
+    if (next === undefined) return;
+    this.#entries.splice(0, next.position - this.#oldest.position);
+    this.#oldest = next;
+  }
+
+  #applyNext(replay: Replay): number {
+    const entry = this.#entryAfter(replay);
+    assert(entry !== undefined, "the cursor has no further entry");
+    const content = decodeLogEntry(entry);
+    entry.wall = content?.wall ?? null;
+    if (content !== null) replay.shared.apply(content);
+    replay.position += 1;
+    replay.index = entry.index;
+    return content?.events.length ?? 0;
+  }
+
+  #entryAfter({ position }: Replay): TimedEntry | undefined {
+    return this.#entries[position - this.#oldest.position];
+  }
+}
+
+function fork(replay: Replay): Replay {
+  return { ...replay, shared: replay.shared.fork() };
+}
+
+function wallOf(entry: TimedEntry): number {
+  entry.wall ??= decodeLogEntry(entry)?.wall ?? Number.POSITIVE_INFINITY;
+  return entry.wall;
 }

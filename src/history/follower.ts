@@ -101,10 +101,14 @@ export class LogFollower {
 
   isSegmentFull(): boolean {
     const events = this.#currentSegment?.events ?? 0;
-    if (events < SEGMENT_EVENTS_MIN) return false;
+    return events >= SEGMENT_EVENTS_MIN && events >= this.segmentEvents();
+  }
+
+  /** The number of events in a full segment, at the cluster's current size. */
+  segmentEvents(): number {
     const { agents, frameworks } = this.state;
     const objects = [...frameworks.values()].reduce((sum, { tasks }) => sum + tasks.size, agents.size);
-    return events >= objects * SEGMENT_EVENTS_PER_OBJECT;
+    return Math.max(SEGMENT_EVENTS_MIN, objects * SEGMENT_EVENTS_PER_OBJECT);
   }
 
   /** Closes the current segment and starts the next one. */

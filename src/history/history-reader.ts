@@ -5,11 +5,11 @@ import type { Entry } from "../state/codec.ts";
 import type { Event } from "../state/events.ts";
 import type { ClusterState } from "../state/model.ts";
 import { encodeSnapshot } from "../state/snapshot.ts";
-import { Cursor } from "./cursor.ts";
 import type { LogFollower, MemorySegment } from "./follower.ts";
 import { writesKubernetesObjects } from "./kubernetes-objects.ts";
 import { EVENTS_PER_RESPONSE_MAX, SEGMENTS_SEARCHED_MAX } from "./limits.ts";
-import type { LoggedEntry, Segment } from "./segment.ts";
+import { PastStates } from "./past-states.ts";
+import type { LocatedSegment, LoggedEntry, Segment } from "./segment.ts";
 import type { CachedSegment, SegmentCache } from "./segment-cache.ts";
 import type { Mark } from "./timeline/model.ts";
 
@@ -32,12 +32,6 @@ export interface FormattedEvent {
   readonly kind: Event["kind"];
   readonly text: string;
   readonly summary: string | undefined;
-}
-
-interface LocatedSegment {
-  readonly segment: Segment;
-  readonly first: number;
-  readonly last: number;
 }
 
 /** An encoded snapshot and the entries that follow it. */
@@ -74,7 +68,12 @@ export class HistoryReader {
   readonly #cache: SegmentCache;
   /** Ordered by log position, the newest last. */
   readonly #followers: readonly LogFollower[];
-  #cursor: Cursor | null = null;
+  readonly #past = new PastStates<CachedSegment | MemorySegment>({
+    list: () => this.#segments(),
+    read: (found) => this.#read(found),
+    segmentEvents: () => this.#newest().segmentEvents(),
+  });
+  #isPreparing = false;
   #queue: Promise<unknown> = Promise.resolve();
 
   constructor(cache: SegmentCache, followers: readonly LogFollower[]) {
@@ -92,13 +91,25 @@ export class HistoryReader {
     const newest = this.#newest();
     if (point.kind === "now" || (point.kind === "index" && point.index >= newest.index))
       return Promise.resolve(read(this.now()));
-    const result = this.#queue.then(async () => {
+    return this.#enqueue(async () => {
       const view = await this.#seek(point);
       return view === null ? null : read(view);
     });
-    // Queries run one at a time, because they share the cursor.
-    this.#queue = result.catch(() => undefined);
-    return result;
+  }
+
+  /**
+   * Creates checkpoints for the recent past, which make seeks there fast. Resolves at once if another call is at work.
+   * @param pause yields to the event loop between two slices
+   */
+  async prepareRecentPast(pause: () => Promise<unknown>): Promise<void> {
+    if (this.#isPreparing) return;
+    this.#isPreparing = true;
+    try {
+      do await pause();
+      while (await this.#enqueue(() => this.#past.prepare()));
+    } finally {
+      this.#isPreparing = false;
+    }
   }
 
   /** Returns the segment that contains the entry, or null if it is not retained. */
@@ -186,6 +197,13 @@ export class HistoryReader {
     }
   }
 
+  /** Runs the work after all earlier work, because it shares the cursors. */
+  #enqueue<Value>(work: () => Promise<Value>): Promise<Value> {
+    const result = this.#queue.then(work);
+    this.#queue = result.catch(() => undefined);
+    return result;
+  }
+
   #newest(): LogFollower {
     const newest = this.#followers.at(-1);
     if (newest === undefined) throw new Error("the history reader has no log follower");
@@ -202,11 +220,7 @@ export class HistoryReader {
 
   /** Returns null if the segment has been evicted from the cache. */
   async #read(found: CachedSegment | MemorySegment): Promise<Segment | null> {
-    if ("marks" in found) return copySegment(found.segment);
-    const cursor = this.#cursor;
-    // The segment may have grown since the cursor loaded it.
-    if (cursor?.first === found.first && cursor.last === found.last) return cursor.segment;
-    return await this.#cache.read(found);
+    return "marks" in found ? copySegment(found.segment) : await this.#cache.read(found);
   }
 
   async #marksOf(found: CachedSegment | MemorySegment): Promise<readonly Mark[]> {
@@ -218,22 +232,9 @@ export class HistoryReader {
       point.kind === "index" ? candidate.first <= point.index : candidate.wallMin <= point.ms,
     );
     if (found === undefined) return null;
-    // States can be large, so the old cursor is released before another segment is loaded.
-    if (this.#cursor?.first !== found.first) this.#cursor = null;
-    const segment = await this.#read(found);
-    if (segment === null) return null;
-    const cursor = this.#cursorIn(found, segment);
-    const end =
-      point.kind === "index" ? cursor.positionAtIndex(point.index) : cursor.positionAtTime(point.ms);
-    const state = cursor.stateAt(end);
-    return { state, index: segment.entries[end - 1]?.index ?? found.first - 1, isNow: false };
-  }
-
-  #cursorIn({ first, last }: CachedSegment | MemorySegment, segment: Segment): Cursor {
-    if (this.#cursor?.first !== first) this.#cursor = new Cursor(first, segment);
-    this.#cursor.segment = segment;
-    this.#cursor.last = last;
-    return this.#cursor;
+    const [index, wall] = point.kind === "index" ? [point.index, Infinity] : [Infinity, point.ms];
+    const past = await this.#past.seek(found, index, wall);
+    return past === null ? null : { ...past, isNow: false };
   }
 }
 

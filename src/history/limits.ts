@@ -6,6 +6,10 @@
 export const SEGMENT_EVENTS_MIN = 12_000;
 /** A segment also needs this many events per task and agent, because decoding a large state dominates the seek time. */
 export const SEGMENT_EVENTS_PER_OBJECT = 0.5;
+/** A seek from a checkpoint replays at most this fraction of a segment. */
+export const CHECKPOINTS_PER_SEGMENT = 6;
+/** The states that one cursor keeps in memory. With 200,000 tasks, each takes about 10 MB more than the one before. */
+export const CHECKPOINTS_MAX = 24;
 /** The compressed size of the cache. The oldest segments are evicted first; the log's own retention is not affected. */
 export const CACHE_BYTES_MAX = 1_073_741_824;
 /** The uncompressed size of one segment. */

@@ -29,6 +29,8 @@ export class SegmentCache {
   readonly #marks = new Map<string, Promise<readonly Mark[]>>();
   /** Segments that are still being written, by file name. */
   readonly #unwritten = new Map<string, { readonly segment: Segment; readonly marks: readonly Mark[] }>();
+  /** The segment that was read last, because consecutive queries tend to be close in time. */
+  #lastRead: { readonly name: string; readonly segment: Segment } | null = null;
 
   private constructor(disk: Disk, compressors: readonly [Compressor, ...Compressor[]]) {
     this.#disk = disk;
@@ -82,11 +84,14 @@ export class SegmentCache {
     const name = fileName(cached);
     const unwritten = this.#unwritten.get(name);
     if (unwritten !== undefined) return unwritten.segment;
+    if (this.#lastRead?.name === name) return this.#lastRead.segment;
     const packed = await this.#disk.read(name);
     const compressor = this.#compressors.find(({ suffix }) => suffix === cached.suffix);
     if (packed === undefined || compressor === undefined) return null;
     const bytes = await compressor.decompress(packed, SEGMENT_BYTES_MAX).catch(() => null);
-    return bytes === null ? null : decodeSegment(bytes);
+    const segment = bytes === null ? null : decodeSegment(bytes);
+    this.#lastRead = segment === null ? null : { name, segment };
+    return segment;
   }
 
   /** Cached in memory, because the web UI requests all marks every second. */
@@ -103,6 +108,7 @@ export class SegmentCache {
     const at = this.#segments.findIndex(({ first }) => first === cached.first);
     if (at >= 0) this.#segments.splice(at, 1);
     this.#marks.delete(fileName(cached));
+    if (this.#lastRead?.name === fileName(cached)) this.#lastRead = null;
     await this.#disk.remove(fileName(cached));
     await this.#disk.remove(`${fileName(cached)}${MARKS_SUFFIX}`);
   }

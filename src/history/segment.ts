@@ -12,6 +12,16 @@ export interface Segment {
   readonly entries: readonly LoggedEntry[];
 }
 
+/** The log indexes that a segment covers. It omits Raft's internal entries. */
+export interface SegmentRange {
+  readonly first: number;
+  readonly last: number;
+}
+
+export interface LocatedSegment extends SegmentRange {
+  readonly segment: Segment;
+}
+
 const MAGIC = 0x54504831;
 const HEADER_BYTES = 8;
 const ENTRY_HEADER_BYTES = 12;

@@ -7,6 +7,7 @@ import type { ClusterState } from "../../state/model.ts";
 import { canViewRole } from "../../state/visibility/hidden-roles.ts";
 import { COMPARED_ROWS_MAX } from "../limits.ts";
 import { amountsOf } from "../views/amounts.ts";
+import { BUILT_IN_FRAMEWORKS } from "../views/pending.ts";
 import { type Inflate, readRecords } from "../views/store-records.ts";
 import { quotaText } from "./cluster-marks.ts";
 import type { Subject } from "./model.ts";
@@ -52,16 +53,25 @@ function byId<Item extends { readonly subject: Subject }>(items: readonly Item[]
 
 function tasksByWorkload(state: ClusterState): Inventory["tasks"] {
   const workloads = new Map<string, { readonly subject: Subject; readonly value: Set<string> }>();
-  for (const framework of state.frameworks.values())
+  const idsOf = (subject: Subject): Set<string> => {
+    const key = `${subject.type} ${subject.id}`;
+    const workload = workloads.get(key) ?? { subject, value: new Set() };
+    workloads.set(key, workload);
+    return workload.value;
+  };
+  for (const framework of state.frameworks.values()) {
+    const isBuiltIn = Object.values<string>(BUILT_IN_FRAMEWORKS).includes(framework.spec.name);
+    let ownIds: Set<string> | undefined;
     for (const task of framework.tasks.values()) {
       if (isTerminal(task.state)) continue;
-      const owner = ownerOfTask(state, framework, task).subject;
-      const subject = owner.type === "task" ? ownedFramework(framework).subject : owner;
-      const key = `${subject.type} ${subject.id}`;
-      const workload = workloads.get(key) ?? { subject, value: new Set() };
-      workloads.set(key, workload);
-      workload.value.add(task.id);
+      const owner = isBuiltIn ? ownerOfTask(state, framework, task).subject : null;
+      if (owner !== null && owner.type !== "task") idsOf(owner).add(task.id);
+      else {
+        ownIds ??= idsOf(ownedFramework(framework).subject);
+        ownIds.add(task.id);
+      }
     }
+  }
   return workloads;
 }
 
@@ -114,13 +124,11 @@ export function compareInventories(old: Inventory, next: Inventory, isRedacted: 
   return {
     services: definitions("services"),
     jobs: definitions("jobs"),
-    tasks: limited(differences(old.tasks, next.tasks, isSameSet), ({ subject, before, after }) => ({
-      subject,
-      before: before?.size ?? 0,
-      after: after?.size ?? 0,
-      started: countMissing(after, before),
-      ended: countMissing(before, after),
-    })),
+    tasks: limited(differences(old.tasks, next.tasks, isSameSet), ({ subject, ...ids }) => {
+      const [before, after] = [ids.before?.size ?? 0, ids.after?.size ?? 0];
+      const started = countMissing(ids.after, ids.before);
+      return { subject, before, after, started, ended: before + started - after };
+    }),
     agents: texts("agents"),
     quotas: texts("quotas"),
   };

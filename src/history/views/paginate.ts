@@ -48,43 +48,45 @@ export function paginateItems<Item, Row extends object>(
   const limit = Math.min(query.limit ?? ROWS_PER_RESPONSE_DEFAULT, ROWS_PER_RESPONSE_MAX);
   const term = search.trim().toLowerCase();
   const filters = Object.entries(only);
-  const direction = isDescending ? -1 : 1;
-  const top = new TopN<Item>(offset + limit, (a, b) =>
-    sort === undefined ? 0 : compare(cell(a, sort), cell(b, sort), direction),
-  );
+  const top = new TopN<Item>(offset + limit, isDescending ? -1 : 1);
   let total = 0;
   for (const item of items) {
     if (!filters.every(([field, value]) => String(cell(item, field)) === value)) continue;
     if (term !== "" && !cells(item).some((each) => containsTerm(each, term))) continue;
     total += 1;
-    top.add(item);
+    top.add(item, sort === undefined ? null : cell(item, sort));
   }
   return { total, rows: top.sorted().slice(offset).map(row) };
 }
 
-/** Selects the first N items of a stream in sort order. The sort is stable. */
+/** Selects the first N items of a stream in the order of their keys. The sort is stable. */
 class TopN<Item> {
   readonly #count: number;
-  readonly #compare: (a: Item, b: Item) => number;
-  #items: Item[] = [];
+  readonly #direction: 1 | -1;
+  #items: { readonly item: Item; readonly key: unknown }[] = [];
   /** The cutoff: an item that does not sort before it cannot be among the first N. */
-  #cutoff: Item | undefined;
+  #cutoff: { readonly key: unknown } | undefined;
 
-  constructor(count: number, compareItems: (a: Item, b: Item) => number) {
+  constructor(count: number, direction: 1 | -1) {
     this.#count = count;
-    this.#compare = compareItems;
+    this.#direction = direction;
   }
 
-  add(item: Item): void {
-    if (this.#cutoff !== undefined && this.#compare(item, this.#cutoff) >= 0) return;
-    this.#items.push(item);
+  add(item: Item, key: unknown): void {
+    if (this.#cutoff !== undefined && compare(key, this.#cutoff.key, this.#direction) >= 0) return;
+    this.#items.push({ item, key });
     if (this.#items.length < 2 * this.#count) return;
-    this.#items = [...this.sorted()];
+    this.#trim();
     this.#cutoff = this.#items.at(-1);
   }
 
   sorted(): readonly Item[] {
-    return this.#items.toSorted(this.#compare).slice(0, this.#count);
+    this.#trim();
+    return this.#items.map(({ item }) => item);
+  }
+
+  #trim(): void {
+    this.#items = this.#items.sort((a, b) => compare(a.key, b.key, this.#direction)).slice(0, this.#count);
   }
 }
 
@@ -95,7 +97,8 @@ function containsTerm(cell: unknown, term: string): boolean {
 /** Null values sort last in both directions. */
 function compare(a: unknown, b: unknown, direction: 1 | -1): number {
   if (typeof a === "number" && typeof b === "number") return (a - b) * direction;
-  const [isANull, isBNull] = [a ?? null, b ?? null].map((cell) => cell === null);
+  const isANull = (a ?? null) === null;
+  const isBNull = (b ?? null) === null;
   if (isANull || isBNull) return Number(isANull) - Number(isBNull);
   return compareNatural(String(a), String(b)) * direction;
 }

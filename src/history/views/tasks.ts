@@ -1,4 +1,5 @@
 // The task list and details views, covering active, unreachable and recently completed tasks.
+import { asId } from "../../kernel/ids.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { namespaceOfTask } from "../../state/network/task-namespace.ts";
 import { amountsOf } from "./amounts.ts";
@@ -40,7 +41,8 @@ export function taskList(state: ClusterState, query: ListQuery, decoders: Decode
   const all = allTasks(state, decoders.inflate);
   const tasks =
     network === undefined ? all : [...all].filter(({ task }) => networksOf(task).includes(network));
-  const cells = (context: TaskContext) => Object.values(TEXT_FIELDS).map((read) => read(context));
+  const searched = Object.values(TEXT_FIELDS);
+  const cells = (context: TaskContext) => searched.map((read) => read(context));
   return paginateItems(
     tasks,
     { ...query, only },
@@ -59,12 +61,10 @@ function taskRow(context: TaskContext, decoders: Decoders) {
 export function taskDetail(state: ClusterState, frameworkId: string, taskId: string, decoders: Decoders) {
   for (const framework of [...state.frameworks.values(), ...state.completedFrameworks.values()]) {
     if (framework.id !== frameworkId) continue;
-    const all = [
-      ...framework.tasks.values(),
-      ...framework.unreachableTasks.values(),
-      ...framework.completedTasks,
-    ];
-    const task = all.findLast(({ id }) => id === taskId);
+    const task =
+      framework.completedTasks.findLast(({ id }) => id === taskId) ??
+      framework.unreachableTasks.get(asId(taskId)) ??
+      framework.tasks.get(asId(taskId));
     if (task === undefined) continue;
     const statuses = [...task.statuses, ...(task.unacknowledged === null ? [] : [task.unacknowledged])];
     const history = statuses.map((status) => ({ state: status.state, at: status.at }));

@@ -69,6 +69,8 @@ const activeQueries = new Set<number>();
 /** Serializes the queries about past states. */
 let historyQueue: Promise<unknown> = Promise.resolve();
 
+/** Whether a client has loaded the marks of the time slider, and may therefore drag it. */
+let hasTimeSlider = false;
 let isFollowed = false;
 let responseCache = { index: 0, responses: new Map<string, Promise<HistoryResponse>>() };
 
@@ -95,6 +97,16 @@ async function reply(id: number, query: HistoryRequest): Promise<void> {
     id,
     response: { status: response.status, body },
   } satisfies FromThread);
+  hasTimeSlider ||= query.path === "marks" && response.status === 200;
+  if (hasTimeSlider) await prepareRecentPast();
+}
+
+async function prepareRecentPast(): Promise<void> {
+  try {
+    await (await history)?.reader.prepareRecentPast(immediately);
+  } catch (error) {
+    logger.error("history.failed", { path: "marks", error });
+  }
 }
 
 async function runQuery(query: HistoryRequest, isActive: () => boolean): Promise<HistoryResponse> {

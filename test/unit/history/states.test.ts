@@ -1,19 +1,22 @@
-// Tests that a copied or cached state is complete and independent of the original. The newest recorded history contains
+// Tests that a forked or cached state is complete and independent of the original. The newest recorded history contains
 // every event kind.
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { applyEntry, decodeLogEntry } from "../../../src/debugger/index.ts";
 import { decodeAnchor, encodeAnchor } from "../../../src/history/anchor.ts";
-import { copyState } from "../../../src/history/copy-state.ts";
+import { SharedState } from "../../../src/history/shared-state.ts";
 import { effectiveEntries } from "../../../src/host/log-tools/log-dir.ts";
 import type { Entry } from "../../../src/state/codec.ts";
-import { createClusterState, digest } from "../../../src/state/snapshot.ts";
+import { createClusterState, digest, encodeSnapshot } from "../../../src/state/snapshot.ts";
+import { fc } from "../../support/seeded.ts";
+import { clusterAfter, steps } from "../state/support/random-commands.ts";
 
-const SAMPLE_POINTS = 12;
+const SAMPLE_POINTS = 4;
+const FORKS_PER_KIND = 2;
 
 async function recorded(): Promise<readonly Entry[]> {
   const entries: Entry[] = [];
-  for await (const record of effectiveEntries(join(import.meta.dirname, "../../histories/v6"))) {
+  for await (const record of effectiveEntries(join(import.meta.dirname, "../../histories/v10"))) {
     if (record.kind === "damage") throw new Error(record.why);
     const content = decodeLogEntry(record.entry);
     if (content !== null) entries.push(content);
@@ -21,17 +24,14 @@ async function recorded(): Promise<readonly Entry[]> {
   return entries;
 }
 
-test.each([
-  { name: "copied", copy: copyState },
-  { name: "packed", copy: (state: Parameters<typeof encodeAnchor>[0]) => decodeAnchor(encodeAnchor(state)) },
-])("a $name state evolves independently of the original", async ({ copy }) => {
+test("a state restored from an anchor evolves independently of the original", async () => {
   const entries = await recorded();
   const state = createClusterState();
   let start = 0;
   for (let sample = 1; sample <= SAMPLE_POINTS; sample++) {
     const end = Math.floor((entries.length * sample) / SAMPLE_POINTS);
     const before = digest(state);
-    const other = copy(state);
+    const other = decodeAnchor(encodeAnchor(state));
     expect(digest(other)).toBe(before);
     const untouched = structuredClone(state);
     for (const entry of entries.slice(start)) applyEntry(other, entry);
@@ -40,4 +40,32 @@ test.each([
     start = end;
     if (sample === SAMPLE_POINTS) expect(digest(other)).toBe(digest(state));
   }
+});
+
+/** Forks the state before the first events of each kind, so that a missing copy changes the fork. */
+function expectForksUnchanged(entries: readonly Entry[]): void {
+  const [plain, shared] = [createClusterState(), new SharedState(createClusterState())];
+  const counts = new Map<string, number>();
+  for (const entry of entries)
+    for (const event of entry.events) {
+      const count = counts.get(event.kind) ?? 0;
+      counts.set(event.kind, count + 1);
+      const before = count < FORKS_PER_KIND ? { fork: shared.fork(), bytes: encodeSnapshot(plain) } : null;
+      applyEntry(plain, { ...entry, events: [event] });
+      shared.apply({ ...entry, events: [event] });
+      if (before !== null)
+        expect(Buffer.compare(encodeSnapshot(before.fork.state), before.bytes), event.kind).toBe(0);
+    }
+  expect(digest(shared.state)).toBe(digest(plain));
+}
+
+test("no recorded event changes a fork", async () => {
+  expectForksUnchanged(await recorded());
+});
+
+test("no event of a random history changes a fork", () => {
+  fc.assert(
+    fc.property(steps, (all) => expectForksUnchanged(clusterAfter(all).entries())),
+    { numRuns: 5 },
+  );
 });

@@ -19,7 +19,7 @@ const RETRY_MS = 1_000;
 /** Without a timeout, a request to a host that lost power would hang for as long as the browser keeps the connection. */
 const TIMEOUT_MS = 60_000;
 /** Skips the points in time that the slider only passes while it is dragged. */
-const DEBOUNCE_MS = 60;
+const DEBOUNCE_MS = 30;
 
 /** Queries a view at the point in time in the URL, or live if the URL has none. */
 export function useView<View>(path: string, params: Params = {}): ViewResult<View> {
