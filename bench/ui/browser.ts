@@ -26,32 +26,41 @@ export function launchBrowser(): Promise<Browser> {
   });
 }
 
-/** Each load has an empty browser cache. The first one also starts the master's read replica. */
+/** The first page starts the master's read replica. Its first drag starts as soon as the slider is enabled. */
+export async function measureColdStart(browser: Browser, api: string): Promise<void> {
+  const { page, ms, sliderMs } = await loadOverview(browser, api);
+  const dragMs = await measureUpdate(page, drag(page, DRAG_TARGETS[0] ?? 0));
+  const [view, slider, dragged] = [ms, sliderMs, dragMs].map(Math.round);
+  console.log(`cold start: first view ${view} ms, slider enabled ${slider} ms, first drag ${dragged} ms`);
+  await page.close();
+}
+
+/** Each load has an empty browser cache. */
 export async function measureFirstView(browser: Browser, api: string): Promise<void> {
-  const loads = await measureEach([...Array(PAGE_LOADS + 1).keys()], () => loadOverview(browser, api));
-  const [first, ...others] = loads.map(({ ms }) => ms);
-  console.log(`first view, replica not running: ${first?.toFixed(0)} ms`);
-  console.log(`first view: ${formatLatencies(others)}`);
+  const loads = await measureEach([...Array(PAGE_LOADS).keys()], async () => {
+    const load = await loadOverview(browser, api);
+    await load.page.close();
+    return load;
+  });
+  console.log(`first view: ${formatLatencies(loads.map(({ ms }) => ms))}`);
   const kilobytes = Math.max(...loads.map(({ scriptBytes }) => scriptBytes)) / 1_000;
   console.log(`scripts of the overview, as transferred: ${kilobytes.toFixed(0)} KB`);
 }
 
-/** The first drag starts as soon as the slider is enabled. */
 export async function measureSlider(browser: Browser, api: string): Promise<void> {
-  for (const [name, path] of [
-    ["overview", ""],
-    ["tasks", "tasks"],
-  ]) {
-    const page = await openPage(browser, `http://${api}/ui/${path}`);
+  for (const [name, path] of Object.entries({ overview: "", tasks: "tasks" })) {
+    const page = await openPage(browser);
+    await page.goto(`http://${api}/ui/${path}`);
     await page.locator("input[type=range]:enabled").waitFor();
     const times = await measureEach(DRAG_TARGETS, (fraction) => measureUpdate(page, drag(page, fraction)));
-    console.log(`slider dragged, ${name}: first ${times[0]?.toFixed(0)} ms; all ${formatLatencies(times)}`);
+    console.log(`slider dragged, ${name}: ${formatLatencies(times)}`);
     await page.close();
   }
 }
 
 export async function measureTaskList(browser: Browser, api: string): Promise<void> {
-  const page = await openPage(browser, `http://${api}/ui/tasks`);
+  const page = await openPage(browser);
+  await page.goto(`http://${api}/ui/tasks`);
   await page.locator("tbody tr").first().waitFor();
   const [headers, filter] = [await page.locator("th button").all(), page.getByLabel("Search tasks")];
   const type = (term: string) =>
@@ -64,11 +73,10 @@ export async function measureTaskList(browser: Browser, api: string): Promise<vo
 }
 
 /** The page records the time of the last input, so that the delays of remote control are not measured. */
-async function openPage(browser: Browser, url: string): Promise<Page> {
+async function openPage(browser: Browser): Promise<Page> {
   const page = await browser.newPage();
   await page.addInitScript(`for (const type of ["input", "mouseup"])
     addEventListener(type, ({ timeStamp }) => { window.lastInputAt = timeStamp; }, true);`);
-  await page.goto(url);
   return page;
 }
 
@@ -83,7 +91,7 @@ async function measureEach<Item, Result>(
 
 /** The time until the overview shows the agent count, and the size of all its scripts, including the chart's. */
 async function loadOverview(browser: Browser, api: string) {
-  const page = await browser.newPage();
+  const page = await openPage(browser);
   const scripts: Request[] = [];
   page.on("request", (request) => request.resourceType() === "script" && scripts.push(request));
   const started = performance.now();
@@ -91,9 +99,10 @@ async function loadOverview(browser: Browser, api: string) {
   await page.getByText("connected").first().waitFor();
   const ms = performance.now() - started;
   await page.locator("input[type=range]:enabled").waitFor();
+  const sliderMs = performance.now() - started;
   const sizes = await Promise.all(scripts.map((request) => request.sizes()));
-  await page.close();
-  return { ms, scriptBytes: sizes.reduce((sum, { responseBodySize }) => sum + responseBodySize, 0) };
+  const scriptBytes = sizes.reduce((sum, { responseBodySize }) => sum + responseBodySize, 0);
+  return { page, ms, sliderMs, scriptBytes };
 }
 
 /** Resolves in the first frame in which no view of the page is outdated. The first frame starts the requests. */

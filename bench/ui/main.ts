@@ -1,7 +1,7 @@
 // Measures, on a large cluster of simulated agents, how open web UI pages affect commit latency, how soon a change
 // reaches a page, and latency in a browser. docs/reference/performance.md explains the results.
 // Usage: npm run bench:ui -- [--agents N] [--tasks N for each agent] [--pages N] [--seconds N] [--rounds N]
-//   [--only first-view,slider,task-list,updates,commits]
+//   [--only cold-start,first-view,slider,task-list,updates,commits]
 import { execFileSync, fork } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
@@ -11,11 +11,22 @@ import { formatCommits, formatLatencies, measureCommits } from "../pipeline/comm
 import { runProgram } from "../pipeline/program.ts";
 import type { Round } from "../pipeline/rounds.ts";
 import { createFixture, type Fixture } from "../pipeline/workloads.ts";
-import { launchBrowser, measureFirstView, measureSlider, measureTaskList } from "./browser.ts";
+import {
+  launchBrowser,
+  measureColdStart,
+  measureFirstView,
+  measureSlider,
+  measureTaskList,
+} from "./browser.ts";
 import { measureUpdateLatency } from "./update-latency.ts";
 
 const CHANGES = 10;
-const BROWSER_PARTS = { "first-view": measureFirstView, slider: measureSlider, "task-list": measureTaskList };
+const BROWSER_PARTS = {
+  "cold-start": measureColdStart,
+  "first-view": measureFirstView,
+  slider: measureSlider,
+  "task-list": measureTaskList,
+};
 const PARTS = [...Object.keys(BROWSER_PARTS), "updates", "commits"];
 
 const { values } = parseArgs({

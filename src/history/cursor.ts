@@ -1,5 +1,5 @@
-// A state that moves through consecutive history segments. The first replay of their entries leaves checkpoints behind,
-// so that a later seek in either direction replays only the events since the nearest one.
+// A state that moves through consecutive history segments. Checkpoints along their entries let a seek in either
+// direction replay only the events since the nearest one.
 import { decodeLogEntry } from "../debugger/index.ts";
 import { assert } from "../kernel/assert.ts";
 import type { ClusterState } from "../state/model.ts";
@@ -29,16 +29,15 @@ export class Cursor {
   #oldest: Replay;
   /** The checkpoints after the oldest one, in log order. They never change. */
   readonly #checkpoints: Replay[] = [];
-  /** The state that has advanced furthest. It adds the checkpoints. */
-  readonly #head: Replay;
-  /** The state of the latest seek to an entry before the head. */
+  /** The replay that adds the checkpoints. Null until one is needed. */
+  #head: Replay | null = null;
+  /** The state of the latest seek. */
   #current: Replay | null = null;
 
   constructor(located: LocatedSegment) {
     this.last = located.first - 1;
     const shared = new SharedState(decodeSegmentAnchor(located.segment));
-    this.#head = { shared, position: 0, index: this.last };
-    this.#oldest = fork(this.#head);
+    this.#oldest = { shared, position: 0, index: this.last };
     this.append(located);
   }
 
@@ -47,9 +46,10 @@ export class Cursor {
     return this.#oldest.index;
   }
 
-  /** The index up to which the entries have been replayed. */
+  /** The index up to which checkpoints have been added. */
   get replayed(): number {
-    return this.#entryAfter(this.#head) === undefined ? this.last : this.#head.index;
+    const head = this.#head ?? this.#oldest;
+    return this.#entryAfter(head) === undefined ? this.last : head.index;
   }
 
   /** Adds the entries after `last`. An open segment can be appended again when it has grown. */
@@ -76,10 +76,9 @@ export class Cursor {
    * @param spacing the number of events between new checkpoints
    */
   stateAt(index: number, spacing: number): ClusterState {
-    if (index >= this.#head.index) {
-      while (this.#head.index < index) this.advance(spacing);
-      return this.#head.shared.state;
-    }
+    // The first seek adds no checkpoints, because a drag of the time slider passes many segments only once.
+    if (this.#current !== null && this.#current.index > index)
+      while (this.replayed < index) this.advance(spacing);
     const checkpoint = this.#checkpoints.findLast((each) => each.index <= index) ?? this.#oldest;
     if (this.#current === null || this.#current.index > index || this.#current.index < checkpoint.index)
       this.#current = { ...checkpoint, shared: checkpoint.shared.overlay() };
@@ -89,15 +88,16 @@ export class Cursor {
 
   /** Replays the entry after `replayed`. @returns its number of events */
   advance(spacing: number): number {
+    this.#head ??= fork(this.#oldest);
     const events = this.#applyNext(this.#head);
     const previous = this.#checkpoints.at(-1) ?? this.#oldest;
     if (this.#head.shared.state.eventCount - previous.shared.state.eventCount >= spacing)
-      this.#addCheckpoint();
+      this.#addCheckpoint(fork(this.#head));
     return events;
   }
 
-  #addCheckpoint(): void {
-    this.#checkpoints.push(fork(this.#head));
+  #addCheckpoint(checkpoint: Replay): void {
+    this.#checkpoints.push(checkpoint);
     const next = this.#checkpoints.length < CHECKPOINTS_MAX ? undefined : this.#checkpoints.shift();
     if (next === undefined) return;
     this.#entries.splice(0, next.position - this.#oldest.position);

@@ -1,18 +1,19 @@
 // Tests that a forked or cached state is complete and independent of the original. The newest recorded history contains
 // every event kind.
 import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { expect, test } from "vitest";
 import { applyEntry, decodeLogEntry } from "../../../src/debugger/index.ts";
 import { decodeAnchor, encodeAnchor } from "../../../src/history/anchor.ts";
 import { SharedState } from "../../../src/history/shared-state.ts";
 import { effectiveEntries } from "../../../src/host/log-tools/log-dir.ts";
 import type { Entry } from "../../../src/state/codec.ts";
-import { createClusterState, digest, encodeSnapshot } from "../../../src/state/snapshot.ts";
+import { createClusterState, digest } from "../../../src/state/snapshot.ts";
 import { fc } from "../../support/seeded.ts";
 import { clusterAfter, steps } from "../state/support/random-commands.ts";
 
 const SAMPLE_POINTS = 4;
-const FORKS_PER_KIND = 2;
+const FORKS_PER_KIND = 1;
 
 async function recorded(): Promise<readonly Entry[]> {
   const entries: Entry[] = [];
@@ -50,11 +51,11 @@ function expectForksUnchanged(entries: readonly Entry[]): void {
     for (const event of entry.events) {
       const count = counts.get(event.kind) ?? 0;
       counts.set(event.kind, count + 1);
-      const before = count < FORKS_PER_KIND ? { fork: shared.fork(), bytes: encodeSnapshot(plain) } : null;
+      const fork = count < FORKS_PER_KIND ? shared.fork().state : null;
+      const before = structuredClone(fork);
       applyEntry(plain, { ...entry, events: [event] });
       shared.apply({ ...entry, events: [event] });
-      if (before !== null)
-        expect(Buffer.compare(encodeSnapshot(before.fork.state), before.bytes), event.kind).toBe(0);
+      expect(isDeepStrictEqual(structuredClone(fork), before), event.kind).toBe(true);
     }
   expect(digest(shared.state)).toBe(digest(plain));
 }
@@ -66,6 +67,6 @@ test("no recorded event changes a fork", async () => {
 test("no event of a random history changes a fork", () => {
   fc.assert(
     fc.property(steps, (all) => expectForksUnchanged(clusterAfter(all).entries())),
-    { numRuns: 5 },
+    { numRuns: 2 },
   );
 });
