@@ -1,0 +1,65 @@
+// The results of benchmarks: tables of figures, and the targets that some figures have.
+export interface Figure {
+  readonly value: number;
+  readonly unit: string;
+  /** Null for a figure that cannot regress, such as a peer's or a size of the workload. */
+  readonly better: "higher" | "lower" | null;
+}
+
+export type Cell = string | Figure;
+
+export interface Table {
+  /** The table replaces the text between `<!-- bench:ID -->` and `<!-- /bench -->` in the manual. */
+  readonly id: string;
+  readonly columns: readonly string[];
+  /** The strings at the start of a row identify it across runs. */
+  readonly rows: readonly (readonly Cell[])[];
+  readonly targets?: readonly Target[];
+}
+
+/** The figure must be at least `bound` if higher is better, and otherwise at most `bound`. */
+export interface Target {
+  readonly name: string;
+  readonly figure: Figure;
+  readonly bound: number;
+}
+
+/** A rate, or another figure that should be high. */
+export function rate(value: number, unit = ""): Figure {
+  return { value, unit, better: "higher" };
+}
+
+/** A time, a size, or another figure that should be low. */
+export function cost(value: number, unit = ""): Figure {
+  return { value, unit, better: "lower" };
+}
+
+export function reference(value: number, unit = ""): Figure {
+  return { value, unit, better: null };
+}
+
+export function isMet({ figure, bound }: Target): boolean {
+  return figure.better === "higher" ? figure.value >= bound : figure.value <= bound;
+}
+
+/** Three significant digits, but every digit of a whole number. */
+export function formatCell(cell: Cell): string {
+  if (typeof cell === "string") return cell;
+  const digits = Math.abs(cell.value) >= 100 ? { maximumFractionDigits: 0 } : { maximumSignificantDigits: 3 };
+  const separator = cell.unit === "" || cell.unit === "%" ? "" : " ";
+  return `${cell.value.toLocaleString("en", digits)}${separator}${cell.unit}`;
+}
+
+export function toMarkdown({ columns, rows }: Pick<Table, "columns" | "rows">): string {
+  const alignments = columns.map((_, i) => (rows.some((row) => typeof row[i] === "object") ? "---:" : "---"));
+  return [columns, alignments, ...rows].map((row) => `| ${row.map(formatCell).join(" | ")} |`).join("\n");
+}
+
+export function targetsTable(targets: readonly Target[]): Table {
+  const rows = targets.map((target) => {
+    const { name, figure, bound } = target;
+    const limit = `${figure.better === "higher" ? "≥" : "≤"} ${formatCell({ ...figure, value: bound })}`;
+    return [name, figure, limit, isMet(target) ? "met" : "missed"];
+  });
+  return { id: "targets", columns: ["Figure", "Measured", "Target", "Result"], rows };
+}
