@@ -1,4 +1,5 @@
 // Starts three master processes for a benchmark, measures their CPU time, and removes them and their data afterward.
+import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, open, readFile, rm } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
@@ -6,6 +7,10 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type LocalProcess, startLocalCluster } from "../../src/host/daemons/local-cluster.ts";
 import { launcherCommand } from "../../src/host/launcher.ts";
+import { CHECKOUT, commandOf } from "../../test/support/old-version.ts";
+
+/** Names a directory from `unpackVersion`, whose sources the benchmarks then run instead of this checkout's. */
+export const SOURCES_VARIABLE = "TEPUI_BENCH_SOURCES";
 
 const MASTERS = 3;
 /**
@@ -37,10 +42,12 @@ export interface BenchCluster {
 /**
  * @param profiled each master writes a CPU profile on exit
  * @param nodeFlags Node flags for each master
+ * @param sources a directory from `unpackVersion`
  */
 export async function startBenchCluster(
   profiled: boolean,
   nodeFlags: readonly string[] = [],
+  sources?: string,
 ): Promise<BenchCluster> {
   const port = await freePort();
   const dataDirectory = await mkdtemp(join(tmpdir(), "tepui-bench-pipeline-"));
@@ -48,7 +55,7 @@ export async function startBenchCluster(
   await mkdir(profiles);
   const profiling = profiled ? ["--cpu-prof", `--cpu-prof-dir=${profiles}`] : [];
   const cluster = await startLocalCluster({
-    command: launcherCommand([...profiling, ...nodeFlags]),
+    command: benchCommand([...profiling, ...nodeFlags], sources),
     masters: MASTERS,
     agents: 0,
     port,
@@ -74,6 +81,17 @@ export async function startBenchCluster(
     await remove();
     throw error;
   }
+}
+
+/** The program and arguments that run the `tepui` under test as a single process. */
+export function benchCommand(
+  nodeFlags: readonly string[] = [],
+  sources: string = process.env[SOURCES_VARIABLE] ?? CHECKOUT,
+): readonly string[] {
+  if (existsSync(join(sources, "src/host/launcher.ts")))
+    return launcherCommand(nodeFlags, join(sources, "bin/tepui.mjs"));
+  // The launcher of earlier commits starts a child process, and their masters set the V8 flags themselves.
+  return commandOf(sources).toSpliced(1, 0, ...nodeFlags);
 }
 
 /** Returns the first of thirty consecutive free ports. */
