@@ -15,6 +15,15 @@ export interface Table {
   /** The strings at the start of a row identify it across runs. */
   readonly rows: readonly (readonly Cell[])[];
   readonly targets?: readonly Target[];
+  readonly headlines?: readonly Headline[];
+}
+
+/** A row of the README's table. With a peer, it is also a bar of the manual's chart. */
+export interface Headline {
+  readonly name: string;
+  readonly figure: Figure;
+  /** The peer's figure has the same unit. */
+  readonly peer?: { readonly name: string; readonly value: number };
 }
 
 /** The figure must be at least `bound` if higher is better, and otherwise at most `bound`. */
