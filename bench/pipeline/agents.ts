@@ -2,7 +2,7 @@
 // requests.
 import { Unpackr } from "msgpackr";
 import { packFrame as packAgentFrame } from "../../src/agents/frames.ts";
-import type { FromAgent, RunTask, ToAgent } from "../../src/contract/agent-protocol.ts";
+import type { FromAgent, RunTasks, ToAgent } from "../../src/contract/agent-protocol.ts";
 import { PROTOCOL_VERSION, TASKS_PER_RUN_MAX } from "../../src/contract/agent-protocol.ts";
 import { createUpgradeDialer } from "../../src/host/net/upgrade-dialer.ts";
 import type { Connection } from "../../src/kernel/ports.ts";
@@ -14,6 +14,8 @@ const MEM = 10_000_000;
 
 const unpackr = new Unpackr({ useRecords: false, mapsAsObjects: true });
 
+export type OnRun = (run: RunTasks, agentId: string) => readonly FromAgent[];
+
 export interface BenchAgent {
   readonly id: string;
   /** The bytes must not change until the end of the event-loop tick. */
@@ -23,13 +25,13 @@ export interface BenchAgent {
 
 /**
  * Resolves when the leader has committed the registration. Calls `onLost` if the connection closes unexpectedly.
- * @param onRun called for each launch, with the agent id; returns the frame to send
+ * @param onRun called for each batch of launches, with the agent id; returns the frames to send
  */
 export function registerAgent(
   api: string,
   hostname: string,
   onLost: (reason: string) => void,
-  onRun?: (run: RunTask, agentId: string) => FromAgent,
+  onRun?: OnRun,
 ): Promise<BenchAgent> {
   return new Promise((resolve, reject) => {
     let closing = false;
@@ -41,7 +43,8 @@ export function registerAgent(
         const frame = unpackr.unpack(bytes) as ToAgent;
         if (frame.kind === "ping") connection.send(packFrame({ kind: "pong" }));
         if (frame.kind === "redirect") reject(new Error("the leader has changed"));
-        if (frame.kind === "run" && onRun !== undefined) connection.send(packFrame(onRun(frame, id)));
+        if (frame.kind === "run-tasks")
+          for (const reply of onRun?.(frame, id) ?? []) connection.send(packFrame(reply));
         if (frame.kind !== "registered") return;
         id = frame.agentId;
         resolve({

@@ -30,6 +30,34 @@ export async function runProgram({ profiled = false, measure, cleanUp: end }: Pr
   await measure(cluster).then(shutDown, abort);
 }
 
+const ABORTING_EVENTS = ["SIGINT", "SIGTERM", "uncaughtException"];
+
+interface ClusterOptions {
+  readonly profiled?: boolean;
+  readonly nodeFlags?: readonly string[];
+  /** A directory from `unpackVersion`. */
+  readonly sources?: string;
+}
+
+/** For a benchmark with several clusters. Rejects after a signal or an uncaught error, once the cluster is removed. */
+export async function withCluster<Result>(
+  { profiled = false, nodeFlags, sources }: ClusterOptions,
+  measure: (cluster: BenchCluster) => Promise<Result>,
+): Promise<Result> {
+  let abort: (reason: unknown) => void = () => undefined;
+  const aborted = new Promise<never>((_, reject) => {
+    abort = reject;
+  });
+  for (const event of ABORTING_EVENTS) process.on(event, abort);
+  const starting = startBenchCluster(profiled, nodeFlags, sources);
+  try {
+    return await Promise.race([starting.then(measure), aborted]);
+  } finally {
+    await (await starting).remove();
+    for (const event of ABORTING_EVENTS) process.off(event, abort);
+  }
+}
+
 function reportError(reason: unknown): void {
   console.error(reason);
   process.exitCode = 1;

@@ -53,23 +53,59 @@ export async function measureRounds(
     events = 0;
     const before = await sample(cluster);
     await sleep(seconds * 1000);
-    const after = await sample(cluster);
-    measured.push({
-      commands: latencies.length,
-      events,
-      seconds: (after.at - before.at) / 1e6,
-      latencies: latencies.toSorted((a, b) => a - b),
-      cpu: {
-        leader: after.leader - before.leader,
-        followers: after.followers - before.followers,
-        client: after.client - before.client,
-      },
-      from: before.at,
-      until: after.at,
-    });
+    measured.push(toRound(before, await sample(cluster), latencies, events));
   }
   await running.stop();
   return measured;
+}
+
+/** Runs a workload for a number of events, after a warm-up that is also counted in events. */
+export async function measureEventCount(
+  cluster: BenchCluster,
+  warmUpEvents: number,
+  eventsMin: number,
+  start: (tally: Tally) => Running,
+): Promise<Round> {
+  let latencies: number[] = [];
+  let events = 0;
+  let onCount: () => void = () => undefined;
+  const reached = (count: number) =>
+    new Promise<void>((resolve) => {
+      onCount = () => events >= count && resolve();
+    });
+  const running = start({
+    count(startedAt, count) {
+      latencies.push(performance.now() - startedAt);
+      events += count;
+      onCount();
+    },
+  });
+  await reached(warmUpEvents);
+  const before = await sample(cluster);
+  latencies = [];
+  events = 0;
+  await reached(eventsMin);
+  const round = toRound(before, await sample(cluster), latencies, events);
+  await running.stop();
+  return round;
+}
+
+type Sample = Awaited<ReturnType<typeof sample>>;
+
+function toRound(before: Sample, after: Sample, latencies: readonly number[], events: number): Round {
+  return {
+    commands: latencies.length,
+    events,
+    seconds: (after.at - before.at) / 1e6,
+    latencies: latencies.toSorted((a, b) => a - b),
+    cpu: {
+      leader: after.leader - before.leader,
+      followers: after.followers - before.followers,
+      client: after.client - before.client,
+    },
+    from: before.at,
+    until: after.at,
+  };
 }
 
 async function sample(cluster: BenchCluster) {

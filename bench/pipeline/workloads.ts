@@ -2,8 +2,8 @@
 import { EventEmitter, on } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { STATUSES_PER_FRAME_MAX, type StatusReport } from "../../src/contract/agent-protocol.ts";
-import type { Offer } from "../../src/contract/types.ts";
-import { type BenchAgent, packFrame, registerAgent } from "./agents.ts";
+import { enumNumbers, type Offer } from "../../src/contract/types.ts";
+import { type BenchAgent, type OnRun, packFrame, registerAgent } from "./agents.ts";
 import { CallSocket } from "./call-socket.ts";
 import { type BenchFramework, LaunchTemplates, offsetsOf, subscribe } from "./framework.ts";
 import { closedLoop, type Running, type Tally } from "./rounds.ts";
@@ -41,12 +41,13 @@ export interface FixtureOptions {
   readonly idPrefix?: string;
   readonly tasksPerAgent?: number;
   readonly agents?: number;
+  readonly onRun?: OnRun;
 }
 
 /** Registers the agents and a framework, and launches the tasks that the workloads use. */
 export async function createFixture(
   api: string,
-  { idPrefix = "", tasksPerAgent = TASKS_PER_AGENT, agents: count = AGENTS }: FixtureOptions = {},
+  { idPrefix = "", tasksPerAgent = TASKS_PER_AGENT, agents: count = AGENTS, onRun }: FixtureOptions = {},
 ): Promise<Fixture> {
   const agents: BenchAgent[] = [];
   while (agents.length < count) {
@@ -54,7 +55,7 @@ export async function createFixture(
       { length: Math.min(AGENTS_AT_ONCE, count - agents.length) },
       (_, i) => agents.length + i,
     );
-    agents.push(...(await Promise.all(names.map((i) => registerAgent(api, `bench-${i}`, fail)))));
+    agents.push(...(await Promise.all(names.map((i) => registerAgent(api, `bench-${i}`, fail, onRun)))));
   }
   let updated: (number: number) => void = () => undefined;
   const offers = new EventEmitter();
@@ -251,12 +252,24 @@ export function callLoop(fixture: Fixture, inFlight: number, tally: Tally, calls
   };
 }
 
+interface LaunchOptions {
+  /** By default an UPDATE aborts the benchmark, because a refused task must not count as a launch. */
+  readonly onUpdate?: () => void;
+  /** Runs after the last response, before the framework and its tasks are removed. */
+  readonly beforeClose?: () => Promise<void>;
+}
+
 /** Sends ACCEPTs of 100 tasks as fast as offers arrive. Each completes on the 202. */
-export async function launchLoop(fixture: Fixture): Promise<(tally: Tally) => Running> {
+export async function launchLoop(
+  fixture: Fixture,
+  { onUpdate = () => fail("the leader refused a launch"), beforeClose }: LaunchOptions = {},
+): Promise<(tally: Tally) => Running> {
   const offers: Offer[] = [];
   let onOffers: () => void = () => undefined;
   const framework = await subscribe(fixture.api, "launches", {
-    onRecord: () => undefined,
+    onRecord(record) {
+      if (record[1] === enumNumbers.SchedulerEventType.UPDATE) onUpdate();
+    },
     onOffers(more) {
       offers.push(...more);
       onOffers();
@@ -307,6 +320,7 @@ export async function launchLoop(fixture: Fixture): Promise<(tally: Tally) => Ru
           onResponse();
         });
         for (const socket of [...sockets, reviver]) socket.close();
+        await beforeClose?.();
         framework.close();
       },
     };

@@ -1,7 +1,7 @@
 // Compares Tepui with etcd on this machine: three members each, the same disk, fsync on, in alternating rounds. Then
-// measures Tepui alone: batched events, failover and memory. See docs/reference/performance.md.
-// Usage: npm run bench:etcd -- [--only writes,events,failover,memory] [--rounds N] [--seconds N] [--no-check-perf]
-//        [--kills N] [--events N] [--json]
+// measures Tepui's failover. See docs/reference/performance.md.
+// Usage: npm run bench:etcd -- [--only writes,failover] [--rounds N] [--seconds N] [--no-check-perf]
+//        [--kills N] [--json]
 import { availableParallelism, cpus, loadavg, tmpdir } from "node:os";
 import { parseArgs } from "node:util";
 import { ensurePrograms } from "../../test/support/programs.ts";
@@ -9,13 +9,11 @@ import { syncLatencies } from "../pipeline/cluster.ts";
 import { quantile } from "../pipeline/results.ts";
 import { type Attempts, createAttempts } from "./attempts.ts";
 import { type Cleanup, createCleanup } from "./cleanup.ts";
-import { measureEvents } from "./events.ts";
 import { measureFailover } from "./failover.ts";
-import { measureMemory } from "./memory.ts";
 import { formatResults, isMet, type Results, targetsOf } from "./report.ts";
 import { measureWrites } from "./writes.ts";
 
-const PARTS = ["writes", "events", "failover", "memory"] as const;
+const PARTS = ["writes", "failover"] as const;
 const WARM_UP_SECONDS = 1;
 
 const { values } = parseArgs({
@@ -25,7 +23,6 @@ const { values } = parseArgs({
     seconds: { type: "string", default: "3" },
     "no-check-perf": { type: "boolean", default: false },
     kills: { type: "string", default: "50" },
-    events: { type: "string", default: "1000000" },
     json: { type: "boolean", default: false },
   },
 });
@@ -76,16 +73,10 @@ async function measure(cleanup: Cleanup, attempts: Attempts): Promise<Results> {
     const options = { ...timing, withCheckPerf: !values["no-check-perf"], progress };
     return await measureWrites(options, cleanup, attempts);
   });
-  const events = await part("events", () => attempts.run(() => measureEvents(timing, cleanup)));
   const failover = await part("failover", () =>
     attempts.run(() => measureFailover(Number(values.kills), cleanup)),
   );
-  const memory = await part("memory", () =>
-    attempts.run(() =>
-      measureMemory(Number(values.events), cleanup, (sample) => progress(JSON.stringify(sample))),
-    ),
-  );
-  return { machine: `${before}; at the end ${loads()}`, writes, events, failover, memory };
+  return { machine: `${before}; at the end ${loads()}`, writes, failover };
 }
 
 async function machine(): Promise<string> {

@@ -1,16 +1,12 @@
 // Formats the results, their ratios to etcd, and whether they meet the targets.
-import type { EventsResult } from "./events.ts";
 import type { FailoverResult } from "./failover.ts";
 import { median } from "./level.ts";
-import type { MemoryResult } from "./memory.ts";
 import type { WritePath, Writes, WritesRow } from "./writes.ts";
 
 export interface Results {
   readonly machine: string;
   readonly writes: Writes | null;
-  readonly events: readonly EventsResult[] | null;
   readonly failover: FailoverResult | null;
-  readonly memory: MemoryResult | null;
 }
 
 export interface Target {
@@ -22,10 +18,7 @@ export interface Target {
   readonly unit: string;
 }
 
-const EVENTS_PER_SECOND = 50_000;
 const FAILOVER_MS = 500;
-/** The highest acceptable ratio of live memory in the last quarter of the samples to the first. */
-const GROWTH_MAX = 1.1;
 
 export function isMet({ kind, value, bound }: Target): boolean {
   return kind === "at least" ? value >= bound : value <= bound;
@@ -34,9 +27,7 @@ export function isMet({ kind, value, bound }: Target): boolean {
 export function targetsOf(results: Results): readonly Target[] {
   return [
     ...(results.writes === null ? [] : writeTargets(results.writes)),
-    ...(results.events === null ? [] : results.events.map(eventsTarget)),
     ...(results.failover === null ? [] : [failoverTarget(results.failover)]),
-    ...(results.memory === null ? [] : [memoryTarget(results.memory)]),
   ];
 }
 
@@ -83,16 +74,6 @@ function writeTargets(writes: Writes): readonly Target[] {
   ];
 }
 
-function eventsTarget({ workload, eventsPerSecond }: EventsResult): Target {
-  return {
-    label: `${workload}: events/s`,
-    value: eventsPerSecond,
-    bound: EVENTS_PER_SECOND,
-    kind: "at least",
-    unit: "events/s",
-  };
-}
-
 function failoverTarget({ kills, median: value }: FailoverResult): Target {
   return {
     label: `SIGKILL of the leader to the next commit, median of ${kills}`,
@@ -103,25 +84,10 @@ function failoverTarget({ kills, median: value }: FailoverResult): Target {
   };
 }
 
-function memoryTarget({ samples }: MemoryResult): Target {
-  const quarter = Math.max(1, Math.floor(samples.length / 4));
-  const live = samples.map(({ liveMiB }) => liveMiB);
-  const events = samples.at(-1)?.events ?? 0;
-  return {
-    label: `live memory after ${events.toLocaleString("en")} events: last quarter to first`,
-    value: median(live.slice(-quarter)) / median(live.slice(0, quarter)),
-    bound: GROWTH_MAX,
-    kind: "at most",
-    unit: "×",
-  };
-}
-
 export function formatResults(results: Results): string {
   const parts = [results.machine];
   if (results.writes !== null) parts.push(writesText(results.writes));
-  if (results.events !== null) parts.push(...results.events.map(eventsText));
   if (results.failover !== null) parts.push(failoverText(results.failover));
-  if (results.memory !== null) parts.push(memoryText(results.memory));
   const targets = targetsOf(results).map((target) => [
     isMet(target) ? "met" : "MISSED",
     target.label,
@@ -169,27 +135,8 @@ function ratiosText(rows: readonly WritesRow[]): string {
   return table([["ratio to etcd", "writers", "writes/s", "p50", "p99"], ...lines]);
 }
 
-function eventsText(events: EventsResult): string {
-  const { leaderMicros, followerMicros, clientMicros } = events;
-  const micros = [leaderMicros, followerMicros, clientMicros].map((value) => value.toFixed(1));
-  return [
-    `${events.workload}: ${formatNumber(events.eventsPerSecond)} events/s`,
-    `CPU time per event in µs: leader ${micros[0]}, each follower ${micros[1]}, client ${micros[2]}`,
-    `estimated from CPU time, with two cores for the members alone: ${formatNumber(events.twoCores)} events/s`,
-  ].join("\n");
-}
-
 function failoverText({ kills, median: middle, p99, shortest }: FailoverResult): string {
   return `${kills} leaders killed; ms to the next commit: median ${formatNumber(middle)}, p99 ${formatNumber(p99)}, shortest ${formatNumber(shortest)}`;
-}
-
-function memoryText({ samples, seconds }: MemoryResult): string {
-  const rows = samples.map(({ events, residentMiB, liveMiB }) => [
-    events.toLocaleString("en"),
-    residentMiB.toFixed(0),
-    liveMiB.toFixed(1),
-  ]);
-  return `${table([["events", "resident MiB", "live MiB"], ...rows])}\nin ${seconds.toFixed(0)} s`;
 }
 
 /** Left-aligns the first column and right-aligns the others. */
