@@ -1,12 +1,12 @@
 // A Map that starts with the entries of another Map, without copying them, and records only its own changes. It has the
-// same iteration order as a copy would. The base must not change.
+// same iteration order as a copy would. The base must not change, and its values must be distinct objects.
 const DELETED = Symbol("deleted");
 
 /** The inherited storage holds the entries that follow those of the base. */
 export class OverlayMap<Key, Value extends object> extends Map<Key, Value> {
   readonly #base: ReadonlyMap<Key, Value>;
-  /** The keys of the base whose entries were replaced or deleted. */
-  readonly #changes = new Map<Key, Value | typeof DELETED>();
+  /** What became of values of the base. They are the keys, so that a scan need not load and hash every string key. */
+  readonly #changes = new Map<Value, Value | typeof DELETED>();
   #deleted = 0;
 
   constructor(base: ReadonlyMap<Key, Value>) {
@@ -27,14 +27,12 @@ export class OverlayMap<Key, Value extends object> extends Map<Key, Value> {
   }
 
   override set(key: Key, value: Value): this {
-    if (this.#inBase(key) === undefined) super.set(key, value);
-    else this.#changes.set(key, value);
+    if (!this.#change(key, value)) super.set(key, value);
     return this;
   }
 
   override delete(key: Key): boolean {
-    if (this.#inBase(key) === undefined) return super.delete(key);
-    this.#changes.set(key, DELETED);
+    if (!this.#change(key, DELETED)) return super.delete(key);
     this.#deleted += 1;
     return true;
   }
@@ -45,7 +43,7 @@ export class OverlayMap<Key, Value extends object> extends Map<Key, Value> {
 
   override *entries(): MapIterator<[Key, Value]> {
     for (const [key, original] of this.#base) {
-      const value = this.#changes.get(key) ?? original;
+      const value = this.#changes.get(original) ?? original;
       if (value !== DELETED) yield [key, value];
     }
     yield* super.entries();
@@ -57,9 +55,8 @@ export class OverlayMap<Key, Value extends object> extends Map<Key, Value> {
 
   /** Views scan all tasks, so this avoids the pairs that `entries` allocates. */
   override *values(): MapIterator<Value> {
-    const keys = this.#base.keys();
     for (const original of this.#base.values()) {
-      const value = this.#changes.get(keys.next().value as Key) ?? original;
+      const value = this.#changes.get(original) ?? original;
       if (value !== DELETED) yield value;
     }
     yield* super.values();
@@ -74,7 +71,16 @@ export class OverlayMap<Key, Value extends object> extends Map<Key, Value> {
   }
 
   #inBase(key: Key): Value | undefined {
-    const value = this.#changes.get(key) ?? this.#base.get(key);
+    const original = this.#base.get(key);
+    const value = original && (this.#changes.get(original) ?? original);
     return value === DELETED ? undefined : value;
+  }
+
+  /** Returns false if the key is not in the base, or was deleted from it. */
+  #change(key: Key, value: Value | typeof DELETED): boolean {
+    const original = this.#base.get(key);
+    if (original === undefined || this.#changes.get(original) === DELETED) return false;
+    this.#changes.set(original, value);
+    return true;
   }
 }
