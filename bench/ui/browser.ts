@@ -2,7 +2,15 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { type Browser, chromium, type Page, type Request } from "playwright-core";
 import { assert } from "../../src/kernel/assert.ts";
-import { formatLatencies } from "../pipeline/commit-latency.ts";
+
+export interface Measurement {
+  readonly label: string;
+  readonly values: readonly number[];
+  /** Milliseconds if omitted. */
+  readonly unit?: string;
+  /** The target for the median. */
+  readonly bound?: number;
+}
 
 const PAGE_LOADS = 5;
 /** The delay between two keystrokes. */
@@ -27,38 +35,43 @@ export function launchBrowser(): Promise<Browser> {
 }
 
 /** The first page starts the master's read replica. Its first drag starts as soon as the slider is enabled. */
-export async function measureColdStart(browser: Browser, api: string): Promise<void> {
+export async function measureColdStart(browser: Browser, api: string): Promise<readonly Measurement[]> {
   const { page, ms, sliderMs } = await loadOverview(browser, api);
   const dragMs = await measureUpdate(page, drag(page, DRAG_TARGETS[0] ?? 0));
-  const [view, slider, dragged] = [ms, sliderMs, dragMs].map(Math.round);
-  console.log(`cold start: first view ${view} ms, slider enabled ${slider} ms, first drag ${dragged} ms`);
   await page.close();
+  return [
+    { label: "cold start: first view", values: [ms] },
+    { label: "cold start: slider enabled", values: [sliderMs] },
+    { label: "cold start: first drag", values: [dragMs] },
+  ];
 }
 
 /** Each load has an empty browser cache. */
-export async function measureFirstView(browser: Browser, api: string): Promise<void> {
+export async function measureFirstView(browser: Browser, api: string): Promise<readonly Measurement[]> {
   const loads = await measureEach([...Array(PAGE_LOADS).keys()], async () => {
     const load = await loadOverview(browser, api);
     await load.page.close();
     return load;
   });
-  console.log(`first view: ${formatLatencies(loads.map(({ ms }) => ms))}`);
-  const kilobytes = Math.max(...loads.map(({ scriptBytes }) => scriptBytes)) / 1_000;
-  console.log(`scripts of the overview, as transferred: ${kilobytes.toFixed(0)} KB`);
+  const kilobytes = loads.map(({ scriptBytes }) => scriptBytes / 1_000);
+  return [
+    { label: "first view", values: loads.map(({ ms }) => ms), bound: 1_000 },
+    { label: "compressed scripts of the overview", values: kilobytes, unit: "KB", bound: 300 },
+  ];
 }
 
-export async function measureSlider(browser: Browser, api: string): Promise<void> {
-  for (const [name, path] of Object.entries({ overview: "", tasks: "tasks" })) {
+export async function measureSlider(browser: Browser, api: string): Promise<readonly Measurement[]> {
+  return await measureEach(Object.entries({ overview: "", "task list": "tasks" }), async ([name, path]) => {
     const page = await openPage(browser);
     await page.goto(`http://${api}/ui/${path}`);
     await page.locator("input[type=range]:enabled").waitFor();
     const times = await measureEach(DRAG_TARGETS, (fraction) => measureUpdate(page, drag(page, fraction)));
-    console.log(`slider dragged, ${name}: ${formatLatencies(times)}`);
     await page.close();
-  }
+    return { label: `${name} after dragging the time slider`, values: times, bound: 300 };
+  });
 }
 
-export async function measureTaskList(browser: Browser, api: string): Promise<void> {
+export async function measureTaskList(browser: Browser, api: string): Promise<readonly Measurement[]> {
   const page = await openPage(browser);
   await page.goto(`http://${api}/ui/tasks`);
   await page.locator("tbody tr").first().waitFor();
@@ -66,10 +79,12 @@ export async function measureTaskList(browser: Browser, api: string): Promise<vo
   const type = (term: string) =>
     filter.clear().then(() => filter.pressSequentially(term, { delay: KEY_DELAY_MS }));
   const sorted = await measureEach(headers, (header) => measureUpdate(page, header.click()));
-  console.log(`tasks sorted: ${formatLatencies(sorted)}`);
   const filtered = await measureEach(SEARCH_TERMS, (term) => measureUpdate(page, type(term)));
-  console.log(`tasks filtered: ${formatLatencies(filtered)}`);
   await page.close();
+  return [
+    { label: "task list sorted", values: sorted },
+    { label: "task list filtered", values: filtered },
+  ];
 }
 
 /** The page records the time of the last input, so that the delays of remote control are not measured. */

@@ -1,18 +1,18 @@
-// Measures, on a large cluster of simulated agents, how open web UI pages affect commit latency, how soon a change
-// reaches a page, and latency in a browser. docs/reference/performance.md explains the results.
-// Usage: npm run bench:ui -- [--agents N] [--tasks N for each agent] [--pages N] [--seconds N] [--rounds N]
-//   [--only cold-start,first-view,slider,task-list,updates,commits]
+// Measures, on a large cluster of simulated agents, latency in a browser, how soon a change reaches a page, and how open
+// web UI pages affect commit latency. docs/reference/performance.md explains the results.
 import { execFileSync, fork } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
-import { parseArgs } from "node:util";
 import type { BenchCluster } from "../pipeline/cluster.ts";
-import { formatCommits, formatLatencies, measureCommits } from "../pipeline/commit-latency.ts";
+import { measureCommits } from "../pipeline/commit-latency.ts";
 import { runProgram } from "../pipeline/program.ts";
-import type { Round } from "../pipeline/rounds.ts";
+import { quantile } from "../pipeline/results.ts";
 import { createFixture, type Fixture } from "../pipeline/workloads.ts";
+import { parseOptions, report, selectParts } from "../suite/benchmark.ts";
+import { type Cell, cost, type Figure, rate, type Target } from "../suite/table.ts";
 import {
   launchBrowser,
+  type Measurement,
   measureColdStart,
   measureFirstView,
   measureSlider,
@@ -29,57 +29,74 @@ const BROWSER_PARTS = {
 };
 const PARTS = [...Object.keys(BROWSER_PARTS), "updates", "commits"];
 
-const { values } = parseArgs({
-  options: {
-    agents: { type: "string", default: "10000" },
-    tasks: { type: "string", default: "20" },
-    pages: { type: "string", default: "50" },
-    seconds: { type: "string", default: "10" },
-    rounds: { type: "string", default: "2" },
-    only: { type: "string", default: PARTS.join(",") },
-  },
+const options = parseOptions("Measures the web UI of a large cluster in Chromium.", {
+  agents: [10_000, "simulated agents"],
+  tasks: [20, "tasks on each agent"],
+  pages: [50, "open pages while commits are measured"],
+  seconds: [10, "the length of each measurement of commits"],
+  only: ["", `the parts to run: ${PARTS.join(", ")}`],
 });
-const parts = values.only.split(",").map((part) => part.trim());
-const unknown = parts.find((part) => !PARTS.includes(part));
-if (unknown !== undefined) throw new Error(`--only: unknown part "${unknown}"; use ${PARTS.join(", ")}`);
+const parts = selectParts(options.only, PARTS);
 
 async function measureAll(cluster: BenchCluster): Promise<void> {
-  const [agents, tasksPerAgent] = [Number(values.agents), Number(values.tasks)];
   const { api } = cluster.leader;
-  const fixture = await createFixture(api, { agents, tasksPerAgent });
-  console.log(`${agents} agents, ${agents * tasksPerAgent} tasks`);
-  await measureInBrowser(api);
-  if (parts.includes("updates"))
-    console.log(`from commit to page: ${formatLatencies(await measureUpdateLatency(api, CHANGES))}`);
-  for (let i = 0; parts.includes("commits") && i < Number(values.rounds); i++) {
-    console.log(formatCommits("no open pages", await measureRound(cluster, fixture)));
-    console.log(await measureWithPages(cluster, fixture));
+  const fixture = await createFixture(api, { agents: options.agents, tasksPerAgent: options.tasks });
+  const measurements = await measureInBrowser(api);
+  if (parts.has("updates"))
+    measurements.push({
+      label: "a change, from its commit",
+      values: await measureUpdateLatency(api, CHANGES),
+    });
+  if (measurements.length > 0) reportMeasurements(measurements);
+  if (parts.has("commits")) {
+    const rows = [await commitsRow("none", cluster, fixture), await commitsRowWithPages(cluster, fixture)];
+    report({ id: "ui-commits", columns: ["Open pages", "Commits per second", "p99 latency"], rows });
   }
   fixture.close();
 }
 
-async function measureInBrowser(api: string): Promise<void> {
-  const selected = Object.entries(BROWSER_PARTS).filter(([part]) => parts.includes(part));
-  if (selected.length === 0) return;
+async function measureInBrowser(api: string): Promise<Measurement[]> {
+  const selected = Object.entries(BROWSER_PARTS).filter(([part]) => parts.has(part));
+  if (selected.length === 0) return [];
   const browser = await launchBrowser();
   try {
-    for (const [, measure] of selected) await measure(browser, api);
+    const results: (readonly Measurement[])[] = [];
+    for (const [, measure] of selected) results.push(await measure(browser, api));
+    return results.flat();
   } finally {
     await browser.close();
   }
 }
 
-async function measureWithPages(cluster: BenchCluster, fixture: Fixture): Promise<string> {
-  const pages = fork(join(import.meta.dirname, "pages-process.ts"), [cluster.leader.api, values.pages]);
-  await once(pages, "message");
-  const round = await measureRound(cluster, fixture);
-  pages.send("end");
-  const [summary] = (await once(pages, "message")) as [string];
-  return `${formatCommits(`${values.pages} pages`, round)}; ${summary}`;
+function reportMeasurements(measurements: readonly Measurement[]): void {
+  const rows = measurements.map((each) => [each.label, figureOf(each, 0.5), figureOf(each, 1)]);
+  const targets = measurements.flatMap((each): readonly Target[] =>
+    each.bound === undefined
+      ? []
+      : [{ name: `Web UI: ${each.label}`, figure: figureOf(each, 0.5), bound: each.bound }],
+  );
+  report({ id: "ui", columns: ["Measurement", "Median", "Maximum"], rows, targets });
 }
 
-function measureRound(cluster: BenchCluster, fixture: Fixture): Promise<Round> {
-  return measureCommits(cluster, fixture, Number(values.seconds));
+function figureOf({ values, unit = "ms" }: Measurement, part: number): Figure {
+  const ascending = values.toSorted((a, b) => a - b);
+  return cost(quantile(ascending, part), unit);
+}
+
+async function commitsRowWithPages(cluster: BenchCluster, fixture: Fixture): Promise<readonly Cell[]> {
+  const count = String(options.pages);
+  const pages = fork(join(import.meta.dirname, "pages-process.ts"), [cluster.leader.api, count]);
+  await once(pages, "message");
+  const row = await commitsRow(count, cluster, fixture);
+  pages.send("end");
+  const [summary] = (await once(pages, "message")) as [string];
+  console.log(`${count} pages received ${summary}`);
+  return row;
+}
+
+async function commitsRow(label: string, cluster: BenchCluster, fixture: Fixture): Promise<readonly Cell[]> {
+  const { commands, seconds, latencies } = await measureCommits(cluster, fixture, options.seconds);
+  return [label, rate(commands / seconds), cost(quantile(latencies, 0.99), "ms")];
 }
 
 // The masters serve the web UI that was built last.
