@@ -200,7 +200,9 @@ const PROXY = ok("Proxy a request from the web UI", content("*/*"), {
 });
 
 export const INTERNAL_DOCS: RouteDocs = {
-  "GET /tepui/v1/disk-pressure": ok("Get the disk pressure of this master: `none`, `low` or `full`", TEXT),
+  "GET /tepui/v1/disk-pressure": ok("Get this master's disk pressure (between masters)", TEXT, {
+    description: "`none`, `low` or `full`. A secured cluster requires the certificate of a master.",
+  }),
   "GET /tepui/v1/committed": ok(
     "Get the leader's commit index, for reads from followers",
     typed("CommitIndex"),

@@ -1,10 +1,9 @@
 // Forwards a usage query from a follower to the leader, with the client's Authorization header. A client certificate
 // cannot be forwarded, so the follower then presents its own certificate and names the client.
 import type { IncomingMessage } from "node:http";
-import type { TLSSocket } from "node:tls";
-import { anyCertificateInfo } from "../../contract/auth/certificate-info.ts";
 import type { Principal } from "../../contract/auth/permissions.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
+import { isFromMaster, trustAsMaster } from "../auth/master-certificate.ts";
 import type { ApiContext } from "../context.ts";
 import { badRequest, forbidden, legacyJson, notFound, type Reply, text } from "../http/reply.ts";
 import { sendUpstream } from "../proxy/relay.ts";
@@ -24,7 +23,7 @@ export async function forwardUsage(
   const leader = resolveUpstream(context, "leader", "");
   if (!leader.ok) return leader.error;
   const hasCertificate = principal !== null && authorization === undefined;
-  const trust = hasCertificate ? { ...context.trust(), ...context.ownCertificate() } : leader.value.trust;
+  const trust = hasCertificate ? trustAsMaster(context) : leader.value.trust;
   const request = hasCertificate
     ? { method: "POST", path: `/tepui/v1/forwarded-usage?${query}`, body: JSON.stringify(principal) }
     : { method: "GET", path: `/tepui/v1/usage?${query}`, body: "" };
@@ -54,18 +53,6 @@ export function parseForwarded(
   } catch {
     return err(badRequest("Expecting a principal"));
   }
-}
-
-/** A master's certificate has its member id as the common name. Unlike a client's, it has no role. */
-function isFromMaster({ master }: ApiContext, request: IncomingMessage): boolean {
-  const socket = request.socket as Partial<TLSSocket>;
-  const certificate = socket.authorized === true ? socket.getPeerX509Certificate?.() : undefined;
-  const info = certificate === undefined ? null : anyCertificateInfo(certificate);
-  return (
-    info?.role === "server" &&
-    !master.state().revokedCertificates.has(info.id) &&
-    master.members().some(({ id }) => id === info.name)
-  );
 }
 
 const NOT_A_MASTER =

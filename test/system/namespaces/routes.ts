@@ -108,7 +108,7 @@ export function masterPaths(work: Work): Probes {
     ...all("filtered", "ANY /health, ANY /version, ANY /state, ANY /state-summary, ANY /slaves, ANY /roles"),
     ...all("filtered", "ANY /frameworks, ANY /tasks, GET /weights, GET /quota, GET /maintenance/schedule"),
     ...all("filtered", "GET /maintenance/status, ANY /metrics, ANY /metrics/snapshot, ANY /tepui/v1/status"),
-    ...all("filtered", "GET /tepui/v1/disk-pressure"),
+    ...all("cluster", "GET /tepui/v1/disk-pressure"),
     ...all("filtered", "GET /tepui/v1/committed, GET /tepui/v1/whoami, GET /tepui/v1/orders"),
     ...all("filtered", "GET /tepui/v1/networks, GET /tepui/v1/virtual-addresses, GET /tepui/v1/volumes"),
     "ANY /tepui/v1/why": { access: "other", suffixes: WHY_SUBJECTS.map((each) => `?subject=${each}`) },

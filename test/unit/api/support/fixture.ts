@@ -40,6 +40,7 @@ export async function startApi(
       | "memberApiAddress"
       | "secrets"
       | "observeCall"
+      | "tls"
     >
   > = {},
 ): Promise<Fixture> {
