@@ -32,7 +32,7 @@ export function useWorkloadTasks(id: string) {
 }
 
 /** Returns null for a log index. */
-function timeOf(at: string): number | null {
+export function timeOf(at: string): number | null {
   if (/^\d+$/.test(at)) return at.length === 13 ? Number(at) : null;
   return Date.parse(at) || null;
 }

@@ -37,6 +37,7 @@ export class FileFollower {
   readonly #agentId: string;
   readonly #path: string;
   readonly #isLive: boolean;
+  readonly #sizeMax: number;
   readonly #listeners: Set<() => void> = new Set();
   /** Set after a 401 or 403, which polling would not fix. */
   #isDenied = false;
@@ -47,10 +48,12 @@ export class FileFollower {
   /** Reads run one at a time, because each continues from the window that the previous one left. */
   #queue: Promise<void> = Promise.resolve();
 
-  constructor(agentId: string, path: string, isLive: boolean) {
+  /** @param sizeMax the file is shown as if it ended at this offset */
+  constructor(agentId: string, path: string, isLive: boolean, sizeMax = Number.POSITIVE_INFINITY) {
     this.#agentId = agentId;
     this.#path = path;
     this.#isLive = isLive;
+    this.#sizeMax = sizeMax;
   }
 
   readonly getSnapshot = (): FileSnapshot => this.#snapshot;
@@ -155,8 +158,10 @@ export class FileFollower {
     return first < 0 ? bytes.length : first;
   }
 
-  #read(offset: number, length: number): Promise<FileChunk> {
-    return readFile(this.#agentId, this.#path, offset, length);
+  async #read(offset: number, length: number): Promise<FileChunk> {
+    const allowed = Math.max(0, Math.min(length, this.#sizeMax - offset));
+    const { size, bytes } = await readFile(this.#agentId, this.#path, offset, allowed);
+    return { size: Math.min(size, this.#sizeMax), bytes };
   }
 
   #enqueue(read: () => Promise<void>): Promise<void> {

@@ -12,12 +12,17 @@ export interface FileViewProps {
   readonly name: string;
   /** Whether the file may still grow. */
   readonly isLive: boolean;
+  /** Hides the bytes from this offset on. */
+  readonly sizeMax?: number | undefined;
   /** Toolbar items before the search field. */
   readonly children?: ReactNode;
 }
 
-export function FileView({ agentId, path, name, isLive, children }: FileViewProps) {
-  const file = useMemo(() => new FileFollower(agentId, path, isLive), [agentId, path, isLive]);
+export function FileView({ agentId, path, name, isLive, sizeMax, children }: FileViewProps) {
+  const file = useMemo(
+    () => new FileFollower(agentId, path, isLive, sizeMax),
+    [agentId, path, isLive, sizeMax],
+  );
   const snapshot = useSyncExternalStore(file.subscribe, file.getSnapshot);
   const { container, match, searchStatus, isAtEnd, ...scroll } = useFileScroll(file, snapshot);
 

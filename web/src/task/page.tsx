@@ -11,9 +11,10 @@ import { formatDateTime, formatMemory, formatResource } from "../format.ts";
 import { useUiLocation } from "../navigation.ts";
 import { ObjectLink, type TaskWorkload } from "../pool/links.tsx";
 import { OBJECT_KINDS } from "../pool/object-kinds.ts";
+import { type EventsView, RawEvents } from "../timeline/raw-events.tsx";
 import { UsageChart } from "../usage/chart.tsx";
 import { Files } from "./files.tsx";
-import { Logs } from "./logs.tsx";
+import { Logs, PastLogs } from "./logs.tsx";
 import { Shell } from "./shell.tsx";
 import { type TaskLocation, useTaskLocation } from "./task-location.ts";
 import { extraMessage, type TaskOutcome, taskName } from "./task-state.tsx";
@@ -98,7 +99,8 @@ function TaskDetails({ task, at }: { readonly task: Task; readonly at: string })
           error={error}
           isRunning={isRunning}
           hasFailed={hadFailed}
-          isPast={at !== ""}
+          at={at}
+          hasEnded={task.termination !== null}
         />
       )}
     </section>
@@ -131,11 +133,13 @@ interface AgentTabProps {
   readonly error: string | null;
   readonly isRunning: boolean;
   readonly hasFailed: boolean;
-  readonly isPast: boolean;
+  readonly hasEnded: boolean;
+  readonly at: string;
 }
 
-/** The tabs that query the agent. The agent has no history, so they always show the present. */
-function AgentTab({ tab, taskLocation, error, isRunning, hasFailed, isPast }: AgentTabProps) {
+/** The tabs that query the agent. Of a task's files, only its output has a history. */
+function AgentTab({ tab, taskLocation, error, isRunning, hasFailed, hasEnded, at }: AgentTabProps) {
+  const isPast = at !== "";
   if (taskLocation === null) return <p className="empty">{error ?? "Loading…"}</p>;
   if ((tab === "shell" || tab === "terminal") && !isRunning)
     return (
@@ -143,10 +147,11 @@ function AgentTab({ tab, taskLocation, error, isRunning, hasFailed, isPast }: Ag
         A {tab} is available only for a running task{isPast ? " in the live view" : ""}.
       </p>
     );
+  const logs = { taskLocation, hasFailed, isLive: isRunning };
+  if (tab === "logs") return isPast && !hasEnded ? <PastLogs {...logs} at={at} /> : <Logs {...logs} />;
   return (
     <>
       {isPast && <p className="muted">Files have no history. Showing their current contents.</p>}
-      {tab === "logs" && <Logs hasFailed={hasFailed} taskLocation={taskLocation} isLive={isRunning} />}
       {tab === "files" && <Files taskLocation={taskLocation} isLive={isRunning} />}
       {tab === "shell" && <Shell key="shell" taskLocation={taskLocation} isAttach={false} />}
       {tab === "terminal" && <Shell key="terminal" taskLocation={taskLocation} isAttach />}
@@ -209,21 +214,14 @@ function Overview({ task, at }: OverviewProps) {
 
 function TaskEvents({ id, since, at }: { readonly id: string; readonly since: number; readonly at: string }) {
   const query = { about: id, from: String(since), to: at, limit: "50" };
-  const { data } = useHistoryQuery<{ events: { index: number; wall: number; text: string }[] }>(
-    "events",
-    query,
-    at === "",
-  );
+  const { data } = useHistoryQuery<EventsView>("events", query, at === "");
   return (
     <article className="wide">
       <h2>Events</h2>
-      <ul className="plain">
-        {data?.events.map(({ index, wall, text }) => (
-          <li key={`${index} ${text}`}>
-            <time>{formatDateTime(wall)}</time> {text}
-          </li>
-        ))}
-      </ul>
+      <details>
+        <summary>Show the log's events about this task</summary>
+        <RawEvents events={data?.events ?? []} />
+      </details>
     </article>
   );
 }

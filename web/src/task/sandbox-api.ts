@@ -1,5 +1,5 @@
 // Lists, reads and downloads sandbox files through the agent's API.
-import { operatorCall, proxyUrl } from "../api/proxy.ts";
+import { HttpError, operatorCall, proxyUrl } from "../api/proxy.ts";
 import { fromBase64 } from "./bytes.ts";
 
 interface DirEntry {
@@ -49,6 +49,19 @@ export async function readFile(
   type Body = { read_file: { size: number; data?: string } };
   const { read_file } = await operatorCall<Body>(`agents/${agentId}`, "READ_FILE", { path, offset, length });
   return { size: read_file.size, bytes: fromBase64(read_file.data ?? "") };
+}
+
+/** Returns the sizes that `stdout` and `stderr` had at a time, in milliseconds since the epoch. */
+export async function outputSizesAt(
+  agentId: string,
+  sandbox: string,
+  until: number,
+): Promise<{ readonly stdout: number; readonly stderr: number }> {
+  const query = new URLSearchParams({ path: sandbox, until: String(until), tail: "0" });
+  const response = await fetch(proxyUrl(`agents/${agentId}/tepui/v1/agent/logs?${query}`));
+  if (!response.ok) throw new HttpError(response.status, await response.text());
+  // Without lines, the response only says where it starts.
+  return (await response.json()).start;
 }
 
 export function downloadUrl(agentId: string, path: string): string {

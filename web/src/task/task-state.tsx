@@ -22,8 +22,7 @@ export function TaskState({ task: { state, isUnhealthy, termination } }: { reado
       <StateLabel name={isUnhealthy ? "unhealthy" : state} />
       {termination?.reason && state !== "TASK_FINISHED" && (
         <span className="muted" title={termination.message}>
-          {" "}
-          {termination.reason}
+          {` (${termination.reason})`}
         </span>
       )}
     </>
