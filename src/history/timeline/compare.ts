@@ -10,7 +10,7 @@ import { amountsOf } from "../views/amounts.ts";
 import { BUILT_IN_FRAMEWORKS } from "../views/pending.ts";
 import { type Inflate, readRecords } from "../views/store-records.ts";
 import { quotaText } from "./cluster-marks.ts";
-import type { Subject } from "./model.ts";
+import { formatCount, type Subject } from "./model.ts";
 import { changedFields } from "./service-marks.ts";
 import { atPath, ownedFramework, ownedJob, ownerOfTask } from "./subjects.ts";
 
@@ -79,7 +79,7 @@ function agentStates({ agents }: ClusterState) {
   return [...agents.values()].map(({ id, spec, connection, deactivation }) => {
     const { cpus, mem } = amountsOf(spec.resources);
     const exclusion = deactivation === undefined ? [] : [deactivation.drain?.state ?? "deactivated"];
-    const value = [connection.kind, ...exclusion, `${cpus} cpus`, `${mem} MB mem`].join(", ");
+    const value = [connection.kind, ...exclusion, formatCount(cpus, "CPU"), `${mem} MB`].join(", ");
     return { subject: { type: "agent", id, name: spec.hostname } as const, value };
   });
 }

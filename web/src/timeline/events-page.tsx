@@ -43,7 +43,11 @@ export function EventsPage() {
         </Chip>
       </ListHeader>
       <ErrorMessage error={error} />
-      <RawEvents events={data?.events ?? []} />
+      {data !== null && data.events.length > 0 && (
+        <article>
+          <RawEvents events={data.events} />
+        </article>
+      )}
       {data?.events.length === 0 && (
         <p className="empty">{isComplete ? "No events." : "No events in this part of the log."}</p>
       )}

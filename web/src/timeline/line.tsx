@@ -1,7 +1,8 @@
 // The parts of a timeline line that the Timeline page and the overview share.
+import { Link as RouterLink } from "wouter";
 import { formatNumber, formatTimestamp } from "../format.ts";
-import { navigateTo, useUiLocation } from "../navigation.ts";
-import { SubjectLink } from "./subject-link.tsx";
+import { navigateTo, toUrl, useUiLocation } from "../navigation.ts";
+import { listedName, SubjectLink } from "./subject-link.tsx";
 import "./timeline.css";
 import type { Line } from "./types.ts";
 
@@ -38,11 +39,16 @@ interface LineTextProps {
 
 export function LineText({ line, linksToPast = false }: LineTextProps) {
   const { subject, action, by, count, first, severity } = line;
-  const wall = REMOVAL.test(action) ? first.wall - 1 : linksToPast ? line.wall : undefined;
+  // A Kubernetes cluster has a page only once its scheduler has subscribed.
+  const isPast = linksToPast && action !== "Kubernetes created";
+  const wall = REMOVAL.test(action) ? first.wall - 1 : isPast ? line.wall : undefined;
   const at = wall === undefined ? undefined : new Date(wall).toISOString();
   return (
     <span className={`line-text ${severity}`}>
-      <SubjectLink subject={subject} at={at} /> <span className="line-action">{action}</span>
+      <SubjectLink subject={subject} at={at} />{" "}
+      <span className="line-action">
+        {line.kind === "preemption" ? <PreemptionLink line={line} /> : action}
+      </span>
       {by !== null && ` by ${by}`}
       {count > 1 && (
         <>
@@ -54,4 +60,11 @@ export function LineText({ line, linksToPast = false }: LineTextProps) {
       )}
     </span>
   );
+}
+
+function PreemptionLink({ line: { subject, action, wall } }: { readonly line: Line }) {
+  // The list names a framework's demand, which the line does not have.
+  const search = subject.type === "framework" ? "" : listedName(subject);
+  const at = new Date(wall).toISOString();
+  return <RouterLink href={toUrl({ page: "preemptions", at, query: { search } })}>{action}</RouterLink>;
 }

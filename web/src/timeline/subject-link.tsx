@@ -1,30 +1,33 @@
 // A link to the object that a line of the timeline or of a comparison is about.
 import { Link as RouterLink } from "wouter";
 import { toUrl, useUiLocation } from "../navigation.ts";
+import { locationOf, OBJECT_KINDS, type ObjectRef } from "../pool/object-kinds.ts";
 import type { Subject } from "./types.ts";
 
-/** The page that lists the objects of each type, and whether each object has a page below it. */
-const PAGES: Readonly<Record<string, readonly [page: string, hasDetail: boolean]>> = {
-  service: ["services", true],
-  job: ["jobs", true],
-  framework: ["frameworks", true],
-  agent: ["agents", true],
-  container: ["containers", false],
-  project: ["docker", true],
-  kubernetes: ["kubernetes", false],
-  image: ["images", false],
-  volume: ["volumes", false],
-  network: ["networks", false],
-  master: ["masters", false],
-  namespace: ["namespaces", false],
-  role: ["roles", false],
-  maintenance: ["maintenance", false],
+/** The types of objects that only have a list. */
+const LISTS: Readonly<Record<string, string>> = {
+  master: "masters",
+  namespace: "namespaces",
+  role: "roles",
+  maintenance: "maintenance",
 };
 
-function pageOf({ type, id, frameworkId = "" }: Subject): string | undefined {
-  if (type === "task") return `tasks/${encodeURIComponent(frameworkId)}/${encodeURIComponent(id)}`;
-  const [page, hasDetail] = PAGES[type] ?? [];
-  return hasDetail === true && id !== "" ? `${page}/${encodeURIComponent(id)}` : page;
+function targetOf(subject: Subject) {
+  const { type, id } = subject;
+  const page = LISTS[type];
+  if (page !== undefined) return { page, query: {} };
+  if (!(type in OBJECT_KINDS)) return null;
+  const kind = type as ObjectRef["kind"];
+  if (id === "") return { page: OBJECT_KINDS[kind].list, query: {} };
+  const listed = listedName(subject);
+  return locationOf({ ...subject, kind, id: kind === "kubernetes" ? listed : id, name: listed });
+}
+
+/** The name under which the object's list has it. The timeline adds a namespace or a noun to some names. */
+export function listedName({ type, id, name }: Subject): string {
+  if (type === "container" || type === "kubernetes") return name.slice(name.lastIndexOf("/") + 1);
+  if (type === "job") return id;
+  return type === "volume" || type === "image" ? name.replace(/^(Volume|Image) /, "") : name;
 }
 
 /** @param at defaults to the selected point in time */
@@ -36,10 +39,10 @@ export function SubjectLink({
   readonly at?: string | undefined;
 }) {
   const selected = useUiLocation().at;
-  const page = pageOf(subject);
-  if (page === undefined) return <strong>{subject.name}</strong>;
+  const target = targetOf(subject);
+  if (target === null) return <strong>{subject.name}</strong>;
   return (
-    <RouterLink className="subject" href={toUrl({ page, at: at ?? selected, query: {} })}>
+    <RouterLink className="subject" href={toUrl({ ...target, at: at ?? selected })}>
       {subject.name}
     </RouterLink>
   );

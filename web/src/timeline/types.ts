@@ -11,6 +11,7 @@ export interface Subject {
 export interface Line {
   readonly index: number;
   readonly wall: number;
+  readonly kind: string;
   readonly text: string;
   readonly severity: string;
   readonly subject: Subject;
