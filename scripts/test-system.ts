@@ -26,6 +26,7 @@ const PROGRAMS = [
   "nginx",
   "pg_ctlcluster",
   "/usr/bin/chromium",
+  "/usr/bin/chromium-headless-shell",
   "/usr/lib/python3/dist-packages/marathon",
   "mvn",
   "javac",

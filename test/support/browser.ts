@@ -13,10 +13,17 @@ export function launchBrowser(executablePath = CHROMIUM): Promise<Browser> {
   });
 }
 
-export async function accessibilityViolations(page: Page): Promise<readonly string[]> {
-  await page.evaluate(await readFile(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8"));
-  const { violations } = (await page.evaluate("axe.run()")) as {
-    violations: { id: string; nodes: { html: string }[] }[];
-  };
-  return violations.map(({ id, nodes }) => `${id}: ${nodes[0]?.html}`);
+/** @param rules the ids of the rules to check; all by default */
+export async function accessibilityViolations(
+  page: Page,
+  rules?: readonly string[],
+): Promise<readonly string[]> {
+  if (await page.evaluate("typeof axe === 'undefined'"))
+    await page.evaluate(
+      await readFile(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8"),
+    );
+  // Describing and transferring the elements that pass takes longer than checking them.
+  const options = JSON.stringify({ resultTypes: ["violations"], selectors: false, runOnly: rules });
+  const describe = "({ violations }) => violations.map(({ id, nodes }) => id + ': ' + nodes[0]?.html)";
+  return await page.evaluate(`axe.run(${options}).then(${describe})`);
 }

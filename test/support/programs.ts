@@ -44,6 +44,7 @@ const PACKAGES = {
   "systemd-analyze": "systemd",
   xz: "xz-utils",
   "/usr/bin/chromium": "chromium",
+  "/usr/bin/chromium-headless-shell": "chromium-headless-shell",
   "/usr/lib/cni/bridge": "containernetworking-plugins",
   "/usr/lib/python3/dist-packages/marathon": "python3-marathon",
 } as const;

@@ -2,12 +2,12 @@
 import assert from "node:assert/strict";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { BrowserContextOptions, Page } from "playwright-core";
+import type { BrowserContext, BrowserContextOptions, Page } from "playwright-core";
 import { type DockerCluster, startDockerCluster } from "../../docker/cluster.ts";
 import type { Environment } from "../../machines/machine.ts";
 import type { SetupClusterOptions } from "../../machines/setup-cluster.ts";
 import { launcherScript } from "../../machines/site.ts";
-import { accessibilityViolations, CHROMIUM, launchBrowser } from "../../support/browser.ts";
+import { accessibilityViolations, launchBrowser } from "../../support/browser.ts";
 
 /** `kim` develops in the namespace `shop`, `lee` in `bank`, and `ops` is an operator of the cluster. */
 export type User = "kim" | "lee" | "ops";
@@ -17,14 +17,24 @@ export interface ErrandSite extends DockerCluster {
   as(user: User, script: string): Promise<string>;
   /** Opens a path below /ui/ on the first master. Errors in the page fail the errand. */
   open(user: User, path?: string, options?: BrowserContextOptions): Promise<Page>;
+}
+
+export interface ErrandRunner extends DockerCluster {
   /** Runs the errand and closes its pages. */
   attempt(errand: Errand): Promise<void>;
 }
 
 export interface Errand {
   readonly name: string;
+  /** Needs a cluster without other errands. The others may run at the same time, so their workloads have distinct names. */
+  readonly isExclusive?: true;
   run(site: ErrandSite): Promise<void>;
 }
+
+/** Chromium opens a browser window for each context, which takes six times the CPU of a context in this build. */
+const HEADLESS_SHELL = "/usr/bin/chromium-headless-shell";
+const STEP_TIMEOUT_MS = 75_000;
+const COLOR_RULES = ["color-contrast", "link-in-text-block"];
 
 const WORKLOADS: Readonly<Record<User, string>> = {
   kim: `tepui service run web --image nginx --instances 2 --cpus 0.2 --mem 64 -p 80 -e MODE=production &
@@ -34,62 +44,67 @@ const WORKLOADS: Readonly<Record<User, string>> = {
   ops: "",
 };
 
-export async function startErrandSite(options: SetupClusterOptions = {}): Promise<ErrandSite> {
+export async function startErrandSite(options: SetupClusterOptions = {}): Promise<ErrandRunner> {
   const cluster = await startDockerCluster(options);
   const { workstation } = cluster;
-  await workstation.run("tepui namespace create bank", { env: cluster.admin });
-  const users: Readonly<Record<User, Environment>> = {
-    kim: cluster.client.env,
-    lee: await cluster.member("lee", "bank", "developer"),
-    ops: await cluster.user("ops", "operator"),
-  };
+  const [lee, ops] = await Promise.all([
+    workstation
+      .run("tepui namespace create bank", { env: cluster.admin })
+      .then(() => cluster.member("lee", "bank", "developer")),
+    cluster.user("ops", "operator"),
+  ]);
+  const users: Readonly<Record<User, Environment>> = { kim: cluster.client.env, lee, ops };
   const as = (user: User, script: string) => workstation.run(`set -e\n${script}`, { env: users[user] });
   const waitForAll = "for job in $(jobs -p); do wait $job; done";
   await Promise.all((["kim", "lee"] as const).map((user) => as(user, `${WORKLOADS[user]}\n${waitForAll}`)));
   const launcher = join(cluster.directory, "chromium");
-  await writeFile(launcher, launcherScript([...workstation.inside(), CHROMIUM]), { mode: 0o755 });
+  await writeFile(launcher, launcherScript([...workstation.inside(), HEADLESS_SHELL]), { mode: 0o755 });
   const browser = await launchBrowser(launcher);
-  const pageErrors: string[] = [];
+  const baseURL = `https://${cluster.servers[0]?.address}:5050/ui/`;
 
-  async function open(user: User, path = "", contextOptions: BrowserContextOptions = {}): Promise<Page> {
+  async function newContext(user: User, contextOptions: BrowserContextOptions = {}): Promise<BrowserContext> {
     const httpCredentials = { username: user, password: users[user].TEPUI_TOKEN ?? "" };
-    const baseURL = `https://${cluster.servers[0]?.address}:5050/ui/`;
     const context = await browser.newContext({
-      httpCredentials,
-      baseURL,
-      ignoreHTTPSErrors: true,
+      ...{ httpCredentials, baseURL, ignoreHTTPSErrors: true, reducedMotion: "reduce" },
       ...contextOptions,
     });
-    const page = await context.newPage();
-    page.on("pageerror", ({ message }) => void pageErrors.push(message));
-    page.on(
-      "console",
-      (line) => void (line.text().includes("Content Security Policy") && pageErrors.push(line.text())),
-    );
-    page.setDefaultTimeout(45_000);
-    await page.goto(baseURL + path);
-    return page;
+    context.setDefaultTimeout(STEP_TIMEOUT_MS);
+    return context;
   }
 
   async function attempt({ run }: Errand): Promise<void> {
+    const contexts: BrowserContext[] = [];
+    const pageErrors: string[] = [];
+    const open: ErrandSite["open"] = async (user, path = "", contextOptions) => {
+      const context = await newContext(user, contextOptions);
+      contexts.push(context);
+      const page = await context.newPage();
+      page.on("pageerror", ({ message }) => void pageErrors.push(message));
+      page.on(
+        "console",
+        (line) => void (line.text().includes("Content Security Policy") && pageErrors.push(line.text())),
+      );
+      await page.goto(baseURL + path);
+      return page;
+    };
     try {
-      await run(site);
+      await run({ ...cluster, as, open });
       assert.deepEqual(pageErrors, []);
     } finally {
-      pageErrors.length = 0;
-      await Promise.all(browser.contexts().map((context) => context.close()));
+      await Promise.all(contexts.map((context) => context.close()));
     }
   }
 
   const destroy = () => browser.close().finally(() => cluster.destroy());
-  const site: ErrandSite = { ...cluster, as, open, attempt, destroy };
-  return site;
+  return { ...cluster, attempt, destroy };
 }
 
-/** Checks the page in both color schemes. */
+/** Checks the page in both color schemes, which differ only in the rules about colors. */
 export async function assertAccessible(page: Page): Promise<void> {
-  for (const colorScheme of ["dark", "light"] as const) {
-    await page.emulateMedia({ colorScheme, reducedMotion: "reduce" });
-    assert.deepEqual(await accessibilityViolations(page), [], `${colorScheme} ${page.url()}`);
-  }
+  // The page is dimmed while a slow query is in progress, which can start at any time.
+  await page.evaluate("document.querySelector('main').style.opacity = 1");
+  await page.emulateMedia({ colorScheme: "dark" });
+  assert.deepEqual(await accessibilityViolations(page, COLOR_RULES), [], `dark ${page.url()}`);
+  await page.emulateMedia({ colorScheme: "light" });
+  assert.deepEqual(await accessibilityViolations(page), [], `light ${page.url()}`);
 }

@@ -5,7 +5,7 @@ import { assertAccessible, type Errand, type ErrandSite } from "../errand-site.t
 
 const MARKUP = "<img src=x onerror=alert(1)>";
 const CRASH = `echo starting; echo "FATAL: no database ${MARKUP}" >&2; exit 3`;
-const TICK = "i=0; while :; do i=$((i+1)); echo tick $i; sleep 0.3; done";
+const TICK = "trap exit TERM; i=0; while :; do i=$((i+1)); echo tick $i; sleep 0.3; done";
 const ENTRY_TIMES = '[...document.querySelectorAll(".log-entry time")].map((each) => each.dateTime)';
 const RUN = "--image busybox --network cluster --cpus 0.1";
 const servicePath = (name: string) => `services/${encodeURIComponent(`/shop/${name}`)}`;
@@ -94,8 +94,14 @@ async function unhealthyInstance(site: ErrandSite): Promise<void> {
     (await times()).filter((time) => time > at),
     [],
   );
+  const ticksUntilThen = await ticks.count();
   await logsOn(page).getByRole("link").click();
   await page.getByRole("heading", { name: /unhealthy$/ }).waitFor();
+  await page.getByRole("link", { name: "Logs", exact: true }).click();
+  await page.getByText(/^Output until/).waitFor();
+  const ownTicks = page.getByRole("region", { name: "stdout" }).locator(".line", { hasText: "tick" });
+  await ownTicks.first().waitFor();
+  assert.equal(await ownTicks.count(), ticksUntilThen);
 }
 
 export const errands: Errand[] = [
@@ -115,7 +121,7 @@ export const errands: Errand[] = [
         await Promise.all([crashLoop(site), failedRun(site), unhealthyInstance(site)]);
         at = Date.now();
       } finally {
-        await site.as("kim", "tepui service rm checkout feed; tepui job rm import");
+        await site.as("kim", "tepui service rm checkout feed & tepui job rm import; wait $!");
       }
       const past = await site.open("kim", `${servicePath("checkout")}?at=${at}`);
       await failureOn(past).getByText("exit code 3").waitFor();

@@ -16,6 +16,7 @@ env:
   VERSION: 1.10
   BANNER: ${MARKUP}
   PASSWORD: { secret: password }
+labels: { owner: "<i>team</i>" }
 secrets:
   password: { source: cart-password }
 `;
@@ -53,9 +54,12 @@ export const errands: Errand[] = [
       await finding(page, /Line 5.*Invalid YAML/);
       await replaceText(page, SERVICE.replace("cpus: 0.1", "cpus: -1"));
       await finding(page, /Line 3.*cpus: is too small/);
+      await replaceText(page, SERVICE.replace("id: cart", "id: <b>cart"));
+      await finding(page, /Line 1.*id:/);
       await replaceText(page, SERVICE.replace("instances", "instnaces"));
       await finding(page, /Line 2.*did you mean instances/);
       await added(page, "id: /shop/cart");
+      await added(page, "<i>team</i>");
       await assertAccessible(page);
       await page.keyboard.press("Tab");
       assert.equal(await page.locator(".cm-content:focus").count(), 0);
@@ -113,7 +117,7 @@ export const errands: Errand[] = [
     },
   },
   {
-    name: "edit: changes a job, and keeps definitions from other teams and from viewers",
+    name: "edit: changes, creates and deletes a job, and keeps definitions from other teams and from viewers",
     async run(site) {
       const page = await site.open("kim");
       await follow(page, "Jobs");
@@ -132,6 +136,15 @@ export const errands: Errand[] = [
       await added(page, "0 3 * * *");
       await click(page, "Apply");
       await page.getByText("Next run").waitFor();
+      await follow(page, "Jobs");
+      await follow(page, "New job");
+      await added(page, "id: shop.my-job");
+      await click(page, "Apply");
+      await page.getByText("Next run").waitFor();
+      await click(page, "Delete");
+      await confirm(page, "Delete");
+      await page.getByRole("link", { name: "Edit shop.report" }).waitFor();
+      await page.getByRole("link", { name: "Edit shop.my-job" }).waitFor({ state: "detached" });
 
       const other = await site.open("lee", "services/%2Fshop%2Fweb/edit");
       await other.getByText("does not exist").waitFor();

@@ -19,7 +19,7 @@ async function workloadProblems(site: ErrandSite): Promise<void> {
   await site.as(
     "kim",
     `tepui service run flaky ${run} -- 'exit 3' &
-    tepui service run sick ${run} --health-cmd 'false "${MARKUP}"' --health-interval 1s --health-start-period 0s -- 'exec sleep 999' &
+    tepui service run sick ${run} --health-cmd 'false "${MARKUP}"' --health-interval 1s --health-start-period 0s -- 'trap exit TERM; sleep 999 & wait' &
     tepui service run huge --image busybox --cpus 99 --network cluster --detach -- 'exec sleep 999' &
     tepui job run --name backup ${run} -- 'exit 4' &
     wait`,
@@ -31,7 +31,7 @@ async function workloadProblems(site: ErrandSite): Promise<void> {
   await problem(/Service shop\/flaky is in a crash loop/).waitFor();
   assert.match(
     (await problemsOn(page).getByRole("listitem").first().textContent()) ?? "",
-    /^CriticalService shop.flaky/,
+    /^CriticalService shop.\w+ is in a crash loop/,
   );
   await assertAccessible(page);
   await problemsOn(lee).getByRole("heading", { name: "No problems" }).waitFor();
@@ -100,16 +100,16 @@ async function masterOutage(site: ErrandSite): Promise<void> {
 
 async function expiryAndLockout(site: ErrandSite): Promise<void> {
   const password = (await asAdmin(site, "tepui tokens create deploy-bot --role viewer --days 40")).trim();
-  const [ops, kim, page] = await Promise.all([
+  const [ops, lee, page] = await Promise.all([
     site.open("ops", inDays(35)),
-    site.open("kim", inDays(35)),
+    site.open("lee", inDays(35)),
     site.open("ops", "../", { httpCredentials: { username: "deploy-bot", password } }),
   ]);
   await problemsOn(ops)
     .getByRole("link", { name: /The token of deploy-bot .* expires in 5 days/ })
     .click();
   await ops.getByRole("heading", { name: "Certificates and tokens that expire soon" }).waitFor();
-  await problemsOn(kim).getByRole("heading", { name: "No problems" }).waitFor();
+  await problemsOn(lee).getByRole("heading", { name: "No problems" }).waitFor();
 
   const footer = page.getByRole("contentinfo");
   await footer.getByText("Live", { exact: true }).waitFor();
@@ -130,5 +130,5 @@ export const errands: readonly Errand[] = [
       ),
   },
   { name: "health: a token's expiry is announced, and a locked-out user is told so", run: expiryAndLockout },
-  { name: "health: quorum at risk and lost, live and in the past", run: masterOutage },
+  { name: "health: quorum at risk and lost, live and in the past", isExclusive: true, run: masterOutage },
 ];

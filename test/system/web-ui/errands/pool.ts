@@ -71,7 +71,7 @@ async function assertHiddenFromOthers(site: ErrandSite): Promise<void> {
   for (const view of ["docker-projects", "volumes", "networks", "images", "find?search=il"])
     assert.doesNotMatch(await read(lee, view), /till|shop/, view);
 
-  const ops = await site.open("ops", "tasks");
+  const ops = await site.open("ops", "tasks?state=TASK_RUNNING");
   await row(ops, /till-cache-1/).waitFor();
   assert.doesNotMatch(await read(ops, "docker-containers"), /sesame/);
   await ops.getByLabel("Selected namespace").selectOption("bank");
@@ -94,6 +94,13 @@ async function composeProject(site: ErrandSite): Promise<void> {
     await page.getByText("Not found at this point in time").waitFor();
     await page.goto(`${page.url()}?at=${at}`);
     await row(page, /till-cache-1.*running/).waitFor();
+    await page.goto("timeline?search=till");
+    await follow(page, "Volume shop/till_state");
+    await row(page, /shop\/till_state/).waitFor();
+    await page.goBack();
+    await follow(page, "shop/till-migrate-1");
+    await row(page, /till-migrate-1/).waitFor();
+    assert.equal(await page.locator("tbody tr").count(), 1);
   } finally {
     await site.client.run(`${COMPOSE} --profile manual down --volumes`);
   }
@@ -124,7 +131,11 @@ async function preemption(site: ErrandSite): Promise<void> {
       await follow(page, "Preemptions");
       await row(page, expected[user]).first().waitFor();
       assert.doesNotMatch((await page.locator("main").textContent()) ?? "", hidden[user]);
-      if (user === "ops") await assertUsable(page);
+      if (user !== "ops") return;
+      await assertUsable(page);
+      await follow(page, "Timeline");
+      await follow(page, "task preempted");
+      await row(page, expected.ops).first().waitFor();
     };
     await Promise.all([read("ops"), read("kim"), read("lee")]);
   } finally {
@@ -138,5 +149,5 @@ async function preemption(site: ErrandSite): Promise<void> {
 
 export const errands: readonly Errand[] = [
   { name: "the pool: a Compose project with its containers, volume, network and image", run: composeProject },
-  { name: "the pool: who was preempted, for whom and why", run: preemption },
+  { name: "the pool: who was preempted, for whom and why", isExclusive: true, run: preemption },
 ];

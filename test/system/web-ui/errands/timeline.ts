@@ -20,13 +20,13 @@ async function assertFitsPhone(page: Page): Promise<void> {
 async function readTimeline(site: ErrandSite, page: Page) {
   await page.getByRole("link", { name: "View the timeline" }).click();
   await line(page, "shop/clock v2 deployed by kim").waitFor();
-  await line(page, /shop\/flaky crashed \d+ times since/).waitFor();
-  await site.as("kim", "tepui service rm flaky");
-  await line(page, "shop/flaky deleted by kim").waitFor();
+  await line(page, /shop\/wobbly crashed \d+ times since/).waitFor();
+  await site.as("kim", "tepui service rm wobbly");
+  await line(page, "shop/wobbly deleted by kim").waitFor();
   await line(page, "shop/once container exited with code 4").waitFor();
   await line(page, "shop/report run succeeded").waitFor();
   await page.getByRole("searchbox", { name: "Filter the timeline by name" }).fill("Shop/Clock");
-  await line(page, "shop/flaky").waitFor({ state: "detached" });
+  await line(page, "shop/wobbly").waitFor({ state: "detached" });
   const deployed = line(page, "shop/clock v2 deployed by kim");
   await deployed.getByRole("button", { name: /^Events of/ }).press("Enter");
   await deployed.getByText("TaskLaunched").first().waitFor();
@@ -48,7 +48,7 @@ async function assertHiddenFromOthers(site: ErrandSite): Promise<void> {
 async function run(site: ErrandSite): Promise<void> {
   await site.as(
     "kim",
-    `tepui service run flaky --detach ${RUN} -- 'exit 3'
+    `tepui service run wobbly --detach ${RUN} -- 'exit 3'
     (docker run --name once busybox sh -c 'exit 4' || docker rm once) &
     tepui job run --name report &
     tepui service run clock ${RUN} -e NOTE=plain -- 'trap exit TERM; sleep 9999 & wait'
@@ -87,6 +87,8 @@ export const errands: readonly Errand[] = [
   {
     name: "finds out what happened at a time",
     run: (site) =>
-      run(site).finally(() => site.as("kim", "tepui service rm clock; tepui service rm flaky || true")),
+      run(site).finally(() =>
+        site.as("kim", "tepui service rm clock & tepui service rm wobbly || true; wait $!"),
+      ),
   },
 ];

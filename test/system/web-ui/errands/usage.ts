@@ -90,7 +90,7 @@ export const errands: Errand[] = [
       const env = await site.user(`'${MARKUP_USER}'`, "operator");
       const run = (script: string) => site.workstation.run(script, { env });
       await run(
-        "tepui service run /shop/miner --image busybox --cpus 0.5 --mem 32 --network cluster -- 'timeout 2 yes > /dev/null; exec sleep 9999'",
+        "tepui service run /shop/miner --image busybox --cpus 0.5 --mem 32 --network cluster -- 'timeout 2 yes > /dev/null; trap exit TERM; sleep 9999 & wait'",
       );
       try {
         await waitForSample(site, "shop/miner");
