@@ -12,7 +12,7 @@ const SERVICE_COLUMNS: readonly Column<ServiceRow>[] = [
   {
     field: "id",
     title: "Service",
-    width: 2,
+    width: 1.9,
     render: ({ id }) => <Link page={`services/${encodeURIComponent(id)}`}>{id.slice(1)}</Link>,
   },
   {
@@ -25,7 +25,7 @@ const SERVICE_COLUMNS: readonly Column<ServiceRow>[] = [
   {
     field: "runs",
     title: "Image or command",
-    width: 1.6,
+    width: 1.7,
     isOptional: true,
     render: ({ runs }) => <code title={runs}>{runs}</code>,
   },
