@@ -11,6 +11,7 @@ import { nodeClock } from "../../src/host/node/clock.ts";
 import { assertDefined } from "../../src/kernel/assert.ts";
 import { silentLogger } from "../../src/kernel/ports.ts";
 import { startTestCluster, type TestCluster } from "../../test/support/cluster.ts";
+import { benchCommand } from "../pipeline/cluster.ts";
 
 const run = promisify(execFile);
 
@@ -40,6 +41,7 @@ export async function createFixture(): Promise<Fixture> {
   await buildBusyboxArchive(image.archive);
   await ctr("images", "import", "--index-name", image.name, image.archive);
   const cluster = await startTestCluster({
+    command: benchCommand([]),
     masters: 1,
     agents: 1,
     cpus: 64,

@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { assertDefined } from "../../src/kernel/assert.ts";
 import { startTestCluster } from "../../test/support/cluster.ts";
+import { benchCommand } from "../pipeline/cluster.ts";
 import { ticksOf, ticksPerSecond } from "./agent-process.ts";
 import { Tasks } from "./tasks.ts";
 
@@ -28,6 +29,7 @@ echo started; read -r _; kill $pids; wait`;
 export async function measureAsTasks(count: number): Promise<ProcessTimes> {
   const quiet = ["--log-level", "warn"];
   const cluster = await startTestCluster({
+    command: benchCommand([]),
     masters: 1,
     cpus: count,
     mem: 64 * count,

@@ -5,6 +5,7 @@ import {
   recoverResources,
   trackAllocation,
 } from "../../src/allocator/index.ts";
+import { median } from "../suite/statistics.ts";
 import {
   addAgents,
   allDeclined,
@@ -17,20 +18,18 @@ import {
   type Task,
   withFrameworks,
 } from "./clusters.ts";
-import { heapBytes, measureMedian, medianOf, type Timing, timeOf } from "./measure.ts";
+import { heapBytes, measureMedian, timeOf } from "./measure.ts";
 
+/** Times are milliseconds of CPU time. */
 export interface CellResults {
-  readonly addAll: Timing;
-  readonly allFree: Timing;
+  readonly addAll: number;
+  readonly allFree: number;
   /** Null if the filters do not fit in memory. */
-  readonly declined: Timing | null;
-  readonly full: Timing;
-  readonly oneFreed: Timing;
-  /** The longest slice while a master offers all agents, in milliseconds of CPU time. */
+  readonly declined: number | null;
+  readonly full: number;
+  readonly oneFreed: number;
+  /** The longest slice while a master offers all agents. */
   readonly longestSlice: number;
-  readonly slices: number;
-  /** The longest slice in a fresh process, before JIT compilation. */
-  readonly longestCold: number;
   readonly memoryGiB: number | null;
 }
 
@@ -46,7 +45,6 @@ export function bytesNeeded({ agents, frameworks }: Cell): number {
 
 /** @param fitsInMemory whether there is enough memory for the all-declined case */
 export function measureCell(cell: Cell, runs: number, fitsInMemory: boolean): CellResults {
-  const longestCold = Math.max(...sliceTimes(allFree(cell)));
   const prepared = allFree(cell);
   const all = measureMedian(
     runs,
@@ -63,8 +61,7 @@ export function measureCell(cell: Cell, runs: number, fitsInMemory: boolean): Ce
     allFree: all,
     full: measureMedian(runs, () => full, expectNoOffers),
     oneFreed: measureOneFreed(runs, full, cell),
-    ...measureSlices(runs, cell),
-    longestCold,
+    longestSlice: measureLongestSlice(runs, cell),
     ...(fitsInMemory ? measureDeclined(cell, runs) : { declined: null, memoryGiB: null }),
   };
 }
@@ -102,7 +99,7 @@ class SingleTaskCase {
   }
 }
 
-function measureOneFreed(runs: number, state: AllocatorState, cell: Cell): Timing {
+function measureOneFreed(runs: number, state: AllocatorState, cell: Cell): number {
   const task = new SingleTaskCase(state, firstTask(cell));
   return measureMedian(
     runs,
@@ -112,7 +109,7 @@ function measureOneFreed(runs: number, state: AllocatorState, cell: Cell): Timin
 }
 
 /** Takes each slice's median time across runs and reports the longest. */
-function measureSlices(runs: number, cell: Cell): Pick<CellResults, "longestSlice" | "slices"> {
+function measureLongestSlice(runs: number, cell: Cell): number {
   const bySlice: number[][] = [];
   for (let run = 0; run < runs; run++) {
     for (const [slice, elapsed] of sliceTimes(allFree(cell)).entries()) {
@@ -120,14 +117,14 @@ function measureSlices(runs: number, cell: Cell): Pick<CellResults, "longestSlic
       bySlice[slice].push(elapsed);
     }
   }
-  return { longestSlice: Math.max(...bySlice.map(medianOf)), slices: bySlice.length };
+  return Math.max(...bySlice.map(median));
 }
 
 function sliceTimes(state: AllocatorState): readonly number[] {
   const elapsed: number[] = [];
   new SlicedAllocator().cycle(state, (make) => {
     let offers: readonly Allocation[] = [];
-    const { cpu } = timeOf(() => {
+    const cpu = timeOf(() => {
       offers = make();
     });
     elapsed.push(cpu);

@@ -1,5 +1,7 @@
-// Reference timings of Mesos' allocator: commit c1b42f79, gcc -O2, one role, DRF sorters, on a two-core machine like
-// the one in docs/reference/performance.md. Values are median wall times in milliseconds.
+// Reference timings of Mesos' allocator: commit c1b42f79, gcc -O2, one role, DRF sorters, on two virtual cores of an
+// AMD EPYC. Values are median wall times in milliseconds.
+import type { Cell } from "./clusters.ts";
+
 export interface MesosResults {
   readonly addAll?: number;
   readonly allFree?: number;
@@ -21,6 +23,7 @@ const MEASURED: Readonly<Record<string, MesosResults>> = {
   "20000x2000": { allFree: 3_800 },
 };
 
-export function mesosResults(agents: number, frameworks: number): MesosResults {
-  return MEASURED[`${agents}x${frameworks}`] ?? {};
+/** Mesos was only measured with one role and regular resources. */
+export function mesosResults({ agents, frameworks, roles, resources }: Cell): MesosResults | undefined {
+  return roles === 1 && resources === "regular" ? MEASURED[`${agents}x${frameworks}`] : undefined;
 }

@@ -1,6 +1,4 @@
 // Times the leader's preemption passes in a full cluster of 10,000 agents with 20 tasks each.
-//
-// Usage: npm run bench:victims
 import { asId, asMillis, type FrameworkId, type TaskId } from "../../src/kernel/ids.ts";
 import { decide } from "../../src/state/decide.ts";
 import type { Event } from "../../src/state/events.ts";
@@ -9,17 +7,26 @@ import type { Request } from "../../src/state/preemption/model.ts";
 import { SearchSchedule } from "../../src/state/preemption/schedule.ts";
 import { agentSpec, scalars, statusOf } from "../../test/unit/state/support/cluster.ts";
 import { demand, PreemptingCluster } from "../../test/unit/state/support/preempting-cluster.ts";
-import { medianOf, timeOf } from "./measure.ts";
+import { parseOptions, report } from "../suite/benchmark.ts";
+import { median } from "../suite/statistics.ts";
+import { type Cell, cost, reference } from "../suite/table.ts";
+import { timeOf } from "./measure.ts";
 
 const AGENTS = 10_000;
 const TASKS_PER_AGENT = 20;
 const ROLES = 10;
 const TASKS_PER_GROUP = 100;
-/** Four seconds of the leader's timer. */
-const PASSES = 40;
 const PASS_INTERVAL_MS = 100;
 const TASK = scalars({ cpus: 1, mem: 1_024 });
 
+const { passes } = parseOptions(
+  "Measures the CPU time of the leader's preemption passes in a full cluster.",
+  {
+    passes: [20, "passes per case"],
+  },
+);
+
+const rows: Cell[][] = [];
 const cluster = new PreemptingCluster();
 cluster.quota("web", { cpus: 10_000 });
 const web = cluster.team("web");
@@ -82,26 +89,20 @@ function measure(title: string, frameworkId: FrameworkId, demands: Request["dema
   state(frameworkId, { demands });
   const searches = new SearchSchedule();
   let started = 0;
-  const times = Array.from({ length: PASSES }, () => {
+  const times = Array.from({ length: passes }, () => {
     cluster.wait(PASS_INTERVAL_MS);
     return timeOf(() => {
       const decision = decide(cluster.state, { kind: "preempt" }, { ...cluster.context(), searches });
       started = Math.max(started, decision.kind === "accepted" ? decision.events.length : 0);
-    }).cpu;
-  }).sort((a, b) => a - b);
+    });
+  });
   state(frameworkId, {});
-  const figures = [medianOf(times), times.at(-PASSES / 20) ?? 0, times.at(-1) ?? 0].map((ms) =>
-    ms.toFixed(0),
-  );
-  console.log(`| ${title} | ${started} | ${figures.join(" | ")} |`);
+  rows.push([title, reference(started), cost(median(times), "ms"), cost(Math.max(...times), "ms")]);
 }
 
 for (let number = 0; number < AGENTS; number++) addAgent(number);
 const wanted = demand("web", 0, { resources: scalars({ cpus: 4, mem: 4_096 }) });
 const manyKinds = Array.from({ length: 1_000 }, (_, at) => ({ ...wanted, name: `kind-${at}` }));
-console.log(
-  "| Waiting | Preemptions per pass | Median CPU ms | 95th percentile | Maximum |\n| --- | --- | --- | --- | --- |",
-);
 measure("one task", web, [wanted]);
 measure("1,000 tasks", web, [{ ...wanted, count: 1_000 }]);
 measure("one task; none has a lower priority", batch[0] ?? web, [{ ...wanted, role: asId("batch-0") }]);
@@ -110,3 +111,4 @@ measure("one task; all tasks are in budgets", web, [wanted]);
 setBudgets(TASKS_PER_GROUP);
 measure("one task; budgets protect all tasks", web, [wanted]);
 measure("1,000 kinds of task; budgets protect all tasks", web, manyKinds);
+report({ id: "victims", columns: ["Waiting", "Preemptions per pass", "Median CPU time", "Maximum"], rows });

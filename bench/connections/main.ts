@@ -1,66 +1,47 @@
-// Measures commit latency while thousands of connections are idle, stall mid-request or never read. Reports how they
-// are rejected and whether their resources are released. See docs/reference/performance.md.
-// Usage: npm run bench:connections -- [--idle N] [--unfinished N] [--unread N] [--seconds N]
+// Measures commit latency while thousands of connections are idle, stall mid-request or never read, and whether their
+// resources are released. See docs/reference/performance.md.
 import { readdir } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
-import { parseArgs } from "node:util";
 import { type BenchCluster, megabytesOf } from "../pipeline/cluster.ts";
-import { formatCommits, measureCommits } from "../pipeline/commit-latency.ts";
+import { COMMIT_COLUMNS, commitCells, measureCommits } from "../pipeline/commit-latency.ts";
 import { runProgram } from "../pipeline/program.ts";
 import { createFixture, type Fixture } from "../pipeline/workloads.ts";
+import { parseOptions, report } from "../suite/benchmark.ts";
+import { type Cell, cost, reference } from "../suite/table.ts";
 import { openSlowClients } from "./slow-clients.ts";
 
-/** Covers the master's request timeout and the interval at which it is checked. */
-const REJECTION_TIMEOUT_MS = 100_000;
-const POLL_MS = 500;
-const SETTLING_MS = 5_000;
+/** For the large responses to be rendered, which is a one-time cost. */
+const SETTLING_MS = 2_000;
 
-const { values } = parseArgs({
-  options: {
-    idle: { type: "string", default: "10000" },
-    unfinished: { type: "string", default: "2000" },
-    unread: { type: "string", default: "100" },
-    seconds: { type: "string", default: "10" },
-  },
+const options = parseOptions("Measures commits while many connections to the leader are idle or slow.", {
+  idle: [10_000, "connections that send nothing"],
+  unfinished: [2_000, "connections with an incomplete request"],
+  unread: [100, "connections that never read their response"],
+  seconds: [2, "duration of each measurement"],
 });
 
 async function measureAll(cluster: BenchCluster): Promise<void> {
   const { api } = cluster.leader;
   const fixture = await createFixture(api, { agents: 100, tasksPerAgent: 50 });
-  const sizes = {
-    idle: Number(values.idle),
-    unfinished: Number(values.unfinished),
-    unread: Number(values.unread),
-  };
-  await report("before", cluster, fixture);
-  const clients = await openSlowClients(api, sizes);
-  // Wait until the large responses have been rendered, which is a one-time cost.
+  const rows = [await measure("before", cluster, fixture)];
+  const clients = await openSlowClients(api, options);
   await sleep(SETTLING_MS);
-  await report("during", cluster, fixture);
-  const rejections = await pollUntil(
-    () => clients.rejections.length,
-    (count) => count >= sizes.unfinished,
-  );
-  console.log(
-    `${rejections} of ${sizes.unfinished} unfinished requests were rejected: ${clients.rejections[0]}`,
-  );
+  rows.push(await measure("with the connections", cluster, fixture));
   await clients.close();
-  await report("after", cluster, fixture);
+  rows.push(await measure("afterwards", cluster, fixture));
   fixture.close();
+  report({ id: "connections", columns: ["Leader", ...COMMIT_COLUMNS, "Open files", "Memory"], rows });
 }
 
-async function report(when: string, cluster: BenchCluster, fixture: Fixture): Promise<void> {
-  const round = await measureCommits(cluster, fixture, Number(values.seconds));
-  const { leader } = cluster;
-  const files = (await readdir(`/proc/${leader.pid()}/fd`)).length;
-  const megabytes = (await megabytesOf(leader)).toFixed(0);
-  console.log(`${formatCommits(when, round)}, ${files} open files, ${megabytes} MB`);
-}
-
-async function pollUntil<Value>(read: () => Value, isEnough: (value: Value) => boolean): Promise<Value> {
-  const deadline = performance.now() + REJECTION_TIMEOUT_MS;
-  while (!isEnough(read()) && performance.now() < deadline) await sleep(POLL_MS);
-  return read();
+async function measure(when: string, cluster: BenchCluster, fixture: Fixture): Promise<readonly Cell[]> {
+  const round = await measureCommits(cluster, fixture, options.seconds);
+  const files = await readdir(`/proc/${cluster.leader.pid()}/fd`);
+  return [
+    when,
+    ...commitCells(round),
+    reference(files.length),
+    cost(await megabytesOf(cluster.leader), "MB"),
+  ];
 }
 
 await runProgram({ measure: measureAll });

@@ -14,8 +14,6 @@ export interface SlowClientCounts {
 
 export interface SlowClients {
   readonly idle: readonly Socket[];
-  /** The responses to incomplete requests so far. */
-  readonly rejections: readonly string[];
   /** Closes all connections. */
   close(): Promise<void>;
 }
@@ -31,19 +29,14 @@ export async function openSlowClients(
   api: string,
   { idle, unfinished, unread }: SlowClientCounts,
 ): Promise<SlowClients> {
-  const rejections: string[] = [];
   const waiting = await openSockets(api, idle);
   const slow = await openSockets(api, unfinished);
-  for (const [i, socket] of slow.entries()) {
-    socket.setEncoding("utf8").on("data", (text) => void rejections.push(String(text)));
-    socket.write(i % 2 === 0 ? PARTIAL_HEADERS : PARTIAL_BODY);
-  }
+  for (const [i, socket] of slow.entries()) socket.resume().write(i % 2 === 0 ? PARTIAL_HEADERS : PARTIAL_BODY);
   const closed = await openSockets(api, unread);
   for (const socket of closed) socket.pause().write(UNREAD_REQUEST);
   const all = [...waiting, ...slow, ...closed];
   return {
     idle: waiting,
-    rejections,
     async close() {
       await Promise.all(all.filter((socket) => !socket.closed).map(destroy));
     },

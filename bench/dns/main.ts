@@ -1,9 +1,7 @@
 // Measures the DNS server on a large cluster: its cost to the state machine thread, and how soon records appear. The
 // master's state is synthetic; everything else is real. See docs/reference/performance.md.
-// Usage: node scripts/node24.mjs bench/dns/main.ts [--agents N] [--tasks N per agent] [--changes N]
 import { createSocket } from "node:dgram";
 import { monitorEventLoopDelay, performance } from "node:perf_hooks";
-import { parseArgs } from "node:util";
 import { encode } from "dns-packet";
 import { encodedTaskInfo } from "../../src/contract/codec/encoded.ts";
 import { encodeStatus } from "../../src/contract/codec/encoded-status.ts";
@@ -13,16 +11,16 @@ import type { Master } from "../../src/master/types.ts";
 import type { Event } from "../../src/state/events.ts";
 import type { Task } from "../../src/state/model.ts";
 import { createStores } from "../../src/state/stores.ts";
+import { parseOptions, report } from "../suite/benchmark.ts";
+import { cost, rate } from "../suite/table.ts";
 
-const { values } = parseArgs({
-  options: {
-    agents: { type: "string", default: "10000" },
-    tasks: { type: "string", default: "20" },
-    changes: { type: "string", default: "20000" },
-  },
+const options = parseOptions("Measures the DNS server's cost to a master, and its query rate.", {
+  agents: [10_000, "agents"],
+  tasks: [20, "tasks per agent"],
+  changes: [20_000, "tasks to kill"],
+  seconds: [2, "duration of the queries"],
 });
 const PORT = 20_053;
-const QUERY_SECONDS = 5;
 /** Instances per service. */
 const INSTANCES = 10;
 
@@ -36,11 +34,11 @@ interface FakeMaster {
 function fakeMaster(): FakeMaster {
   const agents = new Map<string, object>();
   const tasks = new Map<string, Task>();
-  for (let a = 0; a < Number(values.agents); a++) {
+  for (let a = 0; a < options.agents; a++) {
     const id = `bench-S${a}`;
     const ip = `10.${a >> 16}.${(a >> 8) & 255}.${a & 255}`;
     agents.set(id, { spec: { ip, hostname: id, port: 5051 }, connection: { kind: "connected" } });
-    for (let t = 0; t < Number(values.tasks); t++) {
+    for (let t = 0; t < options.tasks; t++) {
       const task = fakeTask(tasks.size, id, ip);
       tasks.set(task.id, task);
     }
@@ -61,7 +59,7 @@ function fakeMaster(): FakeMaster {
 }
 
 function fakeTask(number: number, agentId: string, ip: string): Task {
-  const id = `service_${number % (Number(values.agents) * 2)}.instance-${crypto.randomUUID()}._app.1`;
+  const id = `service_${number % (options.agents * 2)}.instance-${crypto.randomUUID()}._app.1`;
   const port = 31_000 + (number % 1_000);
   const info = encodedTaskInfo({
     name: `service-${Math.floor(number / INSTANCES)}`,
@@ -98,18 +96,14 @@ function fakeTask(number: number, agentId: string, ip: string): Task {
   return task as unknown as Task;
 }
 
-/** Reports this thread's busy time and longest event-loop delay during the work. */
-async function measured(label: string, work: () => Promise<string>): Promise<void> {
+/** Returns this thread's busy time and longest event-loop delay during the work. */
+async function measured(work: () => Promise<void>): Promise<{ busyMs: number; longestMs: number }> {
   const delay = monitorEventLoopDelay({ resolution: 1 });
   delay.enable();
-  const [before, started] = [performance.eventLoopUtilization(), performance.now()];
-  const result = await work();
-  const { active } = performance.eventLoopUtilization(before);
-  const seconds = ((performance.now() - started) / 1_000).toFixed(2);
-  const longest = (delay.max / 1e6).toFixed(1);
-  console.log(
-    `${label}: ${seconds} s; the state machine thread was busy for ${active.toFixed(0)} ms, at most ${longest} ms at a time${result}`,
-  );
+  const before = performance.eventLoopUtilization();
+  await work();
+  delay.disable();
+  return { busyMs: performance.eventLoopUtilization(before).active, longestMs: delay.max / 1e6 };
 }
 
 function encodeQuery(name: string): Buffer {
@@ -137,7 +131,7 @@ function resolves(message: Buffer): Promise<boolean> {
   });
 }
 
-async function rate(names: readonly string[]): Promise<number> {
+async function queryRate(names: readonly string[]): Promise<number> {
   const socket = createSocket("udp4");
   await new Promise<void>((resolve) => void socket.connect(PORT, "127.0.0.1", resolve));
   let responses = 0;
@@ -147,9 +141,9 @@ async function rate(names: readonly string[]): Promise<number> {
     query();
   });
   for (let i = 0; i < 50; i++) query();
-  await new Promise((resolve) => setTimeout(resolve, QUERY_SECONDS * 1_000));
+  await new Promise((resolve) => setTimeout(resolve, options.seconds * 1_000));
   socket.removeAllListeners("message").close();
-  return Math.round(responses / QUERY_SECONDS);
+  return Math.round(responses / options.seconds);
 }
 
 const megabytes = (): number => Math.round(process.memoryUsage.rss() / 1024 ** 2);
@@ -163,24 +157,31 @@ const before = megabytes();
 const last = `service-${Math.floor((tasks.length - 1) / INSTANCES)}.marathon.mesos`;
 const logging = { level: "silent", name: "bench", pretty: false } as const;
 const names = startDns({ settings, logging }, master, silentLogger);
-await measured(`${tasks.length} tasks published`, async () => {
-  await untilResolved(last);
-  return `; memory grew by ${megabytes() - before} MB`;
-});
-await measured(`${values.changes} tasks killed`, async () => {
-  const changed = tasks.slice(0, Number(values.changes));
+const loading = await measured(() => untilResolved(last));
+const addedMegabytes = megabytes() - before;
+const changing = await measured(async () => {
+  const changed = tasks.slice(0, options.changes);
   for (const task of changed) {
     Object.assign(task, { state: "TASK_KILLED" });
     emit({ kind: "TaskStatusUpdated", frameworkId: "bench-0000", taskId: task.id } as unknown as Event);
   }
   const name = `service-${Math.floor((changed.length - 1) / INSTANCES)}.marathon.mesos`;
   while (await resolves(encodeQuery(name))) await new Promise((resolve) => setTimeout(resolve, 20));
-  return "";
 });
 const queried = Array.from(
   { length: 100 },
   (_, i) => `service-${(tasks.length / INSTANCES) - 1 - i}.marathon.mesos`,
 );
-console.log(`${await rate(queried)} responses per second to one client on this thread`);
+report({
+  id: "dns",
+  columns: [`With ${tasks.length.toLocaleString("en")} tasks`, "Result"],
+  rows: [
+    ["additional memory of a master", cost(addedMegabytes, "MB")],
+    ["main-thread time to load all records", cost(loading.busyMs, "ms")],
+    ["longest step of that", cost(loading.longestMs, "ms")],
+    ["main-thread time per change", cost((changing.busyMs * 1_000) / options.changes, "µs")],
+    ["responses to one client", rate(await queryRate(queried), "per second")],
+  ],
+});
 await names.stop();
 process.exit();

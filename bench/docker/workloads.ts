@@ -17,12 +17,17 @@ const CREATE = `curl --silent --fail --unix-socket "\${DOCKER_HOST#unix://}" --j
 
 /** In this order, because the last one leaves its containers behind. */
 export const WORKLOADS: Readonly<Record<string, Workload>> = {
-  run: { title: RUN, target: 1, rounds: 21, script: RUN },
-  burst: { title: "50 of these at once", target: 1, rounds: 3, script: `seq 50 | xargs -P 50 -I % ${RUN}` },
+  run: { title: RUN, target: 1, rounds: 7, script: RUN },
+  burst: {
+    title: "50 docker runs at once",
+    target: 1,
+    rounds: 1,
+    script: `seq 50 | xargs -P 50 -I % ${RUN}`,
+  },
   compose: {
     title: "docker compose up of five services",
     target: 1.2,
-    rounds: 5,
+    rounds: 2,
     setUp: `echo '${JSON.stringify({ services: Object.fromEntries(SERVICES) })}' > compose.yaml`,
     script: "docker compose up --detach",
     after: "docker compose down --timeout 0;",
@@ -30,7 +35,7 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
   ps: {
     title: "docker ps --all with 1,000 created containers",
     target: 1,
-    rounds: 11,
+    rounds: 5,
     setUp: `${CREATE} 'http://engine/containers/create?name=c[0001-1000]' > /dev/null
       [ "$(docker ps -aq | wc -l)" = 1000 ]`,
     script: "docker ps --all",

@@ -57,12 +57,9 @@ export async function startEtcdSide(site: Site): Promise<Side> {
   return {
     ...{ name: "etcd", site, endpoint, direct: endpoint },
     firstPodSeconds: (performance.now() - start) / 1_000,
-    async logSize() {
+    async logBytes() {
       const text = await first.run(`${curlAs(ETCD, "member")} https://${first.address}:2379/metrics`);
-      return {
-        entries: metricOf(text, "etcd_server_proposals_committed_total"),
-        bytes: metricOf(text, "etcd_disk_wal_write_bytes_total"),
-      };
+      return metricOf(text, "etcd_disk_wal_write_bytes_total");
     },
   };
 }

@@ -2,44 +2,28 @@
 // route out. Needs root. See docs/reference/performance.md.
 import { symlink } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { parseArgs } from "node:util";
 import { PODS_PER_NODE_MAX } from "../../src/frameworks/kubernetes/network/labels.ts";
 import { startKubernetesSite } from "../../test/kubernetes/cluster.ts";
 import { createSite } from "../../test/machines/site.ts";
 import { ensureKubernetes, ensurePrograms } from "../../test/support/programs.ts";
 import { createCleanup } from "../raft-vs-etcd/cleanup.ts";
+import { parseOptions, report, selectParts } from "../suite/benchmark.ts";
 import { startEtcdSide } from "./etcd-side.ts";
 import {
   measureBurst,
+  measureCreate,
   measureIdle,
   measureStart,
   measureWrites,
-  reportCreate,
-  type Sizes,
+  type Result,
 } from "./measurements.ts";
 import { removePlainNodeCgroups } from "./plain-node/start.ts";
 import { NODES, runClient } from "./side.ts";
 import { startTepuiSide } from "./tepui-side.ts";
 
-const USAGE = `Usage: npm run bench:kubernetes -- [options]
-
-Runs Kubernetes with ${NODES} nodes on Tepui, and beside it on three etcd members, and prints medians and ranges. Needs root.
-
-  --only NAMES      some of these, separated by commas (default: all)
-                      create  the time until a new cluster's first pod runs
-                      idle    the log growth of an idle cluster
-                      start   the time until one pod is bound, and until it runs
-                      writes  API writes a second
-                      burst   pods bound a second
-  --rounds N        rounds per side, alternating (default 3)
-  --idle-seconds N  length of the idle sample (default 30); 300 includes the kubelets' status reports
-  --pods N          pods per round of "start" (default 6)
-  --seconds N       length of a round of "writes" (default 2)
-  --burst N         pods per round of "burst" (default 200)`;
-
 /** In this order: the idle sample needs a cluster that has been quiet, and the burst leaves the kubelets paused. */
 const MEASUREMENTS = {
-  create: reportCreate,
+  create: measureCreate,
   idle: measureIdle,
   start: measureStart,
   writes: measureWrites,
@@ -48,42 +32,20 @@ const MEASUREMENTS = {
 /** Each node has one other pod. */
 const BURST_MAX = NODES * (PODS_PER_NODE_MAX - 1);
 
-const { values } = parseArgs({
-  options: {
-    only: { type: "string", default: Object.keys(MEASUREMENTS).join(",") },
-    rounds: { type: "string", default: "3" },
-    "idle-seconds": { type: "string", default: "30" },
-    pods: { type: "string", default: "6" },
-    seconds: { type: "string", default: "2" },
-    burst: { type: "string", default: "200" },
-    help: { type: "boolean", short: "h" },
-  },
+const options = parseOptions("Runs Kubernetes on Tepui, and beside it on three etcd members. Needs root.", {
+  only: ["create,start,writes,burst", `some of ${Object.keys(MEASUREMENTS).join(", ")}, separated by commas`],
+  rounds: [1, "rounds per side, alternating"],
+  idleSeconds: [300, "length of the sample of an idle cluster's log growth"],
+  pods: [4, "pods per round of 'start'"],
+  seconds: [2, "length of a round of 'writes'"],
+  burst: [200, "pods per round of 'burst'"],
 });
-if (values.help === true) {
-  console.log(USAGE);
-  process.exit(0);
-}
-
-function refuse(message: string): never {
-  console.error(message);
-  process.exit(2);
-}
-
-function option(name: keyof Sizes): number {
-  const value = Number(values[name]);
-  return Number.isInteger(value) && value > 0 ? value : refuse(`--${name} must be a positive integer`);
-}
-
-const sizes: Sizes = {
-  ...{ rounds: option("rounds"), "idle-seconds": option("idle-seconds") },
-  ...{ pods: option("pods"), seconds: option("seconds"), burst: option("burst") },
-};
+const parts = selectParts(options.only, Object.keys(MEASUREMENTS));
 for (const name of ["pods", "burst"] as const)
-  if (sizes[name] > BURST_MAX) refuse(`--${name} must be at most ${BURST_MAX}`);
-const only = values.only.split(",").map((name) => name.trim().toLowerCase());
-for (const name of only)
-  if (!Object.hasOwn(MEASUREMENTS, name))
-    refuse(`--only takes ${Object.keys(MEASUREMENTS).join(", ")}, not "${name}"`);
+  if (options[name] > BURST_MAX) {
+    console.error(`--${name} must be at most ${BURST_MAX}`);
+    process.exit(1);
+  }
 
 await ensurePrograms([
   ...(["containerd", "runc", "busybox", "docker-registry", "curl", "etcd"] as const),
@@ -108,13 +70,20 @@ try {
     await Promise.all(
       [tepui, etcd].map(({ site, endpoint }) => runClient(site, endpoint, { kind: "occupy-node" })),
     );
+  const results: Result[] = [];
   for (const [name, measure] of Object.entries(MEASUREMENTS))
     try {
-      if (only.includes(name)) await measure({ tepui, etcd }, sizes);
+      if (parts.has(name)) results.push(...(await measure({ tepui, etcd }, options)));
     } catch (error) {
       console.error(`The measurement "${name}" failed:`, error);
       process.exitCode = 1;
     }
+  report({
+    id: "kubernetes",
+    columns: ["Measurement", "etcd", "Tepui"],
+    rows: results.map(({ row }) => row),
+    targets: results.flatMap(({ target }) => target ?? []),
+  });
 } finally {
   await cleanup.run();
 }

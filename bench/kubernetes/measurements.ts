@@ -1,6 +1,7 @@
-// Runs each measurement on both sides, alternating their order, and prints the results.
-import { loadavg } from "node:os";
+// Runs each measurement on both sides, alternating their order.
 import { setTimeout as sleep } from "node:timers/promises";
+import { median } from "../suite/statistics.ts";
+import { type Cell, cost, rate, reference, type Target } from "../suite/table.ts";
 import type { PodStart, Rate, Workload } from "./client/workloads.ts";
 import { cpuByProgram, type Endpoint, runClient, type Side } from "./side.ts";
 
@@ -16,7 +17,13 @@ export interface Sides {
   readonly etcd: Side;
 }
 
-export type Sizes = Readonly<Record<"rounds" | "pods" | "seconds" | "burst" | "idle-seconds", number>>;
+export type Sizes = Readonly<Record<"rounds" | "pods" | "seconds" | "burst" | "idleSeconds", number>>;
+
+export interface Result {
+  /** The measurement, etcd's figure and Tepui's. */
+  readonly row: readonly Cell[];
+  readonly target?: Target;
+}
 
 interface Contestant {
   readonly label: string;
@@ -24,56 +31,68 @@ interface Contestant {
   readonly endpoint: Endpoint;
 }
 
-export function reportCreate({ tepui, etcd }: Sides): void {
-  heading("From creation until the first pod runs (target: at most 60 s)");
-  for (const { name, firstPodSeconds } of [etcd, tepui])
-    console.log(`  ${name}: ${firstPodSeconds.toFixed(1)} s`);
+export function measureCreate({ tepui, etcd }: Sides): readonly Result[] {
+  const figure = cost(tepui.firstPodSeconds, "s");
+  const row = ["from `create` until the first pod runs", reference(etcd.firstPodSeconds, "s"), figure];
+  return [{ row, target: { name: "Kubernetes: from create until the first pod runs", figure, bound: 60 } }];
 }
 
-export async function measureIdle({ tepui, etcd }: Sides, { "idle-seconds": seconds }: Sizes): Promise<void> {
+export async function measureIdle(
+  { tepui, etcd }: Sides,
+  { idleSeconds }: Sizes,
+): Promise<readonly Result[]> {
   await sleep(IDLE_SETTLE_MS);
-  const lines = [etcd, tepui].map(async (side) => {
-    const before = await side.logSize();
-    await sleep(seconds * 1_000);
-    const after = await side.logSize();
-    const [entries, bytes] = [after.entries - before.entries, after.bytes - before.bytes];
-    const daily = (count: number) => (count * DAY_SECONDS) / seconds;
-    const day = `${daily(entries).toFixed(0)} entries and ${(daily(bytes) / 1e6).toFixed(1)} MB a day`;
-    return `  ${side.name}: ${entries} entries and ${bytes} bytes, or ${day}`;
-  });
-  const text = (await Promise.all(lines)).join("\n");
-  heading(`Log growth of an idle cluster in ${seconds} s, on one member`);
-  console.log(text);
+  const [plain = 0, ours = 0] = await Promise.all(
+    [etcd, tepui].map(async (side) => {
+      const before = await side.logBytes();
+      await sleep(idleSeconds * 1_000);
+      return (((await side.logBytes()) - before) * DAY_SECONDS) / idleSeconds / 1e6;
+    }),
+  );
+  return [{ row: ["idle log growth per day", reference(plain, "MB"), cost(ours, "MB")] }];
 }
 
-export async function measureStart({ tepui, etcd }: Sides, { rounds, pods }: Sizes): Promise<void> {
+export async function measureStart(
+  { tepui, etcd }: Sides,
+  { rounds, pods }: Sizes,
+): Promise<readonly Result[]> {
   const [plain = [], ours = []] = await alternate([etcd, tepui], rounds, ({ site, endpoint }) =>
     runClient<readonly PodStart[]>(site, endpoint, { kind: "start", pods }),
   );
-  heading(`Start of one pod, ${rounds * pods} pods a side (target: Tepui adds at most 200 ms)`);
-  for (const state of ["bound", "running"] as const) {
-    const [a = [], b = []] = [plain, ours].map((starts) => starts.flat().map((start) => start[state]));
-    const added = `adds ${(median(b) - median(a)).toFixed(0)} ms`;
-    console.log(`  until ${state}: etcd ${summary(a)} ms, Tepui ${summary(b)} ms, ${added}`);
-  }
+  return (["bound", "running"] as const).map((state) => {
+    const [a = 0, b = 0] = [plain, ours].map((starts) => median(starts.flat().map((start) => start[state])));
+    const name = `Kubernetes: time added until a pod is ${state}`;
+    const target = { name, figure: cost(b - a, "ms"), bound: 200 };
+    return { row: [`one pod, until ${state}`, reference(a, "ms"), cost(b, "ms")], target };
+  });
 }
 
-export async function measureWrites({ tepui, etcd }: Sides, { rounds, seconds }: Sizes): Promise<void> {
+export async function measureWrites(
+  { tepui, etcd }: Sides,
+  { rounds, seconds }: Sizes,
+): Promise<readonly Result[]> {
   const contestants = [
     { label: "etcd", side: etcd, endpoint: etcd.direct },
     { label: "Tepui", side: tepui, endpoint: tepui.direct },
     { label: "Tepui, through the gateway", side: tepui, endpoint: tepui.endpoint },
   ];
+  const results: Result[] = [];
   for (const writers of WRITERS) {
     const workload = { kind: "writes", writers, seconds } as const;
-    const results = await alternate(contestants, rounds, (each) => profile(each, workload));
-    heading(`API writes a second with ${writers} at a time (target: at least etcd's)`);
-    reportRates(contestants, results);
+    const profiles = await alternate(contestants, rounds, (each) => profile(each, workload));
+    const [plain = 0, direct = 0, gateway = 0] = ratesOf(contestants, profiles);
+    const title = `API writes/s, ${writers === 1 ? "one writer" : `${writers} writers`}`;
+    results.push(compareRates(title, plain, direct, 1));
+    results.push(compareRates(`${title}, through the gateway`, plain, gateway, 1));
   }
+  return results;
 }
 
 /** Pauses the kubelets for good, because starting containers would take most of the CPU time on both sides. */
-export async function measureBurst({ tepui, etcd }: Sides, { rounds, burst }: Sizes): Promise<void> {
+export async function measureBurst(
+  { tepui, etcd }: Sides,
+  { rounds, burst }: Sizes,
+): Promise<readonly Result[]> {
   const contestants = [etcd, tepui].map((side) => ({ label: side.name, side, endpoint: side.direct }));
   for (const machine of [...etcd.site.servers, ...tepui.site.servers])
     await machine.run("pidof kubelet | xargs -r kill -STOP");
@@ -82,17 +101,22 @@ export async function measureBurst({ tepui, etcd }: Sides, { rounds, burst }: Si
     await runClient(each.side.site, each.endpoint, { kind: "end-burst" });
     return result;
   });
-  heading(`Pods bound a second in a burst of ${burst} (target: at least 0.8 of etcd's)`);
-  reportRates(contestants, results);
+  const [plain = 0, ours = 0] = ratesOf(contestants, results);
+  return [compareRates(`pods bound/s in a burst of ${burst}`, plain, ours, 0.8)];
+}
+
+function compareRates(title: string, plain: number, ours: number, bound: number): Result {
+  const target = { name: `Kubernetes: ${title}`, figure: rate(ours / plain, "× etcd"), bound };
+  return { row: [title, reference(plain), rate(ours)], target };
 }
 
 /** Returns each subject's results. Every other round is in reverse order. */
-async function alternate<Subject, Result>(
+async function alternate<Subject, Value>(
   subjects: readonly Subject[],
   rounds: number,
-  run: (subject: Subject) => Promise<Result>,
-): Promise<readonly (readonly Result[])[]> {
-  const entries = subjects.map((subject) => ({ subject, results: [] as Result[] }));
+  run: (subject: Subject) => Promise<Value>,
+): Promise<readonly (readonly Value[])[]> {
+  const entries = subjects.map((subject) => ({ subject, results: [] as Value[] }));
   for (let round = 0; round < rounds; round++)
     for (const { subject, results } of round % 2 === 0 ? entries : entries.toReversed())
       results.push(await run(subject));
@@ -106,22 +130,22 @@ interface Profile extends Rate {
 
 async function profile({ side, endpoint }: Contestant, workload: Workload): Promise<Profile> {
   const before = await cpuByProgram(side.site);
-  const rate = await runClient<Rate>(side.site, endpoint, workload);
+  const measured = await runClient<Rate>(side.site, endpoint, workload);
   const after = [...(await cpuByProgram(side.site))];
   return {
-    ...rate,
+    ...measured,
     cpuMs: new Map(after.map(([program, ms]) => [program, ms - (before.get(program) ?? 0)])),
   };
 }
 
-/** The first contestant is the baseline. */
-function reportRates(contestants: readonly Contestant[], results: readonly (readonly Profile[])[]): void {
-  const rates = results.map((profiles) => profiles.map(({ perSecond }) => perSecond));
-  for (const [i, { label }] of contestants.entries()) {
-    const ratio = median(rates[i] ?? []) / median(rates[0] ?? []);
-    console.log(`  ${label}: ${summary(rates[i] ?? [])}, ratio ${ratio.toFixed(2)}`);
-    console.log(`    CPU ms each: ${cpuPerOperation(results[i] ?? [])}`);
-  }
+/** Returns each contestant's median rate, and prints each program's CPU time per operation. */
+function ratesOf(
+  contestants: readonly Contestant[],
+  results: readonly (readonly Profile[])[],
+): readonly number[] {
+  for (const [i, { label }] of contestants.entries())
+    console.error(`${label}, CPU ms per operation: ${cpuPerOperation(results[i] ?? [])}`);
+  return results.map((profiles) => median(profiles.map(({ perSecond }) => perSecond)));
 }
 
 function cpuPerOperation(profiles: readonly Profile[]): string {
@@ -133,21 +157,6 @@ function cpuPerOperation(profiles: readonly Profile[]): string {
   const total = sum(costs.map(({ ms }) => ms));
   const listed = costs.filter(({ ms }) => ms >= total * CPU_SHARE_MIN).toSorted((a, b) => b.ms - a.ms);
   return `${total.toFixed(2)} (${listed.map(({ program, ms }) => `${program} ${ms.toFixed(2)}`).join(", ")})`;
-}
-
-function heading(text: string): void {
-  console.log(`${text}; load average ${loadavg()[0]?.toFixed(1)}`);
-}
-
-function summary(samples: readonly number[]): string {
-  const sorted = samples.toSorted((a, b) => a - b);
-  return `${median(samples).toFixed(0)} (${sorted[0]?.toFixed(0)} to ${sorted.at(-1)?.toFixed(0)})`;
-}
-
-function median(samples: readonly number[]): number {
-  const sorted = samples.toSorted((a, b) => a - b);
-  const middle = (sorted.length - 1) / 2;
-  return ((sorted[Math.floor(middle)] ?? Number.NaN) + (sorted[Math.ceil(middle)] ?? Number.NaN)) / 2;
 }
 
 function sum(values: readonly number[]): number {

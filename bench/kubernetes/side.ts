@@ -18,11 +18,6 @@ export interface Endpoint {
   readonly credentials: ClientCredentials;
 }
 
-export interface LogSize {
-  readonly entries: number;
-  readonly bytes: number;
-}
-
 export interface Side {
   readonly name: string;
   readonly site: Site;
@@ -32,8 +27,8 @@ export interface Side {
   readonly direct: Endpoint;
   /** From the start of the cluster's creation until its first pod runs. */
   readonly firstPodSeconds: number;
-  /** The totals that one member of the store has written to its log. */
-  logSize(): Promise<LogSize>;
+  /** The bytes that one member of the store has written to its log. */
+  logBytes(): Promise<number>;
 }
 
 /** Runs the workload in a process on the workstation. */

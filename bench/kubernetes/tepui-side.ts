@@ -17,14 +17,11 @@ export async function startTepuiSide(site: KubernetesSite): Promise<Side> {
   return {
     ...{ name: "Tepui", site, endpoint, firstPodSeconds },
     direct: { ...endpoint, server: await site.run(API_ADDRESS) },
-    async logSize() {
+    async logBytes() {
       const text = await workstation.run(`${METRICS} https://${servers[0]?.address}:5050/metrics`, {
         env: admin,
       });
-      return {
-        entries: metricOf(text, "tepui_raft_last_index"),
-        bytes: metricOf(text, "tepui_log_written_bytes_total"),
-      };
+      return metricOf(text, "tepui_log_written_bytes_total");
     },
   };
 }

@@ -1,6 +1,5 @@
 // Measures log throughput on the local disk (MiB, entries and syncs per second) for several entry sizes and concurrency
 // levels, with the disk's raw fdatasync rate as a baseline.
-// Usage: node bench/log/main.ts [directory] [seconds per case]
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -8,7 +7,9 @@ import { createNodeDisk } from "../../src/host/node/disk.ts";
 import { asIndex, asTerm } from "../../src/kernel/ids.ts";
 import type { Disk, DiskFile } from "../../src/kernel/ports.ts";
 import type { Log } from "../../src/log/index.ts";
-import { crc32c, openLog } from "../../src/log/index.ts";
+import { openLog } from "../../src/log/index.ts";
+import { parseOptions, report } from "../suite/benchmark.ts";
+import { type Cell, rate, reference } from "../suite/table.ts";
 
 interface Case {
   readonly entryBytes: number;
@@ -18,20 +19,20 @@ interface Case {
 
 interface Tally {
   syncs: number;
-  bytes: number;
 }
 
 const mebibyte = 1024 * 1024;
-const dir = process.argv[2] ?? tmpdir();
-const seconds = Number(process.argv[3] ?? 2);
+const { dir, seconds } = parseOptions(
+  "Measures appends and syncs of the log, beside the disk's own sync rate.",
+  {
+    dir: [tmpdir(), "a directory on the disk to measure"],
+    seconds: [0.5, "duration of each case"],
+  },
+);
 
 function counting(disk: Disk, tally: Tally): Disk {
   const count = (file: DiskFile): DiskFile => ({
     ...file,
-    write: (offset, bytes) => {
-      tally.bytes += bytes.length;
-      return file.write(offset, bytes);
-    },
     sync: () => {
       tally.syncs += 1;
       return file.sync();
@@ -54,40 +55,28 @@ async function drive(log: Log, { entryBytes, inFlight }: Case): Promise<number> 
   return next - 1;
 }
 
-async function measure(each: Case): Promise<string> {
+async function measure(each: Case): Promise<readonly Cell[]> {
   const root = await mkdtemp(join(dir, "tepui-bench-log-"));
-  const tally: Tally = { syncs: 0, bytes: 0 };
+  const tally: Tally = { syncs: 0 };
   try {
     const limits = { preallocateBytes: each.preallocateBytes };
     const { log } = await openLog({ disk: counting(createNodeDisk(root), tally), directory: "log", limits });
     tally.syncs = 0;
     const start = performance.now();
-    const cpu = process.cpuUsage();
     const entries = await drive(log, each);
     const took = (performance.now() - start) / 1000;
-    const { user, system } = process.cpuUsage(cpu);
     await log.close();
     const payload = (entries * each.entryBytes) / mebibyte / took;
-    return [
-      `${each.entryBytes} B`.padStart(9),
-      String(each.inFlight).padStart(9),
-      (each.preallocateBytes > 0 ? "yes" : "no").padStart(9),
-      payload.toFixed(1).padStart(9),
-      Math.round(entries / took)
-        .toString()
-        .padStart(10),
-      Math.round(tally.syncs / took)
-        .toString()
-        .padStart(8),
-      `${Math.round((user + system) / took / 10_000)} %`.padStart(7),
-    ].join(" ");
+    const label = `${each.entryBytes.toLocaleString("en")} B, ${each.inFlight.toLocaleString("en")} in flight`;
+    const file = each.preallocateBytes > 0 ? "preallocated" : "growing";
+    return [label, file, rate(entries / took), rate(payload), reference(tally.syncs / took)];
   } finally {
     await rm(root, { recursive: true });
   }
 }
 
 /** How file space is preallocated: not at all, as a sparse hole, or by writing zeros. */
-type Preallocation = "none" | "hole" | "zeros";
+type Preallocation = "growing" | "sparse" | "preallocated";
 
 /** The disk's baseline: the rate of one writer that syncs after every 4 KiB. */
 async function rawSyncs(preallocation: Preallocation): Promise<number> {
@@ -99,8 +88,9 @@ async function rawSyncs(preallocation: Preallocation): Promise<number> {
     let count = 0;
     for (; performance.now() - start < seconds * 1000; count++) {
       const at = count * page.length;
-      if (at % mebibyte === 0 && preallocation === "hole") await file.truncate(at + mebibyte);
-      if (at % mebibyte === 0 && preallocation === "zeros") await file.write(at, new Uint8Array(mebibyte));
+      if (at % mebibyte === 0 && preallocation === "sparse") await file.truncate(at + mebibyte);
+      if (at % mebibyte === 0 && preallocation === "preallocated")
+        await file.write(at, new Uint8Array(mebibyte));
       await file.write(at, page);
       await file.sync();
     }
@@ -111,26 +101,15 @@ async function rawSyncs(preallocation: Preallocation): Promise<number> {
   }
 }
 
-function checksumRate(): number {
-  const bytes = new Uint8Array(8 * mebibyte).fill(0x5a);
-  crc32c(bytes, 0, bytes.length);
-  const start = performance.now();
-  let total = 0;
-  for (; performance.now() - start < 500; total += bytes.length) crc32c(bytes, 0, bytes.length);
-  return total / mebibyte / ((performance.now() - start) / 1000);
-}
-
-console.log(`CRC-32C: ${checksumRate().toFixed(0)} MiB/s`);
-for (const preallocation of ["none", "hole", "zeros", "none", "hole", "zeros"] as const) {
-  const rate = (await rawSyncs(preallocation)).toFixed(0);
-  console.log(`sequential 4 KiB write and fdatasync, preallocation ${preallocation}: ${rate}/s`);
-}
-console.log("    entry in flight  prealloc     MiB/s  entries/s  syncs/s     CPU");
-for (const entryBytes of [100, 1000, 4096, 65_536]) {
-  for (const inFlight of [1, 64, 1000]) {
-    for (const preallocateBytes of [0, mebibyte]) {
-      if (entryBytes * inFlight > 64 * mebibyte) continue;
-      console.log(await measure({ entryBytes, inFlight, preallocateBytes }));
-    }
-  }
-}
+const rows: (readonly Cell[])[] = [];
+for (const file of ["growing", "sparse", "preallocated"] as const)
+  rows.push(["4 KiB without the log", file, "", "", reference(await rawSyncs(file))]);
+rows.push(await measure({ entryBytes: 1_000, inFlight: 1, preallocateBytes: 0 }));
+for (const [entryBytes, inFlight] of [
+  [1_000, 1],
+  [1_000, 64],
+  [1_000, 1_000],
+  [65_536, 64],
+] as const)
+  rows.push(await measure({ entryBytes, inFlight, preallocateBytes: mebibyte }));
+report({ id: "log", columns: ["Entries", "File", "Entries/s", "MiB/s", "Syncs/s"], rows });

@@ -14,6 +14,7 @@ import { labName } from "../../test/netns/leftovers.ts";
 
 type Place = Pick<Endpoint, "inside" | "address">;
 
+export const BASELINE = "hand-made VXLAN";
 const VIRTUAL_ADDRESS = "198.19.255.1";
 
 /** @returns Gbit/s of each run, by network */
@@ -29,13 +30,9 @@ export async function measureThroughput(
     [one, two],
   );
   const paths: readonly (readonly [name: string, from: Place, to: Place])[] = [
-    [
-      "hand-made VXLAN",
-      await plainContainer(plainOne, plainTwo, 1),
-      await plainContainer(plainTwo, plainOne, 2),
-    ],
-    ["cluster network", client, server],
-    ["virtual address", client, { ...server, address: VIRTUAL_ADDRESS }],
+    [BASELINE, await plainContainer(plainOne, plainTwo, 1), await plainContainer(plainTwo, plainOne, 2)],
+    ["container to container", client, server],
+    ["container to virtual address", client, { ...server, address: VIRTUAL_ADDRESS }],
   ];
   const results: Record<string, number[]> = Object.fromEntries(paths.map(([name]) => [name, []]));
   for (let round = 0; round < rounds; round++)

@@ -1,5 +1,5 @@
 // Measures commit latency under a typical load of agent status updates, while another workload runs.
-import { loadavg } from "node:os";
+import { type Cell, cost, rate } from "../suite/table.ts";
 import type { BenchCluster } from "./cluster.ts";
 import { quantile } from "./results.ts";
 import { measureRounds, type Round } from "./rounds.ts";
@@ -19,16 +19,8 @@ export async function measureCommits(
   return round;
 }
 
-/** Formats one line of results. @param label describes the concurrent workload */
-export function formatCommits(label: string, { latencies, commands, seconds, cpu }: Round): string {
-  const busy = Math.round(cpu.leader / seconds / 10_000);
-  const rate = Math.round(commands / seconds);
-  return `${label.padEnd(18)} ${rate} commits/s, ${formatLatencies(latencies)}; leader ${busy} % of a core`;
-}
+export const COMMIT_COLUMNS = ["Commits/s", "Median latency", "p99"];
 
-/** @param times milliseconds, in any order */
-export function formatLatencies(times: readonly number[]): string {
-  const ascending = times.toSorted((a, b) => a - b);
-  const [p50, p99, longest] = [0.5, 0.99, 1].map((part) => quantile(ascending, part).toFixed(1));
-  return `ms: p50 ${p50}, p99 ${p99}, longest ${longest}; load ${(loadavg()[0] ?? 0).toFixed(1)}`;
+export function commitCells({ latencies, commands, seconds }: Round): readonly Cell[] {
+  return [rate(commands / seconds), ...[0.5, 0.99].map((part) => cost(quantile(latencies, part), "ms"))];
 }

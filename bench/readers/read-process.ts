@@ -1,9 +1,8 @@
-// A child process that reads the whole cluster state and discards the responses. It reports when every reader has had a
-// first response, and finally the number and latency of the later responses.
+// A child process that reads the whole cluster state and discards the responses. It reports `FirstReads` and then reads
+// until it is killed.
 // Argument: the options as JSON (`ReaderOptions`).
 import { Agent, type IncomingMessage, request } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
-import { formatLatencies } from "../pipeline/commit-latency.ts";
 
 export interface ReaderOptions {
   /** `host:port` of the masters over which the readers are spread. */
@@ -18,13 +17,16 @@ export interface ReaderOptions {
   readonly gzip: boolean;
 }
 
+export interface FirstReads {
+  readonly bytes: number;
+  /** The time of one request without other readers, and of the next one. */
+  readonly firstMs: number;
+  readonly repeatedMs: number;
+}
+
 const { apis, read, query, readers, everyMs, gzip } = JSON.parse(process.argv[2] ?? "{}") as ReaderOptions;
 const [call = "", format = ""] = read.split(" ");
 const agent = new Agent({ keepAlive: true });
-
-let times: number[] = [];
-let bytes = 0;
-let startedAt = performance.now();
 
 function sendRequest(api: string): Promise<IncomingMessage> {
   const [host = "", port = ""] = api.split(":");
@@ -43,12 +45,13 @@ function sendRequest(api: string): Promise<IncomingMessage> {
   });
 }
 
-async function readOne(api: string): Promise<void> {
+async function readOne(api: string): Promise<{ readonly bytes: number; readonly ms: number }> {
   const sentAt = performance.now();
   const response = await sendRequest(api);
   if (response.statusCode !== 200) throw new Error(`${read}: ${response.statusCode}`);
+  let bytes = 0;
   for await (const piece of response) bytes += (piece as Buffer).length;
-  times.push(performance.now() - sentAt);
+  return { bytes, ms: performance.now() - sentAt };
 }
 
 /** With an interval, the readers' start times are staggered. */
@@ -62,16 +65,8 @@ async function readForever(reader: number): Promise<never> {
   }
 }
 
-process.on("message", () => {
-  const seconds = (performance.now() - startedAt) / 1_000;
-  const size = times.length === 0 ? 0 : bytes / times.length / 1e6;
-  const count = `${times.length} responses of ${size.toFixed(1)} MB in ${seconds.toFixed(0)} s`;
-  process.send?.(`${count}, ${formatLatencies(times)}`, () => process.exit());
-});
-const all = Array.from({ length: readers }, (_, reader) => reader);
-await Promise.all(all.map((reader) => readOne(apis[reader % apis.length] ?? "")));
-times = [];
-bytes = 0;
-startedAt = performance.now();
-process.send?.("started");
-await Promise.all(all.map(readForever));
+process.on("disconnect", () => process.exit());
+const first = await readOne(apis[0] ?? "");
+const repeated = await readOne(apis[0] ?? "");
+process.send?.({ bytes: first.bytes, firstMs: first.ms, repeatedMs: repeated.ms } satisfies FirstReads);
+await Promise.all(Array.from({ length: readers }, (_, reader) => readForever(reader)));

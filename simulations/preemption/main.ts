@@ -1,13 +1,14 @@
-// `npm run bench:preemption`: prints the preemption figures of docs/reference/performance.md and writes their chart to
-// docs/images. All times are virtual, so the results do not depend on the machine.
+// `npm run bench:preemption`: measures preemption in the simulator; `--chart` also rewrites the guide's chart.
+// All times are virtual, so the results do not depend on the machine.
 import { writeFileSync } from "node:fs";
+import { parseOptions, report } from "../../bench/suite/benchmark.ts";
+import { type Cell, cost, rate, reference } from "../../bench/suite/table.ts";
 import { linear, renderPlots, type Series } from "../plot.ts";
 import { timeToRunning } from "./latency.ts";
 import { LENGTH_MS, type Measurements, runWorkload, type Sample, SERVICE_CPUS_MAX } from "./workload.ts";
 
 const CHART = new URL("../../docs/images/preemption.svg", import.meta.url);
 const GRACE_SECONDS = [1, 5, 30];
-const SEEDS = 20;
 const GUARANTEED = { web: { guarantees: { cpus: SERVICE_CPUS_MAX } } };
 const VARIANTS = [
   { name: "no guarantee, no preemption", color: "#d55e00", options: {} },
@@ -17,26 +18,39 @@ const VARIANTS = [
 
 type Run = Pick<Series, "name" | "color"> & Measurements;
 
-async function printLatencies(): Promise<void> {
+const { seeds, chart } = parseOptions(
+  "Measures the wait for preemption and a mixed workload, in virtual time.",
+  {
+    seeds: [10, "seeds per grace period"],
+    chart: [false, "write docs/images/preemption.svg"],
+  },
+);
+
+async function reportLatencies(): Promise<void> {
   const rows = [];
   for (const grace of GRACE_SECONDS) {
     const times: number[] = [];
-    for (let seed = 1; seed <= SEEDS; seed++) times.push(await timeToRunning(seed, grace));
-    rows.push({ grace: `${grace} s`, mean: seconds(mean(times), 2), max: seconds(Math.max(...times), 2) });
+    for (let seed = 1; seed <= seeds; seed++) times.push(await timeToRunning(seed, grace));
+    rows.push([`${grace} s`, seconds(mean(times)), seconds(Math.max(...times))]);
   }
-  console.table(rows);
+  report({ id: "preemption-wait", columns: ["Grace period", "Mean", "Maximum"], rows });
 }
 
-function summarize({ name, samples, serviceWaitsMs, batchWaitsMs, preempted, lostWork }: Run): object {
-  return {
+function summarize({
+  name,
+  samples,
+  serviceWaitsMs,
+  batchWaitsMs,
+  preempted,
+  lostWork,
+}: Run): readonly Cell[] {
+  return [
     name,
-    utilization: percent(mean(samples.map(({ utilization }) => utilization)), 1),
-    "service wait": seconds(mean(serviceWaitsMs), 1),
-    longest: seconds(Math.max(...serviceWaitsMs), 1),
-    "batch wait": seconds(mean(batchWaitsMs), 0),
-    preempted,
-    "lost work": percent(lostWork, 1),
-  };
+    rate(100 * mean(samples.map(({ utilization }) => utilization)), "%"),
+    ...[mean(serviceWaitsMs), Math.max(...serviceWaitsMs), mean(batchWaitsMs)].map(seconds),
+    reference(preempted),
+    cost(100 * lostWork, "%"),
+  ];
 }
 
 function renderChart(runs: readonly Run[]): string {
@@ -51,7 +65,7 @@ function renderChart(runs: readonly Run[]): string {
   const minutesMax = 4 * Math.ceil(Math.max(...runs.flatMap(({ samples }) => samples.map(minutes))) / 4);
   return renderPlots("Batch jobs beside a service that scales up and down", time, [
     {
-      y: linear("CPU utilization", 1, 4, (part) => percent(part, 0)),
+      y: linear("CPU utilization", 1, 4, (part) => `${part * 100}%`),
       series: series((each) => each.utilization),
     },
     {
@@ -65,16 +79,19 @@ function mean(values: readonly number[]): number {
   return values.reduce((sum, value) => sum + value, 0) / values.length;
 }
 
-function seconds(ms: number, digits: number): string {
-  return `${(ms / 1_000).toFixed(digits)} s`;
+function seconds(ms: number): Cell {
+  return cost(ms / 1_000, "s");
 }
 
-function percent(part: number, digits: number): string {
-  return `${(part * 100).toFixed(digits)}%`;
-}
-
-await printLatencies();
+await reportLatencies();
 const runs: Run[] = [];
 for (const { name, color, options } of VARIANTS) runs.push({ name, color, ...(await runWorkload(options)) });
-console.table(runs.map(summarize));
-writeFileSync(CHART, renderChart(runs));
+report({
+  id: "preemption-mixed",
+  columns: [
+    ...["Configuration", "CPU utilization", "Service wait, mean", "Service wait, maximum"],
+    ...["Batch wait, mean", "Preempted tasks", "Lost work"],
+  ],
+  rows: runs.map(summarize),
+});
+if (chart) writeFileSync(CHART, renderChart(runs));
