@@ -2,6 +2,7 @@
 // version that npm installs into node_modules/.node24. Plain JavaScript, because the current Node may be old.
 import { spawn, spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
+import Module from "node:module";
 import { constants } from "node:os";
 import { join, resolve } from "node:path";
 
@@ -38,9 +39,9 @@ function pinnedNode() {
 const strips = Number.parseInt(process.versions.node, 10) >= MAJOR_MIN;
 const [, , first = ""] = process.argv;
 if (strips && !first.startsWith("-")) {
-  // Run the script in this process, so that it receives signals directly.
+  // Run the script in this process, so that it receives signals directly. `import` would leave `import.meta.main` false.
   process.argv.splice(1, 2, resolve(first));
-  await import(process.argv[1]);
+  Module.runMain(process.argv[1]);
 } else {
   runAsChild(strips ? process.execPath : pinnedNode());
 }
