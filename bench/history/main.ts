@@ -10,11 +10,11 @@ import { quantile } from "../pipeline/results.ts";
 import { parseOptions, report } from "../suite/benchmark.ts";
 import { type Cell, cost } from "../suite/table.ts";
 
-const SEEKS = 50;
-const STEPS = 20;
+const SEEKS = 30;
+const STEPS = 10;
 
 const options = parseOptions("Measures how long it takes to restore past states.", {
-  events: [10_000_000, "events in the longer log"],
+  events: [500_000, "events in the longer log"],
   agents: [1_000, "agents"],
   tasksPerAgent: [10, "tasks on each agent"],
 });

@@ -20,7 +20,7 @@ import {
 } from "./browser.ts";
 import { measureUpdateLatency } from "./update-latency.ts";
 
-const CHANGES = 10;
+const CHANGES = 5;
 const BROWSER_PARTS = {
   "cold-start": measureColdStart,
   "first-view": measureFirstView,
@@ -33,7 +33,7 @@ const options = parseOptions("Measures the web UI of a large cluster in Chromium
   agents: [10_000, "simulated agents"],
   tasks: [20, "tasks on each agent"],
   pages: [50, "open pages while commits are measured"],
-  seconds: [10, "the length of each measurement of commits"],
+  seconds: [2, "the length of each measurement of commits"],
   only: ["", `the parts to run: ${PARTS.join(", ")}`],
 });
 const parts = selectParts(options.only, PARTS);

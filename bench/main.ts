@@ -1,0 +1,87 @@
+// `npm run bench`: runs the benchmarks and rewrites the documented figures, or compares two commits.
+import { CHECKOUT } from "../test/support/old-version.ts";
+import { runAgainst } from "./suite/against.ts";
+import { parseOptions, selectParts } from "./suite/benchmark.ts";
+import { BENCHMARKS, type Benchmark } from "./suite/catalog.ts";
+import { problemOf, writePages } from "./suite/pages.ts";
+import { currentOrigin, loadResults, saveResult } from "./suite/results.ts";
+import { type RunOptions, runBenchmark } from "./suite/run.ts";
+
+const options = parseOptions(
+  `Runs the benchmarks one after the other, saves their results in .bench, and rewrites the documented figures.
+Each has its own options: npm run bench:NAME -- --help.
+
+Durations on two cores, about ${Math.round(BENCHMARKS.reduce((sum, { seconds }) => sum + seconds, 0) / 60)} minutes in all:
+${BENCHMARKS.map(describe).join("\n")}`,
+  {
+    only: ["", "the benchmarks to run, separated by commas; the documentation is written once all have run"],
+    render: [false, "write the documentation from the newest saved results, without measuring"],
+    against: ["", "alternate with this commit and report what became worse; writes no documentation"],
+    rounds: [3, "rounds per commit for --against, at least 2"],
+    tolerance: [10, "the smallest change that --against reports, in percent"],
+    timeout: [8, "minutes after which a benchmark fails"],
+  },
+);
+const names = selectParts(
+  options.only,
+  BENCHMARKS.map(({ name }) => name),
+);
+const selected = BENCHMARKS.filter(({ name }) => names.has(name));
+
+function describe({ name, seconds, needsRoot, about }: Benchmark): string {
+  return `  ${name.padEnd(12)}${String(seconds).padStart(4)} s  ${about}${needsRoot ? "; needs root" : ""}`;
+}
+
+async function measure(run: RunOptions): Promise<void> {
+  for (const benchmark of selected) {
+    console.error(`\n== ${benchmark.name}, about ${benchmark.seconds} s`);
+    const [origin, started] = [currentOrigin(CHECKOUT), performance.now()];
+    const outcome = await runBenchmark(benchmark, run);
+    if (currentOrigin(CHECKOUT).key !== origin.key)
+      throw new Error(`the sources changed while ${benchmark.name} was running`);
+    saveResult(CHECKOUT, benchmark.name, { origin, outcome });
+    console.error(
+      `== ${benchmark.name} ${outcome.kind} in ${Math.round((performance.now() - started) / 1_000)} s`,
+    );
+  }
+}
+
+/** @returns whether the selected benchmarks have complete results */
+function publish(): boolean {
+  const results = loadResults(CHECKOUT);
+  if (results.size === 0) throw new Error("there are no saved results");
+  const notRun = BENCHMARKS.filter(({ name }) => !results.has(name)).map(({ name }) => name);
+  if (options.render || notRun.length === 0) writePages(CHECKOUT, BENCHMARKS, results);
+  else
+    console.log(`The documentation is unchanged, because some benchmarks have not run on these sources and this machine.
+Run them with --only ${notRun.join(",")}, or leave their tables empty with --render.`);
+  const failed = selected.filter((benchmark) => problemOf(benchmark, results) !== null);
+  for (const benchmark of failed) console.log(`Failed: ${benchmark.name} ${problemOf(benchmark, results)}`);
+  return failed.length === 0;
+}
+
+async function main(): Promise<boolean> {
+  const interrupted = new AbortController();
+  for (const signal of ["SIGINT", "SIGTERM"])
+    process.on(signal, () => interrupted.abort(new Error(`stopped by ${signal}`)));
+  const run = {
+    directory: CHECKOUT,
+    timeoutMs: Math.round(options.timeout * 60_000),
+    signal: interrupted.signal,
+  };
+  const { against: revision, rounds, render } = options;
+  if (revision === "") {
+    if (!render) await measure(run);
+    return publish();
+  }
+  if (render) throw new Error("--against and --render exclude each other");
+  if (rounds < 2) throw new Error("--rounds must be at least 2, to estimate the noise");
+  return await runAgainst(selected, { ...run, revision, rounds, tolerance: options.tolerance / 100 });
+}
+
+try {
+  process.exitCode = (await main()) ? 0 : 1;
+} catch (error) {
+  console.error(error instanceof Error ? error.message : error);
+  process.exitCode = 1;
+}

@@ -1,0 +1,96 @@
+// The benchmarks that `npm run bench` runs, in order.
+
+export interface Benchmark {
+  /** The npm script is `bench:NAME`. */
+  readonly name: string;
+  readonly about: string;
+  /** Roughly, with the default options on two cores. */
+  readonly seconds: number;
+  /** The ids of the tables that the default options report. */
+  readonly tables: readonly string[];
+  readonly needsRoot?: true;
+  /** It starts all of Tepui's processes with `benchCommand`, so it can measure a commit that has no benchmarks. */
+  readonly runsOtherSources?: true;
+}
+
+export const BENCHMARKS: readonly Benchmark[] = [
+  {
+    name: "etcd",
+    about: "writes and failover, against etcd",
+    seconds: 120,
+    tables: [],
+    runsOtherSources: true,
+  },
+  {
+    name: "pipeline",
+    about: "task launches, and memory under churn",
+    seconds: 100,
+    tables: ["events", "memory"],
+    runsOtherSources: true,
+  },
+  {
+    name: "services",
+    about: "service instances, against Kubernetes",
+    seconds: 150,
+    tables: [],
+    needsRoot: true,
+  },
+  { name: "allocator", about: "allocation cycles, against Mesos", seconds: 40, tables: ["allocator"] },
+  { name: "victims", about: "preemption passes", seconds: 10, tables: ["victims"] },
+  {
+    name: "preemption",
+    about: "preemption in the simulator",
+    seconds: 15,
+    tables: ["preemption-wait", "preemption-mixed"],
+  },
+  { name: "snapshots", about: "a state with one million tasks", seconds: 50, tables: ["snapshots"] },
+  {
+    name: "readers",
+    about: "commits during large reads",
+    seconds: 30,
+    tables: ["readers"],
+    runsOtherSources: true,
+  },
+  { name: "ui", about: "the web UI in Chromium", seconds: 90, tables: ["ui", "ui-commits"] },
+  { name: "history", about: "past states", seconds: 25, tables: ["history"] },
+  {
+    name: "connections",
+    about: "idle and slow connections",
+    seconds: 20,
+    tables: ["connections"],
+    runsOtherSources: true,
+  },
+  { name: "dns", about: "the DNS server", seconds: 15, tables: ["dns"] },
+  {
+    name: "agent",
+    about: "containers and processes, against ctr",
+    seconds: 45,
+    tables: ["agent"],
+    needsRoot: true,
+    runsOtherSources: true,
+  },
+  {
+    name: "network",
+    about: "the cluster network, against plain VXLAN",
+    seconds: 20,
+    tables: ["network"],
+    needsRoot: true,
+  },
+  {
+    name: "docker",
+    about: "the docker CLI, against dockerd",
+    seconds: 60,
+    tables: ["docker"],
+    needsRoot: true,
+  },
+  {
+    name: "kubernetes",
+    about: "Kubernetes on Tepui, against etcd",
+    seconds: 120,
+    tables: ["kubernetes"],
+    needsRoot: true,
+  },
+  { name: "log", about: "appends and syncs", seconds: 5, tables: ["log"] },
+  { name: "state", about: "decide, evolve and the log's codec", seconds: 10, tables: ["state"] },
+  { name: "contract", about: "wire formats", seconds: 3, tables: ["contract"] },
+];
