@@ -4,7 +4,7 @@ import { MARK_NAMES_MAX } from "../limits.ts";
 import { countOf, formatCount, type Mark } from "./model.ts";
 
 /** Longer than the longest default backoff of a crashing service. */
-const REPEAT_GAP_MS = 15 * 60_000;
+export const REPEAT_GAP_MS = 15 * 60_000;
 /** Similar marks of different objects are combined if they are this close in time, and at least this many. */
 const BURST_GAP_MS = 60_000;
 const BURST_SIZE_MIN = 3;

@@ -2,7 +2,7 @@
 import type { ReadFilter } from "../../state/read-filter.ts";
 import type { HistoryReader } from "../history-reader.ts";
 import { MARKS_FOLDED_MAX, MARKS_PER_RESPONSE_MAX } from "../limits.ts";
-import { downsampleMarks, foldMarks, repeatKey } from "./fold.ts";
+import { downsampleMarks, foldMarks, REPEAT_GAP_MS, repeatKey } from "./fold.ts";
 import { countOf, type Mark, markText } from "./model.ts";
 import { nameMatcher } from "./name-matcher.ts";
 
@@ -34,31 +34,42 @@ export async function timelineView(source: MarkSource, query: TimelineQuery) {
     later,
     (marks) => select(marks.filter(({ wall }) => wall > to)),
   );
+  const older = new Map(earlier.beyond.toReversed().map((mark) => [repeatKey(mark), mark.wall]));
   return {
-    lines: foldMarks(earlier.marks).map(toLine),
+    lines: foldMarks(earlier.marks).map((mark) => {
+      const line = toLine(mark);
+      /** The repeats began on an older page, so `first` is not their start. */
+      const hasEarlier = line.first.wall - (older.get(repeatKey(mark)) ?? -Infinity) <= REPEAT_GAP_MS;
+      return { ...line, hasEarlier };
+    }),
     /** The `before` of the next page; null at the start of the log. */
-    older: earlier.next?.index ?? null,
+    older: earlier.beyond[0]?.index ?? null,
     later: foldMarks(following.marks.toReversed()).map(toLine),
   };
 }
 
-/** Reads marks until they make `limit` lines. A log entry is never split between pages. */
+/**
+ * Reads marks until they make `limit` lines. A log entry is never split between pages.
+ * @returns the page's marks, and those beyond it that are close enough to be repeats of them
+ */
 async function readPage(
   segments: AsyncIterable<readonly Mark[]>,
   limit: number,
   select: (marks: readonly Mark[]) => readonly Mark[],
-): Promise<{ readonly marks: readonly Mark[]; readonly next?: Mark }> {
+): Promise<{ readonly marks: readonly Mark[]; readonly beyond: readonly Mark[] }> {
   const marks: Mark[] = [];
+  const beyond: Mark[] = [];
   const keys = new Set<string>();
-  if (limit === 0) return { marks };
+  if (limit === 0) return { marks, beyond };
   for await (const segment of segments)
     for (const mark of select(segment)) {
       keys.add(lineKey(mark));
       const isFull = keys.size > Math.min(limit, MARKS_PER_RESPONSE_MAX) || marks.length >= MARKS_FOLDED_MAX;
-      if (isFull && mark.index !== marks.at(-1)?.index) return { marks, next: mark };
-      marks.push(mark);
+      (isFull && mark.index !== marks.at(-1)?.index ? beyond : marks).push(mark);
+      const distanceMs = Math.abs(mark.wall - (beyond[0]?.wall ?? mark.wall));
+      if (distanceMs > REPEAT_GAP_MS || beyond.length >= MARKS_FOLDED_MAX) return { marks, beyond };
     }
-  return { marks };
+  return { marks, beyond };
 }
 
 /** Approximates the line into which the mark is folded. */

@@ -204,6 +204,18 @@ test("pages through a long log, finds a name at its start, and shows what follow
   ]);
 });
 
+test("says when a line's repeats began on an older page", async () => {
+  const cluster = new PreemptingCluster();
+  deploy(cluster, "/web", "a", {});
+  crash(cluster, "/web", "web.1");
+  for (const path of ["/b", "/c"]) deploy(cluster, path, "a", {});
+  crash(cluster, "/web", "web.2");
+  const { get } = await follow(cluster);
+  const newest = async (limit: string) => (await get<Timeline>("timeline", { limit })).lines[0];
+  expect(await newest("2")).toMatchObject({ action: "crashed", count: 1, hasEarlier: true });
+  expect(await newest("9")).toMatchObject({ action: "crashed", count: 2, hasEarlier: false });
+});
+
 test("a segment with too many marks keeps the count of a crash loop and the deployment before it", async () => {
   const cluster = new PreemptingCluster();
   deploy(cluster, "/web", "a", {});

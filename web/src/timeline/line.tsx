@@ -38,7 +38,7 @@ interface LineTextProps {
 }
 
 export function LineText({ line, linksToPast = false }: LineTextProps) {
-  const { subject, action, by, count, first, severity } = line;
+  const { subject, action, by, first, severity } = line;
   // A Kubernetes cluster has a page only once its scheduler has subscribed.
   const isPast = linksToPast && action !== "Kubernetes created";
   const wall = REMOVAL.test(action) ? first.wall - 1 : isPast ? line.wall : undefined;
@@ -50,15 +50,21 @@ export function LineText({ line, linksToPast = false }: LineTextProps) {
         {line.kind === "preemption" ? <PreemptionLink line={line} /> : action}
       </span>
       {by !== null && ` by ${by}`}
-      {count > 1 && (
-        <>
-          {" "}
-          <span className="repeats">
-            {formatNumber(count)} times since {formatTimestamp(first.wall)}
-          </span>
-        </>
-      )}
+      <Repeats line={line} />
     </span>
+  );
+}
+
+/** A line has the time of its newest event, so a folded line also says when it began. */
+function Repeats({ line: { count, first, wall, hasEarlier } }: { readonly line: Line }) {
+  const start = formatTimestamp(first.wall);
+  if (count === 1 && start === formatTimestamp(wall)) return null;
+  const repeats = `${formatNumber(count)} times since ${start}${hasEarlier ? ", and earlier" : ""}`;
+  return (
+    <>
+      {" "}
+      <span className="repeats">{count === 1 ? `starting at ${start}` : repeats}</span>
+    </>
   );
 }
 

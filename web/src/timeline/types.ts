@@ -21,6 +21,8 @@ export interface Line {
   /** The number of repeats, of which `first` is the oldest. */
   readonly count: number;
   readonly first: { readonly index: number; readonly wall: number };
+  /** The repeats began on an older page. */
+  readonly hasEarlier?: boolean;
 }
 
 export interface TimelineView {
