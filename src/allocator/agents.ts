@@ -145,8 +145,9 @@ export function trackAllocation(
   updateSharedSums(s, agent, clientNumber, sharedOf(resources), addQuantities);
   const allocated = agent.allocations.get(clientNumber);
   if (allocated === undefined) client.agentCount++;
-  agent.allocations.set(clientNumber, add(allocated ?? NO_RESOURCES, resources));
-  agent.allocated = add(agent.allocated, resources);
+  const own = add(allocated ?? NO_RESOURCES, resources);
+  agent.allocations.set(clientNumber, own);
+  agent.allocated = agent.allocated === allocated ? own : add(agent.allocated, resources);
   const exclusive = exclusiveOf(resources);
   addQuantities(client.allocated, exclusive);
   addToRole(s, role, exclusive);

@@ -11,13 +11,14 @@ const SEPARATOR = "/";
 
 /** Returns the parent role, or null for a top-level role. */
 export function parentOf(role: RoleName): RoleName | null {
-  const end = role.lastIndexOf(SEPARATOR);
-  return end < 0 ? null : asId<RoleName>(role.slice(0, end));
+  return role.includes(SEPARATOR) ? asId<RoleName>(role.slice(0, role.lastIndexOf(SEPARATOR))) : null;
 }
 
-/** Yields the role, then its ancestors from the nearest to the top. */
-export function* withAncestors(role: RoleName): Generator<RoleName> {
-  for (let ancestor: RoleName | null = role; ancestor !== null; ancestor = parentOf(ancestor)) yield ancestor;
+/** Returns the role, then its ancestors from the nearest to the top. */
+export function withAncestors(role: RoleName): readonly RoleName[] {
+  const roles = [role];
+  for (let parent = parentOf(role); parent !== null; parent = parentOf(parent)) roles.push(parent);
+  return roles;
 }
 
 /** Returns the top-level roles in insertion order. */
@@ -54,14 +55,14 @@ export function removeRoleIfUnused(s: AllocatorState, role: RoleName): void {
 }
 
 export function addToRole(s: AllocatorState, role: RoleName, resources: Resources): void {
-  forEachSum(s, role, (quantities) => addQuantities(quantities, resources));
+  changeSums(s, role, resources, addQuantities);
   const revocable = revocableOf(resources);
   if (revocable.length === 0) return;
   for (const ancestor of withAncestors(role)) addQuantities(roleOf(s, ancestor).revocable, revocable);
 }
 
 export function subtractFromRole(s: AllocatorState, role: RoleName, resources: Resources): void {
-  forEachSum(s, role, (quantities) => subtractQuantities(quantities, resources));
+  changeSums(s, role, resources, subtractQuantities);
   const revocable = revocableOf(resources);
   if (revocable.length === 0) return;
   for (const ancestor of withAncestors(role)) subtractQuantities(roleOf(s, ancestor).revocable, revocable);
@@ -106,9 +107,14 @@ export function updateLiveCount(s: AllocatorState, role: RoleName, change: 1 | -
   for (const ancestor of withAncestors(role)) roleOf(s, ancestor).liveClients += change;
 }
 
-function forEachSum(s: AllocatorState, role: RoleName, change: (quantities: Quantities) => void): void {
-  change(roleOf(s, role).own.allocated);
-  for (const ancestor of withAncestors(role)) change(roleOf(s, ancestor).allocated);
+function changeSums(
+  s: AllocatorState,
+  role: RoleName,
+  resources: Resources,
+  change: (quantities: Quantities, resources: Resources) => void,
+): void {
+  change(roleOf(s, role).own.allocated, resources);
+  for (const ancestor of withAncestors(role)) change(roleOf(s, ancestor).allocated, resources);
 }
 
 function newRole(): RoleEntry {

@@ -63,6 +63,7 @@ export function isBlocking(filters: readonly OfferFilter[] | undefined): boolean
 
 /** Recomputes `blocks` and `blocked` from the agent's free resources. */
 export function refreshBlocks(s: AllocatorState, agent: AgentEntry): void {
+  if (agent.filters.size === 0 && agent.blocked === 0) return;
   for (const [clientNumber, filters] of agent.filters) {
     const offer = offerableTo(s, clientNumber, agent.free);
     for (const filter of filters) {

@@ -29,7 +29,8 @@ export interface Resource {
 /** Sorted by name, then meta, with one non-empty element per pair. Only this module's functions create values. */
 export type Resources = readonly Resource[];
 
-export const NO_RESOURCES: Resources = Object.freeze([]);
+/** Not frozen, because V8 does not optimize a loop that has seen a frozen array. */
+export const NO_RESOURCES: Resources = [];
 
 export function isEmpty(resources: Resources): boolean {
   return resources.length === 0;
@@ -70,7 +71,7 @@ export function add(a: Resources, b: Resources): Resources {
     if (right === undefined || compareKeys(right, left) !== 0) {
       result.push(left);
     } else {
-      result.push({ ...left, value: addValues(left.value, right.value) });
+      result.push(withValue(left, addValues(left.value, right.value)));
       right = b[++index];
     }
   }
@@ -104,7 +105,7 @@ export function without(a: Resources, b: Resources): Resources {
       continue;
     }
     const value = withoutValue(resource.value, subtrahend.value);
-    if (!isEmptyValue(value)) remaining.push({ ...resource, value });
+    if (!isEmptyValue(value)) remaining.push(withValue(resource, value));
   }
   return remaining;
 }
@@ -128,9 +129,9 @@ export function equal(a: Resources, b: Resources): boolean {
 
 /** Whether `a` and `b` have a range value or set item in common. Scalars never overlap. */
 export function overlap(a: Resources, b: Resources): boolean {
-  if (a.length === 0) return false;
+  if (a.length === 0 || b.every((resource) => resource.value.kind === "scalar")) return false;
   const nonScalars = b.filter((resource) => resource.value.kind !== "scalar");
-  return nonScalars.length > 0 && !equal(without(nonScalars, a), nonScalars);
+  return !equal(without(nonScalars, a), nonScalars);
 }
 
 export function sum(all: Iterable<Resources>): Resources {
@@ -148,6 +149,11 @@ export function compareKeys(a: Resource, b: Resource): number {
 export function isEmptyValue(value: ResourceValue): boolean {
   if (value.kind === "scalar") return value.millis === 0;
   return value.kind === "ranges" ? value.ranges.length === 0 : value.items.length === 0;
+}
+
+/** The log and snapshots store the fields in this order. */
+function withValue({ name, meta }: Resource, value: ResourceValue): Resource {
+  return { name, meta, value };
 }
 
 function addValues(a: ResourceValue, b: ResourceValue): ResourceValue {

@@ -131,6 +131,7 @@ export function updateSharedSums(
   resources: Resources,
   change: typeof addQuantities | typeof subtractQuantities,
 ): void {
+  if (resources.length === 0) return;
   const client = clientOf(s, clientNumber);
   for (const resource of resources) {
     const singleCopy = [resource];

@@ -51,12 +51,13 @@ export function taskSpec(
     agentId: asId<AgentId>(info.agent_id.value),
     resources: resources.ok ? resources.value : NO_RESOURCES,
     executor: executorOf(info.executor, executorResources),
-    ...priorityOf(info),
     hasCommand: info.command !== undefined,
-    ...(volumes === undefined ? {} : { volumes }),
     invalid: error?.text ?? volumeError ?? null,
     poisonsOperation: error?.failsOperation ?? false,
     wire: info.executor === undefined ? (encoded ?? encodedTaskInfo(info)) : { ...info },
+    // V8 adds the fields after a spread one by one, so the spreads come last.
+    ...priorityOf(info),
+    ...(volumes === undefined ? undefined : { volumes }),
     ...networkRequestOf(info, info.executor),
   };
 }
@@ -81,7 +82,8 @@ function validateTaskInfo(
 ): TaskValidationError | null {
   if (!resources.ok) return operationError(resources.error);
   if (!executorResources.ok) return operationError(executorResources.error);
-  const repeated = validateNoDuplicates([...(info.resources ?? []), ...(info.executor?.resources ?? [])]);
+  const repeated =
+    validateNoDuplicates(info.resources ?? []) ?? validateNoDuplicates(info.executor?.resources ?? []);
   if (repeated !== null) return operationError(repeated);
   const error =
     validateTask(info, role) ?? validateLimits(info) ?? validateCommand(info) ?? validateExecutor(info);
@@ -109,9 +111,10 @@ function isNegative(duration: DurationInfo | undefined): boolean {
 
 /** Validates the limits up to which a task may exceed its requests. */
 export function validateLimits({
-  limits = {},
+  limits,
   resources = [],
 }: Pick<TaskInfo, "resources"> & { readonly limits?: TaskInfo["limits"] | undefined }): string | null {
+  if (limits === undefined) return null;
   for (const [name, { value }] of Object.entries(limits)) {
     if (name !== "cpus" && name !== "mem") {
       return "Only cpus and mem may be included in a task's resource limits";

@@ -29,7 +29,7 @@ export function decodeProtobuf<Message>(
   collector: EncodedBytesCollector | null = null,
 ): Result<Message, string> {
   const read = attempt(() => readProtobuf(type, bytes, collector));
-  if (!read.ok || missingFields(type, read.value).length > 0) {
+  if (!read.ok) {
     return err(`Failed to parse body into ${shortName(type)} protobuf`);
   }
   return ok(read.value as Message);

@@ -1,38 +1,17 @@
 // Decodes protobuf. As the encoding specifies, unknown fields, unknown enum values and fields with the wrong wire type
-// are skipped, and repeated occurrences of a message field are merged. Required fields are checked in
-// missing-fields.ts.
+// are skipped, and repeated occurrences of a message field are merged.
 import protobuf from "protobufjs/minimal.js";
 import { assertDefined } from "../../kernel/assert.ts";
 import type { EncodedMessage } from "../../kernel/encoded-message.ts";
 import { PROTOBUF_DEPTH_MAX } from "../limits.ts";
+import { missingFields } from "./missing-fields.ts";
 import type { FieldDescriptor, MessageDescriptor, ScalarKind, UntypedMessage } from "./schema.ts";
 import { emptyMapValue, setField, setOwn } from "./set-field.ts";
 import { fail } from "./wire-error.ts";
 
-const WIRE_TYPES: Readonly<Record<ScalarKind, number>> = {
-  double: 1,
-  int32: 0,
-  uint32: 0,
-  int64: 0,
-  uint64: 0,
-  nanoseconds: 0,
-  bool: 0,
-  string: 2,
-  bytes: 2,
-};
+const VARINT = 0;
+const EIGHT_BYTES = 1;
 const LENGTH_DELIMITED = 2;
-
-const readers: Readonly<Record<ScalarKind, (reader: protobuf.Reader) => unknown>> = {
-  double: (reader) => reader.double(),
-  int32: (reader) => reader.int32(),
-  uint32: (reader) => reader.uint32(),
-  int64: (reader) => safeInteger(reader.int64()),
-  uint64: (reader) => safeInteger(reader.uint64()),
-  nanoseconds: (reader) => bigInteger(reader.int64()),
-  bool: (reader) => reader.bool(),
-  string: (reader) => reader.string(),
-  bytes: (reader) => reader.bytes().slice(),
-};
 
 /** Collects the original bytes of the nested messages of one type, for callers that forward them unchanged. */
 export interface EncodedBytesCollector {
@@ -45,6 +24,8 @@ export interface EncodedBytesCollector {
 
 class Reader extends protobuf.Reader {
   readonly collector: EncodedBytesCollector | null;
+  /** An occurrence of a message lacked a required field. Another occurrence may have it. */
+  mayLackFields = false;
   private readonly source: Buffer;
 
   constructor(bytes: Uint8Array, collector: EncodedBytesCollector | null) {
@@ -58,7 +39,7 @@ class Reader extends protobuf.Reader {
   }
 }
 
-/** @throws WireError, or the reader's Error, if the bytes are malformed */
+/** @throws WireError, or the reader's Error, if the bytes are malformed or a required field is missing */
 export function readProtobuf(
   type: MessageDescriptor,
   bytes: Uint8Array,
@@ -66,7 +47,9 @@ export function readProtobuf(
 ): UntypedMessage {
   const plain = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const message: UntypedMessage = {};
-  readFields(new Reader(plain, collector), plain.length, type, message, 0);
+  const reader = new Reader(plain, collector);
+  readFields(reader, plain.length, type, message, 0);
+  if (reader.mayLackFields && missingFields(type, message).length > 0) fail("a required field is missing");
   return message;
 }
 
@@ -78,12 +61,15 @@ function readFields(
   depth: number,
 ): void {
   if (depth > PROTOBUF_DEPTH_MAX) fail("messages are nested too deeply");
+  let requiredBits = 0;
   while (reader.pos < end) {
     const tag = reader.tag();
     const field = type.byNumber[tag >>> 3];
     const known = field !== undefined && readField(reader, tag & 7, field, message, depth);
-    if (!known) reader.skipType(tag & 7, depth, tag >>> 3);
+    if (known) requiredBits |= field.requiredBit;
+    else reader.skipType(tag & 7, depth, tag >>> 3);
   }
+  if (requiredBits !== type.requiredBits) reader.mayLackFields = true;
   if (reader.pos !== end) fail("a field extends past the end of its message");
 }
 
@@ -101,7 +87,7 @@ function readField(
     readNested(reader, field, field.type.message, message, depth);
     return true;
   }
-  const expected = field.type.kind === "enum" ? 0 : WIRE_TYPES[field.type.scalar];
+  const expected = field.type.kind === "enum" ? VARINT : wireTypeOf(field.type.scalar);
   if (wireType === expected) setField(message, field, readValue(reader, field));
   else if (wireType === LENGTH_DELIMITED && field.label === "repeated") readPacked(reader, field, message);
   else return false;
@@ -143,8 +129,38 @@ function readPacked(reader: Reader, field: FieldDescriptor, message: UntypedMess
 /** Returns undefined for an unknown enum number. */
 function readValue(reader: Reader, field: FieldDescriptor): unknown {
   const { type } = field;
-  if (type.kind === "scalar") return readers[type.scalar](reader);
-  return type.kind === "enum" ? type.enum.names.get(reader.int32()) : undefined;
+  if (type.kind === "scalar") return readScalar(reader, type.scalar);
+  const name = type.kind === "enum" ? type.enum.names.get(reader.int32()) : undefined;
+  if (name === undefined) reader.mayLackFields = true;
+  return name;
+}
+
+function wireTypeOf(kind: ScalarKind): number {
+  if (kind === "string" || kind === "bytes") return LENGTH_DELIMITED;
+  return kind === "double" ? EIGHT_BYTES : VARINT;
+}
+
+function readScalar(reader: Reader, kind: ScalarKind): unknown {
+  switch (kind) {
+    case "string":
+      return reader.string();
+    case "double":
+      return reader.double();
+    case "bool":
+      return reader.bool();
+    case "bytes":
+      return reader.bytes().slice();
+    case "int32":
+      return reader.int32();
+    case "uint32":
+      return reader.uint32();
+    case "int64":
+      return safeInteger(reader.int64());
+    case "uint64":
+      return safeInteger(reader.uint64());
+    case "nanoseconds":
+      return bigInteger(reader.int64());
+  }
 }
 
 /** An entry is a message of its own with the key as field 1 and the value as field 2; both have defaults. */
@@ -161,6 +177,7 @@ function readMapEntry(
   readFields(reader, end, assertDefined(field.entry, "map entry"), entry, depth + 1);
   const map = (message[field.name] ?? {}) as UntypedMessage;
   message[field.name] = map;
+  if (entry.value === undefined) reader.mayLackFields = true;
   const value = entry.value ?? emptyMapValue(field);
   setOwn(map, typeof entry.key === "string" ? entry.key : "", value);
   return true;

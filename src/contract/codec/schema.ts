@@ -60,6 +60,8 @@ export interface FieldDescriptor {
   readonly entry: MessageDescriptor | undefined;
   /** For a repeated field: Mesos writes it in JSON even when it is empty. */
   readonly listedWhenEmpty: boolean;
+  /** The field's bit in its message's `requiredBits`; 0 unless it is required. */
+  readonly requiredBit: number;
 }
 
 export interface MessageDescriptor {
@@ -74,6 +76,8 @@ export interface MessageDescriptor {
   readonly hasRequired: boolean;
   /** The fields that are required or contain required fields. */
   readonly fieldsToCheck: readonly FieldDescriptor[];
+  /** One bit for each of the message's own required fields. */
+  readonly requiredBits: number;
 }
 
 declare const shape: unique symbol;
@@ -106,6 +110,7 @@ interface Draft {
   byNumber: (FieldDescriptor | undefined)[];
   hasRequired: boolean;
   fieldsToCheck: readonly FieldDescriptor[];
+  requiredBits: number;
 }
 
 /**
@@ -124,7 +129,7 @@ export function linkSchema(
     const message = assertDefined(drafts.get(name), "schema message", { name });
     for (const row of rows) {
       const listed = listedWhenEmpty.has(`${name}.${row[0]}`);
-      addField(message, { ...linkField(row, rows, drafts, enumTypes), listedWhenEmpty: listed });
+      addField(message, linkField(row, rows, drafts, enumTypes), listed);
     }
   }
   markHasRequired([...drafts.values()]);
@@ -147,10 +152,28 @@ function draft(name: string, fullName: string): Draft {
     byNumber: [],
     hasRequired: false,
     fieldsToCheck: [],
+    requiredBits: 0,
   };
 }
 
-function addField(message: Draft, field: FieldDescriptor): void {
+type LinkedField = Omit<FieldDescriptor, "listedWhenEmpty" | "requiredBit">;
+
+/** Creates all descriptors from one literal, so that the codecs see a single object shape. */
+function addField(message: Draft, linked: LinkedField, listedWhenEmpty = false): void {
+  const { name, number, label, type, jsonDefault, oneofSiblings, entry } = linked;
+  const requiredBit = label === "required" ? message.requiredBits + 1 : 0;
+  const field = {
+    name,
+    number,
+    label,
+    type,
+    jsonDefault,
+    oneofSiblings,
+    entry,
+    listedWhenEmpty,
+    requiredBit,
+  };
+  message.requiredBits |= requiredBit;
   message.fields.push(field);
   message.byName.set(field.name, field);
   while (message.byNumber.length <= field.number) message.byNumber.push(undefined);
@@ -162,7 +185,7 @@ function linkField(
   rows: readonly FieldRow[],
   drafts: ReadonlyMap<string, Draft>,
   enums: ReadonlyMap<string, EnumType>,
-): Omit<FieldDescriptor, "listedWhenEmpty"> {
+): LinkedField {
   const written = label === "optional" && options?.deprecated !== true;
   const oneofSiblings = rows.filter(
     ([other, , , , otherOptions]) => other !== name && otherOptions?.oneof !== undefined,
@@ -186,7 +209,6 @@ function entryOf(name: string, type: FieldType): MessageDescriptor {
     jsonDefault: undefined,
     oneofSiblings: [],
     entry: undefined,
-    listedWhenEmpty: false,
   } as const;
   addField(entry, { ...shared, name: "key", number: 1, type: { kind: "scalar", scalar: "string" } });
   addField(entry, { ...shared, name: "value", number: 2, type });

@@ -10,7 +10,7 @@ export function setField(message: UntypedMessage, field: FieldDescriptor, value:
     else message[field.name] = [value];
     return;
   }
-  for (const sibling of field.oneofSiblings) delete message[sibling];
+  if (field.oneofSiblings.length > 0) for (const sibling of field.oneofSiblings) delete message[sibling];
   message[field.name] = value;
 }
 

@@ -4,6 +4,7 @@
 // state reflects exactly that entry, so a checkpoint can be taken there.
 
 import { asWallMillis, type LogIndex, type Millis, type WallMillis } from "../../kernel/ids.ts";
+import { pushAll } from "../../kernel/lists.ts";
 import type { Clock } from "../../kernel/ports.ts";
 import { maxPackedBytes } from "../../state/codec/packed-size.ts";
 import { type Entry, encodeEntry, maxEventBytes } from "../../state/codec.ts";
@@ -231,7 +232,8 @@ export class Pipeline {
   }
 
   private propose({ now, wall, decided }: Batch): void {
-    const events = decided.flatMap((result) => result.events);
+    const events: Event[] = [];
+    for (const result of decided) pushAll(events, result.events);
     if (events.length === 0) {
       this.releaseWithLast(decided);
       return;

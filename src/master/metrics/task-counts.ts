@@ -39,15 +39,15 @@ export class TaskCounts implements TaskTotals {
   unreachable = 0;
   /** Tasks launched since the process started. */
   launched = 0;
-  /** Tasks that are launched but not yet running. Usually few, even in a large cluster. */
-  readonly #starting: Set<Task> = new Set();
-  /** The tasks affected by the current event. */
+  /** The number of tasks that are launched but not yet running, by launch time. */
+  readonly #starting: Map<number, number> = new Map();
+  /** The existing tasks that the current event affects. */
   readonly #affected: AffectedTask[] = [];
 
   /** The wall-clock launch time of the oldest task that is not running yet, or null. */
   get oldestStartingSince(): number | null {
     let oldest: number | null = null;
-    for (const { launchedAt } of this.#starting) oldest = Math.min(oldest ?? launchedAt, launchedAt);
+    for (const launchedAt of this.#starting.keys()) oldest = Math.min(oldest ?? launchedAt, launchedAt);
     return oldest;
   }
 
@@ -62,31 +62,31 @@ export class TaskCounts implements TaskTotals {
     this.unreachable = 0;
     for (const framework of state.frameworks.values()) {
       this.unreachable += framework.unreachableTasks.size;
-      for (const task of framework.tasks.values()) {
-        this.#count(framework.id, task.state, "live", 1);
-        if (isStarting(task.state)) this.#starting.add(task);
-      }
+      for (const task of framework.tasks.values())
+        this.#countLive(framework.id, task.state, task.launchedAt, 1);
     }
   }
 
   before(state: ClusterState, event: Event): void {
-    this.#affected.length = 0;
+    // Setting the length to 0 would free the array's storage at every event.
+    while (this.#affected.length > 0) this.#affected.pop();
     collectAffected(state, event, this.#affected);
   }
 
   /** @param isNew false for a replayed event, which updates gauges but not counters */
   after(state: ClusterState, event: Event, isNew: boolean): void {
-    collectLaunched(state, event, this.#affected);
+    if (event.kind === "TaskLaunched" || event.kind === "TaskGroupLaunched") {
+      const count = event.kind === "TaskLaunched" ? 1 : event.tasks.length;
+      this.#countLive(event.frameworkId, "TASK_STAGING", state.wall, count);
+      if (isNew) this.launched += count;
+      return;
+    }
     for (const { task, framework, previousState, previousLocation } of this.#affected) {
       const location = locationOf(framework, task);
       if (task.state === previousState && location === previousLocation) continue;
-      this.#count(framework.id, previousState, previousLocation, -1);
-      this.#count(framework.id, task.state, location, 1);
-      if (location === "live" && isStarting(task.state)) this.#starting.add(task);
-      else this.#starting.delete(task);
-      if (!isNew) continue;
-      if (previousLocation === "nowhere") this.launched += 1;
-      if (isTerminal(task.state) && !isTerminal(previousState))
+      this.#count(task, previousState, previousLocation, -1);
+      this.#count(task, task.state, location, 1);
+      if (isNew && isTerminal(task.state) && !isTerminal(previousState))
         this.#countTerminal(framework.id, task.state, statusIn(event));
     }
     if (event.kind === "TaskRefused" && isNew)
@@ -94,11 +94,18 @@ export class TaskCounts implements TaskTotals {
     if (event.kind === "FrameworkRemoved") this.byFramework.delete(event.frameworkId);
   }
 
-  #count(frameworkId: FrameworkId, state: TaskStateName, location: TaskLocation, delta: 1 | -1): void {
+  #count(task: Task, state: TaskStateName, location: TaskLocation, delta: 1 | -1): void {
     if (location === "unreachable") this.unreachable += delta;
-    if (location !== "live") return;
+    if (location === "live") this.#countLive(task.frameworkId, state, task.launchedAt, delta);
+  }
+
+  #countLive(frameworkId: FrameworkId, state: TaskStateName, launchedAt: number, delta: number): void {
     addTo(this.live, state, delta);
     addTo(this.#totalsFor(frameworkId).live, state, delta);
+    if (!isStarting(state)) return;
+    const count = (this.#starting.get(launchedAt) ?? 0) + delta;
+    if (count === 0) this.#starting.delete(launchedAt);
+    else this.#starting.set(launchedAt, count);
   }
 
   #countTerminal(frameworkId: FrameworkId, state: TaskStateName, status: TaskStatus | null): void {
@@ -204,16 +211,6 @@ function collectEvicted(state: ClusterState, frameworkId: FrameworkId, affected:
   for (const oldest of unreachableTasks.keys()) {
     collectTask(state, frameworkId, oldest, affected);
     return;
-  }
-}
-
-function collectLaunched(state: ClusterState, event: Event, affected: AffectedTask[]): void {
-  if (event.kind !== "TaskLaunched" && event.kind !== "TaskGroupLaunched") return;
-  const framework = frameworkOf(state, event.frameworkId);
-  for (const { taskId } of event.kind === "TaskLaunched" ? [event] : event.tasks) {
-    const task = framework.tasks.get(taskId);
-    if (task !== undefined)
-      affected.push({ task, framework, previousState: task.state, previousLocation: "nowhere" });
   }
 }
 

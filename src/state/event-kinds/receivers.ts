@@ -5,7 +5,7 @@ import type { EventOf } from "../events.ts";
 import { isConnected } from "../lookups.ts";
 import type { ClusterState, TaskStatus } from "../model.ts";
 
-export const NO_EFFECTS: readonly Effect[] = Object.freeze([]);
+export const NO_EFFECTS: readonly Effect[] = [];
 
 export function noEffects(): readonly Effect[] {
   return NO_EFFECTS;

@@ -81,7 +81,8 @@ export function decideAccept(state: ClusterState, command: Accept, { now, wall }
     wall,
   };
   const uses = () => [...usesOf(state, agent), launch.usedCopies];
-  const events = command.operations.flatMap((operation) => applyOperation(launch, operation, uses));
+  const events: Event[] = [];
+  for (const operation of command.operations) pushAll(events, applyOperation(launch, operation, uses));
   const acceptedEvent: EventOf<"OffersAccepted"> = {
     kind: "OffersAccepted",
     frameworkId: framework.id,
@@ -218,13 +219,18 @@ function applyOperation(
   if (operation.kind === "launch-group") return applyLaunchGroup(launch, operation);
   const error = validateLaunch(operation);
   if (error !== null) return operation.tasks.map((task) => taskError(framework, task, error, wall));
-  return operation.tasks.flatMap((task) => {
-    const outcome = launchWithExtras(launch, task.invalid === null ? [task] : [], () =>
-      launchTask(launch, task),
-    );
-    const reason = task.isForbidden === true ? "TASK_UNAUTHORIZED" : "TASK_INVALID";
-    return isRefusal(outcome) ? taskError(framework, task, outcome, wall, reason) : outcome;
-  });
+  const events: Event[] = [];
+  for (const task of operation.tasks) pushAll(events, applyLaunch(launch, task));
+  return events;
+}
+
+function applyLaunch(launch: LaunchContext, task: TaskSpec): readonly Event[] {
+  const outcome = launchWithExtras(launch, task.invalid === null ? [task] : [], () =>
+    launchTask(launch, task),
+  );
+  if (!isRefusal(outcome)) return outcome;
+  const reason = task.isForbidden === true ? "TASK_UNAUTHORIZED" : "TASK_INVALID";
+  return [taskError(launch.framework, task, outcome, launch.wall, reason)];
 }
 
 /** Decides a launch together with its networks and named volumes. */

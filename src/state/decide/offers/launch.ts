@@ -73,7 +73,7 @@ export function launchTask(launch: LaunchContext, task: TaskSpec): TaskLaunched 
   if (shortage !== null) return shortage;
   launch.taskIds.add(task.taskId);
   if (task.executor !== null && starts !== null) launch.executors.set(task.executor.executorId, starts);
-  return {
+  const launched: TaskLaunched = {
     kind: "TaskLaunched",
     frameworkId: framework.id,
     taskId: task.taskId,
@@ -81,9 +81,17 @@ export function launchTask(launch: LaunchContext, task: TaskSpec): TaskLaunched 
     role,
     resources,
     wire: filledTask(task.wire, executor, role),
-    ...recordedPriority(launch, task),
     executor: task.executor === null ? null : { executorId: task.executor.executorId, starts },
   };
+  return task.priority === undefined ? launched : withPriority(launched, recordedPriority(launch, task));
+}
+
+/** The log stores the fields in this order. A spread inside the literal above would slow down every launch. */
+function withPriority(
+  { executor, ...rest }: TaskLaunched,
+  priority: Pick<TaskLaunched, "priority">,
+): TaskLaunched {
+  return { ...rest, ...priority, executor };
 }
 
 export function recordedPriority(
@@ -173,7 +181,9 @@ export function consumeResources(
       usedCopies = add(usedCopies, [each]);
     }
   }
-  Object.assign(launch, { remaining, heldCopies, usedCopies });
+  launch.remaining = remaining;
+  launch.heldCopies = heldCopies;
+  launch.usedCopies = usedCopies;
   return null;
 }
 

@@ -306,6 +306,13 @@ describe("protobuf decoding", () => {
     expect(decodeProtobuf(types.Attribute, hex("0a0161 107f")).ok).toBe(false);
   });
 
+  it("checks required fields after merging occurrences, and in the default value of a map entry", () => {
+    expect(call("0a00 0a03 0a0161")).toEqual({ ok: true, value: { framework_id: { value: "a" } } });
+    const task = "0a016e 12030a0174 1a030a0161";
+    expect(decodeProtobuf(types.TaskInfo, hex(task)).ok).toBe(true);
+    expect(decodeProtobuf(types.TaskInfo, hex(`${task} 7a03 0a016b`)).ok).toBe(false);
+  });
+
   it("rejects integers above 2^53, except nanoseconds", () => {
     const value = 2 ** 53;
     const big = encodeProtobuf(types.TimeInfo, { nanoseconds: BigInt(value) });
