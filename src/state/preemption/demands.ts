@@ -57,17 +57,22 @@ export interface Launch {
   readonly priority: number;
 }
 
-/** Returns the demands that the launch can satisfy, best match first. Only scalars are compared. */
-export function demandsMatching({ demands }: Pick<Statement, "demands">, launch: Launch): readonly Demand[] {
-  const matching = demands.filter(
-    (demand) =>
-      demand.role === launch.role &&
-      demand.priority === launch.priority &&
-      coversScalars(launch.resources, demand.resources) &&
-      allowsAgent(demand, launch.agentId),
-  );
-  const exact = matching.filter((demand) => coversScalars(demand.resources, launch.resources));
-  return exact.length > 0 ? exact : matching;
+/**
+ * Yields the demands that the launch satisfies exactly or, if there are none, those that it exceeds. Only scalars are
+ * compared. Lazy, because every launch asks for the first of up to DEMANDS_MAX.
+ */
+export function* demandsMatching({ demands }: Pick<Statement, "demands">, launch: Launch): Iterable<Demand> {
+  const smaller: Demand[] = [];
+  let hasExact = false;
+  for (const demand of demands) {
+    if (demand.role !== launch.role || demand.priority !== launch.priority) continue;
+    if (!coversScalars(launch.resources, demand.resources) || !allowsAgent(demand, launch.agentId)) continue;
+    if (coversScalars(demand.resources, launch.resources)) {
+      hasExact = true;
+      yield demand;
+    } else smaller.push(demand);
+  }
+  if (!hasExact) yield* smaller;
 }
 
 function coversScalars(a: Resources, b: Resources): boolean {

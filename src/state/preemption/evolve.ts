@@ -57,14 +57,15 @@ export function reduceDemand(state: ClusterState, tasks: readonly TaskLaunched[]
   const { statements, active } = state.preemption;
   const launch = launchOf(tasks);
   const statement = statements.get(launch.frameworkId);
-  const matching = statement === undefined ? [] : demandsMatching(statement, launch);
-  if (statement === undefined || matching.length === 0) return;
+  const [first] = statement === undefined ? [] : demandsMatching(statement, launch);
+  if (statement === undefined || first === undefined) return;
   const holds = [...active.values()].filter(
     (each) =>
       each.agentId === launch.agentId && each.frameworkId === launch.frameworkId && each.outcome === null,
   );
   const holdsOf = (demand: Demand) => holds.filter((each) => each.demandKey === demandKey(demand));
-  const demand = assertDefined(matching.find((each) => holdsOf(each).length > 0) ?? matching[0], "no demand");
+  const candidates = holds.length === 0 ? [] : [...demandsMatching(statement, launch)];
+  const demand = candidates.find((each) => holdsOf(each).length > 0) ?? first;
   statements.set(launch.frameworkId, withoutOneTask(statement, demand, launch));
   const own = holdsOf(demand);
   const used = own.find(({ phase }) => phase === "holding") ?? own.at(-1);
@@ -87,10 +88,13 @@ function withoutOneTask(statement: Statement, demand: Demand, { agentId }: Launc
   const excludedAgentIds = demand.onePerAgent
     ? [...demand.excludedAgentIds, agentId]
     : demand.excludedAgentIds;
-  const rest = demand.count === 1 ? [] : [{ ...demand, count: demand.count - 1, excludedAgentIds }];
+  const demands = [...statement.demands];
+  const at = demands.indexOf(demand);
+  if (demand.count === 1) demands.splice(at, 1);
+  else demands[at] = { ...demand, count: demand.count - 1, excludedAgentIds };
   return {
     ...statement,
-    demands: statement.demands.flatMap((each) => (each === demand ? rest : [each])),
+    demands,
     backoffs: statement.backoffs.filter((backoff) => !isSameWork(backoff, demand)),
   };
 }

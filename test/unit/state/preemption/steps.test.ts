@@ -4,6 +4,7 @@ import { statusToWire } from "../../../../src/api/convert/statuses.ts";
 import { encodeStatus } from "../../../../src/contract/codec/encoded-status.ts";
 import { asId } from "../../../../src/kernel/ids.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
+import { demandsMatching, type Launch } from "../../../../src/state/preemption/demands.ts";
 import {
   HOLD_TIMEOUT_MS,
   PREEMPTION_BACKOFF_MS_MIN,
@@ -207,5 +208,24 @@ describe("REQUEST", () => {
     cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
     cluster.setPolicy({ preemption: true });
     expect(cluster.state.policy.preemption).toBe(true);
+  });
+});
+
+describe("the demands that a launch matches", () => {
+  const launch: Launch = {
+    ...{ frameworkId: asId("f"), role: asId("web"), agentId: asId("a") },
+    ...{ resources: scalars({ cpus: 2 }), priority: 0 },
+  };
+  const [small, exact, large] = [demand("web", 1), demand("web", 2), demand("web", 3)];
+
+  it("are the exact ones, or else the smaller ones", () => {
+    expect([...demandsMatching({ demands: [small, exact, large] }, launch)]).toEqual([exact]);
+    expect([...demandsMatching({ demands: [large, small] }, launch)]).toEqual([small]);
+  });
+
+  it("start with the first exact one before later ones are compared", () => {
+    const later = new Proxy(exact, { get: () => expect.unreachable("a later demand was read") });
+    const [first] = demandsMatching({ demands: [small, exact, later] }, launch);
+    expect(first).toBe(exact);
   });
 });
