@@ -419,6 +419,7 @@ export class Framework {
     const isNew = id !== this.frameworkId;
     this.frameworkId = id;
     // Calls still in flight to the previous leader must not block new ones.
+    this.callOrder.close();
     this.callOrder = new CallOrder();
     this.unreachableWarning.succeeded();
     if (!this.isTearingDown) this.demandReporter.onSubscribed();

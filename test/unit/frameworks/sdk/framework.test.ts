@@ -282,6 +282,23 @@ test.each([
   },
 );
 
+test("a REVIVE that waited through a resubscription does not undo a later SUPPRESS", async () => {
+  const { master, framework } = await subscribed();
+  master.respond = ({ type }) => (type === "DECLINE" ? "hang" : { status: 202 });
+  const calls = Promise.allSettled([
+    framework.decline([{ id: { value: "o" } } as Offer]),
+    framework.revive(),
+  ]);
+  await master.until(() => master.ofType("DECLINE").length === 1);
+  const again = new Promise<void>((resolve) => void framework.on("subscribed", () => resolve()));
+  master.breakStream();
+  await again;
+  await framework.suppress();
+  master.acceptHangingCalls();
+  expect((await calls)[1]).toMatchObject({ status: "rejected", reason: { code: "not-connected" } });
+  expect(master.calls.at(-1)?.type).toBe("SUPPRESS");
+});
+
 test("stop() while no master responds rejects start() and ends the retries", async () => {
   const master = await newMaster();
   master.rejectWith = { status: 503, text: "No leader elected" };

@@ -18,6 +18,7 @@ export class ScriptedMaster {
   respond: (call: SchedulerCall) => ScriptedResponse = () => ({ status: 202 });
   private readonly server: Server;
   private streams: ServerResponse[] = [];
+  private readonly hanging: ServerResponse[] = [];
   private waiters: (() => void)[] = [];
 
   constructor() {
@@ -50,6 +51,10 @@ export class ScriptedMaster {
 
   breakStream(): void {
     this.streams.at(-1)?.destroy();
+  }
+
+  acceptHangingCalls(): void {
+    for (const response of this.hanging.splice(0)) this.reply(response, { status: 202 });
   }
 
   ofType(type: string): SchedulerCall[] {
@@ -99,6 +104,7 @@ export class ScriptedMaster {
 
   private reply(response: ServerResponse, scripted: ScriptedResponse): void {
     if (scripted === "disconnect") response.destroy();
-    else if (scripted !== "hang") response.writeHead(scripted.status).end(scripted.text ?? "");
+    else if (scripted === "hang") this.hanging.push(response);
+    else response.writeHead(scripted.status).end(scripted.text ?? "");
   }
 }
