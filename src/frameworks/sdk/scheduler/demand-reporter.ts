@@ -3,7 +3,13 @@
 import type { VolumeListing } from "../../../contract/named-volumes.ts";
 import type { SchedulerCallRequest } from "../../../contract/types.ts";
 import { FrameworkError } from "../errors.ts";
-import { DEMAND_DELAY_MS, DEMAND_REPEAT_MS, VOLUMES_TIMEOUT_MS } from "../limits.ts";
+import {
+  DEMAND_DELAY_FACTOR,
+  DEMAND_DELAY_MS,
+  DEMAND_DELAY_MS_MAX,
+  DEMAND_REPEAT_MS,
+  VOLUMES_TIMEOUT_MS,
+} from "../limits.ts";
 import type { PlatformClock, PlatformTimer } from "../platform.ts";
 import { warn } from "../warnings.ts";
 import type { Demand, DisruptionBudgets } from "./demand.ts";
@@ -25,6 +31,7 @@ export class DemandReporter {
   #demand: (() => readonly Demand[]) | undefined;
   #budgets: (() => DisruptionBudgets) | undefined;
   #isSubscribed = false;
+  #delayMs = DEMAND_DELAY_MS;
   #delayTimer: PlatformTimer | undefined;
   #repeatTimer: PlatformTimer | undefined;
   /** The last statement as JSON. Undefined if the master's copy may differ from it. */
@@ -51,7 +58,7 @@ export class DemandReporter {
   /** Sends a statement after a short delay, if it has changed by then. */
   refresh(): void {
     if (!this.#isActive()) return;
-    this.#delayTimer ??= this.#options.clock.after(DEMAND_DELAY_MS, () => {
+    this.#delayTimer ??= this.#options.clock.after(this.#delayMs, () => {
       this.#delayTimer = undefined;
       this.#report();
     });
@@ -83,16 +90,25 @@ export class DemandReporter {
   }
 
   #report(): void {
-    this.#options.inOrder(() => this.#sendIfChanged()).catch(this.#options.onError);
+    this.#options
+      .inOrder(() => this.#sendIfChanged())
+      .catch((error: unknown) => {
+        // The next subscription has its own statement.
+        if (!(error instanceof FrameworkError && error.code === "not-connected"))
+          this.#options.onError(error);
+      });
   }
 
   async #sendIfChanged(): Promise<void> {
     if (!this.#isSubscribed) return;
+    const { clock } = this.#options;
+    const startedAt = clock.monotonicMs();
     const demands = this.#demand?.() ?? [];
     this.#readVolumes(demands);
     const budgets = this.#budgets?.() ?? { budgets: [] };
     const request = toRequestCall(demands, budgets, this.#options.roles(), this.#volumes);
     const json = JSON.stringify(request);
+    this.#delayMs = delayAfter(clock.monotonicMs() - startedAt);
     if (json === this.#stated) return;
     this.#stated = json;
     this.#hasStatedDemand = (request.requests ?? []).length > 0;
@@ -143,4 +159,9 @@ export class DemandReporter {
       this.#options.volumes().then(onRead, () => undefined);
     }
   }
+}
+
+/** Statements about a long queue are expensive, for the master too, and must not slow down the launches. */
+function delayAfter(computingMs: number): number {
+  return Math.min(Math.max(DEMAND_DELAY_MS, DEMAND_DELAY_FACTOR * computingMs), DEMAND_DELAY_MS_MAX);
 }

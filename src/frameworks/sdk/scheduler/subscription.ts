@@ -61,7 +61,8 @@ export interface SubscriptionOptions {
 
 interface Stream {
   readonly master: string;
-  readonly streamId: string;
+  /** Of every call on this stream. */
+  readonly headers: Readonly<Record<string, string>>;
   readonly response: TransportResponse;
 }
 
@@ -133,13 +134,15 @@ export class Subscription {
       ...call,
       framework_id: { value: this.frameworkId },
     });
-    const headers = { ...JSON_HEADERS, ...this.options.headers, "Mesos-Stream-Id": stream.streamId };
     try {
-      const { master } = stream;
       const response = await this.options.transport.request({
-        ...{ master, method: "POST", path: SCHEDULER_PATH, headers, body },
-        ...timeoutFields(CALL_TIMEOUT_MS),
+        master: stream.master,
+        method: "POST",
+        path: SCHEDULER_PATH,
+        headers: stream.headers,
+        body,
         isRepeatable: call.type === "ACKNOWLEDGE",
+        ...timeoutFields(CALL_TIMEOUT_MS),
       });
       checkCallResponse(response.status, await readResponseText(response, this.options.platform.clock));
     } catch (error) {
@@ -164,8 +167,10 @@ export class Subscription {
         signal: this.subscribing.signal,
       });
       const streamId = response.header("mesos-stream-id");
-      if (response.status === 200 && streamId !== undefined) this.readStream({ master, streamId, response });
-      else if (response.status === 200) {
+      if (response.status === 200 && streamId !== undefined) {
+        const headers = { ...JSON_HEADERS, ...this.options.headers, "Mesos-Stream-Id": streamId };
+        this.readStream({ master, headers, response });
+      } else if (response.status === 200) {
         response.close();
         this.onAttemptFailed(master, "the response has no Mesos-Stream-Id header; is this address a master?");
       } else await this.onErrorResponse(master, response, redirects);
@@ -220,21 +225,26 @@ export class Subscription {
       onBytes: (bytes) => {
         const records = decoder.push(bytes);
         if (!records.ok) this.onStreamBroken(stream, records.error);
-        else for (const record of records.value) this.onRecord(stream, record);
+        else if (records.value.length > 0) this.onRecords(stream, records.value);
       },
       onEnd: (error) => this.onStreamBroken(stream, error?.message ?? "the master closed the stream"),
     });
   }
 
+  private onRecords(stream: Stream, records: readonly Uint8Array[]): void {
+    for (const record of records) this.onRecord(stream, record);
+    if (this.stream === stream) this.resetHeartbeatTimer(stream);
+  }
+
   private onRecord(stream: Stream, record: Uint8Array): void {
     if (this.stream !== stream) return;
-    const event = decodeJson(messageTypes.SchedulerEvent, Buffer.from(record).toString("utf8"));
+    const text = Buffer.from(record.buffer, record.byteOffset, record.byteLength).toString("utf8");
+    const event = decodeJson(messageTypes.SchedulerEvent, text);
     if (!event.ok) {
       this.onStreamBroken(stream, `invalid event: ${event.error}`);
       return;
     }
     if (event.value.subscribed !== undefined) this.onSubscribed(event.value.subscribed);
-    this.resetHeartbeatTimer(stream);
     if (event.value.error === undefined) this.options.onEvent(event.value);
     else {
       this.stop();

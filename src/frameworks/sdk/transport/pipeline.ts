@@ -18,6 +18,7 @@ interface PendingRequest {
 
 const HEAD_END = "\r\n\r\n";
 const STATUS_LINE = /^HTTP\/1\.\d (\d{3})/;
+const CONTENT_LENGTH = /\r\ncontent-length:[ \t]*(\d+)/i;
 /** Interval for checking whether the oldest request has timed out. Milliseconds. */
 const TIMEOUT_CHECK_INTERVAL_MS = 1_000;
 
@@ -56,8 +57,8 @@ export class Pipeline {
         reject,
       });
       this.#timeoutCheck ??= setTimeout(() => this.#checkTimeout(), TIMEOUT_CHECK_INTERVAL_MS);
-      const lines = Object.entries(headers).map(([name, value]) => `${name}: ${value}\r\n`);
-      const head = `${method} ${path} HTTP/1.1\r\nHost: ${this.#master}\r\n${lines.join("")}`;
+      let head = `${method} ${path} HTTP/1.1\r\nHost: ${this.#master}\r\n`;
+      for (const name of Object.keys(headers)) head += `${name}: ${headers[name]}\r\n`;
       this.#writeQueue.push(`${head}Content-Length: ${Buffer.byteLength(body)}${HEAD_END}${body}`);
       if (this.#writeQueue.length === 1) setImmediate(() => this.#flush());
     });
@@ -125,7 +126,7 @@ function parseResponse(bytes: Buffer): ParsedResponse | "incomplete" | "unsuppor
   if (headEnd < 0) return "incomplete";
   const head = bytes.toString("latin1", 0, headEnd);
   const status = Number(STATUS_LINE.exec(head)?.[1] ?? 0);
-  const size = findHeader(head, "content-length") ?? (status < 200 || status === 204 ? "0" : undefined);
+  const size = CONTENT_LENGTH.exec(head)?.[1] ?? (status < 200 || status === 204 ? "0" : undefined);
   if (status === 0 || size === undefined) return "unsupported";
   const bodyStart = headEnd + HEAD_END.length;
   const length = bodyStart + Number(size);

@@ -1,13 +1,14 @@
 // Reads the body and the redirect target of a master's response.
 import { RESPONSE_BODY_TIMEOUT_MS, RESPONSE_BYTES_MAX } from "../limits.ts";
-import type { PlatformClock, TransportResponse } from "../platform.ts";
+import type { PlatformClock, PlatformTimer, TransportResponse } from "../platform.ts";
 
 /** Returns the body, truncated at RESPONSE_BYTES_MAX or after RESPONSE_BODY_TIMEOUT_MS. Never rejects. */
 export function readResponseText(response: TransportResponse, clock: PlatformClock): Promise<string> {
   return new Promise((resolve) => {
     const chunks: Uint8Array[] = [];
     let size = 0;
-    const timer = clock.after(RESPONSE_BODY_TIMEOUT_MS, () => response.close());
+    let timer: PlatformTimer | undefined;
+    let hasEnded = false;
     response.read({
       onBytes(bytes) {
         size += bytes.length;
@@ -15,10 +16,13 @@ export function readResponseText(response: TransportResponse, clock: PlatformClo
       },
       // A partial body is good enough: it only explains the status code.
       onEnd() {
-        timer.cancel();
-        resolve(Buffer.concat(chunks).toString("utf8"));
+        hasEnded = true;
+        timer?.cancel();
+        resolve(chunks.length === 0 ? "" : Buffer.concat(chunks).toString("utf8"));
       },
     });
+    // A pipelined response is already complete.
+    if (!hasEnded) timer = clock.after(RESPONSE_BODY_TIMEOUT_MS, () => response.close());
   });
 }
 

@@ -3,7 +3,13 @@ import { expect, onTestFinished, test } from "vitest";
 import type { VolumeInfo } from "../../../../src/contract/named-volumes.ts";
 import type { SchedulerCallRequest } from "../../../../src/contract/types.ts";
 import { type Demand, Framework, FrameworkError } from "../../../../src/frameworks/sdk/index.ts";
-import { DEMAND_DELAY_MS, DEMAND_REPEAT_MS, DEMANDS_MAX } from "../../../../src/frameworks/sdk/limits.ts";
+import {
+  DEMAND_DELAY_FACTOR,
+  DEMAND_DELAY_MS,
+  DEMAND_DELAY_MS_MAX,
+  DEMAND_REPEAT_MS,
+  DEMANDS_MAX,
+} from "../../../../src/frameworks/sdk/limits.ts";
 import { DemandReporter } from "../../../../src/frameworks/sdk/scheduler/demand-reporter.ts";
 import { VirtualClock } from "../../raft/support/virtual-clock.ts";
 import { ScriptedMaster } from "./scripted-master.ts";
@@ -41,6 +47,24 @@ test("sends nothing until demand is set, and then omits work that launches withi
   count = 0;
   await clock.advance(1);
   expect(sent).toMatchObject([{ requests: [] }]);
+});
+
+test.each([
+  [10, 10 * DEMAND_DELAY_FACTOR],
+  [DEMAND_DELAY_MS_MAX, DEMAND_DELAY_MS_MAX],
+])("a statement that took %i ms to compute delays the next by %i ms", async (computingMs, delayMs) => {
+  const { clock, sent, reporter } = subscribedReporter();
+  let count = 0;
+  reporter.setDemand(() => {
+    clock.pause(computingMs);
+    return [{ resources, count: ++count }];
+  });
+  await clock.advance(DEMAND_DELAY_MS);
+  reporter.refresh();
+  await clock.advance(delayMs - 1);
+  expect(sent).toHaveLength(1);
+  await clock.advance(1);
+  expect(sent).toHaveLength(2);
 });
 
 test("repeats an unchanged statement only after a launch, a subscription or the repeat interval", async () => {
