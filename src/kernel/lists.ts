@@ -36,3 +36,10 @@ export function groupBy<Item, Key>(items: Iterable<Item>, keyOf: (item: Item) =>
   }
   return groups;
 }
+
+/** Returns the items that match and the others, each in order. */
+export function partition<Item>(items: readonly Item[], isFirst: (item: Item) => boolean): [Item[], Item[]] {
+  const groups: [Item[], Item[]] = [[], []];
+  for (const item of items) groups[isFirst(item) ? 0 : 1].push(item);
+  return groups;
+}

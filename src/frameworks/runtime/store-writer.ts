@@ -88,10 +88,14 @@ function* packGroups(groups: Iterable<readonly StoreWrite[]>): Iterable<readonly
 }
 
 function toChange(writes: readonly StoreWrite[]) {
-  return {
-    put: Object.fromEntries(writes.filter((write): write is [string, StoreValue] => write[1] !== undefined)),
-    delete: writes.flatMap(([key, value]) => (value === undefined ? [key] : [])),
-  };
+  // Without a prototype, V8 uses a hash table instead of creating a class for every key.
+  const put: Record<string, StoreValue> = Object.create(null);
+  const deleted: string[] = [];
+  for (const [key, value] of writes) {
+    if (value === undefined) deleted.push(key);
+    else put[key] = value;
+  }
+  return { put, delete: deleted };
 }
 
 function textOf(value: StoreValue): string {

@@ -5,8 +5,8 @@ import { minOf } from "../../../kernel/lists.ts";
 import type { Clock, Logger, Random, Timer } from "../../../kernel/ports.ts";
 import { Semaphore } from "../../sdk/semaphore.ts";
 import type { Input } from "../core/inputs.ts";
-import type { Services } from "../interfaces.ts";
-import type { Instance, InstanceTask, RunSpec, ServicesState } from "../model.ts";
+import type { LiveState, RunningServices } from "../core/ports.ts";
+import type { Instance, InstanceTask, RunSpec } from "../model.ts";
 import { throttledWarnings, type Warn } from "../throttled-warnings.ts";
 import { HealthTracker, type Verdict } from "./health-tracker.ts";
 import { CHANGE_BATCH_MS, CONCURRENT_PROBES_MAX, FIRST_PROBE_DELAY_MS, RESULT_BATCH_MS } from "./limits.ts";
@@ -20,7 +20,7 @@ import {
 } from "./probes.ts";
 
 export interface CheckerOptions {
-  readonly services: Pick<Services, "state" | "listen">;
+  readonly services: Pick<RunningServices, "state" | "liveState" | "listen">;
   readonly clock: Clock;
   readonly random: Random;
   readonly prober: Prober;
@@ -78,13 +78,13 @@ export class Checker {
     if (this.#changed.size > 1) return;
     this.#options.clock.after(CHANGE_BATCH_MS, () => {
       if (this.#isStopped) return;
-      const state = this.#options.services.state();
+      const state = this.#options.services.liveState();
       for (const id of this.#changed) this.#syncInstance(id, state);
       this.#changed.clear();
     });
   }
 
-  #syncInstance(id: string, state: ServicesState): void {
+  #syncInstance(id: string, state: LiveState): void {
     const instance = state.instances.get(id);
     const task = instance?.condition === "Running" ? Object.values(instance.tasks)[0] : undefined;
     const checked = this.#checked.get(id);

@@ -192,8 +192,12 @@ export function snapshotOf({ state, offerTallies }: Core): ServicesState {
 }
 
 export function instancesOf(core: Core, specId: PathId): readonly Instance[] {
-  const ids = core.state.instancesOf.get(specId) ?? [];
-  return [...ids].flatMap((id) => core.state.instances.get(id) ?? []);
+  const instances: Instance[] = [];
+  for (const id of core.state.instancesOf.get(specId) ?? []) {
+    const instance = core.state.instances.get(id);
+    if (instance !== undefined) instances.push(instance);
+  }
+  return instances;
 }
 
 /** Returns the version of the run spec that the instance was created from. */

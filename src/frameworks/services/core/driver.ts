@@ -24,7 +24,7 @@ import type { Input } from "./inputs.ts";
 import { clearDelay } from "./instances/backoff.ts";
 import { ENTRIES_PER_WRITE_MAX, TIMER_MS_MAX } from "./limits.ts";
 import { needsVolumes } from "./offers/volume-offers.ts";
-import type { CorePorts, RunningServices, StartServices } from "./ports.ts";
+import type { CorePorts, LiveState, RunningServices, StartServices } from "./ports.ts";
 import { budgetsOf } from "./preemption/budgets.ts";
 import { demandOf } from "./preemption/demand.ts";
 import { keyOf, type StateEntry } from "./state/entries.ts";
@@ -63,6 +63,10 @@ class CoreServices implements RunningServices {
   state(): ServicesState {
     this.cachedState ??= snapshotOf(this.core);
     return this.cachedState;
+  }
+
+  liveState(): LiveState {
+    return this.core.state;
   }
 
   async change<ChangeError>(

@@ -19,6 +19,11 @@ export const REFUSE_WAITING_SECONDS = 120;
  */
 export const REFUSE_LEAVING_SECONDS = 10;
 
+/** After this many launches from one batch of offers, the remaining run specs wait for the next batch. */
+export const LAUNCHES_PER_BATCH = 1_000;
+/** The same for each offer of a large batch, whose unused offers are expensive to make again. */
+export const LAUNCHES_PER_OFFER = 10;
+
 /** Unused offers retained per queued run spec: the latest one from each of this many agents. */
 export const UNUSED_OFFERS_MAX = 20;
 

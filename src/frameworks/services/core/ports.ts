@@ -3,6 +3,7 @@
 import type { RuntimePorts } from "../../runtime/core.ts";
 import type { Demand, DisruptionBudgets } from "../../sdk/scheduler/demand.ts";
 import type { PlaceInstance, Services } from "../interfaces.ts";
+import type { ServicesState } from "../model.ts";
 import type { FindSecret } from "../placement/secrets.ts";
 import type { Input } from "./inputs.ts";
 import type { StateEntry } from "./state/entries.ts";
@@ -13,10 +14,18 @@ export interface CorePorts extends RuntimePorts<StateEntry> {
   readonly principal?: string;
 }
 
+/** Lookups in the state, which the next core step changes. */
+export interface LiveState {
+  readonly instances: Pick<ServicesState["instances"], "get">;
+  readonly versions: Pick<ServicesState["versions"], "get">;
+}
+
 /** The services on the leader. */
 export interface RunningServices extends Services {
   /** Resolves when the resulting state changes are persisted. */
   handle(input: Input): Promise<void>;
+  /** For frequent readers. After each `state()`, the core copies every collection that it changes. */
+  liveState(): LiveState;
   /** Whether the next offers need the list of named volumes. */
   needsVolumes(): boolean;
   demand(): readonly Demand[];

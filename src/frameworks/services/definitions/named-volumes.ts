@@ -50,6 +50,7 @@ export function scopedVolumes(
   id: PathId,
   container: Partial<Container> | undefined,
 ): readonly VolumeRequest[] {
+  if (container === undefined) return [];
   const [, group, child] = id.split("/");
   const scope = child === undefined ? "" : group;
   // A stored definition may have a name with a slash. That name must stay invalid instead of selecting another scope.

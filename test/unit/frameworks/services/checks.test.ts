@@ -74,6 +74,7 @@ class CheckerHarness {
     this.checker = new Checker({
       services: {
         state: () => this.#state,
+        liveState: () => this.#state,
         listen: (listener) => {
           this.#listener = listener;
           return () => undefined;

@@ -1,5 +1,6 @@
 // Converges the instances of a run spec to its target: scales them, and performs rolling updates within the bounds of
 // the upgrade strategy. Decisions depend only on the current state, so they resume unchanged after a failover.
+import { partition } from "../../../../kernel/lists.ts";
 import type { PathId } from "../../definitions/types.ts";
 import type { Instance, RunSpec } from "../../model.ts";
 import { type Core, emitEvent, instancesOf } from "../core.ts";
@@ -293,10 +294,4 @@ function hasReachedTarget(core: Core, specId: PathId, { spec, isReplacing }: Tar
 function isRetained(instance: Instance): boolean {
   const isUnreachable = Object.values(instance.tasks).some(({ state }) => state === "TASK_UNREACHABLE");
   return instance.goal === "Stopped" && (isIdle(instance) || isUnreachable);
-}
-
-function partition<Item>(items: readonly Item[], isFirst: (item: Item) => boolean): [Item[], Item[]] {
-  const groups: [Item[], Item[]] = [[], []];
-  for (const item of items) groups[isFirst(item) ? 0 : 1].push(item);
-  return groups;
 }

@@ -32,6 +32,10 @@ export class OfferTallies {
     return tally;
   }
 
+  unusedOffersOf(id: PathId): readonly UnusedOffer[] {
+    return this.tallies.get(id)?.statistics().unusedOffers ?? [];
+  }
+
   delete(id: PathId): void {
     if (this.tallies.delete(id)) this.cached = undefined;
   }

@@ -2,7 +2,7 @@
 // persisted before the offer is accepted, so the next leader knows every launched task.
 import type { VolumeListing } from "../../../../contract/named-volumes.ts";
 import type { Offer, OfferOperation } from "../../../../contract/types.ts";
-import { pushAll } from "../../../../kernel/lists.ts";
+import { partition, pushAll } from "../../../../kernel/lists.ts";
 import type { Placement, RemainingOffer } from "../../interfaces.ts";
 import type { Instance, RunSpec } from "../../model.ts";
 import { fieldsWith } from "../../placement/constraints.ts";
@@ -21,14 +21,23 @@ import { vacatedAgents } from "../deployments/deployments.ts";
 import { vacanciesOf } from "../instances/converge.ts";
 import { hasVolumes, isIdle, newInstance, putInstance, updateAgentAddress } from "../instances/instances.ts";
 import { isAgentLeaving, isOnLeavingAgent } from "../instances/leaving-agents.ts";
-import { REFUSE_IDLE_SECONDS, REFUSE_LEAVING_SECONDS, REFUSE_WAITING_SECONDS } from "../limits.ts";
-import { configVersionOf, hasConstraints, isResident, priorityOf, roleOf } from "../run-spec.ts";
+import {
+  LAUNCHES_PER_BATCH,
+  LAUNCHES_PER_OFFER,
+  REFUSE_IDLE_SECONDS,
+  REFUSE_LEAVING_SECONDS,
+  REFUSE_WAITING_SECONDS,
+} from "../limits.ts";
+import { configVersionOf, hasConstraints, isResident, roleOf } from "../run-spec.ts";
+import { inLaunchOrder } from "./launch-order.ts";
 import { isDelayed } from "./revive.ts";
+import { mayFit, needsOf, type Room, roomOf } from "./room.ts";
 import { VolumeOffers } from "./volume-offers.ts";
 
 /** An offer and the operations planned on it so far. */
 interface OfferPlan {
   remaining: RemainingOffer;
+  room: Room;
   readonly operations: OfferOperation[];
   /** Output of the instances placed on this offer. */
   readonly launched: StepOutput[];
@@ -58,6 +67,7 @@ export function handleOffers(core: Core, offers: readonly Offer[], listing?: Vol
   const plans = offers.map(
     (offer): OfferPlan => ({
       remaining: { offer, resources: offer.resources },
+      room: roomOf(offer.resources),
       operations: [],
       launched: [],
       tooManyCpus: new Map(),
@@ -68,15 +78,27 @@ export function handleOffers(core: Core, offers: readonly Offer[], listing?: Vol
     isAgentLeaving(core, remaining.offer.agent_id.value);
   const staying = plans.filter((offer) => !isFromLeavingAgent(offer));
   const batch = { plans, staying, leaving: plans.filter(isFromLeavingAgent), volumes };
-  const queued = [...core.launchQueue]
-    .flatMap(([specId, ids]) => (isDelayed(core, specId) ? [] : [...groupByConfig(core, ids)]))
-    .sort(([a], [b]) => priorityOf(b) - priorityOf(a));
-  for (const [spec, instances] of queued) placeQueued(core, spec, instances, batch);
-  for (const [specId, spec] of core.everyAgentSpecs) {
-    if (!isDelayed(core, specId)) placeOnEveryAgent(core, spec, staying);
-  }
+  const isComplete = placeAll(core, batch);
   for (const offer of plans) releaseOrphans(core, offer);
-  acceptOrDecline(core, plans, volumes.refuseSecondsMax);
+  // Without a filter, the master offers the unused resources again at once.
+  acceptOrDecline(core, plans, isComplete ? volumes.refuseSecondsMax : 0);
+}
+
+/**
+ * Stops between two run specs when the batch has enough launches, so that a large deployment does not block the event
+ * loop and its first tasks start while later ones are placed.
+ * @returns false if run specs are left for later offers
+ */
+function placeAll(core: Core, batch: Batch): boolean {
+  let budget = Math.max(LAUNCHES_PER_BATCH, LAUNCHES_PER_OFFER * batch.plans.length);
+  for (const [spec, instances] of inLaunchOrder(core)) {
+    if (budget <= 0) return false;
+    budget -= placeQueued(core, spec, instances, batch);
+  }
+  for (const [specId, spec] of core.everyAgentSpecs) {
+    if (!isDelayed(core, specId)) placeOnEveryAgent(core, spec, batch.staying);
+  }
+  return true;
 }
 
 /** Destroys offered volumes and reservations that no instance will use again. */
@@ -119,25 +141,11 @@ function acceptOrDecline(core: Core, plans: readonly OfferPlan[], refuseSecondsM
     sendCall(core, { kind: "decline", offerIds: [...ids], refuseSeconds: seconds });
 }
 
-/** Groups instances by configuration, so that an old configuration that does not fit cannot block a new one. */
-export function groupByConfig(
-  core: Core,
-  ids: Iterable<string>,
-): Iterable<readonly [RunSpec, readonly Instance[]]> {
-  const groups = new Map<string, readonly [RunSpec, Instance[]]>();
-  for (const id of ids) {
-    const instance = core.state.instances.get(id);
-    const spec = instance && specOf(core, instance);
-    if (instance === undefined || spec === undefined) continue;
-    const group = groups.get(configVersionOf(spec));
-    if (group === undefined) groups.set(configVersionOf(spec), [spec, [instance]]);
-    else group[1].push(instance);
-  }
-  return groups.values();
-}
-
-/** @param queued instances that have the same configuration */
-function placeQueued(core: Core, spec: RunSpec, queued: readonly Instance[], batch: Batch): void {
+/**
+ * @param queued instances that have the same configuration
+ * @returns how many instances without persistent volumes were placed
+ */
+function placeQueued(core: Core, spec: RunSpec, queued: readonly Instance[], batch: Batch): number {
   const { plans, staying, leaving, volumes } = batch;
   volumes.followLaunches(spec);
   const peers = peersOf(core, spec);
@@ -155,16 +163,24 @@ function placeQueued(core: Core, spec: RunSpec, queued: readonly Instance[], bat
   const withVolumes = leaving.filter(({ remaining }) =>
     volumes.isOnAgent(spec, remaining.offer.agent_id.value),
   );
-  spread(core, unpinned, peers, withVolumes.length > 0 ? withVolumes : staying);
+  const candidates = withVolumes.length > 0 ? withVolumes : staying;
+  const needs = needsOf(spec);
+  const [large, small] = partition(candidates, ({ room }) => mayFit(needs, room));
+  const placed = spread(core, unpinned, peers, large);
+  // Only an instance that stays queued needs the reasons why the other offers do not match.
+  return placed + spread(core, unpinned.slice(placed), peers, small);
 }
 
-/** Places instances round-robin until no offer fits another one. */
+/**
+ * Places instances round-robin until no offer fits another one.
+ * @returns how many were placed
+ */
 function spread(
   core: Core,
   queued: readonly Instance[],
   peers: Instance[],
   plans: readonly OfferPlan[],
-): void {
+): number {
   let candidates = plans;
   let at = 0;
   while (at < queued.length && candidates.length > 0) {
@@ -172,15 +188,16 @@ function spread(
     const placedBefore = at;
     for (const plan of candidates) {
       const instance = queued[at];
-      if (instance === undefined) return;
+      if (instance === undefined) return at;
       const result = tryPlace(core, instance, peers, plan);
       if (result === "placed") at++;
       // Constraints depend on the other placements, so a rejected offer may match in the next round.
       if (result === "placed" || result === "UnfulfilledConstraint") stillUsable.push(plan);
     }
-    if (at === placedBefore) return;
+    if (at === placedBefore) break;
     candidates = stillUsable;
   }
+  return at;
 }
 
 function placeOnVolumes(
@@ -277,7 +294,7 @@ function plainCpusOf(spec: RunSpec): number {
 
 /** Drops the previous placement unless the instance has volumes there. */
 function withoutPlace(instance: Instance): Instance {
-  if (hasVolumes(instance)) return instance;
+  if (instance.place === undefined || hasVolumes(instance)) return instance;
   const { place: _, ...rest } = instance;
   return rest;
 }
@@ -298,6 +315,7 @@ function launch(
   const launched: Instance = { ...instance, condition: "Provisioned", since: core.nowMs, place, tasks };
   plan.launched.push(captureOutput(core, () => putInstance(core, launched)));
   plan.remaining = remaining;
+  plan.room = roomOf(remaining.resources);
   pushAll(plan.operations, operations);
   return launched;
 }

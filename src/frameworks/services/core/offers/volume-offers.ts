@@ -10,7 +10,9 @@ import { instanceIdOf } from "../tasks/find-task.ts";
 
 /** Whether a queued instance has a named volume. */
 export function needsVolumes(core: Core): boolean {
-  for (const ids of core.launchQueue.values()) {
+  for (const [specId, ids] of core.launchQueue) {
+    const versions = [...(core.state.versions.get(specId)?.values() ?? [])];
+    if (versions.every((spec) => volumeRequestsOf(spec).length === 0)) continue;
     for (const id of ids) {
       const instance = core.state.instances.get(id);
       const spec = instance && specOf(core, instance);

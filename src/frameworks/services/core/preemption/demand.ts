@@ -1,4 +1,6 @@
 // States the launch queue as demand, for which the master may preempt other tasks.
+import { pushAll } from "../../../../kernel/lists.ts";
+import { DEMANDS_MAX } from "../../../sdk/limits.ts";
 import type { Demand } from "../../../sdk/scheduler/demand.ts";
 import type { RejectReason, RunSpec } from "../../model.ts";
 import { placementDemandOf, scalarsOf } from "../../placement/demand.ts";
@@ -6,8 +8,8 @@ import { volumesOf } from "../../placement/resources/volumes.ts";
 import { portsOf } from "../../placement/spec-ports.ts";
 import { type Core, instancesOf } from "../core.ts";
 import { hasVolumes, isIdle } from "../instances/instances.ts";
-import { groupByConfig, peersOf } from "../offers/offers.ts";
-import { isDelayed } from "../offers/revive.ts";
+import { inLaunchOrder } from "../offers/launch-order.ts";
+import { peersOf } from "../offers/offers.ts";
 import { priorityOf, roleOf, volumeRequestsOf } from "../run-spec.ts";
 import { protectedCountOf } from "./budgets.ts";
 
@@ -18,14 +20,18 @@ const UNSUITABLE_AGENT: ReadonlySet<RejectReason> = new Set([
   "DeclinedScarceResources",
 ]);
 
+/** Stops when the statement is full. The SDK may leave out demand with named volumes, so that does not count. */
 export function demandOf(core: Core): readonly Demand[] {
-  return [...core.launchQueue].flatMap(([specId, ids]) => {
-    if (isDelayed(core, specId)) return [];
+  const demands: Demand[] = [];
+  let count = 0;
+  for (const [spec, queued] of inLaunchOrder(core)) {
     // An instance that returns to its persistent volumes has its resources reserved there.
-    return [...groupByConfig(core, ids)].flatMap(([spec, queued]) =>
-      demandOfSpec(core, spec, queued.filter((each) => !hasVolumes(each)).length),
-    );
-  });
+    const own = demandOfSpec(core, spec, queued.filter((each) => !hasVolumes(each)).length);
+    pushAll(demands, own);
+    if (volumeRequestsOf(spec).length === 0) count += own.length;
+    if (count >= DEMANDS_MAX) break;
+  }
+  return demands;
 }
 
 /** Instances up to the healthy minimum and those above it are separate demands, because only the latter can borrow. */
@@ -60,7 +66,7 @@ function shortfallOf(core: Core, { definition: { id } }: RunSpec): number {
 }
 
 function unsuitableAgents(core: Core, spec: RunSpec): readonly string[] {
-  const { unusedOffers = [] } = core.offerTallies.statistics().get(spec.definition.id) ?? {};
+  const unusedOffers = core.offerTallies.unusedOffersOf(spec.definition.id);
   const rejected = unusedOffers.filter(({ reason }) => UNSUITABLE_AGENT.has(reason));
   // A named volume cannot move, so its agent is used until the maintenance begins.
   const leaving = volumeRequestsOf(spec).length > 0 ? [] : core.maintenance.keys();

@@ -1,6 +1,7 @@
 // Allocates ports from an offer's ranges. Dynamic ports are consecutive, to limit fragmentation. They start at a random
 // position, so that a port is not reused while load balancers still route to its previous owner.
 import { WEB_PORTS } from "../../../../contract/host-ports.ts";
+import { pushAll } from "../../../../kernel/lists.ts";
 
 /** Both bounds are inclusive. */
 export interface PortRange {
@@ -50,7 +51,11 @@ export function rangesOf(ports: readonly number[]): readonly PortRange[] {
 
 export function withoutPorts(ranges: readonly PortRange[], ports: readonly number[]): readonly PortRange[] {
   let remaining = ranges;
-  for (const port of ports) remaining = remaining.flatMap((range) => without(range, port));
+  for (const port of ports) {
+    const next: PortRange[] = [];
+    for (const range of remaining) pushAll(next, without(range, port));
+    remaining = next;
+  }
   return remaining;
 }
 
@@ -69,8 +74,9 @@ function* freePorts(
   taken: ReadonlySet<number | undefined>,
   position: number,
 ): Generator<number, undefined> {
-  for (const { begin, end } of groups.flatMap((ranges) => rotate(ranges, position))) {
-    for (let port = begin; port <= end; port++) if (!taken.has(port)) yield port;
+  for (const ranges of groups) {
+    for (const { begin, end } of rotate(ranges, position))
+      for (let port = begin; port <= end; port++) if (!taken.has(port)) yield port;
   }
 }
 

@@ -12,7 +12,8 @@ import { formatDouble } from "../../definitions/validation/common.ts";
 import type { SecretOf } from "../secrets.ts";
 import { isHostNetwork, type SpecPort } from "../spec-ports.ts";
 
-type Variables = Readonly<Record<string, string>>;
+/** A later variable overrides an earlier one. Not an object: names such as `PORT_31000` make V8 create a class each. */
+type Variables = (readonly [name: string, value: EnvVars[string]])[];
 
 /** Longer labels are not exported as variables. */
 const VALUE_CHARACTERS_MAX = 512;
@@ -33,17 +34,18 @@ export interface TaskContext {
 /** The definition's variables override Marathon's. */
 export function environmentOfApp(app: AppDefinition, context: TaskContext): Environment {
   const image = app.container?.docker?.image;
-  const builtIn = {
-    MESOS_TASK_ID: context.taskId,
-    MARATHON_APP_ID: app.id,
-    MARATHON_APP_VERSION: app.version,
-    ...(image === undefined ? {} : { MARATHON_APP_DOCKER_IMAGE: image }),
+  const variables: Variables = [
+    ["MESOS_TASK_ID", context.taskId],
+    ["MARATHON_APP_ID", app.id],
+    ["MARATHON_APP_VERSION", app.version],
+    ...(image === undefined ? [] : [["MARATHON_APP_DOCKER_IMAGE", image] as const]),
     ...resourceVariables("MARATHON_APP_RESOURCE", app),
     ...labelVariables(app.labels),
     ...portVariables(context),
-    HOST: context.host,
-  };
-  return environmentOf([builtIn, app.env ?? {}], context.secretOf);
+    ["HOST", context.host],
+    ...Object.entries(app.env ?? {}),
+  ];
+  return environmentOf(variables, context.secretOf);
 }
 
 /**
@@ -56,39 +58,39 @@ export function environmentOfContainer(
   executorId: string,
   context: TaskContext,
 ): Environment {
-  const builtIn = {
-    HOST: context.host,
-    MESOS_TASK_ID: context.taskId,
-    MESOS_EXECUTOR_ID: executorId,
-    MARATHON_APP_ID: pod.id,
-    MARATHON_APP_VERSION: pod.version,
-    MARATHON_CONTAINER_ID: container.name,
+  const variables: Variables = [
+    ...Object.entries(pod.environment ?? {}),
+    ...Object.entries(container.environment ?? {}),
+    ["HOST", context.host],
+    ["MESOS_TASK_ID", context.taskId],
+    ["MESOS_EXECUTOR_ID", executorId],
+    ["MARATHON_APP_ID", pod.id],
+    ["MARATHON_APP_VERSION", pod.version],
+    ["MARATHON_CONTAINER_ID", container.name],
     ...resourceVariables("MARATHON_CONTAINER_RESOURCE", container.resources),
     ...labelVariables({ ...pod.labels, ...container.labels }),
     ...endpointVariables(isHostNetwork(pod.networks), context),
-  };
-  return environmentOf([pod.environment ?? {}, container.environment ?? {}, builtIn], context.secretOf);
+  ];
+  return environmentOf(variables, context.secretOf);
 }
 
-function environmentOf(layers: readonly EnvVars[], secretOf: SecretOf): Environment {
-  const variables: EnvVars = Object.fromEntries(layers.flatMap((layer) => Object.entries(layer)));
-  return {
-    variables: Object.entries(variables).map(
-      ([name, value]): EnvironmentVariable =>
-        typeof value === "string"
-          ? { name, value }
-          : { name, type: "SECRET", secret: secretOf(value.secret) },
-    ),
-  };
+function environmentOf(all: Variables, secretOf: SecretOf): Environment {
+  const variables: EnvironmentVariable[] = [];
+  for (const [name, value] of new Map(all)) {
+    variables.push(
+      typeof value === "string" ? { name, value } : { name, type: "SECRET", secret: secretOf(value.secret) },
+    );
+  }
+  return { variables };
 }
 
 function resourceVariables(prefix: string, { cpus, mem, disk = 0, gpus = 0 }: Resources): Variables {
-  return {
-    [`${prefix}_CPUS`]: formatDouble(cpus),
-    [`${prefix}_MEM`]: formatDouble(mem),
-    [`${prefix}_DISK`]: formatDouble(disk),
-    [`${prefix}_GPUS`]: String(gpus),
-  };
+  return [
+    [`${prefix}_CPUS`, formatDouble(cpus)],
+    [`${prefix}_MEM`, formatDouble(mem)],
+    [`${prefix}_DISK`, formatDouble(disk)],
+    [`${prefix}_GPUS`, String(gpus)],
+  ];
 }
 
 function labelVariables(labels: KVLabels): Variables {
@@ -97,10 +99,10 @@ function labelVariables(labels: KVLabels): Variables {
       key.length < VALUE_CHARACTERS_MAX - LABEL_PREFIX.length && value.length < VALUE_CHARACTERS_MAX,
   );
   const named = short.map(([key, value]) => [toVariableName(key), value] as const);
-  return {
-    MARATHON_APP_LABELS: named.map(([name]) => name).join(" "),
-    ...Object.fromEntries(named.map(([name, value]) => [LABEL_PREFIX + name, value])),
-  };
+  return [
+    ["MARATHON_APP_LABELS", named.map(([name]) => name).join(" ")],
+    ...named.map(([name, value]) => [LABEL_PREFIX + name, value] as const),
+  ];
 }
 
 /** Converts text to a valid variable name. */
@@ -113,25 +115,23 @@ function toVariableName(text: string): string {
  * `PORTS` to all.
  */
 function portVariables({ ports, hostPorts, random }: TaskContext): Variables {
-  if (ports.length === 0) return {};
-  const variables: Record<string, string> = {};
+  if (ports.length === 0) return [];
+  const variables: Variables = [];
   const numbers = ports.map(({ containerPort }, at) => hostPorts[at] || containerPort || randomPort(random));
   for (const [at, { declared, name }] of ports.entries()) {
     const number = String(numbers[at]);
-    variables[`PORT${at}`] = number;
-    variables[`PORT_${declared === 0 ? number : declared}`] = number;
+    variables.push([`PORT${at}`, number]);
+    variables.push([`PORT_${declared === 0 ? number : declared}`, number]);
     if (name === undefined || hostPorts[at] === 0) continue;
     // Marathon's name can contain dashes, which shells cannot read, so a sanitized name is set too.
-    variables[`PORT_${name.toUpperCase()}`] = number;
-    variables[`PORT_${toVariableName(name)}`] = number;
+    variables.push([`PORT_${name.toUpperCase()}`, number]);
+    variables.push([`PORT_${toVariableName(name)}`, number]);
   }
   const reachable = numbers.filter((_, at) => hostPorts[at] !== 0 || ports[at]?.containerPort === 0);
   const [first] = reachable;
-  return {
-    ...variables,
-    ...(first === undefined ? {} : { PORT: String(first) }),
-    PORTS: reachable.join(","),
-  };
+  if (first !== undefined) variables.push(["PORT", String(first)]);
+  variables.push(["PORTS", reachable.join(",")]);
+  return variables;
 }
 
 /** On a container network every port is free. */
@@ -140,13 +140,13 @@ function randomPort(random: () => number): number {
 }
 
 function endpointVariables(onHost: boolean, { ports, hostPorts }: TaskContext): Variables {
-  const variables: Record<string, string> = {};
+  const variables: Variables = [];
   for (const [at, { name = "", containerPort }] of ports.entries()) {
     const [host = 0, container = 0] = [hostPorts[at], containerPort];
     const inside = onHost ? host : container || host;
-    if (inside > 0) variables[`ENDPOINT_${toVariableName(name)}`] = String(inside);
-    if (host > 0) variables[`EP_HOST_${toVariableName(name)}`] = String(host);
-    if (!onHost && inside > 0) variables[`EP_CONTAINER_${toVariableName(name)}`] = String(inside);
+    if (inside > 0) variables.push([`ENDPOINT_${toVariableName(name)}`, String(inside)]);
+    if (host > 0) variables.push([`EP_HOST_${toVariableName(name)}`, String(host)]);
+    if (!onHost && inside > 0) variables.push([`EP_CONTAINER_${toVariableName(name)}`, String(inside)]);
   }
   return variables;
 }

@@ -4,7 +4,7 @@ type Defined<Fields> = { readonly [Key in keyof Fields]?: Exclude<Fields[Key], u
 
 /** Drops undefined fields, as `exactOptionalPropertyTypes` requires. */
 export function omitUndefined<Fields extends object>(fields: Fields): Defined<Fields> {
-  return Object.fromEntries(
-    Object.entries(fields).filter(([, value]) => value !== undefined),
-  ) as Defined<Fields>;
+  const defined: Partial<Fields> = {};
+  for (const name in fields) if (fields[name] !== undefined) defined[name] = fields[name];
+  return defined as Defined<Fields>;
 }

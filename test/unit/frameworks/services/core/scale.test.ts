@@ -1,8 +1,12 @@
 // Ten times the agents, instances or apps cost about ten times the work. Work is counted as lookups of instances.
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { type Core, newCore } from "../../../../../src/frameworks/services/core/core.ts";
 import { changeDesiredState } from "../../../../../src/frameworks/services/core/deployments/change.ts";
 import type { Input } from "../../../../../src/frameworks/services/core/inputs.ts";
+import {
+  LAUNCHES_PER_BATCH,
+  REFUSE_IDLE_SECONDS,
+} from "../../../../../src/frameworks/services/core/limits.ts";
 import { load } from "../../../../../src/frameworks/services/core/state/load.ts";
 import { finishStep, handleInputs } from "../../../../../src/frameworks/services/core/step.ts";
 import type { AppDefinition } from "../../../../../src/frameworks/services/definitions/types.ts";
@@ -75,4 +79,37 @@ test.each<readonly [string, Apps]>([
   ["many apps", (agents) => Array.from({ length: agents }, () => ({ instances: 1 }))],
 ])("%s", (_, apps) => {
   expect(lookups(500, apps) / lookups(50, apps)).toBeLessThan(11);
+});
+
+/** Queues apps of ten instances, of which four apps fill an agent. */
+function coreWithQueue(instances: number, place = newPlacement()): Core {
+  const core = newCore(seededRandom("scale"), { place, secret: () => undefined });
+  load(core, []);
+  const ids = Array.from({ length: instances / 10 }, (_, at) => `/a${at}`);
+  const specs = new Map(ids.map((id) => [id, app({ id, cpus: 0.1, instances: 10 })]));
+  changeDesiredState(core, (desired) => ({ ...desired, specs }));
+  finishStep(core);
+  return core;
+}
+
+test("a long launch queue is placed in batches, between which no offer is filtered", () => {
+  const core = coreWithQueue(LAUNCHES_PER_BATCH + 10);
+  const respond = () => {
+    handleInputs(core, [{ kind: "offers", offers: offersOf(50) }]);
+    const actions = [...core.parts.splice(0).flatMap((part) => part.actions), ...core.actions.splice(0)];
+    return {
+      launches: actions.flatMap((each) => (each.kind === "accept" ? each.operations : [])).length,
+      filters: [...new Set(actions.flatMap((each) => ("refuseSeconds" in each ? each.refuseSeconds : [])))],
+    };
+  };
+  expect(respond()).toEqual({ launches: LAUNCHES_PER_BATCH, filters: [0] });
+  expect(respond()).toEqual({ launches: 10, filters: [REFUSE_IDLE_SECONDS] });
+});
+
+test("offers that earlier apps have used up are not matched again", () => {
+  const place = vi.fn(newPlacement());
+  const core = coreWithQueue(800, place);
+  handleInputs(core, [{ kind: "offers", offers: offersOf(20) }]);
+  expect(core.launchQueue.size).toBe(0);
+  expect(place).toHaveBeenCalledTimes(800);
 });

@@ -1,0 +1,38 @@
+// The order of the launch queue: by priority, and then oldest first.
+import type { PathId } from "../../definitions/types.ts";
+import type { Instance, RunSpec } from "../../model.ts";
+import { addTo, type Core, specOf } from "../core.ts";
+import { configVersionOf, priorityOf } from "../run-spec.ts";
+import { isDelayed } from "./revive.ts";
+
+type QueuedGroup = readonly [RunSpec, readonly Instance[]];
+
+/** Omits run specs in backoff. Lazy, so that a caller who stops early does not pay for every queued instance. */
+export function* inLaunchOrder(core: Core): Iterable<QueuedGroup> {
+  const byPriority = new Map<number, Set<PathId>>();
+  for (const specId of core.launchQueue.keys()) {
+    if (isDelayed(core, specId)) continue;
+    for (const version of core.state.versions.get(specId)?.values() ?? [])
+      addTo(byPriority, priorityOf(version), specId);
+  }
+  for (const [priority, specIds] of [...byPriority].sort(([a], [b]) => b - a)) {
+    for (const specId of specIds) {
+      for (const group of groupByConfig(core, core.launchQueue.get(specId) ?? []))
+        if (priorityOf(group[0]) === priority) yield group;
+    }
+  }
+}
+
+/** Groups instances by configuration, so that an old configuration that does not fit cannot block a new one. */
+function groupByConfig(core: Core, ids: Iterable<string>): Iterable<QueuedGroup> {
+  const groups = new Map<string, readonly [RunSpec, Instance[]]>();
+  for (const id of ids) {
+    const instance = core.state.instances.get(id);
+    const spec = instance && specOf(core, instance);
+    if (instance === undefined || spec === undefined) continue;
+    const group = groups.get(configVersionOf(spec));
+    if (group === undefined) groups.set(configVersionOf(spec), [spec, [instance]]);
+    else group[1].push(instance);
+  }
+  return groups.values();
+}
