@@ -15,7 +15,7 @@ const PIXELS_PER_DOUBLING = 36;
 /** Longer bars end at the first or the last tick. */
 const TICKS = ["1/8", "1/4", "1/2", "1", "2", "4", "8", "16"];
 const DOUBLINGS = { min: -3, max: 4 };
-const DETAILS_START = 735;
+const DETAILS_START = 742;
 /** The background is opaque, because the page's theme can differ from the browser's. */
 const STYLE = `.back { fill: #ffffff } text { fill: #1f2328 } path { stroke: #d8dee4 } .equal { stroke: #1f2328 }
 .better { fill: #0072b2 } .worse { fill: #d55e00 }
@@ -63,7 +63,7 @@ function heightOf(bars: readonly Bar[]): number {
 
 function xOf(doublings: number): number {
   const clamped = Math.min(DOUBLINGS.max, Math.max(DOUBLINGS.min, doublings || 0));
-  return Math.round(LABELS_END + 16 + (clamped - DOUBLINGS.min) * PIXELS_PER_DOUBLING);
+  return Math.round(LABELS_END + 24 + (clamped - DOUBLINGS.min) * PIXELS_PER_DOUBLING);
 }
 
 function panel(title: string, bars: readonly Bar[], top: number): readonly string[] {
