@@ -23,6 +23,8 @@ const options = parseOptions("Measures commits while many connections to the lea
 async function measureAll(cluster: BenchCluster): Promise<void> {
   const { api } = cluster.leader;
   const fixture = await createFixture(api, { agents: 100, tasksPerAgent: 50 });
+  // Warms up the masters, so that the first row is not the slowest.
+  await measureCommits(cluster, fixture, options.seconds);
   const rows = [await measure("before", cluster, fixture)];
   const clients = await openSlowClients(api, options);
   await sleep(SETTLING_MS);

@@ -9,8 +9,8 @@ import { startDns } from "../../src/host/dns/dns.ts";
 import { silentLogger } from "../../src/kernel/ports.ts";
 import type { Master } from "../../src/master/types.ts";
 import type { Event } from "../../src/state/events.ts";
+import { createClusterState } from "../../src/state/initial-state.ts";
 import type { Task } from "../../src/state/model.ts";
-import { createStores } from "../../src/state/stores.ts";
 import { parseOptions, report } from "../suite/benchmark.ts";
 import { cost, rate } from "../suite/table.ts";
 
@@ -44,7 +44,7 @@ function fakeMaster(): FakeMaster {
     }
   }
   const framework = { id: "bench-0000", spec: { name: "marathon", wire: {} }, tasks };
-  const state = { agents, frameworks: new Map([[framework.id, framework]]), stores: createStores() };
+  const state = { ...createClusterState(), agents, frameworks: new Map([[framework.id, framework]]) };
   let emit: (event: Event) => void = () => undefined;
   const master = {
     state: () => state,

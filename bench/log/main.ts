@@ -33,6 +33,12 @@ const { dir, seconds } = parseOptions(
 function counting(disk: Disk, tally: Tally): Disk {
   const count = (file: DiskFile): DiskFile => ({
     ...file,
+    ...(file.writeDurably && {
+      async writeDurably(offset, bytes) {
+        tally.syncs += 1;
+        await file.writeDurably?.(offset, bytes);
+      },
+    }),
     sync: () => {
       tally.syncs += 1;
       return file.sync();

@@ -149,7 +149,9 @@ export function statusLoop(fixture: Fixture, inFlight: number, tally: Tally, dat
     open.delete(number);
     done?.();
   });
-  const frames = fixture.tasks.map(({ id, agent }) => statusFrame(fixture.framework.id, id, agent.id, data));
+  const frames = fixture.tasks
+    .slice(0, inFlight)
+    .map(({ id, agent }) => statusFrame(fixture.framework.id, id, agent.id, data));
   return closedLoop(inFlight, tally, 1, (slot, done) => {
     const taskIndex = slot % fixture.tasks.length;
     const frame = frames[taskIndex];

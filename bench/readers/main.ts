@@ -29,6 +29,7 @@ const READS = ["/state", "GET_STATE json", "GET_STATE protobuf"];
 async function measureAll(cluster: BenchCluster): Promise<void> {
   const { agents, tasks: tasksPerAgent } = options;
   const fixture = await createFixture(cluster.leader.api, { agents, tasksPerAgent });
+  console.error("Measuring without readers");
   const term = await termOf(cluster);
   const rows = [["none", "", "", "", ...(await measure(cluster, fixture))]];
   for (const read of READS) rows.push([read, ...(await withReaders(cluster, fixture, read))]);
@@ -40,6 +41,7 @@ async function measureAll(cluster: BenchCluster): Promise<void> {
 }
 
 async function withReaders(cluster: BenchCluster, fixture: Fixture, read: string): Promise<readonly Cell[]> {
+  console.error(`Measuring with readers of ${read}`);
   const reading: ReaderOptions = {
     apis: (options.followers ? cluster.followers : [cluster.leader]).map(({ api }) => api),
     query: options.followers ? "?from=here" : "",
