@@ -6,6 +6,7 @@ import { below, chance, pick, seededRandom } from "../../src/kernel/random.ts";
 import type { RaftStatus } from "../../src/raft/index.ts";
 import type { Machine, MachineEnvironment } from "../../src/testkit/machines/machine.ts";
 import type { EventLoop, Incarnation } from "../../src/testkit/virtual/event-loop.ts";
+import type { DiskImage } from "../../src/testkit/virtual/sim-disk.ts";
 import type { Trace } from "../../src/testkit/virtual/trace.ts";
 
 const POLL_MS = 20;
@@ -16,7 +17,7 @@ const DIVERGING_IMAGE_EVERY_MS = 40;
 const IMAGES_MAX = 6;
 
 interface Image {
-  readonly files: ReadonlyMap<string, Uint8Array>;
+  readonly files: DiskImage;
   readonly status: RaftStatus;
 }
 
@@ -54,22 +55,22 @@ export class DiskRollback<Member extends Machine<MachineEnvironment>> {
 
   /**
    * Takes images for as long as `life` is alive.
-   * @param strike injects the fault; called at the worst time, which a random schedule would rarely hit
+   * @param injectFault injects the fault; called at the worst time, which a random schedule would rarely hit
    */
   start(life: Incarnation, injectFault: () => void): void {
     this.#options.loop.schedule(POLL_MS * 1_000, life, () => {
       this.#checkRepair();
-      const leader = this.#leader();
-      for (const member of this.#options.members) this.#mayTakeImage(member, leader);
-      const isWorstTime = leader !== undefined && this.#choices(leader).some(({ hidesLoss }) => hidesLoss);
-      if (isWorstTime && chance(this.#random, 1 / 2)) injectFault();
+      const statuses = this.#statuses();
+      const leader = leaderOf(statuses);
+      for (const [i, member] of this.#options.members.entries()) this.#mayTakeImage(member, statuses[i], leader);
+      if (leader !== undefined && this.#isWorstTime(leader) && chance(this.#random, 1 / 2)) injectFault();
       this.start(life, injectFault);
     });
   }
 
   /** Powers a member off and restores its disk. @returns null if no member can be restored now */
   inject(): Member | null {
-    const leader = this.#leader();
+    const leader = leaderOf(this.#statuses());
     const choices = leader === undefined ? [] : this.#choices(leader);
     if (leader === undefined || choices.length === 0) return null;
     const worst = choices.filter(({ hidesLoss }) => hidesLoss);
@@ -82,9 +83,17 @@ export class DiskRollback<Member extends Machine<MachineEnvironment>> {
     return member;
   }
 
-  #leader(): RaftStatus | undefined {
-    const statuses = this.#options.members.flatMap((member) => this.#options.statusOf(member) ?? []);
-    return statuses.filter(({ ready }) => ready).sort((a, b) => b.term - a.term)[0];
+  #statuses(): readonly (RaftStatus | undefined)[] {
+    return this.#options.members.map((member) => this.#options.statusOf(member));
+  }
+
+  /** Lists the choices only if an image hides a loss, which is rare, because this runs at every poll. */
+  #isWorstTime(leader: RaftStatus): boolean {
+    for (const images of this.#images.values()) {
+      if (images.some(({ status }) => hidesLoss(leader, status)))
+        return this.#choices(leader).some((choice) => choice.hidesLoss);
+    }
+    return false;
   }
 
   #choices(leader: RaftStatus): readonly Choice<Member>[] {
@@ -98,8 +107,7 @@ export class DiskRollback<Member extends Machine<MachineEnvironment>> {
     });
   }
 
-  #mayTakeImage(member: Member, leader: RaftStatus | undefined): void {
-    const status = this.#options.statusOf(member);
+  #mayTakeImage(member: Member, status: RaftStatus | undefined, leader: RaftStatus | undefined): void {
     if (status === undefined) return;
     const images = this.#images.get(member) ?? [];
     const isNew = !images.some(
@@ -109,8 +117,7 @@ export class DiskRollback<Member extends Machine<MachineEnvironment>> {
     const mayDiverge = status.durable > status.commit && (leader === undefined || leader.term > status.term);
     if (!isNew || !chance(this.#random, POLL_MS / (mayDiverge ? DIVERGING_IMAGE_EVERY_MS : IMAGE_EVERY_MS)))
       return;
-    const { disk } = member;
-    const files = new Map(disk.paths().map((path) => [path, disk.bytesOf(path) ?? new Uint8Array(0)]));
+    const files = member.disk.image();
     this.#images.set(member, images);
     images[images.length < IMAGES_MAX ? images.length : below(this.#random, IMAGES_MAX)] = { files, status };
   }
@@ -125,13 +132,22 @@ export class DiskRollback<Member extends Machine<MachineEnvironment>> {
   }
 }
 
+/** The ready leader with the highest term. */
+function leaderOf(statuses: readonly (RaftStatus | undefined)[]): RaftStatus | undefined {
+  let leader: RaftStatus | undefined;
+  for (const status of statuses)
+    if (status?.ready === true && (leader === undefined || status.term > leader.term)) leader = status;
+  return leader;
+}
+
 /**
  * True if the image is from an earlier term but its log is as long as the prefix that the member acknowledged in this
  * term.
  */
 function hidesLoss(leader: RaftStatus, image: RaftStatus): boolean {
+  if (image.term >= leader.term) return false;
   const match = leader.followers.find(({ id }) => id === image.self)?.match ?? 0;
-  return image.term < leader.term && image.commit < match && match <= image.durable;
+  return image.commit < match && match <= image.durable;
 }
 
 /** True if a majority without the member has all of its log, in both the current membership and the image's. */

@@ -36,7 +36,7 @@ export class LogMatching {
     const key = `${index} ${term}`;
     const known = this.#known.get(key);
     if (known === undefined) {
-      this.#known.set(key, { ...entry, payload: entry.payload.slice() });
+      this.#known.set(key, { termBefore: entry.termBefore, payload: Buffer.from(entry.payload) });
       return;
     }
     const same = known.termBefore === entry.termBefore && Buffer.compare(known.payload, entry.payload) === 0;

@@ -91,12 +91,10 @@ function impedimentOf(core: RaftState): string | null {
 
 function followersOf(core: RaftState): readonly FollowerStatus[] {
   if (core.role.kind !== "leader") return [];
-  return [...core.role.progress].map(([id, { match, next, mode, lastContact, repairTarget }]) => ({
-    id,
-    match,
-    next,
-    state: mode.kind,
-    silentTicks: core.now - lastContact,
-    healing: repairTarget !== null,
-  }));
+  const followers: FollowerStatus[] = [];
+  for (const [id, { match, next, mode, lastContact, repairTarget }] of core.role.progress) {
+    const silentTicks = core.now - lastContact;
+    followers.push({ id, match, next, state: mode.kind, silentTicks, healing: repairTarget !== null });
+  }
+  return followers;
 }

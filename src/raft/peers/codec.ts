@@ -165,6 +165,8 @@ type Envelope = Pick<Message, "from" | "to" | "term">;
 function readBody(reader: FrameReader, kind: Message["kind"], envelope: Envelope): Message | null {
   const index = () => asIndex(reader.integer());
   const term = () => asTerm(reader.integer());
+  // The frequent kinds list these fields, because a spread costs more than the rest of their decoding.
+  const { from, to } = envelope;
   switch (kind) {
     case "pre-vote":
       return { kind, ...envelope, forTerm: term(), lastIndex: index(), lastTerm: term() };
@@ -177,15 +179,15 @@ function readBody(reader: FrameReader, kind: Message["kind"], envelope: Envelope
     case "append":
       return readAppend(reader, envelope);
     case "append-accepted":
-      return { kind, ...envelope, match: index() };
+      return { kind, from, to, term: envelope.term, match: index() };
     case "append-rejected":
       return { kind, ...envelope, prevIndex: index(), hintIndex: index(), hintTerm: term() };
     case "heartbeat":
-      return { kind, ...envelope, commit: index(), round: reader.integer() };
+      return { kind, from, to, term: envelope.term, commit: index(), round: reader.integer() };
     case "heartbeat-reply": {
       const round = reader.integer();
       reader.integer(); // Reserved.
-      return { kind, ...envelope, round };
+      return { kind, from, to, term: envelope.term, round };
     }
     case "snapshot-chunk":
       return readChunk(reader, envelope);
@@ -248,7 +250,8 @@ function readAppend(reader: FrameReader, envelope: Envelope): Append | null {
     lowest = term;
     entries.push({ index: asIndex(prevIndex + i), term, payload });
   }
-  return { kind: "append", ...envelope, prevIndex, prevTerm, commit, entries };
+  const { from, to, term } = envelope;
+  return { kind: "append", from, to, term, prevIndex, prevTerm, commit, entries };
 }
 
 function isWellFormed(payload: Uint8Array): boolean {

@@ -49,6 +49,9 @@ export interface Interruption {
   readonly action: () => void;
 }
 
+/** The files of a disk at one moment, by path. */
+export type DiskImage = ReadonlyMap<string, SimFile>;
+
 /** Why operations do not complete: the disk hangs, or the process is paused. */
 type StallCause = "hang" | "pause";
 
@@ -157,15 +160,17 @@ export class SimDisk {
     this.#directories = new Set([""]);
   }
 
-  /** Durably replaces the contents with these files, like a restore from a disk snapshot. The machine must be off. */
-  restore(files: ReadonlyMap<string, Uint8Array>): void {
+  /** Takes a snapshot of the disk, including unsynced writes. */
+  image(): DiskImage {
+    return new Map(this.paths().map((path) => [path, this.#find(path).clone()]));
+  }
+
+  /** Durably replaces the contents with the image. The machine must be off. */
+  restore(image: DiskImage): void {
     this.wipe();
-    for (const [path, bytes] of files) {
-      const file = new SimFile();
-      file.write(0, bytes);
-      file.synced(file.mark());
+    for (const [path, file] of image) {
       this.#makeDirectory(parentOf(path));
-      this.#names.set(path, file);
+      this.#names.set(path, file.clone());
     }
     this.#durableNames = new Map(this.#names);
   }

@@ -15,9 +15,11 @@ const PAGE_BYTES = 16 * SIM_SECTOR_BYTES;
 /** A shared zero buffer, because thousands of agents preallocate their checkpoints at the same time. */
 const ZEROS = new Uint8Array(64 * PAGE_BYTES);
 
-/** A sparse, growable byte array. */
+/** A sparse, growable byte array with copy-on-write pages. */
 class Content {
   #pages: (Uint8Array | undefined)[] = [];
+  /** The numbers of the pages that no copy shares. */
+  readonly #exclusive = new Set<number>();
   #size = 0;
 
   get size(): number {
@@ -44,7 +46,7 @@ class Content {
       const count = Math.min(PAGE_BYTES - within, end - at);
       const number = (at - within) / PAGE_BYTES;
       const part = count === bytes.length ? bytes : bytes.subarray(at - offset, at - offset + count);
-      if (this.#pages[number] !== undefined || !isZero(part)) this.#page(number).set(part, within);
+      if (this.#pages[number] !== undefined || !isZero(part)) this.#writable(number).set(part, within);
       at += count;
     }
     this.#size = Math.max(this.#size, end);
@@ -55,7 +57,7 @@ class Content {
     const last = (size - within) / PAGE_BYTES;
     if (size < this.#size) {
       this.#pages.length = Math.min(this.#pages.length, within === 0 ? last : last + 1);
-      this.#pages[last]?.fill(0, within);
+      if (this.#pages[last] !== undefined) this.#writable(last).fill(0, within);
     }
     this.#size = size;
   }
@@ -63,13 +65,14 @@ class Content {
   flip(offset: number, mask: number): void {
     if (offset >= this.#size) return;
     const within = offset % PAGE_BYTES;
-    const page = this.#page((offset - within) / PAGE_BYTES);
+    const page = this.#writable((offset - within) / PAGE_BYTES);
     page[within] = (page[within] as number) ^ mask;
   }
 
   copy(): Content {
     const copy = new Content();
-    copy.#pages = this.#pages.map((page) => page?.slice());
+    this.#exclusive.clear();
+    copy.#pages = this.#pages.slice();
     copy.#size = this.#size;
     return copy;
   }
@@ -79,10 +82,11 @@ class Content {
     else this.truncate(change.size);
   }
 
-  #page(number: number): Uint8Array {
+  #writable(number: number): Uint8Array {
     const known = this.#pages[number];
-    if (known !== undefined) return known;
-    const page = new Uint8Array(PAGE_BYTES);
+    if (known !== undefined && this.#exclusive.has(number)) return known;
+    const page = known?.slice() ?? new Uint8Array(PAGE_BYTES);
+    this.#exclusive.add(number);
     while (this.#pages.length < number) this.#pages.push(undefined);
     this.#pages[number] = page;
     return page;
@@ -94,8 +98,9 @@ function isZero(bytes: Uint8Array): boolean {
   return Buffer.compare(bytes, ZEROS.subarray(0, bytes.length)) === 0;
 }
 
+/** Uses Node's buffer pool, because an ArrayBuffer for each small write costs more than the write. */
 function copyOf(bytes: Uint8Array): Uint8Array {
-  return isZero(bytes) ? ZEROS.subarray(0, bytes.length) : bytes.slice();
+  return isZero(bytes) ? ZEROS.subarray(0, bytes.length) : Buffer.from(bytes);
 }
 
 /** An inode. It exists while it is open or linked. */
@@ -119,6 +124,14 @@ export class SimFile {
 
   truncate(size: number): void {
     this.#change({ kind: "truncate", id: ++this.#changes, size });
+  }
+
+  /** Returns an independent file whose durable contents are this file's cached contents. */
+  clone(): SimFile {
+    const clone = new SimFile();
+    clone.#durable = this.#cached.copy();
+    clone.#cached = this.#cached.copy();
+    return clone;
   }
 
   /** Returns a marker for the changes so far, which a sync that starts now will make durable. */
