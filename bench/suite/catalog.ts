@@ -35,6 +35,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
     tables: [],
     needsRoot: true,
   },
+  { name: "simulator", about: "the speed of simulations", seconds: 15, tables: ["simulator"] },
   { name: "allocator", about: "allocation cycles, against Mesos", seconds: 40, tables: ["allocator"] },
   { name: "victims", about: "preemption passes", seconds: 10, tables: ["victims"] },
   {

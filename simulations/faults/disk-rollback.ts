@@ -62,7 +62,8 @@ export class DiskRollback<Member extends Machine<MachineEnvironment>> {
       this.#checkRepair();
       const statuses = this.#statuses();
       const leader = leaderOf(statuses);
-      for (const [i, member] of this.#options.members.entries()) this.#mayTakeImage(member, statuses[i], leader);
+      for (const [i, member] of this.#options.members.entries())
+        this.#mayTakeImage(member, statuses[i], leader);
       if (leader !== undefined && this.#isWorstTime(leader) && chance(this.#random, 1 / 2)) injectFault();
       this.start(life, injectFault);
     });

@@ -1,5 +1,6 @@
-// Interruptions and stalls of the simulated disk, and how they are canceled.
+// Interruptions and stalls of the simulated disk, how they are canceled, and disk images.
 import { describe, expect, test } from "vitest";
+import type { DiskFile } from "../../../src/kernel/ports.ts";
 import { seededRandom } from "../../../src/kernel/random.ts";
 import { type Interruption, SimDisk } from "../../../src/testkit/virtual/sim-disk.ts";
 import { VirtualClock } from "../log/virtual-clock.ts";
@@ -101,5 +102,30 @@ describe("a hanging disk", () => {
     disk.resume("pause");
     await runUntilIdle();
     expect(completed).toBe(true);
+  });
+});
+
+describe("an image", () => {
+  const changes: readonly [string, (disk: SimDisk, file: DiskFile) => Promise<void>][] = [
+    ["a write", (_disk, file) => file.write(1, Uint8Array.of(9))],
+    ["a truncation", (_disk, file) => file.truncate(1)],
+    ["corruption", async (disk) => disk.corrupt("file", 1, 0xff)],
+  ];
+
+  test.each(changes)("is not changed by %s, before or after it is restored", async (_name, change) => {
+    const clock = new VirtualClock();
+    const disk = new SimDisk({ random: seededRandom("images"), clock });
+    const open = (): Promise<DiskFile> => clock.until(disk.mount().open("file"));
+    const bytes = Uint8Array.of(1, 2, 3);
+    await clock.until((await open()).write(0, bytes));
+    const image = disk.image();
+    for (let round = 0; round < 2; round++) {
+      const file = await open();
+      await clock.until(change(disk, file).then(() => file.sync()));
+      expect(disk.bytesOf("file")).not.toEqual(bytes);
+      disk.restore(image);
+      disk.crash();
+      expect(disk.bytesOf("file")).toEqual(bytes);
+    }
   });
 });
