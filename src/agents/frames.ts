@@ -116,6 +116,7 @@ const toAgentFields: Readonly<Record<string, Readonly<Record<string, Check>>>> =
     agentId: isString,
     silenceMsMax: isNumber,
     statusesMax: isOptionalNumber,
+    reconnectDelayMs: isOptionalNumber,
     drain: (value) => value === undefined || isDrainConfig(value),
     names: (value) =>
       value === undefined || (isObject(value) && isString(value.domain) && isStrings(value.servers)),

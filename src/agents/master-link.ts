@@ -75,6 +75,8 @@ export class MasterLink {
   #failures = 0;
   /** Maximum number of status updates that the master accepts in one frame. */
   #statusesMax = 1;
+  /** The master's delay before the next dial. Zero unless registered. */
+  #reconnectDelayMs = 0;
   /** Status updates from this event-loop tick, which are sent in one frame. */
   #statuses: StatusReport[] = [];
   /** The registration timeouts of the masters that have timed out since the last registration, by address. */
@@ -224,11 +226,13 @@ export class MasterLink {
       this.#onNotAdmitted(frame.message, true);
       return;
     }
-    if (frame.kind === "registered") this.#onRegistered(frame.silenceMsMax, frame.statusesMax ?? 1);
+    if (frame.kind === "registered") this.#onRegistered(frame);
     this.#options.onFrame(frame);
   }
 
-  #onRegistered(silenceMsMax: number, statusesMax: number): void {
+  #onRegistered(frame: Extract<FromMaster, { readonly kind: "registered" }>): void {
+    const { silenceMsMax, statusesMax = 1, reconnectDelayMs = 0 } = frame;
+    this.#reconnectDelayMs = reconnectDelayMs;
     this.#registered = true;
     this.#wasRegistered = true;
     this.#statusesMax = statusesMax;
@@ -252,15 +256,20 @@ export class MasterLink {
     } else this.#onConnectionLost(reason);
   }
 
-  /** Follows a redirect immediately, up to a limit: during an election, masters may redirect to each other. */
+  /**
+   * Follows a redirect without backoff, up to a limit: during an election, masters may redirect to each other. A leader
+   * that steps down redirects all its agents at once, so its reconnect delay applies.
+   */
   #followRedirect(leader: string | null): void {
     this.#redirects++;
     if (leader === null || this.#redirects > IMMEDIATE_REDIRECTS_MAX) {
       this.#onConnectionLost("no leader");
       return;
     }
+    const delayMs = this.#reconnectDelayMs;
     this.#closeConnection();
-    this.#dial(leader);
+    if (delayMs === 0) this.#dial(leader);
+    else if (!this.#stopped) this.#retryTimer = this.#options.clock.after(delayMs, () => this.#dial(leader));
   }
 
   /** @param dueMs when the timer was due to fire */
@@ -284,10 +293,11 @@ export class MasterLink {
 
   #onConnectionLost(reason: string): void {
     const master = this.#address;
+    const delayMs = this.#reconnectDelayMs;
     this.#closeConnection();
     if (this.#stopped) return;
     this.#redirects = 0;
-    const waitMs = this.#nextWaitMs();
+    const waitMs = delayMs + this.#nextWaitMs();
     this.#options.logger.info("master lost", { master, reason, waitMs });
     this.#retryTimer?.cancel();
     this.#retryTimer = this.#options.clock.after(waitMs, () => this.#dialNext());
@@ -310,6 +320,7 @@ export class MasterLink {
     this.#connection = null;
     this.#address = null;
     this.#registered = false;
+    this.#reconnectDelayMs = 0;
     this.#statuses = [];
     this.#silenceTimer?.cancel();
     connection?.close();

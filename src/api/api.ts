@@ -113,7 +113,7 @@ class HttpApi implements Api {
   private listenOnApiPort(host: string, port: number): ReturnType<Api["listen"]> {
     return new Promise((resolve, reject) => {
       this.server.once("error", reject);
-      this.server.listen(port, host, () => {
+      this.server.listen(port, host, limits.LISTEN_BACKLOG, () => {
         this.server.off("error", reject);
         this.server.on("error", (error) =>
           this.context.logger.error("http server error", { error: error.message }),

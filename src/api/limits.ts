@@ -18,6 +18,11 @@ export const STATUS_BYTES_MAX = 1024 * 1024;
 export const STATUS_TEXT_CHARACTERS_MAX = 64 * 1024;
 /** Open HTTP connections, including idle ones. Further connections get a 503. */
 export const CONNECTIONS_MAX = 60_000;
+/**
+ * Connections that wait to be accepted; the kernel caps it at net.core.somaxconn. With Node's default of 511, the kernel
+ * drops connection attempts after a failover, and each drop costs the client at least a second.
+ */
+export const LISTEN_BACKLOG = 4_096;
 
 /** The interval between HEARTBEAT events on a stream. */
 export const HEARTBEAT_INTERVAL_MS = 15_000;
@@ -91,6 +96,12 @@ export const AGENT_REGISTERING_PING_MS = 2_000;
  * time.
  */
 export const AGENT_PROBE_TIMEOUT_MS = 10_000;
+/** This many agents reconnect without a delay, so that frameworks get offers right after a failover. */
+export const AGENTS_RECONNECTING_FIRST = 200;
+/** The other agents wait at least this long, which leaves time for the election and for frameworks to resubscribe. */
+export const AGENT_RECONNECT_DELAY_MS_MIN = 500;
+/** The rate at which they then reconnect. */
+export const AGENT_RECONNECTS_PER_SECOND = 8_000;
 /** The time allowed between connecting and the register frame. */
 export const AGENT_REGISTER_TIMEOUT_MS = 30_000;
 /** The unsent bytes at which an agent's connection is closed. */

@@ -139,6 +139,8 @@ export type ToAgent =
       readonly agentId: string;
       readonly silenceMsMax: number;
       readonly statusesMax?: number;
+      /** How long to wait before dialing when this connection ends. Only in large clusters. Older agents ignore it. */
+      readonly reconnectDelayMs?: number;
       /** As in the `drain` frame. If absent, the agent stops draining. */
       readonly drain?: DrainRequest;
       /** Absent if the master serves no DNS or is an older release. */

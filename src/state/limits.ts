@@ -22,6 +22,9 @@ export const STATUSES_MAX = 16;
 /** Agents, including unreachable ones. Further registrations are rejected. */
 export const AGENTS_MAX = 100_000;
 
+/** Added to the agents' reconnect timeout after a failover. It covers a TLS handshake and a registration for each. */
+export const REREGISTRATION_MS_PER_THOUSAND_AGENTS = 2_000;
+
 /** Removed agents whose ids cannot register again. The oldest is evicted. */
 export const GONE_AGENTS_MAX = 100_000;
 

@@ -44,6 +44,7 @@ import type { UsageAgents } from "../usage/agents.ts";
 import { LaunchBatcher } from "./launch-batcher.ts";
 import { LivenessProbe } from "./liveness-probe.ts";
 import { type AgentReport, decodeAgentFrame, toAgentMessage, toDrainRequest } from "./messages.ts";
+import { ReconnectDelays } from "./reconnect-delays.ts";
 
 interface Session {
   readonly id: string;
@@ -84,6 +85,8 @@ export class AgentSessions {
   private readonly health: HealthMonitor | undefined;
   private readonly usage: UsageAgents | undefined;
   private readonly packr = new Packr({ useRecords: false });
+  private readonly pingFrame = Uint8Array.from(this.packr.pack({ kind: "ping" } satisfies ToAgent));
+  private readonly reconnectDelays = new ReconnectDelays();
   private readonly byConnection = new Map<string, Session>();
   private readonly byAgent = new Map<AgentId, Session>();
   /** Sessions whose reregistration is not committed yet, by the id that they claim. */
@@ -290,7 +293,8 @@ export class AgentSessions {
 
   private sendPing(session: Session): void {
     session.liveness.recordPing();
-    this.sendTo(session, { kind: "ping" });
+    session.launches?.flush();
+    this.writeFrame(session, this.pingFrame);
   }
 
   private onPong(session: Session, disk: unknown): void {
@@ -381,13 +385,15 @@ export class AgentSessions {
     this.byAgent.set(agentId, session);
     if (session.network !== null) this.links.all.set(agentId, session.network);
     const { dns: names } = this.context.advertised();
-    const { namespaces } = this.context.master.state();
+    const { agents, namespaces } = this.context.master.state();
+    const reconnectDelayMs = this.reconnectDelays.next(agents.size);
     const policies = [...namespaces.values()].map(({ name, policy }) => ({ name, policy }));
     this.sendTo(session, {
       kind: "registered",
       agentId,
       silenceMsMax: AGENT_SILENCE_MS_MAX,
       statusesMax: STATUSES_PER_FRAME_MAX,
+      ...(reconnectDelayMs === 0 ? {} : { reconnectDelayMs }),
       ...(drain === undefined ? {} : { drain: toDrainRequest(drain) }),
       ...(names === undefined ? {} : { names: names() }),
       ...(this.images === undefined ? {} : { takesImages: true }),

@@ -3,6 +3,7 @@
 import type { Command, Context } from "../commands.ts";
 import type { Event } from "../events.ts";
 import { PREEMPTION_SINCE } from "../format.ts";
+import { REREGISTRATION_MS_PER_THOUSAND_AGENTS } from "../limits.ts";
 import { after } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
 import { rangeEvents } from "../network/subnets.ts";
@@ -24,13 +25,18 @@ export function decideLead(
       memberId: command.memberId,
       term: command.term,
       frameworkDeadline: after(now, settings.frameworkReconnectMs),
-      agentDeadline: after(now, settings.agentReconnectMs),
+      agentDeadline: after(now, settings.agentReconnectMs + reregistrationAllowanceMs(state)),
       ...(settings.domain === undefined ? {} : { domain: settings.domain }),
     },
     ...(command.policy === undefined ? [] : policyChanged(state, command.policy)),
     ...initialWeights(state, settings.initialWeights ?? []),
     ...rangeEvents(state, settings),
   ]);
+}
+
+/** All agents reregister at once, and those that wait for their turn must not be marked unreachable. */
+function reregistrationAllowanceMs({ agents }: ClusterState): number {
+  return Math.floor(agents.size / 1_000) * REREGISTRATION_MS_PER_THOUSAND_AGENTS;
 }
 
 /** Disabling optimistic offers rescinds the outstanding ones, because nothing would count them against quotas. */

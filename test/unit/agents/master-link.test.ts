@@ -64,6 +64,24 @@ test("follows a redirect immediately", async () => {
   });
 });
 
+test("waits for the master's reconnect delay once, after a lost connection or a redirect", async () => {
+  const rig = new Rig({ masters });
+  rig.master.onRegister = (_frame, reply) =>
+    reply({ kind: "registered", agentId: "cluster-S0", silenceMsMax: 60_000, reconnectDelayMs: 3_000 });
+  await rig.startAgent();
+  rig.master.send({ kind: "redirect", leader: "m9:5050" });
+  await rig.clock.advance(2_900);
+  expect(rig.master.dials).toHaveLength(1);
+  await rig.clock.advance(200);
+  expect(rig.master.dials.map(({ address }) => address)).toEqual(["m1:5050", "m9:5050"]);
+  rig.master.down = true;
+  rig.master.breakConnection();
+  await rig.clock.advance(3_000);
+  expect(rig.master.dials).toHaveLength(2);
+  await rig.clock.advance(450);
+  expect(rig.master.dials.length).toBeGreaterThanOrEqual(4);
+});
+
 test("retries with backoff when it is not admitted", async () => {
   const rig = new Rig({ masters: ["m1:5050"] });
   rig.master.onRegister = (_frame, reply) => reply({ kind: "redirect", leader: null, reason: "no domain" });

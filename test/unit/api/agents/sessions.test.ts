@@ -6,6 +6,7 @@ import { text } from "node:stream/consumers";
 import { pack } from "msgpackr";
 import { describe, expect, it } from "vitest";
 import { serveWithoutUpgrade } from "../../../../src/api/agents/upgrade.ts";
+import { AGENTS_RECONNECTING_FIRST } from "../../../../src/api/limits.ts";
 import {
   AGENT_CONNECTION_PATH,
   AGENT_CONNECTION_UPGRADE,
@@ -49,6 +50,15 @@ describe("an agent", () => {
     expect(known?.spec.resources.map(({ name }) => name)).toEqual(["cpus", "disk", "mem", "ports"]);
     agent.close();
     await expect.poll(() => [...master.state().agents.values()][0]?.connection.kind).toBe("disconnected");
+  });
+
+  it("is given a reconnect delay if the cluster is large", async () => {
+    const { port } = await startApi();
+    const agents = Array.from({ length: AGENTS_RECONNECTING_FIRST + 1 }, () => new FakeAgent(port));
+    for (const agent of agents) agent.register();
+    const frames = await Promise.all(agents.map((agent) => agent.nextOf("registered")));
+    expect(frames.flatMap(({ reconnectDelayMs }) => reconnectDelayMs ?? [])).toEqual([500]);
+    for (const agent of agents) agent.close();
   });
 
   it("that reconnects has its old connection closed without being marked disconnected", async () => {

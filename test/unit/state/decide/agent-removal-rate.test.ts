@@ -1,9 +1,11 @@
 // The rate at which timed-out agents are marked unreachable.
 import { expect, test } from "vitest";
 import { parseAgentRemovalLimit } from "../../../../src/host/config/agent-removal-limit.ts";
-import { asId, asMillis, asTerm } from "../../../../src/kernel/ids.ts";
+import { type AgentId, asId, asMillis, asTerm, type MemberId } from "../../../../src/kernel/ids.ts";
 import { hasExpired } from "../../../../src/state/decide/deadlines.ts";
+import { decide } from "../../../../src/state/decide.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
+import { agentOf } from "../../../../src/state/lookups.ts";
 import type { ClusterState } from "../../../../src/state/model.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../../../src/state/snapshot.ts";
 import { Cluster, settings } from "../support/cluster.ts";
@@ -67,6 +69,20 @@ test("a new leader continues at the same rate", () => {
   expect(removedAfter(settings.agentReconnectMs)).toBe(1);
   cluster.do({ kind: "lead", memberId: asId("m2"), term: asTerm(2) });
   expect([removedAfter(599_999), removedAfter(1)]).toEqual([0, 1]);
+});
+
+test("a new leader waits 2 s longer for every 1,000 agents", () => {
+  const { cluster, agents } = lose(0, 1);
+  const timeoutWith = (count: number): number => {
+    const agent = agentOf(cluster.state, asId(agents[0] ?? ""));
+    const all = new Map(Array.from({ length: count }, (_, i) => [asId<AgentId>(`a${i}`), agent]));
+    const lead = { kind: "lead", memberId: asId<MemberId>("m2"), term: asTerm(2) } as const;
+    const decision = decide({ ...cluster.state, agents: all }, lead, cluster.context());
+    const [event] = decision.kind === "accepted" ? decision.events : [];
+    return event?.kind === "LeaderElected" ? event.agentDeadline - cluster.now : Number.NaN;
+  };
+  const extraMs = [999, 1_000, 5_000].map((count) => timeoutWith(count) - settings.agentReconnectMs);
+  expect(extraMs).toEqual([0, 2_000, 10_000]);
 });
 
 test.each(["", "1", "0/1secs", "1/0secs", "1/10", "-1/1secs", "1.5/1secs"])(
