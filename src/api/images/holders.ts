@@ -18,6 +18,16 @@ import type { BaseContext } from "../base-context.ts";
 
 /** Reports that arrive within this time are handled together. */
 const BATCH_MS = 50;
+/** `reconcile` visits every agent, and all of them report after a failover, so a large cluster has longer batches. */
+const BATCH_MS_PER_AGENT = 0.04;
+
+const EMPTY_PLAN = JSON.stringify({
+  kind: "images-plan",
+  kept: [],
+  cached: [],
+  dropped: [],
+  copied: [],
+} satisfies ImageOrder);
 
 export interface Holder {
   readonly id: AgentId;
@@ -62,7 +72,8 @@ export class ImageHolders {
   /** The holders of every image, in the order of their ids. */
   byDigest(): ReadonlyMap<string, readonly Holder[]> {
     const all = new Map<string, Holder[]>();
-    for (const agent of this.agents().toSorted((a, b) => (a.id < b.id ? -1 : 1))) {
+    const holding = this.agents().filter(({ held }) => held.size > 0);
+    for (const agent of holding.toSorted((a, b) => (a.id < b.id ? -1 : 1))) {
       for (const digest of agent.held) {
         const holders = all.get(digest) ?? [];
         all.set(digest, holders);
@@ -132,7 +143,9 @@ export class ImageHolders {
       if (count !== undefined && count < IMAGE_COPIES && !copying.has(digest))
         this.#copy(digest, urgent.includes(digest));
     }
-    const plans = this.agents().map((agent) => ({ agent, plan: planOf(agent, wanted, counted) }));
+    const plans = this.agents()
+      .filter(({ held, copying, plan }) => held.size > 0 || copying.size > 0 || plan !== EMPTY_PLAN)
+      .map((agent) => ({ agent, plan: planOf(agent, wanted, counted) }));
     const changed = plans.filter(({ agent, plan }) => JSON.stringify(plan) !== agent.plan);
     for (const { agent, plan } of changed) agent.plan = JSON.stringify(plan);
     if (changed.length > 0) void this.#sendCommitted(changed);
@@ -180,8 +193,8 @@ export class ImageHolders {
     if (spec === undefined) return undefined;
     const { hostname, ip = hostname, port } = spec;
     const sets = { held: new Set<string>(), copying: new Set<string>(), failed: new Set<string>() };
-    const plan = JSON.stringify(planOf({ id, ...sets }, new Set(), new Map()));
-    const agent = { id, hostname, address: formatAddress({ host: ip, port }), key, send, ...sets, plan };
+    const address = formatAddress({ host: ip, port });
+    const agent = { id, hostname, address, key, send, ...sets, plan: EMPTY_PLAN };
     this.#agents.set(id, agent);
     this.#delayCopies();
     return agent;
@@ -205,7 +218,8 @@ export class ImageHolders {
 
   /** Calls `reconcile` soon. */
   schedule(): void {
-    this.#batch ??= this.#context.clock.after(BATCH_MS, () => {
+    const batchMs = Math.max(BATCH_MS, BATCH_MS_PER_AGENT * this.#agents.size);
+    this.#batch ??= this.#context.clock.after(batchMs, () => {
       this.#batch = null;
       this.reconcile();
     });

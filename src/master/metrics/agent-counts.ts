@@ -42,7 +42,7 @@ export class AgentCounts {
   /** @param isNew false for a replayed event, which updates gauges but not counters */
   after(state: ClusterState, event: Event, isNew: boolean): void {
     if (event.kind === "LeaderElected") {
-      this.reset(state);
+      this.#disconnectAll();
       return;
     }
     const agent = affectedAgent(state, event);
@@ -50,6 +50,16 @@ export class AgentCounts {
     if (isNew) this.#countEvent(event);
     if (event.kind === "AgentDisconnected") this.#scheduled.add(event.agentId);
     else if (changesAgent(event)) this.#scheduled.delete(event.agentId);
+  }
+
+  #disconnectAll(): void {
+    const { active, deactivated, disconnected } = this.kinds;
+    Object.assign(this.kinds, {
+      active: 0,
+      deactivated: 0,
+      disconnected: active + deactivated + disconnected,
+    });
+    this.#scheduled.clear();
   }
 
   #countEvent(event: Event): void {

@@ -13,7 +13,7 @@ import {
   frameworkUpdated,
 } from "../evolve/frameworks.ts";
 import { frameworkOf } from "../lookups.ts";
-import type { ClusterState, Framework } from "../model.ts";
+import type { ClusterState, Framework, Task } from "../model.ts";
 import type { EventKinds } from "./event-kind.ts";
 import { operationFinished } from "./operations.ts";
 import { noEffects, toAgent, toUpdateEvent } from "./receivers.ts";
@@ -98,11 +98,16 @@ function subscribedEffects(event: FrameworkSubscribed, state: ClusterState): rea
   effects.push({ to: "framework", frameworkId: framework.id, event: { kind: "subscribed", streamId } });
   const kind = isNew ? "framework-added" : "framework-updated";
   effects.push({ to: "operators", event: { kind, frameworkId: framework.id, view: viewOf(framework) } });
-  for (const task of [...framework.tasks.values(), ...framework.unreachableTasks.values()]) {
-    if (task.unacknowledged === null) continue;
-    const update = toUpdateEvent({ taskId: task.id, agentId: task.agentId, status: task.unacknowledged });
-    effects.push({ to: "framework", frameworkId: framework.id, event: update });
-  }
+  const resend = ({ id: taskId, agentId, unacknowledged: status }: Task): void => {
+    if (status !== null)
+      effects.push({
+        to: "framework",
+        frameworkId: framework.id,
+        event: toUpdateEvent({ taskId, agentId, status }),
+      });
+  };
+  framework.tasks.forEach(resend);
+  framework.unreachableTasks.forEach(resend);
   for (const { number, frameworkId } of state.operations.values()) {
     if (frameworkId === framework.id) pushAll(effects, operationFinished(state, number));
   }

@@ -19,8 +19,9 @@ export function clusterFounded(state: ClusterState, event: EventOf<"ClusterFound
 /** A new leader has no connections. Frameworks, tasks, filters and suppressed roles are retained. */
 export function leaderElected(state: ClusterState, event: LeaderElected, wall: WallMillis): void {
   const { memberId, term, domain } = event;
+  const changesRegion = state.leader?.domain?.region !== domain?.region;
   state.leader = { memberId, term, electedAt: wall, ...(domain === undefined ? {} : { domain }) };
-  refreshRemote(state);
+  if (changesRegion) refreshRemote(state);
   for (const framework of state.frameworks.values()) {
     const { connection, spec } = framework;
     const own =

@@ -111,6 +111,8 @@ function recordAfter(
   const before = state.network.agents.get(id);
   if (report === undefined)
     return before === undefined ? undefined : { ...before, problem: UNSUPPORTED_AGENT };
+  // In a cluster that is larger than its range, most agents end here, and the searches below would be quadratic.
+  if (before === undefined && state.network.agents.size >= subnetCount(range)) return undefined;
   const { address, localNetworks } = report;
   const problem = report.problem ?? addressProblem(state, id, address);
   // Frameworks learn only from the record that the agent has a CNI network with the built-in network's name.
