@@ -36,6 +36,13 @@ export const BENCHMARKS: readonly Benchmark[] = [
     needsRoot: true,
   },
   { name: "simulator", about: "the speed of simulations", seconds: 15, tables: ["simulator"] },
+  {
+    name: "fleet",
+    about: "failover with 50,000 agents",
+    seconds: 180,
+    tables: ["fleet-failover", "fleet-steady"],
+    runsOtherSources: true,
+  },
   { name: "allocator", about: "allocation cycles, against Mesos", seconds: 40, tables: ["allocator"] },
   { name: "victims", about: "preemption passes", seconds: 10, tables: ["victims"] },
   {
