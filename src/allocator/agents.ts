@@ -105,6 +105,7 @@ export function canAddToTotals(s: AllocatorState, total: Resources): boolean {
 /**
  * Allocates free resources to the framework's role for an offer. Increments the allocation count, which breaks ties
  * between equal shares.
+ * @param count the number of allocations whose sum the resources are
  */
 export function allocateTo(
   s: AllocatorState,
@@ -112,6 +113,7 @@ export function allocateTo(
   role: RoleName,
   agentId: AgentId,
   resources: Resources,
+  count = 1,
 ): void {
   if (resources.length === 0) return;
   const agent = agentOf(s, agentId);
@@ -119,8 +121,8 @@ export function allocateTo(
   assert(canAllocate(agent, resources), "resources to allocate are not free", { agentId, free, resources });
   trackAllocation(s, frameworkId, role, agentId, resources);
   const clientNumber = ensureClient(s, frameworkId, role);
-  clientOf(s, clientNumber).given++;
-  incrementAllocationCount(s, role);
+  clientOf(s, clientNumber).given += count;
+  incrementAllocationCount(s, role, count);
   s.lastGiven = agentId;
 }
 

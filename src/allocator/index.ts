@@ -74,6 +74,7 @@ export {
   contains,
   equal,
   isEmpty,
+  multiply,
   NO_RESOURCES,
   type Resources,
   scalarOf,

@@ -96,9 +96,9 @@ function revocableOf(resources: Resources): Resources {
 }
 
 /** Increments the allocation count of the role and its ancestors. */
-export function incrementAllocationCount(s: AllocatorState, role: RoleName): void {
-  roleOf(s, role).own.given++;
-  for (const ancestor of withAncestors(role)) roleOf(s, ancestor).given++;
+export function incrementAllocationCount(s: AllocatorState, role: RoleName, count: number): void {
+  roleOf(s, role).own.given += count;
+  for (const ancestor of withAncestors(role)) roleOf(s, ancestor).given += count;
 }
 
 /** Records that a client of the role became live (1) or stopped being live (-1). */

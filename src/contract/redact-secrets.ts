@@ -19,7 +19,8 @@ export function mapSecrets<Message>(message: Message, replace: (secret: Secret) 
   if (typeof message !== "object" || message === null || message instanceof Uint8Array) return message;
   if (isSecret(message)) return replace(message) as Message;
   let copy: object | undefined;
-  for (const [name, field] of Object.entries(message)) {
+  for (const name of Object.keys(message)) {
+    const field: unknown = Reflect.get(message, name);
     const mapped: unknown = mapSecrets(field, replace);
     if (Object.is(mapped, field)) continue;
     copy ??= Array.isArray(message) ? [...message] : { ...message };

@@ -9,7 +9,7 @@ import { isInternalEntry } from "../raft/index.ts";
 import { type SnapshotWalk, startSnapshotWalk } from "../state/checkpoint/walk.ts";
 import { type DecodeError, decodeEntry } from "../state/codec.ts";
 import type { Event } from "../state/events.ts";
-import { evolve } from "../state/evolve.ts";
+import { evolveAll } from "../state/evolve.ts";
 import type { ClusterState } from "../state/model.ts";
 import { createClusterState } from "../state/snapshot.ts";
 import { CheckpointSchedule } from "./checkpoints/schedule.ts";
@@ -39,8 +39,16 @@ export interface Replica {
   applyEntry(index: LogIndex, payload: Uint8Array): void;
   /** The cluster clock. Never earlier than the newest entry's timestamp. */
   now(): Millis;
-  /** Applies an event that is about to be proposed. Call `markEntry` once its index is known. */
-  applyUncommitted(event: Event, time: Millis, wall: Millis): void;
+  /**
+   * Applies events that are about to be proposed. Call `markEntry` once their index is known.
+   * @param onApplied called right after each event
+   */
+  applyUncommitted(
+    events: readonly Event[],
+    time: Millis,
+    wall: Millis,
+    onApplied: (event: Event) => void,
+  ): void;
   /** @param bytes the size of the entry's payload */
   markEntry(index: LogIndex, bytes: number): void;
   /** Whether a checkpoint is due at the newest entry. */
@@ -90,12 +98,14 @@ export function createReplica(
   /** The watchers of the current state. */
   const watchers = new Set<(event: Event) => void>();
 
-  /** @param entryIndex null if the event has not been proposed yet */
-  function applyEvent(event: Event, time: Millis, wall: Millis, entryIndex: LogIndex | null): void {
+  function beforeEvent(event: Event): void {
     walk?.before(event);
     for (const before of watchers) before(event);
     counts.before(state, event);
-    evolve(state, event, time, wall);
+  }
+
+  /** @param entryIndex null if the event has not been proposed yet */
+  function afterEvent(event: Event, entryIndex: LogIndex | null): void {
     counts.after(state, event, entryIndex);
     if (event.kind === "DigestRecorded") compare(event.index, event.digest);
   }
@@ -155,15 +165,20 @@ export function createReplica(
       due = false;
       if (isInternalEntry({ payload })) return;
       const entry = unwrapDecoded(decodeEntry(payload));
-      for (const event of entry.events) applyEvent(event, entry.time, entry.wall, entryIndex);
+      const after = (event: Event) => afterEvent(event, entryIndex);
+      evolveAll(state, entry.events, entry.time, entry.wall, { before: beforeEvent, after });
       counts.entryDone(entryIndex);
       clusterClock.observe(entry.time);
       due = schedule.isDueAt(entryIndex, payload.length, state);
     },
     now: () => clusterClock.now(),
-    applyUncommitted(event, time, wall) {
-      hasUnproposedEvents = true;
-      applyEvent(event, time, wall, null);
+    applyUncommitted(events, time, wall, onApplied) {
+      if (events.length > 0) hasUnproposedEvents = true;
+      const after = (event: Event): void => {
+        afterEvent(event, null);
+        onApplied(event);
+      };
+      evolveAll(state, events, time, wall, { before: beforeEvent, after });
     },
     markEntry(entryIndex, bytes) {
       assert(entryIndex > index, "a proposed entry must follow all applied entries", {

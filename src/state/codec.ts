@@ -1,11 +1,18 @@
 // Encodes and decodes log entries: format version, timestamps, events. Decoding never throws. Corruption, unsupported
 // formats and unknown event kinds are returned as errors.
 
+import type { Resources } from "../allocator/index.ts";
 import { errorMessage } from "../kernel/errors.ts";
 import { asWallMillis, type Millis, type WallMillis } from "../kernel/ids.ts";
 import { pushAll } from "../kernel/lists.ts";
 import { err, ok, type Result } from "../kernel/result.ts";
-import { batchLaunches, expandLaunchBatch, isLaunchBatch } from "./codec/launches.ts";
+import {
+  batchLaunches,
+  expandLaunchBatch,
+  isCompact,
+  isLaunchBatch,
+  maxLaunchBytes,
+} from "./codec/launches.ts";
 import { maxPackedBytes } from "./codec/packed-size.ts";
 import { packValue, packValueAfter, unpackValue } from "./codec/packing.ts";
 import { fromStatusRows, isEncodedUpdate, type StatusRows, toStatusRows } from "./codec/status-rows.ts";
@@ -74,7 +81,15 @@ function encodeRows(head: readonly number[], { items, names, cells, bodies }: St
 /** Returns an upper bound on the bytes that the events add to an entry. */
 export function maxEventBytes(events: readonly Event[]): number {
   let bytes = 0;
+  let resources: Resources | null = null;
+  let resourcesBytes = 0;
   for (const event of events) {
+    if (isCompact(event)) {
+      if (event.resources !== resources) resourcesBytes = maxPackedBytes(event.resources);
+      resources = event.resources;
+      bytes += maxLaunchBytes(event) + resourcesBytes;
+      continue;
+    }
     if (!isEncodedUpdate(event)) {
       bytes += maxPackedBytes(event);
       continue;

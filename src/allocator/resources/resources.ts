@@ -82,6 +82,15 @@ export function add(a: Resources, b: Resources): Resources {
   return result;
 }
 
+/** Returns the sum of `count` copies, which is at least 1. */
+export function multiply(resources: Resources, count: number): Resources {
+  return resources.map((resource) =>
+    resource.value.kind === "scalar"
+      ? withValue(resource, { kind: "scalar", millis: resource.value.millis * count })
+      : resource,
+  );
+}
+
 /** Returns `a` minus `b`. `a` must contain `b`. */
 export function subtract(a: Resources, b: Resources): Resources {
   assert(contains(a, b), "resources to subtract are not contained", { from: a, take: b });

@@ -43,8 +43,7 @@ export function validateNoDuplicates(list: readonly WireResource[]): string | nu
     if (type === "RANGES" && overlaps(ranges?.range ?? [])) {
       return `Resource '${name}' is invalid: overlapping ranges`;
     }
-    const items = set?.item ?? [];
-    if (type === "SET" && new Set(items).size < items.length) {
+    if (type === "SET" && set?.item !== undefined && new Set(set.item).size < set.item.length) {
       return `Resource '${name}' is invalid: duplicated elements`;
     }
   }

@@ -137,13 +137,17 @@ function validateResources(info: TaskInfo, role: string | null): string | null {
   if (taskResources.length === 0) return "Task uses no resources";
   const all =
     info.executor?.resources === undefined ? taskResources : [...taskResources, ...info.executor.resources];
-  const roles = allocationRoles(all);
-  if (roles.size > 1) return "The resources of the task are allocated to more than one role";
-  const [allocationRole] = roles;
-  if (allocationRole !== undefined && role !== null && allocationRole !== role) {
-    return `The resources of the task are allocated to role '${allocationRole}', the offers to role '${role}'`;
-  }
+  const error = validateAllocationRole(all, role);
+  if (error !== null) return error;
   return mixesRevocable(all) ? "Task and executor mix revocable and other resources of one name" : null;
+}
+
+function validateAllocationRole(all: NonNullable<TaskInfo["resources"]>, role: string | null): string | null {
+  if (all.every(({ allocation_info }) => (allocation_info?.role ?? role) === role)) return null;
+  const [allocationRole, other] = allocationRoles(all);
+  if (other !== undefined) return "The resources of the task are allocated to more than one role";
+  if (role === null) return null;
+  return `The resources of the task are allocated to role '${allocationRole}', the offers to role '${role}'`;
 }
 
 function mixesRevocable(all: NonNullable<TaskInfo["resources"]>): boolean {

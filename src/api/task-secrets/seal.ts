@@ -49,8 +49,10 @@ const SECRET_FIELDS = ["command", "container", "health_check", "check"] as const
 function sealTask(task: TaskInfo, options: SealOptions): TaskInfo {
   let sealed = task;
   for (const name of SECRET_FIELDS) {
-    const field = mapSecrets(task[name], (secret) => sealSecret(secret, options));
-    if (field !== task[name]) sealed = { ...sealed, [name]: field };
+    const plain = task[name];
+    if (plain === undefined) continue;
+    const field = mapSecrets(plain, (secret) => sealSecret(secret, options));
+    if (field !== plain) sealed = { ...sealed, [name]: field };
   }
   if (task.executor === undefined) return sealed;
   const executor = sealExecutor(task.executor, task, options);

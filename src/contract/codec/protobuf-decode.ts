@@ -5,6 +5,7 @@ import { assertDefined } from "../../kernel/assert.ts";
 import type { EncodedMessage } from "../../kernel/encoded-message.ts";
 import { PROTOBUF_DEPTH_MAX } from "../limits.ts";
 import { missingFields } from "./missing-fields.ts";
+import { RepeatedParts } from "./repeated-parts.ts";
 import type { FieldDescriptor, MessageDescriptor, ScalarKind, UntypedMessage } from "./schema.ts";
 import { emptyMapValue, setField, setOwn } from "./set-field.ts";
 import { fail } from "./wire-error.ts";
@@ -12,6 +13,8 @@ import { fail } from "./wire-error.ts";
 const VARINT = 0;
 const EIGHT_BYTES = 1;
 const LENGTH_DELIMITED = 2;
+/** From this length on, protobufjs returns a rope, which V8 must copy before it can compare or hash the string. */
+const NATIVE_STRING_BYTES_MIN = 13;
 
 /** Collects the original bytes of the nested messages of one type, for callers that forward them unchanged. */
 export interface EncodedBytesCollector {
@@ -24,14 +27,28 @@ export interface EncodedBytesCollector {
 
 class Reader extends protobuf.Reader {
   readonly collector: EncodedBytesCollector | null;
+  /** The nested messages of the collected items, which share the equal ones. */
+  readonly parts: RepeatedParts | null;
+  /** The latest collected item, if `parts` is set. */
+  item: UntypedMessage | null = null;
   /** An occurrence of a message lacked a required field. Another occurrence may have it. */
   mayLackFields = false;
   private readonly source: Buffer;
 
-  constructor(bytes: Uint8Array, collector: EncodedBytesCollector | null) {
+  constructor(bytes: Uint8Array, collector: EncodedBytesCollector | null, sharesParts: boolean) {
     super(bytes);
+    this.parts = sharesParts ? new RepeatedParts(bytes) : null;
     this.collector = collector;
     this.source = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  }
+
+  override string(): string {
+    const from = this.pos;
+    const end = nestedEnd(this);
+    const start = this.pos;
+    const isLong = end - start >= NATIVE_STRING_BYTES_MIN;
+    this.pos = isLong ? end : from;
+    return isLong ? this.source.toString("utf8", start, end) : super.string();
   }
 
   encoded(from: number, end: number): EncodedMessage {
@@ -46,9 +63,20 @@ export function readProtobuf(
   collector: EncodedBytesCollector | null = null,
 ): UntypedMessage {
   const plain = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  try {
+    return readMessage(new Reader(plain, collector, collector !== null), type);
+  } catch (error) {
+    if (!(error instanceof SharedPartChanges)) throw error;
+    return readMessage(new Reader(plain, collector, false), type);
+  }
+}
+
+/** A second occurrence would be merged into a message that items may share. Encoders do not split messages. */
+class SharedPartChanges extends Error {}
+
+function readMessage(reader: Reader, type: MessageDescriptor): UntypedMessage {
   const message: UntypedMessage = {};
-  const reader = new Reader(plain, collector);
-  readFields(reader, plain.length, type, message, 0);
+  readFields(reader, reader.len, type, message, 0);
   if (reader.mayLackFields && missingFields(type, message).length > 0) fail("a required field is missing");
   return message;
 }
@@ -104,13 +132,39 @@ function readNested(
   const end = nestedEnd(reader);
   const existing =
     field.label === "repeated" ? undefined : (message[field.name] as UntypedMessage | undefined);
+  if (message === reader.item) {
+    if (existing !== undefined) throw new SharedPartChanges();
+    setField(message, field, readPart(reader, end, field, type, depth + 1));
+    return;
+  }
   const nested = existing ?? {};
   if (existing === undefined) setField(message, field, nested);
-  if (reader.collector !== null && reader.collector.messageType === type && field.label === "repeated") {
+  if (reader.collector?.messageType === type && field.label === "repeated") {
     reader.collector.bytesByMessage ??= new Map();
     reader.collector.bytesByMessage.set(nested, reader.encoded(reader.pos, end));
+    reader.parts?.startItem();
+    if (reader.parts !== null) reader.item = nested;
   }
   readFields(reader, end, type, nested, depth + 1);
+}
+
+function readPart(
+  reader: Reader,
+  end: number,
+  field: FieldDescriptor,
+  type: MessageDescriptor,
+  depth: number,
+): UntypedMessage {
+  const from = reader.pos;
+  const known = reader.parts?.take(field, from, end);
+  if (known !== undefined) {
+    reader.pos = end;
+    return known;
+  }
+  const message: UntypedMessage = {};
+  readFields(reader, end, type, message, depth);
+  reader.parts?.add({ field, from, end, message });
+  return message;
 }
 
 function nestedEnd(reader: Reader): number {

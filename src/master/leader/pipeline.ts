@@ -219,10 +219,9 @@ export class Pipeline {
     }
     const { replica } = this.options;
     const effects: Effect[] = [];
-    for (const event of decision.events) {
-      replica.applyUncommitted(event, now, wall);
+    replica.applyUncommitted(decision.events, now, wall, (event) => {
       for (const effect of effectsOf(event, replica.state())) effects.push(effect);
-    }
+    });
     for (const effect of decision.effects) effects.push(effect);
     return { events: decision.events, effects, outcome: { kind: "done", reply: decision.reply }, done };
   }

@@ -18,6 +18,8 @@ interface LaunchBatch {
 }
 
 const VALUES_PER_TASK = 3;
+/** The field names and headers of a batch with one task. */
+const BATCH_BYTES_MAX = 256;
 /** Deduplication compares only this many of the most recent resource lists. */
 const RESOURCES_COMPARED_MAX = 4;
 
@@ -68,7 +70,13 @@ export function expandLaunchBatch(item: object): readonly TaskLaunched[] | null 
 
 type CompactLaunch = TaskLaunched & { readonly wire: EncodedMessage; readonly executor: null };
 
-function isCompact(event: Event): event is CompactLaunch {
+/** An upper bound on what the launch adds to an entry, without its resources. */
+export function maxLaunchBytes({ frameworkId, agentId, role, taskId, wire }: CompactLaunch): number {
+  const characters = frameworkId.length + agentId.length + role.length + taskId.length + wire.length;
+  return BATCH_BYTES_MAX + 3 * characters;
+}
+
+export function isCompact(event: Event): event is CompactLaunch {
   if (event.kind !== "TaskLaunched") return false;
   return event.executor === null && typeof event.wire === "string" && event.priority === undefined;
 }

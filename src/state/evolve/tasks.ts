@@ -4,7 +4,7 @@ import type { WallMillis } from "../../kernel/ids.ts";
 import type { EventOf, TaskGroupLaunched, TaskLaunched, TaskStatusUpdated } from "../events.ts";
 import { COMPLETED_TASKS_MAX, STATUSES_MAX, UNREACHABLE_TASKS_MAX } from "../limits.ts";
 import { agentOf, frameworkOf, taskOf } from "../lookups.ts";
-import type { ClusterState, Framework, Task, TaskGroup, TaskStatus } from "../model.ts";
+import type { Agent, ClusterState, Framework, Task, TaskGroup, TaskStatus } from "../model.ts";
 import { deletePair, setPair } from "../pairs.ts";
 import { hasDemand, reduceDemand } from "../preemption/evolve.ts";
 import { isTerminal } from "../statuses.ts";
@@ -28,12 +28,23 @@ export function taskLaunched(
   const framework = frameworkOf(state, event.frameworkId);
   const agent = agentOf(state, event.agentId);
   startExecutor(state, framework, event);
+  allocateTo(state.allocator, framework.id, event.role, agent.id, event.resources);
+  addTask(framework, agent, event, wall, group);
+  if (group === undefined && hasDemand(state, framework.id)) reduceDemand(state, [event]);
+}
+
+/** The task's resources must be allocated already. */
+export function addTask(
+  framework: Framework,
+  agent: Agent,
+  event: TaskLaunched,
+  wall: WallMillis,
+  group?: TaskGroup,
+): void {
   const task = group === undefined ? newTask(event, wall) : withGroup(newTask(event, wall), group);
-  allocateTo(state.allocator, framework.id, task.role, agent.id, task.resources);
   framework.tasks.set(task.id, task);
   setPair(agent.tasks, framework.id, task.id, true);
   if (event.priority !== undefined) task.priority = event.priority;
-  if (group === undefined && hasDemand(state, framework.id)) reduceDemand(state, [event]);
 }
 
 export function taskStatusUpdated(state: ClusterState, event: TaskStatusUpdated): void {

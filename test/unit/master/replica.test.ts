@@ -114,7 +114,7 @@ test("returns the newest digest that no leader has recorded", () => {
 test("detects that it is ahead of the log by an entry or by unproposed events", () => {
   const replica = createReplica(clock, () => undefined);
   expect(replica.isAheadOf(asIndex(0))).toBe(false);
-  replica.applyUncommitted(clusterFounded, time, time);
+  replica.applyUncommitted([clusterFounded], time, time, () => undefined);
   expect(replica.isAheadOf(asIndex(0))).toBe(true);
   expect(() => replica.checkpoint()).toThrow(/between two entries/);
   replica.markEntry(asIndex(1), 10);

@@ -60,3 +60,35 @@ describe("a TaskInfo", () => {
     expect(taskInfoOf(stored, "dev")).toBe(stored);
   });
 });
+
+describe("the tasks of one call", () => {
+  const decodeTasks = (...tasks: readonly Uint8Array[]) => {
+    const bytes = Buffer.concat(tasks.flatMap((each) => [Uint8Array.of(0x0a, each.length), each]));
+    const collector: EncodedBytesCollector = { messageType: messageTypes.TaskInfo, bytesByMessage: null };
+    const decoded = decodeProtobuf(messageTypes.OfferOperationLaunch, bytes, collector);
+    return decoded.ok ? (decoded.value.task_infos ?? []) : [];
+  };
+  const encode = (info: TaskInfo) => encodeProtobuf(messageTypes.TaskInfo, info);
+
+  it("share only the parts that are equal", () => {
+    const tasks = [
+      task("a"),
+      task("b"),
+      task("c", { command: { value: "trué" } }),
+      task("d", { resources: [] }),
+    ];
+    const decoded = decodeTasks(...tasks.map(encode));
+    expect(decoded).toEqual([...tasks.slice(0, 3), { ...tasks[3], resources: undefined }]);
+    expect(decoded[1]?.command).toBe(decoded[0]?.command);
+  });
+
+  it("do not change when a second occurrence is merged into another task's part", () => {
+    const user = Buffer.from("3a032a0178", "hex");
+    const decoded = decodeTasks(
+      encode(task("a")),
+      Buffer.concat([encode(task("b")), user]),
+      encode(task("c")),
+    );
+    expect(decoded).toEqual([task("a"), task("b", { command: { value: "true", user: "x" } }), task("c")]);
+  });
+});
