@@ -2,7 +2,8 @@
 // It is hand-written to save CPU, because the benchmark shares its cores with the masters.
 import { connect, type Socket } from "node:net";
 
-const ACCEPTED = Buffer.from("HTTP/1.1 202 ", "latin1");
+const SUCCESS = "HTTP/1.1 20";
+const CONTENT_LENGTH = "Content-Length: ";
 const HEAD_END = "\r\n\r\n";
 
 export class CallSocket {
@@ -11,10 +12,10 @@ export class CallSocket {
   private readonly waiting: (() => void)[] = [];
   private readonly callsMax: number;
   /** The buffered part of an incomplete response. */
-  private rest: Buffer = Buffer.alloc(0);
+  private rest = "";
 
   /**
-   * @param onFailure called on a response other than 202, or if the connection closes before `close`
+   * @param onFailure called on an error response, or if the connection closes before `close`
    * @param callsMax maximum number of calls in flight
    */
   constructor(api: string, onFailure: (reason: string) => void, callsMax = 1) {
@@ -28,7 +29,7 @@ export class CallSocket {
     });
   }
 
-  /** Calls `done` on the 202. Calls of one event-loop tick are written together. */
+  /** Calls `done` on a successful response. Calls of one event-loop tick are written together. */
   send(request: Uint8Array, done: () => void): void {
     if (this.waiting.length === this.callsMax) throw new Error(`more than ${this.callsMax} calls in flight`);
     this.waiting.push(done);
@@ -45,17 +46,29 @@ export class CallSocket {
   }
 
   private onData(bytes: Buffer, onFailure: (reason: string) => void): void {
-    let rest = this.rest.length === 0 ? bytes : Buffer.concat([this.rest, bytes]);
-    for (let end = rest.indexOf(HEAD_END); end >= 0; end = rest.indexOf(HEAD_END)) {
-      if (!rest.subarray(0, ACCEPTED.length).equals(ACCEPTED)) {
-        onFailure(rest.toString("utf8"));
+    const text = this.rest + bytes.toString("latin1");
+    let at = 0;
+    for (let end = responseEnd(text, at); end >= 0; end = responseEnd(text, at)) {
+      if (!text.startsWith(SUCCESS, at)) {
+        onFailure(text.slice(at));
         return;
       }
-      rest = rest.subarray(end + HEAD_END.length);
+      at = end;
       this.waiting.shift()?.();
     }
-    this.rest = rest;
+    this.rest = text.slice(at);
   }
+}
+
+/** Returns -1 if the response at `start` is incomplete. */
+function responseEnd(text: string, start: number): number {
+  const headEnd = text.indexOf(HEAD_END, start);
+  if (headEnd < 0) return -1;
+  const header = text.indexOf(CONTENT_LENGTH, start);
+  const hasLength = header >= 0 && header < headEnd;
+  const length = hasLength ? Number.parseInt(text.slice(header + CONTENT_LENGTH.length, headEnd), 10) : 0;
+  const end = headEnd + HEAD_END.length + length;
+  return end <= text.length ? end : -1;
 }
 
 /** Builds a complete POST to the scheduler API with a protobuf body. @param streamId null for SUBSCRIBE */

@@ -8,6 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
+import { assertDefined } from "../../src/kernel/assert.ts";
 import { freePort } from "../pipeline/cluster.ts";
 import type { Cleanup } from "./cleanup.ts";
 import type { Address } from "./grpc-puts.ts";
@@ -21,12 +22,14 @@ const POLL_MS = 100;
 const TIMEOUT_MS = 20_000;
 
 export interface EtcdCluster {
-  readonly version: string;
   /** The leader's gRPC address. */
   readonly leader: Address;
   readonly pids: readonly number[];
-  /** Runs etcdctl against the leader and returns its output. */
-  ctl(args: readonly string[]): Promise<string>;
+  /**
+   * Kills the current leader, and restarts it after `measure`.
+   * @param measure called directly after the SIGKILL, with the other members' addresses
+   */
+  withLeaderKilled<Result>(measure: (others: readonly Address[]) => Promise<Result>): Promise<Result>;
   /** Stops the members and deletes their data. */
   remove(): Promise<void>;
 }
@@ -53,10 +56,17 @@ export async function startEtcd(cleanup: Cleanup): Promise<EtcdCluster> {
   });
   const leader = await findLeader(members);
   return {
-    version: await versionOf(),
     leader,
     pids: children.map(({ pid }) => pid ?? 0),
-    ctl: (args) => etcdctl([leader], args),
+    async withLeaderKilled(measure) {
+      const current = await findLeader(members);
+      const index = members.findIndex(({ client }) => client === current);
+      const [member, child] = [assertDefined(members[index], "no leader"), children[index]];
+      const others = members.flatMap(({ client }) => (client === current ? [] : [client]));
+      const [, result] = await Promise.all([child && kill(child), measure(others)]);
+      children[index] = start(member, members, directory);
+      return result;
+    },
     remove,
   };
 }
@@ -118,7 +128,8 @@ async function etcdctl(endpoints: readonly Address[], args: readonly string[]): 
   return stdout;
 }
 
-async function versionOf(): Promise<string> {
+/** The name with the installed minor version, such as "etcd 3.4". */
+export async function etcdName(): Promise<string> {
   const { stdout } = await promisify(execFile)("etcd", ["--version"]);
-  return /etcd Version: (\S+)/.exec(stdout)?.[1] ?? "unknown";
+  return `etcd ${/etcd Version: (\d+\.\d+)/.exec(stdout)?.[1] ?? ""}`.trim();
 }

@@ -1,13 +1,14 @@
-// Measures write unavailability after a leader crash: the time from SIGKILL until another master responds 200 to a
-// SUBSCRIBE, which requires a commit. Uses default settings. The killed master restarts and catches up before the next
-// kill.
+// Measures write unavailability after a leader crash: the time from SIGKILL until another member acknowledges a write,
+// which is a SUBSCRIBE for Tepui and a put for etcd. Both use default settings. The killed member restarts before the
+// next kill.
 import { setTimeout as sleep } from "node:timers/promises";
 import { encodeProtobuf } from "../../src/contract/codec/codec.ts";
 import { messageTypes } from "../../src/contract/message-types.ts";
 import type { LocalProcess } from "../../src/host/daemons/local-cluster.ts";
 import { startBenchCluster } from "../pipeline/cluster.ts";
-import { quantile } from "../pipeline/results.ts";
 import type { Cleanup } from "./cleanup.ts";
+import { startEtcd } from "./etcd-cluster.ts";
+import { type Address, PutConnection, putRequest } from "./grpc-puts.ts";
 
 /** Retry interval per member, which bounds the measurement error. */
 const RETRY_MS = 3;
@@ -18,14 +19,6 @@ const DELAY_MS_MIN = 200;
 const DELAY_MS_SPREAD = 100;
 const PROTOBUF = "application/x-protobuf";
 
-export interface FailoverResult {
-  readonly kills: number;
-  /** Milliseconds. */
-  readonly median: number;
-  readonly p99: number;
-  readonly shortest: number;
-}
-
 interface Status {
   readonly role: string;
   readonly ready: boolean;
@@ -33,7 +26,8 @@ interface Status {
   readonly appliedIndex: number;
 }
 
-export async function measureFailover(kills: number, cleanup: Cleanup): Promise<FailoverResult> {
+/** Returns the milliseconds of each failover. */
+export async function tepuiFailovers(kills: number, cleanup: Cleanup): Promise<readonly number[]> {
   const cluster = await startBenchCluster(false);
   const remove = cleanup.add(cluster.remove);
   const masters = [cluster.leader, ...cluster.followers];
@@ -44,13 +38,38 @@ export async function measureFailover(kills: number, cleanup: Cleanup): Promise<
     times.push(await killLeader(masters));
   }
   await remove();
-  const ascending = times.toSorted((a, b) => a - b);
-  return {
-    kills,
-    median: quantile(ascending, 0.5),
-    p99: quantile(ascending, 0.99),
-    shortest: quantile(ascending, 0),
-  };
+  return times;
+}
+
+/** Returns the milliseconds of each failover. */
+export async function etcdFailovers(kills: number, cleanup: Cleanup): Promise<readonly number[]> {
+  const etcd = await startEtcd(cleanup);
+  const times: number[] = [];
+  for (let i = 0; i < kills; i++) {
+    await sleep(DELAY_MS_MIN + Math.random() * DELAY_MS_SPREAD);
+    times.push(await etcd.withLeaderKilled(timeUntilPut));
+  }
+  await etcd.remove();
+  return times;
+}
+
+/** A put that was forwarded to the dead leader gets no response for seconds, so new puts do not wait for earlier ones. */
+async function timeUntilPut(members: readonly Address[]): Promise<number> {
+  const startedAt = performance.now();
+  const request = putRequest("failover", Buffer.from("v"));
+  const connections = new Map<Address, PutConnection>();
+  const times: number[] = [];
+  while (times.length === 0 && performance.now() - startedAt < TIMEOUT_MS) {
+    for (const member of members) {
+      const connection = connections.get(member) ?? new PutConnection(member, () => connections.delete(member));
+      connections.set(member, connection);
+      connection.send(request, () => times.push(performance.now() - startedAt));
+    }
+    await sleep(RETRY_MS);
+  }
+  for (const connection of connections.values()) connection.close();
+  if (times[0] === undefined) throw new Error(`etcd accepted no write within ${TIMEOUT_MS} ms`);
+  return times[0];
 }
 
 /** Returns the failover time in milliseconds. */

@@ -1,21 +1,17 @@
 // Measures throughput, latency and CPU usage at one concurrency level.
-import { readFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
+import { cpuMicros } from "../pipeline/cluster.ts";
 import { quantile } from "../pipeline/results.ts";
 import type { Running, Tally } from "../pipeline/rounds.ts";
-
-/** The time unit of /proc/<pid>/stat; the same on every Linux that Node supports. */
-const CLOCK_TICKS_PER_SECOND = 100;
-const UTIME_AFTER_NAME = 11;
 
 export interface Level {
   readonly writesPerSecond: number;
   /** Write latency in milliseconds. */
   readonly p50: number;
   readonly p99: number;
-  /** Cores used by all members together, and by this process. */
-  readonly memberCores: number;
-  readonly clientCores: number;
+  /** CPU microseconds per write of all members together, and of this process. */
+  readonly memberMicros: number;
+  readonly clientMicros: number;
 }
 
 export interface LevelOptions {
@@ -31,34 +27,28 @@ export async function measureLevel(
   let latencies: number[] = [];
   const running = start({ count: (startedAt) => void latencies.push(performance.now() - startedAt) });
   await sleep(warmUpSeconds * 1000);
-  const before = await sample(pids);
   latencies = [];
+  const before = await sample(pids);
   await sleep(seconds * 1000);
-  const ascending = Float64Array.from(latencies).sort();
+  const writes = latencies.length;
   const after = await sample(pids);
-  const passed = after.at - before.at;
   await running.stop();
+  const ascending = Float64Array.from(latencies.slice(0, writes)).sort();
   return {
-    writesPerSecond: ascending.length / passed,
+    writesPerSecond: writes / (after.at - before.at),
     p50: quantile(ascending, 0.5),
     p99: quantile(ascending, 0.99),
-    memberCores: (after.members - before.members) / passed,
-    clientCores: (after.client - before.client) / passed,
+    memberMicros: (after.members - before.members) / writes,
+    clientMicros: (after.client - before.client) / writes,
   };
 }
 
-/** CPU seconds used so far, and seconds on the monotonic clock. */
+/** CPU microseconds used so far, and seconds on the monotonic clock. */
 async function sample(pids: readonly number[]) {
   const at = performance.now() / 1000;
-  const members = await Promise.all(pids.map(cpuSeconds));
+  const members = await Promise.all(pids.map((pid) => cpuMicros({ pid: () => pid })));
   const { user, system } = process.cpuUsage();
-  return { at, members: members.reduce((sum, each) => sum + each, 0), client: (user + system) / 1e6 };
-}
-
-async function cpuSeconds(pid: number): Promise<number> {
-  const stat = await readFile(`/proc/${pid}/stat`, "latin1");
-  const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
-  return (Number(fields[UTIME_AFTER_NAME]) + Number(fields[UTIME_AFTER_NAME + 1])) / CLOCK_TICKS_PER_SECOND;
+  return { at, members: members.reduce((sum, each) => sum + each, 0), client: user + system };
 }
 
 /** For an even count, returns the upper of the two middle values. */

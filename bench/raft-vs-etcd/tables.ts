@@ -1,0 +1,82 @@
+// The manual's tables of writes and failover, with their ratios to etcd.
+import { median } from "../suite/statistics.ts";
+import { cost, rate, reference, type Table } from "../suite/table.ts";
+import type { Level } from "./level.ts";
+import { type Measurement, WRITE_PATHS, WRITERS, WRITERS_MAX, type WritePath } from "./writes.ts";
+
+const RATIO = "× etcd";
+const LABELS: Readonly<Record<WritePath, string>> = {
+  etcd: "etcd",
+  agents: "Tepui, agents",
+  http: "Tepui, HTTP",
+  unpipelined: "Tepui, HTTP without pipelining",
+};
+
+/** Each figure is the median of the rounds. */
+export function writesTable(measurements: readonly Measurement[], peer: string): Table {
+  const select = (path: WritePath, writers: number) =>
+    measurements.filter((each) => each.path === path && each.writers === writers);
+  const figure = (path: WritePath, writers: number, name: keyof Level): number =>
+    median(select(path, writers).map(({ level }) => level[name]));
+  const ratio = (path: WritePath, writers: number, name: keyof Level): number =>
+    figure(path, writers, name) / figure("etcd", writers, name);
+  const row = (path: WritePath, writers: number) => {
+    const [high, low] = path === "etcd" ? [reference, reference] : [rate, cost];
+    return [
+      writers.toLocaleString("en"),
+      LABELS[path],
+      high(figure(path, writers, "writesPerSecond")),
+      low(figure(path, writers, "p50"), "ms"),
+      low(figure(path, writers, "p99"), "ms"),
+      low(figure(path, writers, "memberMicros"), "µs"),
+      reference(figure(path, writers, "clientMicros"), "µs"),
+    ];
+  };
+  const throughput = (path: WritePath) => rate(ratio(path, WRITERS_MAX, "writesPerSecond"), RATIO);
+  const latency = (path: WritePath) => cost(ratio(path, 1, "p50"), RATIO);
+  return {
+    id: "writes",
+    columns: ["Writers", "System", "Writes/s", "p50", "p99", "Members' CPU per write", "Client's"],
+    rows: WRITERS.flatMap((writers) =>
+      WRITE_PATHS.filter((path) => select(path, writers).length > 0).map((path) => row(path, writers)),
+    ),
+    targets: [
+      { name: "Writes per second from agents, 1,000 writers", figure: throughput("agents"), bound: 5 },
+      { name: "Writes per second over HTTP, 1,000 writers", figure: throughput("http"), bound: 3 },
+      { name: "Median write latency from agents, one writer", figure: latency("agents"), bound: 1 },
+      { name: "Median write latency over HTTP, one writer", figure: latency("http"), bound: 1 },
+    ],
+    headlines: [
+      {
+        name: "Replicated 1 KB writes over HTTP, 1,000 writers",
+        figure: rate(figure("http", WRITERS_MAX, "writesPerSecond"), "per second"),
+        peer: { name: peer, value: figure("etcd", WRITERS_MAX, "writesPerSecond") },
+      },
+    ],
+  };
+}
+
+/** @param times milliseconds per kill */
+export function failoverTable(
+  times: { readonly etcd: readonly number[]; readonly tepui: readonly number[] },
+  peer: string,
+): Table {
+  const row = (system: string, samples: readonly number[], figure: typeof cost) => [
+    system,
+    reference(samples.length),
+    figure(median(samples), "ms"),
+    reference(Math.max(...samples), "ms"),
+  ];
+  return {
+    id: "failover",
+    columns: ["System", "Kills", "Median", "Longest"],
+    rows: [row("etcd", times.etcd, reference), row("Tepui", times.tepui, cost)],
+    headlines: [
+      {
+        name: "Leader killed, until the next commit",
+        figure: cost(median(times.tepui), "ms"),
+        peer: { name: peer, value: median(times.etcd) },
+      },
+    ],
+  };
+}
