@@ -10,6 +10,7 @@ import {
   TCP_KEEPALIVE_DELAY_MS,
 } from "../contract/limits.ts";
 import { hasCode } from "../kernel/errors.ts";
+import { coalesceWrites } from "./coalesce-writes.ts";
 import { IncomingMessage, Server, ServerResponse, STATUS_CODES } from "./node-http.ts";
 
 const HTTPS_ONLY =
@@ -73,7 +74,11 @@ export function createHttpServer(
       keepAlive: true,
       keepAliveInitialDelay: TCP_KEEPALIVE_DELAY_MS,
     },
-    handle,
+    (request, response) => {
+      // The response to a pipelined request has no socket yet.
+      if (response.socket === null) coalesceWrites(request.socket);
+      handle(request, response);
+    },
   );
   server.maxConnections = connections.max + REJECTED_CONNECTIONS_MAX;
   server.isLongLived = isLongLived;
