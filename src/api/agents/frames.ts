@@ -38,39 +38,41 @@ export function createFrameReader(
   bytesMax: number | (() => number),
   onFrame: (frame: Uint8Array) => void,
 ): (bytes: Uint8Array) => boolean {
+  /** The start of an incomplete length prefix or frame. */
   let pending: Buffer[] = [];
-  let size = 0;
+  let pendingBytes = 0;
   let bytesNeeded = LENGTH_BYTES;
   let isReadingLength = true;
 
-  function take(count: number): Buffer {
-    const first = pending[0];
-    if (first !== undefined && first.length >= count) {
-      if (first.length === count) pending.shift();
-      else pending[0] = first.subarray(count);
-      size -= count;
-      return first.subarray(0, count);
+  function consume(bytes: Buffer, start: number, end: number): boolean {
+    isReadingLength = !isReadingLength;
+    if (isReadingLength) {
+      bytesNeeded = LENGTH_BYTES;
+      onFrame(bytes.subarray(start, end));
+      return true;
     }
-    const joined = Buffer.concat(pending, size);
-    pending = size === count ? [] : [joined.subarray(count)];
-    size -= count;
-    return joined.subarray(0, count);
+    bytesNeeded = bytes.readUInt32BE(start);
+    return bytesNeeded <= (typeof bytesMax === "number" ? bytesMax : bytesMax());
   }
 
-  return (bytes) => {
-    pending.push(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength));
-    size += bytes.length;
-    while (size >= bytesNeeded) {
-      const part = take(bytesNeeded);
-      if (isReadingLength) {
-        bytesNeeded = part.readUInt32BE();
-        if (bytesNeeded > (typeof bytesMax === "number" ? bytesMax : bytesMax())) return false;
-      } else {
-        bytesNeeded = LENGTH_BYTES;
-        onFrame(part);
-      }
-      isReadingLength = !isReadingLength;
+  function consumePending(last: Buffer): boolean {
+    const joined = Buffer.concat([...pending, last]);
+    pending = [];
+    pendingBytes = 0;
+    return consume(joined, 0, joined.length);
+  }
+
+  return (input) => {
+    const bytes = Buffer.isBuffer(input) ? input : Buffer.from(input.buffer, input.byteOffset, input.length);
+    let at = 0;
+    while (pendingBytes + bytes.length - at >= bytesNeeded) {
+      const start = at;
+      at += bytesNeeded - pendingBytes;
+      const isValid = pendingBytes === 0 ? consume(bytes, start, at) : consumePending(bytes.subarray(start, at));
+      if (!isValid) return false;
     }
+    if (at < bytes.length) pending.push(bytes.subarray(at));
+    pendingBytes += bytes.length - at;
     return true;
   };
 }

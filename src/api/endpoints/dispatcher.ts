@@ -43,7 +43,7 @@ export class EndpointDispatcher {
   /** Returns null if the handler wrote the response itself or the client has disconnected. */
   async handle(exchange: PathExchange, { route, rest }: RouteMatch<PathRoute>): Promise<Reply | null> {
     const { method = "GET", url = "/" } = exchange.request;
-    const query = new URLSearchParams(url.split("?").slice(1).join("?"));
+    const query = new URLSearchParams(url.includes("?") ? url.slice(url.indexOf("?") + 1) : undefined);
     const jsonp = query.get("jsonp");
     if (jsonp !== null && !this.#allowsJsonp) return forbidden(JSONP_DISABLED);
     const name = findEndpoint(route, method);

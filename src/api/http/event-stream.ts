@@ -4,6 +4,7 @@ import type { ServerResponse } from "node:http";
 import { type Chunks, totalLength } from "../../contract/codec/composer.ts";
 import { SEND_WINDOW_BYTES, STREAM_CLOSE_TIMEOUT_MS } from "../limits.ts";
 import type { Backlog } from "./backlog.ts";
+import { writeDigits } from "./digits.ts";
 import { writeHead } from "./reply.ts";
 import { SendQueue } from "./send-queue.ts";
 
@@ -177,11 +178,16 @@ export function encodeChunks(records: readonly (Uint8Array | RecordSource)[]): U
   const chunks = Buffer.allocUnsafe(size);
   let at = 0;
   for (const record of records) {
-    at += chunks.write(`${record.byteLength.toString(16)}\r\n`, at, "latin1");
-    at = writeRecord(record, chunks, at);
-    at += chunks.write("\r\n", at, "latin1");
+    at = writeLineEnd(chunks, writeDigits(chunks, at, record.byteLength, 16));
+    at = writeLineEnd(chunks, writeRecord(record, chunks, at));
   }
   return chunks.subarray(0, at);
+}
+
+function writeLineEnd(buffer: Buffer, start: number): number {
+  buffer[start] = 0x0d;
+  buffer[start + 1] = 0x0a;
+  return start + 2;
 }
 
 function writeRecord(record: Uint8Array | RecordSource, buffer: Buffer, start: number): number {

@@ -1,6 +1,7 @@
 // Builds the protobuf record of an UPDATE event directly from the status' bytes. It is the most frequent event, and
 // decoding and encoding it again would cost ten times as much.
 import type { TaskStatus } from "../../state/model.ts";
+import { countDigits, writeDigits } from "../http/digits.ts";
 import type { RecordSource } from "../http/event-stream.ts";
 
 /** Event { type = 1: UPDATE (4); update = 5: { status = 1 } }, and TaskStatus.data = 3. */
@@ -8,6 +9,7 @@ const TYPE_UPDATE = [0x08, 0x04] as const;
 const UPDATE_TAG = 0x2a;
 const STATUS_TAG = 0x0a;
 const DATA_TAG = 0x1a;
+const LINE_FEED = 0x0a;
 
 /** Returns the length-prefixed record, or null if the status is not in encoded form. */
 export function updateRecord({ wire, data }: TaskStatus): RecordSource | null {
@@ -17,7 +19,7 @@ export function updateRecord({ wire, data }: TaskStatus): RecordSource | null {
 
 class UpdateRecord implements RecordSource {
   readonly byteLength: number;
-  readonly #head: string;
+  readonly #eventSize: number;
   readonly #updateSize: number;
   readonly #statusSize: number;
   readonly #status: Uint8Array;
@@ -28,13 +30,13 @@ class UpdateRecord implements RecordSource {
     this.#data = data;
     this.#statusSize = status.length + (data === undefined ? 0 : fieldSize(data.length));
     this.#updateSize = fieldSize(this.#statusSize);
-    const eventSize = TYPE_UPDATE.length + fieldSize(this.#updateSize);
-    this.#head = `${eventSize}\n`;
-    this.byteLength = this.#head.length + eventSize;
+    this.#eventSize = TYPE_UPDATE.length + fieldSize(this.#updateSize);
+    this.byteLength = countDigits(this.#eventSize, 10) + 1 + this.#eventSize;
   }
 
   write(buffer: Buffer, start: number): number {
-    let at = start + buffer.write(this.#head, start, "latin1");
+    let at = writeDigits(buffer, start, this.#eventSize, 10);
+    buffer[at++] = LINE_FEED;
     buffer[at++] = TYPE_UPDATE[0];
     buffer[at++] = TYPE_UPDATE[1];
     at = writeFieldHeader(buffer, at, UPDATE_TAG, this.#updateSize);

@@ -46,7 +46,7 @@ export async function changeStore(context: ApiContext, request: PathRequest): Pr
     ...sealed,
   });
   if (outcome.kind === "done" && outcome.reply?.kind === "store-changed")
-    return json({ revision: outcome.reply.revision });
+    return revisionReply(outcome.reply.revision);
   if (outcome.kind === "rejected") {
     const { code, message, keys } = outcome.rejection;
     if (code === "store-conflict")
@@ -187,6 +187,12 @@ function createReader(
 ): StoreReader {
   const isOwner = owner === (principal?.name ?? "");
   return { storeName: name, prefix: query.get("prefix") ?? "", secrets: isOwner ? secrets : null };
+}
+
+/** The body is a string, which Node writes in one piece with the headers. */
+function revisionReply(revision: number): Reply {
+  const body = `{"revision":${revision}}`;
+  return { status: 200, headers: ["Content-Length", `${body.length}`, "Content-Type", "application/json"], body };
 }
 
 function errorJson(status: number, value: object): Reply {

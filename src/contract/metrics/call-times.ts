@@ -26,7 +26,7 @@ export class CallTimes {
     const { durations } = this.#histogramFor(api, name);
     const startMs = performance.now();
     this.#inFlight += 1;
-    response.once("close", () => {
+    response.on("close", () => {
       this.#inFlight -= 1;
       durations.add(performance.now() - startMs);
     });

@@ -2,6 +2,7 @@
 // state can run ahead of the log without a round trip.
 import { asIndex, type LogIndex, type MemberId } from "../../kernel/ids.ts";
 import type { Entry, Membership, MembershipChange, RoleStatus } from "../../raft/index.ts";
+import { ENTRIES_IN_TRANSIT_BYTES_MAX } from "../limits.ts";
 import type { MemberMetrics } from "../metrics/types.ts";
 import type { FatalCause } from "../options.ts";
 import { type Channel, copyForTransfer } from "./channel.ts";
@@ -16,6 +17,9 @@ import {
   transitBytes,
 } from "./messages.ts";
 import { ThreadRpc } from "./thread-rpc.ts";
+
+/** Applied entries are reported in steps of this size, because each report wakes the Raft thread. */
+const APPLIED_REPORT_BYTES = ENTRIES_IN_TRANSIT_BYTES_MAX / 16;
 
 /** Callbacks from the Raft thread, in the order of the events. */
 export interface Decider {
@@ -38,6 +42,7 @@ export class RemoteMember {
   #committed: LogIndex;
   #isOpen = false;
   #closeSequence = 0;
+  #unreportedBytes = 0;
 
   constructor(channel: Channel<ToMember, ToDecider>, status: MemberStatus, decider: Decider) {
     this.#channel = channel;
@@ -187,7 +192,10 @@ export class RemoteMember {
   #onEntries(entries: readonly Entry[]): void {
     this.#committed = entries.at(-1)?.index ?? this.#committed;
     this.#decider.applyCommitted(entries);
-    this.#channel.post({ kind: "applied", bytes: transitBytes(entries) });
+    this.#unreportedBytes += transitBytes(entries);
+    if (this.#unreportedBytes < APPLIED_REPORT_BYTES) return;
+    this.#channel.post({ kind: "applied", bytes: this.#unreportedBytes });
+    this.#unreportedBytes = 0;
   }
 
   #onRole({ role, open, status }: Extract<ToDecider, { kind: "role" }>): void {

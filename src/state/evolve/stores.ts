@@ -72,12 +72,25 @@ function addRecentChange(stores: Stores, id: string, change: RecentChange): void
   const { recent } = stores;
   recent.set(id, change);
   stores.recentCharacters += changeSize(change);
-  for (const [oldestId, oldest] of recent) {
-    const isWithinBounds =
-      recent.size <= RECENT_CHANGES_MAX && stores.recentCharacters <= RECENT_CHANGES_CHARACTERS_MAX;
-    if (isWithinBounds) break;
+  while (recent.size > RECENT_CHANGES_MAX || stores.recentCharacters > RECENT_CHANGES_CHARACTERS_MAX) {
+    const oldest = shiftOldest(recent);
+    if (oldest === undefined) break;
     stores.recentCharacters -= changeSize(oldest);
-    recent.delete(oldestId);
     stores.forgotten = Math.max(stores.forgotten, oldest.revision);
   }
+}
+
+/**
+ * A new iterator would first skip the slots of all keys that were deleted since V8 last rehashed the Map, often more than
+ * 10,000. So each Map keeps one iterator, which has passed only deleted keys.
+ */
+const cursors = new WeakMap<Stores["recent"], Iterator<[string, RecentChange], undefined>>();
+
+function shiftOldest(recent: Stores["recent"]): RecentChange | undefined {
+  if (recent.size === 0) return undefined;
+  const cursor = cursors.get(recent) ?? recent.entries();
+  cursors.set(recent, cursor);
+  const { value } = cursor.next();
+  if (value !== undefined) recent.delete(value[0]);
+  return value?.[1];
 }
