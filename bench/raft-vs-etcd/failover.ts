@@ -61,7 +61,8 @@ async function timeUntilPut(members: readonly Address[]): Promise<number> {
   const times: number[] = [];
   while (times.length === 0 && performance.now() - startedAt < TIMEOUT_MS) {
     for (const member of members) {
-      const connection = connections.get(member) ?? new PutConnection(member, () => connections.delete(member));
+      const connection =
+        connections.get(member) ?? new PutConnection(member, () => connections.delete(member));
       connections.set(member, connection);
       connection.send(request, () => times.push(performance.now() - startedAt));
     }

@@ -50,11 +50,3 @@ async function sample(pids: readonly number[]) {
   const { user, system } = process.cpuUsage();
   return { at, members: members.reduce((sum, each) => sum + each, 0), client: user + system };
 }
-
-/** For an even count, returns the upper of the two middle values. */
-export function median(values: readonly number[]): number {
-  return quantile(
-    values.toSorted((a, b) => a - b),
-    0.5,
-  );
-}

@@ -18,7 +18,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
     name: "etcd",
     about: "writes and failover, against etcd",
     seconds: 120,
-    tables: [],
+    tables: ["writes", "failover"],
     runsOtherSources: true,
   },
   {

@@ -68,7 +68,8 @@ export function createFrameReader(
     while (pendingBytes + bytes.length - at >= bytesNeeded) {
       const start = at;
       at += bytesNeeded - pendingBytes;
-      const isValid = pendingBytes === 0 ? consume(bytes, start, at) : consumePending(bytes.subarray(start, at));
+      const isValid =
+        pendingBytes === 0 ? consume(bytes, start, at) : consumePending(bytes.subarray(start, at));
       if (!isValid) return false;
     }
     if (at < bytes.length) pending.push(bytes.subarray(at));

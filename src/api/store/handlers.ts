@@ -192,7 +192,11 @@ function createReader(
 /** The body is a string, which Node writes in one piece with the headers. */
 function revisionReply(revision: number): Reply {
   const body = `{"revision":${revision}}`;
-  return { status: 200, headers: ["Content-Length", `${body.length}`, "Content-Type", "application/json"], body };
+  return {
+    status: 200,
+    headers: ["Content-Length", `${body.length}`, "Content-Type", "application/json"],
+    body,
+  };
 }
 
 function errorJson(status: number, value: object): Reply {
