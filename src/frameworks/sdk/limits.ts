@@ -64,10 +64,8 @@ export const VOLUME_DECLINE_SECONDS = 5;
 
 /** How long work waits for an offer before it is stated as demand, and the least time between statements. Milliseconds. */
 export const DEMAND_DELAY_MS = 200;
-/** The delay is at least this multiple of the time that the last statement took to compute. */
-export const DEMAND_DELAY_FACTOR = 40;
-/** The longest such delay. Milliseconds. */
-export const DEMAND_DELAY_MS_MAX = 5_000;
+/** After a long statement, the next one waits this long for each of its demands. Milliseconds. */
+export const DELAY_PER_DEMAND_MS = 2;
 /** Interval at which an unchanged statement of demand is repeated. Milliseconds. */
 export const DEMAND_REPEAT_MS = 30_000;
 /** Kinds of waiting tasks in one statement. Those with the lowest priority are left out. */

@@ -3,13 +3,7 @@
 import type { VolumeListing } from "../../../contract/named-volumes.ts";
 import type { SchedulerCallRequest } from "../../../contract/types.ts";
 import { FrameworkError } from "../errors.ts";
-import {
-  DEMAND_DELAY_FACTOR,
-  DEMAND_DELAY_MS,
-  DEMAND_DELAY_MS_MAX,
-  DEMAND_REPEAT_MS,
-  VOLUMES_TIMEOUT_MS,
-} from "../limits.ts";
+import { DELAY_PER_DEMAND_MS, DEMAND_DELAY_MS, DEMAND_REPEAT_MS, VOLUMES_TIMEOUT_MS } from "../limits.ts";
 import type { PlatformClock, PlatformTimer } from "../platform.ts";
 import { warn } from "../warnings.ts";
 import type { Demand, DisruptionBudgets } from "./demand.ts";
@@ -101,14 +95,13 @@ export class DemandReporter {
 
   async #sendIfChanged(): Promise<void> {
     if (!this.#isSubscribed) return;
-    const { clock } = this.#options;
-    const startedAt = clock.monotonicMs();
     const demands = this.#demand?.() ?? [];
     this.#readVolumes(demands);
     const budgets = this.#budgets?.() ?? { budgets: [] };
     const request = toRequestCall(demands, budgets, this.#options.roles(), this.#volumes);
     const json = JSON.stringify(request);
-    this.#delayMs = delayAfter(clock.monotonicMs() - startedAt);
+    // Long statements are expensive, for the master too, and must not slow down the launches.
+    this.#delayMs = Math.max(DEMAND_DELAY_MS, DELAY_PER_DEMAND_MS * (request.requests?.length ?? 0));
     if (json === this.#stated) return;
     this.#stated = json;
     this.#hasStatedDemand = (request.requests ?? []).length > 0;
@@ -159,9 +152,4 @@ export class DemandReporter {
       this.#options.volumes().then(onRead, () => undefined);
     }
   }
-}
-
-/** Statements about a long queue are expensive, for the master too, and must not slow down the launches. */
-function delayAfter(computingMs: number): number {
-  return Math.min(Math.max(DEMAND_DELAY_MS, DEMAND_DELAY_FACTOR * computingMs), DEMAND_DELAY_MS_MAX);
 }

@@ -4,9 +4,8 @@ import type { VolumeInfo } from "../../../../src/contract/named-volumes.ts";
 import type { SchedulerCallRequest } from "../../../../src/contract/types.ts";
 import { type Demand, Framework, FrameworkError } from "../../../../src/frameworks/sdk/index.ts";
 import {
-  DEMAND_DELAY_FACTOR,
+  DELAY_PER_DEMAND_MS,
   DEMAND_DELAY_MS,
-  DEMAND_DELAY_MS_MAX,
   DEMAND_REPEAT_MS,
   DEMANDS_MAX,
 } from "../../../../src/frameworks/sdk/limits.ts";
@@ -49,19 +48,12 @@ test("sends nothing until demand is set, and then omits work that launches withi
   expect(sent).toMatchObject([{ requests: [] }]);
 });
 
-test.each([
-  [10, 10 * DEMAND_DELAY_FACTOR],
-  [DEMAND_DELAY_MS_MAX, DEMAND_DELAY_MS_MAX],
-])("a statement that took %i ms to compute delays the next by %i ms", async (computingMs, delayMs) => {
+test("a long statement delays the next one", async () => {
   const { clock, sent, reporter } = subscribedReporter();
-  let count = 0;
-  reporter.setDemand(() => {
-    clock.pause(computingMs);
-    return [{ resources, count: ++count }];
-  });
+  reporter.setDemand(() => Array.from({ length: DEMANDS_MAX }, () => ({ resources })));
   await clock.advance(DEMAND_DELAY_MS);
-  reporter.refresh();
-  await clock.advance(delayMs - 1);
+  reporter.setDemand(() => []);
+  await clock.advance(DEMANDS_MAX * DELAY_PER_DEMAND_MS - 1);
   expect(sent).toHaveLength(1);
   await clock.advance(1);
   expect(sent).toHaveLength(2);
