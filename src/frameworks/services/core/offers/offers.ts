@@ -2,13 +2,12 @@
 // persisted before the offer is accepted, so the next leader knows every launched task.
 import type { VolumeListing } from "../../../../contract/named-volumes.ts";
 import type { Offer, OfferOperation } from "../../../../contract/types.ts";
-import { partition, pushAll } from "../../../../kernel/lists.ts";
+import { groupBy, partition, pushAll } from "../../../../kernel/lists.ts";
 import type { Placement, RemainingOffer } from "../../interfaces.ts";
 import type { Instance, RunSpec } from "../../model.ts";
 import { fieldsWith } from "../../placement/constraints.ts";
 import { release } from "../../placement/resources/release.ts";
 import {
-  addTo,
   type Core,
   captureOutput,
   endPart,
@@ -31,7 +30,7 @@ import {
 import { configVersionOf, hasConstraints, isResident, roleOf } from "../run-spec.ts";
 import { inLaunchOrder } from "./launch-order.ts";
 import { isDelayed } from "./revive.ts";
-import { mayFit, needsOf, type Room, roomOf } from "./room.ts";
+import { leastNeedsOf, mayFit, needsOf, type Room, roomOf } from "./room.ts";
 import { VolumeOffers } from "./volume-offers.ts";
 
 /** An offer and the operations planned on it so far. */
@@ -80,8 +79,16 @@ export function handleOffers(core: Core, offers: readonly Offer[], listing?: Vol
   const batch = { plans, staying, leaving: plans.filter(isFromLeavingAgent), volumes };
   const isComplete = placeAll(core, batch);
   for (const offer of plans) releaseOrphans(core, offer);
-  // Without a filter, the master offers the unused resources again at once.
-  acceptOrDecline(core, plans, isComplete ? volumes.refuseSecondsMax : 0);
+  acceptOrDecline(core, plans, volumes.refuseSecondsMax, isComplete ? new Set() : stillWanted(core, plans));
+}
+
+/** The offers whose unused resources the next batch needs. */
+function stillWanted(core: Core, plans: readonly OfferPlan[]): ReadonlySet<OfferPlan> {
+  const specIds = [...core.launchQueue.keys(), ...core.everyAgentSpecs.keys()];
+  const needs = leastNeedsOf(specIds.flatMap((id) => [...(core.state.versions.get(id)?.values() ?? [])]));
+  // Only an ACCEPT without a filter makes the master allocate at once. A DECLINE does not.
+  const lastAccepted = plans.findLast(({ operations }) => operations.length > 0);
+  return new Set(plans.filter((plan) => plan === lastAccepted || mayFit(needs, plan.room)));
 }
 
 /**
@@ -114,31 +121,43 @@ function releaseOrphans(core: Core, plan: OfferPlan): void {
   plan.remaining = remaining;
 }
 
-function acceptOrDecline(core: Core, plans: readonly OfferPlan[], refuseSecondsMax: number): void {
-  const refuseSeconds =
-    core.launchQueue.size > 0 ? Math.min(REFUSE_WAITING_SECONDS, refuseSecondsMax) : REFUSE_IDLE_SECONDS;
-  const unused = new Map<number, Set<string>>();
-  for (const { remaining, operations, launched } of plans) {
-    const { id, allocation_info, unavailability } = remaining.offer;
-    core.revival.filtered.add(allocation_info?.role ?? "*");
-    const isUnavailable = core.launchQueue.size > 0 && unavailability !== undefined;
-    if (operations.length === 0) {
-      addTo(
-        unused,
-        isUnavailable ? Math.min(REFUSE_LEAVING_SECONDS, refuseSeconds) : refuseSeconds,
-        id.value,
-      );
-      continue;
-    }
-    for (const { entries, actions } of launched) {
+/** @param wanted offers that get no filter */
+function acceptOrDecline(
+  core: Core,
+  plans: readonly OfferPlan[],
+  refuseSecondsMax: number,
+  wanted: ReadonlySet<OfferPlan>,
+): void {
+  const isWaiting = core.launchQueue.size > 0;
+  const usualSeconds = isWaiting ? Math.min(REFUSE_WAITING_SECONDS, refuseSecondsMax) : REFUSE_IDLE_SECONDS;
+  const secondsOf = (plan: OfferPlan): number => (wanted.has(plan) ? 0 : usualSeconds);
+  for (const { remaining } of plans) core.revival.filtered.add(remaining.offer.allocation_info?.role ?? "*");
+  const [used, unused] = partition(plans, ({ operations }) => operations.length > 0);
+  const declined = groupBy(unused, (plan) => {
+    const isUnavailable = isWaiting && plan.remaining.offer.unavailability !== undefined;
+    return isUnavailable ? Math.min(REFUSE_LEAVING_SECONDS, secondsOf(plan)) : secondsOf(plan);
+  });
+  // Declines go first, so that an allocation that follows an ACCEPT includes their resources.
+  for (const [refuseSeconds, group] of declined)
+    sendCall(core, { kind: "decline", offerIds: group.map(offerIdOf), refuseSeconds });
+  for (const plan of used) {
+    for (const { entries, actions } of plan.launched) {
       pushAll(core.entries, entries);
       pushAll(core.actions, actions);
     }
-    sendCall(core, { kind: "accept", offerIds: [id.value], operations, refuseSeconds });
+    const { operations } = plan;
+    sendCall(core, {
+      kind: "accept",
+      offerIds: [offerIdOf(plan)],
+      operations,
+      refuseSeconds: secondsOf(plan),
+    });
     endPart(core);
   }
-  for (const [seconds, ids] of unused)
-    sendCall(core, { kind: "decline", offerIds: [...ids], refuseSeconds: seconds });
+}
+
+function offerIdOf({ remaining }: OfferPlan): string {
+  return remaining.offer.id.value;
 }
 
 /**

@@ -1,6 +1,7 @@
 // A quick test that excludes offers which are too small for a run spec, without matching them. It ignores roles and
 // reservations, so an offer that passes may still not match.
 import type { Resource } from "../../../../contract/types.ts";
+import { minOf } from "../../../../kernel/lists.ts";
 import type { RunSpec } from "../../model.ts";
 import { resourceRequestsOf } from "../../placement/resources/requests.ts";
 import { portsOf } from "../../placement/spec-ports.ts";
@@ -30,6 +31,13 @@ export function needsOf(spec: RunSpec): Room {
     needs.mem += thousandths(mem);
   }
   return needs;
+}
+
+/** An offer with less room fits none of the run specs. */
+export function leastNeedsOf(specs: readonly RunSpec[]): Room {
+  const all = specs.map(needsOf);
+  const leastOf = (name: keyof Room): number => minOf(all.map((needs) => needs[name]));
+  return { cpus: leastOf("cpus"), mem: leastOf("mem"), ports: leastOf("ports") };
 }
 
 export function mayFit(needs: Room, room: Room): boolean {

@@ -6,6 +6,7 @@ import type { Input } from "../../../../../src/frameworks/services/core/inputs.t
 import {
   LAUNCHES_PER_BATCH,
   REFUSE_IDLE_SECONDS,
+  REFUSE_WAITING_SECONDS,
 } from "../../../../../src/frameworks/services/core/limits.ts";
 import { load } from "../../../../../src/frameworks/services/core/state/load.ts";
 import { finishStep, handleInputs } from "../../../../../src/frameworks/services/core/step.ts";
@@ -92,18 +93,28 @@ function coreWithQueue(instances: number, place = newPlacement()): Core {
   return core;
 }
 
-test("a long launch queue is placed in batches, between which no offer is filtered", () => {
+test("a long launch queue is placed in batches, between which only used-up offers are filtered", () => {
   const core = coreWithQueue(LAUNCHES_PER_BATCH + 10);
   const respond = () => {
     handleInputs(core, [{ kind: "offers", offers: offersOf(50) }]);
     const actions = [...core.parts.splice(0).flatMap((part) => part.actions), ...core.actions.splice(0)];
     return {
       launches: actions.flatMap((each) => (each.kind === "accept" ? each.operations : [])).length,
-      filters: [...new Set(actions.flatMap((each) => ("refuseSeconds" in each ? each.refuseSeconds : [])))],
+      calls: [
+        ...new Set(
+          actions.flatMap((each) => ("refuseSeconds" in each ? `${each.kind} ${each.refuseSeconds}` : [])),
+        ),
+      ],
     };
   };
-  expect(respond()).toEqual({ launches: LAUNCHES_PER_BATCH, filters: [0] });
-  expect(respond()).toEqual({ launches: 10, filters: [REFUSE_IDLE_SECONDS] });
+  expect(respond()).toEqual({
+    launches: LAUNCHES_PER_BATCH,
+    calls: ["decline 0", `accept ${REFUSE_WAITING_SECONDS}`, "accept 0"],
+  });
+  expect(respond()).toEqual({
+    launches: 10,
+    calls: [`decline ${REFUSE_IDLE_SECONDS}`, `accept ${REFUSE_IDLE_SECONDS}`],
+  });
 });
 
 test("offers that earlier apps have used up are not matched again", () => {
