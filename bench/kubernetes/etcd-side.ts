@@ -26,7 +26,7 @@ const API_PORT = 6443;
 const ETCD = "/etc/etcd-bench";
 const CONTROL_PLANE = "/etc/control-plane";
 const NODE = "/etc/node";
-const SPEC: ClusterSpec = {
+export const SPEC: ClusterSpec = {
   ...{
     name: "dev",
     role: "*",
@@ -64,7 +64,7 @@ export async function startEtcdSide(site: Site): Promise<Side> {
   };
 }
 
-async function createPki(): Promise<Pki> {
+export async function createPki(): Promise<Pki> {
   const ca = await createCa("kubernetes", Date.now());
   const { privateKey } = generateKeyPairSync("rsa", { modulusLength: 2_048 });
   const serviceAccountKey = privateKey.export({ type: "pkcs8", format: "pem" }).toString();

@@ -1,17 +1,14 @@
-// Runs one services process and measures its resource usage.
+// Runs one services process.
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { setTimeout as sleep } from "node:timers/promises";
-import { launcherCommand } from "../../src/host/launcher.ts";
-import { cpuMicros, megabytesOf } from "../pipeline/cluster.ts";
-
-const POLL_MS = 10;
+import { benchCommand } from "../pipeline/cluster.ts";
+import { until } from "./workload.ts";
 
 export interface ServicesOptions {
   readonly masters: readonly string[];
   readonly port: number;
   /** Directory to which a CPU profile is written on exit. */
-  readonly profiles?: string;
+  readonly profiles: string | undefined;
 }
 
 export class ServicesProcess {
@@ -21,7 +18,7 @@ export class ServicesProcess {
   constructor({ masters, port, profiles }: ServicesOptions) {
     this.api = `http://127.0.0.1:${port}`;
     const flags = profiles === undefined ? [] : ["--cpu-prof", `--cpu-prof-dir=${profiles}`];
-    const [program = "", ...launcherArgs] = launcherCommand(flags);
+    const [program = "", ...launcherArgs] = benchCommand(flags);
     const args = ["services", "--master", masters.join(","), "--port", String(port), "--log-level", "warn"];
     this.#child = spawn(program, [...launcherArgs, ...args], { stdio: ["ignore", "ignore", "inherit"] });
   }
@@ -43,18 +40,10 @@ export class ServicesProcess {
 
   /** Waits until the process responds, directly or by proxying to the active one. */
   async ready(): Promise<void> {
-    for (;;) {
-      const response = await fetch(`${this.api}/v2/info`).catch(() => undefined);
-      await response?.arrayBuffer();
-      if (response?.ok === true) return;
-      await sleep(POLL_MS);
-    }
-  }
-
-  /** Returns the total CPU time and the resident memory. */
-  async usage(): Promise<{ readonly cpuMs: number; readonly memoryMb: number }> {
-    const [micros, memoryMb] = await Promise.all([cpuMicros(this), megabytesOf(this)]);
-    return { cpuMs: micros / 1_000, memoryMb };
+    await until("the services process to respond", () => {
+      if (this.#child.exitCode !== null) throw new Error("the services process exited");
+      return this.call("GET", "/v2/info").then(Boolean, () => false);
+    });
   }
 
   async kill(signal: NodeJS.Signals): Promise<void> {

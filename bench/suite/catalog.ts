@@ -32,8 +32,9 @@ export const BENCHMARKS: readonly Benchmark[] = [
     name: "services",
     about: "service instances, against Kubernetes",
     seconds: 150,
-    tables: [],
+    tables: ["services", "services-operation"],
     needsRoot: true,
+    runsOtherSources: true,
   },
   { name: "simulator", about: "the speed of simulations", seconds: 15, tables: ["simulator"] },
   {
