@@ -24,7 +24,7 @@ const options = parseOptions(
     containers: [16, "containers per round of launches"],
     running: [30, "running containers during recovery"],
     processes: [1_000, "plain processes to start and stop"],
-    idleSeconds: [3, "length of the idle sample"],
+    idleSeconds: [5, "length of the idle sample"],
   },
 );
 const parts = selectParts(options.only, PARTS);
@@ -78,12 +78,15 @@ async function measureRestarts(fixture: Fixture, tasks: Tasks): Promise<void> {
 }
 
 await ensurePrograms(["containerd", "runc", "busybox", "docker-registry"]);
-if (parts.has("processes")) await measureProcesses();
-if ([...parts].some((part) => part !== "processes")) {
-  const fixture = await createFixture();
-  for (const signal of ["SIGINT", "SIGTERM"])
-    process.once(signal, () => void fixture.close().finally(() => process.exit(1)));
-  await measureContainers(fixture).finally(() => fixture.close());
+const fixture = await createFixture();
+for (const signal of ["SIGINT", "SIGTERM"])
+  process.once(signal, () => void fixture.close().finally(() => process.exit(1)));
+try {
+  // This part has its own cluster. Meanwhile, the fixture's agent finishes its startup and becomes idle.
+  if (parts.has("processes")) await measureProcesses();
+  await measureContainers(fixture);
+} finally {
+  await fixture.close();
 }
 report({ id: "agent", columns: ["Measurement", "Tepui", "`ctr` or shell"], rows });
 process.exit();

@@ -1,6 +1,7 @@
 // Measures how long it takes to load the state at random points of a log, and whether that depends on the log's length:
 // it uses one log with a tenth of the events and one with all of them. Removes its files afterwards.
 import { spawnSync } from "node:child_process";
+import { rmSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -21,20 +22,13 @@ const options = parseOptions("Measures how long it takes to restore past states.
 
 const dir = await mkdtemp(join(tmpdir(), "tepui-bench-history-"));
 process.env.XDG_CACHE_HOME = join(dir, "cache");
-try {
-  const rows = [await measure(options.events / 10), await measure(options.events)];
-  const columns = [
-    "Events in the log",
-    "Any position",
-    "p90",
-    "One step back",
-    "Indexing, once",
-    "Reopening",
-  ];
-  report({ id: "history", columns, rows });
-} finally {
-  await rm(dir, { recursive: true, force: true });
-}
+process.on("exit", () => rmSync(dir, { recursive: true, force: true }));
+for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(1));
+report({
+  id: "history",
+  columns: ["Events in the log", "Any position", "p90", "One step back", "Indexing, once", "Reopening"],
+  rows: [await measure(options.events / 10), await measure(options.events)],
+});
 
 async function measure(events: number): Promise<readonly Cell[]> {
   const dataDir = join(dir, String(events));

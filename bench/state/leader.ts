@@ -42,7 +42,6 @@ export interface LeaderOptions {
 
 export class Leader {
   readonly state: ClusterState = createClusterState();
-  effects = 0;
   readonly #options: LeaderOptions;
   #batch: Event[] = [];
   #launched = 0;
@@ -58,7 +57,8 @@ export class Leader {
     if (decision.kind === "rejected") throw new Error(decision.rejection.message);
     for (const event of decision.events) {
       evolve(this.state, event, NOW);
-      this.effects += effectsOf(event, this.state).length;
+      // Only for its cost.
+      effectsOf(event, this.state);
       this.#batch.push(event);
     }
     if (this.#batch.length >= this.#options.eventsPerEntry) this.closeEntry();

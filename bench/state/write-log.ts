@@ -18,7 +18,6 @@ const TASKS_PER_AGENT = 100;
 const FRAMEWORKS = 100;
 /** Tasks that launch and finish on each agent per round. */
 const TASKS_PER_ROUND = 10;
-const ROUNDS = 2;
 const APPENDED_AT_ONCE = 1_000;
 const STATES: readonly TaskStateName[] = ["TASK_STARTING", "TASK_RUNNING", "TASK_FINISHED"];
 
@@ -61,17 +60,14 @@ async function main(): Promise<void> {
     chunksOf(startSnapshotWalk(leader.state)),
   );
   let next: LogIndex = asIndex(2);
-  for (let i = 0; i < ROUNDS; i++) {
-    round(leader);
-    for (let at = 0; at < pending.length; at += APPENDED_AT_ONCE) {
-      const entries: LogEntry[] = pending.slice(at, at + APPENDED_AT_ONCE).map((entry) => {
-        const packed = { index: next, term, payload: encodeEntry(entry, FORMAT_VERSION) };
-        next = asIndex(next + 1);
-        return packed;
-      });
-      await storage.append({ entries });
-    }
-    pending = [];
+  round(leader);
+  for (let at = 0; at < pending.length; at += APPENDED_AT_ONCE) {
+    const entries: LogEntry[] = pending.slice(at, at + APPENDED_AT_ONCE).map((entry) => {
+      const packed = { index: next, term, payload: encodeEntry(entry, FORMAT_VERSION) };
+      next = asIndex(next + 1);
+      return packed;
+    });
+    await storage.append({ entries });
   }
   await storage.close();
 }
