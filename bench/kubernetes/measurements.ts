@@ -76,6 +76,9 @@ export async function measureWrites(
     { label: "Tepui", side: tepui, endpoint: tepui.direct },
     { label: "Tepui, through the gateway", side: tepui, endpoint: tepui.endpoint },
   ];
+  // Warms up the JIT compiler of Tepui's processes.
+  for (const { site, direct } of [etcd, tepui])
+    await runClient(site, direct, { kind: "writes", writers: Math.max(...WRITERS), seconds });
   const results: Result[] = [];
   for (const writers of WRITERS) {
     const workload = { kind: "writes", writers, seconds } as const;
