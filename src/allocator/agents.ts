@@ -76,7 +76,9 @@ export function removeAgent(s: AllocatorState, agentId: AgentId): void {
 export function setAgentActive(s: AllocatorState, agentId: AgentId, active: boolean): void {
   const agent = agentOf(s, agentId);
   agent.active = active;
-  refreshFree(s, agentId, agent, unallocatedOf(agent));
+  // A failover deactivates every agent in one event, and recomputing the unchanged free resources would dominate it.
+  if (isPlain(agent.total)) refreshOfferable(s, agentId, agent, agent.free);
+  else refreshFree(s, agentId, agent, unallocatedOf(agent));
 }
 
 /** An agent outside the leading master's region is offered only to region-aware frameworks. */
@@ -211,14 +213,22 @@ function release(
 
 /** @param before the unallocated resources before the change */
 function refreshFree(s: AllocatorState, agentId: AgentId, agent: AgentEntry, before: Resources): void {
-  const offeredBefore = s.withFree.has(agentId) ? agent.free : NO_RESOURCES;
+  const freeBefore = agent.free;
   agent.free = agent.allocated.length === 0 ? agent.total : freeOf(agent.total, agent.allocated);
   if (!isPlain(before) || !isPlain(agent.free)) replaceReservedFree(s, before, unallocatedOf(agent));
+  refreshOfferable(s, agentId, agent, freeBefore);
+}
+
+function refreshOfferable(
+  s: AllocatorState,
+  agentId: AgentId,
+  agent: AgentEntry,
+  freeBefore: Resources,
+): void {
+  const wasOfferable = s.withFree.has(agentId);
+  const isOfferable = agent.active && agent.free.length > 0;
   if (agent.free.length > 0) refreshBlocks(s, agent);
-  if (agent.active && agent.free.length > 0) {
-    if (!s.withFree.has(agentId)) s.withFree.set(agentId, true);
-  } else {
-    s.withFree.delete(agentId);
-  }
-  updateOfferableSums(s, offeredBefore, s.withFree.has(agentId) ? agent.free : NO_RESOURCES);
+  if (isOfferable && !wasOfferable) s.withFree.set(agentId, true);
+  else if (wasOfferable && !isOfferable) s.withFree.delete(agentId);
+  updateOfferableSums(s, wasOfferable ? freeBefore : NO_RESOURCES, isOfferable ? agent.free : NO_RESOURCES);
 }
