@@ -20,6 +20,8 @@ export class Publisher {
   readonly #receivers = new Set<AgentLink>();
   /** The snapshots in progress, which take turns. */
   readonly #snapshots = new Map<AgentLink, Iterator<Uint8Array>>();
+  /** The last frame packed at each position of a snapshot. After a failover, all agents need nearly the same frames. */
+  readonly #packed: { readonly rows: readonly Row[]; readonly frame: Uint8Array }[] = [];
   #isSending = false;
 
   constructor(subscribers: ReadonlySet<AgentLink>) {
@@ -66,8 +68,17 @@ export class Publisher {
   *#snapshotFrames(link: AgentLink): Generator<Uint8Array> {
     this.#receivers.add(link);
     yield pack([{ kind: "begin" }]);
-    for (const chunk of chunksOf(this.#rows.values())) yield pack(chunk);
+    let position = 0;
+    for (const chunk of chunksOf(this.#rows.values())) yield this.#packChunk(position++, chunk);
     yield pack([{ kind: "complete" }]);
+  }
+
+  #packChunk(position: number, rows: readonly Row[]): Uint8Array {
+    const last = this.#packed[position];
+    if (last?.rows.length === rows.length && last.rows.every((row, i) => row === rows[i])) return last.frame;
+    const frame = pack(rows);
+    this.#packed[position] = { rows, frame };
+    return frame;
   }
 
   /** Sends one frame per turn of the event loop, and skips agents that read slowly. */
@@ -83,6 +94,7 @@ export class Publisher {
       if (!hasSent && this.#snapshots.size > 0) await setTimeout(NETWORK_BATCH_MS, null, { ref: false });
     }
     this.#isSending = false;
+    this.#packed.length = 0;
   }
 
   /** @returns whether a frame was sent */

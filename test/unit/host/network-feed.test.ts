@@ -8,6 +8,7 @@ import {
   type NetworkChangesFrame,
 } from "../../../src/contract/cluster-network.ts";
 import { type NetworkFeedOptions, startNetworkFeed } from "../../../src/host/network/feed.ts";
+import { Publisher } from "../../../src/host/network/publisher.ts";
 import { type AgentId, asId, asMillis } from "../../../src/kernel/ids.ts";
 import type { Command } from "../../../src/state/commands.ts";
 import type { Event } from "../../../src/state/events.ts";
@@ -251,4 +252,21 @@ test("all reported addresses are members only for a task with delegated addresse
   await expect.poll(members, POLL).toEqual(["10.240.0.2", "10.240.0.3", "10.240.0.4"]);
   cluster.status(frameworkId, "node", "TASK_FAILED");
   await expect.poll(members, POLL).toEqual(["10.240.0.4"]);
+});
+
+test("concurrent snapshots share their frames, unless a row has changed in between", async () => {
+  const links = Array.from({ length: 3 }, () => {
+    const frames: Uint8Array[] = [];
+    const status = { problem: null, address: null, localNetworks: [] };
+    return { frames, status, send: (frame: Uint8Array) => void frames.push(frame), bufferedBytes: () => 0 };
+  });
+  const publisher = new Publisher(new Set(links));
+  const peer = (address: string) => ({ kind: "peer", subnet: "10.240.0.0/24", address }) as const;
+  await publisher.publish([peer("10.0.0.1")]);
+  for (const link of links) publisher.sendSnapshot(link);
+  while (links[1]?.frames.length !== 2) await new Promise((resolve) => setImmediate(resolve));
+  await publisher.publish([peer("10.0.0.2")]);
+  await expect.poll(() => links[2]?.frames.length).toBe(4);
+  expect(links[1]?.frames[1]).toBe(links[0]?.frames[1]);
+  expect(Buffer.concat(links[2]?.frames ?? []).includes("10.0.0.1")).toBe(false);
 });
