@@ -61,6 +61,11 @@ export function createApi(options: ApiOptions): Api {
   return new HttpApi(options);
 }
 
+/** A listener created in the upgrade handler would retain the request for as long as the connection lasts. */
+function destroyOnError(socket: Duplex): void {
+  socket.on("error", () => socket.destroy());
+}
+
 class HttpApi implements Api {
   private readonly context: ApiContext;
   private readonly frameworks: FrameworkSessions;
@@ -280,7 +285,7 @@ class HttpApi implements Api {
       this.context.logger.error("upgrade failed", { error: String(error) });
       socket.destroy();
     };
-    socket.on("error", () => socket.destroy());
+    destroyOnError(socket);
     if (this.originGuard(request.headers) !== null) {
       rejectUpgrade(socket, "403 Forbidden");
       return;
@@ -296,7 +301,7 @@ class HttpApi implements Api {
 
   /** The session id serves as the credential: only the browser tab that launched the session knows it. */
   private joinSession(request: IncomingMessage, socket: Duplex, head: Uint8Array): void {
-    socket.on("error", () => socket.destroy());
+    destroyOnError(socket);
     if (this.originGuard(request.headers) === null) this.context.sessions.join(request, socket, head);
     else rejectUpgrade(socket, "403 Forbidden");
   }

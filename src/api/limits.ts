@@ -99,7 +99,7 @@ export const AGENT_PROBE_TIMEOUT_MS = 10_000;
 /** This many agents reconnect without a delay, so that frameworks get offers right after a failover. */
 export const AGENTS_RECONNECTING_FIRST = 200;
 /** The other agents wait at least this long, which leaves time for the election and for frameworks to resubscribe. */
-export const AGENT_RECONNECT_DELAY_MS_MIN = 500;
+export const AGENT_RECONNECT_DELAY_MS_MIN = 800;
 /** The rate at which they then reconnect. */
 export const AGENT_RECONNECTS_PER_SECOND = 8_000;
 /** The time allowed between connecting and the register frame. */

@@ -85,14 +85,12 @@ function splitHostPort(authority: string): readonly [string, string | null] {
 }
 
 function isIpv4(text: string): boolean {
-  const octets = text.split(".");
-  return (
-    octets.length === 4 && octets.every((octet) => /^(0|[1-9]\d{0,2})$/.test(octet) && Number(octet) <= 255)
-  );
+  return /^(?:(?:25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)(?:\.(?!$)|$)){4}$/.test(text);
 }
 
 /** Returns the canonical form (RFC 5952), or null if the text is not an IPv6 address. */
 function canonicalIpv6(text: string): string | null {
+  if (!text.includes(":")) return null;
   const halves = expandIpv4Suffix(text)
     .split("::")
     .map((half) => (half === "" ? [] : half.split(":")));

@@ -52,6 +52,8 @@ export class Members {
   private readonly configured: readonly MasterMember[];
   private readonly clock: Clock;
   private readonly tickMs: number;
+  /** Every redirect reads the members, and parsing their addresses would cost more than the redirect. */
+  private readonly normalizedAddresses = new Map<string, string>();
 
   /** @param configured fallback addresses for members whose contacts are not in the membership */
   constructor(node: RemoteMember, configured: readonly MasterMember[], clock: Clock, tickMs: number) {
@@ -105,14 +107,20 @@ export class Members {
     return { kind: "failed" };
   }
 
+  private normalize(address: string): string {
+    const normalized = this.normalizedAddresses.get(address) ?? normalizeAddress(address);
+    this.normalizedAddresses.set(address, normalized);
+    return normalized;
+  }
+
   private viewOf({ membership, followers }: RaftStatus, id: MemberId): MemberView {
     const contact = membership.contacts[id];
     const configured = this.configured.find((member) => member.id === id);
     const follower = followers.find((candidate) => candidate.id === id);
     return {
       id,
-      raftAddress: normalizeAddress(contact?.raftAddress || configured?.raftAddress || ""),
-      apiAddress: normalizeAddress(contact?.apiAddress || configured?.apiAddress || ""),
+      raftAddress: this.normalize(contact?.raftAddress || configured?.raftAddress || ""),
+      apiAddress: this.normalize(contact?.apiAddress || configured?.apiAddress || ""),
       kind: kindOf(membership, id),
       progress:
         follower === undefined

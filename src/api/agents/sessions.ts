@@ -224,6 +224,10 @@ export class AgentSessions {
 
   private receive(session: Session, frame: Uint8Array): void {
     if (session.phase === "closed") return;
+    if (session.phase === "connected" && !this.context.isLeading()) {
+      this.redirectTo(session, this.context.master.status().leader);
+      return;
+    }
     // Any frame proves liveness, because a pong may be queued behind many other frames.
     session.pingsUnanswered = 0;
     const message = this.tryDecode(session, () => decodeAgentFrame(frame));
@@ -255,7 +259,6 @@ export class AgentSessions {
 
   private register(session: Session, frame: RegisterAgent): void {
     if (session.phase !== "connected") this.closeWithReason(session, "received a second register frame");
-    else if (!this.context.isLeading()) this.redirectTo(session, this.context.master.status().leader);
     else if (frame.protocolVersion !== PROTOCOL_VERSION) {
       this.sendRejection(session, `protocol version ${frame.protocolVersion} is not supported`, {
         refused: true,

@@ -36,6 +36,7 @@ export function peerCertificate(socket: Socket): CertificateInfo | null {
 }
 
 function certificateCredential(socket: Socket): CertificateCredential | null {
+  if (!isTls(socket)) return null;
   const cached = credentialsBySocket.get(socket);
   if (cached !== undefined) return cached;
   const info = peerCertificate(socket);

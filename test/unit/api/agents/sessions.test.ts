@@ -57,7 +57,7 @@ describe("an agent", () => {
     const agents = Array.from({ length: AGENTS_RECONNECTING_FIRST + 1 }, () => new FakeAgent(port));
     for (const agent of agents) agent.register();
     const frames = await Promise.all(agents.map((agent) => agent.nextOf("registered")));
-    expect(frames.flatMap(({ reconnectDelayMs }) => reconnectDelayMs ?? [])).toEqual([500]);
+    expect(frames.flatMap(({ reconnectDelayMs }) => reconnectDelayMs ?? [])).toEqual([800]);
     for (const agent of agents) agent.close();
   });
 
