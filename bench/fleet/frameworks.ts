@@ -108,8 +108,11 @@ export async function takeOver(masters: readonly string[], frameworkId: string):
     progress("resubscribed");
     return framework.revive();
   });
-  framework.on("offers", ([offer]) => {
-    if (offer !== undefined) slowestCall ??= launchAndTimeCalls(offer);
+  framework.on("offers", (offers) => {
+    const unused = [...offers];
+    const offer = slowestCall === undefined ? unused.pop() : undefined;
+    if (offer !== undefined) slowestCall = launchAndTimeCalls(offer);
+    return unused.length === 0 ? undefined : framework.decline(unused, REFUSE_SECONDS);
   });
   return {
     async stop() {
