@@ -10,7 +10,7 @@ import { runProgram } from "../pipeline/program.ts";
 import { createFixture, type Fixture } from "../pipeline/workloads.ts";
 import { parseOptions, report } from "../suite/benchmark.ts";
 import { type Cell, cost, reference } from "../suite/table.ts";
-import type { FirstReads, ReaderOptions } from "./read-process.ts";
+import { type ReaderOptions, readOnce } from "./read.ts";
 
 const options = parseOptions("Measures commits while clients read the whole cluster state.", {
   agents: [2_500, "agents"],
@@ -32,7 +32,12 @@ async function measureAll(cluster: BenchCluster): Promise<void> {
   console.error("Measuring without readers");
   const term = await termOf(cluster);
   const rows = [["none", "", "", "", ...(await measure(cluster, fixture))]];
-  for (const read of READS) rows.push([read, ...(await withReaders(cluster, fixture, read))]);
+  // The single requests come first, so that they do not wait behind the readers' last requests.
+  const singles = new Map<ReaderOptions, readonly Cell[]>();
+  for (const reading of READS.map((read) => readingOf(cluster, read)))
+    singles.set(reading, await measureSingleReads(reading));
+  for (const [reading, cells] of singles)
+    rows.push([reading.read, ...cells, ...(await withReaders(cluster, fixture, reading))]);
   if ((await termOf(cluster)) !== term) throw new Error("the readers caused an election");
   fixture.close();
   const title = `Read of ${(agents * tasksPerAgent).toLocaleString("en")} tasks`;
@@ -40,9 +45,8 @@ async function measureAll(cluster: BenchCluster): Promise<void> {
   report({ id: "readers", columns, rows });
 }
 
-async function withReaders(cluster: BenchCluster, fixture: Fixture, read: string): Promise<readonly Cell[]> {
-  console.error(`Measuring with readers of ${read}`);
-  const reading: ReaderOptions = {
+function readingOf(cluster: BenchCluster, read: string): ReaderOptions {
+  return {
     apis: (options.followers ? cluster.followers : [cluster.leader]).map(({ api }) => api),
     query: options.followers ? "?from=here" : "",
     read,
@@ -50,15 +54,28 @@ async function withReaders(cluster: BenchCluster, fixture: Fixture, read: string
     everyMs: options.every,
     gzip: options.gzip,
   };
+}
+
+async function measureSingleReads(reading: ReaderOptions): Promise<readonly Cell[]> {
+  const [first, repeated] = [await readOnce(reading), await readOnce(reading)];
+  return [reference(first.bytes / 1e6, "MB"), cost(first.ms, "ms"), cost(repeated.ms, "ms")];
+}
+
+async function withReaders(
+  cluster: BenchCluster,
+  fixture: Fixture,
+  reading: ReaderOptions,
+): Promise<readonly Cell[]> {
+  console.error(`Measuring with readers of ${reading.read}`);
   const readers = fork(join(import.meta.dirname, "read-process.ts"), [JSON.stringify(reading)]);
   readers.on("exit", (code) => {
-    if (code !== 0) throw new Error(`the readers of ${read} failed`);
+    if (code !== 0) throw new Error(`the readers of ${reading.read} failed`);
   });
-  const [{ bytes, firstMs, repeatedMs }] = (await once(readers, "message")) as [FirstReads];
+  await once(readers, "message");
   const meanwhile = await measure(cluster, fixture);
   readers.disconnect();
   await once(readers, "exit");
-  return [reference(bytes / 1e6, "MB"), cost(firstMs, "ms"), cost(repeatedMs, "ms"), ...meanwhile];
+  return meanwhile;
 }
 
 async function measure(cluster: BenchCluster, fixture: Fixture): Promise<readonly Cell[]> {

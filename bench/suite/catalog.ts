@@ -49,10 +49,10 @@ export const BENCHMARKS: readonly Benchmark[] = [
   {
     name: "preemption",
     about: "preemption in the simulator",
-    seconds: 15,
+    seconds: 25,
     tables: ["preemption-wait", "preemption-mixed"],
   },
-  { name: "snapshots", about: "a state with one million tasks", seconds: 50, tables: ["snapshots"] },
+  { name: "snapshots", about: "a state with one million tasks", seconds: 60, tables: ["snapshots"] },
   {
     name: "readers",
     about: "commits during large reads",
@@ -88,7 +88,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
   {
     name: "docker",
     about: "the docker CLI, against dockerd",
-    seconds: 60,
+    seconds: 80,
     tables: ["docker"],
     needsRoot: true,
   },

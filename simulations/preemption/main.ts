@@ -21,7 +21,7 @@ type Run = Pick<Series, "name" | "color"> & Measurements;
 const { seeds, chart } = parseOptions(
   "Measures the wait for preemption and a mixed workload, in virtual time.",
   {
-    seeds: [10, "seeds per grace period"],
+    seeds: [3, "seeds per grace period"],
     chart: [false, "write docs/images/preemption.svg"],
   },
 );
