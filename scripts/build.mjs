@@ -12,8 +12,7 @@ const dist = resolve(process.argv[2] ?? published);
 
 /** The package's importable modules. */
 const LIBRARIES = ["frameworks/sdk/index", "testkit/index"];
-/** Entry points, without file extension. Workers are discovered automatically. */
-const ENTRIES = ["cli/main", ...LIBRARIES];
+const DAEMONS = ["master", "agent", "services"];
 
 /** Copies the Java drivers if they have been built. */
 function copyJavaDrivers() {
@@ -27,7 +26,7 @@ function copyJavaDrivers() {
 
 rmSync(dist, { recursive: true, force: true });
 if (dist === published) writeTypes(LIBRARIES, dist);
-const modules = await bundle(ENTRIES, dist);
+const modules = await bundle(LIBRARIES, dist, DAEMONS);
 writeLicenses(modules, dist);
 copyJavaDrivers();
 cpSync(join(source, "contract", "proto"), join(dist, "contract", "proto"), { recursive: true });

@@ -11,37 +11,77 @@ export const source = join(root, "src");
 /** Chunks are at the same depth in dist as the modules in src, so that relative paths stay valid. */
 const CHUNKS = "chunks/[name]-[hash].js";
 
+const CLI = join(source, "cli/main.ts");
+/** The modules whose dynamic imports are commands. */
+const COMMAND_LOADERS = [CLI, join(source, "cli/commands/registry.ts")];
+
 /**
  * `new URL("./worker.ts", import.meta.url)` refers to a separate entry point, which must remain its own file. The
  * referring code ends up in a chunk, so the URL is rewritten relative to the chunk directory.
+ * @param found receives the entry points
  */
-const workers = {
-  name: "workers",
-  transform: {
-    filter: { code: /new URL\(\s*"\.[^"]*\.ts",\s*import\.meta\.url\s*,?\s*\)/ },
-    handler(code, id) {
-      return code.replace(/new URL\(\s*"(\.[^"]*)\.ts",\s*import\.meta\.url\s*,?\s*\)/g, (_, path) => {
-        const name = relative(source, join(dirname(id), path));
-        this.emitFile({ type: "chunk", id: `${join(source, name)}.ts`, fileName: `${name}.js` });
-        return `new URL("../${name}.js", import.meta.url)`;
-      });
+function findWorkers(found) {
+  return {
+    name: "workers",
+    transform: {
+      filter: { code: /new URL\(\s*"\.[^"]*\.ts",\s*import\.meta\.url\s*,?\s*\)/ },
+      handler(code, id) {
+        return code.replace(/new URL\(\s*"(\.[^"]*)\.ts",\s*import\.meta\.url\s*,?\s*\)/g, (_, path) => {
+          const name = relative(source, join(dirname(id), path));
+          found.add(name);
+          return `new URL("../${name}.js", import.meta.url)`;
+        });
+      },
     },
-  },
-};
+  };
+}
 
-/** Resolves to the paths of all bundled modules. @param entries entry points, without file extension */
-export async function bundle(entries, dist) {
-  const bundler = await rolldown({
-    cwd: root,
-    input: Object.fromEntries(entries.map((name) => [name, join(source, `${name}.ts`)])),
-    platform: "node",
-    plugins: [workers],
-  });
+/** Leaves all other commands out of a daemon's bundle. */
+function onlyCommand(name) {
+  const needed = ["./program.ts", `./daemons/${name}.ts`];
+  return {
+    name: "only-command",
+    resolveDynamicImport: (path, importer) =>
+      COMMAND_LOADERS.includes(importer) && !needed.includes(path) ? false : null,
+  };
+}
+
+/**
+ * Node needs about a millisecond to load a file, and entry points that share code are split into a hundred chunks. So
+ * each daemon and each worker is bundled separately.
+ * @param libraries entry points, without file extension
+ * @param daemons the commands that get their own copy of the CLI; if omitted, the CLI is not bundled
+ * @returns the paths of all bundled modules
+ */
+export async function bundle(libraries, dist, daemons) {
+  const workers = new Set();
+  const inputOf = (names) => Object.fromEntries(names.map((name) => [name, join(source, `${name}.ts`)]));
+  const cli = daemons === undefined ? {} : { "cli/commands": CLI };
+  const modules = await Promise.all([
+    write({ ...cli, ...inputOf(libraries) }, dist, [findWorkers(workers)]),
+    ...(daemons ?? []).map((name) =>
+      write({ [`cli/${name}`]: CLI }, dist, [findWorkers(workers), onlyCommand(name)]),
+    ),
+  ]);
+  for (const name of workers) modules.push(await write(inputOf([name]), dist, [findWorkers(workers)]));
+  if (daemons !== undefined) writeFileSync(join(dist, "cli/main.js"), dispatcher(daemons));
+  return modules.flat();
+}
+
+function dispatcher(daemons) {
+  const name = `${JSON.stringify(daemons)}.includes(process.argv[2]) ? process.argv[2] : "commands"`;
+  return `await import("./" + (${name}) + ".js");\n`;
+}
+
+async function write(input, dist, plugins) {
+  const bundler = await rolldown({ cwd: root, input, platform: "node", plugins });
   const { output } = await bundler.write({
     dir: dist,
     format: "esm",
     entryFileNames: "[name].js",
     chunkFileNames: CHUNKS,
+    // V8 keeps the source text, and needs two bytes per character for a file with one character beyond Latin-1.
+    charset: "ascii",
     // Names are preserved for stack traces.
     minify: { compress: false, mangle: false, codegen: { removeWhitespace: true } },
   });
