@@ -1,6 +1,5 @@
 // Parses log positions: an index, a time of day, a date, or a relative time.
 import { InvalidArgumentError } from "commander";
-import { decodeLogEntry, effectiveEntries } from "../../host/log-tools/log-dir.ts";
 import { parseDurationMs } from "../../kernel/parse-duration.ts";
 
 export type LogPosition =
@@ -13,7 +12,7 @@ export type LogPosition =
 export const POSITION_FORMATS =
   "a log index, 14:05, 2026-12-21T14:05, or 10m for ten minutes ago; times without a zone are local";
 
-const DAY_MS = 86_400_000;
+export const DAY_MS = 86_400_000;
 /** Larger numbers are read as milliseconds since the epoch, as in the events' JSON. No log has that many entries. */
 const INDEX_MAX = 1e12;
 
@@ -60,42 +59,4 @@ function parseDate(text: string): number | null {
   if (date === undefined || new Date(`${date}T00:00Z`).getUTCDate() !== Number(date.slice(8))) return null;
   const ms = Date.parse(`${date}T${time.replace(",", ".")}${zone.toUpperCase()}`);
   return Number.isNaN(ms) ? null : ms;
-}
-
-/** If a range ends at a time of day, picks the first occurrence after the start of the range. */
-function endAfter(from: LogPosition | undefined, to: LogPosition): LogPosition {
-  if (from?.kind !== "time" || to.kind !== "time" || !to.isTimeOfDay || to.ms >= from.ms) return to;
-  return { ...to, ms: to.ms + DAY_MS };
-}
-
-/** Returns the first and last index of a range. An omitted bound is the start or end of the log. */
-export async function resolveRange(
-  dataDir: string,
-  from: LogPosition | undefined,
-  to: LogPosition | undefined,
-): Promise<{ readonly first: number; readonly last: number }> {
-  const first = from === undefined ? 1 : await firstIndexFrom(dataDir, from);
-  const last = to === undefined ? Number.POSITIVE_INFINITY : await lastIndexAt(dataDir, endAfter(from, to));
-  return { first, last };
-}
-
-async function firstIndexFrom(dataDir: string, position: LogPosition): Promise<number> {
-  if (position.kind === "index") return position.index;
-  return (await lastIndexAt(dataDir, { ...position, ms: position.ms - 1 })) + 1;
-}
-
-/**
- * Returns the index of the last entry written at or before the position, or 0. Scans all entries, because the wall
- * clock may have been set back.
- * @throws Error if there is no log
- */
-export async function lastIndexAt(dataDir: string, position: LogPosition): Promise<number> {
-  if (position.kind === "index") return position.index;
-  let last = 0;
-  for await (const record of effectiveEntries(dataDir)) {
-    if (record.kind === "damage") continue;
-    const content = decodeLogEntry(record.entry);
-    if (content !== null && content.wall <= position.ms) last = record.entry.index;
-  }
-  return last;
 }

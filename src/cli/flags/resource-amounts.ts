@@ -1,6 +1,6 @@
 // Parses and formats resource amounts such as `cpus:2;mem:1024`.
 import { InvalidArgumentError } from "commander";
-import { parseResources } from "../../allocator/index.ts";
+import { parseResources } from "../../allocator/resources/text.ts";
 import { findResourceMistake } from "../../host/config/resource-names.ts";
 
 /** Keyed by resource name. `mem` and `disk` are in MB. */

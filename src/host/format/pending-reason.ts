@@ -1,6 +1,6 @@
 // Summarizes a `tepui why` report as one sentence on why a task is pending.
 
-import { parseResources } from "../../allocator/index.ts";
+import { parseResources } from "../../allocator/resources/text.ts";
 import { noAgentOffersPort } from "../../contract/host-ports.ts";
 import { minOf } from "../../kernel/lists.ts";
 import { isKubernetes } from "../../state/lookups.ts";

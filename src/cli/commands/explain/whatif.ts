@@ -16,13 +16,8 @@ import { oldestKnownState } from "../../../host/log-tools/log-dir.ts";
 import { findDataDir, readLogRange } from "../../../host/log-tools/whatif.ts";
 import { asId } from "../../../kernel/ids.ts";
 import type { QuotaAmounts, RoleQuota } from "../../../state/events.ts";
-import {
-  type LogPosition,
-  lastIndexAt,
-  POSITION_FORMATS,
-  parseLogPosition,
-  resolveRange,
-} from "../../flags/log-position.ts";
+import { type LogPosition, POSITION_FORMATS, parseLogPosition } from "../../flags/log-position.ts";
+import { lastIndexAt, resolveRange } from "../../flags/log-range.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";
 import { createProgressBar, type ProgressBar } from "../../output/progress-bar.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";

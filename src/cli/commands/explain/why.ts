@@ -23,12 +23,8 @@ import { RejectedError } from "../../client/http.ts";
 import { queryLeader, sendToLeader } from "../../client/masters.ts";
 import { isPodTask, kubectlCommand } from "../../client/pod-tasks.ts";
 import { mastersSetting } from "../../flags/common-settings.ts";
-import {
-  type LogPosition,
-  lastIndexAt,
-  POSITION_FORMATS,
-  parseLogPosition,
-} from "../../flags/log-position.ts";
+import { type LogPosition, POSITION_FORMATS, parseLogPosition } from "../../flags/log-position.ts";
+import { lastIndexAt } from "../../flags/log-range.ts";
 import { type NamespaceFlags, withNamespace } from "../../flags/namespace-scope.ts";
 import { parseRequirements } from "../../flags/resource-amounts.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";

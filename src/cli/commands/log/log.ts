@@ -15,12 +15,8 @@ import type { LogRecord } from "../../../log/index.ts";
 import type { Entry } from "../../../state/codec.ts";
 import type { Event } from "../../../state/events.ts";
 import type { ClusterState } from "../../../state/model.ts";
-import {
-  type LogPosition,
-  POSITION_FORMATS,
-  parseLogPosition,
-  resolveRange,
-} from "../../flags/log-position.ts";
+import { type LogPosition, POSITION_FORMATS, parseLogPosition } from "../../flags/log-position.ts";
+import { resolveRange } from "../../flags/log-range.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { exportCommand, importCommand } from "./export-import.ts";
