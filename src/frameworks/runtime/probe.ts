@@ -1,21 +1,34 @@
 // Probes the lease holder's API over HTTP.
-import { requestCluster, type Trust } from "../../http/client.ts";
+import { https, requestCluster, type Trust } from "../../http/client.ts";
+import { Agent } from "../../http/node-http.ts";
 import type { ProbeResult } from "./lease.ts";
 import { LEASE_PROBE_TIMEOUT_MS } from "./limits.ts";
 
-/** @param trust null for plain HTTP */
-export function probe(address: string, trust: Trust | null): Promise<ProbeResult> {
+/**
+ * The probes share a connection, because TLS handshakes would be most of the work of an idle group. An unused connection
+ * closes after the timeout, and does not keep the process alive.
+ * @param trust null for plain HTTP
+ */
+export function createProbe(trust: Trust | null): (address: string) => Promise<ProbeResult> {
+  const options = { keepAlive: true, timeout: LEASE_PROBE_TIMEOUT_MS };
+  const agent = trust === null ? new Agent(options) : new (https().Agent)(options);
+  return (address) => probe(address, agent, trust);
+}
+
+function probe(address: string, agent: Agent, trust: Trust | null): Promise<ProbeResult> {
   return new Promise((resolve) => {
-    const request = requestCluster(`http://${address}/ping`, { agent: false }, undefined, trust);
-    const timer = setTimeout(() => request.destroy(), LEASE_PROBE_TIMEOUT_MS);
+    const request = requestCluster(`http://${address}/ping`, { agent }, undefined, trust);
+    const timer = setTimeout(() => request.destroy(new Error("timed out")), LEASE_PROBE_TIMEOUT_MS);
+    request.once("close", () => clearTimeout(timer));
     request.once("response", (response) => {
-      clearTimeout(timer);
-      response.destroy();
+      response.resume();
       resolve("alive");
     });
-    request.on("error", (error: NodeJS.ErrnoException) => {
-      clearTimeout(timer);
-      resolve(error.code === "ECONNREFUSED" ? "refused" : "timeout");
+    request.on("error", ({ code }: NodeJS.ErrnoException) => {
+      // Only a new connection shows whether the holder's port is closed.
+      if (request.reusedSocket && (code === "ECONNRESET" || code === "EPIPE"))
+        resolve(probe(address, agent, trust));
+      else resolve(code === "ECONNREFUSED" ? "refused" : "timeout");
     });
     request.end();
   });

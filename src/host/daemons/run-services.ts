@@ -17,7 +17,7 @@ import {
   namespacesFetcher,
   resolvesSecrets,
 } from "../../frameworks/runtime/master-queries.ts";
-import { probe } from "../../frameworks/runtime/probe.ts";
+import { createProbe } from "../../frameworks/runtime/probe.ts";
 import { FrameworkRuntime } from "../../frameworks/runtime/runtime.ts";
 import { resolvePlatform } from "../../frameworks/sdk/default-platform.ts";
 import { Store } from "../../frameworks/sdk/index.ts";
@@ -154,7 +154,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     logger,
     address,
     newId: randomUUID,
-    probe: (other) => probe(other, tls === null ? null : caOnly(trust)),
+    probe: createProbe(tls === null ? null : caOnly(trust)),
   });
   jobs = runtime.add(
     jobsFramework({ store: new Store({ masters, name: JOBS_STORE }), scheduler, secrets, namespaces }),

@@ -2,6 +2,7 @@
 import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
+import { setImmediate } from "node:timers/promises";
 import { expect, it, onTestFinished } from "vitest";
 import {
   fetchPrincipal,
@@ -9,7 +10,7 @@ import {
   removeStore,
   resolvesSecrets,
 } from "../../../../src/frameworks/runtime/master-queries.ts";
-import { probe } from "../../../../src/frameworks/runtime/probe.ts";
+import { createProbe } from "../../../../src/frameworks/runtime/probe.ts";
 import { resolvePlatform } from "../../../../src/frameworks/sdk/default-platform.ts";
 
 async function serve(listener: RequestListener) {
@@ -26,14 +27,26 @@ function responding(status: number, body: object) {
 }
 
 it("a probe counts any response as alive, and only a closed port as refused", async () => {
+  const probe = createProbe(null);
   const failing = await responding(503, {});
   const resetting = await serve((request) => request.socket.destroy());
-  expect([await probe(failing.address, null), await probe(resetting.address, null)]).toEqual([
-    "alive",
-    "timeout",
-  ]);
+  expect([await probe(failing.address), await probe(resetting.address)]).toEqual(["alive", "timeout"]);
   await failing.close();
-  expect(await probe(failing.address, null)).toBe("refused");
+  expect(await probe(failing.address)).toBe("refused");
+});
+
+it("probes share a connection, and open a new one if it is reset", async () => {
+  const probe = createProbe(null);
+  const ports: unknown[] = [];
+  const { address } = await serve(({ socket }, response) => {
+    if (ports.push(socket.remotePort) === 3) socket.destroy();
+    else response.end();
+  });
+  for (let i = 0; i < 3; i++) {
+    expect(await probe(address)).toBe("alive");
+    await setImmediate();
+  }
+  expect(ports.map((port) => port === ports[0])).toEqual([true, true, true, false]);
 });
 
 it.each([
