@@ -44,7 +44,7 @@ if [ "$1" = master ]; then
   # A master trades memory and some CPU time for steady latency. By default V8 shrinks the heap after a burst with long
   # collections, pretenures the short-lived objects of an update, and grows the young generation until a scavenge takes tens
   # of milliseconds.
-  flags="$flags --no-memory-reducer --no-allocation-site-pretenuring"
+  flags="$flags --no-memory-reducer --no-allocation-site-pretenuring --expose-gc"
   [ "$major" -lt 24 ] || flags="$flags --external-memory-accounted-in-global-limit"
   case $NODE_OPTIONS in
   *semi[-_]space*) ;;

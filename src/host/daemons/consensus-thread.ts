@@ -13,6 +13,7 @@ import { compressors } from "../node/compression.ts";
 import { createNodeDisk } from "../node/disk.ts";
 import { startLagMonitor } from "../node/event-loop-lag.ts";
 import { nodeRandom } from "../node/random.ts";
+import { collectStartupGarbage } from "../node/startup-garbage.ts";
 import type { ConsensusConfig, StartupResult } from "./consensus-link.ts";
 
 assert(parentPort !== null, "this module must run in a worker thread");
@@ -30,7 +31,7 @@ async function open(config: ConsensusConfig): Promise<StartupResult> {
   assert(own !== undefined, "the member list must include this master", { self });
   const { raftAddress } = own;
   const raft = await raftNetwork({ ...config.raft, self, raftAddress, logger });
-  const { snapshotIndex, status } = await openMember(
+  const member = await openMember(
     {
       self,
       members,
@@ -49,7 +50,9 @@ async function open(config: ConsensusConfig): Promise<StartupResult> {
     },
     channel,
   );
-  return { kind: "opened", opened: { snapshotIndex, status } };
+  // A pause would delay a leader's heartbeats.
+  collectStartupGarbage(() => member.raft.status().role === "follower");
+  return { kind: "opened", opened: { snapshotIndex: member.snapshotIndex, status: member.status } };
 }
 
 const opening = await open(workerData as ConsensusConfig).catch(

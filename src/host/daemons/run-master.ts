@@ -10,7 +10,6 @@ import {
   createAccessGate,
   createApi,
   type SecretBox,
-  warmUp,
   withRateLimits,
 } from "../../api/index.ts";
 import { createDiskGauge } from "../../contract/metrics/disk-pressure.ts";
@@ -57,6 +56,7 @@ import { packageVersion } from "../version.ts";
 import { type ConsensusLink, startConsensus } from "./consensus-link.ts";
 import { openFailureCounts, recordFailure } from "./failure-counts.ts";
 import type { RedisExport } from "./redis-export.ts";
+import { warmUpLargeCluster } from "./warm-up.ts";
 
 export interface MasterConfig {
   readonly self: MemberId;
@@ -166,7 +166,7 @@ export async function runMaster(config: MasterConfig): Promise<RunningMaster> {
     await lock.release();
     throw error;
   }
-  warmUp(nodeClock);
+  const stopWarmUp = warmUpLargeCluster(() => master.state().agents.size);
   const stopNetworkFeed = startNetworkFeed({
     master,
     links,
@@ -179,6 +179,7 @@ export async function runMaster(config: MasterConfig): Promise<RunningMaster> {
   config.logger.info("master started", { id: config.self, api: own.apiAddress, raft: own.raftAddress });
   return {
     async stop() {
+      stopWarmUp();
       stopRevocationChecks();
       stopNetworkFeed();
       expiries.stop();

@@ -12,6 +12,7 @@ import { startTepui, tepui } from "../../support/tepui.ts";
 const root = join(import.meta.dirname, "../../..");
 const launcher = join(root, "bin/tepui.mjs");
 const MASTERS_FLAGS = [
+  "--expose-gc",
   "--no-memory-reducer",
   "--no-allocation-site-pretenuring",
   "--external-memory-accounted-in-global-limit",
