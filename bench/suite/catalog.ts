@@ -44,6 +44,14 @@ export const BENCHMARKS: readonly Benchmark[] = [
     tables: ["fleet-failover", "fleet-steady"],
     runsOtherSources: true,
   },
+  {
+    name: "nomad",
+    about: "idle masters and 300 tasks, against Nomad",
+    seconds: 90,
+    tables: ["nomad-idle", "nomad-tasks"],
+    needsRoot: true,
+  },
+  { name: "startup", about: "the startup of commands and daemons", seconds: 20, tables: ["startup"] },
   { name: "allocator", about: "allocation cycles, against Mesos", seconds: 40, tables: ["allocator"] },
   { name: "victims", about: "preemption passes", seconds: 10, tables: ["victims"] },
   {

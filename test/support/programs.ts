@@ -105,6 +105,18 @@ export function ensureKubernetes(env = process.env): Promise<readonly string[]> 
   return ensureFromConda("kubernetes", programs, packages, advice, env);
 }
 
+/** Returns the path of Nomad, which the benchmarks compare with. */
+export async function ensureNomad(env = process.env): Promise<string> {
+  const [path = ""] = await ensureFromConda(
+    "nomad",
+    ["nomad"],
+    ["nomad=1.11"],
+    "put Nomad 1.11 on the PATH",
+    env,
+  );
+  return path;
+}
+
 /** Returns the paths of the docker CLI and of Compose. */
 export function ensureDockerClients(env = process.env): Promise<readonly string[]> {
   const advice = "put the docker CLI and docker-compose 5 on the PATH";
