@@ -17,8 +17,8 @@ const INIT = 'ip link set lo up && mount -t tmpfs tmpfs /run && "$@"';
 
 const options = parseOptions("Compares three masters with three Nomad servers. Needs root.", {
   only: ["", "the parts to run: idle, tasks"],
-  settleSeconds: [15, "time between the election and the idle measurement"],
-  idleSeconds: [15, "duration of the idle measurement"],
+  settleSeconds: [35, "time between the election and the idle measurement"],
+  idleSeconds: [10, "duration of the idle measurement"],
   tasks: [300, "tasks to start; Nomad needs about 30 MB of memory for each"],
   package: PACKAGE_OPTION,
 });
