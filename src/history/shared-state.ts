@@ -117,6 +117,8 @@ class StateCopier extends CopyOnWrite {
     this.#owned = owned;
   }
 
+  override launched(): void {}
+
   override task({ tasks }: Framework, { id }: Task): void {
     own(this.#owned, tasks, id, copyTask);
   }

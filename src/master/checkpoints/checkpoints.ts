@@ -3,7 +3,8 @@
 // checkpoint that falls due while another is in progress is skipped.
 import type { LogIndex } from "../../kernel/ids.ts";
 import type { Clock } from "../../kernel/ports.ts";
-import { CHECKPOINT_PAUSE_FACTOR } from "../limits.ts";
+import { concatChunks } from "../../state/checkpoint/concat.ts";
+import { CHECKPOINT_PAUSE_FACTOR, YIELD_AFTER_MS } from "../limits.ts";
 import type { Checkpoint, Replica } from "../replica.ts";
 
 export interface CheckpointsOptions {
@@ -81,17 +82,36 @@ export class Checkpoints {
     else checkpoint.abandon();
   }
 
+  /**
+   * A busy event loop extends each pause, and the log and the before-images stay in memory until the checkpoint ends. The
+   * next step therefore makes up for the delay.
+   */
   async *#chunks(checkpoint: Checkpoint): AsyncGenerator<Uint8Array> {
     const { clock } = this.#options;
-    for (;;) {
+    for (let delayMs = 0; ; ) {
       const started = clock.monotonicMs();
-      const chunk = checkpoint.next();
-      const workedMs = clock.monotonicMs() - started;
+      const chunks = this.#encode(checkpoint, Math.min(YIELD_AFTER_MS, delayMs / CHECKPOINT_PAUSE_FACTOR));
+      const ended = clock.monotonicMs();
       if (checkpoint.isDone()) this.#finish(checkpoint);
-      if (chunk === null) return;
-      yield chunk;
-      await this.#pause(workedMs * CHECKPOINT_PAUSE_FACTOR);
+      if (chunks.length === 0) return;
+      yield concatChunks(chunks);
+      const pauseMs = (ended - started) * CHECKPOINT_PAUSE_FACTOR;
+      await this.#pause(pauseMs);
+      delayMs = clock.monotonicMs() - ended - pauseMs;
     }
+  }
+
+  /** Encodes one chunk, and more until the time is used. A simulated clock stands still, so it gets one. */
+  #encode(checkpoint: Checkpoint, budgetMs: number): readonly Uint8Array[] {
+    const { clock } = this.#options;
+    const started = clock.monotonicMs();
+    const chunks: Uint8Array[] = [];
+    for (let chunk = checkpoint.next(); chunk !== null; chunk = checkpoint.next()) {
+      chunks.push(chunk);
+      const workedMs = clock.monotonicMs() - started;
+      if (workedMs === 0 || workedMs >= budgetMs) break;
+    }
+    return chunks;
   }
 
   #pause(ms: number): Promise<void> {

@@ -1,7 +1,8 @@
 // Saves before-images of the parts of the state that an event is about to change. Each part is copied at most once, and
 // not at all if the walk has already read it.
-import type { FrameworkId } from "../../kernel/ids.ts";
+import type { FrameworkId, TaskId } from "../../kernel/ids.ts";
 import type { Agent, ClusterState, Executor, Framework, Offer, Task } from "../model.ts";
+import { deletePair, setPair } from "../pairs.ts";
 import { AllocatorCopyOnWrite } from "./allocator-copy-on-write.ts";
 import { type BeforeImages, SECTIONS } from "./before-images.ts";
 import {
@@ -22,6 +23,8 @@ export class CopyOnWrite {
   readonly state: ClusterState;
   readonly allocator: AllocatorCopyOnWrite;
   readonly #images: BeforeImages;
+  /** The live tasks that were launched after the walk started. */
+  readonly #newTasks = new Map<Framework, Map<TaskId, true>>();
 
   constructor(state: ClusterState, images: BeforeImages) {
     this.state = state;
@@ -109,8 +112,14 @@ export class CopyOnWrite {
     this.#images.preserveObject(SECTIONS.agents, agent, copyAgent);
   }
 
+  /** The walk never reads a new task, so a copy of it would stay in memory until the end, long after the task. */
+  launched(framework: Framework, taskId: TaskId): void {
+    if (!this.#images.isRead(SECTIONS.tasks, framework)) setPair(this.#newTasks, framework, taskId, true);
+  }
+
+  /** @param task a live or unreachable task */
   task(framework: Framework, task: Task): void {
-    if (this.#images.isRead(SECTIONS.tasks, framework)) return;
+    if (this.#images.isRead(SECTIONS.tasks, framework) || this.#newTasks.get(framework)?.has(task.id)) return;
     this.#images.preserveObject(SECTIONS.tasks, task, copyTask);
   }
 
@@ -135,6 +144,7 @@ export class CopyOnWrite {
     if (this.#images.isRead(SECTIONS.tasks, framework)) return;
     this.#images.preserveList(SECTIONS.tasks, framework.completedTasks, itemsOf);
     this.task(framework, task);
+    deletePair(this.#newTasks, framework, task.id);
   }
 
   /** Call before the task releases or reacquires its resources. */

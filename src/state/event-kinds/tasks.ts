@@ -189,10 +189,8 @@ function killRequestedEffects(event: EventOf<"TaskKillRequested">, state: Cluste
   return toAgent(state, agentId, { kind: "kill", frameworkId, taskId, policy });
 }
 
-function preserveLaunched(
-  cow: CopyOnWrite,
-  { frameworkId, agentId, role, executor }: EventOf<"TaskLaunched"> | EventOf<"TaskGroupLaunched">,
-): void {
+function preserveLaunched(cow: CopyOnWrite, event: TaskLaunched | TaskGroupLaunched): void {
+  const { frameworkId, agentId, role, executor } = event;
   const framework = cow.state.frameworks.get(frameworkId);
   const agent = cow.state.agents.get(agentId);
   if (framework === undefined || agent === undefined) return;
@@ -201,6 +199,7 @@ function preserveLaunched(
   cow.tasksOf(framework);
   cow.tasksOn(agent);
   cow.preemption();
+  for (const { taskId } of event.kind === "TaskLaunched" ? [event] : event.tasks) cow.launched(framework, taskId);
 }
 
 export function preserveTask(

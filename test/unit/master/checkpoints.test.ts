@@ -1,6 +1,7 @@
 // Checkpoints are written after their commit, one at a time and with pauses, and report their digests.
 import { describe, expect, test } from "vitest";
 import { asId, asIndex, asMillis, asWallMillis } from "../../../src/kernel/ids.ts";
+import type { Clock } from "../../../src/kernel/ports.ts";
 import { Checkpoints } from "../../../src/master/checkpoints/checkpoints.ts";
 import { createReplica } from "../../../src/master/replica.ts";
 import { encodeEntry } from "../../../src/state/codec.ts";
@@ -176,4 +177,40 @@ describe("a checkpoint", () => {
     await rig.clock.advance(50);
     expect(rig.failures).toEqual([new Error("no space")]);
   });
+});
+
+test("a checkpoint takes fewer and longer steps when its pauses last too long", async () => {
+  const stepsWith = async (lateMs: number): Promise<number> => {
+    const rig = new Rig(1);
+    const expected = Array.from({ length: 10 }, () => rig.entry()).at(-1);
+    let now = 0;
+    // Each reading of the clock, and so each chunk, takes a tenth of a millisecond.
+    const clock: Clock = {
+      wallMs: () => asMillis(0),
+      monotonicMs() {
+        now += 0.1;
+        return asMillis(now);
+      },
+      after(ms, action) {
+        now += ms + lateMs;
+        queueMicrotask(action);
+        return { cancel: () => undefined };
+      },
+    };
+    const steps = await new Promise<Uint8Array[]>((resolve, reject) => {
+      const save = async (_: unknown, chunks: AsyncIterable<Uint8Array>) => {
+        const all: Uint8Array[] = [];
+        for await (const chunk of chunks) all.push(chunk);
+        resolve(all);
+      };
+      const options = { replica: rig.replica, clock, save, onDigest: () => undefined, onFailure: reject };
+      const checkpoints = new Checkpoints(options, asIndex(0));
+      checkpoints.onDue(true);
+      checkpoints.onCommitted(rig.replica.index());
+    });
+    expect(digestOf(Buffer.concat(steps))).toBe(expected);
+    return steps.length;
+  };
+  expect(await stepsWith(0)).toBeGreaterThan(30);
+  expect(await stepsWith(20)).toBeLessThan(5);
 });

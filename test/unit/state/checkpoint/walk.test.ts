@@ -4,7 +4,10 @@ import { describe, expect, it } from "vitest";
 import { nodeHash } from "../../../../src/host/node/hash.ts";
 import { asId, type ExecutorId, type Millis, type TaskId } from "../../../../src/kernel/ids.ts";
 import { checkInvariants } from "../../../../src/state/check-invariants.ts";
+import { BeforeImages } from "../../../../src/state/checkpoint/before-images.ts";
+import { CopyOnWrite } from "../../../../src/state/checkpoint/copy-on-write.ts";
 import { createSnapshotDecoder } from "../../../../src/state/checkpoint/decoder.ts";
+import { preserveTouched } from "../../../../src/state/checkpoint/touched.ts";
 import { type SnapshotWalk, startSnapshotWalk } from "../../../../src/state/checkpoint/walk.ts";
 import type { Event } from "../../../../src/state/events.ts";
 import { evolve } from "../../../../src/state/evolve.ts";
@@ -252,4 +255,29 @@ describe("a snapshot's decoder", () => {
       { numRuns: 500 },
     );
   });
+});
+
+it("holds no copy of a task that is launched and completes during the walk", () => {
+  const cluster = new Cluster();
+  const frameworkId = cluster.subscribe();
+  cluster.agent();
+  const copiesAfter = (tasks: number): number => {
+    const start = cluster.log.length;
+    const restored = decodeSnapshot(encodeSnapshot(cluster.state));
+    if (!restored.ok) throw new Error(restored.error.message);
+    for (let i = 0; i < tasks; i++) {
+      cluster.launch(`t${i}`);
+      cluster.acknowledge(frameworkId, `t${i}`, cluster.status(frameworkId, `t${i}`, "TASK_FINISHED").uuid);
+    }
+    const images = new BeforeImages();
+    const cow = new CopyOnWrite(restored.value, images);
+    for (const { events, time } of cluster.log.slice(start)) {
+      for (const event of events) {
+        preserveTouched(cow, event);
+        evolve(restored.value, event, time);
+      }
+    }
+    return images.size();
+  };
+  expect(copiesAfter(5)).toBe(copiesAfter(1));
 });
