@@ -45,6 +45,9 @@ if [ "$1" = master ]; then
   # collections, pretenures the short-lived objects of an update, and grows the young generation until a scavenge takes tens
   # of milliseconds.
   flags="$flags --no-memory-reducer --no-allocation-site-pretenuring --expose-gc"
+  # By default a heap grows to four times its live size before the next full collection. The initial size is also the lowest
+  # such limit, so that a filling heap is not collected at every step.
+  flags="$flags --heap-growing-percent=50 --initial-old-space-size=160"
   [ "$major" -lt 24 ] || flags="$flags --external-memory-accounted-in-global-limit"
   case $NODE_OPTIONS in
   *semi[-_]space*) ;;

@@ -199,7 +199,8 @@ function preserveLaunched(cow: CopyOnWrite, event: TaskLaunched | TaskGroupLaunc
   cow.tasksOf(framework);
   cow.tasksOn(agent);
   cow.preemption();
-  for (const { taskId } of event.kind === "TaskLaunched" ? [event] : event.tasks) cow.launched(framework, taskId);
+  for (const { taskId } of event.kind === "TaskLaunched" ? [event] : event.tasks)
+    cow.launched(framework, taskId);
 }
 
 export function preserveTask(

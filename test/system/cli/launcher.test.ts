@@ -15,6 +15,7 @@ const MASTERS_FLAGS = [
   "--expose-gc",
   "--no-memory-reducer",
   "--no-allocation-site-pretenuring",
+  "--heap-growing-percent=50",
   "--external-memory-accounted-in-global-limit",
 ];
 
