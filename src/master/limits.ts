@@ -44,6 +44,10 @@ export const TRANSFER_TIMEOUT_MS = 3_000;
 export const TRANSFER_POLL_MS = 20;
 /** The limit on committed entries in transit from the Raft thread to the main thread. */
 export const ENTRIES_IN_TRANSIT_BYTES_MAX = 4 * 1024 * 1024;
+/** The Raft thread sends committed entries to the main thread at most this often, unless they are large. */
+export const ENTRIES_INTERVAL_MS = 10;
+/** Committed entries of this total size are sent at once. */
+export const ENTRIES_HELD_BYTES_MAX = 64 * 1024;
 /** The page size for reading committed entries. A page may exceed it to hold two entries. */
 export const COMMITTED_PAGE_BYTES = 1024 * 1024;
 /** How often the Raft thread checks whether it can reopen the log for proposals. */

@@ -94,7 +94,7 @@ class Member {
     this.#options = options;
     this.#storage = storage;
     this.#channel = channel;
-    this.#outbox = new Outbox(channel);
+    this.#outbox = new Outbox(channel, options.clock);
     this.#timers = new TimerGroup(options.clock);
     this.#watchdog = new MainThreadWatchdog(options.clock);
     this.#rpc = new ThreadRpc(
