@@ -26,6 +26,9 @@ export function collectBody(request: IncomingMessage, bytesMax: number, done: (b
   const end = (body: Body): void => {
     if (finished) return;
     finished = true;
+    // The listeners live until the response is sent, and must not retain the body.
+    bytes = EMPTY;
+    chunks = null;
     done(body);
   };
   if (Number(request.headers["content-length"] ?? 0) > bytesMax) end(TOO_LARGE);
@@ -33,11 +36,8 @@ export function collectBody(request: IncomingMessage, bytesMax: number, done: (b
     length += chunk.byteLength;
     if (length > REJECTED_BODY_BYTES_MAX) request.destroy();
     else if (finished) return;
-    else if (length > bytesMax) {
-      bytes = EMPTY;
-      chunks = null;
-      end(TOO_LARGE);
-    } else if (length === chunk.byteLength) bytes = chunk;
+    else if (length > bytesMax) end(TOO_LARGE);
+    else if (length === chunk.byteLength) bytes = chunk;
     else if (chunks === null) chunks = [bytes, chunk];
     else chunks.push(chunk);
   });

@@ -59,20 +59,21 @@ export class EndpointDispatcher {
     if (body.kind === "too-large") return tooLarge(requestBodyBytesMax);
     const { principal } = exchange;
     const request = { method, target: url, query, jsonp, rest, principal, body: decodeText(body.bytes) };
-    return rejectInvalidUtf8(body) ?? (await this.#run(exchange, name, request, age.value));
+    return rejectInvalidUtf8(body) ?? this.#run(exchange, name, request, age.value);
   }
 
-  async #run(
+  /** Does not await, because a suspended function would retain the body until the response. */
+  #run(
     exchange: PathExchange,
     name: PathName,
     request: PathRequest,
     ageMsMax: number | null,
-  ): Promise<Reply | null> {
+  ): Reply | Promise<Reply | null> {
     const { principal, response } = exchange;
     if (isCallPath(name)) {
       const call = CALL_PARSERS[name](request);
       if ("status" in call) return call;
-      return await this.#operator.execute({ response, principal, target: request.target }, call);
+      return this.#operator.execute({ response, principal, target: request.target }, call);
     }
     const spec: PathSpec = MASTER_PATHS[name];
     const rejection = this.#authorize(principal, name, spec, request);
@@ -82,9 +83,10 @@ export class EndpointDispatcher {
     const wantsCompressed = request.jsonp === null && acceptsGzip(exchange.request);
     const reads = this.#context.reads.withOptions({ filter, ageMsMax, wantsCompressed });
     const context = { ...this.#context, reads, master: withPrincipal(this.#context.master, principal) };
-    const reply = await PATH_HANDLERS[name](context, request, exchange);
-    if (reply === null) return null;
-    return withFreshness(filterJsonReply(context, principal, spec, request.jsonp, reply), reads.freshness);
+    const { jsonp } = request;
+    return Promise.resolve(PATH_HANDLERS[name](context, request, exchange)).then(
+      (reply) => reply && withFreshness(filterJsonReply(context, principal, spec, jsonp, reply), reads.freshness),
+    );
   }
 
   #authorize(
@@ -97,12 +99,13 @@ export class EndpointDispatcher {
     // For members, these handlers also remove other roles.
     if (spec.call === undefined && spec.requiresAllObjects === true && isMember(principal)) return null;
     const isOwnerScoped = spec.call === undefined && spec.isOwnerScoped === true;
+    const storeName = isOwnerScoped ? storeNameIn(rest) : "";
     const requests = isOwnerScoped
-      ? requestsFor(spec, { principal: resolveOwner(query, principal), ...workloadsOf(storeNameIn(rest)) })
+      ? requestsFor(spec, { principal: resolveOwner(query, principal), ...workloadsOf(storeName) })
       : requestsForAll(spec, name.split(" ")[1]);
     const rejection =
       gate.authorize(principal, requests) ??
-      (isOwnerScoped ? rejectForeignStore(this.#context, principal, storeNameIn(rest)) : null);
+      (isOwnerScoped ? rejectForeignStore(this.#context, principal, storeName) : null);
     if (rejection !== null || spec.call !== undefined || spec.requiresAllObjects !== true) return rejection;
     return spec.needs.every((permission) => gate.canViewAll(principal, permission))
       ? null

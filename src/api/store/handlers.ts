@@ -1,6 +1,7 @@
 // /tepui/v1/stores/NAME: the HTTP API of the key-value store for frameworks. GET lists entries or, with `watch`,
 // streams changes. POST changes several keys atomically. DELETE removes a store.
 import type { Chunks } from "../../contract/codec/composer.ts";
+import type { Outcome } from "../../master/types.ts";
 import { TASK_SECRETS_SINCE } from "../../state/format.ts";
 import { findStore, type Store, type StoreName, storeIdOf } from "../../state/stores.ts";
 import { type ApiContext, confirmReply, replyToOutcome, unconfirmedReply } from "../context.ts";
@@ -27,7 +28,8 @@ export const getStores: EndpointHandler = (context, request, { response }) => {
     : listEntries(context, request, name.value, reader);
 };
 
-export async function changeStore(context: ApiContext, request: PathRequest): Promise<Reply> {
+/** Does not await the commit, because a suspended function would retain the body. */
+export function changeStore(context: ApiContext, request: PathRequest): Reply | Promise<Reply> {
   const { query, principal, rest, body, target } = request;
   const name = parseStoreName(rest, resolveOwner(query, principal));
   if (!name.ok) return badRequest(name.error);
@@ -39,22 +41,22 @@ export async function changeStore(context: ApiContext, request: PathRequest): Pr
   }
   const sealed = sealSecrets(change.value, name.value, context.secrets);
   if (sealed === null) return badRequest(NO_KEY);
-  const outcome = await context.master.submit({
-    kind: "change-store",
-    store: name.value,
-    adopts: context.gate.isSecured,
-    ...sealed,
-  });
+  return context.master
+    .submit({ kind: "change-store", store: name.value, adopts: context.gate.isSecured, ...sealed })
+    .then((outcome) => replyToChange(context, outcome, target));
+}
+
+function replyToChange(context: ApiContext, outcome: Outcome, target: string): Reply | Promise<Reply> {
   if (outcome.kind === "done" && outcome.reply?.kind === "store-changed")
     return revisionReply(outcome.reply.revision);
   if (outcome.kind === "rejected") {
     const { code, message, keys } = outcome.rejection;
     if (code === "store-conflict")
-      return await confirmReply(context, errorJson(409, { kind: "conflict", keys, message }), target);
+      return confirmReply(context, errorJson(409, { kind: "conflict", keys, message }), target);
     if (code === "store-full")
-      return await confirmReply(context, errorJson(413, { kind: "too-large", message }), target);
+      return confirmReply(context, errorJson(413, { kind: "too-large", message }), target);
   }
-  return await replyToOutcome(context, outcome, json({}), target);
+  return replyToOutcome(context, outcome, json({}), target);
 }
 
 export async function removeStore(context: ApiContext, request: PathRequest): Promise<Reply> {
