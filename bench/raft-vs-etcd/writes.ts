@@ -19,7 +19,7 @@ const KEY_BYTES = 32;
 /** Maximum writes in flight per connection, the same for both systems. */
 const WRITERS_PER_CONNECTION = 16;
 /** Lets V8 compile the write path before the first measurement. */
-const FIRST_WARM_UP_SECONDS = 1.5;
+const FIRST_WARM_UP_SECONDS = 2.5;
 const WARM_UP_SECONDS = 0.3;
 
 export interface Measurement {

@@ -85,7 +85,8 @@ export class EndpointDispatcher {
     const context = { ...this.#context, reads, master: withPrincipal(this.#context.master, principal) };
     const { jsonp } = request;
     return Promise.resolve(PATH_HANDLERS[name](context, request, exchange)).then(
-      (reply) => reply && withFreshness(filterJsonReply(context, principal, spec, jsonp, reply), reads.freshness),
+      (reply) =>
+        reply && withFreshness(filterJsonReply(context, principal, spec, jsonp, reply), reads.freshness),
     );
   }
 

@@ -11,7 +11,9 @@ test("holds small entries until the interval ends, another message follows, or a
   const clock = new VirtualClock();
   const sent: unknown[] = [];
   const post = (message: ToDecider) =>
-    sent.push(message.kind === "entries" ? unbundleEntries(message.entries).map(({ index }) => index) : message.kind);
+    sent.push(
+      message.kind === "entries" ? unbundleEntries(message.entries).map(({ index }) => index) : message.kind,
+    );
   const outbox = new Outbox({ post, listen: () => undefined }, clock);
   const commit = (index: number, bytes = 1) =>
     outbox.postEntries([{ index: asIndex(index), term: asTerm(1), payload: new Uint8Array(bytes) }]);
