@@ -19,6 +19,7 @@ import {
 } from "./workload.ts";
 
 const LISTS = 5;
+const PROGRESS_STEPS = 10;
 const DEPLOYMENTS_POLL_MS = 200;
 /** Long enough for the versions to be marked healthy, and for a wrong relaunch to reach an agent. */
 const SETTLE_MS = 3_000;
@@ -72,9 +73,16 @@ export async function startServicesCluster(
     const cpuOfAll = () => Promise.all([active, ...masters].map(cpuMicros));
     await untilIdle(cluster.leader);
     const before = await cpuOfAll();
+    const start = performance.now();
     const seconds = await secondsOf(async () => {
       await active.call("PUT", "/v2/groups/bench", { apps: appsOf(instances) });
-      await until("all instances to run", () => counts.running >= instances);
+      for (let step = 1; step <= PROGRESS_STEPS; step++) {
+        const count = (instances * step) / PROGRESS_STEPS;
+        await until(`${count} instances to run`, () => counts.running >= count);
+        console.error(
+          `${counts.running} running after ${((performance.now() - start) / 1_000).toFixed(1)} s`,
+        );
+      }
     });
     const used = (await cpuOfAll()).map((micros, at) => (micros - (before[at] ?? 0)) / 1e6);
     const isFinished = async () => (await active.call("GET", "/v2/deployments")) === "[]";
