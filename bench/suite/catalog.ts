@@ -36,7 +36,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
     needsRoot: true,
     runsOtherSources: true,
   },
-  { name: "simulator", about: "the speed of simulations", seconds: 15, tables: ["simulator"] },
+  { name: "simulator", about: "the speed of simulations", seconds: 20, tables: ["simulator"] },
   {
     name: "fleet",
     about: "failover with 50,000 agents",

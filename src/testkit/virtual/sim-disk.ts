@@ -227,13 +227,13 @@ export class SimDisk {
   /** A read-only view for checkers, without latency or faults. Writes are discarded. */
   inspect(): Disk {
     const noop = async (): Promise<void> => undefined;
-    const bytesAt = (path: string): Uint8Array => this.bytesOf(path) ?? new Uint8Array(0);
+    const fileAt = (path: string): SimFile => this.#names.get(normalize(path)) ?? new SimFile();
     return {
       list: async (directory) => this.#list(normalize(directory)),
       read: async (path) => this.bytesOf(path),
       open: async (path) => ({
-        size: async () => bytesAt(path).length,
-        read: async (offset, length) => bytesAt(path).subarray(offset, offset + length),
+        size: async () => fileAt(path).size,
+        read: async (offset, length) => fileAt(path).read(offset, length),
         write: noop,
         truncate: noop,
         sync: noop,
