@@ -40,7 +40,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
   {
     name: "fleet",
     about: "failover with 50,000 agents",
-    seconds: 180,
+    seconds: 240,
     tables: ["fleet-failover", "fleet-steady"],
     runsOtherSources: true,
   },
