@@ -1,6 +1,6 @@
 // Starts three master processes for a benchmark, measures their CPU time, and removes them and their data afterward.
 import { existsSync } from "node:fs";
-import { mkdir, mkdtemp, open, readFile, rm } from "node:fs/promises";
+import { mkdir, mkdtemp, readFile, rm } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -21,8 +21,6 @@ const LAST_PORT = 16_000;
 const PORTS_NEEDED = 30;
 const POLL_MS = 50;
 const TIMEOUT_MS = 120_000;
-const SYNCS = 200;
-const SYNC_BYTES = 4096;
 /** The time unit of /proc/<pid>/stat; the same on every Linux that Node supports. */
 const CLOCK_TICKS_PER_SECOND = 100;
 const UTIME_AFTER_NAME = 11;
@@ -136,21 +134,4 @@ export async function cpuMicros(process: Pick<LocalProcess, "pid">): Promise<num
 export async function megabytesOf(process: Pick<LocalProcess, "pid">): Promise<number> {
   const status = await readFile(`/proc/${process.pid()}/status`, "latin1");
   return Number(/VmRSS:\s+(\d+)/.exec(status)?.[1]) / 1_024;
-}
-
-/** Latencies of sequential 4 KiB writes with fdatasync, in milliseconds, ascending. */
-export async function syncLatencies(directory: string): Promise<readonly number[]> {
-  const path = join(directory, "sync-probe");
-  const file = await open(path, "w");
-  const bytes = Buffer.alloc(SYNC_BYTES, 1);
-  const times: number[] = [];
-  for (let i = 0; i < SYNCS; i++) {
-    const start = performance.now();
-    await file.write(bytes, 0, bytes.length, i * bytes.length);
-    await file.datasync();
-    times.push(performance.now() - start);
-  }
-  await file.close();
-  await rm(path);
-  return times.toSorted((a, b) => a - b);
 }
