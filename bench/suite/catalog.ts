@@ -47,7 +47,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
   {
     name: "nomad",
     about: "idle masters and 300 tasks, against Nomad",
-    seconds: 90,
+    seconds: 130,
     tables: ["nomad-idle", "nomad-tasks"],
     needsRoot: true,
   },
