@@ -31,7 +31,8 @@ export async function openSlowClients(
 ): Promise<SlowClients> {
   const waiting = await openSockets(api, idle);
   const slow = await openSockets(api, unfinished);
-  for (const [i, socket] of slow.entries()) socket.resume().write(i % 2 === 0 ? PARTIAL_HEADERS : PARTIAL_BODY);
+  for (const [i, socket] of slow.entries())
+    socket.resume().write(i % 2 === 0 ? PARTIAL_HEADERS : PARTIAL_BODY);
   const closed = await openSockets(api, unread);
   for (const socket of closed) socket.pause().write(UNREAD_REQUEST);
   const all = [...waiting, ...slow, ...closed];
