@@ -1,7 +1,7 @@
 // The queues of simulated frameworks: which tasks wait, which of them fit an offer, and the demand that they state.
 import { contains, RegexCache, type Resources, satisfies, without } from "../../allocator/index.ts";
-import { groupBy } from "../../kernel/group-by.ts";
 import type { AgentId, FrameworkId, Millis, RoleName } from "../../kernel/ids.ts";
+import { groupBy } from "../../kernel/lists.ts";
 import type { ClusterState, Offer } from "../../state/model.ts";
 import { networkAttributesOf } from "../../state/network/offer-attributes.ts";
 import { allowsAgent, demandKey, isSameWork } from "../../state/preemption/demands.ts";

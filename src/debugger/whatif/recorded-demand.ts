@@ -1,8 +1,8 @@
 // Follows the demand that frameworks stated in a log, to find when each task began to wait and which tasks never ran.
 // A statement has only counts, so launches are assigned to the longest waits.
-import { groupBy } from "../../kernel/group-by.ts";
+
 import type { FrameworkId, Millis } from "../../kernel/ids.ts";
-import { pushAll } from "../../kernel/lists.ts";
+import { groupBy, pushAll } from "../../kernel/lists.ts";
 import { demandKey, demandsMatching, type Launch } from "../../state/preemption/demands.ts";
 import type { Demand } from "../../state/preemption/model.ts";
 import { DEMAND_GAP_MS_MAX, WAITS_PER_DEMAND_MAX } from "./limits.ts";

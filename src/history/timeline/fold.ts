@@ -1,5 +1,5 @@
 // Folds repeated and related marks into one. All lists are newest first.
-import { groupBy } from "../../kernel/group-by.ts";
+import { groupBy } from "../../kernel/lists.ts";
 import { MARK_NAMES_MAX } from "../limits.ts";
 import { countOf, formatCount, type Mark } from "./model.ts";
 

@@ -6,7 +6,7 @@ import { diagnoseJob } from "../../frameworks/diagnosis/job.ts";
 import { diagnoseService, type Environment } from "../../frameworks/diagnosis/service.ts";
 import type { Run, Task } from "../../frameworks/jobs/core/model.ts";
 import type { Delay, Deployment, Instance, RunSpec, TaskFailure } from "../../frameworks/services/model.ts";
-import { groupBy } from "../../kernel/group-by.ts";
+import { groupBy } from "../../kernel/lists.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { createDiagnosisEnvironment } from "./cluster-view.ts";
 import { preemptionDiagnoser } from "./preemption-causes.ts";

@@ -1,5 +1,5 @@
 // The job list and details views, read from the jobs framework's store.
-import { groupBy } from "../../kernel/group-by.ts";
+import { groupBy } from "../../kernel/lists.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { type Inflate, readRecords } from "./store-records.ts";
 

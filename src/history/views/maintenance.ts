@@ -1,5 +1,5 @@
 // The maintenance view: scheduled maintenance windows, and drained or deactivated agents with their remaining tasks.
-import { groupBy } from "../../kernel/group-by.ts";
+import { groupBy } from "../../kernel/lists.ts";
 import { machineKey, machineOf, machineText } from "../../state/machines.ts";
 import type { Agent, ClusterState, Machine } from "../../state/model.ts";
 

@@ -1,6 +1,6 @@
 // Evaluates what the masters and agents of a cluster report.
 import type { ProbeResult } from "../../http/reachability.ts";
-import { groupBy } from "../../kernel/group-by.ts";
+import { groupBy } from "../../kernel/lists.ts";
 import type { Result } from "../../kernel/result.ts";
 import { checkValidity, expiryFinding } from "./certificates.ts";
 import { checkSkew } from "./clock.ts";

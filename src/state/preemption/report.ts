@@ -4,8 +4,8 @@
 import { pathOfJob } from "../../access/service-rules.ts";
 import { pathInId, type Workloads, workloadsOf } from "../../access/workloads.ts";
 import { sum } from "../../allocator/index.ts";
-import { groupBy } from "../../kernel/group-by.ts";
 import type { AgentId, FrameworkId, Millis } from "../../kernel/ids.ts";
+import { groupBy } from "../../kernel/lists.ts";
 import { findTask } from "../lookups.ts";
 import type { ClusterState, Task } from "../model.ts";
 import { visibleRoleName } from "../visibility/hidden-roles.ts";

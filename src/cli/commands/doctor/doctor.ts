@@ -2,7 +2,7 @@
 import { Argument, Command } from "commander";
 import type { Finding, Status } from "../../../host/doctor/finding.ts";
 import { EXIT } from "../../../host/exit-codes.ts";
-import { groupBy } from "../../../kernel/group-by.ts";
+import { groupBy } from "../../../kernel/lists.ts";
 import { jsonSetting } from "../../flags/client-settings.ts";
 import { mastersSetting } from "../../flags/common-settings.ts";
 import { withSettings } from "../../flags/settings.ts";

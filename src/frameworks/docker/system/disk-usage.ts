@@ -1,5 +1,5 @@
 // GET /system/df: the disk space of the namespace's images, containers and volumes.
-import { groupBy } from "../../../kernel/group-by.ts";
+import { groupBy } from "../../../kernel/lists.ts";
 import { sizesOf } from "../containers/list.ts";
 import { summaryView } from "../containers/views.ts";
 import { EngineError } from "../http/errors.ts";
