@@ -2,7 +2,9 @@
 import type { Case } from "../case.ts";
 import { CONNECT } from "./sdks.ts";
 
-const REMOVE_IMAGES = "docker rmi --force $(docker images --quiet 'b-*' | sort -u) > /dev/null";
+/** By name, because dockerd refuses to remove an image by id before its children. */
+const REMOVE_IMAGES =
+  "docker rmi --force $(docker images --format '{{.Repository}}:{{.Tag}}' 'b-*') > /dev/null";
 
 const STAGES = `ARG BASE=missing
 FROM $BASE AS first

@@ -64,7 +64,7 @@ SH
   {
     name: "logs span restarts and have tail, since, until, timestamps and follow",
     script: `docker run --name box busybox sh -c 'n=$(cat /n 2>/dev/null || echo 1); echo $((n + 1)) > /n
-        echo "a$n"; echo "b$n"; sleep 0.1; echo "err$n" >&2; sleep 0.1; printf "end$n"' > /dev/null 2>&1
+        echo "a$n"; echo "b$n"; sleep 0.5; echo "err$n" >&2; sleep 0.5; printf "end$n"' > /dev/null 2>&1
       between=$(date +%s.%N); docker start box; docker logs -f box 2>&1; echo
       for options in "--tail 0" "--tail 2" "--tail 6" "--tail all" "--since $between" "--until $between"; do
         echo "$options" | cut -c1-7; docker logs $options box 2>&1; echo
@@ -117,13 +117,13 @@ PY
     script: `since=$(date +%s.%N)
       status() { until [ "$(docker inspect -f '{{.State.Health.Status}}' box)" = $1 ]; do sleep 0.1; done; }
       last() { docker inspect -f '{{json (index .State.Health.Log (len (slice .State.Health.Log 1)))}}' box | cut -d, -f3-; }
-      docker run -d --init --name box --health-cmd 'sh /check' --health-interval 100ms --health-timeout 1s --health-retries 1 \\
+      docker run -d --init --name box --health-cmd 'sh /check' --health-interval 100ms --health-timeout 4s --health-retries 1 \\
         --health-start-period 1m --health-start-interval 100ms busybox sleep 60 > /dev/null
       until [ "$(docker inspect -f '{{len .State.Health.Log}}' box)" != 0 ]; do sleep 0.1; done
       docker inspect -f '{{.State.Health.Status}} {{.State.Health.FailingStreak}}' box
       check() { docker exec box sh -c "echo '$1' > /new; mv /new /check"; status $2; last; }
       check 'echo fine' healthy; check 'echo broken >&2; exit 3' unhealthy; check true healthy
-      check 'echo slow; exec sleep 9' unhealthy
+      check 'echo slow; exec sleep 30' unhealthy
       docker inspect -f '{{.State.Status}}' box
       docker events --since $since --until $(date +%s.%N) -f container=box -f event=health_status --format '{{.Action}}'`,
   },

@@ -6,7 +6,7 @@ export const cases: Case[] = [
     script: `docker volume create --label a=b data; docker volume create data
       docker volume inspect -f '{{.Name}} {{.Driver}} {{.Scope}} {{json .Labels}} {{json .Options}}' data
       docker run --name writer -v data:/mnt busybox sh -c 'echo kept > /mnt/file'
-      docker run --rm --volumes-from writer:ro busybox sh -c 'ls /mnt; cat /mnt/file; touch /mnt/other'
+      docker run --rm --volumes-from writer:ro busybox sh -c 'ls /mnt; cat /mnt/file; touch /mnt/other 2>&1'
       docker volume rm data nothing; docker volume rm -f nothing; docker volume create a/b
       docker rm -v writer; docker volume ls -q -f label=a=b -f dangling=true -f name=^da; docker volume rm data
       docker run --rm -v data:/mnt -v filled:/etc --mount src=empty,dst=/tmp,volume-nocopy busybox ls /mnt /etc/passwd`,
