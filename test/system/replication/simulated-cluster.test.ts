@@ -221,10 +221,11 @@ describe("the checkers", () => {
     const make = (seed: string): World => {
       const world = faultFreeWorld(seed, {
         ticks: 2_000,
-        faultEveryMs: { "master-isolated": 2_000 },
-        cutMs: { low: 2_000, high: 4_000 },
+        // Broken connections make the frameworks find the new leader while the old one still serves reads.
+        faultEveryMs: { "master-isolated": 2_000, "connection-broken": 100 },
+        cutMs: { low: 4_000, high: 6_000 },
         // A wide range, so that an old and a new leader often overlap.
-        raft: { tickMs: 10, heartbeatMs: 50, electionMinMs: 200, electionMaxMs: 2_000 },
+        raft: { tickMs: 10, heartbeatMs: 50, electionMinMs: 200, electionMaxMs: 4_000 },
         workload: {
           ...faultFreeWorld(seed).options.workload,
           tasksPerFramework: 200,
@@ -237,7 +238,7 @@ describe("the checkers", () => {
       };
       return at(world, 5, trustAll);
     };
-    expect((await firstFailure(make, null, 7))?.checker).toBe("linearizability");
+    expect((await firstFailure(make, null, 3))?.checker).toBe("linearizability");
   }, 180_000);
 
   test("detect weight updates that are acknowledged but not applied", async () => {
