@@ -15,7 +15,10 @@ Durations on two cores, about ${Math.round(BENCHMARKS.reduce((sum, { seconds }) 
 ${BENCHMARKS.map(describe).join("\n")}`,
   {
     only: ["", "the benchmarks to run, separated by commas; the documentation is written once all have run"],
-    render: [false, "write the documentation from the newest saved results, without measuring"],
+    render: [
+      false,
+      "write the documentation from the newest saved results; erases the tables that have none",
+    ],
     against: ["", "alternate with this commit and report what became worse; writes no documentation"],
     rounds: [3, "rounds per commit for --against, at least 2"],
     tolerance: [10, "the smallest change that --against reports, in percent"],
@@ -56,7 +59,8 @@ function publish(): boolean {
     console.log(`The documentation is unchanged, because some benchmarks have not run on these sources and this machine.
 Run them with --only ${notRun.join(",")}, or leave their tables empty with --render.`);
   const failed = selected.filter((benchmark) => problemOf(benchmark, results) !== null);
-  for (const benchmark of failed) console.log(`Failed: ${benchmark.name} ${problemOf(benchmark, results)}`);
+  for (const benchmark of failed)
+    console.log(`No figures: ${benchmark.name} ${problemOf(benchmark, results)}`);
   return failed.length === 0;
 }
 

@@ -36,7 +36,7 @@ export function selectParts<Part extends string>(only: string, parts: readonly P
   const unknown = names.find((name) => !parts.some((part) => part === name));
   if (unknown === undefined)
     return new Set(parts.filter((part) => names.length === 0 || names.includes(part)));
-  console.error(`unknown part '${unknown}'; expected one of: ${parts.join(", ")}`);
+  console.error(`--only has the unknown name '${unknown}'; expected one of: ${parts.join(", ")}`);
   process.exit(1);
 }
 
