@@ -5,10 +5,13 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { AGENT_PING_INTERVAL_MS } from "../../src/api/limits.ts";
+import type { Framework } from "../../src/frameworks/sdk/index.ts";
 import type { LocalProcess } from "../../src/host/daemons/local-cluster.ts";
+import { assertDefined } from "../../src/kernel/assert.ts";
+import { TASKS_PER_FRAMEWORK_MAX } from "../../src/state/limits.ts";
 import { type BenchCluster, cpuMicros, megabytesOf } from "../pipeline/cluster.ts";
 import type { FleetPlan, FleetStatus } from "./agents-process.ts";
-import { startFilling, takeOver } from "./frameworks.ts";
+import { launchAfterFailover, startFilling, takeOver } from "./frameworks.ts";
 import { now, progress } from "./progress.ts";
 
 const POLL_MS = 100;
@@ -54,18 +57,41 @@ export async function measureFailover(
   const registerMs = await timed(`registering ${agents} agents (${transport})`, () =>
     until(fleet, ({ registrations }) => registrations >= agents),
   );
-  const filler = await startFilling(cluster.leader.api, tasksPerAgent);
-  const fillMs = await timed(`launching ${tasks} tasks`, () =>
-    until(fleet, ({ running }) => running >= tasks),
-  );
-  const framework = await takeOver(masters, filler.id);
-  filler.close();
+  const frameworks: Framework[] = [];
+  const fillMs = await timed(`launching ${tasks} tasks`, async () => {
+    frameworks.push(...(await fill(masters, fleet, workload)));
+  });
   const idle = await measureIdle(cluster.leader);
+  const framework = launchAfterFailover(assertDefined(frameworks.pop(), "a framework"));
   const failover = await killLeader(cluster, fleet, { agents, tasks, startedAt });
   const slowestCallMs = await framework.stop();
+  await Promise.all(frameworks.map((other) => other.stop()));
   fleet.removeAllListeners("exit").disconnect();
   await once(fleet, "exit");
   return { registerMs, fillMs, ...idle, ...failover, slowestCallMs };
+}
+
+/**
+ * Fills equal shares of the agents with as many frameworks as their task limit requires.
+ * @param masters the leader is the first
+ */
+async function fill(
+  masters: readonly string[],
+  fleet: ChildProcess,
+  { agents, tasksPerAgent }: Workload,
+): Promise<readonly Framework[]> {
+  const count = Math.ceil((agents * tasksPerAgent + 1) / TASKS_PER_FRAMEWORK_MAX);
+  const filled = new Set<string>();
+  const frameworks: Framework[] = [];
+  while (frameworks.length < count) {
+    const filledMax = Math.ceil((agents * (frameworks.length + 1)) / count);
+    const filler = await startFilling(masters[0] ?? "", tasksPerAgent, filled, filledMax);
+    await until(fleet, ({ running }) => running >= filledMax * tasksPerAgent);
+    progress(`${filledMax} agents have their tasks`);
+    frameworks.push(await takeOver(masters, filler.id));
+    filler.close();
+  }
+  return frameworks;
 }
 
 function startAgents(plan: FleetPlan, nodeFlags: readonly string[]): ChildProcess {

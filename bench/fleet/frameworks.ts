@@ -1,9 +1,10 @@
-// The benchmark's framework. A minimal client fills the cluster; the SDK then takes over the framework id for the failover.
+// The benchmark's frameworks. A minimal client fills the cluster; the SDK then takes over the framework id for the failover.
 import { setTimeout as sleep } from "node:timers/promises";
 import { decodeProtobuf } from "../../src/contract/codec/codec.ts";
 import { messageTypes } from "../../src/contract/message-types.ts";
 import type { Offer, OfferOperation } from "../../src/contract/types.ts";
 import { Framework } from "../../src/frameworks/sdk/index.ts";
+import { partition, pushAll } from "../../src/kernel/lists.ts";
 import { CallSocket } from "../pipeline/call-socket.ts";
 import { subscribe } from "../pipeline/framework.ts";
 import { progress } from "./progress.ts";
@@ -12,6 +13,7 @@ const NAME = "fleet";
 /** Tasks that are launched but not yet running. */
 const LAUNCHING_MAX = 4_000;
 const REFUSE_SECONDS = 3_600;
+const OFFERS_PER_DECLINE = 100;
 const CALL_INTERVAL_MS = 100;
 const scalar = (name: string, value: number) => ({ name, type: "SCALAR" as const, scalar: { value } });
 const RESOURCES = [scalar("cpus", 0.1), scalar("mem", 64)];
@@ -32,10 +34,15 @@ function fail(reason: string): never {
   throw new Error(reason);
 }
 
-/** Launches tasks on every agent and acknowledges their updates. Call `close` once the SDK has taken over. */
+/**
+ * Launches tasks on empty agents and acknowledges their updates. Call `close` once the SDK has taken over.
+ * @param filled the ids of the agents that have tasks; grows to `filledMax`
+ */
 export async function startFilling(
   leader: string,
   tasksPerAgent: number,
+  filled: Set<string>,
+  filledMax: number,
 ): Promise<{ readonly id: string; close(): void }> {
   const offers: Offer[] = [];
   const calls = new CallSocket(leader, fail, Number.POSITIVE_INFINITY);
@@ -43,9 +50,10 @@ export async function startFilling(
     calls.send(framework.request(call), () => undefined);
   let [launched, running] = [0, 0];
   const launchMore = (): void => {
-    while (launched - running < LAUNCHING_MAX) {
+    while (launched - running < LAUNCHING_MAX && filled.size < filledMax) {
       const offer = offers.pop();
       if (offer === undefined) return;
+      filled.add(offer.agent_id.value);
       const ids = Array.from({ length: tasksPerAgent }, () => `task-${launched++}`);
       const filters = { refuse_seconds: REFUSE_SECONDS };
       send({ type: "ACCEPT", accept: { offer_ids: [offer.id], operations: [launch(offer, ids)], filters } });
@@ -63,8 +71,15 @@ export async function startFilling(
     launchMore();
   };
   const onOffers = (made: readonly Offer[]): void => {
-    for (const offer of made) offers.push(offer);
-    queueMicrotask(launchMore);
+    const [unwanted, empty] = partition(made, ({ agent_id }) => filled.has(agent_id.value));
+    pushAll(offers, empty);
+    queueMicrotask(() => {
+      for (let at = 0; at < unwanted.length; at += OFFERS_PER_DECLINE) {
+        const offer_ids = unwanted.slice(at, at + OFFERS_PER_DECLINE).map(({ id }) => id);
+        send({ type: "DECLINE", decline: { offer_ids, filters: { refuse_seconds: REFUSE_SECONDS } } });
+      }
+      launchMore();
+    });
   };
   // The takeover ends the stream. An earlier end is noticed as a timeout.
   const framework = await subscribe(leader, NAME, { onRecord, onOffers, onFailure: () => undefined });
@@ -77,6 +92,14 @@ export async function startFilling(
   };
 }
 
+/** Subscribes through the SDK, with offers suppressed. */
+export async function takeOver(masters: readonly string[], frameworkId: string): Promise<Framework> {
+  const identity = { name: NAME, user: "nobody", frameworkId, roles: ["bench"] };
+  const framework = new Framework({ ...identity, masters, suppressedRoles: ["bench"] });
+  await framework.start();
+  return framework;
+}
+
 export interface FailoverFramework {
   /** @returns the duration of the slowest call since the launch, in milliseconds */
   stop(): Promise<number>;
@@ -86,9 +109,7 @@ export interface FailoverFramework {
  * After its next resubscription, the framework revives, launches one task on the first offer and suppresses again. It then
  * reconciles a task at intervals, to measure how long a call waits while the agents reregister.
  */
-export async function takeOver(masters: readonly string[], frameworkId: string): Promise<FailoverFramework> {
-  const identity = { name: NAME, user: "nobody", frameworkId, roles: ["bench"] };
-  const framework = new Framework({ ...identity, masters, suppressedRoles: ["bench"] });
+export function launchAfterFailover(framework: Framework): FailoverFramework {
   let isStopping = false;
   let slowestCall: Promise<number> | undefined;
   const launchAndTimeCalls = async (offer: Offer): Promise<number> => {
@@ -103,7 +124,6 @@ export async function takeOver(masters: readonly string[], frameworkId: string):
     } while (!isStopping);
     return slowestMs;
   };
-  await framework.start();
   framework.on("subscribed", () => {
     progress("resubscribed");
     return framework.revive();

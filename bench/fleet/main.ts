@@ -15,11 +15,11 @@ const LABELS = { multiplexed: "multiplexed", sockets: "one TCP socket each" } as
 
 const options = parseOptions(
   "Kills the leader of three masters that have many emulated agents. If the limit on open files is too low for one " +
-    "socket per agent, it measures all agents over multiplexed connections, and then as many as fit on sockets.",
+    "socket per agent, it uses multiplexed connections.",
   {
     agents: [50_000, "number of agents"],
     tasksPerAgent: [10, "running tasks on each agent"],
-    only: ["", "force a transport: multiplexed or sockets"],
+    only: ["", "force transports: multiplexed, or sockets for as many agents as the limit allows"],
     profile: ["", "a directory for the logs, and for CPU profiles of the surviving masters and the agents"],
   },
 );
@@ -29,7 +29,7 @@ function workloads(): readonly Workload[] {
     /Max open files\s+(\d+)/.exec(readFileSync("/proc/self/limits", "latin1"))?.[1],
   );
   const socketsMax = Math.min(options.agents, openFilesMax - SPARE_FILES);
-  const only = options.only === "" && socketsMax === options.agents ? "sockets" : options.only;
+  const only = options.only || (socketsMax === options.agents ? "sockets" : "multiplexed");
   return [...selectParts<Transport>(only, ["multiplexed", "sockets"])].map((transport) => ({
     transport,
     agents: transport === "sockets" ? socketsMax : options.agents,

@@ -40,7 +40,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
   {
     name: "fleet",
     about: "failover with 50,000 agents",
-    seconds: 240,
+    seconds: 300,
     tables: ["fleet-failover", "fleet-steady"],
     runsOtherSources: true,
   },
