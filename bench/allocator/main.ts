@@ -13,7 +13,7 @@ const options = parseOptions("Measures allocation cycles in CPU time, beside Mes
   cells: ["1000x200,10000x200,50000x6000", "agents x frameworks, separated by commas"],
   resources: ["regular", "some of regular, shared and mixed, separated by commas"],
   roles: [1, "number of roles"],
-  runs: [3, "minimum number of runs per case"],
+  runs: [9, "minimum number of runs per case; the first ones include the JIT compiler"],
 });
 
 function* cells(): Generator<Cell> {
