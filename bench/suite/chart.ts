@@ -8,7 +8,7 @@ interface Bar {
   readonly detail: string;
 }
 
-const WIDTH = 920;
+const WIDTH = 980;
 const ROW = 20;
 const LABELS_END = 450;
 const PIXELS_PER_DOUBLING = 36;
