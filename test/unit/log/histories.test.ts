@@ -47,7 +47,7 @@ async function withCopy(version: string, action: (copy: string) => Promise<void>
 
 it("there is a history for every log and event format version", async () => {
   const all = await Promise.all(versions.map(expectedOf));
-  expect(all.map(({ logFormat }) => logFormat)).toEqual([2, 2, 2, 2, 2, 2, 2, 2]);
+  expect(all.map(({ logFormat }) => logFormat)).toEqual(versions.map(() => 2));
   expect(new Set(all.map(({ eventFormat }) => eventFormat))).toEqual(
     new Set(
       Array.from(
