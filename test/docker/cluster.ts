@@ -1,18 +1,11 @@
 // A secured cluster of three machines without a route out. Its user is a developer of the namespace `shop`, who reaches
 // the Engine API from the workstation through `tepui docker context`.
 import { join } from "node:path";
-import type { Environment, Machine } from "../machines/machine.ts";
-import {
-  type SetupCluster,
-  type SetupClusterOptions,
-  startSetupCluster,
-  startUnit,
-} from "../machines/setup-cluster.ts";
+import type { Environment } from "../machines/machine.ts";
+import { type SetupCluster, type SetupClusterOptions, startSetupCluster } from "../machines/setup-cluster.ts";
 import type { Site } from "../machines/site.ts";
 import { BUILDER_IMAGE, pushBuilderImage } from "./builder-image.ts";
 import { createClient, type DockerClient, installDockerCli } from "./client.ts";
-
-type DaemonName = "master" | "services" | "agent";
 
 /** The default of 75 s would dominate the test that loses a machine. */
 const MASTER_SETTINGS = { "agent-reconnect-timeout": 20 };
@@ -21,8 +14,6 @@ export interface DockerCluster extends SetupCluster {
   readonly client: DockerClient;
   /** Runs `tepui docker context` with these credentials, in a home directory named `user`. */
   connect(user: string, credentials: Environment, flags?: string): Promise<DockerClient>;
-  kill(machine: Machine, daemon: DaemonName): Promise<void>;
-  start(machine: Machine, daemon: DaemonName): Promise<void>;
 }
 
 async function configure({ servers, workstation }: Site, production: string): Promise<void> {
@@ -38,13 +29,6 @@ async function configure({ servers, workstation }: Site, production: string): Pr
 
 export async function startDockerCluster(options: SetupClusterOptions = {}): Promise<DockerCluster> {
   const cluster = await startSetupCluster({ prepare: configure, ...options });
-  const units = new Map(cluster.units);
-  const kill = async ({ hostname }: Machine, daemon: DaemonName) =>
-    await units.get(`${hostname}/tepui-${daemon}`)?.stop("SIGKILL");
-  async function start(machine: Machine, daemon: DaemonName): Promise<void> {
-    const file = `/etc/tepui-${daemon === "agent" ? "agent" : "master"}/tepui-${daemon}.service`;
-    units.set(`${machine.hostname}/tepui-${daemon}`, await startUnit(machine, file));
-  }
   await installDockerCli(cluster);
   async function connect(user: string, credentials: Environment, flags = ""): Promise<DockerClient> {
     const client = await createClient(cluster.workstation, user, "", credentials);
@@ -60,7 +44,7 @@ export async function startDockerCluster(options: SetupClusterOptions = {}): Pro
       env: cluster.admin,
     });
     const client = await connect("kim", await cluster.member("kim", "shop", "developer"));
-    return { ...cluster, client, connect, kill, start };
+    return { ...cluster, client, connect };
   } catch (error) {
     await cluster.destroy();
     throw error;

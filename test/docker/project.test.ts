@@ -63,7 +63,7 @@ test("the containers keep running when the framework, the leading master and an 
     { daemon: "agent", machine: assertDefined((await machinesWith("shop-db"))[0], "the database's machine") },
   ] as const;
   for (const { daemon, machine } of victims) {
-    await cluster.kill(machine, daemon);
+    await cluster.stop(machine, daemon, "SIGKILL");
     const other = assertDefined(
       cluster.servers.find((each) => each !== machine),
       "another machine",
@@ -85,7 +85,7 @@ test("an attached client loses neither input nor output while the agent is down"
   await eventually("the first line", async () => (await run("docker logs echoing")) === "one\n");
   const machine = assertDefined((await machinesWith("echoing"))[0], "the container's machine");
   await expect(run("docker exec --privileged echoing true")).rejects.toThrow("privileged");
-  await cluster.kill(machine, "agent");
+  await cluster.stop(machine, "agent", "SIGKILL");
   await run("touch ~/agent-down");
   await cluster.start(machine, "agent");
   expect(await attached).toBe("one\ntwo\n");

@@ -7,6 +7,8 @@ import { type SetupCluster, type SetupClusterOptions, startSetupCluster } from "
 import { ensureKubernetes } from "../support/programs.ts";
 
 const RULES = ["privileged", "root=all", "plain-processes", "host-network", "host-mounts=/"];
+/** The flags of `tepui namespace create` that allow a Kubernetes. */
+export const KUBERNETES_RULES = RULES.map((rule) => `--allow ${rule}`).join(" ");
 
 /** The test registry serves the pause image under this name. */
 export const CREATE = "tepui kubernetes create dev --pause-image docker.io/library/pause";
@@ -42,8 +44,9 @@ export async function startKubernetesSite(options: SetupClusterOptions = {}): Pr
   const programs = await ensureKubernetes();
   const cluster = await startSetupCluster(options);
   for (const path of programs) await symlink(path, join(cluster.directory, "bin", basename(path)));
-  const allow = RULES.map((rule) => `--allow ${rule}`).join(" ");
-  await cluster.workstation.run(`tepui namespace create platform ${allow}`, { env: cluster.admin });
+  await cluster.workstation.run(`tepui namespace create platform ${KUBERNETES_RULES}`, {
+    env: cluster.admin,
+  });
   const developer = await cluster.member("kim", "platform", "developer");
   const run = (script: string) => cluster.workstation.run(`set -e\n${script}`, { env: developer });
   return { ...cluster, developer, run };

@@ -2,6 +2,7 @@
 // three servers. Each runs a master, the services and an agent, using the commands of the generated systemd units.
 import { cp, readdir, rmdir } from "node:fs/promises";
 import { basename, join } from "node:path";
+import type { Daemon as DaemonName } from "../../src/host/setup/units.ts";
 import { assertDefined } from "../../src/kernel/assert.ts";
 import { eventually } from "../support/cluster.ts";
 import { cgroupDirs } from "../support/leftovers.ts";
@@ -20,6 +21,10 @@ export interface SetupCluster extends Site {
   readonly admin: Environment;
   /** By hostname and unit, as in `host-1/tepui-agent`. */
   readonly units: ReadonlyMap<string, Daemon>;
+  /** Resolves when the daemon has exited. */
+  stop(machine: Machine, daemon: DaemonName, signal?: NodeJS.Signals): Promise<void>;
+  /** Starts a stopped daemon from its unit, and does not wait for it. */
+  start(machine: Machine, daemon: DaemonName): Promise<void>;
   /** Creates a token and returns the environment of a user with that token and no certificate. */
   user(principal: string, role: string): Promise<Environment>;
   /** Like `user`, with a token that is valid only in the namespace, which must exist. */
@@ -54,7 +59,7 @@ export async function startSetupCluster(options: SetupClusterOptions = {}): Prom
     await workstation.write(file, JSON.stringify(settings, null, 2));
   }
   await options.prepare?.(site, production);
-  const units = await followSteps(site, steps);
+  const units = new Map(await followSteps(site, steps));
   const exports = (await workstation.read(join(production, "admin/env"))).matchAll(/^export (\w+)='(.*)'$/gm);
   const admin: Environment = Object.fromEntries([...exports].map(([, name, value]) => [name, value]));
   const asAdmin = (script: string) => workstation.run(script, { env: admin });
@@ -65,6 +70,12 @@ export async function startSetupCluster(options: SetupClusterOptions = {}): Prom
   const cluster: SetupCluster = {
     ...site,
     ...{ production, admin, units },
+    stop: ({ hostname }, daemon, signal) =>
+      assertDefined(units.get(`${hostname}/tepui-${daemon}`), `${hostname}'s ${daemon}`).stop(signal),
+    async start(machine, daemon) {
+      const file = `/etc/tepui-${daemon === "agent" ? "agent" : "master"}/tepui-${daemon}.service`;
+      units.set(`${machine.hostname}/tepui-${daemon}`, await startUnit(machine, file));
+    },
     user: (principal, role) => withToken(`${principal} --role ${role}`),
     member: (principal, namespace, role) => withToken(`${principal} --namespace ${namespace} --role ${role}`),
     async destroy() {
@@ -90,7 +101,7 @@ function agentSettings(site: Site, server: Machine, options: SetupClusterOptions
 }
 
 /** An agent names its cgroups after this path, and all machines share one cgroup tree. */
-function workDirectory(site: Site, server: Machine): string {
+export function workDirectory(site: Site, server: Machine): string {
   return `/var/lib/tepui/${site.name}-${server.hostname}`;
 }
 

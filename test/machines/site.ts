@@ -24,8 +24,8 @@ export interface Site {
   /** `host-1`, `host-2` and so on. Each runs containerd, which pulls from the workstation's registry. */
   readonly servers: readonly Machine[];
   readonly workstation: Machine;
-  /** Cuts the power of all servers at once, and boots them again with containerd. The page cache is not lost. */
-  powerCycle(): Promise<void>;
+  /** Cuts the power of these servers, or all, and boots them again with containerd. The page cache is not lost. */
+  powerCycle(machines?: readonly Machine[]): Promise<void>;
   /** Powers everything off and removes the directory, unless TEPUI_TEST_KEEP=1. */
   destroy(): Promise<void>;
 }
@@ -57,9 +57,9 @@ export async function createSite(label: string, serverCount: number, command = T
   const servers = await Promise.all(hostnames.map(boot));
   const registry = await serveImages(workstation, join(directory, "registry"));
   await Promise.all(servers.map((server) => startContainerd(server, registry)));
-  async function powerCycle(): Promise<void> {
-    await Promise.all(servers.map((server) => server.powerOff()));
-    for (const server of servers) {
+  async function powerCycle(machines: readonly Machine[] = servers): Promise<void> {
+    await Promise.all(machines.map((server) => server.powerOff()));
+    for (const server of machines) {
       await server.powerOn();
       await server.run(RESET_NETWORK);
       await startContainerd(server, registry);

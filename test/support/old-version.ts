@@ -1,8 +1,10 @@
 // Released versions of Tepui, taken from the repository's history, for upgrade tests.
 import { execFile } from "node:child_process";
-import { mkdir, rm, symlink } from "node:fs/promises";
+import { existsSync } from "node:fs";
+import { mkdir, rename, rm, symlink } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { launcherCommand } from "../../src/host/launcher.ts";
 
 export const CHECKOUT = join(import.meta.dirname, "../..");
 const run = promisify(execFile);
@@ -12,23 +14,19 @@ const run = promisify(execFile);
  * @returns the directory
  * @throws Error if the clone lacks the commit
  */
-export async function unpackVersion(revision: string, directory: string): Promise<string> {
+export async function unpackVersion(
+  revision: string,
+  directory: string,
+  paths: readonly string[] = ["src", "bin", "package.json"],
+): Promise<string> {
   await mkdir(directory, { recursive: true });
   const archive = join(directory, "sources.tar");
-  await run("git", [
-    "-C",
-    CHECKOUT,
-    "archive",
-    "--output",
-    archive,
-    revision,
-    "src",
-    "bin",
-    "package.json",
-  ]).catch((cause: unknown) => {
-    const why = `the history lacks ${revision}: this test needs a clone with the full history`;
-    throw new Error(`${why} (git fetch --unshallow)`, { cause });
-  });
+  await run("git", ["-C", CHECKOUT, "archive", "--output", archive, revision, ...paths]).catch(
+    (cause: unknown) => {
+      const why = `the history lacks ${revision}: this test needs a clone with the full history`;
+      throw new Error(`${why} (git fetch --unshallow)`, { cause });
+    },
+  );
   await run("tar", ["-xf", archive, "-C", directory]);
   await rm(archive);
   await symlink(join(CHECKOUT, "node_modules"), join(directory, "node_modules"));
@@ -38,4 +36,19 @@ export async function unpackVersion(revision: string, directory: string): Promis
 /** The program and arguments that run `tepui` from the sources in a directory. */
 export function commandOf(directory: string): readonly string[] {
   return [process.execPath, "--disable-warning=ExperimentalWarning", join(directory, "src/cli/main.ts")];
+}
+
+/** Builds the bundle of a commit once, and returns the command that runs it. It starts faster than the sources. */
+export async function installVersion(revision: string): Promise<readonly string[]> {
+  const installed = join(CHECKOUT, "node_modules/.cache", `tepui-${revision}`);
+  if (!existsSync(installed)) {
+    const paths = ["src", "bin", "package.json", "scripts", "web", "tsconfig.json"];
+    const directory = await unpackVersion(revision, `${installed}-${process.pid}`, paths);
+    await run(process.execPath, ["scripts/build.mjs", "bundle"], { cwd: directory });
+    await rename(join(directory, "bundle"), join(directory, "dist"));
+    await rm(join(directory, "src"), { recursive: true });
+    // Another test may have built it meanwhile.
+    await rename(directory, installed).catch(() => rm(directory, { recursive: true }));
+  }
+  return launcherCommand([], join(installed, "bin/tepui.mjs"));
 }
