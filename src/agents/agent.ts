@@ -259,7 +259,8 @@ class AgentDriver implements Agent {
     if (mayHaveProcess && container.phase === "launching") this.#options.logs?.launched(container.spec);
     else if (mayHaveProcess) this.#options.logs?.recovered(container.spec);
     const found = mayHaveProcess ? await this.#options.runtime.recover(id, container.spec.inside) : "gone";
-    const network = found === "gone" ? [] : await recoverNetwork(this.#options.networks, container);
+    const isLive = found !== "gone" || (container.phase === "running" && kindOf(container) === "pod");
+    const network = isLive ? await recoverNetwork(this.#options.networks, container) : [];
     const image = container.phase === "launching" ? await this.#options.runtime.imageOf?.(id) : undefined;
     return [...network, { kind: "recovered", id, pid: found === "gone" ? null : found.pid, image }];
   }

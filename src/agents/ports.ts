@@ -117,7 +117,7 @@ export interface Networks {
   join(owner: ContainerId, options: NetworkSpec): Promise<JoinedNetwork>;
   /** Reserves addresses for an executor's containers, or returns those that it has. Fails like `join`. */
   delegate?(owner: ContainerId, spec: DelegationSpec): Promise<DelegatedNetwork>;
-  /** Returns the result of an earlier `join`, or null. */
+  /** Returns the result of an earlier `join`, or null. Resumes the network's name server. */
   find(owner: ContainerId): Promise<JoinedNetwork | null>;
   /** Tears down the network, even a partially created one. Succeeds if it does not exist. */
   leave(owner: ContainerId): Promise<void>;

@@ -43,3 +43,5 @@ export const HOST_LOOKUP_INTERVAL_MS = 30_000;
 export const DNS_HTTP_CONNECTIONS_MAX = 200;
 /** The HTTP API needs no request body; a larger one is a 413. Bytes. */
 export const DNS_HTTP_BODY_BYTES_MAX = 64 * 1024;
+/** The interval between attempts to bind a port that was unavailable. */
+export const BIND_RETRY_MS = 1_000;

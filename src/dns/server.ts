@@ -1,6 +1,6 @@
 // A master's DNS server and its HTTP API. `apply` feeds it the cluster's changes.
 import { lookup } from "node:dns/promises";
-import type { Server } from "node:http";
+import { once } from "node:events";
 import { BlockList } from "node:net";
 import type { AllowedHost } from "../http/origin-guard.ts";
 import { type Address, ipVersionOf } from "../kernel/address.ts";
@@ -9,6 +9,7 @@ import { LoopSafeForwarder } from "./forwarding/loop-safe-forwarder.ts";
 import { systemNameServers } from "./forwarding/system-servers.ts";
 import { createHttpApi } from "./http-api.ts";
 import type { IpSource } from "./ip-sources.ts";
+import { Bindings } from "./protocol/bindings.ts";
 import { type DnsListener, type Respond, startDnsListener } from "./protocol/listener.ts";
 import {
   errorResponse,
@@ -43,7 +44,7 @@ export interface DnsServer {
 }
 
 /**
- * @param onBindError called with a `host:port` that cannot be bound, and the reason; the other addresses still work
+ * @param onBindError called with a `host:port` that cannot be bound, and the reason; it is retried
  * @param onLoop called with the `host:port` of an upstream server that forwards queries back
  */
 export async function startDnsServer(
@@ -62,7 +63,7 @@ export async function startDnsServer(
     createResponder(authority, new LoopSafeForwarder(forwarders, onLoop)),
     onBindError,
   );
-  const httpServers = await startHttp(settings, { zone, authority }, onBindError);
+  const http = await startHttp(settings, { zone, authority }, onBindError);
   return {
     dns: dns.addresses,
     apply(changes) {
@@ -70,7 +71,7 @@ export async function startDnsServer(
     },
     close() {
       dns.close();
-      for (const http of httpServers) http.close().closeAllConnections();
+      http?.close();
       zone.close();
     },
   };
@@ -143,26 +144,20 @@ async function startHttp(
   settings: DnsSettings,
   parts: { readonly zone: ClusterZone; readonly authority: ZoneAuthority },
   onBindError: (address: string, reason: string) => void,
-): Promise<readonly Server[]> {
+): Promise<{ close(): void } | null> {
   const { httpPort, hosts, version, allowedHosts } = settings;
-  if (httpPort === null) return [];
-  const opened = await Promise.all(
-    hosts.map(async (host) => {
+  if (httpPort === null) return null;
+  const bindings = new Bindings(
+    async (host) => {
       const server = createHttpApi({ ...parts, version, allowedHosts, config: configOf(settings) });
-      const failure = await listen(server, httpPort, host);
-      if (failure !== null) onBindError(`${host}:${httpPort}`, failure);
-      return failure === null ? [server] : [];
-    }),
+      await once(server.listen(httpPort, host), "listening");
+      server.on("error", () => undefined);
+      return { close: () => server.close().closeAllConnections() };
+    },
+    (host, reason) => onBindError(`${host}:${httpPort}`, reason),
   );
-  return opened.flat();
-}
-
-/** @returns the error message, or null on success */
-function listen(server: Server, port: number, host: string): Promise<string | null> {
-  return new Promise((resolve) => {
-    server.once("error", (error) => resolve(error.message));
-    server.listen(port, host, () => resolve(null));
-  });
+  await Promise.all(hosts.map((host) => bindings.add(host)));
+  return bindings;
 }
 
 function configOf({ domain, ttl, port, httpPort, hosts, forwarders, ipSources }: DnsSettings): object {

@@ -2,6 +2,7 @@
 // other hosts can reach their mapped ports. Agents on one host with the same subnet share the bridge.
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
+import { ipVersionOf } from "../../kernel/address.ts";
 import type { Attachment } from "./attachment.ts";
 import type { NetworkConfiguration } from "./configurations.ts";
 
@@ -94,6 +95,13 @@ function findConflictingRoute(subnet: Subnet, routes: readonly Route[]): Route |
 export function overlaps(a: Subnet, b: Subnet): boolean {
   const prefix = Math.min(a.prefix, b.prefix);
   return networkOf(a.address, prefix) === networkOf(b.address, prefix);
+}
+
+/** @param subnet in CIDR notation */
+export function isInSubnet(address: string, subnet: string): boolean {
+  if (ipVersionOf(address) !== 4) return false;
+  const [a = 0, b = 0, c = 0, d = 0] = address.split(".").map(Number);
+  return overlaps({ address: addressOf(a, b, c, d), prefix: 32 }, parseSubnet(subnet));
 }
 
 export async function readRoutes(): Promise<readonly Route[]> {

@@ -17,20 +17,22 @@ export function networkJoined(core: Core, id: ContainerId, networks: readonly Ne
   saveContainer(core, container);
 }
 
-/** Recovers the addresses of a running container, in case the agent crashed before it checkpointed them. */
+/**
+ * Resumes a running container's name server, and recovers its addresses in case the agent crashed before it
+ * checkpointed them.
+ */
 export async function recoverNetwork(
   networks: Networks,
   container: ContainerRecord,
 ): Promise<readonly Input[]> {
   const { containerId: id, spec, networks: known } = container;
   if (spec.delegation !== undefined) {
-    // This also resumes the executor's name server.
     const delegated = await networks.delegate?.(id, spec.delegation).catch(() => undefined);
     return delegated === undefined ? [] : [{ kind: "joined", id, networks: delegatedInfos(delegated) }];
   }
-  if (spec.network === undefined || known !== undefined) return [];
+  if (spec.network === undefined) return [];
   const joined = await networks.find(spec.network.owner ?? id);
-  return joined === null ? [] : [{ kind: "joined", id, networks: joined.networks }];
+  return joined === null || known !== undefined ? [] : [{ kind: "joined", id, networks: joined.networks }];
 }
 
 /**

@@ -1,11 +1,11 @@
-// The UDP and TCP sockets of a DNS server. An address that cannot be bound is reported and skipped.
+// The UDP and TCP sockets of a DNS server. An address that cannot be bound is reported and retried.
 import { createSocket, type RemoteInfo, type Socket as UdpSocket } from "node:dgram";
 import { createServer, type Server, type Socket } from "node:net";
 import { frameTcpMessage, TcpMessageReader } from "../../http/tcp-framing.ts";
 import { type Address, formatAddress, ipVersionOf } from "../../kernel/address.ts";
-import { errorMessage } from "../../kernel/errors.ts";
 import type { Transport } from "../forwarding/forwarder.ts";
 import { TCP_CONNECTIONS_MAX, TCP_IDLE_MS_MAX } from "../limits.ts";
+import { Bindings } from "./bindings.ts";
 
 /**
  * Never rejects.
@@ -31,29 +31,26 @@ export async function startDnsListener(
   respond: Respond,
   onBindError: (address: string, reason: string) => void,
 ): Promise<DnsListener> {
-  const opened = await Promise.all(
-    hosts.map((host) =>
-      openBoth(host, port, respond).catch((error: unknown) => {
-        onBindError(formatAddress({ host, port }), errorMessage(error));
-        return null;
-      }),
-    ),
+  const bindings = new Bindings(
+    (host) => openBoth(host, port, respond),
+    (host, reason) => onBindError(formatAddress({ host, port }), reason),
   );
-  const pairs = opened.filter((pair) => pair !== null);
+  await Promise.all(hosts.map((host) => bindings.add(host)));
   return {
-    addresses: pairs.map(({ address }) => address),
-    close: () => {
-      for (const pair of pairs) pair.close();
+    get addresses() {
+      return bindings.sockets.map(({ address }) => address);
     },
+    close: () => bindings.close(),
   };
 }
 
-interface SocketPair {
+export interface SocketPair {
   readonly address: Address;
   close(): void;
 }
 
-async function openBoth(host: string, port: number, respond: Respond): Promise<SocketPair> {
+/** Rejects unless both the UDP and the TCP port can be bound. */
+export async function openBoth(host: string, port: number, respond: Respond): Promise<SocketPair> {
   const connections = new Set<Socket>();
   const tcp = await openTcp(host, port, respond, connections);
   const bound = tcp.address();
@@ -84,9 +81,13 @@ function openUdp({ host, port }: Address, respond: Respond): Promise<UdpSocket> 
   };
   socket.on("message", (message, from) => void reply(message, from));
   return new Promise((resolve, reject) => {
-    socket.once("error", reject);
+    const fail = (error: Error): void => {
+      socket.close();
+      reject(error);
+    };
+    socket.once("error", fail);
     socket.bind(port, host, () => {
-      socket.off("error", reject);
+      socket.off("error", fail);
       socket.on("error", () => undefined);
       resolve(socket);
     });

@@ -35,7 +35,8 @@ import {
 } from "../auth/master-access.ts";
 import { openStoreKey } from "../auth/store-key.ts";
 import { type Whitelist, watchWhitelist } from "../config/whitelist.ts";
-import { addressesToListenOn, type DnsConfig, dnsContact, type RunningDns, startDns } from "../dns/dns.ts";
+import { type DnsConfig, dnsContact, type RunningDns, startDns } from "../dns/dns.ts";
+import { addressesToListenOn } from "../dns/own-addresses.ts";
 import { EXIT } from "../exit-codes.ts";
 import { lockDir, warnIfNoFlock } from "../lock/dir-lock.ts";
 import type { LoggingOptions } from "../logging/pino-logger.ts";
@@ -175,7 +176,7 @@ export async function runMaster(config: MasterConfig): Promise<RunningMaster> {
   });
   const stopRevocationChecks = tls === null ? () => undefined : closeRevokedConnections(master, tls.port);
   const redisExport = await startExportIfEnabled(config, master);
-  const dns = await startDnsIfEnabled(config, master);
+  const dns = await startDnsIfEnabled(config, master, parseAddressOrThrow(own.apiAddress).host);
   config.logger.info("master started", { id: config.self, api: own.apiAddress, raft: own.raftAddress });
   return {
     async stop() {
@@ -355,10 +356,15 @@ async function startExportIfEnabled(config: MasterConfig, master: Master): Promi
   return startRedisExport({ url, clusterName, self, master, logger });
 }
 
-async function startDnsIfEnabled(config: MasterConfig, master: Master): Promise<RunningDns | null> {
+async function startDnsIfEnabled(
+  config: MasterConfig,
+  master: Master,
+  advertisedHost: string,
+): Promise<RunningDns | null> {
   const { dns, listenHost, allowedHosts = [], logging, logger } = config;
   if (dns == null) return null;
-  const hosts = await addressesToListenOn(listenHost);
+  const containerRange = (master.state().network.allocation ?? config.settings.network)?.range;
+  const hosts = await addressesToListenOn({ listenHost, advertisedHost, containerRange });
   const settings = { ...dns, hosts, allowedHosts, version: packageVersion() };
   return startDns({ settings, logging }, master, logger);
 }

@@ -7,13 +7,15 @@ import { lookup, Resolver } from "node:dns/promises";
 import { readFile, rename, writeFile } from "node:fs/promises";
 import { networkInterfaces } from "node:os";
 import type { NetworkTable } from "../../agents/cluster-network/table.ts";
+import { isInSubnet } from "../../agents/networks/default-bridge.ts";
 import type { DnsServers } from "../../agents/ports.ts";
 import type { DnsContact } from "../../contract/agent-protocol.ts";
 import { searchDomains } from "../../contract/cluster-network.ts";
 import { Forwarder } from "../../dns/forwarding/forwarder.ts";
 import { LoopSafeForwarder } from "../../dns/forwarding/loop-safe-forwarder.ts";
 import { systemNameServers } from "../../dns/forwarding/system-servers.ts";
-import { type DnsListener, startDnsListener } from "../../dns/protocol/listener.ts";
+import { Bindings } from "../../dns/protocol/bindings.ts";
+import { openBoth, type SocketPair } from "../../dns/protocol/listener.ts";
 import { type Address, ipVersionOf, parseAddress } from "../../kernel/address.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import { isLoopback } from "../net/host-ip.ts";
@@ -22,13 +24,13 @@ import { relayResponder } from "./relay-responder.ts";
 const DNS_PORT = 53;
 /** The limit of resolv.conf(5). */
 const SERVERS_MAX = 3;
-/** How often to try to take over a gateway's port from another agent on this machine, which may exit. Milliseconds. */
-const TAKE_OVER_MS = 1_000;
 const PROBE_TIMEOUT_MS = 1_000;
 
 export interface ContainerDnsRelay extends DnsServers {
   /** Applies the latest DNS settings from the leading master. */
   configure(contact: DnsContact | null): void;
+  /** Whether another program holds port 53 of an address that containers query. */
+  isBlocked(): boolean;
   close(): void;
 }
 
@@ -54,10 +56,12 @@ class Relay implements ContainerDnsRelay {
     systemNameServers(() => []),
     (upstream) => this.#logger.warn("dns.forwarding-loop", { upstream }),
   );
-  /** By gateway. Null if another agent on this machine serves it. */
-  readonly #listeners = new Map<string, DnsListener | null>();
-  readonly #opening = new Map<string, Promise<boolean>>();
-  readonly #timer: NodeJS.Timeout;
+  readonly #bindings = new Bindings(
+    (gateway) => this.#listen(gateway),
+    (gateway, reason) => void this.#onBindFailure(gateway, reason),
+  );
+  /** The gateways whose port another agent on this machine held at the latest probe. */
+  readonly #shared = new Set<string>();
   /** Retained when a master sends no settings, because running containers keep querying the domain. */
   #contact: DnsContact | null;
   #isEnabled: boolean;
@@ -69,7 +73,6 @@ class Relay implements ContainerDnsRelay {
     this.#contact = contact;
     this.#isEnabled = contact !== null;
     this.#logger = logger;
-    this.#timer = setInterval(() => this.#takeOver(), TAKE_OVER_MS).unref();
     void this.#findListings();
   }
 
@@ -99,17 +102,19 @@ class Relay implements ContainerDnsRelay {
   }
 
   async resume(gateways: readonly string[]): Promise<void> {
-    await Promise.all(gateways.map((gateway) => this.#open(gateway)));
+    await Promise.all(gateways.map((gateway) => this.#bindings.add(gateway)));
   }
 
   release(address: string): void {
-    this.#listeners.get(address)?.close();
-    this.#listeners.delete(address);
+    this.#bindings.remove(address);
+  }
+
+  isBlocked(): boolean {
+    return this.#bindings.failed.some((gateway) => !this.#shared.has(gateway) && isOwnAddress(gateway));
   }
 
   close(): void {
-    clearInterval(this.#timer);
-    for (const listener of this.#listeners.values()) listener?.close();
+    this.#bindings.close();
   }
 
   #servers(): readonly Address[] {
@@ -142,48 +147,28 @@ class Relay implements ContainerDnsRelay {
   }
 
   /** @returns whether this or another agent serves the cluster's domain on the gateway */
-  #open(gateway: string): Promise<boolean> {
-    const pending = this.#opening.get(gateway);
-    if (pending !== undefined) return pending;
-    const opening = this.#openOnce(gateway).finally(() => this.#opening.delete(gateway));
-    this.#opening.set(gateway, opening);
-    return opening;
-  }
-
-  async #openOnce(gateway: string): Promise<boolean> {
-    if (this.#listeners.get(gateway) != null) return true;
-    if (!isLoopback(gateway) && !isOwnAddress(gateway)) return false;
-    const reason = await this.#listen(gateway);
-    if (reason === null) return true;
-    if (await this.#isServedByOtherAgent(gateway)) {
-      this.#listeners.set(gateway, null);
-      return true;
-    }
-    this.#logger.warn("dns.port-in-use", { address: `${gateway}:${DNS_PORT}`, reason });
-    return false;
-  }
-
-  /** @returns the reason why the port cannot be bound, or null */
-  async #listen(gateway: string): Promise<string | null> {
-    let reason: string | null = null;
-    const forwarders = { masters: this.#masters, others: this.#others };
-    const respond = relayResponder(
-      { ...forwarders, table: this.#table, domain: () => this.#contact?.domain },
-      gateway,
+  async #open(gateway: string): Promise<boolean> {
+    return (
+      isOwnAddress(gateway) && ((await this.#bindings.add(gateway)) || (await this.#servesDomain(gateway)))
     );
-    const listener = await startDnsListener([gateway], DNS_PORT, respond, (_, error) => {
-      reason = error;
-    });
-    if (reason === null) this.#listeners.set(gateway, listener);
-    return reason;
   }
 
-  #takeOver(): void {
-    for (const [gateway, listener] of this.#listeners) if (listener === null) void this.#listen(gateway);
+  #listen(gateway: string): Promise<SocketPair> {
+    const forwarders = { masters: this.#masters, others: this.#others };
+    const sources = { ...forwarders, table: this.#table, domain: () => this.#contact?.domain };
+    return openBoth(gateway, DNS_PORT, relayResponder(sources, gateway));
   }
 
-  /** Whether another agent on this machine serves the gateway. */
-  async #isServedByOtherAgent(gateway: string): Promise<boolean> {
+  /** Agents on one machine can share a bridge, but only one of them is on the cluster network. */
+  async #onBindFailure(gateway: string, reason: string): Promise<void> {
+    const range = this.#table.config?.range;
+    const isExclusive = range !== undefined && isInSubnet(gateway, range);
+    if (!isExclusive && (await this.#servesDomain(gateway))) this.#shared.add(gateway);
+    else this.#logger.warn("dns.port-in-use", { address: `${gateway}:${DNS_PORT}`, reason });
+  }
+
+  /** Whether the process that holds the gateway's port serves the cluster's domain. */
+  async #servesDomain(gateway: string): Promise<boolean> {
     const resolver = new Resolver({ timeout: PROBE_TIMEOUT_MS, tries: 1 });
     resolver.setServers([gateway]);
     return resolver.resolveSoa(this.#contact?.domain ?? "").then(
@@ -194,5 +179,6 @@ class Relay implements ContainerDnsRelay {
 }
 
 function isOwnAddress(address: string): boolean {
+  if (isLoopback(address)) return true;
   return Object.values(networkInterfaces()).some((all) => all?.some((each) => each.address === address));
 }

@@ -1,11 +1,9 @@
 // Starts a master's DNS thread and feeds it the cluster state. A failure of that thread does not affect the master.
-import { lookup } from "node:dns/promises";
-import { networkInterfaces } from "node:os";
 import { Worker } from "node:worker_threads";
 import type { DnsContact } from "../../contract/agent-protocol.ts";
 import type { ZoneChange } from "../../dns/changes.ts";
 import type { DnsSettings } from "../../dns/server.ts";
-import { type Address, formatAddress, ipVersionOf } from "../../kernel/address.ts";
+import { type Address, formatAddress } from "../../kernel/address.ts";
 import { errorStack } from "../../kernel/errors.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import type { Master } from "../../master/types.ts";
@@ -34,8 +32,6 @@ const THREAD = new URL("./thread.ts", import.meta.url);
 const START_DELAY_MS = 2_000;
 /** The delay before a crashed thread is restarted. Milliseconds. */
 const RESTART_MS = 5_000;
-/** The name prefix of the agents' bridge interfaces, on which the agent serves DNS. */
-const AGENT_BRIDGE_PREFIX = "tepui-";
 
 export interface RunningDns {
   stop(): Promise<void>;
@@ -95,20 +91,6 @@ function startThread(
     stopFeed();
     return worker.terminate();
   };
-}
-
-/**
- * Expands a wildcard address to the individual addresses. A wildcard socket would conflict with the stub resolver that
- * many machines run on loopback, and could respond from a different address than the one that was queried.
- */
-export async function addressesToListenOn(host: string): Promise<readonly string[]> {
-  if (host !== "0.0.0.0" && host !== "::")
-    return [ipVersionOf(host) === null ? (await lookup(host)).address : host];
-  return Object.entries(networkInterfaces())
-    .filter(([device]) => !device.startsWith(AGENT_BRIDGE_PREFIX))
-    .flatMap(([, addresses = []]) => addresses)
-    .filter(({ family, scopeid }) => (host === "::" || family === "IPv4") && !scopeid)
-    .map(({ address }) => address);
 }
 
 /**

@@ -80,7 +80,15 @@ const remains = () => networkLeftovers(lab.inside("machine"), PREFIX, cluster.da
 
 test("published ports and DNS work across an agent restart and a firewall reload, and are cleaned up afterward", async () => {
   const image = assertDefined(runtime.image ?? undefined, "an image");
-  const server = tepuiRun("--image", image, "-p", "31080:80", "--", `echo at=$MESOS_CONTAINER_IP; ${SERVE}`);
+  const lookup = "busybox nc -ll -p 81 -e /bin/busybox nslookup -type=a leader.mesos";
+  const ports = ["-p", "31080:80", "-p", "31081:81"];
+  const server = tepuiRun(
+    "--image",
+    image,
+    ...ports,
+    "--",
+    `echo at=$MESOS_CONTAINER_IP; ${lookup} & ${SERVE}`,
+  );
   const readPublishedPort = () => readPort("other", lab.address("machine"), 31_080);
   expect(await eventually("a response", readPublishedPort)).toBe("hello\n");
   await eventually("the published port in the output", () => server.stderr().includes(":31080"));
@@ -93,6 +101,10 @@ test("published ports and DNS work across an agent restart and a firewall reload
   const [enter = "", ...rest] = lab.inside("machine");
   await run(enter, [...rest, "nft", "flush", "ruleset"]);
   agent.start();
+  // The running container asks first, because a launch would also start the name server.
+  const resolves = async () =>
+    /Name:\s+leader\.mesos/.test((await readPort("other", lab.address("machine"), 31_081)) ?? "");
+  await eventually("the running container to resolve a name", resolves);
   const script = `busybox nc ${address} 80; busybox nslookup -type=a leader.mesos`;
   const client = await tepuiRun("--network", "bridge", "--", script).ended;
   // The master listens on the machine's loopback address, which DNS maps to the container's gateway.

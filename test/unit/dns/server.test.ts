@@ -157,11 +157,17 @@ test("forwards other domains over UDP and TCP, skipping upstreams that are down"
   expect(await resolver.resolve4("leader.mesos")).toEqual(["10.0.0.2"]);
 });
 
-test("reports a port that is in use and serves the others", async () => {
+test("reports a port that is in use, and binds it once it is free", async () => {
   const { port } = await serve(clusterOf());
   const bindErrors: string[] = [];
-  await serve(clusterOf(), { port }, bindErrors);
+  await serve(clusterOf(taskChange("a")), { port }, bindErrors);
   expect(bindErrors).toEqual([`${HOST}:${port}`]);
+  open.shift()?.close();
+  const lookUp = () =>
+    resolverOf({ host: HOST, port })
+      .resolve4("web.marathon.mesos")
+      .catch(() => []);
+  await expect.poll(lookUp, { timeout: 20_000 }).toEqual(["10.0.1.1"]);
 });
 
 test("the HTTP API matches Mesos-DNS", async () => {
