@@ -1,6 +1,8 @@
 // Runs a master process: wires the master to the real clock, disk and network, and starts the HTTP API.
 
 import { randomUUID } from "node:crypto";
+import { chmod } from "node:fs/promises";
+import { join } from "node:path";
 import { RateLimiter } from "../../access/rate-limits.ts";
 import {
   type Advertised,
@@ -16,6 +18,7 @@ import { createDiskGauge } from "../../contract/metrics/disk-pressure.ts";
 import type { Trust } from "../../http/client.ts";
 import type { AllowedHost } from "../../http/origin-guard.ts";
 import type { Verbosity } from "../../http/verbosity.ts";
+import { errorMessage } from "../../kernel/errors.ts";
 import type { MemberId } from "../../kernel/ids.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import { createDecider, type FatalCause, type MasterMember } from "../../master/master.ts";
@@ -44,6 +47,7 @@ import { resolveHostIp } from "../net/host-ip.ts";
 import { parseAddressOrThrow } from "../net/tcp-network.ts";
 import { startNetworkFeed } from "../network/feed.ts";
 import { nodeClock } from "../node/clock.ts";
+import { PRIVATE_DIR_MODE } from "../node/disk.ts";
 import { type LagMonitor, startLagMonitor } from "../node/event-loop-lag.ts";
 import { nodeHash } from "../node/hash.ts";
 import { nodeRandom } from "../node/random.ts";
@@ -134,6 +138,7 @@ export async function runMaster(config: MasterConfig): Promise<RunningMaster> {
     await lock.release();
     throw error;
   });
+  await restrictLogDirectory(config);
   const master = buildMaster(config, own, policySource(config.policy, whitelist), member);
   const { host, port } = parseAddressOrThrow(own.apiAddress);
   const lagMonitor = startLagMonitor();
@@ -207,6 +212,13 @@ function startMember(config: MasterConfig, own: MasterMember): Promise<Consensus
   return startConsensus(
     { self, members, joining, clusterName, dataDirectory, raft, archive, snapshotIntervalEntries, logging },
     (reason) => exitOnFatalError(config, reason, "bug"),
+  );
+}
+
+/** Earlier releases imported and restored logs with mode 0644. */
+async function restrictLogDirectory({ dataDirectory, logger }: MasterConfig): Promise<void> {
+  await chmod(join(dataDirectory, "log"), PRIVATE_DIR_MODE).catch((error: unknown) =>
+    logger.warn("cannot restrict access to the log directory", { error: errorMessage(error) }),
   );
 }
 

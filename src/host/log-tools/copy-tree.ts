@@ -2,6 +2,7 @@
 // possible.
 import { copyFile, link, mkdir, open, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { PRIVATE_DIR_MODE } from "../node/disk.ts";
 
 /** Files that are never modified after they get their final name. */
 const IMMUTABLE = /\.(snap|zst|gz|damaged)$/;
@@ -20,7 +21,7 @@ const LINK_UNSUPPORTED: ReadonlySet<unknown> = new Set([
  * @param linkFile overridden in tests
  */
 export async function copyTree(from: string, to: string, linkFile: typeof link = link): Promise<void> {
-  await mkdir(to);
+  await mkdir(to, PRIVATE_DIR_MODE);
   for (const name of await readdir(from)) {
     const [source, target] = [join(from, name), join(to, name)];
     if ((await stat(source)).isDirectory()) await copyTree(source, target, linkFile);

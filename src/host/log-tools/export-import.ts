@@ -7,6 +7,7 @@
 
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
+import { fchmodSync, fstatSync } from "node:fs";
 import { type FileHandle, lstat, mkdir, open, readdir, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { hasCode } from "../../kernel/errors.ts";
@@ -19,6 +20,7 @@ import {
 } from "../../log/index.ts";
 import { FAILURES_FILE } from "../daemons/failure-counts.ts";
 import { compressors } from "../node/compression.ts";
+import { PRIVATE_DIR_MODE, PRIVATE_FILE_MODE } from "../node/disk.ts";
 import { LOG_DIR } from "./log-dir.ts";
 
 const HEADER_BYTES = 32;
@@ -178,7 +180,7 @@ async function unpackInto(file: string, dir: string, signal: AbortSignal | undef
     const compressor = decodeHeader(file, await readAt(0, HEADER_BYTES));
     const content = new ContentReader(file, decompressChunks(file, readAt, compressor, HEADER_BYTES));
     const manifest = await readManifest(file, content);
-    await mkdir(join(dir, "archive"), { recursive: true });
+    await mkdir(join(dir, "archive"), { recursive: true, mode: PRIVATE_DIR_MODE });
     for (const each of manifest.files) await unpackFile(content, join(dir, each.path), each.bytes);
     await content.end();
     await syncDir(join(dir, "archive"));
@@ -282,8 +284,7 @@ async function packFile(chunkCompressor: ChunkCompressor, { path, bytes, handle 
 }
 
 async function unpackFile(content: ContentReader, path: string, bytes: number): Promise<void> {
-  await mkdir(dirname(path), { recursive: true });
-  const file = await open(path, "wx");
+  const file = await open(path, "wx", PRIVATE_FILE_MODE);
   try {
     for await (const part of content.take(bytes)) await file.writeFile(part);
     await file.sync();
@@ -333,10 +334,14 @@ interface Output {
 
 async function openOutput(file: string): Promise<Output> {
   const noop = async (): Promise<void> => undefined;
-  if (file === "-") return { write: writeToStdout, finish: noop, discard: noop };
+  if (file === "-") {
+    restrictStdout();
+    return { write: writeToStdout, finish: noop, discard: noop };
+  }
   if (await exists(file)) throw new Error(`${file} already exists`);
-  const partial = `${file}.${process.pid}.partial`;
-  const handle = await open(partial, "w");
+  // A new file, because an existing one would keep its mode and its readers.
+  const partial = `${file}.${randomUUID().slice(0, 8)}.partial`;
+  const handle = await open(partial, "wx", PRIVATE_FILE_MODE);
   return {
     write: (bytes) => handle.writeFile(bytes),
     async finish() {
@@ -351,6 +356,16 @@ async function openOutput(file: string): Promise<Output> {
       await rm(partial, { force: true });
     },
   };
+}
+
+/** A shell creates the target of a redirection with its own umask. */
+function restrictStdout(): void {
+  try {
+    if (fstatSync(process.stdout.fd).isFile()) fchmodSync(process.stdout.fd, PRIVATE_FILE_MODE);
+  } catch (error) {
+    // Another user's file, or a file system without modes.
+    if (!hasCode(error, "EPERM") && !hasCode(error, "ENOTSUP")) throw error;
+  }
 }
 
 function exists(path: string): Promise<boolean> {

@@ -9,8 +9,9 @@ import { hasCode } from "../../kernel/errors.ts";
 import type { Disk, DiskFile } from "../../kernel/ports.ts";
 import { plainBytes } from "./plain-bytes.ts";
 
-/** Not world-readable, because the files may contain task secrets. */
-const FILE_MODE = 0o640;
+/** Only the owner has access to the log and its copies, because they contain tasks' environments and credentials. */
+export const PRIVATE_FILE_MODE = 0o600;
+export const PRIVATE_DIR_MODE = 0o700;
 
 /** @param root created if necessary. Paths cannot escape it. */
 export function createNodeDisk(root: string): Disk {
@@ -59,7 +60,7 @@ async function openOrCreate(path: string): Promise<FileHandle> {
     return await open(path, "r+");
   } catch (error) {
     if (!hasCode(error, "ENOENT")) throw error;
-    return open(path, "wx+", FILE_MODE);
+    return open(path, "wx+", PRIVATE_FILE_MODE);
   }
 }
 

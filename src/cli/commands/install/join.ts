@@ -1,6 +1,6 @@
 // `tepui join`: configures and starts the packaged agent on this machine.
 import { execFile } from "node:child_process";
-import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { mkdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { text as readStream } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -103,7 +103,10 @@ async function join(argument: string, flags: AgentSettings & { readonly wait: nu
   const deadline = Date.now() + flags.wait * 1_000;
   const joined = flags.wait === 0 ? null : await redeemUntil(redeem, deadline);
   await mkdir(dirname(SETTINGS_FILE), { recursive: true });
-  await writeFile(SETTINGS_FILE, text, { mode: 0o600 });
+  // An existing file would keep its mode, and the invitation is a credential.
+  await rm(`${SETTINGS_FILE}.new`, { force: true });
+  await writeFile(`${SETTINGS_FILE}.new`, text, { flag: "wx", mode: 0o600 });
+  await rename(`${SETTINGS_FILE}.new`, SETTINGS_FILE);
   await systemctl("enable");
   await systemctl("restart");
   if (joined === null) return print(`Started ${UNIT}. It joins the cluster as soon as a master responds.`);
