@@ -1,5 +1,6 @@
 // Sends the same generated operations to the etcd adapter, on three real masters, and to a real etcd, and compares all
 // responses and watch events, through a change of the masters' leader and a restart of the adapter.
+
 import { type ChildProcess, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
@@ -9,6 +10,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type EtcdAdapter, startEtcdAdapter } from "../../src/frameworks/kubernetes/etcd/adapter.ts";
 import { ETCD_REQUEST_BYTES_MAX } from "../../src/frameworks/kubernetes/etcd/limits.ts";
+import { steadyClock } from "../../src/frameworks/runtime/steady-time.ts";
 import { LeaseLost } from "../../src/frameworks/runtime/store-writer.ts";
 import { Store } from "../../src/frameworks/sdk/index.ts";
 import { nodeClock } from "../../src/host/node/clock.ts";
@@ -262,7 +264,7 @@ async function startAdapter(): Promise<EtcdClient> {
   const adapter = await startEtcdAdapter({
     store: new Store({ masters: cluster.apis, name: "kubernetes-test.data" }),
     leaseVersion: adapters.length + 1,
-    clock: nodeClock,
+    clock: steadyClock(nodeClock),
     onFailure: (error) => failures.push(error),
   });
   adapters.push(adapter);

@@ -174,6 +174,7 @@ export const STORE_DOCS: RouteDocs = {
           key: [arrayOf(STRING), "Selects these keys."],
           watch: [STRING, "If present, the response is a stream of changes, one JSON object per line."],
           after: [INTEGER, "With `watch`, resumes after this revision."],
+          time: [STRING, "Without `watch`, adds `clusterTimeMs`, the reading of the cluster clock."],
         },
       },
     ),

@@ -117,7 +117,9 @@ async function listEntries(
       ? matchingEntries(store?.entries, reader)
       : keys.flatMap((key) => store?.entries.get(key) ?? []);
   const isConfirmed = master.confirmRead();
-  const pieces = await encodeEntries(`{"revision":${eventCount},"entries":[`, entries, "]}", reader, clock);
+  const time = query.has("time") ? `"clusterTimeMs":${master.now()},` : "";
+  const head = `{"revision":${eventCount},${time}"entries":[`;
+  const pieces = await encodeEntries(head, entries, "]}", reader, clock);
   return (await isConfirmed) ? longLegacyJson({ pieces, backlog }, jsonp) : unconfirmedReply(context, target);
 }
 

@@ -2,8 +2,9 @@
 // with an EngineError that has Docker's status and message, and resolve when their change is persisted.
 
 import type { ImageDetails } from "../../contract/images/api.ts";
-import type { Clock, Logger, Random } from "../../kernel/ports.ts";
+import type { Logger, Random } from "../../kernel/ports.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
+import type { SteadyClock } from "../runtime/steady-time.ts";
 import type { AgentClient } from "../sdk/agent/client.ts";
 import type { Images as ClusterImages } from "../sdk/images.ts";
 import type { Platform } from "../sdk/platform.ts";
@@ -29,7 +30,7 @@ import type { Volume, VolumeSpec } from "./volumes/model.ts";
 export interface EngineBase {
   readonly masters: readonly string[];
   readonly platform: Platform;
-  readonly clock: Clock;
+  readonly clock: SteadyClock;
   readonly random: Random;
   readonly logger: Logger;
   readonly namespaces: NamespaceCache;

@@ -1,5 +1,6 @@
 // The state of the Docker framework. Every object belongs to a namespace, which is "" outside namespaces. Times are
 // milliseconds since the epoch.
+import type { Skewed } from "../runtime/steady-time.ts";
 import type { ContainerConfig, EndpointSettings, HostConfig, MountPoint } from "./containers/api-types.ts";
 
 /** A mount, with the options that Docker does not report. */
@@ -93,7 +94,7 @@ export interface Health {
   readonly log: readonly HealthResult[];
 }
 
-export interface Container {
+export interface Container extends Skewed {
   /** 64 hexadecimal digits. Also the id of the writable layer. */
   readonly id: string;
   readonly namespace: string;
@@ -107,6 +108,7 @@ export interface Container {
   readonly exitCode: number;
   readonly error: string;
   readonly isOomKilled: boolean;
+  /** `skewMs` applies to this time. */
   readonly startedAt?: number;
   readonly finishedAt?: number;
   readonly restartCount: number;

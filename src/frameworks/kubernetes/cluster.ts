@@ -133,7 +133,7 @@ async function recover(context: TermContext): Promise<Recovered<ActiveCluster>> 
 }
 
 /** Undefined with an external etcd. */
-async function startEtcd({ spec, masters, clock, term }: TermContext) {
+async function startEtcd({ spec, masters, ports: { clock }, term }: TermContext) {
   if (spec().etcd !== undefined) return undefined;
   const store = new Store({ masters, name: dataStoreOf(spec().name) });
   return await startEtcdAdapter({ store, clock, leaseVersion: term.leaseVersion, onFailure: term.fail });

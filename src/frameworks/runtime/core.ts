@@ -1,13 +1,15 @@
 // The interface between the runtime and the pure core of a built-in framework.
+
 import type { VolumeListing } from "../../contract/named-volumes.ts";
 import type { InverseOffer, Offer, OfferOperation, TaskStatus } from "../../contract/types.ts";
-import type { Clock, Random } from "../../kernel/ports.ts";
+import type { Random } from "../../kernel/ports.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
 import type { Demand, DisruptionBudgets, PreemptionNotice } from "../sdk/scheduler/demand.ts";
+import type { SteadyClock } from "./steady-time.ts";
 
 /** The runtime's services to a core. An `Entry` is the new value of one store key, or its deletion. */
 export interface RuntimePorts<Entry> {
-  readonly clock: Clock;
+  readonly clock: SteadyClock;
   readonly random: Random;
   /**
    * Writes the groups in order, each one atomically. A group has at most 1,000 entries. Must not be called while a write is in

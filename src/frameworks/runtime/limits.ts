@@ -26,3 +26,5 @@ export const RELEASE_TIMEOUT_MS = 3_000;
 export const STOP_TIMEOUT_MS = 1_000;
 /** Short, because requests to the services API wait for the list of namespaces. */
 export const NAMESPACES_TIMEOUT_MS = 2_000;
+/** Two clocks that differ by less count as equal. Milliseconds. */
+export const CLOCK_SKEW_MS_MIN = 1_000;

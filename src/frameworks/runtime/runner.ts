@@ -8,6 +8,7 @@ import type { RunningCore, RuntimePorts } from "./core.ts";
 import { RESTART_DELAY_MS } from "./limits.ts";
 import { Scheduler, type SchedulerSettings } from "./scheduler.ts";
 import { LeaseLost, type StoreWrite, StoreWriter } from "./store-writer.ts";
+import { openTermClock } from "./term-clock.ts";
 
 /** A core must persist the id from the `subscribed` input under this key, as JSON. */
 const FRAMEWORK_ID_KEY = "framework";
@@ -90,11 +91,12 @@ export class FrameworkRunner<Entry, Core> {
   async #startTerm(leaseVersion: number): Promise<void> {
     if (leaseVersion !== this.#leaseVersion) return;
     const { store, scheduler: settings } = this.#framework;
-    const { clock, random, logger, abdicate } = this.#options;
+    const { random, logger, abdicate } = this.#options;
     const writer =
       abdicate === undefined
         ? await StoreWriter.claim(store, leaseVersion)
         : StoreWriter.forLeaseStore(store, leaseVersion);
+    const { clock, saveOffset } = await openTermClock(this.#options.clock, store, writer);
     const configs = new ConfigStore((await store.list()).entries);
     const { entries } = configs;
     const storedId = entries.find(({ key }) => key === FRAMEWORK_ID_KEY);
@@ -126,6 +128,8 @@ export class FrameworkRunner<Entry, Core> {
       core: recovered,
       logger,
       onFatal,
+      // A failure leaves the offset to the next subscription, or ends the term at its next write.
+      onSubscribed: () => void saveOffset().catch(() => undefined),
     });
     this.#term = {
       core: recovered.core,

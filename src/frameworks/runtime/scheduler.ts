@@ -18,6 +18,7 @@ interface SchedulerOptions {
   readonly logger: Logger;
   /** The master has rejected the subscription or ended it permanently. */
   readonly onFatal: (error: FrameworkError) => void;
+  readonly onSubscribed?: () => void;
 }
 
 export class Scheduler {
@@ -42,6 +43,7 @@ export class Scheduler {
     const { core, logger, onFatal } = this.#options;
     this.#framework
       .on("subscribed", ({ framework_id, master_info }) => {
+        this.#options.onSubscribed?.();
         const homeRegion = master_info?.domain?.fault_domain?.region.name;
         const home = homeRegion === undefined ? {} : { homeRegion };
         return core.handle({ kind: "subscribed", frameworkId: framework_id.value, ...home });

@@ -12,6 +12,8 @@ export interface KeyStore {
   get(key: string): Promise<StoreEntry | undefined>;
   /** Returns a consistent snapshot of all entries whose keys start with `prefix`, sorted by UTF-16 code units. */
   list(prefix?: string): Promise<StoreListing>;
+  /** Returns the masters' cluster clock in milliseconds, if it is available. */
+  clusterTimeMs?(): Promise<number | undefined>;
   /** Applies a transaction atomically and exactly once, even across a master failover. */
   change(change: StoreChange): Promise<Result<StoreChanged, StoreRejection>>;
   /**

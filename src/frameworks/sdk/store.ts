@@ -104,6 +104,18 @@ export class Store implements KeyStore {
     return await this.#read({ prefix });
   }
 
+  /**
+   * Returns the cluster clock in milliseconds, or undefined from older masters. Wall clock steps do not affect it, and it
+   * omits the time between the last log entry and a restart of the leader.
+   */
+  async clusterTimeMs(): Promise<number | undefined> {
+    const listing: StoreListing & { readonly clusterTimeMs?: number } = await this.#read({
+      key: "",
+      time: "",
+    });
+    return listing.clusterTimeMs;
+  }
+
   /** Applies a transaction atomically and exactly once. A failed precondition or size limit is returned, not thrown. */
   async change({ onBehalfOf = [], ...change }: StoreChange): Promise<Result<StoreChanged, StoreRejection>> {
     const { expect, put, delete: deleted } = change;

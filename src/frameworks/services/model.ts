@@ -1,6 +1,8 @@
 // The services' data model: desired state, instances and deployments. Only the core modifies it; placement, the API and
 // the CLI read it.
+
 import type { Offer } from "../../contract/types.ts";
+import type { Skewed } from "../runtime/steady-time.ts";
 import type { AppDefinition, PathId, PodDefinition } from "./definitions/types.ts";
 
 /** One version of an app or a pod. */
@@ -73,7 +75,7 @@ export type Condition =
 export type Goal = "Running" | "Stopped" | "Decommissioned";
 
 /** One replica of an app or a pod. It retains its id across relaunches. */
-export interface Instance {
+export interface Instance extends Skewed {
   /** For example, `web_front.instance-UUID`. */
   readonly id: string;
   readonly specId: PathId;
@@ -82,7 +84,7 @@ export interface Instance {
   readonly incarnation: number;
   readonly condition: Condition;
   readonly goal: Goal;
-  /** When the instance entered its condition. Like all times in this file, in wall-clock milliseconds. */
+  /** When the instance entered its condition. Like all times in this file, in wall-clock milliseconds; see `Skewed`. */
   readonly since: number;
   /** RELAUNCH_AFTER_TIMEOUT replaced it. Its volumes are retained, but it is not started again. */
   readonly isReplaced?: true;
@@ -170,7 +172,7 @@ export interface DeploymentAction {
   readonly specId: PathId;
 }
 
-export interface Deployment {
+export interface Deployment extends Skewed {
   readonly id: string;
   /** The target version. */
   readonly version: string;
@@ -197,13 +199,13 @@ export type RejectReason =
   | "DeclinedScarceResources";
 
 /** The launch backoff of a failing run spec. */
-export interface Delay {
+export interface Delay extends Skewed {
   readonly specVersion: string;
   readonly ms: number;
   readonly until: number;
 }
 
-export interface TaskFailure {
+export interface TaskFailure extends Skewed {
   readonly taskId: string;
   readonly agentId: string;
   readonly host: string;

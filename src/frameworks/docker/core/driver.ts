@@ -67,7 +67,7 @@ export class DockerCore implements RunningCore {
     if (outbox.error !== undefined) throw outbox.error;
     const { clock, builder } = this.#ports;
     const step: Step = {
-      ...{ state: this.state, builder, nowMs: clock.wallMs(), revive: new Set() },
+      ...{ state: this.state, builder, ...clock.now(), revive: new Set() },
       ...{ writes: [], effects: [], offerCalls: [], outcomes: [] },
     };
     const value = apply(step);
@@ -141,7 +141,7 @@ export class DockerCore implements RunningCore {
     const ports = this.#ports;
     for (const effect of effects) {
       if (effect.kind === "call") ports.send(effect.action);
-      else if (effect.kind === "launch-sent") effect.launch.sentAt = ports.clock.wallMs();
+      else if (effect.kind === "launch-sent") effect.launch.sentAt = ports.clock.now().nowMs;
       else ports.notify(effect);
     }
     if (effects.length > 0) ports.refreshDemand?.();
@@ -155,7 +155,7 @@ export class DockerCore implements RunningCore {
     this.#timer?.timer.cancel();
     this.#timer = undefined;
     if (at === Number.POSITIVE_INFINITY) return;
-    const timer = clock.after(Math.max(0, at - clock.wallMs()), () => {
+    const timer = clock.after(Math.max(0, at - clock.now().nowMs), () => {
       this.#timer = undefined;
       this.run(runChecks).catch(() => undefined);
     });

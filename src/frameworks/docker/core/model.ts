@@ -16,6 +16,7 @@ export interface Tracked extends Container {
   readonly home?: Home;
   readonly task?: Task;
   readonly restartDelayMs?: number;
+  /** In steady time, like all deadlines of the core. */
   readonly restartAt?: number;
 }
 

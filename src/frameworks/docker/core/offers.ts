@@ -83,7 +83,7 @@ function launchWaiting(step: Step, batch: Batch): void {
 
 /** Prefers the agent that runs the fewest of this framework's tasks. */
 function launchOnBestOffer(step: Step, container: Tracked, wait: Wait, batch: Batch): boolean {
-  const { state, builder, nowMs } = step;
+  const { state, builder, wallMs } = step;
   const requests = builder.volumesOf(container);
   const eligible = eligibleAgents(step, container, batch.volumes);
   const load = ({ offer }: Plan): number => state.tasksPerAgent.get(offer.agent_id.value) ?? 0;
@@ -103,7 +103,7 @@ function launchOnBestOffer(step: Step, container: Tracked, wait: Wait, batch: Ba
             resources,
             taskId,
             isLayerOnly: container.goal === "layer",
-            nowMs,
+            nowMs: wallMs,
           })
         : ({ kind: "rejected", reason } as const);
     if (placement.kind === "rejected") {

@@ -33,7 +33,7 @@ export function createContainer(step: Step, record: NewRecord): Progress {
   }
   const container: Tracked = {
     ...record,
-    ...{ createdAt: step.nowMs, status: "created", exitCode: 0, error: "", isOomKilled: false },
+    ...{ createdAt: step.wallMs, status: "created", exitCode: 0, error: "", isOomKilled: false },
     ...{ restartCount: 0, ports: [], runs: [], launches: 0 },
   };
   emit(step, save(step, container, {}), "create");

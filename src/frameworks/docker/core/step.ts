@@ -1,17 +1,17 @@
 // One step of the core: the state that it modifies, the entries to persist, and the effects that follow.
+
 import { pushAll } from "../../../kernel/lists.ts";
 import type { SchedulerAction } from "../../runtime/core.ts";
+import type { Now } from "../../runtime/steady-time.ts";
 import type { Container } from "../model.ts";
 import { containerEvent } from "./events.ts";
 import { RECONCILE_INTERVAL_MS, WAIT_CHECK_MS_MIN } from "./limits.ts";
 import type { CoreState, Effect, Leftover, Outcome, TaskBuilder, Tracked } from "./model.ts";
 import { containerEntries, type Entry, leftoverEntry, removalEntries } from "./store-entries.ts";
 
-export interface Step {
+export interface Step extends Now {
   readonly state: CoreState;
   readonly builder: TaskBuilder;
-  /** Wall clock time. */
-  readonly nowMs: number;
   readonly writes: Entry[];
   readonly effects: Effect[];
   /** Calls that only control offers, and therefore do not wait for the writes. */

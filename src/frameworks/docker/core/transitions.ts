@@ -1,5 +1,6 @@
 // The transitions of a container's lifecycle: its command starts, exits or cannot be started. Restart policies and
 // automatic removal apply here.
+import { toSteady, withSkew } from "../../runtime/steady-time.ts";
 import type { Container } from "../model.ts";
 import { RESTART_DELAY_MS_MAX, RESTART_DELAY_MS_MIN, RESTART_DELAY_RESET_MS } from "./limits.ts";
 import type { Refusal, Task, Tracked } from "./model.ts";
@@ -28,7 +29,8 @@ export function markRunning(step: Step, container: Tracked, task: Task, runs: Tr
   const [test = "NONE"] = container.definition.config.Healthcheck?.Test ?? [];
   const log = container.health?.log ?? [];
   const running = save(step, container, {
-    ...{ status: "running", exitCode: 0, error: "", isOomKilled: false, startedAt: step.nowMs, runs },
+    ...{ status: "running", exitCode: 0, error: "", isOomKilled: false, startedAt: step.wallMs, runs },
+    skewMs: withSkew({}, step).skewMs,
     health: test === "NONE" ? undefined : { status: "starting", failingStreak: 0, log },
     task: changed(task, { phase: "running", isUnreachable: undefined, isFirst: undefined }),
     layerAgentId: container.home?.agentId,
@@ -43,7 +45,7 @@ export function markRunning(step: Step, container: Tracked, task: Task, runs: Tr
 export function markExited(step: Step, container: Tracked, task: Task, exit: Exit): void {
   const { exitCode, isOomKilled = false, error = "" } = exit;
   const { stop } = task;
-  const ranMs = Math.max(0, step.nowMs - (container.startedAt ?? 0));
+  const ranMs = Math.max(0, step.nowMs - toSteady(container, container.startedAt ?? 0));
   if (isOomKilled) emit(step, container, "oom");
   if (stop !== undefined && stop.signal !== SIGKILL && exitCode === KILLED_EXIT_CODE && !isOomKilled)
     emit(step, container, "kill", { signal: String(SIGKILL) });
@@ -51,7 +53,7 @@ export function markExited(step: Step, container: Tracked, task: Task, exit: Exi
   const exited = save(step, container, {
     ...{ status: "exited", exitCode, isOomKilled, error, task: undefined },
     // Every exit has its own time, by which `wait` recognizes it.
-    finishedAt: Math.max(step.nowMs, (container.finishedAt ?? 0) + 1),
+    finishedAt: Math.max(step.wallMs, (container.finishedAt ?? 0) + 1),
     health: container.health && { ...container.health, status: "unhealthy" },
     ...(stop?.cause === "restart" ? newStart() : (restart ?? { ports: [] })),
   });

@@ -1,4 +1,5 @@
 // Runs the health checks of all running containers. A new leader continues from the persisted status.
+import { toSteady } from "../../runtime/steady-time.ts";
 import { containerEvent } from "../core/events.ts";
 import type { Engine } from "../engine.ts";
 import type { Container } from "../model.ts";
@@ -47,15 +48,17 @@ async function monitor(
 ): Promise<void> {
   const { clock, containers } = engine;
   const { id, startedAt = 0 } = container;
+  const uptimeMs = (): number => clock.now().nowMs - toSteady(container, startedAt);
   let health = container.health ?? { status: "starting", failingStreak: 0, log: [] };
   for (;;) {
-    await delay(clock, delayBeforeCheck(check, health, clock.wallMs() - startedAt), stopped);
+    await delay(clock, delayBeforeCheck(check, health, uptimeMs()), stopped);
+    const probedAtMs = uptimeMs();
     const result = stopped.aborted
       ? undefined
       : await probe(engine, containers.get(id) ?? container, check, stopped);
     if (stopped.aborted) return;
     if (result === undefined) continue;
-    health = withResult(check, health, result, startedAt);
+    health = withResult(check, health, result, probedAtMs);
     containers.setHealth(id, taskId, health);
   }
 }

@@ -51,10 +51,11 @@ export function delayBeforeCheck(check: Check, health: Health, uptimeMs: number)
   return isInStartPeriod(check, health, uptimeMs) ? check.startIntervalMs : check.intervalMs;
 }
 
-export function withResult(check: Check, health: Health, result: HealthResult, startedAt: number): Health {
+/** @param uptimeMs when the check started */
+export function withResult(check: Check, health: Health, result: HealthResult, uptimeMs: number): Health {
   const log = [...health.log, result].slice(-DOCKER_HEALTH_RESULTS_MAX);
   if (result.exitCode === 0) return { status: "healthy", failingStreak: 0, log };
-  if (isInStartPeriod(check, health, result.start - startedAt)) return { ...health, log };
+  if (isInStartPeriod(check, health, uptimeMs)) return { ...health, log };
   const failingStreak = health.failingStreak + 1;
   return { status: failingStreak >= check.retries ? "unhealthy" : health.status, failingStreak, log };
 }

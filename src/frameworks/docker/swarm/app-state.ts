@@ -1,4 +1,5 @@
 // Reads the state of a service from its app.
+import { toSteady } from "../../runtime/steady-time.ts";
 import { instancesOf, specOf } from "../../services/api/render/specs.ts";
 import { isServing } from "../../services/core/instances/serving.ts";
 import type { Instance, ServicesState, TaskFailure } from "../../services/model.ts";
@@ -47,8 +48,10 @@ export function updateFailureOf(service: Service): TaskFailure | undefined {
   const failure = state.lastFailures.get(appId);
   if (update === undefined || failure === undefined || !isUpToDate(service, failure.specVersion))
     return undefined;
-  const until = (update.completedAt ?? Infinity) + (spec.UpdateConfig?.Monitor ?? MONITOR_NS_DEFAULT) / 1e6;
-  return failure.at >= update.startedAt && failure.at <= until ? failure : undefined;
+  const completedAt = toSteady(update, update.completedAt ?? Infinity);
+  const until = completedAt + (spec.UpdateConfig?.Monitor ?? MONITOR_NS_DEFAULT) / 1e6;
+  const at = toSteady(failure, failure.at);
+  return at >= toSteady(update, update.startedAt) && at <= until ? failure : undefined;
 }
 
 export function needsRollback(service: Service): boolean {

@@ -1,4 +1,5 @@
 // Docker's services. Each is an app of Tepui's services, and a record of what the client requested.
+import type { Skewed } from "../../runtime/steady-time.ts";
 import type { AppDefinition } from "../../services/definitions/types.ts";
 import type { ServicesState } from "../../services/model.ts";
 import type { Warn } from "../containers/request/decode.ts";
@@ -37,7 +38,7 @@ export interface ServiceRecord extends Revision {
   readonly update?: Update | undefined;
 }
 
-interface Update {
+interface Update extends Skewed {
   readonly startedAt: number;
   readonly completedAt?: number;
   /** Why this update is a rollback. */

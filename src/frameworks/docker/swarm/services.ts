@@ -1,7 +1,9 @@
 // Creates, changes and removes services. The app decides whether a service exists, so a record is written before its app
 // is created, and `synchronize` deletes a record that has none.
+
 import { isDeepStrictEqual } from "node:util";
 import { errorMessage } from "../../../kernel/errors.ts";
+import { toSteady, toWall, withSkew } from "../../runtime/steady-time.ts";
 import type { ServicesState } from "../../services/model.ts";
 import { invalid } from "../containers/request/decode.ts";
 import type { Engine, Table } from "../engine.ts";
@@ -144,8 +146,11 @@ export class DockerServices implements SwarmServices {
         "update rolled back due to failure or early termination of a task",
       );
     } else if (update !== undefined && update.completedAt === undefined && !isDeploying(service)) {
-      const completedAt = this.#engine.clock.wallMs();
-      await this.#records.put(namespace, name, { ...record, update: { ...update, completedAt } });
+      // Both times of the update share one skew.
+      const now = this.#engine.clock.now();
+      const startedAt = toWall(now, toSteady(update, update.startedAt));
+      const completed = withSkew({ ...update, startedAt, completedAt: now.wallMs }, now);
+      await this.#records.put(namespace, name, { ...record, update: completed });
     }
   }
 
@@ -158,15 +163,18 @@ export class DockerServices implements SwarmServices {
     const { config, digest } = await prepareApp({ ...change, engine }, spec, image);
     const replacesTasks = digest !== app.labels[REVISION_LABEL] || image !== before.image;
     if (!replacesTasks && rollback === undefined && isDeepStrictEqual(spec, before.spec)) return;
-    const now = engine.clock.wallMs();
+    const now = engine.clock.now();
     const previous = { spec: before.spec, image: before.image, digest: before.digest };
     const { replaced = [] } = before;
     const record: ServiceRecord = {
-      ...{ ...before, spec, image, digest, index: before.index + 1, updatedAt: now },
+      ...{ ...before, spec, image, digest, index: before.index + 1, updatedAt: now.wallMs },
       previous,
       replaced:
         digest === before.digest ? replaced : [previous, ...replaced].slice(0, SERVICE_REVISIONS_KEPT),
-      update: replacesTasks || rollback !== undefined ? { startedAt: now, rollback } : undefined,
+      update:
+        replacesTasks || rollback !== undefined
+          ? withSkew({ startedAt: now.wallMs, rollback }, now)
+          : undefined,
     };
     checkStoredSize(record);
     const ports = await engine.ports.reserve(namespace, id, portRequestsOf(spec));

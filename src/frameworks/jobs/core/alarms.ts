@@ -1,21 +1,33 @@
 // Dispatches the timers (alarms) that are due.
+
 import { heapPop } from "../../../kernel/heap.ts";
+import type { Now } from "../../runtime/steady-time.ts";
 import { ALARMS_PER_STEP_MAX, ORPHAN_DELETES_PER_STEP_MAX } from "./limits.ts";
-import type { Alarm, RunState } from "./model.ts";
+import type { Alarm, JobsState, RunState } from "./model.ts";
 import { reconcileUnconfirmed } from "./reconciliation.ts";
 import { handleLaunchTimeout, refreshWaiting, reviveOffers } from "./runs.ts";
 import { runDueSchedule } from "./schedules.ts";
 import { handleUnreachableTimeout } from "./status-updates.ts";
-import { isEarlier, type Step, setAlarm } from "./step.ts";
+import { isEarlier, retryAtOf, type Step, setAlarm } from "./step.ts";
 
 /** Handles one batch. If more alarms are due, the next step runs immediately. */
 export function handleAlarms(step: Step): void {
-  const { alarms } = step.state;
   for (let handled = 0; handled < ALARMS_PER_STEP_MAX; handled++) {
-    if ((alarms[0]?.at ?? Number.POSITIVE_INFINITY) > step.nowMs) return;
+    const { alarms, inMs } = nextAlarms(step.state, step);
+    if (inMs > 0) return;
     const alarm = heapPop(alarms, isEarlier);
     if (alarm !== undefined) handleAlarm(step, alarm);
   }
+}
+
+/** Returns the heap whose first alarm is due next, and the time until then. */
+export function nextAlarms(
+  { alarms, scheduleAlarms }: JobsState,
+  now: Now,
+): { alarms: Alarm[]; inMs: number } {
+  const timeoutMs = (alarms[0]?.at ?? Number.POSITIVE_INFINITY) - now.nowMs;
+  const scheduleMs = (scheduleAlarms[0]?.at ?? Number.POSITIVE_INFINITY) - now.wallMs;
+  return scheduleMs < timeoutMs ? { alarms: scheduleAlarms, inMs: scheduleMs } : { alarms, inMs: timeoutMs };
 }
 
 function handleAlarm(step: Step, alarm: Alarm): void {
@@ -39,7 +51,7 @@ function handleTaskAlarm(
   const task = runState.tasks.get(index);
   if (task === undefined) return;
   if (kind === "unreachable") handleUnreachableTimeout(step, runState, task);
-  else if (task.phase === "waiting" && (task.retryAt ?? 0) <= step.nowMs) {
+  else if (task.phase === "waiting" && retryAtOf(task) <= step.nowMs) {
     runState.ready.add(index);
     refreshWaiting(step, runState);
   }

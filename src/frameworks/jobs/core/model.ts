@@ -1,5 +1,6 @@
 // The in-memory state of the jobs framework: jobs, runs and tasks. Records are immutable and persisted individually.
 // The maps that hold them are mutable, and only the core modifies them.
+import type { Skewed } from "../../runtime/steady-time.ts";
 import type { JobDefinition, RunSpec } from "../definitions/types.ts";
 
 export interface JobsState {
@@ -16,8 +17,12 @@ export interface JobsState {
   readonly roles: Set<string>;
   /** Whether an alarm is set to repeat REVIVE. */
   isReviving: boolean;
-  /** A min-heap by time. Obsolete alarms are ignored when they fire. */
+  /** A min-heap by steady time. Obsolete alarms are ignored when they fire. */
   readonly alarms: Alarm[];
+  /** The alarms of schedules, which follow wall time. */
+  readonly scheduleAlarms: Alarm[];
+  /** The id of the newest run. */
+  lastRunId: string;
   /** The ids of tasks that are reconciled until a status update arrives. */
   readonly unconfirmedTasks: Set<string>;
   /** Whether a reconciliation alarm is set. */
@@ -43,9 +48,9 @@ export interface JobProgress {
   readonly lastFailureAt?: number;
 }
 
-/** One run of a job. All times in this file are wall clock milliseconds. */
-export interface Run {
-  /** The creation timestamp in seconds, followed by five random characters. */
+/** One run of a job. Unless noted, the times of runs and tasks are wall clock milliseconds. */
+export interface Run extends Skewed {
+  /** The creation timestamp in seconds, or the previous run's if that is later, followed by five random characters. */
   readonly id: string;
   readonly jobId: string;
   /** The job's run spec when the run was created. */
@@ -85,7 +90,8 @@ export interface RunState {
   readonly ready: Set<number>;
 }
 
-export interface Task {
+/** The skew is that of `launchedAt`, and of `retryAt` once the attempt has ended. */
+export interface Task extends Skewed {
   readonly index: number;
   /** The attempt number, which is the last part of the task id. */
   readonly attempt: number;
@@ -106,7 +112,7 @@ export interface Task {
   readonly endedAt?: number;
   /** In phase `waiting`: the earliest time to retry. */
   readonly retryAt?: number;
-  /** When the task's agent became unreachable. */
+  /** When the task's agent became unreachable, in steady time. */
   readonly unreachableSince?: number;
 }
 

@@ -1,15 +1,17 @@
 // Matches offers to waiting runs, by priority and then by age, and spreads each run's tasks across the offers. A task
 // is persisted before it is launched, so that the next leader can reconcile it.
+
 import { type VolumeListing, VolumePlacement } from "../../../contract/named-volumes.ts";
 import type { Offer, OfferOperation } from "../../../contract/types.ts";
 import { pushAll } from "../../../kernel/lists.ts";
+import { withSkew } from "../../runtime/steady-time.ts";
 import type { RemainingOffer } from "../../services/interfaces.ts";
 import { volumeRequestsOfJob } from "../definitions/volumes.ts";
 import { DECLINE_SECONDS, DECLINE_VOLUME_SECONDS, LAUNCHES_PER_STEP_MAX } from "./limits.ts";
 import type { JobsState, Run, RunState, Task } from "./model.ts";
 import type { TaskToPlace } from "./ports.ts";
 import { expectStatusUpdate } from "./reconciliation.ts";
-import { canLaunch, refreshWaiting } from "./runs.ts";
+import { canLaunch, compareByAge, refreshWaiting } from "./runs.ts";
 import { roleOf, type Step, saveTask, taskIdOf } from "./step.ts";
 
 interface OfferPlan {
@@ -74,7 +76,7 @@ function followLaunches({ run, tasks }: RunState, volumes: VolumePlacement): voi
 export function sortedWaitingRuns(state: JobsState): readonly RunState[] {
   const runStates = [...state.waiting].flatMap((id) => state.runs.get(id) ?? []);
   return runStates.sort(({ run: a }, { run: b }) => {
-    return b.work.priority - a.work.priority || a.createdAt - b.createdAt || (a.id < b.id ? -1 : 1);
+    return b.work.priority - a.work.priority || compareByAge(a, b);
   });
 }
 
@@ -121,12 +123,12 @@ function requestOf({ state }: Step, run: Run, index: number, attempt: number): T
 }
 
 function newLaunchedTask(
-  { nowMs }: Step,
+  step: Step,
   { agent_id, hostname }: Offer,
   { index, attempt }: TaskToPlace,
   previous: Task | undefined,
 ): Task {
-  return {
+  const task: Task = {
     index,
     attempt,
     failures: previous?.failures ?? 0,
@@ -136,6 +138,7 @@ function newLaunchedTask(
     state: "TASK_STAGING",
     agentId: agent_id.value,
     host: hostname,
-    launchedAt: nowMs,
+    launchedAt: step.wallMs,
   };
+  return withSkew(task, step);
 }

@@ -12,8 +12,8 @@ export function defineJob(
   requested: JobDefinition,
   mode: "create" | "replace" | "upsert",
 ): Result<Job, JobRejection> {
-  const { state, writes, ports, nowMs } = step;
-  const schedules = requested.schedules.map((schedule) => ports.calendar.resolveStart(schedule, nowMs));
+  const { state, writes, ports, wallMs } = step;
+  const schedules = requested.schedules.map((schedule) => ports.calendar.resolveStart(schedule, wallMs));
   const definition = { ...requested, schedules };
   const { id } = definition;
   const existing = state.jobs.get(id);
@@ -35,7 +35,7 @@ export function defineJob(
 }
 
 /** Returns each schedule's checkpoint. An unchanged schedule keeps its checkpoint; a new or changed one starts now. */
-function initialCheckpoints({ nowMs }: Step, { schedules }: JobDefinition, existing: Job | undefined) {
+function initialCheckpoints({ wallMs }: Step, { schedules }: JobDefinition, existing: Job | undefined) {
   return Object.fromEntries(
     schedules.map((schedule) => {
       const old = existing?.definition.schedules.find(({ id }) => id === schedule.id);
@@ -43,7 +43,7 @@ function initialCheckpoints({ nowMs }: Step, { schedules }: JobDefinition, exist
       const isSame = old !== undefined && hasSameTimes(old, schedule);
       return [
         schedule.id,
-        isSame && checkpoint !== undefined ? checkpoint : initialCheckpoint(schedule, nowMs),
+        isSame && checkpoint !== undefined ? checkpoint : initialCheckpoint(schedule, wallMs),
       ];
     }),
   );
@@ -58,8 +58,8 @@ function hasSameTimes(a: Schedule, b: Schedule): boolean {
 }
 
 /** An interval's first occurrence can be exactly now. */
-function initialCheckpoint({ interval }: Schedule, nowMs: number): number {
-  return interval === undefined ? nowMs : nowMs - 1;
+function initialCheckpoint({ interval }: Schedule, wallMs: number): number {
+  return interval === undefined ? wallMs : wallMs - 1;
 }
 
 /** Adds or replaces the job in the state and updates the dependency index. */

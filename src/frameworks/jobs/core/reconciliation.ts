@@ -1,4 +1,5 @@
 // Task reconciliation: for all tasks after each subscription, and periodically for launches without a status update.
+import { toSteady } from "../../runtime/steady-time.ts";
 import { RECONCILE_INTERVAL_MS } from "./limits.ts";
 import type { JobsState, Task } from "./model.ts";
 import { killTasks, reviveOffers } from "./runs.ts";
@@ -45,7 +46,8 @@ export function reconcileUnconfirmed(step: Step): void {
   const tasks = [...state.unconfirmedTasks].flatMap((taskId) => {
     const task = findLiveTask(state, taskId);
     if (task === undefined) state.unconfirmedTasks.delete(taskId);
-    const isOldEnough = task !== undefined && task.launchedAt + RECONCILE_INTERVAL_MS <= nowMs;
+    const isOldEnough =
+      task !== undefined && toSteady(task, task.launchedAt) + RECONCILE_INTERVAL_MS <= nowMs;
     return isOldEnough ? [{ taskId, agentId: task.agentId }] : [];
   });
   if (tasks.length > 0) actions.push({ kind: "reconcile", tasks });

@@ -1,12 +1,12 @@
 // Rebuilds the in-memory state from the store.
 
-import type { JobsState, Run, RunState, Task } from "./model.ts";
+import type { JobsState, RunState, Task } from "./model.ts";
 import { linkJob } from "./operations.ts";
 import type { JobsPorts } from "./ports.ts";
-import { addRun, canLaunch } from "./runs.ts";
+import { addRun, canLaunch, compareByAge } from "./runs.ts";
 import { setScheduleAlarm } from "./schedules.ts";
 import { setUnreachableAlarm } from "./status-updates.ts";
-import { NO_PROGRESS, newState, roleOf, setAlarm, setTask } from "./step.ts";
+import { NO_PROGRESS, newState, retryAtOf, roleOf, setAlarm, setTask } from "./step.ts";
 import type { JobsStoreEntry } from "./store-entries.ts";
 
 /** @param entries in any order */
@@ -38,10 +38,6 @@ export function restoreJobsState(
   return state;
 }
 
-function compareByAge(a: Run, b: Run): number {
-  return a.createdAt - b.createdAt || (a.id < b.id ? -1 : 1);
-}
-
 /** A task whose run was deleted is queued for deletion. */
 function addTask(
   state: JobsState,
@@ -60,5 +56,5 @@ function restoreTaskAlarms(state: JobsState, runState: RunState, task: Task): vo
   setUnreachableAlarm(state, runState, task);
   const { phase, index, retryAt } = task;
   if (phase === "waiting" && retryAt !== undefined)
-    setAlarm(state, { at: retryAt, kind: "retry", runId: runState.run.id, index });
+    setAlarm(state, { at: retryAtOf(task), kind: "retry", runId: runState.run.id, index });
 }

@@ -1,9 +1,11 @@
 // The run lifecycle: create, stop, finish and delete. A run's result and its effect on dependent jobs are persisted
 // atomically, so dependents are triggered exactly once.
+
 import { below } from "../../../kernel/random.ts";
-import { FINISHED_RUNS_MAX, REVIVE_INTERVAL_MS } from "./limits.ts";
+import { toSteady, withSkew } from "../../runtime/steady-time.ts";
+import { CLOCK_AHEAD_MS_MAX, FINISHED_RUNS_MAX, REVIVE_INTERVAL_MS } from "./limits.ts";
 import type { Job, JobsState, Run, RunCause, RunResult, RunState, Task } from "./model.ts";
-import { roleOf, type Step, saveProgress, saveRun, saveTask, setAlarm, taskIdOf } from "./step.ts";
+import { retryAtOf, roleOf, type Step, saveProgress, saveRun, saveTask, setAlarm, taskIdOf } from "./step.ts";
 
 const SECOND_MS = 1_000;
 const ID_ALPHABET = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
@@ -17,39 +19,52 @@ export interface RunRequest {
 }
 
 export function createRun(step: Step, { definition }: Job, request: RunRequest): Run {
-  const { state, nowMs } = step;
+  const { state, wallMs } = step;
   const { launchBy = Number.POSITIVE_INFINITY, ...cause } = request;
-  const run: Run = {
-    id: newRunId(step),
-    jobId: definition.id,
-    work: definition.run,
-    createdAt: nowMs,
-    launchBy: Math.min(nowMs + definition.run.maxLaunchDelay * SECOND_MS, launchBy),
-    ...cause,
-  };
+  const run: Run = withSkew(
+    {
+      id: newRunId(step),
+      jobId: definition.id,
+      work: definition.run,
+      createdAt: wallMs,
+      launchBy: Math.min(wallMs + definition.run.maxLaunchDelay * SECOND_MS, launchBy),
+      ...cause,
+    },
+    step,
+  );
   const runState = addRun(state, run);
   saveRun(step, runState, run);
   refreshWaiting(step, runState);
   return run;
 }
 
-function newRunId({ state, ports, nowMs }: Step): string {
+function newRunId({ state, ports, wallMs }: Step): string {
+  const [current, last] = [
+    ports.calendar.formatTimestamp(wallMs),
+    state.lastRunId.slice(0, -ID_SUFFIX_LENGTH),
+  ];
+  const isBehind = last > current && last < ports.calendar.formatTimestamp(wallMs + CLOCK_AHEAD_MS_MAX);
+  const timestamp = isBehind ? last : current;
   const randomCharacter = (): string => ID_ALPHABET.charAt(below(ports.random, ID_ALPHABET.length));
   for (;;) {
-    const id =
-      ports.calendar.formatTimestamp(nowMs) +
-      Array.from({ length: ID_SUFFIX_LENGTH }, randomCharacter).join("");
+    const id = timestamp + Array.from({ length: ID_SUFFIX_LENGTH }, randomCharacter).join("");
     if (!state.runs.has(id)) return id;
   }
+}
+
+export function compareByAge(a: Run, b: Run): number {
+  return toSteady(a, a.createdAt) - toSteady(b, b.createdAt) || (a.id < b.id ? -1 : 1);
 }
 
 /** Adds a run without tasks to the state. */
 export function addRun(state: JobsState, run: Run): RunState {
   const runState: RunState = { run, tasks: new Map(), live: 0, finished: 0, failed: 0, ready: new Set() };
   state.runs.set(run.id, runState);
+  if (run.id > state.lastRunId) state.lastRunId = run.id;
   const runs = state.runsByJob.get(run.jobId) ?? new Set();
   state.runsByJob.set(run.jobId, runs.add(run.id));
-  if (run.end === undefined) setAlarm(state, { at: run.launchBy, kind: "launch-deadline", runId: run.id });
+  if (run.end === undefined)
+    setAlarm(state, { at: toSteady(run, run.launchBy), kind: "launch-deadline", runId: run.id });
   return runState;
 }
 
@@ -134,9 +149,9 @@ function resultOf({ run, tasks }: RunState, failed: number): RunResult {
 }
 
 function finishRun(step: Step, runState: RunState, result: RunResult): void {
-  const { state, nowMs } = step;
+  const { state, wallMs } = step;
   const { jobId } = runState.run;
-  saveRun(step, runState, { ...runState.run, end: { ...result, at: nowMs } });
+  saveRun(step, runState, { ...runState.run, end: { ...result, at: wallMs } });
   state.waiting.delete(runState.run.id);
   const job = state.jobs.get(jobId);
   if (job === undefined) {
@@ -151,10 +166,10 @@ function finishRun(step: Step, runState: RunState, result: RunResult): void {
 
 export function recordResult(step: Step, job: Job, { outcome }: RunResult): void {
   const { successCount, failureCount } = job.progress;
-  const { nowMs } = step;
+  const { wallMs } = step;
   if (outcome === "succeeded")
-    saveProgress(step, job, { successCount: successCount + 1, lastSuccessAt: nowMs });
-  else saveProgress(step, job, { failureCount: failureCount + 1, lastFailureAt: nowMs });
+    saveProgress(step, job, { successCount: successCount + 1, lastSuccessAt: wallMs });
+  else saveProgress(step, job, { failureCount: failureCount + 1, lastFailureAt: wallMs });
 }
 
 export function startDependents(step: Step, jobId: string): void {
@@ -204,10 +219,8 @@ export function handleLaunchTimeout(step: Step, runState: RunState): void {
 export function finishAttempt(step: Step, runState: RunState, task: Task): void {
   saveTask(step, runState, task);
   step.state.unconfirmedTasks.delete(taskIdOf(runState.run, task.index, task.attempt));
-  if (task.retryAt !== undefined && task.retryAt > step.nowMs) {
-    const { index, retryAt } = task;
-    setAlarm(step.state, { at: retryAt, kind: "retry", runId: runState.run.id, index });
-  }
+  const at = retryAtOf(task);
+  if (at > step.nowMs) setAlarm(step.state, { at, kind: "retry", runId: runState.run.id, index: task.index });
   refreshWaiting(step, runState);
   finishRunIfDone(step, runState);
 }

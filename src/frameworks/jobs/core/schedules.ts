@@ -38,15 +38,15 @@ export function runDueSchedule(step: Step, jobId: string, scheduleId: string): v
 }
 
 /** Returns the due occurrences that are within their starting deadline, oldest first. */
-function dueTimes({ ports, nowMs }: Step, schedule: Schedule, checkpoint: number): readonly number[] {
-  const after = Math.max(checkpoint, nowMs - deadlineMs(schedule) - 1);
+function dueTimes({ ports, wallMs }: Step, schedule: Schedule, checkpoint: number): readonly number[] {
+  const after = Math.max(checkpoint, wallMs - deadlineMs(schedule) - 1);
   if (schedule.missedRuns === "LATEST") {
-    const last = ports.calendar.last(schedule, after, nowMs);
+    const last = ports.calendar.last(schedule, after, wallMs);
     return last === undefined ? [] : [last];
   }
   const due: number[] = [];
   let at = ports.calendar.next(schedule, after);
-  while (at !== undefined && at <= nowMs && due.length < CATCH_UP_RUNS_PER_STEP_MAX) {
+  while (at !== undefined && at <= wallMs && due.length < CATCH_UP_RUNS_PER_STEP_MAX) {
     due.push(at);
     at = ports.calendar.next(schedule, at);
   }
@@ -54,8 +54,8 @@ function dueTimes({ ports, nowMs }: Step, schedule: Schedule, checkpoint: number
 }
 
 /** Advances the checkpoint past the occurrences that have missed their starting deadline. */
-function skipExpired({ nowMs }: Step, schedule: Schedule, checkpoint: number): number {
-  return Math.max(checkpoint, nowMs - deadlineMs(schedule) - 1);
+function skipExpired({ wallMs }: Step, schedule: Schedule, checkpoint: number): number {
+  return Math.max(checkpoint, wallMs - deadlineMs(schedule) - 1);
 }
 
 function deadlineMs({ startingDeadlineSeconds }: Schedule): number {
@@ -84,8 +84,8 @@ function triggerRun(step: Step, { definition }: Job, schedule: Schedule, at: num
 export function resetFutureCheckpoints(step: Step): void {
   for (const job of step.state.jobs.values()) {
     const entries = Object.entries(job.progress.schedules);
-    if (!entries.some(([, checkpoint]) => checkpoint > step.nowMs + CLOCK_AHEAD_MS_MAX)) continue;
-    const schedules = Object.fromEntries(entries.map(([id, at]) => [id, Math.min(at, step.nowMs)]));
+    if (!entries.some(([, checkpoint]) => checkpoint > step.wallMs + CLOCK_AHEAD_MS_MAX)) continue;
+    const schedules = Object.fromEntries(entries.map(([id, at]) => [id, Math.min(at, step.wallMs)]));
     const next = saveProgress(step, job, { schedules });
     for (const schedule of next.definition.schedules) setScheduleAlarm(step, next, schedule);
   }

@@ -3,7 +3,7 @@
 import type { Timer } from "../../../kernel/ports.ts";
 import type { SchedulerAction } from "../../runtime/core.ts";
 import { Outbox } from "../../runtime/outbox.ts";
-import { handleAlarms } from "./alarms.ts";
+import { handleAlarms, nextAlarms } from "./alarms.ts";
 import { demandOf } from "./demand.ts";
 import { SLEEP_MS_MAX } from "./limits.ts";
 import { confineRoles } from "./namespace-roles.ts";
@@ -20,7 +20,7 @@ import type { JobsStoreEntry } from "./store-entries.ts";
 /** @param entries the whole store, in any order */
 export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): RunningJobs {
   const { clock } = ports;
-  const state = restoreJobsState(entries, clock.wallMs(), ports);
+  const state = restoreJobsState(entries, clock.now().nowMs, ports);
   const outbox = new Outbox<JobsStoreEntry, SchedulerAction>({
     persist: (groups, onBehalfOf) => ports.persist(groups, onBehalfOf),
     send: (actions) => {
@@ -34,10 +34,9 @@ export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): 
 
   function runStep<Value>(apply: (step: Step) => Value): Promise<Value> {
     if (outbox.error !== undefined) return Promise.reject(outbox.error);
-    const nowMs = clock.wallMs();
-    const step: Step = { state, ports, nowMs, writes: [], actions: [] };
-    if (nowMs < lastMs) resetFutureCheckpoints(step);
-    lastMs = nowMs;
+    const step: Step = { state, ports, ...clock.now(), writes: [], actions: [] };
+    if (step.wallMs < lastMs) resetFutureCheckpoints(step);
+    lastMs = step.wallMs;
     const result = apply(step);
     resetTimer();
     if (step.writes.length > 0) outbox.auditCurrentRequest();
@@ -46,8 +45,7 @@ export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): 
 
   function resetTimer(): void {
     timer?.cancel();
-    const next = state.alarms[0]?.at ?? Number.POSITIVE_INFINITY;
-    const delay = Math.min(Math.max(next - clock.wallMs(), 0), SLEEP_MS_MAX);
+    const delay = Math.min(Math.max(nextAlarms(state, clock.now()).inMs, 0), SLEEP_MS_MAX);
     timer = clock.after(delay, () => void runStep(handleAlarms).catch(() => undefined));
   }
 

@@ -1,7 +1,9 @@
 // Handles task status updates: kills tasks that should not be running, and retries failed tasks according to the
 // restart policy.
+
 import type { TaskStatus } from "../../../contract/types.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
+import { toSteady, withSkew } from "../../runtime/steady-time.ts";
 import type { RestartSpec, RunSpec } from "../definitions/types.ts";
 import { LOST_LAUNCHES_MAX, UNREACHABLE_MS_MAX } from "./limits.ts";
 import type { JobsState, RunState, Task } from "./model.ts";
@@ -55,7 +57,7 @@ function killAction({ task_id, agent_id }: TaskStatus) {
 function updateTaskState(step: Step, runState: RunState, task: Task, { state }: TaskStatus): void {
   if (task.state === state && task.unreachableSince === undefined) return;
   const { unreachableSince: _, ...rest } = task;
-  const started = state === "TASK_RUNNING" ? { startedAt: task.startedAt ?? step.nowMs } : {};
+  const started = state === "TASK_RUNNING" ? { startedAt: task.startedAt ?? step.wallMs } : {};
   saveTask(step, runState, { ...rest, state, ...started });
 }
 
@@ -96,7 +98,7 @@ function handleTerminalStatus(step: Step, runState: RunState, task: Task, status
   const { state } = status;
   const message = messageOf(status, runState.run.work);
   const messageField = message === undefined || message === "" ? {} : { message };
-  const ended = { ...before, state, ...messageField, endedAt: step.nowMs };
+  const ended = withSkew({ ...before, state, ...messageField, endedAt: step.wallMs }, step);
   if (state === "TASK_FINISHED") finishAttempt(step, runState, { ...ended, phase: "succeeded" });
   else if (runState.run.stopping !== undefined) finishAttempt(step, runState, { ...ended, phase: "stopped" });
   else finishAttempt(step, runState, afterFailure(step, runState, ended, status));
@@ -107,7 +109,7 @@ function messageOf({ message, reason }: TaskStatus, { timeLimitSeconds }: RunSpe
   return `the task exceeded its time limit of ${timeLimitSeconds} s`;
 }
 
-function afterFailure({ nowMs }: Step, { run }: RunState, task: Task, status: TaskStatus): Task {
+function afterFailure({ nowMs, wallMs }: Step, { run }: RunState, task: Task, status: TaskStatus): Task {
   const { restart } = run.work;
   if (status.reason === "REASON_CONTAINER_PREEMPTED")
     return { ...task, preemptions: (task.preemptions ?? 0) + 1, lost: 0, phase: "waiting" };
@@ -120,9 +122,9 @@ function afterFailure({ nowMs }: Step, { run }: RunState, task: Task, status: Ta
   // A retry cannot change the workload policy.
   const isRefused =
     status.reason === "REASON_TASK_UNAUTHORIZED" && status.message?.includes("workload policy") === true;
-  if (isRefused || !canRetry(restart, failures, run.createdAt, nowMs))
+  if (isRefused || !canRetry(restart, failures, toSteady(run, run.createdAt), nowMs))
     return { ...task, failures, phase: "failed" };
-  const retryAt = isLost ? nowMs : nowMs + backoffMs(restart, failures);
+  const retryAt = isLost ? wallMs : wallMs + backoffMs(restart, failures);
   return { ...task, failures, lost: 0, phase: "waiting", retryAt };
 }
 

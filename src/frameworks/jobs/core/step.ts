@@ -1,17 +1,17 @@
 // One step of the jobs core: the state that it modifies, the entries to persist, and the scheduler calls to send
 // afterwards.
+
 import { heapPush } from "../../../kernel/heap.ts";
 import type { SchedulerAction } from "../../runtime/core.ts";
+import { type Now, toSteady } from "../../runtime/steady-time.ts";
 import type { RunSpec } from "../definitions/types.ts";
 import type { Alarm, Job, JobProgress, JobsState, Run, RunState, Task } from "./model.ts";
 import type { JobsPorts } from "./ports.ts";
 import type { JobsStoreEntry } from "./store-entries.ts";
 
-export interface Step {
+export interface Step extends Now {
   readonly state: JobsState;
   readonly ports: Pick<JobsPorts, "calendar" | "place" | "random">;
-  /** Wall clock time. */
-  readonly nowMs: number;
   readonly writes: JobsStoreEntry[];
   readonly actions: SchedulerAction[];
 }
@@ -30,6 +30,8 @@ export function newState(): JobsState {
     roles: new Set([DEFAULT_ROLE]),
     isReviving: false,
     alarms: [],
+    scheduleAlarms: [],
+    lastRunId: "",
     unconfirmedTasks: new Set(),
     isReconciling: false,
     orphanedTasks: [],
@@ -41,8 +43,8 @@ export function roleOf({ role = DEFAULT_ROLE }: RunSpec): string {
   return role;
 }
 
-export function setAlarm({ alarms }: JobsState, alarm: Alarm): void {
-  heapPush(alarms, alarm, isEarlier);
+export function setAlarm({ alarms, scheduleAlarms }: JobsState, alarm: Alarm): void {
+  heapPush(alarm.kind === "schedule" ? scheduleAlarms : alarms, alarm, isEarlier);
 }
 
 export function isEarlier(a: Alarm, b: Alarm): boolean {
@@ -72,8 +74,13 @@ export function setTask(runState: RunState, task: Task, nowMs: number): void {
   updateCounters(runState, runState.tasks.get(task.index), -1);
   updateCounters(runState, task, 1);
   runState.tasks.set(task.index, task);
-  if (task.phase === "waiting" && (task.retryAt ?? 0) <= nowMs) runState.ready.add(task.index);
+  if (task.phase === "waiting" && retryAtOf(task) <= nowMs) runState.ready.add(task.index);
   else runState.ready.delete(task.index);
+}
+
+/** The end of the task's backoff in steady time, or 0. */
+export function retryAtOf(task: Task): number {
+  return task.retryAt === undefined ? 0 : toSteady(task, task.retryAt);
 }
 
 function updateCounters(runState: RunState, task: Task | undefined, delta: 1 | -1): void {

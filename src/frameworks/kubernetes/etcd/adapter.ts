@@ -1,6 +1,8 @@
 // Serves the subset of etcd's gRPC API that kube-apiserver uses, on a store of the masters.
+
 import type { Duplex } from "node:stream";
-import type { Clock, Timer } from "../../../kernel/ports.ts";
+import type { Timer } from "../../../kernel/ports.ts";
+import type { SteadyClock } from "../../runtime/steady-time.ts";
 import type { KeyStore } from "../../sdk/index.ts";
 import { unaryMethods } from "./calls.ts";
 import { Database } from "./database.ts";
@@ -13,7 +15,7 @@ export interface EtcdAdapterOptions {
   readonly store: KeyStore;
   /** The version of the services lease. It fences the adapters of earlier terms. */
   readonly leaseVersion: number;
-  readonly clock: Clock;
+  readonly clock: SteadyClock;
   /** Called at most once, when the adapter has stopped itself: with `LeaseLost`, or with an error of the store. */
   readonly onFailure: (error: unknown) => void;
 }
@@ -85,7 +87,12 @@ export async function startEtcdAdapter({ onFailure, ...options }: EtcdAdapterOpt
 }
 
 /** Ends when the action rejects, which it does only after the database has reported its failure or was closed. */
-function repeat(clock: Clock, intervalMs: number, signal: AbortSignal, action: () => Promise<void>): void {
+function repeat(
+  clock: SteadyClock,
+  intervalMs: number,
+  signal: AbortSignal,
+  action: () => Promise<void>,
+): void {
   let timer: Timer | undefined;
   const schedule = (): void => {
     if (!signal.aborted) timer = clock.after(intervalMs, () => void action().then(schedule, () => undefined));

@@ -1,5 +1,5 @@
 // The unary calls of etcd's API, in the forms that kube-apiserver uses.
-import type { Clock } from "../../../kernel/ports.ts";
+import type { SteadyClock } from "../../runtime/steady-time.ts";
 import type { Database } from "./database.ts";
 import { etcdError, GrpcError, refuseFields, STATUS, unsupported } from "./errors.ts";
 import type { UnaryMethod } from "./grpc.ts";
@@ -28,7 +28,7 @@ const UNSUPPORTED_RANGE_FIELDS = [
 const COMPARE_TARGETS = ["version", "createRevision", "modRevision"] as const;
 const EQUAL = 0;
 
-export function unaryMethods(database: Database, clock: Clock): ReadonlyMap<string, UnaryMethod> {
+export function unaryMethods(database: Database, clock: SteadyClock): ReadonlyMap<string, UnaryMethod> {
   return new Map([
     method("KV", "Range", (request: RangeRequest) => range(database, request)),
     method("KV", "Txn", (request: TxnRequest) => txn(database, request)),
@@ -134,12 +134,12 @@ async function compact(database: Database, revision: number): Promise<object> {
   return { header: { revision: database.committed } };
 }
 
-async function grantLease(database: Database, clock: Clock, request: { ttl: number }): Promise<object> {
+async function grantLease(database: Database, clock: SteadyClock, request: { ttl: number }): Promise<object> {
   refuseFields(request, "LeaseGrant", ["id"]);
   if (request.ttl > LEASE_TTL_SECONDS_MAX) throw etcdError("ttlTooLarge");
   await database.confirm();
   const ttl = Math.max(1, request.ttl);
-  return { header: { revision: database.committed }, id: Math.ceil(clock.wallMs()) + ttl * 1_000, ttl };
+  return { header: { revision: database.committed }, id: Math.ceil(clock.now().nowMs) + ttl * 1_000, ttl };
 }
 
 async function status(database: Database): Promise<object> {

@@ -1,6 +1,6 @@
 // The single writer of a cluster's objects. A write is applied in memory at once, so that later transactions see it,
 // and is committed to the store with the other writes of its batch. Reads and watches see only committed revisions.
-import type { Clock } from "../../../kernel/ports.ts";
+import type { SteadyClock } from "../../runtime/steady-time.ts";
 import { StoreWriter } from "../../runtime/store-writer.ts";
 import type { KeyStore } from "../../sdk/index.ts";
 import { Batcher } from "./batcher.ts";
@@ -24,7 +24,7 @@ const ENCRYPTION_CHECK_KEY = "encryption-check";
 export interface DatabaseOptions {
   readonly store: KeyStore;
   readonly leaseVersion: number;
-  readonly clock: Clock;
+  readonly clock: SteadyClock;
   readonly onCommit: () => void;
   /** The database is unusable afterwards, because its memory may be ahead of the store. */
   readonly onFailure: (error: unknown) => void;
@@ -60,7 +60,7 @@ export class Database {
       [[RESERVED_KEY, String(revision + REVISIONS_RESERVED)]],
       [[ENCRYPTION_CHECK_KEY, { value: "ok", secret: true }]],
     ]);
-    const now = Math.ceil(clock.wallMs());
+    const now = clock.now();
     const current = kvs.map((kv) => afterFailover(kv, revision, now));
     return new Database(options, writer, records, { kvs: current, revision });
   }
@@ -96,7 +96,7 @@ export class Database {
 
   /** @throws GrpcError */
   put({ key, value, lease }: PutRequest): void {
-    if (lease !== 0 && lease <= this.#options.clock.wallMs()) throw etcdError("leaseNotFound");
+    if (lease !== 0 && lease <= this.#options.clock.now().nowMs) throw etcdError("leaseNotFound");
     if (this.#batchBytes > UNCOMMITTED_BYTES_MAX) throw etcdError("tooManyRequests");
     const name = nameOf(key);
     const before = this.keyspace.get(name);
@@ -116,7 +116,7 @@ export class Database {
   }
 
   async deleteExpired(): Promise<void> {
-    const names = this.#expiry.expired(this.#options.clock.wallMs()).slice(0, EXPIRIES_PER_TICK_MAX);
+    const names = this.#expiry.expired(this.#options.clock.now().nowMs).slice(0, EXPIRIES_PER_TICK_MAX);
     for (const name of names) this.delete(name);
     if (names.length > 0) await this.commit();
   }

@@ -1,5 +1,5 @@
 // etcd's leases. The API server never renews or revokes one, so a lease is only a deadline, and its id is that deadline
-// in milliseconds since the epoch. A grant therefore needs no write, and leases survive a failover.
+// in steady time. A grant therefore needs no write, and leases survive a failover.
 
 export class Expiry {
   readonly #namesByLease = new Map<number, Set<string>>();
@@ -12,7 +12,7 @@ export class Expiry {
     if (to !== 0) this.#namesByLease.set(to, (this.#namesByLease.get(to) ?? new Set<string>()).add(name));
   }
 
-  expired(wallMs: number): string[] {
-    return [...this.#namesByLease].flatMap(([deadline, names]) => (deadline <= wallMs ? [...names] : []));
+  expired(nowMs: number): string[] {
+    return [...this.#namesByLease].flatMap(([deadline, names]) => (deadline <= nowMs ? [...names] : []));
   }
 }

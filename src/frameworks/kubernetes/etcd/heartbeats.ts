@@ -10,7 +10,9 @@
 //    long the record has not changed. With the stored renewTime, it could see a record that it saw long ago.
 // 4. The loaded Lease has a new revision, so an update that is based on an earlier read fails.
 // A failover can thus delay the expiry of a Lease by one duration, but never hasten it.
+
 import protobuf from "protobufjs";
+import type { Now } from "../../runtime/steady-time.ts";
 import { nameOf } from "./keyspace.ts";
 import { MASTER_LEASE_GRACE_MS } from "./limits.ts";
 import type { KeyValue } from "./messages.ts";
@@ -35,13 +37,17 @@ export function isHeartbeat(name: string, before: KeyValue, after: KeyValue): bo
 }
 
 /** Accounts for the heartbeats that a stored key may have had. @param revision the first revision of this term */
-export function afterFailover(kv: KeyValue, revision: number, wallMs: number): KeyValue {
+export function afterFailover(kv: KeyValue, revision: number, { nowMs, wallMs }: Now): KeyValue {
   const name = nameOf(kv.key);
   if (name === COMPACTION_KEY) return { ...kv, modRevision: revision };
   if (name.startsWith(MASTER_LEASES) && kv.lease !== 0)
-    return { ...kv, modRevision: revision, lease: Math.max(kv.lease, wallMs + MASTER_LEASE_GRACE_MS) };
+    return {
+      ...kv,
+      modRevision: revision,
+      lease: Math.max(kv.lease, Math.ceil(nowMs) + MASTER_LEASE_GRACE_MS),
+    };
   if (!name.startsWith(LEASES)) return kv;
-  const value = editObject(kv.value, RENEW_TIME, encodeTime(wallMs));
+  const value = editObject(kv.value, RENEW_TIME, encodeTime(Math.ceil(wallMs)));
   return value === undefined ? kv : { ...kv, modRevision: revision, value };
 }
 

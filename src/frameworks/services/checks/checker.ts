@@ -1,9 +1,12 @@
 // Runs the health and readiness checks of running tasks and reports the results to the core. Probes are jittered, so
 // that ten thousand tasks cause a steady load instead of bursts.
+
 import { formatAddress } from "../../../kernel/address.ts";
 import { minOf } from "../../../kernel/lists.ts";
-import type { Clock, Logger, Random, Timer } from "../../../kernel/ports.ts";
+import type { Logger, Random, Timer } from "../../../kernel/ports.ts";
+import type { SteadyClock } from "../../runtime/steady-time.ts";
 import { Semaphore } from "../../sdk/semaphore.ts";
+import { steadySince } from "../core/core.ts";
 import type { Input } from "../core/inputs.ts";
 import type { LiveState, RunningServices } from "../core/ports.ts";
 import type { Instance, InstanceTask, RunSpec } from "../model.ts";
@@ -21,7 +24,7 @@ import {
 
 export interface CheckerOptions {
   readonly services: Pick<RunningServices, "state" | "liveState" | "listen">;
-  readonly clock: Clock;
+  readonly clock: SteadyClock;
   readonly random: Random;
   readonly prober: Prober;
   readonly logger: Pick<Logger, "warn">;
@@ -58,7 +61,7 @@ export class Checker {
   constructor(options: CheckerOptions) {
     this.#options = options;
     const { services, logger, clock } = options;
-    this.#warn = throttledWarnings(logger, () => clock.wallMs());
+    this.#warn = throttledWarnings(logger, () => clock.monotonicMs());
     this.#unsubscribe = services.listen(({ eventType, instanceId }) => {
       if (eventType === "instance_changed_event" && typeof instanceId === "string")
         this.#queueChange(instanceId);
@@ -103,7 +106,8 @@ export class Checker {
     this.#checked.delete(id);
   }
 
-  #startChecks({ id, specId, place }: Instance, task: InstanceTask, spec: RunSpec): void {
+  #startChecks(instance: Instance, task: InstanceTask, spec: RunSpec): void {
+    const { id, specId, place } = instance;
     if (place === undefined) return;
     const health = healthProbes(spec, task, place);
     const readiness = task.isReady === true ? [] : readinessProbes(spec, task, place);
@@ -118,7 +122,7 @@ export class Checker {
     this.#checked.set(id, checked);
     for (const probe of health) {
       const { intervalMs, graceMs } = probe;
-      const tracker = new HealthTracker(task, probe);
+      const tracker = new HealthTracker(task, probe, steadySince(instance));
       const check = { checked, tracker, probe };
       const initialDelayMs = graceMs > 0 ? FIRST_PROBE_DELAY_MS : intervalMs;
       const firstMs = tracker.hasPassed ? this.#jitter(intervalMs) : initialDelayMs;
@@ -133,7 +137,7 @@ export class Checker {
     const hadPassed = tracker.hasPassed;
     const probeResult = await this.#semaphore.run(() => this.#options.prober(probe));
     if (checked.isCancelled) return;
-    const verdict = tracker.record(probeResult, this.#options.clock.wallMs());
+    const verdict = tracker.record(probeResult, this.#options.clock.now().nowMs);
     const result = { kind: "health", taskId: checked.taskId, check: probe.check } as const;
     if (verdict.kind === "healthy") this.#report({ ...result, isHealthy: true });
     else if (verdict.kind === "unhealthy") {

@@ -17,15 +17,16 @@ export class HealthTracker {
   hasPassed: boolean;
   #failures: number;
 
-  constructor(task: InstanceTask, probe: HealthProbe) {
+  /** @param startedAt in steady time */
+  constructor(task: InstanceTask, probe: HealthProbe, startedAt: number) {
     const previous = healthOfCheck(task, probe.check);
     this.#probe = probe;
-    this.#startedAt = task.startedAt ?? 0;
+    this.#startedAt = startedAt;
     this.hasPassed = previous?.firstSuccess !== undefined;
     this.#failures = previous?.consecutiveFailures ?? 0;
   }
 
-  record(result: ProbeResult, wallMs: number): Verdict {
+  record(result: ProbeResult, nowMs: number): Verdict {
     const { failuresMax, graceMs, ignores1xx } = this.#probe;
     if (result.kind === "status" && result.status < 200 && ignores1xx) return { kind: "ignored" };
     const cause = failureCause(result);
@@ -34,7 +35,7 @@ export class HealthTracker {
       this.#failures = 0;
       return { kind: "healthy" };
     }
-    if (!this.hasPassed && wallMs < this.#startedAt + graceMs) return { kind: "ignored" };
+    if (!this.hasPassed && nowMs < this.#startedAt + graceMs) return { kind: "ignored" };
     this.#failures++;
     return { kind: "unhealthy", cause, shouldKill: failuresMax > 0 && this.#failures >= failuresMax };
   }

@@ -1,8 +1,10 @@
 // The core's working state: the state that readers see, indexes derived from it, and the output of the current core
 // step. A step mutates it in place and outputs entries to persist and actions to run.
+
 import type { Random } from "../../../kernel/ports.ts";
 import { formatTimestamp } from "../../../kernel/timestamps.ts";
 import type { SchedulerAction, TaskRef } from "../../runtime/core.ts";
+import { toSteady } from "../../runtime/steady-time.ts";
 import type { PathId } from "../definitions/types.ts";
 import type { MarathonEvent } from "../interfaces.ts";
 import type { Instance, RunSpec, ServicesState } from "../model.ts";
@@ -19,8 +21,9 @@ export interface Core {
   readonly state: MutableState;
   readonly random: Random;
   readonly placement: Pick<CorePorts, "place" | "secret" | "principal">;
-  /** Wall time of the current core step, in milliseconds. */
+  /** The time of the current core step: see `Now`. */
   nowMs: number;
+  wallMs: number;
   /** Output of the current core step. */
   entries: StateEntry[];
   actions: Action[];
@@ -121,6 +124,7 @@ export function newCore(random: Random, placement: Core["placement"]): Core {
     random,
     placement,
     nowMs: 0,
+    wallMs: 0,
     entries: [],
     actions: [],
     parts: [],
@@ -177,13 +181,13 @@ export function endPart(core: Core): void {
 }
 
 export function emitEvent(core: Core, eventType: string, fields: Readonly<Record<string, unknown>>): void {
-  const event: MarathonEvent = { ...fields, eventType, timestamp: formatTimestamp(core.nowMs) };
+  const event: MarathonEvent = { ...fields, eventType, timestamp: formatTimestamp(core.wallMs) };
   core.actions.push({ kind: "event", event });
 }
 
 /** Returns a version newer than all earlier ones, even if the clock went backwards. */
 export function newVersion(core: Core): string {
-  core.versionMs = Math.max(core.nowMs, core.versionMs + 1);
+  core.versionMs = Math.max(core.wallMs, core.versionMs + 1);
   return formatTimestamp(core.versionMs);
 }
 
@@ -203,6 +207,17 @@ export function instancesOf(core: Core, specId: PathId): readonly Instance[] {
 /** Returns the version of the run spec that the instance was created from. */
 export function specOf(core: Core, { specId, specVersion }: Instance): RunSpec | undefined {
   return core.state.versions.get(specId)?.get(specVersion);
+}
+
+/** When the instance entered its condition, in steady time. */
+export function steadySince(instance: Instance): number {
+  return toSteady(instance, instance.since);
+}
+
+/** The end of the run spec's launch backoff in steady time, or 0. */
+export function delayedUntil(core: Core, specId: PathId): number {
+  const delay = core.state.delays.get(specId);
+  return delay === undefined ? 0 : toSteady(delay, delay.until);
 }
 
 /** Adds a value to a multimap. `removeFrom` deletes sets that become empty. */

@@ -55,7 +55,7 @@ class CoreServices implements RunningServices {
       batchEntriesMax: ENTRIES_PER_WRITE_MAX,
     });
     this.core = newCore(ports.random, ports);
-    this.core.nowMs = ports.clock.wallMs();
+    Object.assign(this.core, ports.clock.now());
     load(this.core, entries);
     this.runStep(() => finishStep(this.core));
   }
@@ -175,7 +175,7 @@ class CoreServices implements RunningServices {
 
   private runStep<Value>(step: () => Value): { readonly result: Value; readonly persisted: Promise<void> } {
     const { core } = this;
-    core.nowMs = this.ports.clock.wallMs();
+    Object.assign(core, this.ports.clock.now());
     const result = step();
     this.cachedState = undefined;
     for (const part of core.parts.splice(0)) void this.outbox.add(part);

@@ -1,4 +1,5 @@
 // The jobs core, driven by single inputs: retries, kills, reconciliation, run history and changes to definitions.
+
 import { describe, expect, it } from "vitest";
 import type { TaskState, TaskStatus } from "../../../../src/contract/types.ts";
 import {
@@ -17,6 +18,7 @@ import { type JobsStoreEntry, storeKeyOf } from "../../../../src/frameworks/jobs
 import type { JobDefinition, RunSpec, Schedule } from "../../../../src/frameworks/jobs/definitions/types.ts";
 import { createCalendar } from "../../../../src/frameworks/jobs/schedule/calendar.ts";
 import type { SchedulerAction } from "../../../../src/frameworks/runtime/core.ts";
+import { steadyClock } from "../../../../src/frameworks/runtime/steady-time.ts";
 import { seededRandom } from "../../../../src/kernel/random.ts";
 import { VirtualClock } from "../../raft/support/virtual-clock.ts";
 import { job, RESTART_ON_FAILURE, schedule } from "./world.ts";
@@ -74,7 +76,7 @@ class Harness {
   private boot(): RunningJobs {
     return startJobs(
       {
-        clock: this.clock,
+        clock: steadyClock(this.clock),
         random: this.random,
         calendar: createCalendar(),
         constraintsOf: () => [],

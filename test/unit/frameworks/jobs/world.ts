@@ -15,6 +15,7 @@ import type { JobDefinition, RunSpec, Schedule } from "../../../../src/framework
 import { constraintsOfJob } from "../../../../src/frameworks/jobs/place-task.ts";
 import { createCalendar } from "../../../../src/frameworks/jobs/schedule/calendar.ts";
 import type { SchedulerAction } from "../../../../src/frameworks/runtime/core.ts";
+import { steadyClock } from "../../../../src/frameworks/runtime/steady-time.ts";
 import { asMillis } from "../../../../src/kernel/ids.ts";
 import { below, chance, seededRandom } from "../../../../src/kernel/random.ts";
 import { isTerminal } from "../../../../src/kernel/task-states.ts";
@@ -108,7 +109,7 @@ export class JobsWorld {
     };
     const entries = [...this.store].flatMap(([key, text]) => parseStoreEntry(key, JSON.parse(text)) ?? []);
     const ports = {
-      clock,
+      clock: steadyClock(clock, START_MS + clock.monotonicMs()),
       random: this.random,
       calendar: createCalendar(),
       place,

@@ -1,8 +1,10 @@
 // Health and readiness checks that the scheduler runs. Probes are tested against real servers, and scheduling with a
 // virtual clock.
+
 import { createServer, type Server } from "node:http";
 import { type AddressInfo, createServer as createTcpServer } from "node:net";
 import { afterEach, expect, test } from "vitest";
+import { steadyClock } from "../../../../src/frameworks/runtime/steady-time.ts";
 import { Checker } from "../../../../src/frameworks/services/checks/checker.ts";
 import { createProber, type ProbeResult } from "../../../../src/frameworks/services/checks/prober.ts";
 import type { Probe } from "../../../../src/frameworks/services/checks/probes.ts";
@@ -80,7 +82,7 @@ class CheckerHarness {
           return () => undefined;
         },
       },
-      clock: this.clock,
+      clock: steadyClock(this.clock),
       random: { uint32: () => 2 ** 31 },
       prober: (probe) => {
         this.probes.push(probe);
@@ -109,7 +111,7 @@ function stateOf(app: Partial<App>, task: Partial<InstanceTask>): ServicesState 
     incarnation: 1,
     condition: "Running",
     goal: "Running",
-    since: 0,
+    since: task.startedAt ?? 0,
     place: { agentId: "a", host: "agent", attributes: [], volumes: [] },
     tasks: { _app: { id: "t", hostPorts: [31_000], ipAddresses: [], ...task } },
   };

@@ -3,6 +3,7 @@
 
 import { randomUuid } from "../../../../kernel/random.ts";
 import { err, ok, type Result } from "../../../../kernel/result.ts";
+import { withSkew } from "../../../runtime/steady-time.ts";
 import { changedKeys } from "../../definitions/edits/overlay-map.ts";
 import type { PathId } from "../../definitions/types.ts";
 import type {
@@ -153,7 +154,10 @@ function deploy(
   const isEmpty = steps.length === 0;
   const id = randomUuid(core.random);
   if (!isEmpty) {
-    startDeployment(core, { id, version, steps, step: 0, startedAt: core.nowMs, before, after: specs });
+    startDeployment(
+      core,
+      withSkew({ id, version, steps, step: 0, startedAt: core.wallMs, before, after: specs }, core),
+    );
   }
   // After a crash between the deployment's entry and these, `load` restores the desired versions from the deployment.
   for (const [groupId, value] of changedGroups) persist(core, { kind: "group", id: groupId, value });

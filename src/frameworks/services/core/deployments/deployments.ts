@@ -1,4 +1,5 @@
 // Tracks running deployments: the current step of each, and the target of each run spec at that step.
+import { toSteady } from "../../../runtime/steady-time.ts";
 import type { PathId } from "../../definitions/types.ts";
 import type { Deployment, DeploymentAction, RunSpec } from "../../model.ts";
 import { type Core, emitEvent, persist } from "../core.ts";
@@ -108,7 +109,9 @@ export function abortDeployment(core: Core, deployment: Deployment, reason: stri
  * Time of the automatic rollback: the earliest that the run specs' labels request. Undefined for a deployment that is
  * itself a rollback.
  */
-export function rollbackAt({ after, before, startedAt }: Deployment): number | undefined {
+export function rollbackAt(deployment: Deployment): number | undefined {
+  const { after, before } = deployment;
+  const startedAt = toSteady(deployment, deployment.startedAt);
   let earliest: number | undefined;
   for (const [id, spec] of after) {
     const old = before.get(id);

@@ -1,9 +1,10 @@
 // Exponential launch backoff for failing run specs. The backoff resets when the configuration changes or after a long
 // time without failures.
 
+import { withSkew } from "../../../runtime/steady-time.ts";
 import type { PathId } from "../../definitions/types.ts";
 import type { Instance, RunSpec } from "../../model.ts";
-import { type Core, persist, specOf } from "../core.ts";
+import { type Core, delayedUntil, persist, specOf } from "../core.ts";
 import { type Target, targetOf } from "../deployments/deployments.ts";
 import { REFUSED_LAUNCH_DELAY_MS_MIN } from "../limits.ts";
 import { requestOffers } from "../offers/revive.ts";
@@ -20,14 +21,12 @@ export function delayLaunches(core: Core, instance: Instance, isRefused: boolean
   const { ms: initialMs, factor, msMax } = backoffOf(spec);
   const previous = core.state.delays.get(instance.specId);
   // Failures during the current delay count as one.
-  if (previous !== undefined && core.nowMs < previous.until) return;
-  const isRecent = previous !== undefined && core.nowMs < previous.until + msMax;
+  const until = delayedUntil(core, instance.specId);
+  if (core.nowMs < until) return;
+  const isRecent = previous !== undefined && core.nowMs < until + msMax;
   const ms = Math.min(isRecent ? Math.max(previous.ms, 1) * factor : initialMs, msMax);
-  const delay = {
-    specVersion: instance.specVersion,
-    ms,
-    until: core.nowMs + Math.max(ms, isRefused ? REFUSED_LAUNCH_DELAY_MS_MIN : 0),
-  };
+  const waitMs = Math.max(ms, isRefused ? REFUSED_LAUNCH_DELAY_MS_MIN : 0);
+  const delay = withSkew({ specVersion: instance.specVersion, ms, until: core.wallMs + waitMs }, core);
   core.state.delays.set(instance.specId, delay);
   persist(core, { kind: "delay", id: instance.specId, value: delay });
 }

@@ -3,7 +3,7 @@
 import { partition } from "../../../../kernel/lists.ts";
 import type { PathId } from "../../definitions/types.ts";
 import type { Instance, RunSpec } from "../../model.ts";
-import { type Core, emitEvent, instancesOf } from "../core.ts";
+import { type Core, delayedUntil, emitEvent, instancesOf } from "../core.ts";
 import {
   completeAction,
   isAwaited,
@@ -42,8 +42,8 @@ export function convergeAll(core: Core): void {
 function converge(core: Core, specId: PathId): void {
   const target = targetOf(core, specId);
   resetStaleDelay(core, specId, target);
-  const delayedUntil = core.state.delays.get(specId)?.until ?? 0;
-  let wakeAt = delayedUntil > core.nowMs ? delayedUntil : Number.POSITIVE_INFINITY;
+  const until = delayedUntil(core, specId);
+  let wakeAt = until > core.nowMs ? until : Number.POSITIVE_INFINITY;
   for (const instance of instancesOf(core, specId)) wakeAt = Math.min(wakeAt, checkTimeouts(core, instance));
   const { spec } = target;
   trackEveryAgentSpec(core, specId, spec);

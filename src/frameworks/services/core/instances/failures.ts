@@ -1,8 +1,9 @@
 // Records the last failure of a run spec and counts consecutive failures. Recovery is persisted too, so that a crash
 // loop can be diagnosed from the store alone, without a clock.
+import { toSteady, withSkew } from "../../../runtime/steady-time.ts";
 import type { PathId } from "../../definitions/types.ts";
 import type { Instance, TaskFailure } from "../../model.ts";
-import { type Core, instancesOf, persist } from "../core.ts";
+import { type Core, instancesOf, persist, steadySince } from "../core.ts";
 import { STABLE_MS_MAX, STABLE_MS_MIN, STABLE_UPTIME_FACTOR } from "../limits.ts";
 import { isReady } from "./instances.ts";
 
@@ -23,11 +24,12 @@ const TASK_CAUSED_STATES: ReadonlySet<string> = new Set([
 
 export function recordFailure(
   core: Core,
-  { specId, specVersion, place, condition, since }: Instance,
+  instance: Instance,
   termination: Pick<TaskFailure, "taskId" | "state" | "message">,
 ): void {
+  const { specId, specVersion, place, condition } = instance;
   const before: RecordedFailure | undefined = core.state.lastFailures.get(specId);
-  const uptimeMs = condition === "Running" ? core.nowMs - since : 0;
+  const uptimeMs = condition === "Running" ? core.nowMs - steadySince(instance) : 0;
   const continues = before?.specVersion === specVersion && uptimeMs < STABLE_MS_MAX;
   const streak = {
     count: (continues ? (before.streak?.count ?? 0) : 0) + 1,
@@ -36,13 +38,16 @@ export function recordFailure(
   const location = { agentId: place?.agentId ?? "", host: place?.host ?? "" };
   const neverStarted =
     termination.state === "TASK_FAILED" && (condition === "Provisioned" || condition === "Staging");
-  const failure = {
-    ...termination,
-    ...location,
-    specVersion,
-    at: core.nowMs,
-    ...(neverStarted ? { neverStarted } : {}),
-  };
+  const failure = withSkew(
+    {
+      ...termination,
+      ...location,
+      specVersion,
+      at: core.wallMs,
+      ...(neverStarted ? { neverStarted } : {}),
+    },
+    core,
+  );
   saveFailure(core, specId, TASK_CAUSED_STATES.has(termination.state) ? { ...failure, streak } : failure);
 }
 
@@ -52,7 +57,12 @@ export function recordRecovery(core: Core, specId: PathId): void {
   if (recorded?.streak === undefined) return;
   const { streak, ...failure } = recorded;
   const instance = instancesOf(core, specId).find(({ id }) => failure.taskId.startsWith(`${id}.`));
-  const upSince = instance === undefined ? failure.at : isReady(core, instance) ? instance.since : core.nowMs;
+  const upSince =
+    instance === undefined
+      ? toSteady(failure, failure.at)
+      : isReady(core, instance)
+        ? steadySince(instance)
+        : core.nowMs;
   const stableAt = upSince + streak.stableAfterMs;
   if (core.nowMs < stableAt) core.timers.add(stableAt, specId);
   else saveFailure(core, specId, failure);

@@ -3,6 +3,7 @@
 import { minOf } from "../../../../kernel/lists.ts";
 import { randomUuid } from "../../../../kernel/random.ts";
 import { isTerminal } from "../../../../kernel/task-states.ts";
+import { withSkew } from "../../../runtime/steady-time.ts";
 import type { Condition, Goal, Instance, InstanceTask, RunSpec } from "../../model.ts";
 import { addTo, type Core, emitEvent, persist, removeFrom, sendCall, specOf } from "../core.ts";
 import { isAwaited, targetOf } from "../deployments/deployments.ts";
@@ -28,7 +29,7 @@ export function newInstance(core: Core, spec: RunSpec): Instance {
     incarnation: 0,
     condition: "Scheduled",
     goal: "Running",
-    since: core.nowMs,
+    since: core.wallMs,
     tasks: {},
   };
 }
@@ -38,8 +39,10 @@ export function instanceIdPrefix(specId: string): string {
   return `${specId.slice(1).replaceAll("/", "_")}.instance-`;
 }
 
-export function putInstance(core: Core, next: Instance): void {
-  const old = core.state.instances.get(next.id);
+/** A changed `since` must be in the current wall time. */
+export function putInstance(core: Core, instance: Instance): void {
+  const old = core.state.instances.get(instance.id);
+  const next = old?.since === instance.since ? instance : withSkew(instance, core);
   core.state.putInstance(next);
   updateIndexes(core, old, next);
   if (!isTransient(old, next)) persist(core, { kind: "instance", id: next.id, value: next });
@@ -135,7 +138,7 @@ export function killInstance(core: Core, instance: Instance, goal: Goal, version
   else if (isLost && (goal === "Decommissioned" || !hasVolumes(instance))) {
     removeInstance(core, instance, "Gone");
   } else {
-    putInstance(core, { ...next, condition: "Killing", since: core.nowMs });
+    putInstance(core, { ...next, condition: "Killing", since: core.wallMs });
     // After a shutdown delay, `checkTimeouts` sends the KILL.
     if (isReady(core, instance) && shutdownDelayMs(specOf(core, next)) > 0) core.lastCallAt.delete(next.id);
     else if (instance.condition !== "Killing") killTasks(core, next);
@@ -172,7 +175,7 @@ export function requeueOrRemove(core: Core, instance: Instance, terminalConditio
   }
   if (terminalCondition !== instance.condition && terminalCondition !== "Scheduled")
     emitInstanceChanged(core, { ...instance, condition: terminalCondition });
-  putInstance(core, { ...instance, condition: "Scheduled", since: core.nowMs });
+  putInstance(core, { ...instance, condition: "Scheduled", since: core.wallMs });
   if (instance.goal === "Running" && spec !== undefined) requestOffers(core, spec);
 }
 

@@ -3,7 +3,7 @@
 
 import { minOf } from "../../../../kernel/lists.ts";
 import type { Instance, RunSpec } from "../../model.ts";
-import type { Core } from "../core.ts";
+import { type Core, steadySince } from "../core.ts";
 import { MIN_HEALTHY_MS } from "../limits.ts";
 import { hasHealthChecks, hasReadinessChecks } from "../run-spec.ts";
 import { isReady } from "./instances.ts";
@@ -19,7 +19,7 @@ export function stableInstances(
   const ready = current.filter((each) => isReady(core, each));
   if (ready.length === 0 || hasHealthChecks(spec) || hasReadinessChecks(spec)) return ready;
   if (ready.some(({ tasks }) => Object.values(tasks).some((task) => task.hasImageCheck))) return ready;
-  const stableAt = minOf(ready.map(({ since }) => since)) + MIN_HEALTHY_MS;
+  const stableAt = minOf(ready.map(steadySince)) + MIN_HEALTHY_MS;
   if (core.nowMs >= stableAt) return ready;
   core.timers.add(stableAt, spec.definition.id);
   return [];

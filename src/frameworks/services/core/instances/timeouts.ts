@@ -4,8 +4,9 @@
 import { pushAll } from "../../../../kernel/lists.ts";
 import { isTerminal } from "../../../../kernel/task-states.ts";
 import type { TaskRef } from "../../../runtime/core.ts";
+import { toWall } from "../../../runtime/steady-time.ts";
 import type { Instance } from "../../model.ts";
-import { type Core, specOf } from "../core.ts";
+import { type Core, specOf, steadySince } from "../core.ts";
 import { KILL_RETRY_MS, LAUNCH_CONFIRM_TIMEOUT_MS } from "../limits.ts";
 import { unreachableTimeoutsOf } from "../run-spec.ts";
 import { graceMsOf, hasVolumes, killTasks, putInstance, removeInstance } from "./instances.ts";
@@ -32,7 +33,7 @@ export function checkTimeouts(core: Core, instance: Instance): number {
 
 /** The launch was persisted, but the call may have been lost. The master then reports the task as unknown. */
 function reconcileLaunch(core: Core, instance: Instance): number {
-  const lastCallAt = core.lastCallAt.get(instance.id) ?? instance.since;
+  const lastCallAt = core.lastCallAt.get(instance.id) ?? steadySince(instance);
   const at = lastCallAt + LAUNCH_CONFIRM_TIMEOUT_MS;
   if (core.nowMs < at) return at;
   core.lastCallAt.set(instance.id, core.nowMs);
@@ -52,8 +53,8 @@ function retryKill(core: Core, instance: Instance): number {
   const timeout = graceMsOf(core, instance) + KILL_RETRY_MS;
   const lastCallAt = core.lastCallAt.get(instance.id);
   const delayMs = shutdownDelayMs(specOf(core, instance));
-  if (lastCallAt === undefined && delayMs > 0 && core.nowMs < instance.since + delayMs)
-    return instance.since + delayMs;
+  if (lastCallAt === undefined && delayMs > 0 && core.nowMs < steadySince(instance) + delayMs)
+    return steadySince(instance) + delayMs;
   if (lastCallAt !== undefined && core.nowMs < lastCallAt + timeout) return lastCallAt + timeout;
   killTasks(core, instance);
   return core.nowMs + timeout;
@@ -66,26 +67,30 @@ function applyUnreachableStrategy(core: Core, instance: Instance): number {
   if (strategy === undefined || hasVolumes(instance)) return NEVER;
   const { inactiveAfterMs, expungeAfterMs } = strategy;
   const isInactive = instance.condition === "UnreachableInactive";
-  const lostAt = isInactive ? instance.since - inactiveAfterMs : instance.since;
+  const lostAt = isInactive ? steadySince(instance) - inactiveAfterMs : steadySince(instance);
   if (core.nowMs >= lostAt + expungeAfterMs) {
     removeInstance(core, instance, "Gone");
     return NEVER;
   }
   if (isInactive) return lostAt + expungeAfterMs;
   if (core.nowMs < lostAt + inactiveAfterMs) return lostAt + inactiveAfterMs;
-  putInstance(core, { ...instance, condition: "UnreachableInactive", since: lostAt + inactiveAfterMs });
+  putInstance(core, {
+    ...instance,
+    condition: "UnreachableInactive",
+    since: toWall(core, lostAt + inactiveAfterMs),
+  });
   return lostAt + expungeAfterMs;
 }
 
 /** With RELAUNCH_AFTER_TIMEOUT, replaces an instance that could not be relaunched on its volumes in time. */
 function escalateRelaunch(core: Core, instance: Instance): number {
-  const { place, goal, since } = instance;
+  const { place, goal } = instance;
   const spec = specOf(core, instance);
   if (goal !== "Running" || place === undefined || place.volumes.length === 0 || spec?.kind !== "app")
     return NEVER;
   const { residency } = spec.definition;
   if (residency?.taskLostBehavior !== "RELAUNCH_AFTER_TIMEOUT") return NEVER;
-  const at = since + residency.relaunchEscalationTimeoutSeconds * 1_000;
+  const at = steadySince(instance) + residency.relaunchEscalationTimeoutSeconds * 1_000;
   if (core.nowMs < at) return at;
   putInstance(core, { ...instance, goal: "Stopped", isReplaced: true });
   return NEVER;

@@ -176,7 +176,7 @@ function placeQueued(core: Core, spec: RunSpec, queued: readonly Instance[], bat
   }
   const tally = unpinned.length === 0 ? undefined : core.offerTallies.of(spec.definition.id);
   for (const { remaining } of leaving) {
-    tally?.recordRejected({ offer: remaining.offer, reason: "AgentMaintenance", at: core.nowMs });
+    tally?.recordRejected({ offer: remaining.offer, reason: "AgentMaintenance", at: core.wallMs });
   }
   // A named volume cannot move, so its agent is used until the maintenance begins.
   const withVolumes = leaving.filter(({ remaining }) =>
@@ -271,12 +271,12 @@ function tryPlace(core: Core, instance: Instance, peers: Instance[], plan: Offer
   const cpus = plainCpusOf(spec);
   const role = roleOf(spec);
   if (cpus >= (plan.tooManyCpus.get(role) ?? Number.POSITIVE_INFINITY)) {
-    tally.recordRejected({ offer: plan.remaining.offer, reason: "InsufficientCpus", at: core.nowMs });
+    tally.recordRejected({ offer: plan.remaining.offer, reason: "InsufficientCpus", at: core.wallMs });
     return "InsufficientCpus";
   }
   if (!plan.volumes.allows(spec, instance, plan.remaining)) {
     const reason = "NoCorrespondingReservationFound";
-    tally.recordRejected({ offer: plan.remaining.offer, reason, at: core.nowMs });
+    tally.recordRejected({ offer: plan.remaining.offer, reason, at: core.wallMs });
     return reason;
   }
   const next = { ...withoutPlace(instance), incarnation: instance.incarnation + 1 };
@@ -285,17 +285,17 @@ function tryPlace(core: Core, instance: Instance, peers: Instance[], plan: Offer
     instance: next,
     peers,
     random: () => core.random.uint32() / 0x1_0000_0000,
-    nowMs: core.nowMs,
+    nowMs: core.wallMs,
     secret: core.placement.secret,
     ...(core.placement.principal === undefined ? {} : { principal: core.placement.principal }),
     ...(core.homeRegion === undefined ? {} : { homeRegion: core.homeRegion }),
   });
   if (placement.kind === "rejected") {
     if (placement.reason === "InsufficientCpus" && cpus >= 0) plan.tooManyCpus.set(role, cpus);
-    tally.recordRejected({ offer: plan.remaining.offer, reason: placement.reason, at: core.nowMs });
+    tally.recordRejected({ offer: plan.remaining.offer, reason: placement.reason, at: core.wallMs });
     return placement.reason;
   }
-  tally.recordUsed(core.nowMs);
+  tally.recordUsed(core.wallMs);
   const launched = launch(core, next, placement, plan);
   plan.volumes.claim(spec, launched);
   peers.push(launched);
@@ -328,10 +328,10 @@ function launch(
   const tasks = Object.fromEntries(
     Object.entries(placement.tasks).map(([name, task]) => [
       name,
-      { ...task, stagedAt: task.stagedAt ?? core.nowMs },
+      { ...task, stagedAt: task.stagedAt ?? core.wallMs },
     ]),
   );
-  const launched: Instance = { ...instance, condition: "Provisioned", since: core.nowMs, place, tasks };
+  const launched: Instance = { ...instance, condition: "Provisioned", since: core.wallMs, place, tasks };
   plan.launched.push(captureOutput(core, () => putInstance(core, launched)));
   plan.remaining = remaining;
   plan.room = roomOf(remaining.resources);

@@ -2,7 +2,7 @@
 // instance was newly queued and filters may be in place. Roles with an empty launch queue are suppressed.
 import type { PathId } from "../../definitions/types.ts";
 import type { RunSpec } from "../../model.ts";
-import { type Core, sendCall } from "../core.ts";
+import { type Core, delayedUntil, sendCall } from "../core.ts";
 import { OFFER_TIMEOUT_MS, REVIVE_INTERVAL_MS_MIN } from "../limits.ts";
 import { roleOf } from "../run-spec.ts";
 
@@ -79,7 +79,7 @@ function rolesNeedingOffers(core: Core): ReadonlySet<string> {
 }
 
 export function isDelayed(core: Core, specId: PathId): boolean {
-  return (core.state.delays.get(specId)?.until ?? 0) > core.nowMs;
+  return delayedUntil(core, specId) > core.nowMs;
 }
 
 function addRoles(core: Core, needed: ReadonlySet<string>): void {

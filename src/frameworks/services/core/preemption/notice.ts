@@ -9,7 +9,7 @@ export function handlePreemptionNotice(core: Core, { taskIds, killAtMs }: Preemp
     const instance = findTask(core, taskId)?.instance;
     if (instance === undefined || isIdle(instance) || instance.condition === "Killing") continue;
     // If the master does not kill the instance after all, the retry of this kill restarts it.
-    core.lastCallAt.set(instance.id, Math.max(core.nowMs, killAtMs));
-    putInstance(core, { ...instance, condition: "Killing", since: core.nowMs });
+    core.lastCallAt.set(instance.id, core.nowMs + Math.max(0, killAtMs - core.wallMs));
+    putInstance(core, { ...instance, condition: "Killing", since: core.wallMs });
   }
 }

@@ -24,8 +24,10 @@ export function load(core: Core, entries: Iterable<StateEntry>): void {
     else if (entry.kind === "delay") core.state.delays.set(entry.id, entry.value);
     else core.state.lastFailures.set(entry.id, entry.value);
   }
+  for (const { version } of core.state.groups.values())
+    core.versionMs = Math.max(core.versionMs, parseTimestamp(version));
   if (!core.state.groups.has("/")) {
-    core.state.groups.set("/", { id: "/", dependencies: [], version: formatTimestamp(core.nowMs) });
+    core.state.groups.set("/", { id: "/", dependencies: [], version: formatTimestamp(core.wallMs) });
   }
   loadVersions(core, specs, desiredVersions);
   resumeDeployments(core, deployments, desiredVersions);
@@ -44,7 +46,7 @@ function loadVersions(
 ): void {
   for (const [id, version, spec] of specs.sort(([, a], [, b]) => (a < b ? -1 : 1))) {
     core.state.putVersion(id, version, spec);
-    core.versionMs = Math.max(core.versionMs, parseTimestamp(version));
+    core.versionMs = Math.max(core.versionMs, parseTimestamp(spec.deletedAt ?? version));
     if (desiredVersions.get(id) === version) core.state.specs.set(id, spec);
   }
 }

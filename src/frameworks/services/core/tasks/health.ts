@@ -125,21 +125,21 @@ function combineHealth(checks: readonly (Health | null)[]): Health | undefined {
 }
 
 function nextHealth(core: Core, previous: Health | undefined, { isHealthy, cause }: HealthResult): Health {
-  const { nowMs } = core;
+  const { wallMs } = core;
   if (isHealthy) {
     return {
       ...previous,
       isHealthy,
       consecutiveFailures: 0,
-      firstSuccess: previous?.firstSuccess ?? nowMs,
-      lastSuccess: nowMs,
+      firstSuccess: previous?.firstSuccess ?? wallMs,
+      lastSuccess: wallMs,
     };
   }
   return {
     ...previous,
     isHealthy,
     consecutiveFailures: (previous?.consecutiveFailures ?? 0) + 1,
-    lastFailure: nowMs,
+    lastFailure: wallMs,
     ...(cause === undefined ? {} : { lastFailureCause: cause }),
   };
 }

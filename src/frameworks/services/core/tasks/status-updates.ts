@@ -126,7 +126,7 @@ function applyUpdate(
 }
 
 function withStatus(core: Core, task: InstanceTask, status: TaskStatus): InstanceTask {
-  const ms = status.timestamp === undefined ? core.nowMs : Math.round(status.timestamp * 1_000);
+  const ms = status.timestamp === undefined ? core.wallMs : Math.round(status.timestamp * 1_000);
   const startedAt = task.startedAt ?? (status.state === "TASK_RUNNING" ? ms : undefined);
   const addresses = addressesOf(status);
   const containerId = status.container_status?.container_id?.value;
@@ -167,10 +167,11 @@ function updateCondition(core: Core, instance: Instance, status: TaskStatus): vo
   else putInstance(core, next);
 }
 
-/** Uses the update's `unreachable_time` if it has one. */
-function sinceOf(core: Core, { unreachable_time }: TaskStatus): number {
-  if (unreachable_time === undefined) return core.nowMs;
-  return Math.min(core.nowMs, Number(unreachable_time.nanoseconds / 1_000_000n));
+/** `unreachable_time` is on the master's clock, so only its distance from the update's timestamp counts. */
+function sinceOf(core: Core, { unreachable_time, timestamp }: TaskStatus): number {
+  if (unreachable_time === undefined) return core.wallMs;
+  const sentMs = timestamp === undefined ? core.wallMs : Math.round(timestamp * 1_000);
+  return core.wallMs - Math.max(0, sentMs - Number(unreachable_time.nanoseconds / 1_000_000n));
 }
 
 /** True if a draining agent is killing the task. The replacement then starts during the grace period. */

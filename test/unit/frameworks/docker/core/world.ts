@@ -1,5 +1,6 @@
 // A simulated master, agents and store in virtual time, around a Docker core that can crash at any point. It records the
 // commands that actually ran.
+
 import type { VolumeInfo } from "../../../../../src/contract/named-volumes.ts";
 import type { Offer, TaskInfo, TaskStatus } from "../../../../../src/contract/types.ts";
 import { type Accepted, DockerCore } from "../../../../../src/frameworks/docker/core/driver.ts";
@@ -10,6 +11,7 @@ import { containerIdOf } from "../../../../../src/frameworks/docker/core/step.ts
 import { type Entry, parseStore } from "../../../../../src/frameworks/docker/core/store-entries.ts";
 import type { ContainerDefinition } from "../../../../../src/frameworks/docker/model.ts";
 import type { SchedulerAction, SchedulerInput } from "../../../../../src/frameworks/runtime/core.ts";
+import { steadyClock } from "../../../../../src/frameworks/runtime/steady-time.ts";
 import { asMillis } from "../../../../../src/kernel/ids.ts";
 import { below, chance, seededRandom } from "../../../../../src/kernel/random.ts";
 import { isTerminal } from "../../../../../src/kernel/task-states.ts";
@@ -57,6 +59,7 @@ export class DockerWorld {
   readonly revived = new Set<string>();
   /** The probability that a call is lost. */
   lossRate = 0;
+  wallOffsetMs = 0;
   core: DockerCore;
 
   readonly #loop = new EventLoop();
@@ -141,7 +144,7 @@ export class DockerWorld {
     const process: Incarnation = { name: "process", alive: true };
     this.#process = process;
     const clock = {
-      wallMs: () => asMillis(this.nowMs),
+      wallMs: () => asMillis(this.nowMs + this.wallOffsetMs),
       monotonicMs: () => asMillis(this.nowMs),
       after: (delayMs: number, action: () => void) => {
         const event = this.#loop.schedule(delayMs * 1_000, process, action);
@@ -149,7 +152,7 @@ export class DockerWorld {
       },
     };
     const ports = {
-      ...{ clock, random: this.#random, builder: this.#builder() },
+      ...{ clock: steadyClock(clock, this.nowMs), random: this.#random, builder: this.#builder() },
       persist: (groups: readonly (readonly Entry[])[]) => this.#persist(groups.flat(), process),
       send: (action: SchedulerAction) => (process.alive ? this.#receive(action) : undefined),
       notify: (notification: Notification) =>

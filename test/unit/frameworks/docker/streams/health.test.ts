@@ -20,7 +20,12 @@ const check = assertDefined(
 function after(results: Readonly<Record<number, number>>): Health {
   return Object.entries(results).reduce(
     (health, [second, exitCode]) =>
-      withResult(check, health, { start: Number(second) * 1_000, end: 0, exitCode, output: "" }, 0),
+      withResult(
+        check,
+        health,
+        { start: Number(second) * 1_000, end: 0, exitCode, output: "" },
+        Number(second) * 1_000,
+      ),
     STARTING,
   );
 }

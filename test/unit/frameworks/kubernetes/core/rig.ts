@@ -1,4 +1,5 @@
 // Runs the Kubernetes core against small models of the master, the executors and kube-scheduler, on a manual clock.
+
 import type { Resource, TaskInfo, TaskStatus } from "../../../../../src/contract/types.ts";
 import type { Node, Pod } from "../../../../../src/frameworks/kubernetes/client/types.ts";
 import { KubernetesCore } from "../../../../../src/frameworks/kubernetes/core/core.ts";
@@ -11,6 +12,7 @@ import { allowsNode } from "../../../../../src/frameworks/kubernetes/core/select
 import { statusOf } from "../../../../../src/frameworks/kubernetes/core/status.ts";
 import type { ClusterSpec } from "../../../../../src/frameworks/kubernetes/model.ts";
 import type { SchedulerAction } from "../../../../../src/frameworks/runtime/core.ts";
+import { steadyClock } from "../../../../../src/frameworks/runtime/steady-time.ts";
 import { seededRandom } from "../../../../../src/kernel/random.ts";
 import { ManualClock } from "../../../api/support/manual-clock.ts";
 
@@ -153,7 +155,7 @@ export class Rig {
 
   #ports(): CorePorts {
     return {
-      ...{ clock: this.clock, random: this.#random, foreignAgents: () => [] },
+      ...{ clock: steadyClock(this.clock), random: this.#random, foreignAgents: () => [] },
       volumesOf: () => ({ volumes: [], agentId: this.volumeAgent }),
       persist: async (groups) => {
         for (const [key, value] of groups.flat()) {

@@ -1,4 +1,5 @@
 // The etcd adapter on an in-memory store. test/kubernetes/storage.test.ts compares it with a real etcd.
+
 import { randomBytes } from "node:crypto";
 import protobuf from "protobufjs";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -16,6 +17,7 @@ import {
   TICK_INTERVAL_MS,
   WATCH_PROGRESS_INTERVAL_MS,
 } from "../../../../../src/frameworks/kubernetes/etcd/limits.ts";
+import { steadyClock } from "../../../../../src/frameworks/runtime/steady-time.ts";
 import { LeaseLost } from "../../../../../src/frameworks/runtime/store-writer.ts";
 import { deferred } from "../../../../../src/kernel/deferred.ts";
 import { connectTo, ifUnchanged, keyRange } from "../../../../support/etcd-client.ts";
@@ -32,7 +34,7 @@ function setUp() {
   const changes = vi.spyOn(store, "change");
   const onFailure = vi.fn();
   let term = 0;
-  const options = () => ({ store, clock, leaseVersion: ++term, onFailure });
+  const options = () => ({ store, clock: steadyClock(clock), leaseVersion: ++term, onFailure });
   return {
     ...{ store, clock, changes, onFailure },
     open: () => Database.open({ ...options(), onCommit: () => undefined }),

@@ -1,6 +1,7 @@
 // A test harness for the services core: a virtual cluster, an in-memory store, and a process that can crash and restart
 // at any time.
 
+import { steadyClock } from "../../../../../src/frameworks/runtime/steady-time.ts";
 import { startServices } from "../../../../../src/frameworks/services/core/driver.ts";
 import type { RunningServices } from "../../../../../src/frameworks/services/core/ports.ts";
 import type { StateEntry } from "../../../../../src/frameworks/services/core/state/entries.ts";
@@ -14,6 +15,7 @@ import type {
 } from "../../../../../src/frameworks/services/interfaces.ts";
 import type { DesiredState, RunSpec } from "../../../../../src/frameworks/services/model.ts";
 import { newPlacement } from "../../../../../src/frameworks/services/placement/place-instance.ts";
+import { asMillis } from "../../../../../src/kernel/ids.ts";
 import { seededRandom } from "../../../../../src/kernel/random.ts";
 import { ok, type Result } from "../../../../../src/kernel/result.ts";
 import { VirtualClock } from "../../../raft/support/virtual-clock.ts";
@@ -30,6 +32,8 @@ export class World {
   readonly cluster: VirtualCluster;
   readonly store = new Map<string, StateEntry>();
   readonly events: MarathonEvent[] = [];
+  /** How far the wall clock of the process is ahead. */
+  wallOffsetMs = 0;
   /** Latency of a store write. */
   writeMs: () => number = () => 1;
   /** The result of the scheduler's health checks, which run once per second. Undefined disables them. */
@@ -61,7 +65,10 @@ export class World {
     const handle: HandleInput = (input) => services.handle(input);
     const services = startServices(
       {
-        clock,
+        clock: steadyClock(
+          { ...clock, wallMs: () => asMillis(clock.wallMs() + this.wallOffsetMs) },
+          clock.wallMs(),
+        ),
         random: seededRandom(`${this.seed}/${this.starts++}`),
         place: newPlacement(),
         secret: () => undefined,
