@@ -1,7 +1,7 @@
 // Ends all faults in two steps. First it heals a core: a quorum of masters, some agents and frameworks, and the links
 // between them. The core must converge while the rest stays broken. Then it heals everything.
 import type { Random } from "../../src/kernel/ports.ts";
-import { below, between, pick } from "../../src/kernel/random.ts";
+import { between, pick, shuffle } from "../../src/kernel/random.ts";
 import type { AgentMachine } from "../../src/testkit/machines/agent-machine.ts";
 import type { Machine } from "../../src/testkit/machines/machine.ts";
 import type { MasterMachine } from "../../src/testkit/machines/master-machine.ts";
@@ -104,14 +104,4 @@ function abandon(
     if (condition === "cut-off" || condition === "deaf") network.cut(name, machine.name);
     if (condition === "cut-off" || condition === "mute") network.cut(machine.name, name);
   }
-}
-
-function shuffle<Item>(random: Random, items: readonly Item[]): readonly Item[] {
-  const left = [...items];
-  const shuffled: Item[] = [];
-  while (left.length > 0) {
-    const at = below(random, left.length);
-    shuffled.push(...left.splice(at, 1));
-  }
-  return shuffled;
 }

@@ -40,6 +40,12 @@ export function pick<Item>(random: Random, items: readonly Item[]): Item {
   return items[below(random, items.length)] as Item;
 }
 
+/** Returns the items in a random order. */
+export function shuffle<Item>(random: Random, items: readonly Item[]): readonly Item[] {
+  const left = [...items];
+  return items.map(() => left.splice(below(random, left.length), 1)[0] as Item);
+}
+
 /** A version 4 UUID whose randomness comes from the generator. */
 export function randomUuid(random: Random): string {
   const word = (): string => random.uint32().toString(16).padStart(8, "0");

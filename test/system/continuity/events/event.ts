@@ -1,0 +1,61 @@
+// What an event is, and the steps that several events share.
+import { expect } from "vitest";
+import type { Daemon } from "../../../../src/host/setup/units.ts";
+import { assertDefined } from "../../../../src/kernel/assert.ts";
+import type { Random } from "../../../../src/kernel/ports.ts";
+import type { Machine } from "../../../machines/machine.ts";
+import type { Cluster } from "../cluster.ts";
+import { type Probe, recovered, type Selector } from "../probe.ts";
+
+export interface World {
+  readonly cluster: Cluster;
+  readonly probe: Probe;
+  readonly random: Random;
+}
+
+/** Resolves to the witnesses that it had a reason to restart, if any. */
+export type Event = ((world: World) => Promise<Selector>) | ((world: World) => Promise<void>);
+
+const PORTS = { master: 5050, services: 8080, agent: 5051 } as const;
+
+export async function startAndWait(cluster: Cluster, machine: Machine, daemon: Daemon): Promise<void> {
+  await cluster.start(machine, daemon);
+  await recovered(() => machine.run(`ss -Hltn sport = ${PORTS[daemon]} | grep -q .`));
+}
+
+export async function restart(cluster: Cluster, machine: Machine, daemon: Daemon): Promise<void> {
+  await cluster.stop(machine, daemon);
+  await startAndWait(cluster, machine, daemon);
+}
+
+export async function stopAll(cluster: Cluster, daemon: Daemon, signal?: NodeJS.Signals): Promise<void> {
+  await Promise.all(cluster.servers.map((server) => cluster.stop(server, daemon, signal)));
+}
+
+export async function startAll(cluster: Cluster, daemon: Daemon): Promise<void> {
+  await Promise.all(cluster.servers.map((server) => startAndWait(cluster, server, daemon)));
+}
+
+export function findLeader(cluster: Cluster): Promise<Machine> {
+  return recovered(async () => {
+    const curl = "curl -s --max-time 5 --cacert $TEPUI_CA --cert $TEPUI_CERT --key $TEPUI_KEY";
+    for (const server of cluster.servers) {
+      const status = await cluster.asAdmin(`${curl} https://${server.address}:5050/tepui/v1/status || true`);
+      if (status.includes('"ready":true')) return server;
+    }
+    return assertDefined<Machine>(undefined, "a leader");
+  });
+}
+
+/** Waits until one of the lines that `read` returns matches. */
+export async function expectReport(read: () => Promise<readonly string[]>, pattern: RegExp): Promise<void> {
+  await recovered(async () => expect(await read()).toContainEqual(expect.stringMatching(pattern)));
+}
+
+export function isNamed(name: string): Selector {
+  return (witness) => witness.name === name;
+}
+
+export function isOn(machine: Machine): Selector {
+  return (witness) => witness.machine === machine;
+}
