@@ -39,7 +39,7 @@ export function buildCases(current: () => DockerCluster): void {
     const build = () => run("printf 'FROM busybox\\nRUN date > /built' | docker build --quiet --tag app -");
     const id = await build();
     await run(START_ENDLESS_BUILD);
-    await Promise.all(current().servers.map((server) => current().kill(server, "services")));
+    await Promise.all(current().servers.map((server) => current().stop(server, "services", "SIGKILL")));
     await Promise.all(current().servers.map((server) => current().start(server, "services")));
     await eventually("the Engine API", () => run("docker ps"), TIMEOUT_MS);
     await expectNoBuilder();
