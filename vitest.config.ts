@@ -1,8 +1,9 @@
-// `npm test` runs the projects `unit*` and `e2e`; `npm run test:system` runs `system*`. No project retries a failed test.
+// `npm test` runs the projects `unit*` and `e2e`; scripts/test-system.ts runs the others. No project retries a failed test.
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { defineConfig } from "vitest/config";
-import { BaseSequencer, type TestSpecification } from "vitest/node";
+import { DurationRecorder, LongestFirst } from "./test/suites/durations.ts";
+import { CONCURRENT_FILES } from "./test/suites/workers.ts";
 
 const UNIT_TESTS = ["test/{unit,scripts}/**/*.test.ts", "simulations/**/*.test.ts"];
 /** These tests saturate the machine, so nothing else runs at the same time. */
@@ -23,23 +24,21 @@ const REAL_PROCESSES = {
   globalSetup: "test/support/build-bundle.ts",
   testTimeout: 180_000,
   hookTimeout: 120_000,
-  // `freePorts` in test/support/cluster.ts has port ranges for two files at a time.
   maxWorkers: 2,
   sequence: { groupOrder: 1 },
 };
-
-/** Starts the simulations first. They take longest, so one core would be idle if they started last. */
-class SimulationsFirst extends BaseSequencer {
-  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const isLong = ({ moduleId }: TestSpecification) => moduleId.includes("/simulations/");
-    const sorted = await super.sort(files);
-    return [...sorted.filter(isLong), ...sorted.filter((file) => !isLong(file))];
-  }
-}
+/** These suites share one pool of workers. Their tests often wait, so it has more workers than there are cores. */
+const AS_ROOT = {
+  ...REAL_PROCESSES,
+  hookTimeout: 300_000,
+  maxWorkers: CONCURRENT_FILES,
+  sequence: { groupOrder: 2 },
+};
 
 export default defineConfig({
   test: {
-    sequence: { sequencer: SimulationsFirst },
+    sequence: { sequencer: LongestFirst },
+    ...(process.env.TEPUI_RECORD_DURATIONS === "1" ? { reporters: ["default", new DurationRecorder()] } : {}),
     // The default leaves one core unused.
     maxWorkers: "100%",
     projects: [
@@ -59,41 +58,16 @@ export default defineConfig({
       },
       { test: { name: "unit-vite", include: TRANSFORMED_TESTS, testTimeout: 120_000 } },
       { test: { name: "e2e", include: ["test/{e2e,conformance}/**/*.test.ts"], ...REAL_PROCESSES } },
-      {
-        test: {
-          name: "system",
-          include: ["test/system/**/*.test.ts"],
-          exclude: LOAD_TESTS,
-          ...REAL_PROCESSES,
-        },
-      },
-      {
-        test: {
-          name: "kubernetes",
-          include: ["test/kubernetes/**/*.test.ts"],
-          ...REAL_PROCESSES,
-          hookTimeout: 300_000,
-          maxWorkers: 1,
-          sequence: { groupOrder: 3 },
-        },
-      },
-      {
-        test: {
-          name: "docker",
-          include: ["test/docker/**/*.test.ts"],
-          ...REAL_PROCESSES,
-          hookTimeout: 300_000,
-          maxWorkers: 1,
-          sequence: { groupOrder: 4 },
-        },
-      },
+      { test: { name: "system", include: ["test/system/**/*.test.ts"], exclude: LOAD_TESTS, ...AS_ROOT } },
+      { test: { name: "kubernetes", include: ["test/kubernetes/**/*.test.ts"], ...AS_ROOT } },
+      { test: { name: "docker", include: ["test/docker/**/*.test.ts"], ...AS_ROOT } },
       {
         test: {
           name: "system-load",
           include: LOAD_TESTS,
-          ...REAL_PROCESSES,
+          ...AS_ROOT,
           maxWorkers: 1,
-          sequence: { groupOrder: 2 },
+          sequence: { groupOrder: 3 },
         },
       },
     ],

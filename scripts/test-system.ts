@@ -1,46 +1,77 @@
-// `npm run test:system`: runs the tests in test/system. As root on Debian it first installs the programs that they need, unless
-// TEPUI_TEST_NO_INSTALL=1; elsewhere it lists the missing ones. Arguments go to vitest: `npm run test:system -- web-ui`.
+// Runs the tests that need root: `npm run test:system`, `test:docker`, `test:kubernetes`, `test:main` and `test:full`. The first
+// argument is the suite, and the others go to vitest: `npm run test:system -- web-ui`. As root on Debian it first installs the
+// programs that the suite needs, unless TEPUI_TEST_NO_INSTALL=1; elsewhere it lists the missing ones.
 import { ensureDocker } from "../test/docker/programs.ts";
-import { ensurePrograms, ensureTraefik } from "../test/support/programs.ts";
+import { FULL_ONLY } from "../test/suites/full-only.ts";
+import { ensureKubernetes, ensurePrograms, ensureTraefik } from "../test/support/programs.ts";
 import { runVitest } from "./vitest.ts";
 
-const PROGRAMS = [
+const CONTAINER_PROGRAMS = [
   "containerd",
   "runc",
   "busybox",
   "docker-registry",
-  "tinyproxy",
-  "redis-server",
   "curl",
-  "dig",
-  "openssl",
   "ip",
   "nft",
   "conntrack",
   "iptables",
   "/usr/lib/cni/bridge",
+] as const;
+
+const KUBERNETES_PROGRAMS = [...CONTAINER_PROGRAMS, "etcd", "/usr/bin/chromium"] as const;
+
+const PROGRAMS = [
+  ...KUBERNETES_PROGRAMS,
+  "tinyproxy",
+  "redis-server",
+  "dig",
+  "openssl",
+  "mkfs.ext4",
   "bzip2",
   "xz",
   "systemd-analyze",
   "prometheus",
   "nginx",
   "pg_ctlcluster",
-  "/usr/bin/chromium",
   "/usr/bin/chromium-headless-shell",
   "/usr/lib/python3/dist-packages/marathon",
   "mvn",
   "javac",
 ] as const;
 
-if (process.env.TEPUI_TEST_NO_INSTALL !== "1") {
-  await ensurePrograms(PROGRAMS)
-    .then(() => ensureTraefik())
-    .then(() => ensureDocker())
-    .catch((error: Error) => {
-      process.stderr.write(`Cannot run the system tests: ${error.message}\n`);
-      process.exit(1);
-    });
+async function installAll(): Promise<void> {
+  // apt and micromamba each allow one installation at a time.
+  await Promise.all([ensurePrograms(PROGRAMS), ensureKubernetes().then(() => ensureTraefik())]);
+  await ensureDocker();
 }
+
+interface Suite {
+  readonly projects: readonly string[];
+  readonly excluded?: readonly string[];
+  install(): Promise<unknown>;
+}
+
+const SUITES: Readonly<Record<string, Suite>> = {
+  system: { projects: ["system*"], install: installAll },
+  docker: { projects: ["docker"], install: ensureDocker },
+  kubernetes: {
+    projects: ["kubernetes"],
+    install: () => Promise.all([ensurePrograms(KUBERNETES_PROGRAMS), ensureKubernetes()]),
+  },
+  main: { projects: ["system*", "docker", "kubernetes"], excluded: FULL_ONLY, install: installAll },
+  full: { projects: ["*"], install: installAll },
+};
+
+const [name = "", ...args] = process.argv.slice(2);
+const suite = SUITES[name];
+if (suite === undefined) throw new Error(`the suite must be one of: ${Object.keys(SUITES).join(", ")}`);
+
+if (process.env.TEPUI_TEST_NO_INSTALL !== "1")
+  await suite.install().catch((error: Error) => {
+    process.stderr.write(`Cannot run the ${name} tests: ${error.message}\n`);
+    process.exit(1);
+  });
 if (process.getuid?.() !== 0)
   process.stderr.write("Warning: not running as root. Tests that need root will fail.\n");
-runVitest(["system*"], process.argv.slice(2));
+runVitest(suite.projects, [...(suite.excluded ?? []).map((file) => `--exclude=${file}`), ...args]);

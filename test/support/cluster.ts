@@ -12,11 +12,11 @@ import {
   startLocalCluster,
 } from "../../src/host/daemons/local-cluster.ts";
 import { launcherCommand } from "../../src/host/launcher.ts";
+import { CONCURRENT_FILES } from "../suites/workers.ts";
 
 const FIRST_PORT = 20_000;
 const LAST_PORT = 30_000;
 const PORTS_PER_CLUSTER = 100;
-const CONCURRENT_FILES = 2;
 const TIMEOUT_MS = 30_000;
 /** Number of log lines quoted in the error when a cluster fails to start. */
 const LOG_TAIL_LINES = 8;

@@ -1,0 +1,34 @@
+// The recorded duration of each test file, which decides the order of a run and shows what CI can afford.
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { join, relative } from "node:path";
+import { BaseSequencer, type Reporter, type TestModule, type TestSpecification } from "vitest/node";
+
+const ROOT = join(import.meta.dirname, "../..");
+const DURATIONS_FILE = join(import.meta.dirname, "durations.json");
+
+/** Seconds by path. Files that took less than a second are omitted, as are deleted files. */
+export function recordedDurations(): Readonly<Record<string, number>> {
+  const all: Record<string, number> = JSON.parse(readFileSync(DURATIONS_FILE, "utf8"));
+  return Object.fromEntries(Object.entries(all).filter(([path]) => existsSync(join(ROOT, path))));
+}
+
+/** A long file that started last would leave the other workers idle. */
+export class LongestFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const durations = recordedDurations();
+    const seconds = ({ moduleId }: TestSpecification) => durations[relative(ROOT, moduleId)] ?? 0;
+    return (await super.sort(files)).toSorted((a, b) => seconds(b) - seconds(a));
+  }
+}
+
+/** Updates the file for each test file that passes. */
+export class DurationRecorder implements Reporter {
+  onTestModuleEnd(module: TestModule): void {
+    if (module.state() !== "passed") return;
+    const { duration, collectDuration } = module.diagnostic();
+    const seconds = Math.floor((duration + collectDuration) / 1_000);
+    const entries = Object.entries({ ...recordedDurations(), [relative(ROOT, module.moduleId)]: seconds });
+    const sorted = entries.filter(([, value]) => value > 0).sort(([a], [b]) => (a < b ? -1 : 1));
+    writeFileSync(DURATIONS_FILE, `${JSON.stringify(Object.fromEntries(sorted), null, 2)}\n`);
+  }
+}
