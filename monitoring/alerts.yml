@@ -71,6 +71,40 @@ groups:
           summary: "{{ $value }} timed-out agents wait for the removal rate limit"
           description: The masters may be cut off from the agents. Check their network, and run `tepui agents list`.
 
+      - alert: TepuiServicesDown
+        expr: max(tepui_built_in_framework_down{name="marathon"} and on (instance) tepui_master_leading == 1) > 0
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: No services process is connected
+          description: Tasks keep running, but nothing restarts failed instances, starts jobs, or serves Docker and Kubernetes. Start `tepui services`, or read its log.
+
+      - alert: TepuiBuiltInFrameworkDown
+        expr: >-
+          max by (name) (tepui_built_in_framework_down{name!="marathon"} and on (instance) tepui_master_leading == 1) > 0
+          unless on () (tepui_built_in_framework_down{name="marathon"} == 1 and on (instance) tepui_master_leading == 1)
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: "The built-in framework {{ $labels.name }} is disconnected"
+          description: Nothing starts or restarts its tasks. The log of the leading `tepui services` has the cause.
+
+      - alert: TepuiBackupStale
+        expr: tepui_backup_stale == 1
+        for: 5m
+        labels: { severity: page }
+        annotations:
+          summary: "Master {{ $labels.instance }} has no recent backup"
+          description: No scheduled backup has succeeded for two intervals. `tepui doctor cluster` shows the cause.
+
+      - alert: TepuiBackupFailed
+        expr: tepui_backup_failing == 1
+        for: 15m
+        labels: { severity: ticket }
+        annotations:
+          summary: "The backups of master {{ $labels.instance }} fail"
+          description: The master retries, and retains its older backups. `tepui doctor cluster` shows the error.
+
       - alert: TepuiTasksWait
         expr: max(tepui_task_start_wait_seconds and on (instance) tepui_master_leading == 1) > 600
         for: 5m

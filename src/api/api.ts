@@ -236,6 +236,7 @@ class HttpApi implements Api {
       gate: options.gate ?? ALLOW_ALL_GATE,
       insecureReason: options.insecureReason ?? null,
       expiries: options.expiries ?? (() => []),
+      backup: options.backup ?? (() => null),
       disk: options.disk ?? (() => null),
       signer: options.signer ?? null,
       secrets: options.secrets ?? null,

@@ -1,5 +1,6 @@
 // The context that every API handler receives, and the leadership checks that the handlers share.
 
+import type { BackupStatus } from "../contract/metrics/backup-status.ts";
 import type { DiskStatus } from "../contract/metrics/disk-pressure.ts";
 import type { Trust } from "../http/client.ts";
 import type { FileSource } from "../http/file-source.ts";
@@ -51,6 +52,8 @@ export interface ApiContext extends BaseContext {
   readonly insecureReason: string | null;
   /** Certificates and tokens that expire soon. */
   expiries(): readonly Expiry[];
+  /** Null if this master has no scheduled backups. */
+  backup(): BackupStatus | null;
   /** The free space of the data directory, or null if it is unknown. */
   disk(): DiskStatus | null;
   readonly ui: UiFiles;

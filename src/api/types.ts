@@ -2,6 +2,7 @@
 
 import type { DnsContact } from "../contract/agent-protocol.ts";
 import type { Chunks } from "../contract/codec/composer.ts";
+import type { BackupStatus } from "../contract/metrics/backup-status.ts";
 import type { DiskStatus } from "../contract/metrics/disk-pressure.ts";
 import type { Trust } from "../http/client.ts";
 import type { DeflatedChunk } from "../http/gzip-chunks.ts";
@@ -175,6 +176,8 @@ export interface ApiOptions {
   readonly insecureReason?: string | null;
   /** Certificates and tokens that expire soon. */
   readonly expiries?: () => readonly Expiry[];
+  /** Returns null if this master has no scheduled backups. */
+  readonly backup?: () => BackupStatus | null;
   /** Without it, the server uses plain HTTP. */
   readonly tls?: TlsPort;
   /**

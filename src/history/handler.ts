@@ -109,7 +109,9 @@ const VIEWS: Readonly<
   diagnoses: (state, { search = "" }, inflate) => ({ diagnoses: diagnoseByName(state, search, inflate) }),
   maintenance: maintenanceView,
   masters: (state, { only }) => mastersView(state, currentTime(state, only?.now)),
-  problems: (state, { only }, inflate) => problemsView(state, currentTime(state, only?.now), inflate),
+  // Without the client's time, a grace period would never end in an idle cluster.
+  problems: (state, { only }, inflate) =>
+    problemsView(state, currentTime(state, only?.now), inflate, Number(only?.now) > 0 ? undefined : 0),
   namespaces: (state) => ({ names: [...state.namespaces.keys()].sort() }),
   waiting: (state, _query, inflate) => pendingView(state, inflate),
   find: (state, { search = "" }, inflate) => ({ found: searchObjects(state, search, inflate) }),

@@ -39,3 +39,5 @@ export const PROBLEMS_PER_KIND_MAX = 5;
 export const DEPLOYMENT_STUCK_MS = 10 * 60 * 1_000;
 /** A certificate or token that expires within this time is a critical problem. */
 export const EXPIRY_CRITICAL_MS = 2 * 24 * 60 * 60 * 1_000;
+/** A built-in framework that stays disconnected for this long is down. A failover of a master or of the services is quicker. */
+export const FRAMEWORK_DOWN_MS = 20_000;

@@ -1,5 +1,6 @@
 // A master's metrics in Prometheus' and Mesos' formats. Every master serves its own, even without a leader, so that
 // operators can see why there is none.
+import type { BackupStatus } from "../../contract/metrics/backup-status.ts";
 import { CallTimes } from "../../contract/metrics/call-times.ts";
 import { type Exposition, PrometheusRenderer } from "../../contract/metrics/exposition.ts";
 import { diskSpace, machineLoad } from "../../contract/metrics/machine.ts";
@@ -27,6 +28,7 @@ export interface MetricsSources {
   readonly failures?: Readonly<Record<string, number>>;
   /** Certificates and tokens that expire soon. */
   readonly expiries?: () => readonly Expiry[];
+  readonly backup?: () => BackupStatus | null;
 }
 
 export class MasterMetrics {
@@ -84,6 +86,7 @@ export class MasterMetrics {
       disk: space,
       failures,
       expiries: this.#sources.expiries?.() ?? [],
+      backup: this.#sources.backup?.() ?? null,
       threadMonitor,
     };
   }

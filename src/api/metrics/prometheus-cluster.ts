@@ -1,8 +1,10 @@
 // Prometheus metrics about the cluster. They are the same on every master, except for counters, which start with each
 // process.
+
 import { counter, gauge, type Labels, type MetricFamily } from "../../contract/metrics/metric.ts";
 import { shortStateName } from "../../kernel/task-states.ts";
 import type { CountsByState } from "../../master/metrics/task-counts.ts";
+import { builtInFrameworks } from "../../state/health/built-in-frameworks.ts";
 import type { Framework, TaskStateName } from "../../state/model.ts";
 import type { Store } from "../../state/stores.ts";
 import type { MetricsSample } from "./sample.ts";
@@ -141,6 +143,14 @@ function frameworkMetrics({ counts, state }: MetricsSample): readonly MetricFami
       [{ state: "connected" }, state.frameworks.size - disconnected],
       [{ state: "disconnected" }, disconnected],
     ]),
+    gauge(
+      "tepui_built_in_framework_down",
+      "1 if a framework of tepui services is disconnected and has work; marathon stands for the whole process.",
+      builtInFrameworks(state).map(({ framework, downSince }) => [
+        frameworkLabels(framework),
+        downSince === null ? 0 : 1,
+      ]),
+    ),
     gauge(
       "tepui_framework_tasks",
       "A framework's non-terminal tasks, by state; states without tasks are omitted.",

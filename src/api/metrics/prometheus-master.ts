@@ -1,5 +1,6 @@
 // Prometheus metrics about one master: Raft, its log, its threads and its API calls.
 
+import { backupMetrics } from "../../contract/metrics/backup-status.ts";
 import { machinePrometheusMetrics } from "../../contract/metrics/machine.ts";
 import { counter, gauge, histogram, type MetricFamily } from "../../contract/metrics/metric.ts";
 import type { MemberMetrics } from "../../master/metrics/types.ts";
@@ -15,6 +16,7 @@ export function masterMetrics(sample: MetricsSample): readonly MetricFamily[] {
     ...callMetrics(sample),
     ...threadMetrics(sample),
     expiryMetric(sample),
+    ...backupMetrics(sample.backup),
     ...machinePrometheusMetrics(sample.machine, sample.disk),
   ];
 }

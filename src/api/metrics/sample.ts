@@ -1,5 +1,6 @@
 // A sample of a master's measurements, from which both metric formats are rendered. It uses running counts only and
 // never iterates over agents or tasks.
+import type { BackupStatus } from "../../contract/metrics/backup-status.ts";
 import type { CallTimes } from "../../contract/metrics/call-times.ts";
 import type { DiskSpace, MachineLoad } from "../../contract/metrics/machine.ts";
 import type { HistogramSnapshot } from "../../kernel/histogram.ts";
@@ -34,6 +35,7 @@ export interface MetricsSample {
   readonly failures: Readonly<Record<string, number>>;
   /** Certificates and tokens that expire soon. */
   readonly expiries: readonly Expiry[];
+  readonly backup: BackupStatus | null;
 }
 
 /** Measurements of the master's main thread. */

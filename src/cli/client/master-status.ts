@@ -1,4 +1,5 @@
 // The parts of the GET /tepui/v1/status response that the CLI reads.
+import type { BackupStatus } from "../../contract/metrics/backup-status.ts";
 
 export interface MasterStatus {
   readonly self: string;
@@ -30,6 +31,8 @@ export interface MasterStatus {
    * masters.
    */
   readonly expiries?: readonly { readonly what: string; readonly name: string; readonly at: number }[];
+  /** Null if this master has no scheduled backups. Omitted by older masters. */
+  readonly backup?: BackupStatus | null;
   readonly members: readonly {
     readonly id: string;
     readonly raftAddress?: string;

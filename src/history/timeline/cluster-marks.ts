@@ -5,9 +5,9 @@ import { familiarName, shortId } from "../../kernel/images/short-names.ts";
 import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
 import type { Event, EventOf, RoleQuota } from "../../state/events.ts";
 import { auditSubjects } from "../../state/evolve/audit-log.ts";
+import { BUILT_IN_PRINCIPAL } from "../../state/health/built-in-frameworks.ts";
 import { CONDITION_PREDICATES } from "../../state/health/conditions.ts";
 import type { ClusterState, MachineId } from "../../state/model.ts";
-import { BUILT_IN_PRINCIPAL } from "../views/store-records.ts";
 import type { MarkContent, Subject } from "./model.ts";
 import { atPath, hostOf, ownedFramework } from "./subjects.ts";
 

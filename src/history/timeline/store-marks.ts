@@ -2,9 +2,9 @@
 import { DOCKER_FRAMEWORK } from "../../access/workloads.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
 import type { StoreChanged } from "../../state/events.ts";
+import { BUILT_IN_PRINCIPAL, findStoreByName } from "../../state/health/built-in-frameworks.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { storeIdOf } from "../../state/stores.ts";
-import { BUILT_IN_PRINCIPAL, findStoreByName } from "../views/store-records.ts";
 import type { MarkContent, Subject } from "./model.ts";
 import { serviceMarks } from "./service-marks.ts";
 import { StoreChange } from "./store-change.ts";

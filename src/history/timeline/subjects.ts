@@ -2,10 +2,10 @@
 import { pathOfJob } from "../../access/service-rules.ts";
 import { DOCKER_FRAMEWORK, pathInId, taskAclObject, workloadsOf } from "../../access/workloads.ts";
 import { asId } from "../../kernel/ids.ts";
+import { findStoreByName } from "../../state/health/built-in-frameworks.ts";
 import type { ClusterState, Framework, Task } from "../../state/model.ts";
 import { frameworkAclObject } from "../../state/visibility/acl-objects.ts";
 import { launchTitle } from "../views/pool/workloads.ts";
-import { findStoreByName } from "../views/store-records.ts";
 import type { MarkContent, Subject } from "./model.ts";
 
 export type Owned = Pick<MarkContent, "subject" | "access" | "parent">;

@@ -9,13 +9,13 @@ import type { Environment } from "../../frameworks/diagnosis/service.ts";
 import { placeOf } from "../../frameworks/services/placement/place-of.ts";
 import { asId } from "../../kernel/ids.ts";
 import { prefixOf } from "../../kernel/namespaced-names.ts";
+import { findStoreByName } from "../../state/health/built-in-frameworks.ts";
 import { findMaintenance } from "../../state/machines.ts";
 import type { Agent, ClusterState, Offer } from "../../state/model.ts";
 import { findNamedVolume, volumeStatus } from "../../state/named-volumes/model.ts";
 import { findNamespaceVolume } from "../../state/named-volumes/namespaces.ts";
 import { networkAttributesOf } from "../../state/network/offer-attributes.ts";
 import { visibleRoleName, withoutHiddenReservations } from "../../state/visibility/hidden-roles.ts";
-import { findStoreByName } from "./store-records.ts";
 
 const MILLIS = 1_000;
 

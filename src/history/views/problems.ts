@@ -2,13 +2,22 @@
 // because the log does not know when there is no leader.
 import { causeLine, type DiagnosisReport } from "../../frameworks/diagnosis/format.ts";
 import type { Deployment } from "../../frameworks/services/model.ts";
+import {
+  type BuiltInFramework,
+  builtInFrameworks,
+  PRIMARY_FRAMEWORK,
+} from "../../state/health/built-in-frameworks.ts";
 import { describeCondition } from "../../state/health/conditions.ts";
 import type { Agent, ClusterState } from "../../state/model.ts";
-import { DEPLOYMENT_STUCK_MS, EXPIRY_CRITICAL_MS, PROBLEMS_PER_KIND_MAX } from "../limits.ts";
+import {
+  DEPLOYMENT_STUCK_MS,
+  EXPIRY_CRITICAL_MS,
+  FRAMEWORK_DOWN_MS,
+  PROBLEMS_PER_KIND_MAX,
+} from "../limits.ts";
 import { diagnoseByName, jobDiagnosis } from "./diagnoses.ts";
 import { jobRows } from "./jobs.ts";
 import { expiriesAt } from "./masters.ts";
-import { BUILT_IN_FRAMEWORKS } from "./pending.ts";
 import { type Inflate, readRecords } from "./store-records.ts";
 
 /** In display order. Each has the list that shows all of its problems, and the plural for counting them. */
@@ -42,10 +51,21 @@ export interface Problem {
   readonly count?: number;
 }
 
-/** @param wallMs the time for deadlines, which may be long after the latest entry of an idle cluster */
-export function problemsView(state: ClusterState, wallMs: number, inflate: Inflate) {
+/**
+ * @param wallMs the time for deadlines, which may be long after the latest entry of an idle cluster
+ * @param graceMs how long a built-in framework may be disconnected
+ */
+export function problemsView(
+  state: ClusterState,
+  wallMs: number,
+  inflate: Inflate,
+  graceMs = FRAMEWORK_DOWN_MS,
+) {
+  const absent = builtInFrameworks(state).filter(({ downSince }) => downSince !== null);
+  // After a backward clock step, the time since the disconnection is negative.
+  const down = absent.filter(({ downSince }) => Math.abs(wallMs - (downSince ?? 0)) >= graceMs);
   const all = [
-    ...schedulerProblems(state),
+    ...schedulerProblems(down),
     ...absentAgentProblems(state),
     ...diskProblems(state),
     ...serviceProblems(state, wallMs, inflate),
@@ -56,7 +76,11 @@ export function problemsView(state: ClusterState, wallMs: number, inflate: Infla
     Object.keys(KINDS).flatMap((kind) =>
       fold(all.filter((each) => each.kind === kind && each.severity === severity)),
     );
-  return { problems: [...withSeverity("critical"), ...withSeverity("warning")] };
+  return {
+    problems: [...withSeverity("critical"), ...withSeverity("warning")],
+    /** The built-in frameworks that disconnected too recently to count as down. */
+    reconnecting: absent.filter((each) => !down.includes(each)).map(({ framework }) => framework.spec.name),
+  };
 }
 
 /** @param problems of one kind and severity */
@@ -70,17 +94,18 @@ function fold(problems: readonly Problem[]): readonly Problem[] {
   return [...problems.slice(0, PROBLEMS_PER_KIND_MAX - 1), rest];
 }
 
-/** One process runs all built-in frameworks, so they are one problem. */
-function schedulerProblems({ frameworks }: ClusterState): readonly Problem[] {
-  const all = [...frameworks.values()];
-  const isConnected = (name: string) =>
-    all.some(({ spec, connection }) => spec.name === name && connection.kind === "connected");
-  const names = Object.values<string>(BUILT_IN_FRAMEWORKS).filter((name) => !isConnected(name));
-  const down = all.find(({ spec }) => names.includes(spec.name));
-  if (down?.connection.kind !== "disconnected") return [];
-  const text = "The services process is down: nothing restarts failed instances or starts jobs.";
-  const { since } = down.connection;
-  return [{ kind: "scheduler-down", severity: "critical", text, view: "frameworks", id: down.id, since }];
+/** @param down while the primary framework is among them, so is the process that runs them all, which is one problem */
+function schedulerProblems(down: readonly BuiltInFramework[]): readonly Problem[] {
+  const primary = down.find(({ framework }) => framework.spec.name === PRIMARY_FRAMEWORK);
+  return (primary === undefined ? down : [primary]).map(({ framework: { id, spec }, downSince }) => ({
+    ...({ kind: "scheduler-down", severity: "critical", view: "frameworks" } as const),
+    text:
+      primary === undefined
+        ? `The built-in framework ${spec.name} is disconnected: nothing starts or restarts its tasks.`
+        : "The services process is down: nothing restarts failed instances or starts jobs.",
+    id,
+    ...(downSince === null ? {} : { since: downSince }),
+  }));
 }
 
 function absentAgentProblems({ absentAgents, agents }: ClusterState): readonly Problem[] {

@@ -1,16 +1,13 @@
 // Reads the records that the services and jobs frameworks persist in their stores. This works at any point in time and
 // needs no running scheduler.
+
+import { findStoreByName } from "../../state/health/built-in-frameworks.ts";
 import type { ClusterState } from "../../state/model.ts";
-import { findStore, type Store, type StoredEntry } from "../../state/stores.ts";
+import type { StoredEntry } from "../../state/stores.ts";
 
 /** Decompresses a large value, which its writer deflated and encoded in base64. */
 export type Inflate = (packed: string) => string;
 
-/**
- * The principal of the built-in frameworks on a secured cluster. Its stores take precedence over other stores with the
- * same name.
- */
-export const BUILT_IN_PRINCIPAL = "services";
 /** The required fields of a value, by key prefix. Other clients can store unrelated values under such keys. */
 const REQUIRED_FIELDS: Readonly<Record<string, readonly string[]>> = {
   spec: ["definition"],
@@ -50,13 +47,6 @@ export function readRecord<Value>(
   const entry = findStoreByName(state, store)?.entries.get(key);
   const value = entry && readValue(entry, inflate);
   return hasFields(value, REQUIRED_FIELDS[key.split("/")[0] ?? ""] ?? []) ? (value as Value) : undefined;
-}
-
-export function findStoreByName({ stores }: ClusterState, name: string): Store | undefined {
-  return (
-    findStore(stores, { owner: BUILT_IN_PRINCIPAL, name }) ??
-    [...stores.all.values()].find((each) => each.name === name)
-  );
 }
 
 function hasFields(value: unknown, fields: readonly string[]): boolean {

@@ -14,6 +14,7 @@ import {
   type SecretBox,
   withRateLimits,
 } from "../../api/index.ts";
+import type { BackupStatus } from "../../contract/metrics/backup-status.ts";
 import { createDiskGauge } from "../../contract/metrics/disk-pressure.ts";
 import type { Trust } from "../../http/client.ts";
 import type { AllowedHost } from "../../http/origin-guard.ts";
@@ -37,6 +38,8 @@ import {
   openMasterAccess,
 } from "../auth/master-access.ts";
 import { openStoreKey } from "../auth/store-key.ts";
+import { startBackups } from "../backups/backups.ts";
+import type { BackupSettings } from "../backups/schedule.ts";
 import { type Whitelist, watchWhitelist } from "../config/whitelist.ts";
 import { type DnsConfig, dnsContact, type RunningDns, startDns } from "../dns/dns.ts";
 import { addressesToListenOn } from "../dns/own-addresses.ts";
@@ -89,6 +92,8 @@ export interface MasterConfig {
   readonly snapshotIntervalEntries: number;
   /** Retention limits of the log archive. A `bytesMax` of 0 disables the archive. */
   readonly archive: { readonly bytesMax: number; readonly ageMsMax: number };
+  /** There are no scheduled backups if omitted. */
+  readonly backups?: BackupSettings | null;
   /** A redis:// URL, or null. */
   readonly exportRedis: string | null;
   /** DNS is disabled if omitted. */
@@ -146,6 +151,7 @@ export async function runMaster(config: MasterConfig): Promise<RunningMaster> {
   const { dataDirectory, logging, logger } = config;
   const history = createReadReplica({ dataDirectory, logging }, master, logger);
   const expiries = await startExpiryWatch(config, master);
+  const backups = config.backups && startBackups(config.backups, dataDirectory, master, logger);
   const links = new AgentLinks();
   const api = buildApi(config, {
     links,
@@ -158,12 +164,14 @@ export async function runMaster(config: MasterConfig): Promise<RunningMaster> {
     secrets,
     history,
     expiries,
+    backup: () => backups?.status() ?? null,
   });
   master.attach(api);
   try {
     await api.listen(config.listenHost, port);
     await master.start();
   } catch (error) {
+    backups?.stop();
     access.stop();
     whitelist.stop();
     await master.stop();
@@ -186,6 +194,7 @@ export async function runMaster(config: MasterConfig): Promise<RunningMaster> {
   return {
     async stop() {
       stopWarmUp();
+      backups?.stop();
       stopRevocationChecks();
       stopNetworkFeed();
       expiries.stop();
@@ -283,6 +292,7 @@ interface ApiParts {
   readonly secrets: SecretBox | null;
   readonly history: HostReadReplica;
   readonly expiries: ExpiryWatch;
+  backup(): BackupStatus | null;
 }
 
 /** Only the leader reports the expiries of client credentials. */
@@ -314,6 +324,7 @@ function buildApi(config: MasterConfig, parts: ApiParts): Api {
     gate: isRateLimited ? withRateLimits(gate, new RateLimiter(access.rateLimits), nodeClock) : gate,
     insecureReason: insecureWarning(exposure),
     expiries: expiries.expiringSoon,
+    backup: parts.backup,
     master,
     agentLinks: parts.links,
     clock: nodeClock,

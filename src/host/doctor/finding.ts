@@ -14,6 +14,9 @@ export type Check =
   | "reachability"
   | "quorum"
   | "agents"
+  | "services"
+  | "problems"
+  | "backups"
   | "versions";
 
 /** `skipped`: the check could not run, so it says nothing about the host or the cluster. */

@@ -60,6 +60,12 @@ export interface LogExportSummary {
   readonly id: string;
 }
 
+export interface ExportOptions {
+  readonly omitsArchive?: boolean;
+  /** Fails the export if it rejects. */
+  beforeWrite?(bytes: number): Promise<void>;
+}
+
 /**
  * Writes to a `.partial` file and renames it once it is durable. The partial file is removed on failure.
  * @param file the path, or "-" for standard output
@@ -71,10 +77,11 @@ export async function exportLog(
   file: string,
   signal?: AbortSignal,
   isLive = false,
+  { omitsArchive = false, beforeWrite }: ExportOptions = {},
 ): Promise<LogExportSummary> {
   const dir = join(dataDirectory, LOG_DIR);
   const out = await openOutput(file);
-  const opened = await openAll(dir).catch(async (error: unknown) => {
+  const opened = await openAll(dir, omitsArchive).catch(async (error: unknown) => {
     await out.discard();
     throw error;
   });
@@ -82,9 +89,10 @@ export async function exportLog(
   const files = opened.map(({ path, bytes }) => ({ path, bytes }));
   const manifest = { files, id: randomUUID(), ...(isLive ? { isLive } : {}) };
   try {
-    const write = (bytes: Uint8Array): Promise<void> => {
+    const write = async (bytes: Uint8Array): Promise<void> => {
       signal?.throwIfAborted();
-      return out.write(bytes);
+      await beforeWrite?.(bytes.length);
+      await out.write(bytes);
     };
     await write(encodeHeader(compressor));
     await packAll(new ChunkCompressor(compressor, write), manifest, opened);
@@ -111,11 +119,11 @@ async function packAll(
 }
 
 /** Retries if a running master deletes a file between listing and opening. */
-async function openAll(dir: string): Promise<readonly OpenFile[]> {
+async function openAll(dir: string, omitsArchive: boolean): Promise<readonly OpenFile[]> {
   for (let attempt = 1; ; attempt++) {
     const opened: OpenFile[] = [];
     try {
-      for (const path of await listFiles(dir)) {
+      for (const path of await listFiles(dir, omitsArchive)) {
         const handle = await open(join(dir, path), "r");
         opened.push({ path, handle, bytes: (await handle.stat()).size });
       }
@@ -262,9 +270,9 @@ function isManifestFile(value: unknown): value is ManifestFile {
 }
 
 /** Excludes temporary and quarantined files. */
-async function listFiles(dir: string): Promise<readonly string[]> {
+async function listFiles(dir: string, omitsArchive: boolean): Promise<readonly string[]> {
   const listed: string[] = [];
-  const archived = await readdir(join(dir, "archive")).catch(() => []);
+  const archived = omitsArchive ? [] : await readdir(join(dir, "archive")).catch(() => []);
   for (const path of [...(await readdir(dir)), ...archived.map((name) => `archive/${name}`)]) {
     const found = await stat(join(dir, path));
     if (!found.isFile() || !VALID_PATH.test(path) || /\.(tmp|damaged)$/.test(path)) continue;

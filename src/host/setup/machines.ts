@@ -1,7 +1,9 @@
 // Generates the settings, certificates and systemd units for each machine of a new secured cluster.
+
 import { INSTALLED_AGENT_PORTS } from "../../contract/host-ports.ts";
 import { issueCertificate, type KeyPair } from "../../http/ca.ts";
 import { type Address, DEFAULT_PORTS, formatAddress } from "../../kernel/address.ts";
+import { BACKUP_COUNT_DEFAULT, BACKUP_INTERVAL_SECONDS_DEFAULT } from "../backups/limits.ts";
 import { CONFIG_DIR, SYSTEM_USERS, systemdUnit } from "./units.ts";
 
 export interface Machine {
@@ -86,13 +88,17 @@ export async function masterFiles(
           "dns-port": address.port + DNS_PORT_OFFSETS.dns,
           "dns-http-port": address.port + DNS_PORT_OFFSETS.http,
           "data-dir": "data",
+          "backup-dir": "backups",
         }
       : {
           listen: "0.0.0.0",
           "dns-port": 53,
           "dns-http-port": 8123,
           "data-dir": "/var/lib/tepui/master",
+          "backup-dir": "/var/lib/tepui/backups",
         }),
+    "backup-interval": BACKUP_INTERVAL_SECONDS_DEFAULT,
+    "backup-count": BACKUP_COUNT_DEFAULT,
     ...(plan.region !== undefined && { domain: { fault_domain: { region: plan.region, zone: "default" } } }),
     ...(plan.preemption && { preemption: true }),
     ...TLS_SETTINGS,

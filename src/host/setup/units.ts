@@ -52,9 +52,10 @@ const SETTINGS: Readonly<Record<Daemon, string>> = {
   master: `# 70: the log is corrupt; 72: this member's state or log diverged from the leader's. Investigate before restarting.
 RestartPreventExitStatus=70 72
 User=tepui-master
-StateDirectory=tepui/master
+StateDirectory=tepui/master tepui/backups
 StateDirectoryMode=0700
 Environment=TEPUI_STATE_DIRECTORY=/var/lib/tepui/master
+Environment=TEPUI_BACKUP_STATE_DIRECTORY=/var/lib/tepui/backups
 ${GRANT_ACCESS}
 # Root may have written to the data directory, for example to restore a backup.
 ExecStartPre=+chown -R tepui-master: /var/lib/tepui/master

@@ -5,8 +5,8 @@ import { pathToFileURL } from "node:url";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { issueCertificate } from "../../../src/http/ca.ts";
 import { assertDefined } from "../../../src/kernel/assert.ts";
-import type { Environment, Machine } from "../../machines/machine.ts";
-import { type SetupCluster, startSetupCluster } from "../../machines/setup-cluster.ts";
+import type { Daemon, Environment, Machine } from "../../machines/machine.ts";
+import { type SetupCluster, startSetupCluster, startUnit } from "../../machines/setup-cluster.ts";
 import { eventually } from "../../support/cluster.ts";
 import { doctor } from "./report.ts";
 
@@ -32,13 +32,25 @@ afterAll(() => cluster?.destroy());
 
 const host = (n: number): Machine => assertDefined(cluster.servers[n - 1], "the server");
 const checkCluster = (env = viewer) => doctor(cluster.workstation, "tepui doctor", env);
-const stop = (unit: string) => assertDefined(cluster.units.get(unit), unit).stop();
+const restarted = new Map<string, Daemon>();
+const stop = (unit: string) => assertDefined(restarted.get(unit) ?? cluster.units.get(unit), unit).stop();
 
 test("a healthy cluster has no findings, and a viewer can run every check", async () => {
-  const { findings, problems, skipped } = await checkCluster();
-  expect([problems, skipped]).toEqual([[], []]);
+  const { findings, problems, problemList, skipped } = await checkCluster();
+  expect([problems, problemList, skipped]).toEqual([[], [], []]);
   expect(new Set(findings.map(({ check }) => check))).toEqual(
-    new Set(["quorum", "agents", "versions", "reachability", "clock", "certificates", "disk"]),
+    new Set([
+      "quorum",
+      "agents",
+      "services",
+      "problems",
+      "backups",
+      "versions",
+      "reachability",
+      "clock",
+      "certificates",
+      "disk",
+    ]),
   );
 });
 
@@ -96,6 +108,28 @@ test("blocked ports are found in each direction, and the printed commands open t
   await host(2).run(commands.join(" && ").replaceAll("sudo ", ""));
   const fixed = await Promise.all([checkCluster(), doctor(host(2))]);
   expect(fixed.flatMap(({ problems }) => problems)).toEqual([]);
+});
+
+test("each master has a private backup, and a failed backup and stopped services are found", async () => {
+  const backups = "/var/lib/tepui/backups";
+  for (const n of [1, 2, 3])
+    expect(await host(n).run(`stat -c %a ${backups} ${backups}/tepui-*-m${n}-*-1.backup`)).toBe("700\n600\n");
+  for (const n of [1, 2, 3]) await stop(`host-${n}/tepui-services`);
+  await stop("host-2/tepui-master");
+  await host(2).run(`mv ${backups} ${backups}.moved && touch ${backups}`);
+  const start = async (n: number, unit: string) =>
+    restarted.set(`host-${n}/${unit}`, await startUnit(host(n), `/etc/tepui-master/${unit}.service`));
+  await start(2, "tepui-master");
+  const kinds = async () => (await checkCluster()).problemList?.map(({ kind }) => kind);
+  await expect.poll(kinds, { timeout: 60_000 }).toEqual(["scheduler-down", "backup-failed"]);
+  expect((await checkCluster()).problems).toEqual([
+    "failure services: the services process is down: nothing restarts failed instances or starts jobs",
+    expect.stringMatching(/^warning backups: the last backup of master m2 failed: ENOTDIR/),
+  ]);
+  await host(2).run(`rm ${backups} && mv ${backups}.moved ${backups}`);
+  await start(1, "tepui-services");
+  await expect.poll(kinds, { timeout: 60_000 }).toEqual([]);
+  expect(await host(2).run(`ls ${backups} | wc -l`)).toBe("1\n");
 });
 
 test("a shifted clock, an expiring certificate and a certificate for another address are found", async () => {

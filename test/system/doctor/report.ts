@@ -1,12 +1,16 @@
 // Runs `tepui doctor --json` on a simulated machine.
+
 import { expect } from "vitest";
 import type { Finding } from "../../../src/host/doctor/finding.ts";
+import type { ListedProblem } from "../../../src/host/doctor/problems.ts";
 import type { Environment, Machine } from "../../machines/machine.ts";
 
 export interface Report {
   readonly findings: readonly Finding[];
   /** The warnings and failures, as `status check: message`. */
   readonly problems: readonly string[];
+  /** The cluster's problem list, if it could be read. */
+  readonly problemList: readonly ListedProblem[] | undefined;
   /** The names of the checks that were skipped. */
   readonly skipped: readonly string[];
 }
@@ -25,12 +29,15 @@ export async function doctor(
 }
 
 export function parseReport(json: string): Report {
-  const { findings } = JSON.parse(json) as Pick<Report, "findings">;
+  const { findings, problems } = JSON.parse(json) as Pick<Report, "findings"> & {
+    problems?: ListedProblem[];
+  };
   // The machines share the disk of the test, which may be busy or nearly full.
   const isTestDisk = ({ check, status, message }: Finding) =>
     check === "disk" && status === "warning" && !message.includes("/run/");
   return {
     findings,
+    problemList: problems,
     problems: findings
       .filter((each) => ["warning", "failure"].includes(each.status) && !isTestDisk(each))
       .map(({ status, check, message }) => `${status} ${check}: ${message}`),

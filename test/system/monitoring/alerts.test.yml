@@ -21,7 +21,18 @@ tests:
       - { series: 'tepui_clock_jumps_total{instance="m1"}', values: "0x120" }
       - { series: 'tepui_log_archive_failing{instance="m1"}', values: "0x120" }
       - { series: 'tepui_expires_in_seconds{instance="m1", what="token", name="ci"}', values: "1300000x120" }
+      # The frameworks reconnect after the failover, and a follower's state may be outdated.
+      - { series: 'tepui_built_in_framework_down{instance="m1", name="marathon"}', values: "0x60 1x60" }
+      - { series: 'tepui_built_in_framework_down{instance="m2", name="marathon"}', values: "0x60 1 0x59" }
+      - { series: 'tepui_built_in_framework_down{instance="m2", name="jobs"}', values: "0x60 1 1 0x58" }
+      - { series: 'tepui_backup_failing{instance="m1"}', values: "0x110 1x9" }
+      - { series: 'tepui_backup_stale{instance="m1"}', values: "0x118 1x1" }
     alert_rule_test:
+      - { eval_time: 61m, alertname: TepuiServicesDown }
+      - { eval_time: 2h, alertname: TepuiServicesDown }
+      - { eval_time: 62m, alertname: TepuiBuiltInFrameworkDown }
+      - { eval_time: 2h, alertname: TepuiBackupFailed }
+      - { eval_time: 2h, alertname: TepuiBackupStale }
       - { eval_time: 2h, alertname: TepuiNoLeader }
       - { eval_time: 2h, alertname: TepuiMasterDown }
       - { eval_time: 2h, alertname: TepuiMasterBehind }
@@ -92,6 +103,27 @@ tests:
         exp_samples:
           - { labels: '{alertname="TepuiAgentsUnreachable"}', value: 1 }
           - { labels: '{alertname="TepuiTasksWait"}', value: 1 }
+
+  - name: failing backups, one disconnected framework, and then no services process
+    interval: 1m
+    input_series:
+      - { series: 'tepui_master_leading{instance="m1"}', values: "1x30" }
+      - { series: 'tepui_built_in_framework_down{instance="m1", name="marathon"}', values: "0x20 1x10" }
+      - { series: 'tepui_built_in_framework_down{instance="m1", name="kubernetes-dev"}', values: "1x30" }
+      - { series: 'tepui_backup_failing{instance="m2"}', values: "1x30" }
+      - { series: 'tepui_backup_stale{instance="m2"}', values: "0x20 1x10" }
+    promql_expr_test:
+      - expr: count by (alertname, name) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="TepuiBuiltInFrameworkDown", name="kubernetes-dev"}', value: 1 }
+          - { labels: '{alertname="TepuiBackupFailed"}', value: 1 }
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{alertname="TepuiServicesDown"}', value: 1 }
+          - { labels: '{alertname="TepuiBackupFailed"}', value: 1 }
+          - { labels: '{alertname="TepuiBackupStale"}', value: 1 }
 
   - name: no master reports metrics
     interval: 1m

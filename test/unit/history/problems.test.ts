@@ -1,8 +1,13 @@
 // The problems view, and the web UI's verdict on the masters.
+
 import { expect, test } from "vitest";
-import { DEPLOYMENT_STUCK_MS } from "../../../src/history/limits.ts";
+import { readProblemList } from "../../../src/cli/commands/doctor/problem-list.ts";
+import { DEPLOYMENT_STUCK_MS, FRAMEWORK_DOWN_MS } from "../../../src/history/limits.ts";
 import { mastersView } from "../../../src/history/views/masters.ts";
 import { problemsView } from "../../../src/history/views/problems.ts";
+import { checkProblems } from "../../../src/host/doctor/problems.ts";
+import { asId, asTerm } from "../../../src/kernel/ids.ts";
+import { ok } from "../../../src/kernel/result.ts";
 import { CONDITIONS_SINCE, type Condition } from "../../../src/state/health/types.ts";
 import { masterProblems } from "../../../web/src/health/master-problems.ts";
 import { liveMasters, type MasterStatus, recordedMasters } from "../../../web/src/health/masters.ts";
@@ -18,16 +23,28 @@ function raise(cluster: Cluster, condition: Condition): void {
   cluster.do({ kind: "set-condition", condition, isRaised: true });
 }
 
+function store(cluster: Cluster, name: string, key: string, owner = ""): void {
+  cluster.do({ kind: "raise-format", format: CONDITIONS_SINCE });
+  cluster.do({
+    kind: "change-store",
+    store: { owner, name },
+    expect: [],
+    put: [{ key, value: "0" }],
+    deleted: [],
+  });
+}
+
 test("critical problems come first, and many of one kind are counted", () => {
   const cluster = new Cluster();
   const agents = Array.from({ length: 9 }, () => cluster.agent());
   const services = cluster.subscribe({ name: "marathon", failoverTimeoutMs: 3_600_000 });
+  store(cluster, "marathon", "lease");
   expect(problemsOf(cluster, DEPLOYMENT_STUCK_MS)).toEqual([]);
   for (const id of agents) raise(cluster, { subject: "agent", id, type: "disk-low" });
   raise(cluster, { subject: "agent", id: agents[8] ?? "", type: "disk-full" });
   for (const id of agents.slice(0, 1)) cluster.disconnectAgent(id);
   cluster.disconnectFramework(services);
-  expect(problemsOf(cluster)).toEqual([
+  expect(problemsOf(cluster, FRAMEWORK_DOWN_MS)).toEqual([
     "critical scheduler-down 1",
     "critical disk-full 1",
     "warning agent-disconnected 1",
@@ -37,6 +54,85 @@ test("critical problems come first, and many of one kind are counted", () => {
   cluster.wait(600_000);
   cluster.do({ kind: "expire" });
   expect(problemsOf(cluster)[1]).toBe("critical agent-unreachable 1");
+});
+
+/** A secured cluster that runs `tepui services`. */
+function withServices() {
+  const cluster = new Cluster();
+  store(cluster, "marathon", "lease", "services");
+  const subscribe = (name: string, principal = "services") =>
+    cluster.subscribe({ name, principal, failoverTimeoutMs: 3_600_000 });
+  const ids = {
+    marathon: subscribe("marathon"),
+    jobs: subscribe("jobs"),
+    docker: subscribe("docker"),
+    kubernetes: subscribe("kubernetes-dev"),
+  };
+  return { cluster, ids, subscribe };
+}
+
+function doctorFailures({ state }: Cluster, laterMs = FRAMEWORK_DOWN_MS) {
+  const findings = checkProblems(problemsView(state, state.wall + laterMs, (packed) => packed).problems);
+  return findings
+    .filter(({ status }) => status !== "ok")
+    .map(({ status, message }) => `${status} ${message.split(":")[0]}`);
+}
+
+test("the services are down only after a failover would have ended, and are one problem", () => {
+  const { cluster, subscribe } = withServices();
+  cluster.do({ kind: "lead", memberId: asId("m2"), term: asTerm(2) });
+  expect(doctorFailures(cluster, FRAMEWORK_DOWN_MS - 1)).toEqual([]);
+  subscribe("marathon", "tenant");
+  expect(doctorFailures(cluster)).toEqual(["failure the services process is down"]);
+});
+
+test("the services stay down after the masters have removed their framework", () => {
+  const { cluster } = withServices();
+  store(cluster, "marathon", "spec//web", "services");
+  cluster.do({ kind: "lead", memberId: asId("m2"), term: asTerm(2) });
+  cluster.wait(7_200_000);
+  cluster.do({ kind: "expire" });
+  expect(cluster.state.frameworks.size).toBe(0);
+  expect(doctorFailures(cluster)).toEqual(["failure the services process is down"]);
+});
+
+test("a single built-in framework is down only if it has work", () => {
+  const { cluster, ids, subscribe } = withServices();
+  for (const id of [ids.jobs, ids.docker, subscribe("kubernetes-mine", "tenant")])
+    cluster.disconnectFramework(id);
+  expect(doctorFailures(cluster)).toEqual([]);
+  store(cluster, "jobs", "job/nightly", "services");
+  cluster.disconnectFramework(ids.kubernetes);
+  expect(doctorFailures(cluster)).toEqual(
+    ["jobs", "kubernetes-dev"].map((name) => `failure the built-in framework ${name} is disconnected`),
+  );
+});
+
+test("Docker's framework is down while it has containers, and a cluster that never ran the services has no problem", () => {
+  const cluster = new Cluster();
+  cluster.agent();
+  const docker = cluster.subscribe({ name: "docker", failoverTimeoutMs: 3_600_000 });
+  cluster.launch("container");
+  cluster.disconnectFramework(docker);
+  expect(doctorFailures(cluster)).toEqual([]);
+  store(cluster, "marathon", "lease");
+  expect(doctorFailures(cluster)).toEqual(["failure the built-in framework docker is disconnected"]);
+});
+
+test("doctor waits for a framework that is reconnecting", async () => {
+  const views = [{ problems: [], reconnecting: ["marathon"] }, { problems: ["down"] }];
+  const listed = await readProblemList(async () => ok(JSON.stringify({ time: 0, ...views.shift() })));
+  expect(listed).toEqual(ok(["down"]));
+});
+
+test.each([
+  [{ error: null, isStale: false }, []],
+  [{ error: "no space", isStale: false }, ["warning The last backup of master m1 failed: no space."]],
+  [{ error: null, isStale: true }, ["critical Master m1 has no recent backup."]],
+])("the web UI reports the backup state %j", (backup, expected) => {
+  const own = { ...statusOf("m1", "m1", 1, []), backup };
+  const masters = liveMasters(mastersView(new Cluster().state, 0), { own, byId: { m1: own } });
+  expect(masterProblems(masters, 0).map(({ severity, text }) => `${severity} ${text}`)).toEqual(expected);
 });
 
 function statusOf(

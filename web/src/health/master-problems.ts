@@ -43,13 +43,17 @@ function quorumProblems({ leader, all }: Masters): readonly Problem[] {
 }
 
 function problemsOf(
-  { id, state, since, diskPressure }: Master,
+  { id, state, since, diskPressure, status }: Master,
   ifDown: Problem["severity"],
 ): readonly Problem[] {
+  const { error = null, isStale = false } = status?.backup ?? {};
+  const cause = error === null ? "" : `: ${error}`;
   return [
     state === "down" && problem(ifDown, `Master ${id} is down.`, since),
     state === "lagging" && problem("warning", `Master ${id} lags behind the leader.`, since),
     diskPressure === "full" && problem("critical", `Master ${id} has a full disk.`),
     diskPressure === "low" && problem("warning", `Master ${id} is low on disk space.`),
+    isStale && problem("critical", `Master ${id} has no recent backup${cause}.`),
+    !isStale && error !== null && problem("warning", `The last backup of master ${id} failed${cause}.`),
   ].filter((each) => each !== false);
 }

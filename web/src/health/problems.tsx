@@ -1,4 +1,5 @@
 // The overview's first card: what is wrong, most severe first.
+import { useEffect, useState } from "react";
 import { useView } from "../api/history.ts";
 import { useLiveStatus } from "../api/live-updates.ts";
 import { Icon } from "../components/icons.tsx";
@@ -9,12 +10,24 @@ import { masterProblems, type Problem } from "./master-problems.ts";
 import { useMasters, useSelectedTime } from "./use-masters.ts";
 import "./health.css";
 
+/** How often the card asks whether a framework that is reconnecting counts as down. */
+const RECONNECTING_POLL_MS = 2_000;
+
+interface ProblemsView {
+  readonly problems: readonly Problem[];
+  readonly reconnecting?: readonly string[];
+}
+
 export function ProblemsCard() {
-  const now = useSelectedTime();
+  const [isReconnecting, setReconnecting] = useState(false);
+  const now = useSelectedTime(isReconnecting ? RECONNECTING_POLL_MS : undefined);
   const { at, namespace } = useUiLocation();
   const { connection } = useLiveStatus();
   const { masters, error: mastersError } = useMasters();
-  const { data, error } = useView<{ problems: readonly Problem[] }>("problems", { now: String(now) });
+  const { data, error } = useView<ProblemsView>("problems", { now: String(now) });
+  useEffect(() => {
+    if (data !== null) setReconnecting((data.reconnecting ?? []).length > 0);
+  }, [data]);
   const problems = [...(masters === null ? [] : masterProblems(masters, now)), ...(data?.problems ?? [])];
   const isOffline = connection === "lost" || connection === "denied";
   const isUnknown = (at === "" && isOffline) || (error ?? mastersError) !== null;

@@ -9,17 +9,17 @@ import { liveMasters, type MastersView, recordedMasters } from "./masters.ts";
 const MINUTE_MS = 60_000;
 const POLL_MS = 2_000;
 
-const currentMinute = () => Math.floor(Date.now() / MINUTE_MS) * MINUTE_MS;
+const currentTime = (stepMs: number) => Math.floor(Date.now() / stepMs) * stepMs;
 
-/** The selected time, or the current minute: deadlines pass in an idle cluster too. */
-export function useSelectedTime(): number {
+/** The selected time, or the current time in steps: deadlines pass in an idle cluster too. */
+export function useSelectedTime(stepMs = MINUTE_MS): number {
   const { at } = useUiLocation();
-  const [minute, setMinute] = useState(currentMinute);
+  const [time, setTime] = useState(() => currentTime(stepMs));
   useEffect(() => {
-    const timer = window.setInterval(() => setMinute(currentMinute()), POLL_MS);
+    const timer = window.setInterval(() => setTime((last) => Math.max(last, currentTime(stepMs))), POLL_MS);
     return () => window.clearInterval(timer);
-  }, []);
-  if (at === "") return minute;
+  }, [stepMs]);
+  if (at === "") return time;
   // A log index has no time of its own.
   return /^\d+$/.test(at) ? 0 : Date.parse(at) || 0;
 }

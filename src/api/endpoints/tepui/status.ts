@@ -2,6 +2,7 @@
 // it without confirmation from the others.
 
 import { isMember } from "../../../access/workloads.ts";
+import type { BackupStatus } from "../../../contract/metrics/backup-status.ts";
 import type { DiskStatus } from "../../../contract/metrics/disk-pressure.ts";
 import type { MemberView } from "../../../master/members.ts";
 import type { MasterStatus } from "../../../master/types.ts";
@@ -38,6 +39,8 @@ export interface MasterStatusView {
   readonly expiries: readonly Expiry[];
   /** The file system of the data directory, or null if it could not be measured. */
   readonly disk: DiskStatus | null;
+  /** The scheduled backups, or null without `--backup-dir`. */
+  readonly backup: BackupStatus | null;
   /** The value of `--ui-port`, or null. */
   readonly uiPort: number | null;
   readonly members: readonly MemberView[];
@@ -70,6 +73,7 @@ function statusView(context: ApiContext): MasterStatusView {
     openness: context.insecureReason,
     expiries: context.expiries(),
     disk: context.disk(),
+    backup: context.backup(),
     uiPort: context.advertised().uiPort ?? null,
     members: status.members,
   };

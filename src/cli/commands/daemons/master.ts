@@ -1,4 +1,5 @@
 // `tepui master`: runs a master.
+
 import { Command } from "commander";
 import { parseAgentRemovalLimit } from "../../../host/config/agent-removal-limit.ts";
 import { parseDomain } from "../../../host/config/domain.ts";
@@ -21,6 +22,7 @@ import {
 import { parseMembers } from "../../flags/member-addresses.ts";
 import { type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
 import { type MasterAccessFlags, masterAccessSettings, toMasterAccessConfig } from "./auth-settings.ts";
+import { type BackupFlags, backupSettings, toBackupSettings } from "./backup-settings.ts";
 import {
   type ClusterNetworkFlags,
   clusterNetworkSettings,
@@ -146,6 +148,7 @@ export const settings: readonly Setting[] = [
     defaultText: "31536000, or one year",
     parse: wholeNumber(0, 1_000_000_000),
   },
+  ...backupSettings,
   {
     flags: "--export-redis <url>",
     description:
@@ -176,6 +179,7 @@ export interface MasterFlags
     MasterAccessFlags,
     TlsSettings,
     DnsFlags,
+    BackupFlags,
     ClusterNetworkFlags {
   readonly tlsCaKey?: string;
   readonly storeKey?: string;
@@ -209,7 +213,10 @@ export interface MasterFlags
 
 export function masterCommand(): Command {
   const command = new Command("master").description("run a master in the foreground");
-  return withSettings(command, settings).hook("preAction", preferStateDirectory("dataDir")).action(run);
+  return withSettings(command, settings)
+    .hook("preAction", preferStateDirectory("dataDir"))
+    .hook("preAction", preferStateDirectory("backupDir", "TEPUI_BACKUP_STATE_DIRECTORY"))
+    .action(run);
 }
 
 async function run(flags: MasterFlags): Promise<void> {
@@ -246,6 +253,7 @@ async function run(flags: MasterFlags): Promise<void> {
     whitelistPath: flags.whitelist ?? null,
     snapshotIntervalEntries: flags.snapshotInterval,
     archive: { bytesMax: flags.logArchiveBytes, ageMsMax: flags.logArchiveAge * 1000 },
+    backups: toBackupSettings(flags),
     exportRedis: flags.exportRedis ?? null,
     dns: toDnsConfig(flags),
     dnsDomain: flags.dnsDomain,

@@ -4,14 +4,17 @@ import { isAbsolute } from "node:path";
 import type { Command } from "commander";
 
 /**
- * Returns a `preAction` hook that replaces a relative data directory with the unit's TEPUI_STATE_DIRECTORY. A directory
- * that already exists is kept, because it holds data.
+ * Returns a `preAction` hook that replaces a relative directory with the one that the unit sets in `variable`. A
+ * directory that already exists is kept, because it holds data.
  */
-export function preferStateDirectory(option: "dataDir" | "workDir"): (command: Command) => void {
+export function preferStateDirectory(
+  option: "dataDir" | "workDir" | "backupDir",
+  variable = "TEPUI_STATE_DIRECTORY",
+): (command: Command) => void {
   return (command) => {
-    const configured: string = command.getOptionValue(option);
-    const stateDirectory = process.env.TEPUI_STATE_DIRECTORY;
-    if (stateDirectory && !isAbsolute(configured) && !existsSync(configured))
+    const configured: string | undefined = command.getOptionValue(option);
+    const stateDirectory = process.env[variable];
+    if (stateDirectory && configured && !isAbsolute(configured) && !existsSync(configured))
       command.setOptionValueWithSource(option, stateDirectory, "env");
   };
 }

@@ -1,4 +1,5 @@
 // Collects the reports of a cluster's masters and agents with the user's credentials, and evaluates them.
+
 import { X509Certificate } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { checkValidity } from "../../../host/doctor/certificates.ts";
@@ -6,6 +7,12 @@ import { checkProcesses, type ProcessReport } from "../../../host/doctor/cluster
 import { type Finding, finding, listNames, orOk } from "../../../host/doctor/finding.ts";
 import { REQUEST_TIMEOUT_MS } from "../../../host/doctor/limits.ts";
 import { probeApi, tlsFinding, unreachableFinding } from "../../../host/doctor/probe.ts";
+import {
+  backupProblems,
+  checkBackups,
+  checkProblems,
+  type ListedProblem,
+} from "../../../host/doctor/problems.ts";
 import { trustFromEnvironment } from "../../../http/client.ts";
 import { PROBED_AGENTS_MAX, type ReachabilityReport } from "../../../http/reachability.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
@@ -16,6 +23,7 @@ import type { MasterStatus } from "../../client/master-status.ts";
 import { fetchAnyStatus, fetchMemberStatus } from "../../client/masters.ts";
 import type { AgentRow } from "../cluster/agents.ts";
 import { delayedRemovalsNotice } from "../cluster/delayed-removals.ts";
+import { readProblemList } from "./problem-list.ts";
 import { checkQuorum } from "./quorum.ts";
 
 /** Long enough for an election that is in progress. */
@@ -28,16 +36,27 @@ interface Agent extends AgentRow {
 
 type Target = Pick<ProcessReport, "name" | "kind" | "address" | "raftAddress" | "version" | "expiries">;
 
-export async function checkCluster(masters: readonly string[]): Promise<readonly Finding[]> {
+export interface ClusterReport {
+  readonly findings: readonly Finding[];
+  /** The problem list, if it could be read. */
+  readonly problems?: readonly ListedProblem[];
+}
+
+export async function checkCluster(masters: readonly string[]): Promise<ClusterReport> {
   const { cert } = trustFromEnvironment() ?? {};
   const own =
     cert === undefined ? [] : checkValidity("your client certificate", new X509Certificate(cert), Date.now());
   const first = await fetchAnyStatus(masters).catch((error: Error) => error);
-  if (first instanceof Error) return [...own, ...(await explainNoStatus(masters, first))];
+  if (first instanceof Error) return { findings: [...own, ...(await explainNoStatus(masters, first))] };
   const statuses = await fetchStatuses(first);
   const leader = statuses.find(({ ready }) => ready);
   const { members } = leader ?? first;
-  const agents = await listAgents(members.find(({ id }) => id === leader?.self)?.apiAddress);
+  const leaderApi = members.find(({ id }) => id === leader?.self)?.apiAddress;
+  const listed =
+    leaderApi === undefined
+      ? err("no leader responds")
+      : await readProblemList((path) => read(leaderApi, path));
+  const agents = await listAgents(leaderApi);
   const query = agents.probed.map(({ id }) => `agent=${encodeURIComponent(id)}`).join("&");
   const reports = await Promise.all([
     ...members.map(({ id, apiAddress: address, raftAddress = null }) => {
@@ -62,12 +81,17 @@ export async function checkCluster(masters: readonly string[]): Promise<readonly
       return collect(target, "/tepui/v1/agent/reachability");
     }),
   ]);
-  return [
+  const findings = [
     ...checkQuorum(members, statuses),
     ...agents.findings,
+    ...(listed.ok
+      ? checkProblems(listed.value)
+      : [finding("problems", "skipped", `cannot read the problem list: ${listed.error}`)]),
+    ...checkBackups(statuses),
     ...checkProcesses(reports, Date.now()),
     ...own,
   ];
+  return listed.ok ? { findings, problems: [...listed.value, ...backupProblems(statuses)] } : { findings };
 }
 
 async function explainNoStatus(masters: readonly string[], error: Error): Promise<readonly Finding[]> {

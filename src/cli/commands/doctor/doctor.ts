@@ -58,8 +58,8 @@ async function run(scope: Scope | undefined, flags: DoctorFlags, command: Comman
   const host =
     scope === "cluster" ? [] : await hostFindings(flags.daemonSettings, scope === "host" || !hasMaster);
   const checksCluster = scope === undefined ? hasMaster : scope === "cluster";
-  const cluster = checksCluster ? await (await import("./cluster.ts")).checkCluster(flags.master) : [];
-  const findings = [...inScope("host", host), ...inScope("cluster", cluster)];
+  const cluster = checksCluster ? await (await import("./cluster.ts")).checkCluster(flags.master) : null;
+  const findings = [...inScope("host", host), ...inScope("cluster", cluster?.findings ?? [])];
   const count = (status: Status) => findings.filter((each) => each.status === status).length;
   const counts = {
     ok: count("ok"),
@@ -68,7 +68,7 @@ async function run(scope: Scope | undefined, flags: DoctorFlags, command: Comman
     skipped: count("skipped"),
   };
   if (counts.failure > 0) process.exitCode = EXIT.failed;
-  if (flags.json === true) return printJson({ counts, findings });
+  if (flags.json === true) return printJson({ counts, findings, problems: cluster?.problems });
   for (const each of SCOPES) {
     const lines = findings.filter((found) => found.scope === each).flatMap(formatFinding);
     if (lines.length > 0) print([each === "host" ? "Host" : "Cluster", ...lines, ""]);

@@ -58,6 +58,9 @@ export function nextSteps(
     "",
     `To use the cluster from this shell:  . ${dir}/admin/env`,
     `Keep ${dir}/authority safe: its CA keys can be used to impersonate any machine.`,
+    ...(masters.length === 0
+      ? []
+      : ["Masters write hourly backups to /var/lib/tepui/backups. Copy them to another machine regularly."]),
   ];
 }
 

@@ -1,0 +1,80 @@
+// Evaluates the cluster's problem list and the masters' backups.
+import type { BackupStatus } from "../../contract/metrics/backup-status.ts";
+import type { Problem } from "../../history/views/problems.ts";
+import { type Finding, finding, listNames, orOk } from "./finding.ts";
+
+/** The log does not have the state of the backups, so their problems come from the masters' statuses. */
+export type ListedProblem = Omit<Problem, "kind"> & {
+  readonly kind: Problem["kind"] | "backup-failed" | "backup-stale";
+};
+
+export interface MasterBackups {
+  readonly self: string;
+  /** Null if the master has no backup directory. Omitted by older masters. */
+  readonly backup?: BackupStatus | null;
+}
+
+/** Other checks report these, with their fixes. */
+const CHECKED_ELSEWHERE: ReadonlySet<string> = new Set([
+  ...["scheduler-down", "agent-unreachable", "agent-disconnected"],
+  ...["disk-full", "disk-low", "expiry"],
+]);
+
+/** A failing workload is only a warning, because the cluster itself works. */
+export function checkProblems(problems: readonly Problem[]): readonly Finding[] {
+  const down = problems
+    .filter(({ kind }) => kind === "scheduler-down")
+    .map(({ text }) =>
+      finding("services", "failure", asMessage(text), {
+        fix: "Start tepui services on the masters' machines. If it is running, its log has the cause.",
+        commands: ["sudo systemctl start tepui-services", "sudo journalctl -u tepui-services"],
+      }),
+    );
+  const others = problems
+    .filter(({ kind }) => !CHECKED_ELSEWHERE.has(kind))
+    .map(({ text }) => finding("problems", "warning", asMessage(text)));
+  return [
+    ...orOk(down, "services", "no built-in framework is down"),
+    ...orOk(others, "problems", "no service or job is failing"),
+  ];
+}
+
+export function backupProblems(masters: readonly MasterBackups[]): readonly ListedProblem[] {
+  return masters.flatMap(({ self: id, backup }): readonly ListedProblem[] => {
+    if (backup == null || (backup.error === null && !backup.isStale)) return [];
+    const subject = { view: "masters", id };
+    if (!backup.isStale) {
+      const text = `The last backup of master ${id} failed: ${backup.error}.`;
+      return [{ kind: "backup-failed", severity: "warning", text, ...subject }];
+    }
+    const age = backup.newest === null ? "" : ` for ${formatAge(backup.newest.ageMs)}`;
+    const text = `Master ${id} has written no backup${age}${backup.error === null ? "" : `: ${backup.error}`}.`;
+    return [{ kind: "backup-stale", severity: "critical", text, ...subject }];
+  });
+}
+
+export function checkBackups(masters: readonly MasterBackups[]): readonly Finding[] {
+  const scheduled = masters.filter(({ backup }) => backup != null);
+  if (scheduled.length === 0) return masters.some(({ backup }) => backup === null) ? [UNSCHEDULED] : [];
+  const fix =
+    "Check the free space and the owner of its backup-dir, and that it has a leader. It retries by itself.";
+  const problems = backupProblems(masters).map(({ severity, text }) =>
+    finding("backups", severity === "critical" ? "failure" : "warning", asMessage(text), { fix }),
+  );
+  const names = listNames(scheduled.map(({ self }) => self));
+  return orOk(problems, "backups", `backups are on schedule on ${names}; copy them to another machine`);
+}
+
+const UNSCHEDULED = finding("backups", "warning", "no master has scheduled backups", {
+  fix: 'On each master in turn, create the directory, add "backup-dir": "/var/lib/tepui/backups" to master.json, and restart it.',
+  commands: ["sudo install -d -m 0700 -o tepui-master /var/lib/tepui/backups"],
+});
+
+function asMessage(sentence: string): string {
+  return sentence.charAt(0).toLowerCase() + sentence.slice(1).replace(/\.$/, "");
+}
+
+function formatAge(ms: number): string {
+  const minutes = Math.floor(ms / 60_000);
+  return minutes < 120 ? `${minutes} min` : `${Math.floor(minutes / 60)} h`;
+}
