@@ -56,7 +56,7 @@ test("each alert fires only under its intended condition", async () => {
 });
 
 test("Prometheus has data for every panel and alert", async () => {
-  const port = cluster.port + 99;
+  const port = cluster.port + 98;
   const scheduler = new ManualScheduler(cluster, { name: "seen", roles: ["seen"] });
   await scheduler.start();
   const prometheus = await startPrometheus(port);
