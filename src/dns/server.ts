@@ -97,7 +97,7 @@ function createAuthority(
     findVip: (name) => zone.findVip(name),
     isReady: () => zone.isComplete(),
     serial() {
-      if (zone.changes() !== seen) serial = Math.floor(Date.now() / 1_000);
+      if (zone.changes() !== seen) serial = Math.max(serial, Math.floor(Date.now() / 1_000));
       seen = zone.changes();
       return serial;
     },

@@ -215,9 +215,9 @@ function decideForAgent(
     case "unregister-agent":
       return decideUnregister(state, command, context);
     case "update-status":
-      return decideUpdateStatus(state, command);
+      return decideUpdateStatus(state, command, context.now);
     case "update-statuses":
-      return decideUpdateStatuses(state, command);
+      return decideUpdateStatuses(state, command, context.now);
     case "executor-exited":
       return decideExecutorExited(state, command);
     case "message-framework":

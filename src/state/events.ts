@@ -82,7 +82,10 @@ type EventBody =
 export type TokenEvent =
   /** Also removes all expired tokens. */
   | { readonly kind: "TokenCreated"; readonly token: AccessToken }
-  | { readonly kind: "TokenRevoked"; readonly tokenId: string };
+  /** Without a principal, the token has expired. */
+  | { readonly kind: "TokenRevoked"; readonly tokenId: string }
+  /** Deducts time that the cluster clock has missed from the lifetime of every token. Since format 11. */
+  | { readonly kind: "TokensAged"; readonly byMs: number };
 
 /** Client and agent certificates. Since format 6. */
 export type CertificateEvent =

@@ -73,6 +73,10 @@ export const OPERATION_RETRIES_MAX = 1_000;
 
 /** Access tokens. Further ones are rejected. */
 export const TOKENS_MAX = 10_000;
+/** Tokens that one command expires or writes again. */
+export const TOKENS_PER_COMMAND_MAX = 1_000;
+/** A smaller lead of the wall clock over the cluster clock is not deducted from the lifetime of tokens. */
+export const MISSED_TIME_MS_MIN = 1_000;
 /**
  * Tokens per principal. A principal may exceed it while more than this many slots are free, except with agent tickets.
  */

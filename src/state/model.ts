@@ -308,6 +308,8 @@ export interface Task {
   isUnhealthy?: true;
   /** Set while the task is a victim, and retained once it was killed. */
   preempted?: PreemptedFor;
+  /** The task was launched into resources held for the demand of this name. `at` is cluster time. Since format 11. */
+  usedHold?: { readonly name: string; readonly at: Millis };
 }
 
 /** The group that a task was launched in. */

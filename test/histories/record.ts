@@ -44,7 +44,7 @@ import {
   networkReport,
   networkRequest,
 } from "../unit/state/support/network.ts";
-import { preemptOnce } from "../unit/state/support/preemption.ts";
+import { failLaunch, preemptOnce } from "../unit/state/support/preemption.ts";
 import { populate, runStep } from "../unit/state/support/random-commands.ts";
 
 const [, , target = ""] = process.argv;
@@ -116,6 +116,8 @@ function simulate(seed: string): History {
     useNamespace,
     useNamespaceNetworkAndVolume,
     preemptOnce,
+    failLaunch,
+    electAfterOutage,
   ];
   for (let step = 0; step < STEPS; step++) {
     if (step === FORMAT_RAISED_AT) cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
@@ -140,6 +142,14 @@ function refuseOperation(cluster: Cluster): boolean {
   const [offer] = cluster.state.offers.values();
   if (offer === undefined) return false;
   cluster.acceptWith([offer], [{ kind: "unsupported", type: "RESERVE", operationId: "op-1" }]);
+  return true;
+}
+
+function electAfterOutage(cluster: Cluster): boolean {
+  const token = { id: "short", principal: "web", role: null, hash: "00ff" };
+  cluster.do({ kind: "create-token", token, lifeMs: 60_000 });
+  cluster.wallOffsetMs += 30_000;
+  cluster.do({ kind: "lead", memberId: asId("m1"), term: asTerm((cluster.state.leader?.term ?? 0) + 1) });
   return true;
 }
 

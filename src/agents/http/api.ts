@@ -64,7 +64,7 @@ export interface AgentApi extends AgentHttpOptions {
   readonly client: ApiClient | null;
   /** Returns a signal that aborts when the container exits. */
   exitSignal(path: ContainerPath): AbortSignal;
-  /** Wall clock. */
+  /** On the `performance.now()` clock. */
   readonly startedMs: number;
   /** Exempts a streaming request from the request timeout. */
   disableTimeout(request: IncomingMessage): void;
@@ -85,7 +85,7 @@ export function createAgentApi(
     callTimes: new CallTimes(),
     prober: new TcpProber(),
     exitSignal: createExitSignals(options.agent),
-    startedMs: Date.now(),
+    startedMs: performance.now(),
     disableTimeout,
   };
   return { flags: {}, verbosity: FIXED_VERBOSITY, ...options, ...rest };

@@ -120,11 +120,11 @@ async function* followLog(
       const isLast = finished.aborted;
       const files = { stdout: withCurrentSize(log.files.stdout), stderr: withCurrentSize(log.files.stderr) };
       for (const stream of LOG_STREAMS) if ((files[stream]?.size ?? 0) < cursor[stream]) cursor[stream] = 0;
-      const nowMs = Date.now();
-      yield* readLog({ files, view, nowMs }, cursor);
+      const startedMs = performance.now();
+      yield* readLog({ files, view, nowMs: Date.now() }, cursor);
       if (isLast) return;
       // For a reader that keeps up, the files' modification times are as precise as the index, which is slow to load.
-      view = Date.now() - nowMs > LOG_POLL_MS ? reload() : { ...view, index: EMPTY_INDEX };
+      view = performance.now() - startedMs > LOG_POLL_MS ? reload() : { ...view, index: EMPTY_INDEX };
     }
   } finally {
     changes.stop();

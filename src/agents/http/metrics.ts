@@ -11,7 +11,7 @@ import type { AgentApi } from "./api.ts";
 export function currentMetrics({ agent, startedMs }: AgentApi): ReturnType<typeof mesosMetrics> {
   const isRegistered = agent.status().link.registered;
   return mesosMetrics(agent.state, {
-    uptimeMs: Date.now() - startedMs,
+    uptimeMs: performance.now() - startedMs,
     isRegistered,
     machine: machineLoad(),
   });

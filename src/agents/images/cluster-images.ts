@@ -1,5 +1,7 @@
 // The cluster images on this agent: reports them to the leader, follows its plan, and fetches them from other agents.
+
 import { randomBytes } from "node:crypto";
+import { createExpiryGuard } from "../../access/expiry-guard.ts";
 import type {
   ImageOrder,
   ImageReport,
@@ -37,6 +39,7 @@ export class ClusterImages implements ImagePeers {
   readonly #fetches = new Map<string, Promise<void>>();
   readonly #sourceWaiters = new Map<string, (frame: ImageSourcesFrame) => void>();
   #removals: Promise<void> = Promise.resolve();
+  #hasExpired: ReturnType<typeof createExpiryGuard> | undefined;
 
   constructor(options: ClusterImagesOptions) {
     this.#options = options;
@@ -80,7 +83,9 @@ export class ClusterImages implements ImagePeers {
   }
 
   verifyTicket(ticket: string): ImageTicket | undefined {
-    return verify("ticket", ticket, this.#key, this.#options.clock.wallMs());
+    const { clock } = this.#options;
+    this.#hasExpired ??= createExpiryGuard(clock);
+    return verify("ticket", ticket, this.#key, clock.wallMs(), this.#hasExpired);
   }
 
   /** Reports the new images to the leader. @returns the receipt with which the client registers them */

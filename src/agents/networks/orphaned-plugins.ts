@@ -11,11 +11,11 @@ export const MARKER_VARIABLE = "TEPUI_NETWORKS";
 
 /** Waits for orphaned plugins to exit and kills them after a timeout. Call it before this process starts any plugin. */
 export async function stopOrphanedPlugins(marker: string): Promise<void> {
-  const deadline = Date.now() + ORPHANED_PLUGINS_MS_MAX;
+  const deadline = performance.now() + ORPHANED_PLUGINS_MS_MAX;
   for (;;) {
     const orphans = await findMarkedProcesses(marker);
     if (orphans.length === 0) return;
-    if (Date.now() > deadline) for (const pid of orphans) process.kill(pid, "SIGKILL");
+    if (performance.now() > deadline) for (const pid of orphans) process.kill(pid, "SIGKILL");
     await pause(ORPHANED_PLUGINS_POLL_MS);
   }
 }

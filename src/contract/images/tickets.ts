@@ -26,12 +26,13 @@ export function verify<Content>(
   signed: string,
   key: string,
   nowMs: number,
+  hasExpired: (id: string, expiresAtMs: number) => boolean = () => false,
 ): Content | undefined {
   const [payload = "", signature = ""] = signed.split(".");
   const [given, expected] = [Buffer.from(signature), Buffer.from(signatureOf(purpose, payload, key))];
   if (given.length !== expected.length || !timingSafeEqual(given, expected)) return undefined;
   const [expiresAt, content] = JSON.parse(Buffer.from(payload, "base64url").toString()) as [number, Content];
-  return nowMs <= expiresAt ? content : undefined;
+  return !hasExpired(signature, expiresAt) && nowMs <= expiresAt ? content : undefined;
 }
 
 function signatureOf(purpose: Purpose, payload: string, key: string): string {

@@ -4,6 +4,7 @@
 import type { Offer, OfferOperation } from "../../contract/types.ts";
 import type { Result } from "../../kernel/result.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
+import type { Now } from "../runtime/steady-time.ts";
 import type { PathId } from "./definitions/types.ts";
 import type {
   DesiredState,
@@ -20,6 +21,8 @@ import type { FindSecret } from "./placement/secrets.ts";
 export interface Services {
   /** Returns an immutable snapshot. */
   state(): ServicesState;
+  /** The time on the clocks that the state uses. */
+  now(): Now;
   /**
    * Changes the desired state and starts a deployment. `change` receives the latest state and can reject the change;
    * the core assigns versions and service ports. Resolves when the change is persisted, before the deployment finishes.

@@ -21,7 +21,7 @@ import type { RevocableTlsPort } from "../tls/port.ts";
 import { rejectRevokedServers } from "../tls/revoked-servers.ts";
 import { type AccessPaths, digest, watchAccessFiles } from "./access-files.ts";
 import { parseCredentialFile } from "./credential-file.ts";
-import { type JwtKey, newJwtKey, signJwt, verifyJwt } from "./jwt.ts";
+import { type JwtKey, newJwtKey, signJwt, verifyJwt, withJwtCache } from "./jwt.ts";
 import { withPrincipalCache } from "./principal-cache.ts";
 
 export interface AgentAccessConfig {
@@ -93,7 +93,7 @@ export async function openAgentAccess(
     credentials: files.credentials,
     findToken: () => null,
     isCertificateValid: ({ id }) => !revoked.has(id),
-    verifyJwt: withPrincipalCache(async (token) => {
+    verifyJwt: withJwtCache(async (token) => {
       const key = files.jwtKey();
       const claims =
         (await verifyJwt(token, executorKey)) ?? (key === null ? null : await verifyJwt(token, key));

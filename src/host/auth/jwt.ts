@@ -1,6 +1,12 @@
 // Signs and verifies JSON Web Tokens with jose, using a shared secret or the issuer's public key.
-import { createPublicKey, type KeyObject, randomBytes } from "node:crypto";
+
+import { createPublicKey, hash, type KeyObject, randomBytes } from "node:crypto";
 import type { Claims } from "../../access/claims.ts";
+import { createExpiryGuard } from "../../access/expiry-guard.ts";
+import type { Principal } from "../../access/principal.ts";
+import type { Clock } from "../../kernel/ports.ts";
+import { nodeClock } from "../node/clock.ts";
+import { withPrincipalCache } from "./principal-cache.ts";
 
 const SYMMETRIC_ALGORITHMS = ["HS256", "HS384", "HS512"];
 export const ASYMMETRIC_ALGORITHMS = [
@@ -56,6 +62,22 @@ export async function verifyJwt(token: string, key: JwtKey): Promise<Claims | nu
   } catch {
     return null;
   }
+}
+
+/** Caches the verified principals, and rejects a token after its expiry even if the wall clock was set back. */
+export function withJwtCache(
+  verify: (token: string) => Promise<Principal | null>,
+  clock: Clock = nodeClock,
+): (token: string) => Promise<Principal | null> {
+  const hasExpired = createExpiryGuard(clock);
+  return withPrincipalCache(async (token) => {
+    const principal = await verify(token);
+    if (principal === null) return null;
+    const { exp } = (await import("jose")).decodeJwt(token);
+    // The signature has several encodings, so the signed part identifies the token.
+    const id = hash("sha256", token.slice(0, token.lastIndexOf(".")));
+    return exp !== undefined && hasExpired(id, (exp + CLOCK_TOLERANCE_SECONDS) * 1_000) ? null : principal;
+  });
 }
 
 /** @throws Error if the key is a public key */

@@ -1,21 +1,25 @@
 // Checks client certificates on a master. New certificates are recorded in the cluster state. Revoked ones are
 // rejected, and their open connections are closed.
+
 import type { CertificateCredential } from "../../access/authenticator.ts";
+import { createExpiryGuard } from "../../access/expiry-guard.ts";
 import { asWallMillis } from "../../kernel/ids.ts";
 import type { Master } from "../../master/types.ts";
 import { CERTIFICATES_SINCE } from "../../state/format.ts";
+import { nodeClock } from "../node/clock.ts";
 import type { RevocableTlsPort } from "../tls/port.ts";
 
 /** How often open connections are checked. Milliseconds. */
 const CHECK_INTERVAL_MS = 1_000;
 
-/** @returns a function that checks that a certificate is not revoked */
+/** @returns a function that checks that a certificate is neither revoked nor expired */
 export function createCertificateCheck(master: Master): (certificate: CertificateCredential) => boolean {
   const submitted = new Set<string>();
+  const hasExpired = createExpiryGuard(nodeClock);
   return ({ kind: _kind, ...info }) => {
     const { certificates, revokedCertificates, format } = master.state();
     const { id } = info;
-    if (revokedCertificates.has(id)) return false;
+    if (revokedCertificates.has(id) || hasExpired(id, info.expiresAt)) return false;
     if (certificates.has(id) || submitted.has(id)) return true;
     // Only the leader records certificates, and only if all masters support that.
     if (format < CERTIFICATES_SINCE || !master.status().ready) return true;

@@ -4,13 +4,17 @@
 import type { Authenticator } from "../../access/authenticator.ts";
 import { principalFromClaims } from "../../access/claims.ts";
 import { createMembershipLookup } from "../../access/memberships.ts";
+import { asMillis } from "../../kernel/ids.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import type { Master } from "../../master/types.ts";
+import { missedMs } from "../../state/decide/token-expiry.ts";
+import { isExpired } from "../../state/evolve/tokens.ts";
+import type { AccessToken } from "../../state/model.ts";
+import { nodeClock } from "../node/clock.ts";
 import { type AccessFiles, type AccessPaths, digest, watchAccessFiles } from "./access-files.ts";
-import { verifyJwt } from "./jwt.ts";
+import { verifyJwt, withJwtCache } from "./jwt.ts";
 import { createCertificateCheck } from "./known-certificates.ts";
 import { createOidcVerifier, type OidcSettings } from "./oidc.ts";
-import { withPrincipalCache } from "./principal-cache.ts";
 
 export interface MasterAccessConfig {
   readonly paths: AccessPaths;
@@ -35,6 +39,15 @@ export function openMasterAccess({ paths }: MasterAccessConfig, logger: Logger):
   return watchAccessFiles(paths, logger);
 }
 
+/** Only the leader has deducted the time that its cluster clock missed, so the others also consult the wall clock. */
+function findValidToken(master: Master, id: string): AccessToken | null {
+  const [state, now] = [master.state(), master.now()];
+  const token = state.tokens.get(id);
+  if (token === undefined || isExpired(token, now)) return null;
+  const isLate = isExpired(token, asMillis(now + missedMs(state, now, nodeClock.wallMs())));
+  return isLate && !master.status().ready ? null : token;
+}
+
 export function createMasterAuthenticator(
   files: AccessFiles,
   master: Master,
@@ -45,13 +58,10 @@ export function createMasterAuthenticator(
   return {
     digest,
     credentials: files.credentials,
-    findToken(id) {
-      const token = master.state().tokens.get(id);
-      return token === undefined || (token.expiry !== null && token.expiry <= master.now()) ? null : token;
-    },
+    findToken: (id) => findValidToken(master, id),
     withMemberships: createMembershipLookup(() => master.state()),
     isCertificateValid: createCertificateCheck(master),
-    verifyJwt: withPrincipalCache(async (token) => {
+    verifyJwt: withJwtCache(async (token) => {
       const key = files.jwtKey();
       const claims = key === null ? null : await verifyJwt(token, key);
       const principal = claims === null ? null : principalFromClaims(claims);

@@ -91,6 +91,7 @@ export class CopyOnWrite {
   preemption(): void {
     this.#images.preserveList(SECTIONS.lists, this.state.preemption.statements, valuesOf);
     this.#images.preserveList(SECTIONS.lists, this.state.preemption.active, valuesOf);
+    this.#images.preserveList(SECTIONS.lists, this.state.preemption.launchBackoffs, valuesOf);
   }
 
   weights(): void {

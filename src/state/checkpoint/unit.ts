@@ -81,6 +81,7 @@ export const TAGS = {
   /** One framework's stated demand, and one preemption. */
   statement: 90,
   preemption: 91,
+  launchBackoff: 92,
   /** [owner, cluster image]. */
   image: 100,
   /** A list of conditions of masters and agents. */

@@ -1,5 +1,6 @@
-// Turns expired deadlines into events: framework failover timeouts, agent timeouts, offer timeouts and filter expiry.
+// Turns expired deadlines into events: framework failover timeouts, agent timeouts, offers, filters and tokens.
 // Also finds finished drains and inverse offers that are due.
+
 import { nextFilterExpiry } from "../../allocator/index.ts";
 import type { Millis } from "../../kernel/ids.ts";
 import { pushAll } from "../../kernel/lists.ts";
@@ -21,6 +22,7 @@ import { dueAgents, markRateLimited } from "./agents/removal-rate.ts";
 import { type Accepted, accepted, partiallyAccepted } from "./decision.ts";
 import { decideFrameworkRemoval, frameworkRemovalEvents, taskCount } from "./framework-removal.ts";
 import { operationsDue } from "./resources/operation-feedback.ts";
+import { expiredTokens } from "./token-expiry.ts";
 
 /** Handles frameworks first. If their tasks do not fit in one entry, a follow-up `expire` continues. */
 export function decideExpire(state: ClusterState, context: Context): Accepted {
@@ -58,6 +60,7 @@ function otherExpiries(state: ClusterState, context: Context): readonly Event[] 
   pushAll(events, drainedEvents(state, context.wall, EXPIRIES_PER_COMMAND_MAX));
   pushAll(events, inverseOffersDue(state, now));
   pushAll(events, expiredOffers(state, now));
+  pushAll(events, expiredTokens(state, now));
   pushAll(
     events,
     operationsDue(state, now).filter(() => removed.size === 0),
@@ -73,6 +76,7 @@ export function hasExpired(state: ClusterState, now: Millis, limit?: AgentRemova
   if (hasDrained(state) || hasDueInverseOffers(state, now)) return true;
   const filters = nextFilterExpiry(state.allocator);
   if (filters !== null && filters <= now) return true;
+  if (expiredTokens(state, now).length > 0) return true;
   return expiredOffers(state, now).length > 0 || operationsDue(state, now).length > 0;
 }
 

@@ -1,5 +1,6 @@
 // The first command of a new leader. It bootstraps the cluster if the log is empty and records the leader's configured
 // policy.
+
 import type { Command, Context } from "../commands.ts";
 import type { Event } from "../events.ts";
 import { PREEMPTION_SINCE } from "../format.ts";
@@ -9,13 +10,15 @@ import type { ClusterState } from "../model.ts";
 import { rangeEvents } from "../network/subnets.ts";
 import { type Policy, policyChanges } from "../policy.ts";
 import { accepted, type Decision } from "./decision.ts";
+import { agedTokens } from "./token-expiry.ts";
 import { initialWeights } from "./weights.ts";
 
 export function decideLead(
   state: ClusterState,
   command: Extract<Command, { kind: "lead" }>,
-  { now, newClusterId, settings }: Context,
+  context: Context,
 ): Decision {
+  const { now, newClusterId, settings } = context;
   const bootstrap: Event[] =
     state.clusterId === null ? [{ kind: "ClusterFounded", clusterId: newClusterId }] : [];
   return accepted([
@@ -31,6 +34,7 @@ export function decideLead(
     ...(command.policy === undefined ? [] : policyChanged(state, command.policy)),
     ...initialWeights(state, settings.initialWeights ?? []),
     ...rangeEvents(state, settings),
+    ...agedTokens(state, context),
   ]);
 }
 

@@ -1,5 +1,6 @@
 // Commands about existing tasks: kill, acknowledge, status updates and executor exits.
 
+import type { Millis } from "../../kernel/ids.ts";
 import { pushAll } from "../../kernel/lists.ts";
 import type { Command, Context } from "../commands.ts";
 import type { Effect } from "../effects.ts";
@@ -8,6 +9,7 @@ import { PREEMPTION_SINCE } from "../format.ts";
 import { findExecutor, findTask, isConnected } from "../lookups.ts";
 import type { ClusterState, Task } from "../model.ts";
 import { initializedVolumes } from "../named-volumes/launch.ts";
+import { launchFailure } from "../preemption/failed-launches.ts";
 import { withPreemptionReason } from "../preemption/status.ts";
 import { isTerminal } from "../statuses.ts";
 import { accepted, type Decision, dropped, rejected, responded } from "./decision.ts";
@@ -53,7 +55,11 @@ export function decideAcknowledge(
   return accepted([{ kind: "TaskStatusAcknowledged", frameworkId, taskId, agentId, uuid }]);
 }
 
-export function decideUpdateStatus(state: ClusterState, command: CommandOf<"update-status">): Decision {
+export function decideUpdateStatus(
+  state: ClusterState,
+  command: CommandOf<"update-status">,
+  now: Millis,
+): Decision {
   const { agentId, frameworkId, taskId, status, latestState } = command;
   const agent = state.agents.get(agentId);
   if (agent === undefined || agent.connection.kind === "unreachable") {
@@ -86,6 +92,7 @@ export function decideUpdateStatus(state: ClusterState, command: CommandOf<"upda
   return accepted([
     ...initializedVolumes(state, task, status.state),
     ...healthChange(state, task, command.healthy),
+    ...(becomesTerminal ? launchFailure(state, task, latestState, now) : []),
     {
       kind: "TaskStatusUpdated",
       frameworkId,
@@ -109,6 +116,7 @@ function healthChange({ format }: ClusterState, task: Task, healthy: boolean | u
 export function decideUpdateStatuses(
   state: ClusterState,
   { agentId, updates }: CommandOf<"update-statuses">,
+  now: Millis,
 ): Decision {
   const events: Event[] = [];
   const effects: Effect[] = [];
@@ -117,7 +125,7 @@ export function decideUpdateStatuses(
     const task = `${update.frameworkId} ${update.taskId}`;
     if (seen.has(task)) continue;
     seen.add(task);
-    const decision = decideUpdateStatus(state, { kind: "update-status", agentId, ...update });
+    const decision = decideUpdateStatus(state, { kind: "update-status", agentId, ...update }, now);
     if (decision.kind === "rejected") return decision;
     pushAll(events, decision.events);
     pushAll(effects, decision.effects);

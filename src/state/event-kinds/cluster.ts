@@ -1,4 +1,5 @@
 // Cluster-wide events: leadership, log format, policy, role weights, quotas and access tokens.
+
 import { expireFilters, formatMillis } from "../../allocator/index.ts";
 import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
 import type { EventOf, RoleQuota } from "../events.ts";
@@ -10,8 +11,9 @@ import {
   policyChanged,
 } from "../evolve/cluster.ts";
 import { quotasUpdated } from "../evolve/quotas.ts";
-import { tokenCreated, tokenRevoked } from "../evolve/tokens.ts";
+import { tokenCreated, tokenRevoked, tokensAged } from "../evolve/tokens.ts";
 import { weightsUpdated } from "../evolve/weights.ts";
+import { TOKENS_AGED_SINCE } from "../format.ts";
 import { preserveAgent } from "./agents.ts";
 import { type EventKinds, preserveNothing } from "./event-kind.ts";
 import { preserveDisconnected } from "./frameworks.ts";
@@ -92,6 +94,13 @@ export const CLUSTER_EVENTS = {
     effects: noEffects,
     text: (e) => e.tokenId,
     subjects: ({ tokenId }) => [tokenId],
+  },
+  TokensAged: {
+    since: TOKENS_AGED_SINCE,
+    evolve: tokensAged,
+    preserve: (cow) => cow.tokens(),
+    effects: noEffects,
+    text: (e) => `by ${e.byMs} ms`,
   },
   FiltersExpired: {
     since: 1,

@@ -1,4 +1,5 @@
 // The event kinds of stated demand and preemption.
+
 import { formatResources, sum } from "../../allocator/index.ts";
 import type { Millis } from "../../kernel/ids.ts";
 import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
@@ -8,7 +9,7 @@ import { noEffects, toFramework } from "../event-kinds/receivers.ts";
 import { preserveTask } from "../event-kinds/tasks.ts";
 import { quote, timeText } from "../event-kinds/texts.ts";
 import type { EventOf } from "../events.ts";
-import { PREEMPTION_SINCE } from "../format.ts";
+import { LAUNCH_BACKOFF_SINCE, PREEMPTION_SINCE } from "../format.ts";
 import { agentOf } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
 import {
@@ -20,6 +21,7 @@ import {
   preemptionStarted,
   taskHealthChanged,
 } from "./evolve.ts";
+import { preemptionBackedOff } from "./failed-launches.ts";
 import type { Demand, Preemption, Victim } from "./model.ts";
 
 export const PREEMPTION_EVENTS = {
@@ -46,6 +48,18 @@ export const PREEMPTION_EVENTS = {
     text: ({ preemption: p }) =>
       `${p.id} for ${quote(p.name)} of ${p.frameworkId} (${p.role}) on ${p.agentId}: ${p.victims.map(victimText).join(", ") || "no victims"}`,
     onWallClock: (event, toWall) => ({ ...event, preemption: onWallClock(event.preemption, toWall) }),
+  },
+  PreemptionBackedOff: {
+    since: LAUNCH_BACKOFF_SINCE,
+    evolve: preemptionBackedOff,
+    preserve: (cow) => cow.preemption(),
+    effects: noEffects,
+    text: ({ backoff: b }) =>
+      `${quote(b.name ?? "")} of ${b.frameworkId} (${b.role}) until ${timeText(b.until)}, after failed launch ${b.failures}`,
+    onWallClock: ({ backoff, ...event }, toWall) => ({
+      ...event,
+      backoff: { ...backoff, until: toWall(backoff.until) },
+    }),
   },
   PreemptionAccepted: {
     since: PREEMPTION_SINCE,

@@ -1,9 +1,11 @@
 // Applies preemption events, and the effects of launches and disconnections on stated demand.
+
 import { NO_RESOURCES, sum } from "../../allocator/index.ts";
 import { assertDefined } from "../../kernel/assert.ts";
 import type { FrameworkId, RoleName, WallMillis } from "../../kernel/ids.ts";
 import { maxOf } from "../../kernel/lists.ts";
 import type { EventOf, TaskLaunched } from "../events.ts";
+import { LAUNCH_BACKOFF_SINCE } from "../format.ts";
 import { findTask, taskOf } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
 import { demandKey, demandsMatching, isSameWork, type Launch } from "./demands.ts";
@@ -71,6 +73,8 @@ export function reduceDemand(state: ClusterState, tasks: readonly TaskLaunched[]
   const used = own.find(({ phase }) => phase === "holding") ?? own.at(-1);
   if (used === undefined) return;
   update(state, used.id, { held: NO_RESOURCES, outcome: "launched" });
+  for (const { taskId } of state.format >= LAUNCH_BACKOFF_SINCE ? tasks : [])
+    taskOf(state, launch.frameworkId, taskId).usedHold = { name: demand.name, at: state.time };
   // The framework may launch one task per offer, so the other holds in this offer do not count as declined.
   for (const { id, offer } of holds) if (offer !== null) update(state, id, { offer: null });
 }

@@ -1,10 +1,12 @@
 // Explains what preemption does for a demand, with the code that decides it.
+
 import { ConstraintCache } from "../../allocator/index.ts";
 import type { FrameworkId, Millis } from "../../kernel/ids.ts";
 import { frameworkOf } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
 import { toVictim } from "./candidates.ts";
 import { assignPreemptions, backoffOf } from "./demands.ts";
+import { launchBackoffOf } from "./failed-launches.ts";
 import { Ledger } from "./ledger.ts";
 import type { Demand, DemandVerdict } from "./model.ts";
 import { Search } from "./search.ts";
@@ -26,6 +28,9 @@ export function explainDemand(
   const backoff = backoffOf(state.preemption.statements.get(frameworkId), demand);
   if (backoff !== undefined && backoff.until > now)
     return { kind: "backs-off", until: backoff.until, failures: backoff.failures };
+  const failed = launchBackoffOf(state.preemption, frameworkId, demand, now);
+  if (failed !== undefined)
+    return { kind: "backs-off", until: failed.until, failures: failed.failures, cause: "launch-failed" };
   const options = { cache: new ConstraintCache(), heldOn: preemptions.map(({ agentId }) => agentId) };
   const search = new Search(new Shares(new Ledger(state)), frameworkOf(state, frameworkId), demand, options);
   const [unused] = search.placeInUnused(1);

@@ -1,10 +1,13 @@
 // Invariants of stated demand and preemptions.
 import { assert } from "../../kernel/assert.ts";
 import type { ClusterState } from "../model.ts";
-import { DEMANDS_MAX, PREEMPTIONS_MAX } from "./limits.ts";
+import { DEMANDS_MAX, LAUNCH_BACKOFFS_MAX, PREEMPTIONS_MAX } from "./limits.ts";
 
 export function checkPreemption(state: ClusterState): void {
-  const { statements, active } = state.preemption;
+  const { statements, active, launchBackoffs } = state.preemption;
+  assert(launchBackoffs.size <= LAUNCH_BACKOFFS_MAX, "more backoffs than allowed", {
+    size: launchBackoffs.size,
+  });
   assert(active.size <= PREEMPTIONS_MAX, "more preemptions than allowed", { size: active.size });
   for (const [frameworkId, { demands, backoffs, isCurrent }] of statements) {
     const framework = state.frameworks.get(frameworkId);

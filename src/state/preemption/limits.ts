@@ -40,6 +40,15 @@ export const PREEMPTION_BACKOFF_MS_MIN = 10_000;
 export const PREEMPTION_BACKOFF_MS_MAX = 600_000;
 export const STUCK_AGENTS_MAX = 16;
 
+/** A task that fails this soon after its launch, or without ever running, is a failed launch. */
+export const LAUNCH_FAILURE_WINDOW_MS = 60_000;
+/** The backoff doubles with each failed launch, from PREEMPTION_BACKOFF_MS_MIN. It also delays the corrected version. */
+export const LAUNCH_BACKOFF_MS_MAX = 300_000;
+/** Failed launches are forgotten this long after their backoff has ended. */
+export const LAUNCH_BACKOFF_RESET_MS = 600_000;
+/** Backoffs after failed launches, in the cluster. The oldest is forgotten. */
+export const LAUNCH_BACKOFFS_MAX = 4_096;
+
 /** How long a framework must want offers without having sent REQUEST before its guarantee is reclaimed. */
 export const FIRST_REQUEST_WAIT_MS = 2_000;
 /** After an election, no preemption starts for this long while agents are missing, because they may have room. */

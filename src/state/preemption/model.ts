@@ -16,10 +16,12 @@ export interface PreemptionState {
   statements: Map<FrameworkId, Statement>;
   /** By id, oldest first, at most PREEMPTIONS_MAX. */
   active: Map<number, Preemption>;
+  /** By `workKey`, oldest first, at most LAUNCH_BACKOFFS_MAX. Since format 11. */
+  launchBackoffs: Map<string, LaunchBackoff>;
 }
 
 export function createPreemptionState(): PreemptionState {
-  return { statements: new Map(), active: new Map() };
+  return { statements: new Map(), active: new Map(), launchBackoffs: new Map() };
 }
 
 /** The content of a REQUEST call. */
@@ -72,6 +74,16 @@ export interface Backoff {
   readonly until: Millis;
   /** Agents on which victims did not terminate. */
   readonly stuckAgentIds: readonly AgentId[];
+}
+
+/** Delays the next preemption for the demands of this role and name, because their launches fail. */
+export interface LaunchBackoff {
+  readonly frameworkId: FrameworkId;
+  readonly role: RoleName;
+  /** Null for a framework that has never sent REQUEST. */
+  readonly name: string | null;
+  readonly failures: number;
+  readonly until: Millis;
 }
 
 /** Makes room for one waiting task on one agent. */
@@ -179,6 +191,8 @@ export type PreemptionEvent =
       readonly isUnhealthy: boolean;
     }
   | { readonly kind: "PreemptionStarted"; readonly preemption: Preemption }
+  /** Precedes the status update of the failed launch. */
+  | { readonly kind: "PreemptionBackedOff"; readonly backoff: LaunchBackoff }
   /** A framework accepted its inverse offer. */
   | { readonly kind: "PreemptionAccepted"; readonly id: number; readonly frameworkId: FrameworkId }
   /** Kills and offers are separate events. */
@@ -203,7 +217,13 @@ export type DemandVerdict =
   | { readonly kind: "preemption-off" }
   /** Every task of the demand has a preemption in progress. */
   | { readonly kind: "in-progress"; readonly preemptions: readonly Preemption[] }
-  | { readonly kind: "backs-off"; readonly until: Millis; readonly failures: number }
+  /** Without a cause, the framework launched nothing after the last preemption. */
+  | {
+      readonly kind: "backs-off";
+      readonly until: Millis;
+      readonly failures: number;
+      readonly cause?: "launch-failed";
+    }
   /** The task fits into resources that are unused or about to be freed. */
   | { readonly kind: "fits"; readonly agentId: AgentId }
   /** The next pass starts this preemption. */

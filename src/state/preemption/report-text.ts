@@ -37,7 +37,7 @@ function verdictText(
     case "preemption-off":
       return "no task is preempted for it, because the masters run without --preemption";
     case "backs-off":
-      return `its framework launched nothing after the last preemption; the next one can start at ${timeText(verdict.until)}`;
+      return `${backoffCause(verdict)}; the next one can start at ${timeText(verdict.until)}`;
     case "fits":
       return `no preemption is needed, because it fits on ${verdict.hostname}`;
     case "preempts":
@@ -55,6 +55,11 @@ function verdictText(
         ? "no task is preempted for it, because the preemptible tasks would not free enough on any one agent"
         : `no task is preempted for it, because the tasks that would make room are protected by ${verdict.protectedBy.map((each) => PROTECTIONS[each]).join(" or ")}`;
   }
+}
+
+function backoffCause({ cause, failures }: Extract<VerdictReport, { readonly kind: "backs-off" }>): string {
+  if (cause === undefined) return "its framework launched nothing after the last preemption";
+  return `backing off, because its launch failed after the last ${failures === 1 ? "preemption" : `${failures} preemptions`}`;
 }
 
 function progressText(progress: ProgressReport): string {

@@ -1,6 +1,6 @@
 // One pass over the waiting work, which starts a bounded number of preemptions.
 import { availableOn, contains, sum } from "../../allocator/index.ts";
-import type { FrameworkId, Millis, OfferId } from "../../kernel/ids.ts";
+import { asMillis, type FrameworkId, type Millis, type OfferId } from "../../kernel/ids.ts";
 import { groupBy, pushAll } from "../../kernel/lists.ts";
 import type { Context } from "../commands.ts";
 import { accepted, type Decision } from "../decide/decision.ts";
@@ -35,7 +35,8 @@ export function hasPreemptionWork(state: ClusterState): boolean {
   if (state.preemption.active.size > 0) return true;
   if (!state.policy.preemption) return false;
   for (const { demands } of state.preemption.statements.values()) if (demands.length > 0) return true;
-  return waitingGuarantees(state).next().done !== true;
+  // At the end of time, no backoff hides a guarantee.
+  return waitingGuarantees(state, asMillis(Number.MAX_SAFE_INTEGER)).next().done !== true;
 }
 
 export function decidePreempt(state: ClusterState, context: Context): Decision {
@@ -44,7 +45,7 @@ export function decidePreempt(state: ClusterState, context: Context): Decision {
   const schedule = context.searches ?? new SearchSchedule();
   const reclaimAt = context.searches === undefined ? now : now + FIRST_REQUEST_WAIT_MS;
   schedule.startPass();
-  const due = [...waitingDemands(state, now), ...waitingGuarantees(state)]
+  const due = [...waitingDemands(state, now), ...waitingGuarantees(state, now)]
     .map((waiting) => ({
       waiting,
       progress: schedule.progressOf(waiting.key, waiting.reclaims === undefined ? now : reclaimAt),

@@ -1,9 +1,11 @@
 // Lists the work that a pass tries to make room for.
+
 import { consumedQuota, type Resources } from "../../allocator/index.ts";
 import { type AgentId, compareText, type Millis, type RoleName } from "../../kernel/ids.ts";
 import { frameworkOf } from "../lookups.ts";
 import type { ClusterState, Framework } from "../model.ts";
 import { assignPreemptions, backoffOf, demandKey } from "./demands.ts";
+import { launchBackoffOf } from "./failed-launches.ts";
 import { wantedGuarantees } from "./lending.ts";
 import { DEMAND_NAME_CHARACTERS_MAX } from "./limits.ts";
 import type { Demand } from "./model.ts";
@@ -26,6 +28,7 @@ export function* waitingDemands(state: ClusterState, now: Millis): Generator<Wai
     for (const demand of statement.demands) {
       const heldOn = (assigned.get(demand) ?? []).map(({ agentId }) => agentId);
       if (heldOn.length >= demand.count || (backoffOf(statement, demand)?.until ?? now) > now) continue;
+      if (launchBackoffOf(state.preemption, statement.frameworkId, demand, now) !== undefined) continue;
       const framework = frameworkOf(state, statement.frameworkId);
       const key = `${framework.id} ${demand.agentId} ${demand.preemptible} ${demandKey(demand)}`;
       yield { key, framework, demand, count: demand.count - heldOn.length, heldOn };
@@ -34,10 +37,11 @@ export function* waitingDemands(state: ClusterState, now: Millis): Generator<Wai
 }
 
 /** Yields the guarantees that are not lent and not satisfied. `shortfallOf` supplies the resources of their demands. */
-export function* waitingGuarantees(state: ClusterState): Generator<Waiting> {
+export function* waitingGuarantees(state: ClusterState, now: Millis): Generator<Waiting> {
   for (const [reclaims, { framework, role }] of wantedGuarantees(state)) {
     const entry = state.allocator.roles.get(reclaims);
     if (entry === undefined) continue;
+    if (launchBackoffOf(state.preemption, framework.id, { role, name: null }, now) !== undefined) continue;
     const consumed = consumedQuota(entry);
     if ([...(entry.quota?.guarantees ?? [])].every(([name, millis]) => (consumed.get(name) ?? 0) >= millis))
       continue;

@@ -6,6 +6,7 @@ import type { Timer } from "../../../kernel/ports.ts";
 import { ok, type Result } from "../../../kernel/result.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
 import { Outbox } from "../../runtime/outbox.ts";
+import type { Now } from "../../runtime/steady-time.ts";
 import type { Demand, DisruptionBudgets } from "../../sdk/scheduler/demand.ts";
 import type { PathId } from "../definitions/types.ts";
 import type {
@@ -63,6 +64,10 @@ class CoreServices implements RunningServices {
   state(): ServicesState {
     this.cachedState ??= snapshotOf(this.core);
     return this.cachedState;
+  }
+
+  now(): Now {
+    return this.ports.clock.now();
   }
 
   liveState(): LiveState {

@@ -5,7 +5,7 @@ import type { Master } from "../../../../src/master/types.ts";
 import type { Command } from "../../../../src/state/commands.ts";
 import { CERTIFICATES_SINCE } from "../../../../src/state/format.ts";
 
-const CERTIFICATE = { kind: "certificate", id: "c1", name: "kim", role: "admin", expiresAt: 1_000 } as const;
+const CERTIFICATE = { kind: "certificate", id: "c1", name: "kim", role: "admin", expiresAt: 4e12 } as const;
 
 /** The commands that a master submits when a client presents the same certificate twice. */
 function submittedCommands(ready: boolean, format: number): readonly Command["kind"][] {

@@ -1,5 +1,7 @@
-import { expect, test } from "vitest";
-import { asWallMillis } from "../../../../src/kernel/ids.ts";
+import { describe, expect, test } from "vitest";
+import { asId, asMillis, asTerm, asWallMillis } from "../../../../src/kernel/ids.ts";
+import { hasExpired } from "../../../../src/state/decide/deadlines.ts";
+import { isExpired } from "../../../../src/state/evolve/tokens.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
 import { TOKENS_MAX, TOKENS_PER_PRINCIPAL_MAX } from "../../../../src/state/limits.ts";
 import type { AccessToken } from "../../../../src/state/model.ts";
@@ -28,6 +30,54 @@ test("an expired token frees its slot", () => {
   cluster.wait(2_000);
   cluster.do({ kind: "create-token", token: { ...TOKEN, id: "t2" }, lifeMs: null });
   expect([...cluster.state.tokens.keys()]).toEqual(["t2"]);
+});
+
+describe.each([10, FORMAT_VERSION])("a 40 s token in format %i", (format) => {
+  function withToken() {
+    const cluster = new Cluster();
+    cluster.do({ kind: "raise-format", format });
+    cluster.do({ kind: "create-token", token: TOKEN, lifeMs: 40_000 });
+    cluster.do({ kind: "create-token", token: { ...TOKEN, id: "forever" }, lifeMs: null });
+    const validIds = () =>
+      [...cluster.state.tokens.values()]
+        .filter((each) => !isExpired(each, asMillis(cluster.now)))
+        .map(({ id }) => id);
+    /** The cluster clock resumes from the newest entry. */
+    function restart(wallAdvanceMs: number): void {
+      cluster.wallOffsetMs += cluster.now - cluster.state.time + wallAdvanceMs;
+      cluster.now = cluster.state.time;
+      cluster.do({ kind: "lead", memberId: asId("m1"), term: asTerm((cluster.state.leader?.term ?? 0) + 1) });
+    }
+    return { cluster, validIds, restart };
+  }
+
+  test("stays expired after a restart, also with the wall clock set back", () => {
+    const { cluster, validIds, restart } = withToken();
+    cluster.wait(40_000);
+    expect(hasExpired(cluster.state, asMillis(cluster.now))).toBe(true);
+    cluster.do({ kind: "expire" });
+    restart(-3_600_000);
+    expect(validIds()).toEqual(["forever"]);
+    expect(cluster.state.orders).toEqual([]);
+  });
+
+  test("expires while the masters are down, or while their log is in a backup", () => {
+    const { validIds, restart } = withToken();
+    restart(41_000);
+    expect(validIds()).toEqual(["forever"]);
+  });
+
+  test("gains no time from restarts, and loses none", () => {
+    const { cluster, validIds, restart } = withToken();
+    for (const _ of [1, 2]) {
+      cluster.wait(10_000);
+      restart(5_000);
+    }
+    cluster.wait(9_999);
+    expect(validIds()).toEqual(["t1", "forever"]);
+    cluster.wait(1);
+    expect(validIds()).toEqual(["forever"]);
+  });
 });
 
 test("the state records operator actions with their principal, but not their side effects", () => {

@@ -41,7 +41,25 @@ function enablePreemption(cluster: Cluster): void {
   cluster.setPolicy({ ...cluster.state.policy, preemption: true });
 }
 
-/** Produces every preemption event. Returns false if it cannot run yet. */
+/** A task of a framework that states no demand fails before it runs. Returns false if it cannot run yet. */
+export function failLaunch(cluster: Cluster): boolean {
+  enablePreemption(cluster);
+  const offer = [...cluster.allocate(), ...cluster.state.offers.values()].find(
+    ({ frameworkId, resources }) =>
+      !cluster.state.preemption.statements.has(frameworkId) && resources.some(({ name }) => name === "cpus"),
+  );
+  if (offer === undefined) {
+    cluster.subscribe();
+    return false;
+  }
+  const taskId = `failing-${cluster.log.length}`;
+  cluster.accept([offer], [taskSpec(taskId, offer.agentId, { resources: offer.resources })]);
+  if (!cluster.framework(offer.frameworkId).tasks.has(asId(taskId))) return false;
+  cluster.status(offer.frameworkId, taskId, "TASK_FAILED");
+  return true;
+}
+
+/** Produces the events of a preemption. Returns false if it cannot run yet. */
 export function preemptOnce(cluster: Cluster): boolean {
   enablePreemption(cluster);
   const offer = [...cluster.allocate(), ...cluster.state.offers.values()].find(({ resources }) =>

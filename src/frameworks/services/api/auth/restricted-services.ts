@@ -3,6 +3,7 @@
 
 import { err, ok, type Result } from "../../../../kernel/result.ts";
 import type { UserRequest } from "../../../../kernel/user-request.ts";
+import type { Now } from "../../../runtime/steady-time.ts";
 import { isDeepEqual } from "../../core/deep-equal.ts";
 import { dependenciesOf } from "../../core/run-spec.ts";
 import { rollbackTarget } from "../../core/state/healthy-versions.ts";
@@ -25,7 +26,7 @@ import type { Rights } from "./rights.ts";
 import { visibleDesiredState, visibleState } from "./visible-state.ts";
 
 /** The part of `Services` that handlers use, with authorization failures added to the results. */
-export interface HandlerServices extends Pick<Services, "state" | "resetDelay"> {
+export interface HandlerServices extends Pick<Services, "state" | "now" | "resetDelay"> {
   /** Includes what the client may not view, for conflict checks. A response must not reveal it. */
   unrestrictedState?(): ServicesState;
   change<ChangeError>(
@@ -59,6 +60,10 @@ export class RestrictedServices implements HandlerServices {
 
   unrestrictedState(): ServicesState {
     return this.#services.state();
+  }
+
+  now(): Now {
+    return this.#services.now();
   }
 
   state(): ServicesState {

@@ -5,9 +5,9 @@ import { instancesOf } from "../render/specs.ts";
 import { json, notFound, type Reply } from "../reply.ts";
 import { type ApiRequest, idParam } from "../request.ts";
 
-export function getQueue({ services, clock }: ApiContext, { query }: ApiRequest): Reply {
+export function getQueue({ services }: ApiContext, { query }: ApiRequest): Reply {
   const withUnusedOffers = query.getAll("embed").includes("lastUnusedOffers");
-  const queue = renderQueue({ state: services.state(), nowMs: clock.wallMs(), withUnusedOffers });
+  const queue = renderQueue({ state: services.state(), nowMs: services.now().nowMs, withUnusedOffers });
   return json({ queue });
 }
 

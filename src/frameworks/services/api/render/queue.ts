@@ -1,9 +1,12 @@
 // Renders the launch queue, with the reasons why offers were declined.
+
 import type { Attribute, Resource } from "../../../../contract/types.ts";
 import { maxOf, minOf } from "../../../../kernel/lists.ts";
+import { toSteady } from "../../../runtime/steady-time.ts";
 import { REJECT_REASONS } from "../../core/offers/offer-tally.ts";
 import { renderAppDefinition, renderPodDefinition } from "../../definitions/index.ts";
 import type {
+  Delay,
   Instance,
   OfferStatistics,
   Rejections,
@@ -26,6 +29,7 @@ const NO_OFFERS: OfferStatistics = {
 
 export interface QueueView {
   readonly state: ServicesState;
+  /** Steady time. */
   readonly nowMs: number;
   readonly withUnusedOffers: boolean;
 }
@@ -56,7 +60,7 @@ function renderQueueItem(view: QueueView, instances: readonly Instance[]): reado
     {
       count: instances.length,
       role: roleOf(state, first),
-      delay: renderDelay(state.delays.get(first.specId)?.until, nowMs),
+      delay: renderDelay(state.delays.get(first.specId), nowMs),
       since: toTimestamp(minOf(instances.map(({ since }) => since))),
       processedOffersSummary: renderOfferSummary(offers),
       ...(withUnusedOffers ? { lastUnusedOffers: offers.unusedOffers.map(renderUnusedOffer) } : {}),
@@ -67,7 +71,8 @@ function renderQueueItem(view: QueueView, instances: readonly Instance[]): reado
   ];
 }
 
-function renderDelay(until: number | undefined, nowMs: number): object {
+function renderDelay(delay: Delay | undefined, nowMs: number): object {
+  const until = delay && toSteady(delay, delay.until);
   const seconds = Math.trunc(((until ?? nowMs) - nowMs) / SECOND_MS);
   return { timeLeftSeconds: Math.max(0, seconds), overdue: until === undefined || seconds < 0 };
 }

@@ -121,6 +121,8 @@ export class FakeServices implements Services {
     return this.#state;
   }
 
+  now: Services["now"] = () => ({ nowMs: Date.now(), wallMs: Date.now() });
+
   change: Services["change"] = async (change) => {
     const changed = change(this.#state.desired, VERSION);
     if (!changed.ok) return changed;
