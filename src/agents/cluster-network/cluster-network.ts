@@ -126,6 +126,11 @@ export class ClusterNetwork implements ClusterNetworkLink {
     return { layout, mtu: this.#mtu, leasesDir: this.leasesDir };
   }
 
+  /** Only one agent on a host can join, and it owns all of the cluster network's state there. */
+  get ownsHost(): boolean {
+    return this.#hostLock !== null && !this.#isClosed;
+  }
+
   get leasesDir(): string {
     return join(this.#options.dir, "leases");
   }

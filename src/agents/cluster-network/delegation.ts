@@ -2,13 +2,13 @@
 // its own IPAM directory, and the executor's CNI configuration assigns only these addresses. They are therefore members
 // of the executor's network before a container has them, and never belong to another namespace in between.
 import { existsSync } from "node:fs";
-import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdir, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { DelegatedNetwork } from "../../contract/container-options/delegated-network.ts";
-import { ipVersionOf } from "../../kernel/address.ts";
 import { hasCode } from "../../kernel/errors.ts";
 import { detach } from "../networks/attachment.ts";
 import { formatAddress, parseSubnet } from "../networks/default-bridge.ts";
+import { readLeases } from "../networks/leases.ts";
 import { findPlugin, runOrThrow, runProgram } from "../networks/programs.ts";
 import { CNI_NETWORK, cniConfiguration, gatewayOf, type Layout } from "./layout.ts";
 import { VXLAN_DEVICE } from "./limits.ts";
@@ -65,13 +65,15 @@ export async function delegateAddresses(
 
 /** Removes the rules that the executor's containers have left, and frees the addresses. Idempotent. */
 export async function revokeAddresses(leasesDir: string, delegate: Delegate): Promise<void> {
-  for (const [address, containerId] of await readLeases(join(delegate.dir, "leases")))
-    await removeRules(address, containerId, delegate.pluginDirs);
-  const own = (await readLeases(leasesDir)).filter(([, holder]) => holder === delegate.owner);
+  for (const { address, holder } of await readLeases(join(delegate.dir, "leases", CNI_NETWORK)))
+    await removeRules(address, holder, delegate.pluginDirs);
+  const own = (await readLeases(join(leasesDir, CNI_NETWORK))).filter(
+    ({ holder }) => holder === delegate.owner,
+  );
   // `-force` continues after the addresses that the host does not have.
-  const commands = own.map(([address]) => `address delete ${address}/32 dev lo\n`);
+  const commands = own.map(({ address }) => `address delete ${address}/32 dev lo\n`);
   await runProgram(["ip", "-force", "-batch", "-"], {}, commands.join(""));
-  for (const [address] of own) await rm(join(leasesDir, CNI_NETWORK, address), { force: true });
+  for (const { file } of own) await rm(file, { force: true });
 }
 
 /** Takes the highest free addresses. Like host-local, it creates each lease file exclusively. */
@@ -94,18 +96,6 @@ async function lease(leasesDir: string, subnet: string, owner: string, count: nu
     }
   }
   return leased;
-}
-
-/** host-local names each file after its address, and writes the container id into the first line. */
-async function readLeases(leasesDir: string): Promise<(readonly [address: string, holder: string])[]> {
-  const dir = join(leasesDir, CNI_NETWORK);
-  const addresses = (await readdir(dir).catch(() => [])).filter((name) => ipVersionOf(name) === 4);
-  return await Promise.all(
-    addresses.map(async (address) => {
-      const text = await readFile(join(dir, address), "utf8").catch(() => "");
-      return [address, text.split(/\r?\n/)[0] ?? ""] as const;
-    }),
-  );
 }
 
 /** The container's interface has disappeared with its network namespace. */

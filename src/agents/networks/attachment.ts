@@ -139,10 +139,18 @@ export async function attach(
   }
 }
 
-/** Undoes a complete or partial `attach`. Rejects if any DEL fails, and can then be retried. */
-export async function detach(attachment: Attachment, target: AttachTarget): Promise<void> {
+/**
+ * Undoes a complete or partial `attach`. Rejects if any DEL fails, and can then be retried.
+ * @param beforeRelease called before the DEL of the first plugin, which releases the addresses
+ */
+export async function detach(
+  attachment: Attachment,
+  target: AttachTarget,
+  beforeRelease?: () => Promise<void>,
+): Promise<void> {
   const errors: unknown[] = [];
   for (const plugin of attachment.plugins.toReversed()) {
+    if (plugin === attachment.plugins[0]) await beforeRelease?.();
     await callPlugin("DEL", attachment, plugin, target).catch((error: unknown) => errors.push(error));
   }
   if (errors.length > 0) throw errors[0];

@@ -133,9 +133,14 @@ function bridgeName(subnet: Subnet): string {
   return `tepui-${createHash("sha256").update(formatSubnet(subnet)).digest("hex").slice(0, 8)}`;
 }
 
+/** @param name of a network or a device */
+export function isDefaultBridge(name: string): boolean {
+  return /^tepui-[0-9a-f]{8}$/.test(name);
+}
+
 /** Returns null if the attachment is to another network than the default bridge. */
 export function bridgeOf({ network, plugins }: Attachment): Bridge | null {
-  if (!/^tepui-[0-9a-f]{8}$/.test(network)) return null;
+  if (!isDefaultBridge(network)) return null;
   const ipam = plugins[0]?.ipam as { ranges?: { subnet?: string }[][] } | undefined;
   const subnet = ipam?.ranges?.[0]?.[0]?.subnet;
   if (subnet === undefined) return null;

@@ -1,15 +1,32 @@
-// Periodically restores the rules of the default bridge and the cluster network, which a firewall reload can remove.
+// Repairs the containers' firewall rules after each change of the host's rules, and periodically, because
+// iptables-legacy reports no changes.
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Logger } from "../../kernel/ports.ts";
+import { FIREWALL_RULES, HostWatcher } from "./host-watcher.ts";
 import { FIREWALL_CHECK_MS } from "./limits.ts";
 import type { HostNetworks } from "./networks.ts";
 
-/** Runs until the process exits, and does not keep it alive. */
-export async function monitorFirewall(networks: HostNetworks, logger: Logger): Promise<never> {
-  for (;;) {
-    await networks
-      .repairFirewall()
-      .catch((error: unknown) => logger.warn("network.firewall-not-repaired", { error }));
-    await sleep(FIREWALL_CHECK_MS, undefined, { ref: false });
-  }
+const LINKS = { argv: ["ip", "-4", "monitor", "link", "address", "route", "netconf"] };
+
+/** Does not keep the process alive. @returns a function that stops the repairs */
+export function monitorFirewall(networks: HostNetworks, logger: Logger): () => void {
+  let isStopped = false;
+  let watcher: HostWatcher | undefined;
+  const repair = (work: Promise<void>) =>
+    work.catch((error: unknown) => logger.warn("network.firewall-not-repaired", { error }));
+  const poll = async (): Promise<void> => {
+    while (!isStopped) {
+      await repair(networks.repairFirewall());
+      await sleep(FIREWALL_CHECK_MS, undefined, { ref: false });
+    }
+  };
+  void poll();
+  void networks.whenInUse.then(() => {
+    if (!isStopped)
+      watcher = new HostWatcher([FIREWALL_RULES, LINKS], () => repair(networks.repairContainers()));
+  });
+  return () => {
+    isStopped = true;
+    watcher?.close();
+  };
 }

@@ -2,6 +2,7 @@
 // with Docker or ufw. Each bridge has its own chains, and no other rule is changed. Like the bridge, they outlive its
 // containers.
 import type { Bridge } from "./default-bridge.ts";
+import { RULES_OUTPUT_BYTES_MAX } from "./limits.ts";
 import { type ProgramResult, runProgram } from "./programs.ts";
 
 export interface Chain {
@@ -14,8 +15,6 @@ export interface Chain {
 
 /** The chain that the CNI firewall plugin reserves for the operator's rules. They take precedence over ours. */
 export const ADMIN_CHAIN = "CNI-ADMIN";
-/** The chain in which the portmap plugin has rules for each container. */
-const PORTMAP_CHAIN = "CNI-HOSTPORT-DNAT";
 
 function chainsOf({ device, subnet, gateway }: Bridge): readonly Chain[] {
   const chain = (table: Chain["table"], parent: string, rules: readonly string[]): Chain => ({
@@ -39,27 +38,46 @@ function chainsOf({ device, subnet, gateway }: Bridge): readonly Chain[] {
   ];
 }
 
-/** Creates the bridge's chains that are not in effect. Returns whether there were any. */
+/** Like `ensureChains`. */
 export function ensureBridgeRules(bridge: Bridge): Promise<boolean> {
   return ensureChains(chainsOf(bridge));
 }
 
-/** Creates the chains that are not in effect. Returns whether there were any. */
+/** Rewrites the chains that are not in effect or have other rules. Returns whether there were any. */
 export async function ensureChains(chains: readonly Chain[]): Promise<boolean> {
-  const missing: Chain[] = [];
+  const inputs: string[] = [];
   for (const chain of chains) {
     const jump = await iptables(["-t", chain.table, "-C", chain.parent, "-j", chain.name]);
-    if (!jump.succeeded) missing.push(chain);
+    if (!jump.succeeded || !(await hasRules(chain))) inputs.push(restoreInput(chain, jump.succeeded));
   }
-  if (missing.length === 0) return false;
+  if (inputs.length === 0) return false;
   // This fails if the chain exists. Declaring it to iptables-restore would flush it.
   await iptables(["-N", ADMIN_CHAIN]);
-  const input = missing.map(restoreInput).join("");
-  const result = await runProgram(["iptables-restore", "--wait", "--noflush"], {}, input);
+  const result = await runProgram(["iptables-restore", "--wait", "--noflush"], {}, inputs.join(""));
   if (result.succeeded) return true;
   throw new Error(
-    `cannot add the firewall rules of ${missing[0]?.name}: ${result.stderr.trim() || result.exitDescription}`,
+    `cannot add the firewall rules of ${chains[0]?.name}: ${result.stderr.trim() || result.exitDescription}`,
   );
+}
+
+async function hasRules({ table, name, rules }: Chain): Promise<boolean> {
+  const found = await listRules(table, name);
+  return found?.map(normalize).join() === rules.map((rule) => normalize(`-A ${name} ${rule}`)).join();
+}
+
+/** iptables prints a rule's options and states in its own order, and adds the implied match and prefix length. */
+function normalize(rule: string): string {
+  const words = rule.replaceAll("/32", "").split(/[ ,]/);
+  return [...new Set(words)]
+    .filter((word) => word !== "-m")
+    .sort()
+    .join(" ");
+}
+
+/** In the format of `iptables -S`. Null if the chain does not exist or iptables cannot read it. */
+export async function listRules(table: Chain["table"], chain?: string): Promise<readonly string[] | null> {
+  const { succeeded, stdout } = await iptables(["-t", table, "-S", ...(chain === undefined ? [] : [chain])]);
+  return succeeded ? stdout.split("\n").filter((line) => line.startsWith("-A ")) : null;
 }
 
 /** Ignores chains that do not exist. */
@@ -71,19 +89,16 @@ export async function removeChains(chains: readonly Omit<Chain, "rules">[]): Pro
 }
 
 /** The jump is inserted first, because some firewalls end the built-in chains with a REJECT rule. */
-function restoreInput({ table, parent, name, rules }: Chain): string {
-  const lines = rules.map((rule) => `-A ${name} ${rule}`);
-  return [`*${table}`, `:${name} - [0:0]`, ...lines, `-I ${parent} -j ${name}`, "COMMIT", ""].join("\n");
+function restoreInput({ table, parent, name, rules }: Chain, hasJump: boolean): string {
+  const lines = [
+    ...rules.map((rule) => `-A ${name} ${rule}`),
+    ...(hasJump ? [] : [`-I ${parent} -j ${name}`]),
+  ];
+  return [`*${table}`, `:${name} - [0:0]`, ...lines, "COMMIT", ""].join("\n");
 }
 
-/** Returns the IDs of the containers whose port mappings are in effect. */
-export async function containersWithPortMappings(): Promise<ReadonlySet<string>> {
-  const { stdout } = await iptables(["-t", "nat", "-S", PORTMAP_CHAIN]);
-  return new Set(stdout.match(/(?<= id: \\")[^\\]+/g));
-}
-
-function iptables(args: readonly string[]): Promise<ProgramResult> {
-  return runProgram(["iptables", "--wait", ...args], {}).catch((error: Error) => {
+export function iptables(args: readonly string[]): Promise<ProgramResult> {
+  return runProgram(["iptables", "--wait", ...args], {}, "", RULES_OUTPUT_BYTES_MAX).catch((error: Error) => {
     throw new Error(`${error.message}; install the package iptables`, { cause: error });
   });
 }

@@ -1,6 +1,7 @@
 // Sets up and tears down container networks with CNI plugins. Each container has a directory under the agent's work
 // directory with its network namespace, its attachment record and its name resolution files.
 
+import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { CLUSTER_NETWORK } from "../../contract/cluster-network.ts";
 import type { DelegatedNetwork } from "../../contract/container-options/delegated-network.ts";
@@ -35,13 +36,28 @@ import {
 import { type Bridge, bridgeOf, defaultBridge, type Subnet } from "./default-bridge.ts";
 import { type DefaultDns, defaultDnsOf } from "./default-dns.ts";
 import { writeEtcFiles } from "./etc-files.ts";
-import { containersWithPortMappings, ensureBridgeRules } from "./firewall.ts";
+import { ensureBridgeRules } from "./firewall.ts";
+import { deleteFlowsOf } from "./flows.ts";
 import type { HostResolver } from "./host-resolver.ts";
 import { NETWORK_CHANGES_IN_FLIGHT_MAX } from "./limits.ts";
 import { createNamespace, isNamespace, releaseNamespace } from "./namespace.ts";
 import { MARKER_VARIABLE, stopOrphanedPlugins } from "./orphaned-plugins.ts";
+import {
+  hasPortMappings,
+  readCachedAttachment,
+  readPortMappings,
+  restorePortMappings,
+} from "./port-mappings.ts";
 import { type NetworkRecord, readRecord, recordedOwners, removeRecord, writeRecord } from "./records.ts";
 import { addressesIn, type Dns, dnsIn, gatewaysIn } from "./results.ts";
+import {
+  delegatedLeases,
+  type Ownership,
+  releaseOrphanedLeases,
+  releaseUnrecorded,
+  removeStaleAddresses,
+  removeStaleMappings,
+} from "./stale-state.ts";
 
 export interface NetworksOptions {
   /** Under the work directory. Must survive restarts and must not be shared with another agent. */
@@ -71,7 +87,11 @@ export const DEFAULT_CONFIGURATIONS = "/etc/cni/net.d";
 export const DEFAULT_PLUGINS: readonly string[] = ["/usr/lib/cni", "/opt/cni/bin", "/usr/libexec/cni"];
 
 export interface HostNetworks extends Networks {
-  /** Restores the rules and port mappings of the built-in networks if they are missing, as after a firewall reload. */
+  /** Resolves once the host may have state of this agent's containers. Until then, a repair does not look at the host. */
+  readonly whenInUse: Promise<void>;
+  /** Adds the containers' missing rules and port mappings, and removes those of containers that no longer exist. */
+  repairContainers(): Promise<void>;
+  /** Also repairs the cluster network. */
   repairFirewall(): Promise<void>;
 }
 
@@ -105,6 +125,14 @@ class CniNetworks implements HostNetworks {
   /** Concurrent checks could add the same rule twice. */
   readonly #firewallLock = new Semaphore(1);
   readonly #firstAdds = new Map<string, Promise<void>>();
+  readonly #repairLock = new Semaphore(1);
+  /** The records of completed networks, for repairs, which every launch causes. Null for the others. */
+  readonly #liveRecords = new Map<ContainerId, Promise<NetworkRecord | null>>();
+  #onFirstUse: () => void = () => undefined;
+  readonly whenInUse = new Promise<void>((resolve) => {
+    this.#onFirstUse = resolve;
+  });
+  #isInUse = false;
   #orphans: Promise<void> | undefined;
 
   constructor({ dir, settings, nameServers, hostResolver, clusterNetwork, logger }: NetworksOptions) {
@@ -136,8 +164,18 @@ class CniNetworks implements HostNetworks {
     return this.#change(owner, () => this.#find(owner));
   }
 
-  leave(owner: ContainerId): Promise<void> {
-    return this.#change(owner, () => this.#remove(owner));
+  async leave(owner: ContainerId): Promise<void> {
+    const hasLostRecord = await this.#change(owner, async () => {
+      const dir = this.#dirOf(owner);
+      const isUnrecorded = isRoot() && (await readRecord(dir)) === null;
+      const hasState =
+        isUnrecorded && ((await releaseUnrecorded(this.#ownership(), owner)) || existsSync(dir));
+      await this.#remove(owner);
+      return hasState;
+    });
+    if (!hasLostRecord) return;
+    this.#use();
+    await this.repairContainers();
   }
 
   async owners(): Promise<readonly ContainerId[]> {
@@ -150,27 +188,60 @@ class CniNetworks implements HostNetworks {
 
   async repairFirewall(): Promise<void> {
     await this.#cluster?.repair();
-    const bridges = new Map<string, Bridge>();
-    const publishers = new Set<ContainerId>();
-    for (const owner of await this.owners()) {
-      for (const attachment of await this.#liveAttachments(owner)) {
-        const bridge = bridgeOf(attachment);
-        if (bridge !== null) bridges.set(bridge.device, bridge);
-        if (isBuiltIn(attachment) && "portMappings" in attachment.capabilities) publishers.add(owner);
-      }
-    }
-    for (const bridge of bridges.values()) await this.#ensureBridgeRules(bridge);
-    if (publishers.size === 0) return;
-    const mapped = await containersWithPortMappings();
-    for (const owner of publishers)
-      if (!mapped.has(owner)) await this.#change(owner, () => this.#restorePortMappings(owner));
+    await this.repairContainers();
   }
 
-  /** Empty unless the owner's network is completely set up. */
-  async #liveAttachments(owner: ContainerId): Promise<readonly Attachment[]> {
+  async repairContainers(): Promise<void> {
+    if (isRoot() && (this.#cluster?.ownsHost === true || existsSync(this.#dir))) this.#use();
+    if (!this.#isInUse) return;
+    await this.#removeOrphans();
+    await this.#repairLock.run(async () => {
+      const records = await this.#readLiveRecords();
+      const bridges = [...records.values()].flatMap(({ attachments }) =>
+        attachments.flatMap((attachment) => bridgeOf(attachment) ?? []),
+      );
+      for (const bridge of new Map(bridges.map((each) => [each.device, each])).values())
+        await this.#ensureBridgeRules(bridge);
+      await this.#repairPortMappings(records);
+      await removeStaleAddresses(this.#ownership());
+    });
+  }
+
+  #use(): void {
+    this.#isInUse = true;
+    this.#onFirstUse();
+  }
+
+  #ownership(): Ownership {
+    const cluster = this.#cluster;
+    return {
+      dir: this.#dir,
+      configurations: this.#settings.configurations,
+      pluginDirs: this.#pluginSearchPath(),
+      cluster: cluster?.ownsHost
+        ? { leasesDir: cluster.leasesDir, range: cluster.table.config?.range ?? null }
+        : null,
+      logger: this.#logger,
+    };
+  }
+
+  async #readLiveRecords(): Promise<ReadonlyMap<ContainerId, NetworkRecord>> {
+    const records = new Map<ContainerId, NetworkRecord>();
+    for (const owner of await this.owners()) {
+      const reading = this.#liveRecords.get(owner) ?? this.#readLiveRecord(owner).catch(() => null);
+      this.#liveRecords.set(owner, reading);
+      const record = await reading;
+      if (record === null) this.#liveRecords.delete(owner);
+      else records.set(owner, record);
+    }
+    return records;
+  }
+
+  /** Null unless the owner's network is completely set up. */
+  async #readLiveRecord(owner: ContainerId): Promise<NetworkRecord | null> {
     const record = await readRecord(this.#dirOf(owner));
     const isLive = record?.joined !== undefined && (await isNamespace(record.joined.namespace));
-    return isLive ? record.attachments : [];
+    return isLive || record?.delegated != null ? record : null;
   }
 
   async #ensureBridgeRules(bridge: Bridge): Promise<void> {
@@ -178,31 +249,66 @@ class CniNetworks implements HostNetworks {
     if (added) this.#logger.info("network.firewall-rules-added", { bridge: bridge.device });
   }
 
-  /** Repeats the ADD of the plugins after the first, which is idempotent. */
-  async #restorePortMappings(owner: ContainerId): Promise<void> {
-    for (const attachment of await this.#liveAttachments(owner)) {
-      if (!isBuiltIn(attachment)) continue;
-      const plugins = attachment.plugins.slice(1);
-      await attach({ ...attachment, plugins }, this.#targetOf(owner), async () => undefined);
-      this.#logger.info("network.port-mappings-restored", { owner });
+  async #repairPortMappings(records: ReadonlyMap<ContainerId, NetworkRecord>): Promise<void> {
+    const found = await readPortMappings();
+    if (found === null) return;
+    const inEffect = new Set(
+      found.filter((each) => each.isInEffect).map(({ network, containerId }) => `${network} ${containerId}`),
+    );
+    const findMissing = async (owner: ContainerId, record: NetworkRecord | null) =>
+      (await this.#publishersOf(owner, record)).filter(
+        ([containerId, { network }]) => !inEffect.has(`${network} ${containerId}`),
+      );
+    // A stale mapping comes first in the chain, so it would shadow a restored one.
+    await removeStaleMappings(this.#ownership(), found);
+    for (const [owner, record] of records) {
+      if ((await findMissing(owner, record)).length === 0) continue;
+      await this.#change(owner, async () => {
+        for (const [containerId, attachment] of await findMissing(owner, await this.#readLiveRecord(owner))) {
+          await restorePortMappings(attachment, { ...this.#targetOf(owner), containerId });
+          this.#logger.info("network.port-mappings-restored", { owner, containerId });
+        }
+      }).catch((error: unknown) => this.#logger.warn("network.firewall-not-repaired", { owner, error }));
     }
+  }
+
+  /** The attachments with port mappings: the owner's, or those of the containers that it starts as an executor. */
+  async #publishersOf(
+    owner: ContainerId,
+    record: NetworkRecord | null,
+  ): Promise<readonly (readonly [containerId: string, Attachment])[]> {
+    if (record?.delegated == null)
+      return (record?.attachments ?? []).filter(hasPortMappings).map((attachment) => [owner, attachment]);
+    const cached = (await delegatedLeases(this.#dirOf(owner))).map(async ({ holder }) => {
+      const attachment = await readCachedAttachment(CNI_NETWORK, holder, this.#pluginSearchPath());
+      return attachment === null ? [] : [[holder, attachment] as const];
+    });
+    return (await Promise.all(cached)).flat();
   }
 
   #change<T>(owner: ContainerId, work: () => Promise<T>): Promise<T> {
     const before = this.#changes.get(owner) ?? Promise.resolve();
-    this.#orphans ??= this.#killOrphans();
-    const change = Promise.all([before, this.#orphans]).then(() => this.#slots.run(work));
+    const change = Promise.all([before, this.#removeOrphans()]).then(() => this.#slots.run(work));
     const settled = change
       .catch(() => undefined)
       .then(() => {
+        this.#liveRecords.delete(owner);
         if (this.#changes.get(owner) === settled) this.#changes.delete(owner);
       });
     this.#changes.set(owner, settled);
     return change;
   }
 
-  async #killOrphans(): Promise<void> {
-    if ((await this.owners()).length > 0) await stopOrphanedPlugins(this.#dir);
+  /** Runs once, before the first change. */
+  #removeOrphans(): Promise<void> {
+    this.#orphans ??= this.owners().then(async (owners) => {
+      if (owners.length > 0) await stopOrphanedPlugins(this.#dir);
+      if (this.#cluster === undefined) return;
+      await releaseOrphanedLeases(this.#dir, this.#cluster.leasesDir).catch((error: unknown) =>
+        this.#logger.warn("network.not-removed", { error }),
+      );
+    });
+    return this.#orphans;
   }
 
   async #find(owner: ContainerId): Promise<JoinedNetwork | null> {
@@ -215,6 +321,7 @@ class CniNetworks implements HostNetworks {
   async #setUp<T>(owner: ContainerId, create: () => Promise<T>): Promise<T> {
     // Clean up a partial setup left by a crashed agent.
     await this.#remove(owner);
+    if (isRoot()) this.#use();
     try {
       return await create();
     } catch (error) {
@@ -252,7 +359,7 @@ class CniNetworks implements HostNetworks {
     owner: ContainerId,
     { networks, hostname = owner, scope }: NetworkSpec,
   ): Promise<JoinedNetwork> {
-    if (process.getuid?.() !== 0) throw new Error("container networking requires an agent that runs as root");
+    if (!isRoot()) throw new Error("container networking requires an agent that runs as root");
     const dir = this.#dirOf(owner);
     const planned = await this.#plan(networks, scope);
     const record: NetworkRecord = {
@@ -407,7 +514,9 @@ class CniNetworks implements HostNetworks {
     for (const attached of record?.attachments.toReversed() ?? []) {
       const dirs = new Set([...attached.pluginFolders, ...this.#pluginSearchPath()]);
       const attachment = { ...attached, pluginFolders: [...dirs] };
-      await detach(attachment, { ...target, namespace }).catch((error: unknown) => errors.push(error));
+      await detach(attachment, { ...target, namespace }, () => deleteFlows(attachment)).catch(
+        (error: unknown) => errors.push(error),
+      );
     }
     await releaseNamespace(target.namespace, target.environment);
     // Keep the record after a failed DEL, so that the next agent start retries it.
@@ -432,8 +541,14 @@ class CniNetworks implements HostNetworks {
   }
 }
 
-function isBuiltIn(attachment: Attachment): boolean {
-  return attachment.network === CNI_NETWORK || bridgeOf(attachment) !== null;
+function isRoot(): boolean {
+  return process.getuid?.() === 0;
+}
+
+/** The cluster network deletes the flows of its own addresses. */
+async function deleteFlows({ network, result }: Attachment): Promise<void> {
+  if (network === CNI_NETWORK) return;
+  for (const { ip_address = "" } of addressesIn(result)) await deleteFlowsOf(ip_address);
 }
 
 /** The gateway addresses on which this agent, or another agent on this host, serves DNS. */

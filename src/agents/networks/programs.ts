@@ -23,6 +23,7 @@ export async function runProgram(
   argv: readonly string[],
   environment: Readonly<Record<string, string>>,
   input = "",
+  outputBytesMax = PLUGIN_OUTPUT_BYTES_MAX,
 ): Promise<ProgramResult> {
   const [program = "", ...rest] = argv;
   const child = spawn(program, rest, {
@@ -37,7 +38,7 @@ export async function runProgram(
   for (const name of ["stdout", "stderr"] as const) {
     child[name].setEncoding("utf8").on("data", (text: string) => {
       output[name] += text;
-      if (output[name].length > PLUGIN_OUTPUT_BYTES_MAX) child.kill("SIGKILL");
+      if (output[name].length > outputBytesMax) child.kill("SIGKILL");
     });
   }
   try {

@@ -17,7 +17,6 @@ import { TaskLogs } from "../../agents/logs/task-logs.ts";
 import { monitorFirewall } from "../../agents/networks/firewall-monitor.ts";
 import { HostResolver } from "../../agents/networks/host-resolver.ts";
 import { createNetworks, type NetworkSettings } from "../../agents/networks/networks.ts";
-import type { DnsServers } from "../../agents/ports.ts";
 import type { Runtime } from "../../agents/runtime.ts";
 import { AgentCgroups } from "../../agents/runtimes/cgroups/agent-cgroups.ts";
 import { createUsageMeters } from "../../agents/runtimes/cgroups/usage-meter.ts";
@@ -161,6 +160,15 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
   );
   const hostResolver = new HostResolver(join(workDirectory, "resolv.conf"), dnsRelay);
   await hostResolver.resume();
+  const networks = createNetworks({
+    dir: join(workDirectory, "networks"),
+    settings: config.networks,
+    nameServers: dnsRelay,
+    hostResolver,
+    clusterNetwork,
+    logger: config.logger,
+  });
+  const stopFirewallMonitor = monitorFirewall(networks, config.logger);
   const logs = new TaskLogs({
     workDirectory,
     rotation: config.logRotation,
@@ -181,8 +189,7 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
       issueToken: tokenOf,
     },
     clusterNetwork,
-    nameServers: dnsRelay,
-    hostResolver,
+    networks,
     onDnsConfig: (contact) => dnsRelay.configure(contact),
     onRevoked: access.onRevoked,
   });
@@ -219,6 +226,7 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
   return {
     async stop() {
       stopImageCollector();
+      stopFirewallMonitor();
       expiries.stop();
       dnsRelay.close();
       access.stop();
@@ -257,11 +265,12 @@ async function openAccess(
 }
 
 interface AgentParts
-  extends Pick<AgentOptions, "runtime" | "images" | "network" | "issueToken" | "onDnsConfig" | "onRevoked"> {
+  extends Pick<
+    AgentOptions,
+    "runtime" | "images" | "networks" | "network" | "issueToken" | "onDnsConfig" | "onRevoked"
+  > {
   readonly clusterNetwork: ClusterNetwork;
   readonly logs: TaskLogs;
-  readonly nameServers: DnsServers;
-  readonly hostResolver: HostResolver;
   readonly machine: DetectedMachine;
   readonly gpus: readonly string[];
   readonly workDirectory: string;
@@ -271,27 +280,9 @@ interface AgentParts
 
 function buildAgent(
   config: AgentConfig,
-  {
-    machine,
-    gpus,
-    workDirectory,
-    machineIdentity: identity,
-    steadyMs,
-    nameServers,
-    hostResolver,
-    ...parts
-  }: AgentParts,
+  { machine, gpus, workDirectory, machineIdentity: identity, steadyMs, ...parts }: AgentParts,
 ): Agent {
   const resources = agentResources(machine, config.resources);
-  const networks = createNetworks({
-    dir: join(workDirectory, "networks"),
-    settings: config.networks,
-    nameServers,
-    hostResolver,
-    clusterNetwork: parts.clusterNetwork,
-    logger: config.logger,
-  });
-  void monitorFirewall(networks, config.logger);
   return createAgent({
     clock: nodeClock,
     steadyMs,
@@ -305,7 +296,6 @@ function buildAgent(
       cacheDir: config.fetcherCache?.dir ?? join(workDirectory, "fetched"),
       ...(config.fetcherCache === undefined ? {} : { cacheBytesMax: config.fetcherCache.bytesMax }),
     }),
-    networks,
     usageHistory: new UsageHistory({
       clock: nodeClock,
       disk: createNodeDisk(join(workDirectory, "usage")),

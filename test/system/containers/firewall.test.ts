@@ -142,6 +142,50 @@ test.each(["nft", "legacy"])(
   },
 );
 
+test.each(["nft", "legacy"])("restored rules converge in both directions (iptables-%s)", async (backend) => {
+  await useBackend(backend);
+  await loadHostRules();
+  const foreign = ['dnat name: "podman" id: "other"', "-j", "CNI-DN-FOREIGN"];
+  await startContainer("old", PUBLISHED_PORT);
+  await runIn(machine, ["iptables", "-t", "nat", "-N", "CNI-DN-FOREIGN"]);
+  await runIn(machine, [
+    "iptables",
+    "-t",
+    "nat",
+    "-A",
+    "CNI-HOSTPORT-DNAT",
+    "-m",
+    "comment",
+    "--comment",
+    ...foreign,
+  ]);
+  await runIn(machine, ["iptables", "-A", "CNI-FORWARD", "-s", "10.88.0.2", "-j", "ACCEPT"]);
+  expect(await reachesPublishedPort(other)).toBe(true);
+  const saved = await runIn(machine, ["iptables-save"]);
+  const flowsOf = (address: string) => runIn(machine, ["conntrack", "--dump", "--reply-src", address]);
+  expect(await flowsOf(`${PREFIX}2`)).not.toBe("");
+  for (const server of servers.splice(0)) server.kill("SIGKILL");
+  await agent(SCRIPT, "leave");
+  expect(await flowsOf(`${PREFIX}2`)).toBe("");
+  await startContainer("new", PUBLISHED_PORT);
+
+  await runIn(machine, ["iptables-restore"], saved);
+  // The jump to the chain remains.
+  const [chain = ""] = /TEPUI-\w+-FORWARD/.exec(saved) ?? [];
+  await runIn(machine, ["iptables", "-F", chain]);
+  await agent(SCRIPT, "repair");
+  expect(await reachesPublishedPort(other)).toBe(true);
+  const repaired = await runIn(machine, ["iptables-save"]);
+  expect(repaired).not.toMatch(new RegExp(`"old|${PREFIX}2\\b`));
+  expect(repaired).toMatch(/-s 10\.88\.0\.2\/32 -j ACCEPT/);
+  expect(repaired).toMatch(/podman.* -j CNI-DN-FOREIGN/);
+
+  // A repair that changes nothing causes no further notification. Rewriting a chain would reset its counters.
+  const counters = () => runIn(machine, ["iptables", "-S", chain, "-v"]);
+  await agent(SCRIPT, "repair");
+  expect(await counters()).toMatch(/-c [1-9]/);
+});
+
 test("a container of an earlier release becomes reachable, and is cleaned up", async () => {
   const sources = await unpackVersion(OLD_RELEASE, join(dir, "old"));
   const script = join(sources, OLD_SCRIPT);

@@ -4,6 +4,7 @@ import { mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from "node:
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { FIREWALL_CHECK_MS } from "../../../src/agents/networks/limits.ts";
 import { chooseRuntime, type PreparedRuntime } from "../../../src/host/containers/prepare-runtime.ts";
 import { assertDefined } from "../../../src/kernel/assert.ts";
 import { run, tryRun } from "../../netns/commands.ts";
@@ -110,6 +111,13 @@ test("published ports and DNS work across an agent restart and a firewall reload
   // The master listens on the machine's loopback address, which DNS maps to the container's gateway.
   expect(client.stdout).toMatch(/hello[\s\S]*Name:\s+leader\.mesos\s+Address: 10\.210\.\d+\.1\n/);
   expect(await eventually("the restored port", readPublishedPort)).toBe("hello\n");
+  // Only a notification explains three repairs within two polling intervals.
+  const start = performance.now();
+  for (let flush = 0; flush < 3; flush++) {
+    await run(enter, [...rest, "iptables", "-t", "nat", "-F"]);
+    await eventually("the restored port", readPublishedPort);
+  }
+  expect(performance.now() - start).toBeLessThan(2 * FIREWALL_CHECK_MS);
   expect(await remains()).not.toEqual([]);
   server.child.kill("SIGINT");
   await server.ended;
