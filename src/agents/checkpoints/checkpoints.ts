@@ -3,9 +3,10 @@
 //
 // A frame holds the payload's length and CRC-32 (each a little-endian u32), then a msgpack list of [key, record or
 // null]. A torn final frame is discarded; corruption before it is an error. The file ends with preallocated zeros, so
-// that task status changes can still be checkpointed on a full disk.
+// that changes can still be checkpointed on a full disk. When those are used up, the journal is compacted into a
+// preallocated spare file, and the old file becomes the spare.
 import { Packr } from "msgpackr";
-import { hasCode } from "../../kernel/errors.ts";
+import { isDiskFull } from "../../kernel/errors.ts";
 import { maxOf } from "../../kernel/lists.ts";
 import type { Disk, DiskFile } from "../../kernel/ports.ts";
 import {
@@ -19,6 +20,7 @@ const HEADER_BYTES = 8;
 const COMPACT_FACTOR = 4;
 const DIR = "checkpoints";
 const TEMP_PATH = `${DIR}/draft`;
+const SPARE_PATH = `${DIR}/spare`;
 /**
  * Byte patterns that indicate a secret in a packed record: the type of a variable or volume, and the image pull config
  * field.
@@ -80,6 +82,8 @@ class Journal implements Checkpoints {
   /** File size, including the preallocated zeros. */
   #allocatedBytes = 0;
   #liveBytes = 0;
+  /** How much of the spare file this process has filled with zeros. */
+  #spareBytes = 0;
   /** A compaction that failed on a full disk is retried at this size. */
   #compactFrom = 0;
   /** The packed record of every live key, for compaction. */
@@ -111,7 +115,7 @@ class Journal implements Checkpoints {
   async removeOtherGenerations(): Promise<void> {
     const current = journalPath(this.#generation);
     const names = (await this.#disk.list(DIR)).map((name) => `${DIR}/${name}`);
-    const others = names.filter((path) => path !== current);
+    const others = names.filter((path) => path !== current && path !== SPARE_PATH);
     for (const path of others) await this.#disk.remove(path);
     if (others.length > 0) await this.#disk.syncDirectory(DIR);
   }
@@ -121,23 +125,41 @@ class Journal implements Checkpoints {
     for (const [key, record] of changes) this.#applyChange(key, record);
     const frame = encodeFrame(changes);
     await this.#preallocate(this.#size + frame.length);
-    await this.#write(frame);
-    await this.#file.sync();
-    this.#size += frame.length;
-    this.#allocatedBytes = Math.max(this.#allocatedBytes, this.#size);
+    await this.#append(frame);
+    await this.#growSpare();
     if (this.#needsCompaction()) await this.compact();
   }
 
-  /** On a full disk, retries the whole frame at the same offset, overwriting any partial write. */
-  async #write(frame: Uint8Array): Promise<void> {
+  /** A write that failed on a full disk leaves the file in a known state, so it is retried at the same offset. */
+  async #append(frame: Uint8Array): Promise<void> {
     for (;;) {
       try {
         await this.#file.write(this.#size, frame);
-        return;
+        break;
       } catch (error) {
         if (!isDiskFull(error) || this.#waitForSpace === undefined) throw error;
+        // The live records already include this batch.
+        if (await this.#compactIntoSpare()) return;
         await this.#waitForSpace();
       }
+    }
+    await this.#file.sync();
+    this.#size += frame.length;
+    this.#allocatedBytes = Math.max(this.#allocatedBytes, this.#size);
+  }
+
+  /** The spare has room for twice the live records, which also covers their keys. */
+  async #growSpare(): Promise<void> {
+    const wanted = 2 * this.#liveBytes + CHECKPOINT_PREALLOCATE_BYTES;
+    if (this.#spareBytes >= wanted - CHECKPOINT_PREALLOCATE_BYTES / 2) return;
+    try {
+      const spare = await this.#disk.open(SPARE_PATH);
+      const size = Math.max(wanted, await spare.size());
+      const zeros = new Uint8Array(size - this.#spareBytes);
+      await spare.write(this.#spareBytes, zeros).finally(() => spare.close());
+      this.#spareBytes = size;
+    } catch (error) {
+      if (!isDiskFull(error)) throw error;
     }
   }
 
@@ -190,7 +212,10 @@ class Journal implements Checkpoints {
 
   async compact(): Promise<void> {
     try {
-      await this.#compact();
+      await this.#disk.remove(TEMP_PATH);
+      const frame = this.#snapshot();
+      await this.#switchTo(TEMP_PATH, frame, frame.length + CHECKPOINT_PREALLOCATE_BYTES);
+      await this.removeOtherGenerations();
     } catch (error) {
       if (!isDiskFull(error)) throw error;
       await this.#disk.remove(TEMP_PATH);
@@ -198,13 +223,31 @@ class Journal implements Checkpoints {
     }
   }
 
+  /** Needs no free space, except on a copy-on-write file system. @returns false if the records do not fit */
+  async #compactIntoSpare(): Promise<boolean> {
+    const [oldPath, frame] = [journalPath(this.#generation), this.#snapshot()];
+    try {
+      const spare = await this.#disk.open(SPARE_PATH);
+      const size = await spare.size().finally(() => spare.close());
+      if (frame.length > size) return false;
+      await this.#switchTo(SPARE_PATH, frame, size);
+      // `#growSpare` overwrites its records, which may hold secrets.
+      await this.#disk.rename(oldPath, SPARE_PATH);
+      this.#spareBytes = 0;
+    } catch (error) {
+      if (!isDiskFull(error)) throw error;
+    }
+    return oldPath !== journalPath(this.#generation);
+  }
+
+  #snapshot(): Uint8Array {
+    return this.#live.size === 0 ? new Uint8Array(0) : encodeFrame([...this.#live]);
+  }
+
   /** Writes the next generation beside the current one. The rename makes it current. */
-  async #compact(): Promise<void> {
+  async #switchTo(path: string, frame: Uint8Array, allocatedBytes: number): Promise<void> {
     const next = this.#generation + 1;
-    await this.#disk.remove(TEMP_PATH);
-    const file = await this.#disk.open(TEMP_PATH);
-    const frame = this.#live.size === 0 ? new Uint8Array(0) : encodeFrame([...this.#live]);
-    const allocatedBytes = frame.length + CHECKPOINT_PREALLOCATE_BYTES;
+    const file = await this.#disk.open(path);
     const bytes = new Uint8Array(allocatedBytes);
     bytes.set(frame);
     await file.write(0, bytes).catch(async (error: unknown) => {
@@ -212,7 +255,7 @@ class Journal implements Checkpoints {
       throw error;
     });
     await file.sync();
-    await this.#disk.rename(TEMP_PATH, journalPath(next));
+    await this.#disk.rename(path, journalPath(next));
     await this.#disk.syncDirectory(DIR);
     await this.#file.close();
     this.#file = file;
@@ -221,7 +264,6 @@ class Journal implements Checkpoints {
     this.#allocatedBytes = allocatedBytes;
     this.#compactFrom = 0;
     this.hasDeletedSecrets = false;
-    await this.removeOtherGenerations();
   }
 }
 
@@ -237,11 +279,6 @@ function lengthWithoutZeros(bytes: Uint8Array): number {
   let end = bytes.length;
   while (end > 0 && bytes[end - 1] === 0) end--;
   return end;
-}
-
-/** A write that failed on a full disk leaves the file in a known state, so it can be retried. */
-function isDiskFull(error: unknown): boolean {
-  return hasCode(error, "ENOSPC", "EDQUOT");
 }
 
 function journalPath(generation: number): string {

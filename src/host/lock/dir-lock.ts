@@ -8,6 +8,7 @@ import { randomBytes } from "node:crypto";
 import { closeSync, ftruncateSync, openSync, writeSync } from "node:fs";
 import { mkdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { isDiskFull } from "../../kernel/errors.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import { DirInUse } from "./dir-in-use.ts";
 import {
@@ -54,7 +55,12 @@ export async function lockDir(dir: string, options: LockOptions = {}): Promise<D
 async function finishKernelLock(dir: string, file: number): Promise<DirLock> {
   const holderPath = join(dir, HOLDER_FILE);
   ftruncateSync(file);
-  writeSync(file, JSON.stringify(await currentProcessHolder(null)));
+  try {
+    writeSync(file, JSON.stringify(await currentProcessHolder(null)));
+  } catch (error) {
+    // The kernel holds the lock without the record, and a daemon must start before it can free space.
+    if (!isDiskFull(error)) throw error;
+  }
   const release = async (): Promise<void> => {
     ftruncateSync(file);
     closeSync(file);

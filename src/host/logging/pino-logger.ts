@@ -1,4 +1,5 @@
 // Implements the Logger port with pino: one JSON object per line, or pretty-printed on a terminal.
+import { fstatSync, writeSync } from "node:fs";
 import { type DestinationStream, type Logger as PinoLogger, pino } from "pino";
 import type { Logger } from "../../kernel/ports.ts";
 import type { LogLevel } from "./levels.ts";
@@ -26,9 +27,22 @@ export async function createLogger(options: LoggingOptions): Promise<AdjustableL
 }
 
 async function destination(options: LoggingOptions): Promise<DestinationStream> {
-  if (!options.pretty) return pino.destination({ dest: 2, sync: false });
-  const { default: pretty } = await import("pino-pretty");
-  return pretty({ destination: 2, sync: true, translateTime: "HH:MM:ss.l" });
+  const file = fstatSync(2).isFile() ? { write: writeToFile } : null;
+  if (!options.pretty) return file ?? pino.destination({ dest: 2, sync: false });
+  const { default: pretty, prettyFactory } = await import("pino-pretty");
+  const format = { translateTime: "HH:MM:ss.l" };
+  if (file === null) return pretty({ destination: 2, sync: true, ...format });
+  const prettify = prettyFactory(format);
+  return { write: (line) => writeToFile(prettify(line)) };
+}
+
+/** On a full disk, pino's own destination throws, and then retries forever while the process exits. */
+function writeToFile(line: string): void {
+  try {
+    writeSync(2, line);
+  } catch {
+    // The line is lost.
+  }
 }
 
 function wrapPino(pinoLogger: PinoLogger): AdjustableLogger {

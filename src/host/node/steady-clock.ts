@@ -1,7 +1,8 @@
 // A wall clock that never jumps, for durations on an agent such as grace periods and sandbox ages. It starts at the
 // wall time and advances monotonically. It survives agent restarts and is reset by a reboot.
-import { readFile, rename, writeFile } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { replaceUnlessFull } from "../../agents/runtimes/state-file.ts";
 
 const FILE = "steady-clock.json";
 
@@ -20,7 +21,8 @@ export async function openSteadyClock(directory: string, bootId: string | null):
   const saved = await read(join(directory, FILE));
   const isSameBoot = bootId !== null && saved?.bootId === bootId;
   const aheadMs = isSameBoot ? saved.aheadMs : Date.now() - sinceBootMs();
-  if (!isSameBoot && bootId !== null) await write(join(directory, FILE), { bootId, aheadMs });
+  if (!isSameBoot && bootId !== null)
+    await replaceUnlessFull(join(directory, FILE), JSON.stringify({ bootId, aheadMs }));
   return () => sinceBootMs() + aheadMs;
 }
 
@@ -38,9 +40,4 @@ async function read(path: string): Promise<SavedOffset | undefined> {
   } catch {
     return undefined;
   }
-}
-
-async function write(path: string, offset: SavedOffset): Promise<void> {
-  await writeFile(`${path}.new`, JSON.stringify(offset));
-  await rename(`${path}.new`, path);
 }

@@ -3,11 +3,12 @@
 // means that the agent has exited, and then execs a program that polls the shims until an agent is back. If the shell
 // reads a line instead, it exits.
 import { spawn } from "node:child_process";
-import { rename, rm, writeFile } from "node:fs/promises";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Subtree } from "../cgroups/agent-cgroups.ts";
 import { type ProcessIdentity, readStat } from "../proc.ts";
+import { replaceUnlessFull } from "../state-file.ts";
 
 /** Absolute, also in a packaged installation. */
 const PROGRAM = new URL("./keep-exits.ts", import.meta.url);
@@ -35,8 +36,8 @@ export async function startExitRecorder(
   const path = join(directory, AGENT_FILE);
   const stat = await readStat(process.pid);
   const agent: ProcessIdentity = { pid: process.pid, startTicks: stat?.startTicks ?? "" };
-  await writeFile(`${path}.tmp`, JSON.stringify(agent), { mode: 0o600 });
-  await rename(`${path}.tmp`, path);
+  // Without the file, the previous recorder runs until its containers have exited, which is harmless.
+  await replaceUnlessFull(path, JSON.stringify(agent));
   const cgroupArgs = cgroups === undefined ? [] : [cgroups.mount, cgroups.parent];
   const argv = [process.execPath, fileURLToPath(PROGRAM), directory, ...cgroupArgs];
   const recorder = spawn("/bin/sh", ["-c", SCRIPT, "tepui-exits", ...argv], {

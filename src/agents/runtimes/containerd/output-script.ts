@@ -1,9 +1,10 @@
 // The script that copies container output to the sandbox files. containerd's own copying stops after the first failed
 // write, and the container then blocks on its next write. The shim instead runs this script as a logging binary for
 // each container. It keeps reading when the disk is full, reports how much output was dropped, and exits only on EOF.
-import { rename, writeFile } from "node:fs/promises";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { OUTPUT_BLOCK_BYTES, OUTPUT_RETRY_S } from "../limits.ts";
+import { replaceUnlessFull } from "../state-file.ts";
 
 /**
  * Descriptors 3 and 4 are the container's stdout and stderr; writing a byte to 5 lets the container start. The files
@@ -52,14 +53,15 @@ wait
 `;
 
 /**
- * Replaces the script by rename, because running shells are still reading the old file.
+ * Replaces the script by rename, because running shells are still reading the old file. On a full disk, the old script
+ * stays in use.
  * @param dir absolute path
  * @returns the script's path
  */
 export async function writeOutputScript(dir: string): Promise<string> {
   const path = join(dir, "output.sh");
-  await writeFile(`${path}.tmp`, SCRIPT, { mode: 0o600 });
-  await rename(`${path}.tmp`, path);
+  if (!(await replaceUnlessFull(path, SCRIPT)) && !existsSync(path))
+    throw new Error(`cannot create ${path}: the disk is full`);
   return path;
 }
 

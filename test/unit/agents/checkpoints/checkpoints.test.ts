@@ -77,7 +77,8 @@ test("compacts obsolete records away", async () => {
   await checkpoints.commit([change("kept", "x")]);
   for (let i = 0; i < 12; i++) await checkpoints.commit([change("a", large)]);
   await checkpoints.commit([change("a", i("done"))]);
-  const sizes = disk.paths().map((path) => disk.bytesOf(path)?.length ?? 0);
+  const journals = disk.paths().filter((path) => path !== "checkpoints/spare");
+  const sizes = journals.map((path) => disk.bytesOf(path)?.length ?? 0);
   expect(sizes).toHaveLength(1);
   expect(sizes[0]).toBeLessThan(2 * CHECKPOINT_COMPACT_BYTES_MIN);
   expect(await contents(disk)).toEqual({ kept: "x", a: { i: "done" } });
@@ -102,6 +103,34 @@ test("uses preallocated space on a full disk, then waits for free space", async 
   waits[0]?.();
   await commit;
   expect(await contents(disk)).toEqual({ a: "ended", b: large });
+});
+
+test("keeps committing on a full disk after the preallocated space is used up, also across crashes", async () => {
+  const record = (n: number) => ({ n, padding: "x".repeat(CHECKPOINT_PREALLOCATE_BYTES / 4) });
+  for (let crashAt = 1, hasFinished = false; !hasFinished; crashAt++) {
+    const disk = new MemoryDisk();
+    let [isAlive, committed] = [true, 0];
+    const mounted = disk.mount(() => isAlive);
+    const checkpoints = await openCheckpoints(mounted, () => expect.fail("waited for space"));
+    await checkpoints.commit([change("kept", "x"), change("a", record(0))]);
+    disk.bytesMax = 0;
+    disk.operations = 0;
+    hasFinished = await new Promise<boolean>((resolve, reject) => {
+      disk.beforeOperation = (operation) => {
+        if (operation !== crashAt) return;
+        isAlive = false;
+        resolve(false);
+      };
+      const commitAll = async () => {
+        for (; committed < 12; committed++) await checkpoints.commit([change("a", record(committed + 1))]);
+      };
+      commitAll().then(() => resolve(true), reject);
+    });
+    disk.beforeOperation = () => undefined;
+    disk.losePower(0);
+    const { kept, a } = (await contents(disk)) as { kept: string; a: { n: number } };
+    expect([kept, [committed, committed + 1].includes(a.n)]).toEqual(["x", true]);
+  }
 });
 
 function i(text: string): { readonly i: string } {
