@@ -267,16 +267,24 @@ class AgentDriver implements Agent {
 
   /** Kills the containers that have no checkpoint record. */
   async #killOrphans(): Promise<void> {
-    const ids = await this.#options.runtime.list();
-    const orphans = ids.filter((id) => !this.#core.containers.has(id));
-    await Promise.all(orphans.map((id) => this.#killOrphan(id)));
+    const { runtime, networks, logger } = this.#options;
+    const ids = new Set(await runtime.list());
+    const orphans = [...ids].filter((id) => !this.#core.containers.has(id));
+    const killStrays = async () => {
+      const strays = await runtime.killStrays?.((id) => ids.has(id) || this.#core.containers.has(id));
+      for (const id of strays ?? []) {
+        logger.warn("orphan container killed", { id });
+        await networks.leave(id);
+      }
+    };
+    await Promise.all([killStrays(), ...orphans.map((id) => this.#killOrphan(id))]);
   }
 
   async #killOrphan(id: ContainerId): Promise<void> {
-    const { runtime, logger } = this.#options;
+    const { runtime, networks, logger } = this.#options;
     logger.warn("orphan container killed", { id });
     const found = await runtime.recover(id);
-    if (found === "gone") await runtime.remove(id);
+    if (found === "gone") await runtime.remove(id).then(() => networks.leave(id));
     else await runtime.signal(id, "SIGKILL");
   }
 

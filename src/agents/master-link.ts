@@ -36,6 +36,8 @@ export interface MasterLinkOptions {
   readonly logger: Logger;
   readonly backoffMsMax?: number;
   /** Reported with every pong. */
+  readonly isDnsBlocked?: (() => boolean) | undefined;
+  /** Reported with every pong. */
   readonly diskStatus?: () => DiskStatus | null;
   /**
    * Called for every new connection. Call `register` with this attempt once all frames from older connections are
@@ -209,7 +211,8 @@ export class MasterLink {
   #handleFrame(frame: FromMaster): void {
     if (frame.kind === "ping") {
       const disk = this.#options.diskStatus?.()?.pressure ?? "none";
-      this.#write({ kind: "pong", ...(disk === "none" ? {} : { disk }) });
+      const dns = this.#options.isDnsBlocked?.() === true ? ({ isDnsBlocked: true } as const) : {};
+      this.#write({ kind: "pong", ...(disk === "none" ? {} : { disk }), ...dns });
       return;
     }
     if (frame.kind === "redirect") {

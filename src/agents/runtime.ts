@@ -108,6 +108,11 @@ export interface Runtime {
   files?(): ContainerFiles | undefined;
   /** Lists every container that the runtime knows, to find orphans. */
   list(): Promise<readonly ContainerId[]>;
+  /**
+   * Kills the processes in the agent's cgroups that belong to no known container, as after the loss of the work
+   * directory. Returns the IDs of their containers.
+   */
+  killStrays?(isKnown: (id: ContainerId) => boolean): Promise<readonly ContainerId[]>;
   /** Closes connections and watchers. Containers keep running. */
   stop(): Promise<void>;
 }

@@ -66,7 +66,7 @@ export type FromAgent =
   | NetworkAppliedFrame
   | ImageReport
   /** `disk` is the pressure on the work directory's disk. Omitted if there is none, and by older agents. */
-  | { readonly kind: "pong"; readonly disk?: "low" | "full" }
+  | { readonly kind: "pong"; readonly disk?: "low" | "full"; readonly isDnsBlocked?: true }
   | UsageReport
   /** The agent is shutting down permanently (SIGUSR1) and has killed its tasks. */
   | { readonly kind: "unregister" };

@@ -72,6 +72,7 @@ export function createCompositeRuntime(images: Runtime, plain: Runtime): Runtime
       const lists = await Promise.all(both.map((runtime) => runtime.list()));
       return lists.flat();
     },
+    killStrays: async (isKnown) => (await plain.killStrays?.(isKnown)) ?? [],
     stop: () => onAll(both, (runtime) => runtime.stop()),
   };
 }

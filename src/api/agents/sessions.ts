@@ -235,7 +235,7 @@ export class AgentSessions {
     if (message === null)
       this.closeWithReason(session, "received a frame that is not an agent protocol message");
     else if (message.kind === "register") this.register(session, message);
-    else if (message.kind === "pong") this.onPong(session, message.disk);
+    else if (message.kind === "pong") this.onPong(session, message);
     else if (message.kind === "network-applied") session.network?.barriers?.confirm(message.barrier);
     else if (session.phase === "registered" && session.agentId !== null) {
       this.report(session, session.agentId, message);
@@ -300,9 +300,12 @@ export class AgentSessions {
     this.writeFrame(session, this.pingFrame);
   }
 
-  private onPong(session: Session, disk: unknown): void {
+  private onPong(session: Session, { disk, isDnsBlocked }: { disk?: unknown; isDnsBlocked?: unknown }): void {
     session.liveness.recordPong();
-    if (session.agentId !== null) this.health?.reportDisk("agent", session.agentId, disk);
+    if (session.agentId !== null) {
+      this.health?.reportDisk("agent", session.agentId, disk);
+      this.health?.reportDns(session.agentId, isDnsBlocked === true);
+    }
     const { registration } = session;
     if (session.phase !== "confirming" || registration === null) return;
     session.registration = null;

@@ -3,7 +3,7 @@ import { type DiskPressure, parseDiskPressure } from "../../contract/metrics/dis
 import { type AgentId, asId } from "../../kernel/ids.ts";
 import type { MemberView } from "../../master/members.ts";
 import { TimerGroup } from "../../master/timers.ts";
-import { CONDITIONS_SINCE, type Condition } from "../../state/health/types.ts";
+import { CONDITIONS_SINCE, type Condition, DNS_CONDITION_SINCE } from "../../state/health/types.ts";
 import type { BaseContext } from "../base-context.ts";
 import { CONDITION_CHECK_MS, MASTER_DISK_POLL_MS } from "../limits.ts";
 import { ConditionFilter } from "./condition-filter.ts";
@@ -21,6 +21,8 @@ export class HealthMonitor {
   #filter = new ConditionFilter();
   /** Only the disks that are low or full. */
   readonly #disks = { master: new Map<string, DiskPressure>(), agent: new Map<string, DiskPressure>() };
+  /** The agents that cannot bind the port of their containers' name server. */
+  readonly #dnsBlocked = new Set<string>();
   /** The commit index at the previous check. A follower that does not have it yet is lagging. */
   #previousCommit = 0;
 
@@ -35,6 +37,7 @@ export class HealthMonitor {
     for (const { subject, id, type } of this.#options.master.state().conditions.values())
       if (type === "disk-full" || (type === "disk-low" && !this.#disks[subject].has(id)))
         this.reportDisk(subject, id, type === "disk-full" ? "full" : "low");
+      else if (type === "dns-blocked") this.#dnsBlocked.add(id);
     this.#timers.every(CONDITION_CHECK_MS, () => this.#check());
     this.#timers.every(MASTER_DISK_POLL_MS, () => this.#pollMasters());
   }
@@ -44,6 +47,12 @@ export class HealthMonitor {
     this.#filter = new ConditionFilter();
     this.#disks.master.clear();
     this.#disks.agent.clear();
+    this.#dnsBlocked.clear();
+  }
+
+  reportDns(agentId: string, isBlocked: boolean): void {
+    if (isBlocked) this.#dnsBlocked.add(agentId);
+    else this.#dnsBlocked.delete(agentId);
   }
 
   reportDisk(subject: Subject, id: string, reported: unknown): void {
@@ -68,11 +77,17 @@ export class HealthMonitor {
       ...replicationConditions(members, this.#previousCommit),
       ...this.#diskConditions("master", (id) => members.some((member) => member.id === id)),
       ...this.#diskConditions("agent", (id) => state.agents.has(asId<AgentId>(id))),
+      ...(state.format < DNS_CONDITION_SINCE ? [] : this.#dnsConditions(state.agents)),
     ];
     this.#previousCommit = commitIndex;
     // A command that fails is submitted again at the next check.
     for (const command of this.#filter.lastingChanges(state, observed, clock.monotonicMs()))
       void master.submit(command);
+  }
+
+  #dnsConditions(agents: ReadonlyMap<string, unknown>): readonly Condition[] {
+    for (const id of this.#dnsBlocked) if (!agents.has(id)) this.#dnsBlocked.delete(id);
+    return [...this.#dnsBlocked].map((id) => ({ subject: "agent", id, type: "dns-blocked" }));
   }
 
   /** A full disk is also low, so that a change between the two levels never reads as a recovery. */

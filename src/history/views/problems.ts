@@ -9,6 +9,7 @@ import {
 } from "../../state/health/built-in-frameworks.ts";
 import { describeCondition } from "../../state/health/conditions.ts";
 import type { Agent, ClusterState } from "../../state/model.ts";
+import { persistentVolumeOf, successorOf } from "../../state/named-volumes/model.ts";
 import {
   DEPLOYMENT_STUCK_MS,
   EXPIRY_CRITICAL_MS,
@@ -25,10 +26,12 @@ const KINDS = {
   "scheduler-down": ["frameworks", "built-in frameworks are disconnected"],
   "agent-unreachable": ["agents", "agents are unreachable"],
   "disk-full": ["agents", "agents have a full disk"],
+  "volume-lost": ["volumes", "volumes are lost"],
   "crash-loop": ["services", "services are in a crash loop"],
   "launch-failure": ["services", "services cannot launch"],
   unhealthy: ["services", "services are unhealthy"],
   "agent-disconnected": ["agents", "agents are disconnected"],
+  "dns-blocked": ["agents", "agents cannot serve DNS to their containers"],
   "deployment-stuck": ["services", "services have a stuck deployment"],
   "job-failed": ["jobs", "jobs failed in their last run"],
   "disk-low": ["agents", "agents are low on disk space"],
@@ -68,6 +71,8 @@ export function problemsView(
     ...schedulerProblems(down),
     ...absentAgentProblems(state),
     ...diskProblems(state),
+    ...dnsProblems(state),
+    ...volumeProblems(state),
     ...serviceProblems(state, wallMs, inflate),
     ...jobProblems(state, inflate),
     ...expiryProblems(state, wallMs),
@@ -108,12 +113,17 @@ function schedulerProblems(down: readonly BuiltInFramework[]): readonly Problem[
   }));
 }
 
-function absentAgentProblems({ absentAgents, agents }: ClusterState): readonly Problem[] {
+function absentAgentProblems(state: ClusterState): readonly Problem[] {
+  const { absentAgents, agents } = state;
   return [...absentAgents.keys()].flatMap((id): readonly Problem[] => {
     const agent = agents.get(id);
     if (agent === undefined || agent.connection.kind === "connected") return [];
     const { kind, since } = agent.connection;
-    const text = `Agent ${agent.spec.hostname} is ${kind}${affectedTasks(agent)}.`;
+    const { hostname } = agent.spec;
+    const text =
+      successorOf(state, agent) === undefined
+        ? `Agent ${hostname} is ${kind}${affectedTasks(agent)}.`
+        : `Agent ${hostname} has lost its work directory and has a new ID${affectedTasks(agent)}. Restore the directory, or run \`tepui agents mark-gone ${id}\`.`;
     const severity = kind === "unreachable" ? "critical" : "warning";
     return [{ kind: `agent-${kind}`, severity, text, view: "agents", id, since }];
   });
@@ -127,7 +137,7 @@ function affectedTasks({ tasks }: Agent): string {
 function diskProblems(state: ClusterState): readonly Problem[] {
   const agents: ReadonlyMap<string, Agent> = state.agents;
   const all = [...state.conditions.values()].filter(
-    ({ subject, id }) => subject === "agent" && agents.has(id),
+    ({ subject, id, type }) => subject === "agent" && type.startsWith("disk-") && agents.has(id),
   );
   const full = new Set(all.filter(({ type }) => type === "disk-full").map(({ id }) => id));
   return all
@@ -141,6 +151,37 @@ function diskProblems(state: ClusterState): readonly Problem[] {
       id: condition.id,
       since: condition.since,
     }));
+}
+
+function dnsProblems(state: ClusterState): readonly Problem[] {
+  return [...state.conditions.values()]
+    .filter(({ type }) => type === "dns-blocked")
+    .map((condition) => ({
+      ...{
+        kind: "dns-blocked",
+        severity: "warning",
+        view: "agents",
+        id: condition.id,
+        since: condition.since,
+      },
+      text: `${describeCondition({ kind: "ConditionRaised", condition }, state)}: another program holds port 53.`,
+    }));
+}
+
+function volumeProblems(state: ClusterState): readonly Problem[] {
+  const replaced = new Set(
+    [...state.absentAgents.keys()].filter((id) => {
+      const agent = state.agents.get(id);
+      return agent?.volumes !== undefined && successorOf(state, agent) !== undefined;
+    }),
+  );
+  return [...state.namedVolumes.values()].flatMap((volume): readonly Problem[] => {
+    const isRemoved = persistentVolumeOf(state, volume) === undefined;
+    if (!isRemoved && !replaced.has(volume.agentId)) return [];
+    const cause = isRemoved ? "was removed from the cluster" : "has lost its work directory";
+    const text = `Volume ${volume.name} is lost: its agent ${volume.hostname} ${cause}.`;
+    return [{ kind: "volume-lost", severity: "critical", text, view: "volumes" }];
+  });
 }
 
 /** Each service has at most one problem: a failure also explains why its deployment is stuck. */

@@ -191,6 +191,7 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
     clusterNetwork,
     networks,
     onDnsConfig: (contact) => dnsRelay.configure(contact),
+    isDnsBlocked: () => dnsRelay.isBlocked(),
     onRevoked: access.onRevoked,
   });
   const http = await startAgentHttp({
@@ -267,7 +268,14 @@ async function openAccess(
 interface AgentParts
   extends Pick<
     AgentOptions,
-    "runtime" | "images" | "networks" | "network" | "issueToken" | "onDnsConfig" | "onRevoked"
+    | "runtime"
+    | "images"
+    | "networks"
+    | "network"
+    | "issueToken"
+    | "onDnsConfig"
+    | "isDnsBlocked"
+    | "onRevoked"
   > {
   readonly clusterNetwork: ClusterNetwork;
   readonly logs: TaskLogs;

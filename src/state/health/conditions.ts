@@ -56,6 +56,10 @@ export const CONDITION_PREDICATES: Readonly<
     ConditionCleared: "is no longer low on disk space",
   },
   "disk-full": { ConditionRaised: "has a full disk", ConditionCleared: "no longer has a full disk" },
+  "dns-blocked": {
+    ConditionRaised: "cannot serve DNS to its containers",
+    ConditionCleared: "serves DNS to its containers again",
+  },
 };
 
 /** Such as "Master m2 is down". */

@@ -2,7 +2,7 @@
 // volume's agent, so that a lost volume is never replaced by an empty one.
 import { isTerminal } from "../../kernel/task-states.ts";
 import { findExecutor, findTask } from "../lookups.ts";
-import type { AgentVolume, ClusterState } from "../model.ts";
+import type { Agent, AgentVolume, ClusterState } from "../model.ts";
 import type { NamedVolume, VolumeName, VolumePlace, VolumeUser } from "./types.ts";
 
 export const NAMED_VOLUMES_SINCE = 8;
@@ -49,6 +49,17 @@ export type VolumeStatus =
   | { readonly status: "available" }
   | { readonly status: "unavailable" | "lost"; readonly reason: string };
 
+/** The connected agent at the address of an absent one. An agent gets a new ID when it loses its work directory. */
+export function successorOf({ agents }: ClusterState, { spec, connection }: Agent): Agent | undefined {
+  if (connection.kind === "connected") return undefined;
+  for (const other of agents.values()) {
+    const isSameAddress =
+      other.spec.hostname === spec.hostname && other.spec.ip === spec.ip && other.spec.port === spec.port;
+    if (isSameAddress && other.connection.kind === "connected") return other;
+  }
+  return undefined;
+}
+
 export function volumeStatus(state: ClusterState, volume: NamedVolume): VolumeStatus {
   const { name, agentId, hostname } = volume;
   const where = `Volume "${name}" is on agent ${hostname} (${agentId})`;
@@ -59,6 +70,11 @@ export function volumeStatus(state: ClusterState, volume: NamedVolume): VolumeSt
     return { status: "lost", reason: `${where}, which was removed from the cluster. ${data}. ${startOver}` };
   }
   const { kind } = agent.connection;
+  if (successorOf(state, agent) !== undefined) {
+    const cause = `which is ${kind}: it has lost its work directory and registered under a new ID`;
+    const remedy = `Restore that directory, or give the data up: run \`tepui agents mark-gone ${agentId}\` and \`tepui volume rm ${name}\``;
+    return { status: "unavailable", reason: `${where}, ${cause}. ${remedy}` };
+  }
   if (kind !== "connected") {
     const reason = `${where}, which is ${kind}. Bring the agent back, or mark it gone if it will not return. ${startOver}`;
     return { status: "unavailable", reason };

@@ -11,7 +11,7 @@ import { ok } from "../../../src/kernel/result.ts";
 import { CONDITIONS_SINCE, type Condition } from "../../../src/state/health/types.ts";
 import { masterProblems } from "../../../web/src/health/master-problems.ts";
 import { liveMasters, type MasterStatus, recordedMasters } from "../../../web/src/health/masters.ts";
-import { Cluster } from "../state/support/cluster.ts";
+import { Cluster, scalars } from "../state/support/cluster.ts";
 
 function problemsOf({ state }: Cluster, laterMs = 0) {
   const { problems } = problemsView(state, state.wall + laterMs, (packed) => packed);
@@ -133,6 +133,19 @@ test.each([
   const own = { ...statusOf("m1", "m1", 1, []), backup };
   const masters = liveMasters(mastersView(new Cluster().state, 0), { own, byId: { m1: own } });
   expect(masterProblems(masters, 0).map(({ severity, text }) => `${severity} ${text}`)).toEqual(expected);
+});
+
+test("a volume is lost once another agent has its agent's address, and stays so after the removal", () => {
+  const cluster = new Cluster();
+  cluster.do({ kind: "raise-format", format: CONDITIONS_SINCE });
+  const agentId = cluster.agent(scalars({ disk: 100 }));
+  cluster.do({ kind: "create-volume", owner: "", name: "data", sizeMb: 1, agentId });
+  cluster.disconnectAgent(agentId);
+  expect(problemsOf(cluster)).toEqual(["warning agent-disconnected 1"]);
+  cluster.agent();
+  expect(problemsOf(cluster)).toEqual(["critical volume-lost 1", "warning agent-disconnected 1"]);
+  cluster.do({ kind: "unregister-agent", agentId });
+  expect(problemsOf(cluster)).toEqual(["critical volume-lost 1"]);
 });
 
 function statusOf(

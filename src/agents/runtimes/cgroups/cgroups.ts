@@ -130,7 +130,7 @@ function withChildren(dir: string): string[] {
   return [dir, ...entries.flatMap(withChildren)];
 }
 
-function dirsIn(dir: string): readonly string[] {
+export function dirsIn(dir: string): readonly string[] {
   try {
     // The link count is 2 plus the number of subdirectories, which avoids listing dozens of files. Some file systems do
     // not track it.

@@ -68,7 +68,7 @@ import { ShimLauncher } from "./shim-launcher.ts";
 import { startShim } from "./shim-process.ts";
 import { type CommandOptions, shimScript } from "./shim-script.ts";
 import { killTask, type TaskProcesses, terminateTask } from "./signal-processes.ts";
-import { removeTaskCgroups } from "./task-cgroups.ts";
+import { killStrayTasks, removeTaskCgroups } from "./task-cgroups.ts";
 import { findIdentity, findTools, type Identity, rlimitPrefixOf, type Tools } from "./tools.ts";
 
 export interface ProcessRuntimeOptions {
@@ -361,6 +361,10 @@ class ProcessRuntime implements Runtime {
 
   async list(): Promise<readonly ContainerId[]> {
     return await this.#started().records.list();
+  }
+
+  killStrays(isKnown: (id: ContainerId) => boolean): Promise<readonly ContainerId[]> {
+    return killStrayTasks(this.#cgroups, isKnown, this.#clock, this.#logger);
   }
 
   async stop(): Promise<void> {

@@ -1,8 +1,38 @@
-// Removes a task's cgroups once they are empty.
+// Removes a task's cgroups once they are empty, and finds the tasks that only their cgroups identify.
+import { asId, type ContainerId } from "../../../kernel/ids.ts";
 import type { Clock, Logger } from "../../../kernel/ports.ts";
-import { removeCgroups } from "../cgroups/cgroups.ts";
+import type { AgentCgroups } from "../cgroups/agent-cgroups.ts";
+import { cgroupPids, dirsIn, removeCgroups } from "../cgroups/cgroups.ts";
 import { SETTLE_POLL_MS, SETTLE_ROUNDS } from "../limits.ts";
 import { pause } from "../pause.ts";
+import { sendSignal } from "../proc.ts";
+
+/** Skips a cgroup without visible processes: it may belong to an agent in another PID namespace. */
+export async function killStrayTasks(
+  cgroups: AgentCgroups,
+  isKnown: (id: ContainerId) => boolean,
+  clock: Clock,
+  logger: Logger,
+): Promise<readonly ContainerId[]> {
+  const parent = cgroups.primary?.parent;
+  const ids = (parent === undefined ? [] : dirsIn(parent)).map((name) => asId<ContainerId>(name));
+  const killed = ids
+    .filter((id) => !isKnown(id))
+    .map(async (id) => {
+      const dirs = cgroups.podDirs(id);
+      let members = await cgroupPids(dirs);
+      if (members.length === 0) return [];
+      // A process may fork between the scan and the signal.
+      for (let round = 0; round < SETTLE_ROUNDS && members.length > 0; round++) {
+        sendSignal(members, "SIGKILL");
+        await pause(clock, SETTLE_POLL_MS);
+        members = await cgroupPids(dirs);
+      }
+      await removeTaskCgroups(dirs, clock, logger);
+      return [id];
+    });
+  return (await Promise.all(killed)).flat();
+}
 
 /** Retries, because a cgroup stays busy briefly after its last process exits. */
 export async function removeTaskCgroups(
