@@ -43,6 +43,7 @@ import {
   takeOutput,
 } from "./supervisor/supervisor.ts";
 import type { AgentState } from "./views/agent-state.ts";
+import { listImages, listInventory } from "./views/inventory.ts";
 import { performVolumeEffect } from "./volumes/effects.ts";
 import { resumeVolumes } from "./volumes/volumes.ts";
 
@@ -100,6 +101,10 @@ class AgentDriver implements Agent {
       onFrame: (frame) => this.#onFrame(frame),
       onRejected: (reason) => this.#exitRejected(reason),
       onDuplicateId: (reason) => this.#enqueueInput({ kind: "duplicate-id", reason }),
+      listInventory: async ({ knownImages }) => [
+        ...listInventory(this.#core, options.clusterNetwork?.table),
+        ...(await listImages(options.runtime.images, new Set(knownImages))),
+      ],
       onRevoked: (certificates) => options.onRevoked?.(certificates),
     });
     this.executors = {

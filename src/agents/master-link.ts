@@ -3,6 +3,7 @@
 
 import type { FromAgent, RegisterAgent, StatusReport } from "../contract/agent-protocol.ts";
 import { STATUSES_FRAME_BYTES_MAX } from "../contract/agent-protocol.ts";
+import type { InventoryItem, InventoryRequestFrame } from "../contract/inventory.ts";
 import type { DiskStatus } from "../contract/metrics/disk-pressure.ts";
 import type { Clock, Connection, Logger, Network, Random, Timer } from "../kernel/ports.ts";
 import { below } from "../kernel/random.ts";
@@ -45,6 +46,8 @@ export interface MasterLinkOptions {
    */
   readonly onDialed: (attempt: number) => void;
   readonly onFrame: (frame: MasterFrame) => void;
+  /** If it rejects, the registration times out and is retried. */
+  readonly listInventory?: (request: InventoryRequestFrame) => Promise<readonly InventoryItem[]>;
   /** Called with the ids of revoked certificates. */
   readonly onRevoked: (certificates: readonly string[]) => void;
   /**
@@ -221,6 +224,12 @@ export class MasterLink {
       else this.#followRedirect(frame.leader);
       return;
     }
+    if (frame.kind === "inventory-request") {
+      this.#sendInventory(frame).catch((error: unknown) =>
+        this.#options.logger.error("inventory not sent", { error }),
+      );
+      return;
+    }
     if (frame.kind === "revoked") {
       this.#options.onRevoked(frame.certificates);
       return;
@@ -231,6 +240,13 @@ export class MasterLink {
     }
     if (frame.kind === "registered") this.#onRegistered(frame);
     this.#options.onFrame(frame);
+  }
+
+  async #sendInventory(request: InventoryRequestFrame): Promise<void> {
+    const attempt = this.#attempt;
+    const items = (await this.#options.listInventory?.(request)) ?? [];
+    for (const item of [...items, null])
+      if (attempt === this.#attempt) this.#write({ kind: "inventory", item });
   }
 
   #onRegistered(frame: Extract<FromMaster, { readonly kind: "registered" }>): void {

@@ -18,6 +18,7 @@ import type { CommandInfoURI } from "../contract/types.ts";
 import type { ContainerId } from "../kernel/ids.ts";
 import type { CheckOutcome } from "./checks/outcome.ts";
 import type { ServerProbe } from "./checks/probe.ts";
+import type { NetworkTable } from "./cluster-network/table.ts";
 import type { ContainerSpec, LaunchPolicy } from "./runtime.ts";
 import type { VolumeLocation } from "./volumes/paths.ts";
 
@@ -129,6 +130,7 @@ export interface Networks {
 
 /** The cluster network's part of the connection to the leader. */
 export interface ClusterNetworkLink {
+  readonly table?: NetworkTable;
   /** Returns the status for the first frame of a new connection. */
   register(): AgentNetworkStatus;
   /** @param send reports later changes of the status, and confirms barriers */

@@ -104,6 +104,10 @@ export const AGENT_RECONNECT_DELAY_MS_MIN = 800;
 export const AGENT_RECONNECTS_PER_SECOND = 8_000;
 /** The time allowed between connecting and the register frame. */
 export const AGENT_REGISTER_TIMEOUT_MS = 30_000;
+/** What one agent reports after a restore. The rest is not adopted. */
+export const INVENTORY_BYTES_MAX = 64 * 1024 * 1024;
+/** The digests that an agent is told not to report. */
+export const INVENTORY_KNOWN_IMAGES_MAX = 20_000;
 /** The unsent bytes at which an agent's connection is closed. */
 export const AGENT_UNSENT_BYTES_MAX = 64 * 1024 * 1024;
 /** The number of uncommitted commands at which an agent's connection is closed. */

@@ -14,12 +14,14 @@ import type {
   NetworkStatusFrame,
 } from "./cluster-network.ts";
 import type { ImageOrder, ImageReport, LaunchImages } from "./images/frames.ts";
+import type { InventoryFrame, InventoryRequestFrame } from "./inventory.ts";
 import type {
   AgentInfo,
   DurationInfo,
   ExecutorInfo,
   FrameworkInfo,
   KillPolicy,
+  Resource,
   TaskInfo,
   TaskState,
   TaskStatus,
@@ -65,6 +67,7 @@ export type FromAgent =
   | NetworkStatusFrame
   | NetworkAppliedFrame
   | ImageReport
+  | InventoryFrame
   /** `disk` is the pressure on the work directory's disk. Omitted if there is none, and by older agents. */
   | { readonly kind: "pong"; readonly disk?: "low" | "full"; readonly isDnsBlocked?: true }
   | UsageReport
@@ -117,6 +120,8 @@ export interface RegisterAgent {
   readonly takesRevoked?: boolean;
   /** The agent enforces workload policies, and supports `policy` frames. */
   readonly takesPolicies?: boolean;
+  /** The agent supports `inventory-request` frames. */
+  readonly takesInventory?: boolean;
   /** Present if the agent supports `network-config` and `network-changes` frames, even if it cannot join. */
   readonly clusterNetwork?: AgentNetworkStatus;
   /** Tasks without an acknowledged terminal update, each with the latest state that was sent or is queued. */
@@ -198,6 +203,7 @@ export type ToAgent =
   | NetworkConfigFrame
   | NetworkChangesFrame
   | ImageOrder
+  | InventoryRequestFrame
   | UsageQueryFrame
   /** Ids of revoked certificates, in addition to those sent earlier. Requires `takesRevoked`. */
   | { readonly kind: "revoked"; readonly certificates: readonly string[] }
@@ -206,8 +212,8 @@ export type ToAgent =
   | { readonly kind: "ping" };
 
 /**
- * All persistent volumes that the agent should have. Sent on every registration and whenever a volume is created or
- * destroyed, before the tasks that use it. The agent creates a directory for each new volume, and destroys unlisted
+ * All persistent volumes that the agent should have. Sent on every registration and whenever a volume or a
+ * reservation changes, before the tasks that use it. The agent creates a directory for each new volume, and destroys unlisted
  * volumes with their data. Requires `takesVolumes`.
  */
 export interface AgentVolumes {
@@ -223,6 +229,8 @@ export interface AgentVolumes {
    */
   readonly asOf: number;
   readonly volumes: readonly AgentVolume[];
+  /** The dynamic reservations and volumes, if any. The agent only saves them, for its inventory. */
+  readonly converted?: readonly Resource[];
 }
 
 /** Role and id are unique on an agent at any time. */

@@ -79,6 +79,11 @@ const NO_POSITION = { index: 0, wall: 0 };
 const PART_BY_EVENT: { readonly [Kind in Event["kind"]]: StatePart | null } = {
   ClusterFounded: "cluster",
   FormatRaised: null,
+  ClusterRestored: "cluster",
+  CountersAdvanced: "cluster",
+  AgentInventoryChanged: "cluster",
+  ExecutorAdopted: "tasks",
+  RestoreCompleted: "cluster",
   LeaderElected: "cluster",
   PolicyChanged: "cluster",
   DigestRecorded: null,

@@ -46,6 +46,7 @@ import type { AgentNetworkReport, NetworkRanges } from "./network/model.ts";
 import type { Policy } from "./policy.ts";
 import type { PreemptionCommand } from "./preemption/model.ts";
 import type { SearchSchedule } from "./preemption/schedule.ts";
+import type { Inventory } from "./restore/inventory.ts";
 import type { StoreName, StoreValue } from "./stores.ts";
 
 export interface Context {
@@ -420,6 +421,10 @@ export interface RegisterAgent {
     readonly state: TaskStateName;
   }[];
   readonly executors: readonly { readonly frameworkId: FrameworkId; readonly executorId: ExecutorId }[];
+  /** Requested after a restore. Older agents cannot report it. */
+  readonly inventory?: Inventory;
+  /** How far earlier log entries of this registration have adopted the inventory. */
+  readonly adoption?: readonly [step: number, index: number] | "done";
   /** The agent's status before earlier log entries of this registration started to recover its tasks. */
   readonly begun?: { readonly wasUnreachable: boolean; readonly replacedConnectionId: string | null };
 }

@@ -66,6 +66,7 @@ import { decideAdvancePreemptions } from "./preemption/advance.ts";
 import { decideRequest } from "./preemption/request.ts";
 import { decidePreempt } from "./preemption/start.ts";
 import { allocateOptions } from "./requirements.ts";
+import { isRestoring } from "./restore/model.ts";
 
 export type { Decision, Reply } from "./decide/decision.ts";
 
@@ -164,11 +165,11 @@ function dispatch(state: ClusterState, command: Command, context: Context): Deci
     case "expire":
       return decideExpire(state, context);
     case "allocate":
-      return decideAllocate(state, context);
+      return isRestoring(state) ? accepted([]) : decideAllocate(state, context);
     case "request":
       return decideRequest(state, command);
     case "preempt":
-      return decidePreempt(state, context);
+      return isRestoring(state) ? accepted([]) : decidePreempt(state, context);
     case "advance-preemptions":
       return decideAdvancePreemptions(state, context);
     case "change-store":

@@ -174,6 +174,8 @@ export type AgentMessage =
       /** The event count at the last change of the volumes; 0 if the agent never had any. */
       readonly asOf: number;
       readonly volumes: readonly AgentVolume[];
+      /** The reservations and volumes as resources, if there are any. */
+      readonly converted?: Resources;
     }
   /** Kill all tasks and accept no new ones. A null `config` ends the drain. */
   | { readonly kind: "drain"; readonly config: DrainConfig | null };

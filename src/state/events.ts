@@ -42,6 +42,7 @@ import type { NamespaceEvent } from "./namespaces/event-types.ts";
 import type { NetworkEvent } from "./network/events.ts";
 import type { RecordedPolicy } from "./policy.ts";
 import type { PreemptionEvent } from "./preemption/model.ts";
+import type { RestoreEvent } from "./restore/model.ts";
 import type { StoreName, StoreValue } from "./stores.ts";
 
 export type Event = EventBody & {
@@ -69,6 +70,7 @@ type EventBody =
   | NamespaceEvent
   | NetworkEvent
   | PreemptionEvent
+  | RestoreEvent
   /** If a role appears twice, the last entry wins. */
   | { readonly kind: "WeightsUpdated"; readonly weights: readonly RoleWeight[] }
   /** If a role appears twice, the last entry wins. */

@@ -35,6 +35,7 @@ import type { NamedVolume } from "./named-volumes/types.ts";
 import type { NetworkState, TaskNetwork } from "./network/model.ts";
 import type { Policy } from "./policy.ts";
 import type { PreemptedFor, PreemptionState } from "./preemption/model.ts";
+import type { InventoryStatus, Restore } from "./restore/model.ts";
 import type { Stores } from "./stores.ts";
 
 /** A message that the state carries but does not interpret: plain data in its wire shape, with bytes as Uint8Array. */
@@ -52,7 +53,7 @@ export interface ClusterState {
   wall: WallMillis;
   /** The active format for entries and snapshots. It is raised once all masters can read a newer one. */
   format: number;
-  /** Number of events applied since the start of the log. */
+  /** Number of events applied since the start of the log, plus the revisions that restores have skipped. */
   eventCount: number;
   /** The most recently elected leader. */
   leader: Leader | null;
@@ -101,6 +102,8 @@ export interface ClusterState {
   images: Map<string, ImageCatalog>;
   /** The lasting problems of masters and agents, by `conditionKey`. Since format 10. */
   conditions: Map<string, RecordedCondition>;
+  /** Omitted if the cluster was never restored. Since format 11. */
+  restore?: Restore;
   /** The audit log of recent operator actions. Newest last, at most OPERATOR_ACTIONS_MAX. */
   orders: OperatorAction[];
   /** State digests computed by the leader, which replicas compare with their own. Newest last, at most DIGESTS_MAX. */
@@ -243,6 +246,8 @@ export interface Executor {
   readonly limitsEachTask?: true;
   /** False while its agent is unreachable. */
   holdsResources: boolean;
+  /** `wire` came from the agent after a restore, without its secrets, so later tasks cannot match it. Since format 11. */
+  isAdopted?: true;
 }
 
 export type TaskStateName =
@@ -474,6 +479,8 @@ export interface Agent {
    * lost.
    */
   volumesAt?: number;
+  /** Set by a restore, until the log has all that the agent has. Since format 11. */
+  inventory?: InventoryStatus;
   /** Omitted while the agent is active. */
   deactivation?: Deactivation;
   /** Live and unreachable tasks on the agent, by framework. */

@@ -46,6 +46,7 @@ import {
 } from "../unit/state/support/network.ts";
 import { failLaunch, preemptOnce } from "../unit/state/support/preemption.ts";
 import { populate, runStep } from "../unit/state/support/random-commands.ts";
+import { restoreOnce } from "../unit/state/support/restore.ts";
 
 const [, , target = ""] = process.argv;
 const STEPS = 1_500;
@@ -118,6 +119,7 @@ function simulate(seed: string): History {
     preemptOnce,
     failLaunch,
     electAfterOutage,
+    restoreOnce,
   ];
   for (let step = 0; step < STEPS; step++) {
     if (step === FORMAT_RAISED_AT) cluster.do({ kind: "raise-format", format: FORMAT_VERSION });

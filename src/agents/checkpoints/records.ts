@@ -9,6 +9,7 @@ import type {
   FrameworkInfo,
   KillPolicy,
   NetworkInfo,
+  Resource,
   Task,
   TaskInfo,
   TaskState,
@@ -212,6 +213,8 @@ export interface VolumeRecord {
 /** The agent registration under which the cluster knows the volumes. */
 export interface RegistrationRecord {
   readonly registration: string;
+  /** As in the master's latest list. */
+  readonly converted?: readonly Resource[];
 }
 
 /** Identifies a machine and its current boot. A field is null if the machine does not provide it. */

@@ -1,10 +1,11 @@
 // The interface between an agent's cluster images and its container runtime. An image is known by its manifest's digest.
 import type { ImageProgress, RegistryImage, SavedImage } from "../../contract/images/api.ts";
-import type { NewImage } from "../../kernel/images/stored-image.ts";
+import type { NewImage, StoredImage } from "../../kernel/images/stored-image.ts";
 
 /** What the runtime does for the cluster. Only a launch that the master has resolved can run these images. */
 export interface LocalImages {
   list(): Promise<readonly string[]>;
+  describe(digest: string): Promise<StoredImage>;
   /** Resolves when the disk space is free, except what containers still use. */
   remove(digests: readonly string[]): Promise<void>;
   pull(

@@ -2,7 +2,7 @@
 // effects and lookups. It performs no I/O: time and randomness are passed in.
 
 import type { DrainRequest } from "../../contract/agent-protocol.ts";
-import type { AgentInfo, ExecutorEvent, FrameworkInfo } from "../../contract/types.ts";
+import type { AgentInfo, ExecutorEvent, FrameworkInfo, Resource } from "../../contract/types.ts";
 import type { NamespacePolicy } from "../../contract/workload-policy/violation.ts";
 import { assertDefined } from "../../kernel/assert.ts";
 import { asId, type ContainerId } from "../../kernel/ids.ts";
@@ -105,6 +105,8 @@ export interface Core {
   readonly volumes: Map<string, VolumeRecord>;
   /** The registration named in the master's last `volumes` frame; null before the first one. */
   registration: string | null;
+  /** The reservations and volumes in that frame. */
+  converted: readonly Resource[];
   /** Paths of the volumes that are being created or removed. */
   readonly volumesBusy: Set<string>;
   /** Keys of the tasks whose volumes are being attached to a running executor. */
@@ -155,6 +157,7 @@ export function createCore(settings: SupervisorSettings, random: Random, logger:
     counters: createCounters(),
     volumes: new Map(),
     registration: null,
+    converted: [],
     volumesBusy: new Set(),
     attaching: new Set(),
     awaitingVolumes: new Map(),
@@ -189,7 +192,7 @@ function loadRecord(core: Core, key: string, record: unknown): void {
   else if (kind === "policy") core.policies.set(key.slice(kind.length + 1), record as NamespacePolicy);
   else if (kind === "task") indexTask(core, record as TaskRecord);
   else if (key === MACHINE_IDENTITY_KEY) core.registeredMachine = record as MachineIdentity;
-  else if (key === REGISTRATION_KEY) core.registration = (record as RegistrationRecord).registration;
+  else if (key === REGISTRATION_KEY) loadRegistration(core, record as RegistrationRecord);
   else if (kind === "volume") core.volumes.set((record as VolumeRecord).path, record as VolumeRecord);
   else if (kind === "past")
     core.history.restore(Number(key.slice(kind.length + 1)), record as CompletedRecord);
@@ -281,9 +284,14 @@ export function forgetVolume(core: Core, path: string): void {
   core.dirty.set(volumeKey(path), null);
 }
 
-export function saveRegistration(core: Core, registration: string): void {
+export function saveRegistration(core: Core, record: RegistrationRecord): void {
+  loadRegistration(core, record);
+  core.dirty.set(REGISTRATION_KEY, record);
+}
+
+function loadRegistration(core: Core, { registration, converted = [] }: RegistrationRecord): void {
   core.registration = registration;
-  core.dirty.set(REGISTRATION_KEY, { registration });
+  core.converted = converted;
 }
 
 function indexContainer(core: Core, container: ContainerRecord): void {

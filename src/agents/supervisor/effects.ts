@@ -20,7 +20,10 @@ import type { VolumeLocation } from "../volumes/paths.ts";
 import type { ContainerCall } from "./container-call-types.ts";
 
 /** Excludes the frames that MasterLink handles itself. */
-export type MasterFrame = Exclude<FromMaster, { readonly kind: "ping" | "redirect" | "revoked" }>;
+export type MasterFrame = Exclude<
+  FromMaster,
+  { readonly kind: "ping" | "redirect" | "revoked" | "inventory-request" }
+>;
 
 export type Input =
   | { readonly kind: "frame"; readonly frame: MasterFrame }

@@ -325,6 +325,7 @@ export function buildRegistration(core: Core, version: string): RegisterAgent {
     takesScopes: true,
     takesRevoked: true,
     takesPolicies: true,
+    takesInventory: true,
     tasks: [...core.tasks.values()].map(({ frameworkId, taskId, state }) => ({ frameworkId, taskId, state })),
     executors: liveExecutors(core),
   };

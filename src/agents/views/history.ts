@@ -98,6 +98,11 @@ export class History {
     return valuesOf(this.#tasks.get(containerId) ?? []);
   }
 
+  allTasks(): readonly Task[] {
+    const executors = [...this.#executors.values()].flat();
+    return valuesOf([...executors.flatMap(({ tasks }) => tasks), ...[...this.#tasks.values()].flat()]);
+  }
+
   executorsOf(frameworkId: string): readonly CompletedExecutor[] {
     const executors = this.#executors.get(frameworkId) ?? [];
     return executors.map(({ value, tasks }) => ({ ...value, tasks: valuesOf(tasks) }));

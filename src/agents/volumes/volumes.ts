@@ -23,12 +23,17 @@ import { locateVolume, type VolumeLocation, type VolumeUse } from "./paths.ts";
 type DesiredVolume = VolumeIdentity & VolumeLocation;
 
 /** Applies the master's authoritative list. Volumes that it no longer contains are destroyed. */
-export function applyVolumeList(core: Core, { registration, asOf, volumes }: AgentVolumes): void {
-  if (core.registration !== registration) {
-    retainAllVolumes(core);
-    saveRegistration(core, registration);
+export function applyVolumeList(core: Core, { registration, asOf, volumes, converted }: AgentVolumes): void {
+  if (core.registration !== registration) retainAllVolumes(core);
+  if (
+    core.registration !== registration ||
+    JSON.stringify(converted ?? []) !== JSON.stringify(core.converted)
+  )
+    saveRegistration(core, { registration, ...(converted && { converted }) });
+  for (const record of core.volumes.values()) {
+    const isAdopted = record.phase === "kept" && volumes.some((each) => isSameVolume(each, record.identity));
+    if (isAdopted || record.knownBy === registration) reactivate(core, record);
   }
-  for (const record of core.volumes.values()) if (record.knownBy === registration) reactivate(core, record);
   const desired = new Map<string, DesiredVolume>();
   for (const volume of volumes) {
     const location = findLocation(core, volume);
@@ -46,11 +51,7 @@ function labelNamedVolumes(core: Core, volumes: readonly AgentVolume[]): void {
   const labels = new Map(volumes.map(({ role, id, named }) => [`${role} ${id}`, named]));
   for (const record of core.volumes.values()) {
     const named = labels.get(`${record.identity.role} ${record.identity.id}`);
-    if (
-      named === undefined ||
-      (named.initialized === record.named?.initialized && named.owner === record.named.owner)
-    )
-      continue;
+    if (named === undefined || JSON.stringify(named) === JSON.stringify(record.named)) continue;
     record.named = named;
     saveVolume(core, record);
   }
@@ -66,7 +67,7 @@ export function findNamedVolume(core: Core, owner: string, name: string): Volume
   );
 }
 
-/** The agent is back with the cluster that knows the retained volume, so that cluster's list applies again. */
+/** The cluster knows the retained volume, or has adopted it after a restore, so its list applies again. */
 function reactivate(core: Core, record: VolumeRecord): void {
   delete record.knownBy;
   record.phase = "making";

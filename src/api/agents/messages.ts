@@ -15,6 +15,7 @@ import { isUsageReport } from "../../contract/usage/frames.ts";
 import { isMessageObject } from "../../kernel/is-object.ts";
 import type { AgentMessage } from "../../state/effects.ts";
 import type { DrainConfig } from "../../state/model.ts";
+import { resourcesToWire } from "../convert/resources.ts";
 import { bytesOf } from "../convert/uuids.ts";
 import { isNetworkStatus, normalizeStatus } from "../network/agent-links.ts";
 
@@ -108,8 +109,10 @@ function volumesMessage({
   registeredAt,
   asOf,
   volumes,
+  converted,
 }: Extract<AgentMessage, { readonly kind: "volumes" }>): ToAgent {
-  return { kind: "volumes", registration: `${agentId} ${registeredAt}`, asOf, volumes };
+  const resources = converted && { converted: resourcesToWire(converted, "refined", null) };
+  return { kind: "volumes", registration: `${agentId} ${registeredAt}`, asOf, volumes, ...resources };
 }
 
 export function toDrainRequest(config: DrainConfig): DrainRequest;
@@ -164,6 +167,8 @@ function isFromAgent(
     case "usage-index":
     case "usage-result":
       return isUsageReport(value);
+    case "inventory":
+      return value.item === null || isMessageObject(value.item);
     case "pong":
     case "unregister":
       return true;

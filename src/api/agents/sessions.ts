@@ -14,12 +14,14 @@ import {
   DNS_DOMAIN_DEFAULT,
   type NetworkConfig,
 } from "../../contract/cluster-network.ts";
+import type { InventoryItem } from "../../contract/inventory.ts";
 import type { AgentId, MemberId } from "../../kernel/ids.ts";
 import type { Connection, ConnectionHandler, Timer } from "../../kernel/ports.ts";
 import { randomUuid } from "../../kernel/random.ts";
 import type { Outcome } from "../../master/types.ts";
 import type { Command, RegisterAgent as RegisterCommand, Rejection } from "../../state/commands.ts";
 import type { AgentMessage, ConnectionMessage } from "../../state/effects.ts";
+import { needsInventory } from "../../state/restore/model.ts";
 import type { BaseContext } from "../base-context.ts";
 import { registerCommand, reportCommand } from "../convert/agents.ts";
 import type { HealthMonitor } from "../health/monitor.ts";
@@ -34,6 +36,7 @@ import {
   AGENT_SILENCE_MS_MAX,
   AGENT_TIMEOUT_GRACE_MS,
   AGENT_UNSENT_BYTES_MAX,
+  INVENTORY_KNOWN_IMAGES_MAX,
 } from "../limits.ts";
 import { type AgentLink, AgentLinks } from "../network/agent-links.ts";
 import { Barriers } from "../network/barriers.ts";
@@ -41,6 +44,7 @@ import { mayHaveScope, withScope } from "../network/task-scope.ts";
 import type { SecretBox } from "../store/secrets.ts";
 import { mayHoldSecrets, withResolvedSecrets } from "../task-secrets/resolve.ts";
 import type { UsageAgents } from "../usage/agents.ts";
+import { InventoryCollector } from "./inventory.ts";
 import { LaunchBatcher } from "./launch-batcher.ts";
 import { LivenessProbe } from "./liveness-probe.ts";
 import { type AgentReport, decodeAgentFrame, toAgentMessage, toDrainRequest } from "./messages.ts";
@@ -58,6 +62,8 @@ interface Session {
   phase: "connected" | "confirming" | "registering" | "registered" | "closed";
   /** The pending registration, in the `confirming` phase. */
   registration: RegisterCommand | null;
+  /** Set while the agent sends its inventory, which it does before that ping. */
+  inventory: { readonly command: RegisterCommand; readonly items: InventoryCollector } | null;
   agentId: AgentId | null;
   timer: Timer | null;
   pingsUnanswered: number;
@@ -120,6 +126,7 @@ export class AgentSessions {
       holder,
       phase: "connected",
       registration: null,
+      inventory: null,
       agentId: null,
       timer: null,
       pingsUnanswered: 0,
@@ -236,6 +243,7 @@ export class AgentSessions {
       this.closeWithReason(session, "received a frame that is not an agent protocol message");
     else if (message.kind === "register") this.register(session, message);
     else if (message.kind === "pong") this.onPong(session, message);
+    else if (message.kind === "inventory") this.onInventory(session, message.item, frame.length);
     else if (message.kind === "network-applied") session.network?.barriers?.confirm(message.barrier);
     else if (session.phase === "registered" && session.agentId !== null) {
       this.report(session, session.agentId, message);
@@ -278,10 +286,40 @@ export class AgentSessions {
         this.write(session, runs),
       );
       const { holder } = session;
-      if (command.ok) this.confirm(session, { ...command.value, ...(holder === null ? {} : { holder }) });
+      if (command.ok)
+        this.begin(session, { ...command.value, ...(holder === null ? {} : { holder }) }, frame);
       else
         this.sendRejection(session, `the agent's resources are invalid: ${command.error}`, { refused: true });
     }
+  }
+
+  private begin(session: Session, command: RegisterCommand, { takesInventory }: RegisterAgent): void {
+    const state = this.context.master.state();
+    if (takesInventory !== true || !needsInventory(state, command.agentId)) {
+      this.confirm(session, command);
+      return;
+    }
+    session.phase = "confirming";
+    session.inventory = { command, items: new InventoryCollector() };
+    const digests = [...state.images.values()].flatMap(({ images }) => images.map(({ digest }) => digest));
+    this.sendTo(session, {
+      kind: "inventory-request",
+      knownImages: digests.slice(0, INVENTORY_KNOWN_IMAGES_MAX),
+    });
+  }
+
+  /** An invalid item must not keep the agent out. It is not adopted, and a task keeps running. */
+  private onInventory(session: Session, item: InventoryItem | null, bytes: number): void {
+    const { inventory } = session;
+    if (inventory === null) return;
+    try {
+      if (item !== null) inventory.items.add(item, bytes);
+    } catch (error) {
+      this.context.logger.warn("inventory item ignored", { connectionId: session.id, why: String(error) });
+    }
+    if (item !== null) return;
+    session.inventory = null;
+    this.confirm(session, { ...inventory.command, inventory: inventory.items.finish() });
   }
 
   /**

@@ -145,7 +145,7 @@ export class ImageHolders {
     }
     const plans = this.agents()
       .filter(({ held, copying, plan }) => held.size > 0 || copying.size > 0 || plan !== EMPTY_PLAN)
-      .map((agent) => ({ agent, plan: planOf(agent, wanted, counted) }));
+      .map((agent) => ({ agent, plan: planOf(agent, wanted, counted, this.#mayDrop(agent)) }));
     const changed = plans.filter(({ agent, plan }) => JSON.stringify(plan) !== agent.plan);
     for (const { agent, plan } of changed) agent.plan = JSON.stringify(plan);
     if (changed.length > 0) void this.#sendCommitted(changed);
@@ -212,6 +212,11 @@ export class ImageHolders {
     return { digest, isPrivate: entries.every(({ isPrivate }) => isPrivate), sources };
   }
 
+  /** After a restore, an agent may have images that the catalogs lack and that could not be adopted. */
+  #mayDrop({ id }: Holder): boolean {
+    return this.#context.master.state().agents.get(id)?.inventory === undefined;
+  }
+
   #isActive({ id }: Holder): boolean {
     return this.#context.master.state().agents.get(id)?.deactivation === undefined;
   }
@@ -243,6 +248,7 @@ function planOf(
   { id, held, copying }: Pick<Holder, "id" | "held" | "copying">,
   wanted: ReadonlySet<string>,
   counted: ReadonlyMap<string, readonly Holder[]>,
+  mayDrop: boolean,
 ): ImageOrder {
   const isKept = (digest: string) =>
     (counted.get(digest) ?? []).findIndex((each) => each.id === id) < IMAGE_COPIES;
@@ -251,7 +257,7 @@ function planOf(
     kind: "images-plan",
     kept: listed.filter(isKept),
     cached: listed.filter((digest) => !isKept(digest)),
-    dropped: [...held].filter((digest) => !wanted.has(digest)),
+    dropped: [...held].filter((digest) => mayDrop && !wanted.has(digest)),
     copied: [...copying],
   };
 }

@@ -89,7 +89,11 @@ function commandMetrics({ counts, runtime, state }: MetricsSample): readonly Met
     Object.entries(countsByOutcome).map(([outcome, count]) => [{ command, outcome }, count] as const),
   );
   return [
-    counter("tepui_events_total", "Events since the cluster was bootstrapped.", state.eventCount),
+    counter(
+      "tepui_events_total",
+      "Events since the cluster was bootstrapped.",
+      state.eventCount - (state.restore?.skipped ?? 0),
+    ),
     counter(
       "tepui_commands_total",
       "Commands that this master decided as leader; idle commands changed nothing.",

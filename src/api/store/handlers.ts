@@ -10,7 +10,7 @@ import { badRequest, legacyJson, longLegacyJson, type Reply, text } from "../htt
 import { createTimeSlicer } from "../metrics/time-slicer.ts";
 import { parseStoreChange, parseStoreName, resolveOwner, type StoreChangeRequest } from "./request.ts";
 import { type SecretBox, secretLocation } from "./secrets.ts";
-import { encodeEntries, matchingEntries, type StoreReader } from "./views.ts";
+import { encodeEntries, listingHead, matchingEntries, type StoreReader } from "./views.ts";
 import { changeLine, heartbeatLine, type Watcher } from "./watchers.ts";
 
 const NO_KEY =
@@ -109,8 +109,7 @@ async function listEntries(
   reader: StoreReader,
 ): Promise<Reply> {
   const { master, backlog, clock } = context;
-  const { stores, eventCount } = master.state();
-  const store = findStore(stores, name);
+  const store = findStore(master.state().stores, name);
   const keys = query.getAll("key");
   const entries =
     keys.length === 0
@@ -118,8 +117,7 @@ async function listEntries(
       : keys.flatMap((key) => store?.entries.get(key) ?? []);
   const isConfirmed = master.confirmRead();
   const time = query.has("time") ? `"clusterTimeMs":${master.now()},` : "";
-  const head = `{"revision":${eventCount},${time}"entries":[`;
-  const pieces = await encodeEntries(head, entries, "]}", reader, clock);
+  const pieces = await encodeEntries(`{${listingHead(master.state(), time)}`, entries, "]}", reader, clock);
   return (await isConfirmed) ? longLegacyJson({ pieces, backlog }, jsonp) : unconfirmedReply(context, target);
 }
 
@@ -134,7 +132,7 @@ async function watch(
   },
 ): Promise<Reply | null> {
   const after = query.get("after");
-  if (after !== null && !/^\d{1,15}$/.test(after))
+  if (after !== null && !/^\d{1,16}$/.test(after))
     return badRequest('"after" must be a whole number: the revision after which changes are sent');
   const { master, watchers } = context;
   const { stores, eventCount } = master.state();
@@ -145,7 +143,7 @@ async function watch(
   const canResume = after !== null && Number(after) >= stores.forgotten && Number(after) <= eventCount;
   const first = canResume
     ? [...(await changesSince(context, watcher, Number(after))), heartbeatLine(eventCount)]
-    : await fullListing(context, store, eventCount, options.reader);
+    : await fullListing(context, store, options.reader);
   if (await isConfirmed) {
     watchers.start(watcher, first, eventCount);
     return null;
@@ -174,12 +172,11 @@ async function changesSince(
 }
 
 function fullListing(
-  { clock }: ApiContext,
+  { clock, master }: ApiContext,
   store: Store | undefined,
-  revision: number,
   reader: StoreReader,
 ): Promise<Chunks> {
-  const head = `{"kind":"listing","revision":${revision},"entries":[`;
+  const head = `{"kind":"listing",${listingHead(master.state())}`;
   return encodeEntries(head, matchingEntries(store?.entries, reader), "]}\n", reader, clock);
 }
 

@@ -1,6 +1,8 @@
 // Renders store entries as JSON. Secrets are decrypted only for their owner.
+
 import type { Chunks } from "../../contract/codec/composer.ts";
 import type { Clock } from "../../kernel/ports.ts";
+import type { ClusterState } from "../../state/model.ts";
 import type { StoredEntry } from "../../state/stores.ts";
 import { PAGE_BYTES } from "../limits.ts";
 import { createTimeSlicer } from "../metrics/time-slicer.ts";
@@ -58,4 +60,10 @@ export async function encodeEntries(
   }
   pieces.push(Buffer.from(text + tail));
   return pieces;
+}
+
+/** The fields of a listing as JSON, up to its first entry. @param more further fields, each with its comma */
+export function listingHead({ eventCount, restore }: ClusterState, more = ""): string {
+  const info = restore && { revision: restore.revision, at: restore.at, backupAt: restore.backupAt };
+  return `"revision":${eventCount},${more}${info === undefined ? "" : `"restore":${JSON.stringify(info)},`}"entries":[`;
 }

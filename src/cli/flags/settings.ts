@@ -8,8 +8,15 @@ import { readSettingsFile } from "./settings-file.ts";
 
 export { positiveNumber, type Setting, validated, wholeNumber } from "./setting-values.ts";
 
-/** Adds the settings and `--config`, and a hook that reads the environment and files before the command runs. */
-export function withSettings(command: Command, settings: readonly Setting[]): Command {
+/**
+ * Adds the settings and `--config`, and a hook that reads the environment and files before the command runs.
+ * @param fileOnly the settings of another command whose file this one reads
+ */
+export function withSettings(
+  command: Command,
+  settings: readonly Setting[],
+  fileOnly: readonly Setting[] = [],
+): Command {
   for (const setting of settings) command.addOption(toOption(setting));
   for (const option of settings.flatMap((setting) => toFormerOption(setting) ?? []))
     command.addOption(option);
@@ -23,10 +30,21 @@ export function withSettings(command: Command, settings: readonly Setting[]): Co
     readFormerNames(action, settings);
     readBooleanVariables(action, settings);
     await readValuesInFiles(action, settings);
-    await applySettingsFile(action, settings);
+    // The other command's values may name files relative to its own working directory.
+    await applySettingsFile(action, [...settings, ...fileOnly.map(asText)]);
     await applySavedLogin(action, settings);
   });
   return command;
+}
+
+function asText({ flags, formerName, description }: Setting): Setting {
+  return {
+    flags,
+    description,
+    isJson: true,
+    joiner: ",",
+    ...(formerName === undefined ? {} : { formerName }),
+  };
 }
 
 /** A flag wins over a variable under either name. From the same source, the current name wins. */

@@ -116,6 +116,8 @@ export class Lease {
     }
     const isNew = this.#lease?.version !== before;
     if (isNew) this.#nextChallengeAt = 0;
+    // A restore gives the lease a new version. The term's memory is then ahead of the store.
+    if (isNew && this.#isHeld) this.#lose();
     this.#evaluate(isNew ? 0 : LEASE_PROBE_INTERVAL_MS);
   }
 

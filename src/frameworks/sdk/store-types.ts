@@ -44,6 +44,11 @@ export type StoreValue = string | { readonly value: string; readonly secret: tru
 export interface StoreListing {
   /** The cluster's revision at the time of the snapshot. Pass it to `watch` to continue from there. */
   readonly revision: number;
+  /**
+   * The latest `tepui restore` or `tepui recover`, if any. The keys from the backup have `revision` as their version, which
+   * exceeds every earlier revision. `at` and `backupAt` are milliseconds since the epoch.
+   */
+  readonly restore?: { readonly revision: number; readonly at: number; readonly backupAt: number };
   /** The entries, sorted by key. */
   readonly entries: readonly StoreEntry[];
 }

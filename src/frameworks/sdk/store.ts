@@ -234,9 +234,13 @@ function parseWatchLine(line: string): StoreWatchEvent | Extract<WatchLine, { ki
   return event;
 }
 
-function toListing({ revision, entries }: StoreListing): StoreListing {
+function toListing({ revision, restore, entries }: StoreListing): StoreListing {
   for (const entry of entries) assertReadable(entry);
-  return { revision, entries: [...entries].sort((a, b) => compareText(a.key, b.key)) };
+  return {
+    revision,
+    ...(restore && { restore }),
+    entries: [...entries].sort((a, b) => compareText(a.key, b.key)),
+  };
 }
 
 /** Throws, so that the empty value is not mistaken for the secret. */

@@ -1,5 +1,6 @@
 // The problems of agents, workloads and credentials, most severe first. Those of the masters are in the masters view,
 // because the log does not know when there is no leader.
+
 import { causeLine, type DiagnosisReport } from "../../frameworks/diagnosis/format.ts";
 import type { Deployment } from "../../frameworks/services/model.ts";
 import {
@@ -8,6 +9,7 @@ import {
   PRIMARY_FRAMEWORK,
 } from "../../state/health/built-in-frameworks.ts";
 import { describeCondition } from "../../state/health/conditions.ts";
+import { imagesOf } from "../../state/images/catalog.ts";
 import type { Agent, ClusterState } from "../../state/model.ts";
 import { persistentVolumeOf, successorOf } from "../../state/named-volumes/model.ts";
 import {
@@ -16,6 +18,7 @@ import {
   FRAMEWORK_DOWN_MS,
   PROBLEMS_PER_KIND_MAX,
 } from "../limits.ts";
+import { AWAITS_AGENTS, isRestoring, RESTORED_IMAGES_OWNER } from "../../state/restore/model.ts";
 import { diagnoseByName, jobDiagnosis } from "./diagnoses.ts";
 import { jobRows } from "./jobs.ts";
 import { expiriesAt } from "./masters.ts";
@@ -34,6 +37,7 @@ const KINDS = {
   "dns-blocked": ["agents", "agents cannot serve DNS to their containers"],
   "deployment-stuck": ["services", "services have a stuck deployment"],
   "job-failed": ["jobs", "jobs failed in their last run"],
+  restore: ["agents", "agents have objects that were not adopted"],
   "disk-low": ["agents", "agents are low on disk space"],
   expiry: ["masters", "certificates and tokens expire soon"],
 } as const;
@@ -73,6 +77,7 @@ export function problemsView(
     ...diskProblems(state),
     ...dnsProblems(state),
     ...volumeProblems(state),
+    ...restoreProblems(state),
     ...serviceProblems(state, wallMs, inflate),
     ...jobProblems(state, inflate),
     ...expiryProblems(state, wallMs),
@@ -182,6 +187,27 @@ function volumeProblems(state: ClusterState): readonly Problem[] {
     const text = `Volume ${volume.name} is lost: its agent ${volume.hostname} ${cause}.`;
     return [{ kind: "volume-lost", severity: "critical", text, view: "volumes" }];
   });
+}
+
+function restoreProblems(state: ClusterState): readonly Problem[] {
+  if (state.restore === undefined) return [];
+  const common = { kind: "restore", severity: "warning", view: "agents", since: state.restore.at } as const;
+  const problems: Problem[] = isRestoring(state)
+    ? [{ ...common, text: `${AWAITS_AGENTS}: nothing launches until then.` }]
+    : [];
+  for (const { id, spec, inventory } of state.agents.values()) {
+    if (inventory === undefined || inventory.unadopted.length === 0) continue;
+    const text =
+      `Agent ${spec.hostname} has what the restored cluster could not adopt: ${inventory.unadopted.join(", ")}. ` +
+      `Upgrade or restart the agent to adopt them, or stop its tasks with \`tepui agents drain ${id}\`.`;
+    problems.push({ ...common, id, text });
+  }
+  const images = imagesOf(state, RESTORED_IMAGES_OWNER).length;
+  if (images === 0) return problems;
+  const text =
+    `Images that are newer than the restored backup have no owner (${images}). ` +
+    `List them with \`tepui image ls --owner '${RESTORED_IMAGES_OWNER}'\`.`;
+  return [...problems, { ...common, view: "images", text }];
 }
 
 /** Each service has at most one problem: a failure also explains why its deployment is stuck. */

@@ -160,8 +160,12 @@ async function newestStateBefore(dataDirectory: string, index: number) {
  * Returns the encoded state in a snapshot of the log or its archive.
  * @throws LogCorruptionError
  */
-export async function snapshotContent(dataDirectory: string, point: LogPoint): Promise<Uint8Array> {
-  const reader = await openSnapshot(readOptions(dataDirectory), point);
+export async function snapshotContent(
+  dataDirectory: string,
+  point: LogPoint,
+  directory = LOG_DIR,
+): Promise<Uint8Array> {
+  const reader = await openSnapshot({ ...readOptions(dataDirectory), directory }, point);
   if (reader === undefined) throw new Error(`the snapshot at entry ${point.index} was deleted; try again`);
   try {
     const bytes = await reader.read(0, reader.meta.bytes);

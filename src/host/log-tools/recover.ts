@@ -154,11 +154,12 @@ export async function recoverAsSoleVoter(
   self: MemberId,
   contact: Contact,
   random: Random,
+  revokesTokens = false,
 ): Promise<Recovered> {
   const backup = await backUp(dataDirectory);
   const groupId = generateGroupId(random);
-  const members = { voters: [self], contacts: { [self]: contact } };
-  return { ...(await bootstrapGroup(dataDirectory, LOG_DIR, members, groupId)), groupId, backup };
+  const group = { voters: [self], contacts: { [self]: contact }, groupId, revokesTokens };
+  return { ...(await bootstrapGroup(dataDirectory, LOG_DIR, group)), groupId, backup };
 }
 
 /** Copies the log directory and returns the copy's path. */

@@ -20,7 +20,7 @@ export async function restoreLog(
   file: string,
   dataDirectory: string,
   members: readonly MasterMember[],
-  signal?: AbortSignal,
+  { signal, revokesTokens = false }: { readonly signal?: AbortSignal; readonly revokesTokens?: boolean } = {},
 ): Promise<Restored> {
   const sorted = members.toSorted((a, b) => (a.id < b.id ? -1 : 1));
   const voters: readonly MemberId[] = sorted.map(({ id }) => id);
@@ -29,9 +29,10 @@ export async function restoreLog(
   );
   let group: (NewGroup & { readonly groupId: GroupId }) | null = null;
   const summary = await importLog(file, dataDirectory, signal, async (dir, { id, bytes }) => {
-    const groupId = generateGroupId(seededRandom(JSON.stringify([id, bytes, sorted])));
+    // Masters whose logs differ get different ids, and so reject each other.
+    const groupId = generateGroupId(seededRandom(JSON.stringify([id, bytes, sorted, revokesTokens])));
     group = {
-      ...(await bootstrapGroup(dirname(dir), basename(dir), { voters, contacts }, groupId)),
+      ...(await bootstrapGroup(dirname(dir), basename(dir), { voters, contacts, groupId, revokesTokens })),
       groupId,
     };
   });

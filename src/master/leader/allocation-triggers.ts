@@ -14,6 +14,7 @@ const ALLOCATION_TRIGGERS: ReadonlySet<Event["kind"]> = new Set([
   "DemandStated",
   "PreemptionReleased",
   "PreemptionEnded",
+  "RestoreCompleted",
 ] satisfies Event["kind"][]);
 
 /**

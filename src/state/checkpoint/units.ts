@@ -72,6 +72,7 @@ function headOf(state: ClusterState): unknown {
     ...{ clusterId, time, eventCount, leader, minted, digests },
     ...operatorsHead(state),
     ...(state.rateLimitedRemovalAt === undefined ? {} : { rateLimitedRemovalAt: state.rateLimitedRemovalAt }),
+    ...(state.restore === undefined ? {} : { restore: state.restore }),
 
     ...(format < WALL_TIME_SINCE ? {} : { wall }),
     allocator: { nextClient, live, lastGiven },

@@ -14,6 +14,7 @@ import {
 } from "../limits.ts";
 import { agentOf, frameworkOf } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
+import { isRestoreDone } from "../restore/decide.ts";
 import { drainedEvents, hasDrained } from "./agents/availability.ts";
 import { hasDueInverseOffers, inverseOffersDue } from "./agents/inverse-offers.ts";
 import { agentExpiryEvents } from "./agents/registration.ts";
@@ -65,6 +66,7 @@ function otherExpiries(state: ClusterState, context: Context): readonly Event[] 
     events,
     operationsDue(state, now).filter(() => removed.size === 0),
   );
+  if (isRestoreDone(state, now)) events.push({ kind: "RestoreCompleted" });
   const filters = nextFilterExpiry(state.allocator);
   if (filters !== null && filters <= now) events.push({ kind: "FiltersExpired", until: now });
   return events;
@@ -73,7 +75,7 @@ function otherExpiries(state: ClusterState, context: Context): readonly Event[] 
 /** A cheap check that returns false if `expire` would produce no events. */
 export function hasExpired(state: ClusterState, now: Millis, limit?: AgentRemovalLimit): boolean {
   if (isDue(state.absentFrameworks, now) || dueAgents(state, now, limit).due.length > 0) return true;
-  if (hasDrained(state) || hasDueInverseOffers(state, now)) return true;
+  if (hasDrained(state) || hasDueInverseOffers(state, now) || isRestoreDone(state, now)) return true;
   const filters = nextFilterExpiry(state.allocator);
   if (filters !== null && filters <= now) return true;
   if (expiredTokens(state, now).length > 0) return true;

@@ -9,6 +9,8 @@ import { after } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
 import { rangeEvents } from "../network/subnets.ts";
 import { type Policy, policyChanges } from "../policy.ts";
+import { counterEvents } from "../restore/decide.ts";
+import { RESTORED_FRAMEWORK_TIMEOUT_MS } from "../restore/limits.ts";
 import { accepted, type Decision } from "./decision.ts";
 import { agedTokens } from "./token-expiry.ts";
 import { initialWeights } from "./weights.ts";
@@ -19,15 +21,21 @@ export function decideLead(
   context: Context,
 ): Decision {
   const { now, newClusterId, settings } = context;
+  const counters = counterEvents(state, context);
+  const frameworkTimeoutMs = Math.max(
+    settings.frameworkReconnectMs,
+    counters.length === 0 ? 0 : RESTORED_FRAMEWORK_TIMEOUT_MS,
+  );
   const bootstrap: Event[] =
     state.clusterId === null ? [{ kind: "ClusterFounded", clusterId: newClusterId }] : [];
   return accepted([
+    ...counters,
     ...bootstrap,
     {
       kind: "LeaderElected",
       memberId: command.memberId,
       term: command.term,
-      frameworkDeadline: after(now, settings.frameworkReconnectMs),
+      frameworkDeadline: after(now, frameworkTimeoutMs),
       agentDeadline: after(now, settings.agentReconnectMs + reregistrationAllowanceMs(state)),
       ...(settings.domain === undefined ? {} : { domain: settings.domain }),
     },

@@ -1,11 +1,13 @@
 // Task reconciliation. It is read-only, and its status updates have no uuid. Unlike Mesos, a new leader knows every
-// task, so there is no "recovered" state and every request gets a response.
+// task, so there is no "recovered" state, and except after a restore every request gets a response.
+
 import type { AgentId, Millis, TaskId, WallMillis } from "../../kernel/ids.ts";
 import type { Command, Context } from "../commands.ts";
 import type { Effect } from "../effects.ts";
 import { RECONCILED_AT_ONCE_MAX } from "../limits.ts";
 import type { ClusterState, Framework, Task, TaskStatus } from "../model.ts";
 import { withPreemptionReason } from "../preemption/status.ts";
+import { isRestoring } from "../restore/model.ts";
 import { masterStatus, orLost, sentState, statusOfTask } from "../statuses.ts";
 import { type Decision, partiallyAccepted, responded } from "./decision.ts";
 import { connectedFramework } from "./frameworks.ts";
@@ -20,9 +22,11 @@ export function decideReconcile(
   const { framework } = found;
   const implicit = command.implicit === true || command.tasks.length === 0;
   const tasks = command.tasks.length === 0 ? allTasks(framework) : command.tasks;
+  // After a restore, an agent may yet report an unknown task. Like Mesos after a failover, the master stays silent.
+  const skipsUnknown = implicit || isRestoring(state);
   const effects = tasks
     .slice(0, RECONCILED_AT_ONCE_MAX)
-    .filter(({ taskId }) => !implicit || framework.tasks.has(taskId))
+    .filter(({ taskId }) => !skipsUnknown || framework.tasks.has(taskId))
     .map(({ taskId, agentId }) => reconcileTask(state, framework, taskId, agentId, wall));
   const rest = tasks.slice(RECONCILED_AT_ONCE_MAX);
   if (rest.length === 0) return responded(effects);

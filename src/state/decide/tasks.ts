@@ -11,6 +11,7 @@ import type { ClusterState, Task } from "../model.ts";
 import { initializedVolumes } from "../named-volumes/launch.ts";
 import { launchFailure } from "../preemption/failed-launches.ts";
 import { withPreemptionReason } from "../preemption/status.ts";
+import { isRestoring, mayBeLost } from "../restore/model.ts";
 import { isTerminal } from "../statuses.ts";
 import { accepted, type Decision, dropped, rejected, responded } from "./decision.ts";
 import { connectedFramework } from "./frameworks.ts";
@@ -31,6 +32,7 @@ export function decideKill(
   if ("rejection" in found) return found.rejection;
   const { framework } = found;
   const task = findTask(state, frameworkId, taskId);
+  if (task === undefined && isRestoring(state)) return dropped();
   if (task === undefined) return responded([reconcileTask(state, framework, taskId, agentId, wall)]);
   if (agentId !== null && agentId !== task.agentId) return dropped();
   const unreachable = framework.unreachableTasks.has(taskId);
@@ -67,6 +69,7 @@ export function decideUpdateStatus(
   }
   const framework = state.frameworks.get(frameworkId);
   if (framework === undefined) {
+    if (mayBeLost(state, agent, frameworkId)) return responded(acknowledgement(command));
     return responded([{ to: "agent", agentId, message: { kind: "shutdown-framework", frameworkId } }]);
   }
   if (framework.unreachableTasks.has(taskId)) {

@@ -177,7 +177,9 @@ function reregisteredEffects(event: AgentReregistered, state: ClusterState): rea
   }
   effects.push(registeredMessage(event, state));
   if (event.wasUnreachable) effects.push({ to: "operators", event: { kind: "agent-added", agentId } });
-  pushAll(effects, [...volumesEffects(state, agentId), ...corrections(state, agentId, event.corrections)]);
+  // The agent retains the unlisted volumes that are newer than the backup.
+  const volumes = volumesEffects(state, agentId, agentOf(state, agentId).inventory?.volumesAt);
+  pushAll(effects, [...volumes, ...corrections(state, agentId, event.corrections)]);
   return effects;
 }
 
@@ -207,9 +209,14 @@ function corrections(state: ClusterState, agentId: AgentId, required: Correction
 }
 
 /** Sent even if the list is empty, because the agent may have volumes that the cluster no longer knows. */
-export function volumesEffects(state: ClusterState, agentId: AgentId): readonly Effect[] {
-  const { registeredAt, volumes = [], volumesAt: asOf = 0 } = agentOf(state, agentId);
-  return toAgent(state, agentId, { kind: "volumes", agentId, registeredAt, asOf, volumes });
+export function volumesEffects(state: ClusterState, agentId: AgentId, asOf?: number): readonly Effect[] {
+  const { registeredAt, volumes = [], volumesAt = 0, conversions } = agentOf(state, agentId);
+  const list = { agentId, registeredAt, asOf: asOf ?? volumesAt, volumes };
+  return toAgent(state, agentId, {
+    kind: "volumes",
+    ...list,
+    ...(conversions && { converted: conversions.to }),
+  });
 }
 
 /** An agent without drain support would close the connection on this message. */

@@ -1,9 +1,11 @@
 // The registry of all event kinds.
+
 import { CONDITION_EVENTS } from "../health/conditions.ts";
 import { IMAGE_EVENTS } from "../images/events.ts";
 import { VOLUME_EVENTS } from "../named-volumes/events.ts";
 import { NAMESPACE_EVENTS } from "../namespaces/events.ts";
 import { PREEMPTION_EVENTS } from "../preemption/events.ts";
+import { RESTORE_EVENTS } from "../restore/events.ts";
 import { AGENT_EVENTS } from "./agents.ts";
 import { CERTIFICATE_EVENTS } from "./certificates.ts";
 import { CLUSTER_EVENTS } from "./cluster.ts";
@@ -32,4 +34,5 @@ export const EVENT_KINDS: EventKinds = {
   ...VOLUME_EVENTS,
   ...IMAGE_EVENTS,
   ...CONDITION_EVENTS,
+  ...RESTORE_EVENTS,
 };

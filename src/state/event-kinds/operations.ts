@@ -7,7 +7,6 @@ import { agentResourcesConverted } from "../evolve/agents.ts";
 import { operationAcknowledged, operationsTold } from "../evolve/operations.ts";
 import type { ClusterState } from "../model.ts";
 import { uuidOf } from "../operation-uuids.ts";
-import { volumesIn } from "../volumes.ts";
 import { preserveAgent, volumesEffects } from "./agents.ts";
 import { changesNothing, type EventKinds, preserveNothing } from "./event-kind.ts";
 import { NO_EFFECTS, noEffects, toFramework } from "./receivers.ts";
@@ -62,11 +61,10 @@ export const OPERATION_EVENTS = {
 
 /** Operation feedback is retried until the framework acknowledges it. */
 function convertedEffects(
-  { agentId, consumed, converted, by }: EventOf<"AgentResourcesConverted">,
+  { agentId, by }: EventOf<"AgentResourcesConverted">,
   state: ClusterState,
 ): readonly Effect[] {
-  const touched = volumesIn(consumed).length + volumesIn(converted).length;
-  const effects = touched === 0 ? [] : [...volumesEffects(state, agentId)];
+  const effects = [...volumesEffects(state, agentId)];
   if (by?.feedback !== undefined) pushAll(effects, operationFinished(state, by.feedback.number));
   return effects;
 }

@@ -6,9 +6,14 @@ import { agentOf, findExecutor, frameworkOf } from "../lookups.ts";
 import type { Agent, ClusterState, Executor, Framework } from "../model.ts";
 import { deletePair, pairsOf, setPair } from "../pairs.ts";
 
-export function startExecutor(state: ClusterState, framework: Framework, event: TaskLaunched): void {
+/** Returns undefined if the launch starts no executor. */
+export function startExecutor(
+  state: ClusterState,
+  framework: Framework,
+  event: Pick<TaskLaunched, "agentId" | "role" | "executor">,
+): Executor | undefined {
   const starts = event.executor?.starts ?? null;
-  if (event.executor === null || starts === null) return;
+  if (event.executor === null || starts === null) return undefined;
   const executor: Executor = {
     id: event.executor.executorId,
     agentId: event.agentId,
@@ -21,6 +26,7 @@ export function startExecutor(state: ClusterState, framework: Framework, event: 
   setPair(framework.executors, executor.agentId, executor.id, executor);
   setPair(agentOf(state, executor.agentId).executors, framework.id, executor.id, true);
   allocateTo(state.allocator, framework.id, executor.role, executor.agentId, executor.resources);
+  return executor;
 }
 
 export function executorExited(state: ClusterState, event: ExecutorExited): void {

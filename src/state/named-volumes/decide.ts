@@ -11,6 +11,7 @@ import { mastersTooOld } from "../decide/format.ts";
 import { convertOnAgent } from "../decide/resources/operator.ts";
 import type { Event } from "../events.ts";
 import type { Agent, ClusterState, Framework } from "../model.ts";
+import { AWAITS_AGENTS, isRestoring } from "../restore/model.ts";
 import {
   checkAgentSupport,
   checkVolumeLimits,
@@ -38,6 +39,7 @@ export function decideCreateVolume(state: ClusterState, command: CreateVolume, {
       ? dropped()
       : conflict(`Volume "${name}" already exists on agent ${existing.hostname}, with ${existing.sizeMb} MB`);
   }
+  if (isRestoring(state)) return conflict(`${AWAITS_AGENTS}: try again shortly`);
   const [namespace] = namespacesOfOwner(owner);
   if (namespace !== undefined && (namespace !== prefixOf(name) || !state.namespaces.has(namespace)))
     return conflict(

@@ -83,16 +83,17 @@ function attachAll(context: AttachContext, tasks: readonly RequestingTask[]): re
   return events;
 }
 
-function attach(
+/** Resolves the names in the request, without validating them. */
+export function networkOf(
   context: TaskContext,
   allocation: NetworkAllocation,
   request: NetworkRequest,
-): TaskNetwork | string {
+): TaskNetwork {
   const { namespace } = context;
   const joined = request.networks.filter(({ name }) => isClusterNetwork(context, name));
   const serviceName = (name: string) =>
     namespace === undefined ? name : qualifiedServiceName(namespace, name);
-  const network: TaskNetwork = {
+  return {
     networks: joined.map(({ name, aliases }) => ({ name: resolveNetwork(context, name), aliases })),
     services: [...new Set(joined.flatMap(({ services }) => services.map(serviceName)))],
     ports: virtualPorts(context, allocation, request, joined.length > 0),
@@ -102,6 +103,15 @@ function attach(
     ...(namespace === undefined ? {} : { namespace }),
     ...(request.isDelegated ? { isDelegated: true } : {}),
   };
+}
+
+function attach(
+  context: TaskContext,
+  allocation: NetworkAllocation,
+  request: NetworkRequest,
+): TaskNetwork | string {
+  const joined = request.networks.filter(({ name }) => isClusterNetwork(context, name));
+  const network = networkOf(context, allocation, request);
   if (request.isDelegated && context.state.format < DELEGATED_NETWORK_SINCE)
     return "The cluster has a master of an older version: upgrade all masters to delegate addresses to an executor";
   const error =

@@ -5,8 +5,11 @@ import type { DeclaredPort, Membership, NetworkAgent, NetworkRanges, TaskNetwork
 export type NetworkEvent =
   /** Frees all subnets and virtual addresses; no task uses them. Null turns the network off. */
   | { readonly kind: "NetworkRangesSet"; readonly ranges: NetworkRanges | null }
-  /** Assigns a subnet, or records a change in the status of an agent that has one. */
-  | { readonly kind: "AgentNetworkChanged"; readonly agent: NetworkAgent }
+  /**
+   * Assigns a subnet, or records a change in the status of an agent that has one. With `isAdopted` (since format 11), the
+   * agent had it before a restore, and the rotation stays where it is.
+   */
+  | { readonly kind: "AgentNetworkChanged"; readonly agent: NetworkAgent; readonly isAdopted?: true }
   | { readonly kind: "NetworkCreated"; readonly name: string; readonly owner: string }
   | { readonly kind: "NetworkDeleted"; readonly name: string }
   | {
@@ -14,6 +17,8 @@ export type NetworkEvent =
       readonly name: string;
       readonly address: string;
       readonly owner: string;
+      /** As in AgentNetworkChanged. */
+      readonly isAdopted?: true;
     }
   /** Since format 9. */
   | { readonly kind: "BackendsDeclared"; readonly name: string; readonly ports: readonly DeclaredPort[] }

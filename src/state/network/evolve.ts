@@ -1,10 +1,13 @@
 // Applies the events of the cluster network.
+
 import { clearFiltersOfAgent } from "../../allocator/index.ts";
 import { assertDefined } from "../../kernel/assert.ts";
+import { cidrOf, ipv4ToNumber, numberToIpv4 } from "../../kernel/cidr.ts";
 import type { WallMillis } from "../../kernel/ids.ts";
 import type { EventOf } from "../events.ts";
 import { taskOf } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
+import { SUBNET_PREFIX } from "./limits.ts";
 import type { NetworkAllocation, NetworkState, VirtualAddressRecord } from "./model.ts";
 
 export function networkRangesSet({ network }: ClusterState, { ranges }: EventOf<"NetworkRangesSet">): void {
@@ -14,9 +17,12 @@ export function networkRangesSet({ network }: ClusterState, { ranges }: EventOf<
   network.namesByAddress.clear();
 }
 
-export function agentNetworkChanged(state: ClusterState, { agent }: EventOf<"AgentNetworkChanged">): void {
+export function agentNetworkChanged(
+  state: ClusterState,
+  { agent, isAdopted }: EventOf<"AgentNetworkChanged">,
+): void {
   const { network } = state;
-  if (!network.agents.has(agent.id))
+  if (!network.agents.has(agent.id) && isAdopted !== true)
     network.allocation = { ...allocationOf(network), lastSubnet: agent.subnet };
   network.agents.set(agent.id, agent);
   // Frameworks may have declined the agent because it was not on the network.
@@ -37,11 +43,12 @@ export function networkDeleted({ network }: ClusterState, { name }: EventOf<"Net
 
 export function virtualAddressAssigned(
   { network, time }: ClusterState,
-  { name, address, owner }: EventOf<"VirtualAddressAssigned">,
+  { name, address, owner, isAdopted }: EventOf<"VirtualAddressAssigned">,
 ): void {
   addVirtualAddress(network, { name, address, owner, usedAt: time });
   // An address that a VIP label chose is its own name, and takes no part in the rotation.
-  if (name !== address) network.allocation = { ...allocationOf(network), lastAddress: address };
+  if (name !== address && isAdopted !== true)
+    network.allocation = { ...allocationOf(network), lastAddress: address };
 }
 
 export function addVirtualAddress(network: NetworkState, record: VirtualAddressRecord): void {
@@ -81,6 +88,26 @@ export function taskNetworksChanged(state: ClusterState, event: EventOf<"TaskNet
   const task = taskOf(state, event.frameworkId, event.taskId);
   const network = assertDefined(task.network, "event for a task without a network", { id: task.id });
   task.network = { ...network, networks: event.networks, isChanged: true };
+}
+
+/**
+ * Moves both rotations far ahead, past what was assigned after a backup to agents that have yet to report.
+ * @param seed makes two restores of one backup continue at different places
+ */
+export function skipAddresses(network: NetworkState, seed: number): void {
+  const { allocation } = network;
+  if (allocation === null) return;
+  const skip = (range: string, last: string | null, unit: number): string => {
+    const { start, size } = cidrOf(range);
+    const count = size / unit;
+    const position = last === null ? 0 : (ipv4ToNumber(last.replace(/\/.*/, "")) - start) / unit;
+    return numberToIpv4(start + unit * (Math.floor(position + count / 4 + (seed % (count / 2))) % count));
+  };
+  network.allocation = {
+    ...allocation,
+    lastSubnet: `${skip(allocation.range, allocation.lastSubnet, 2 ** (32 - SUBNET_PREFIX))}/${SUBNET_PREFIX}`,
+    lastAddress: skip(allocation.virtualRange, allocation.lastAddress, 1),
+  };
 }
 
 function allocationOf({ allocation }: NetworkState): NetworkAllocation {

@@ -64,7 +64,8 @@ export function withNetworkReport(
   const registered = decision.events.find(
     (event) => event.kind === "AgentRegistered" || event.kind === "AgentReregistered",
   );
-  if (registered === undefined) return decision;
+  // An agent that a restored cluster has just added first claims the subnet that it has.
+  if (registered === undefined || decision.events.at(-1)?.kind === "AgentInventoryChanged") return decision;
   const { events, effects } = applyReport(state, registered.agentId, report, settings);
   return { ...decision, events: [...decision.events, ...events], effects: [...decision.effects, ...effects] };
 }

@@ -7,7 +7,7 @@ import type { BaseContext } from "../../api/base-context.ts";
 import { createVolume, listVolumes, removeVolume } from "../../api/endpoints/tepui/volumes.ts";
 import { HEARTBEAT_INTERVAL_MS } from "../../api/limits.ts";
 import { parseStoreChange, parseStoreName } from "../../api/store/request.ts";
-import { entryJson, matchingEntries, type StoreReader } from "../../api/store/views.ts";
+import { entryJson, listingHead, matchingEntries, type StoreReader } from "../../api/store/views.ts";
 import { changeLine, heartbeatLine } from "../../api/store/watchers.ts";
 import type { MemberId } from "../../kernel/ids.ts";
 import type { Connection, ConnectionHandler } from "../../kernel/ports.ts";
@@ -111,7 +111,7 @@ export class StoreServer {
     const entries = matchingEntries(findStore(stores, store)?.entries, reader).map((each) =>
       entryJson(each, reader),
     );
-    const listing = `"revision":${eventCount},"entries":[${entries.join(",")}]}`;
+    const listing = `${listingHead(master.state())}${entries.join(",")}]}`;
     if (!query.has("watch")) {
       reply(connection, [200, `{${listing}`]);
       return;

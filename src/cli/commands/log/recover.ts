@@ -1,4 +1,5 @@
 // `tepui recover`: turns one surviving master into a new cluster after the quorum is permanently lost.
+
 import { Command } from "commander";
 import { EXIT } from "../../../host/exit-codes.ts";
 import { lockDir } from "../../../host/lock/dir-lock.ts";
@@ -11,9 +12,10 @@ import {
 } from "../../../host/log-tools/recover.ts";
 import { nodeRandom } from "../../../host/node/random.ts";
 import { parseMembers } from "../../flags/member-addresses.ts";
-import { type Setting, withSettings } from "../../flags/settings.ts";
+import type { Setting } from "../../flags/settings.ts";
 import { confirm } from "../../output/confirm.ts";
 import { print } from "../../output/terminal.ts";
+import { consequences, type NewClusterFlags, startSteps, withNewClusterSettings } from "./new-cluster.ts";
 
 const settings: readonly Setting[] = [
   {
@@ -38,9 +40,7 @@ const settings: readonly Setting[] = [
 
 type Self = ReturnType<typeof parseMembers>[number];
 
-interface RecoverFlags {
-  readonly dataDir: string;
-  readonly member?: readonly string[];
+interface RecoverFlags extends NewClusterFlags {
   readonly compare?: readonly string[];
   readonly yes?: boolean;
 }
@@ -49,11 +49,15 @@ export function recoverCommand(): Command {
   const command = new Command("recover").description(
     "create a new cluster from one surviving master; a last resort when a majority of masters is permanently lost",
   );
-  return withSettings(command, settings).action(recover);
+  return withNewClusterSettings(command, settings).action(recover);
 }
 
 async function recover(flags: RecoverFlags, command: Command): Promise<void> {
-  const [self, ...others] = parseMembers(flags.member ?? []);
+  // A master's settings file lists all members, and names its own.
+  const isFromFile = command.getOptionValueSource("member") === "config" && flags.id !== undefined;
+  const [self, ...others] = parseMembers(flags.member ?? []).filter(
+    ({ id }) => !isFromFile || id === flags.id,
+  );
   if (self === undefined || others.length > 0)
     command.error(
       "error: specify exactly one member, the surviving master, with --member name=host:port,host:port",
@@ -61,7 +65,7 @@ async function recover(flags: RecoverFlags, command: Command): Promise<void> {
   const lock = await lockDir(flags.dataDir);
   try {
     const survivor = await inspectSurvivor(flags.dataDir);
-    print(describeRecovery(survivor, self));
+    print([...describeRecovery(survivor, self), ...consequences(flags, "the log's last entry")]);
     checkMember(survivor, self);
     await compare({ dataDirectory: flags.dataDir, log: survivor }, flags.compare ?? []);
     if (flags.yes !== true && !(await confirm("recover"))) {
@@ -75,8 +79,9 @@ async function recover(flags: RecoverFlags, command: Command): Promise<void> {
       self.id,
       { raftAddress, apiAddress },
       nodeRandom(),
+      flags.revokeTokens === true,
     );
-    print(nextSteps(self, recovered));
+    print(nextSteps(self, recovered, startSteps(command, [self])));
   } finally {
     await lock.release();
   }
@@ -107,9 +112,7 @@ function describeRecovery(survivor: Survivor, self: Self): readonly string[] {
     `At that entry, the cluster has ${frameworks} frameworks, ${agents} agents and ${tasks} active tasks.`,
     `Entries up to ${committedIndex} are known to be committed. Entries from ${committedIndex + 1} on may never have been ` +
       "acknowledged; recovery commits them.",
-    `Any entries after ${lastIndex} on the lost members are lost, even if they were acknowledged to frameworks and agents. ` +
-      "Tasks launched since then keep running and are reported when their agents reregister. Later accepts, kills and removals " +
-      "are forgotten.",
+    `Any entries after ${lastIndex} on the lost members are lost, even if they were acknowledged to frameworks and agents.`,
     dropped === null
       ? "The log records no membership. This master will be the only member."
       : `Members to be removed: ${dropped.length === 0 ? "none" : dropped.join(", ")}. They must never be started again.`,
@@ -131,12 +134,12 @@ function checkMember({ membership }: Survivor, { id }: Self): void {
     throw new Error(`${id} is not a member according to this log; the members are ${known.join(", ")}`);
 }
 
-function nextSteps({ id, raftAddress, apiAddress }: Self, { index, term, groupId, backup }: Recovered) {
+function nextSteps({ id }: Self, { index, term, groupId, backup }: Recovered, start: readonly string[]) {
   return [
     `${id} is now the only member, as of entry ${index} of term ${term}. The original log is backed up in ${backup}.`,
     `The new cluster has the id ${groupId}. It and the members of the old cluster reject each other's connections.`,
-    `Start it with: tepui master --id ${id} --member ${id}=${raftAddress},${apiAddress} --data-dir …`,
-    "Then add new masters with unused ids and empty data directories (tepui master --join), and " +
+    ...start,
+    "Finally, add new masters with unused ids and empty data directories (tepui master --join), and " +
       "promote them with tepui members promote.",
   ];
 }

@@ -48,20 +48,25 @@ export class Database {
   static async open(options: DatabaseOptions): Promise<Database> {
     const { store, leaseVersion, clock } = options;
     const writer = await StoreWriter.claim(store, leaseVersion);
-    const { entries } = await store.list();
+    const { entries, restore } = await store.list();
     const records = new Records();
     const { kvs, cleanup } = records.load(entries);
     const reserved = entries.find(({ key }) => key === RESERVED_KEY);
     // A watch resumes at the revision after the last one that it saw. That one must be compacted too, so that the
     // client lists again.
-    const revision = reserved === undefined ? 1 : Number(reserved.value) + 2;
+    const next = reserved === undefined ? 1 : Number(reserved.value) + 2;
+    // Clients may have seen revisions that a backup lacks, but none as high as the restore's.
+    const restored = restore?.revision ?? 0;
+    const revision = Math.max(next, restored);
     await writer.write([
       ...cleanup,
       [[RESERVED_KEY, String(revision + REVISIONS_RESERVED)]],
       [[ENCRYPTION_CHECK_KEY, { value: "ok", secret: true }]],
     ]);
     const now = clock.now();
-    const current = kvs.map((kv) => afterFailover(kv, revision, now));
+    const current = kvs.map((kv) =>
+      afterFailover(kv.modRevision < restored ? { ...kv, modRevision: restored } : kv, revision, now),
+    );
     return new Database(options, writer, records, { kvs: current, revision });
   }
 

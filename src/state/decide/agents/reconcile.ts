@@ -1,6 +1,7 @@
 // Reconciles a registering agent's tasks and executors with the cluster state, producing events and corrections for the
 // agent. A register message is complete, and no message from an older connection arrives after it, so anything it omits
 // is not on the agent.
+
 import { contains, NO_RESOURCES, type Resources, withoutExclusive } from "../../../allocator/index.ts";
 import type { ExecutorId, FrameworkId, TaskId, WallMillis } from "../../../kernel/ids.ts";
 import { agentTotal, agentTotalWith } from "../../agent-resources.ts";
@@ -10,6 +11,7 @@ import { executorsOn } from "../../evolve/executors.ts";
 import { frameworkOf, taskOf } from "../../lookups.ts";
 import type { Agent, ClusterState, Framework, Task, TaskStateName } from "../../model.ts";
 import { pairsOf, setPair } from "../../pairs.ts";
+import { mayBeLost } from "../../restore/model.ts";
 import { isTerminal, type MasterReason, orLost, sentState, statusOfTask, taskRef } from "../../statuses.ts";
 import { subtractUses } from "../../usage.ts";
 import { type UndeliveredGroup, undeliveredGroups } from "./undelivered-groups.ts";
@@ -57,6 +59,7 @@ export function reconcileAgent(
   if (agent !== null) reconcileKnownTasks(state, agent, reported, draft, wall);
   for (const [frameworkId, taskId, taskState] of pairsOf(reported)) {
     if (agent?.tasks.get(frameworkId)?.has(taskId) === true) continue;
+    if (mayBeLost(state, agent, frameworkId)) continue;
     if (!state.frameworks.has(frameworkId)) draft.shutdownFrameworks.add(frameworkId);
     else if (!isTerminal(taskState)) draft.kill.push({ frameworkId, taskId });
   }
@@ -252,6 +255,7 @@ function findUnknownExecutors(
 ): readonly ExecutorRef[] {
   const unknown: ExecutorRef[] = [];
   for (const { frameworkId, executorId } of command.executors) {
+    if (mayBeLost(state, agent, frameworkId)) continue;
     if (!state.frameworks.has(frameworkId)) draft.shutdownFrameworks.add(frameworkId);
     else if (agent?.executors.get(frameworkId)?.has(executorId) !== true) {
       unknown.push({ frameworkId, executorId });

@@ -1,4 +1,5 @@
 // Agent registration, disconnection, unregistration and timeouts.
+
 import { canAddToTotals, equal, formatResources } from "../../../allocator/index.ts";
 import type { AgentId, FrameworkId, TaskId } from "../../../kernel/ids.ts";
 import { agentTotalWith } from "../../agent-resources.ts";
@@ -9,6 +10,8 @@ import { after, frameworkOf, taskOf } from "../../lookups.ts";
 import { isDown } from "../../machines.ts";
 import type { Agent, AgentSpec, ClusterState } from "../../model.ts";
 import { pairsOf, setPair } from "../../pairs.ts";
+import { decideAdoption } from "../../restore/adopt.ts";
+import { needsInventory } from "../../restore/model.ts";
 import { isTerminal, orLost, sentState, statusOfTask, taskRef } from "../../statuses.ts";
 import { subtractUses, usesOf } from "../../usage.ts";
 import { claimEvents, validateHolder } from "../certificates.ts";
@@ -32,25 +35,33 @@ export function decideRegister(state: ClusterState, command: RegisterAgent, cont
   if (agentId !== null && state.goneAgents.has(agentId)) {
     return rejected("agent-gone", `Agent ${agentId} has been removed and cannot register again`);
   }
-  if (isDown(state, command.spec)) return rejected("machine-down", "Machine is `DOWN`");
+  const isAdopting = command.adoption !== "done" && needsInventory(state, agentId);
+  if (isDown(state, command.spec)) {
+    // The maintenance may have ended since the backup, and "machine-down" would kill the agent's tasks.
+    return rejected(isAdopting ? "agent-not-admitted" : "machine-down", "Machine is `DOWN`");
+  }
   const error = validateDomain(state, command, context);
   if (error !== null) return rejected("agent-not-admitted", error);
   const known = agentId === null ? undefined : state.agents.get(agentId);
   const holderError = known === undefined ? null : validateHolder(known, command);
   if (holderError !== null) return rejected("agent-not-admitted", holderError);
-  if (known !== undefined && command.moved === true && known.connection.kind !== "unreachable") {
+  const mayRunElsewhere = command.moved === true && command.begun === undefined;
+  if (known !== undefined && mayRunElsewhere && known.connection.kind !== "unreachable") {
     const where = `Agent ${known.id} was registered on another machine (${known.spec.hostname}) and may still be running there`;
     return rejected(
       "agent-not-admitted",
       `${where}: it can register from this machine once it is marked unreachable`,
     );
   }
+  if (known !== undefined && isAdopting)
+    return decideAdoption(state, { ...command, agentId: known.id }, known, context);
   if (known !== undefined) return reregister(state, command, known, context);
   const foreignError = checkForeignTasks(state, command);
   if (foreignError !== null) return rejected("agent-not-admitted", foreignError);
   const id = agentId ?? (`${state.clusterId}-S${state.minted.agents}` as AgentId);
   const rejection = validateAdmission(state, id, command);
   if (rejection !== null) return rejected("agent-refused", rejection);
+  if (isAdopting) return decideAdoption(state, { ...command, agentId: id }, undefined, context);
   const { first, rest } = splitCorrections(reconcileAgent(state, null, command, context.wall));
   const { spec, connectionId } = command;
   const { corrections } = first;

@@ -148,7 +148,9 @@ export function resolveExecutor(
   ) {
     return "ExecutorInfo has an invalid framework_id";
   }
-  const existing = (executors.get(executorId) ?? findExecutor(framework, agentId, executorId))?.wire;
+  const running = findExecutor(framework, agentId, executorId);
+  if (running?.isAdopted === true) return null;
+  const existing = (executors.get(executorId) ?? running)?.wire;
   if (existing === undefined) return { resources: withKnownVolumes(resources, launch.remaining), wire };
   if (opaqueEqual(existing, wire)) return null;
   return `ExecutorInfo is not compatible with existing ExecutorInfo with same ExecutorID. ${describeDifferences(existing, wire)}`;

@@ -77,7 +77,7 @@ it("makes the member the only voter in a higher term, after a backup", async () 
   expect(await contentOf(backup)).toEqual(before);
   const { hardState, last, membership } = await reopened();
   expect(hardState).toEqual({ term: 4, votedFor: self, healing: false });
-  expect([last?.index, last?.term]).toEqual([914, 4]);
+  expect([last?.index, last?.term]).toEqual([915, 4]);
   const noOtherMembers = { outgoing: [], learners: [] };
   expect(membership).toEqual({ voters: [self], ...noOtherMembers, contacts: { [self]: contact }, groupId });
   expect(groupId).toMatch(/^[0-9a-f]{32}$/);

@@ -5,7 +5,7 @@ import { parseReference } from "../../../../../contract/container-options/image-
 import type { ImageProgress, RegistryImage, SavedImage } from "../../../../../contract/images/api.ts";
 import type { OutgoingClient } from "../../../../../http/outgoing/client.ts";
 import { errorMessage } from "../../../../../kernel/errors.ts";
-import type { NewImage } from "../../../../../kernel/images/stored-image.ts";
+import type { NewImage, StoredImage } from "../../../../../kernel/images/stored-image.ts";
 import {
   ImageRefusal,
   type Intake,
@@ -53,6 +53,11 @@ export class ContainerdImages implements LocalImages {
   async list(): Promise<readonly string[]> {
     const { images } = await this.#connection.call(listImages, { filters: [] });
     return images.flatMap(({ name }) => digestOfClusterName(name) ?? []);
+  }
+
+  async describe(digest: string): Promise<StoredImage> {
+    const content = await this.#read(digest);
+    return describeImage(content, await readWholeBlob(this.#connection, content.config));
   }
 
   async remove(digests: readonly string[]): Promise<void> {

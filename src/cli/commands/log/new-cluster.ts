@@ -1,0 +1,90 @@
+// The settings and the output that `tepui restore` and `tepui recover` share.
+import { existsSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import type { Command } from "commander";
+import { toFilePath } from "../../../host/config/text-files.ts";
+import type { MasterMember } from "../../../master/master.ts";
+import { type Setting, withSettings } from "../../flags/settings.ts";
+import { settings as masterSettings } from "../daemons/master.ts";
+import { preferStateDirectory } from "../daemons/state-directory.ts";
+
+export interface NewClusterFlags {
+  readonly dataDir: string;
+  readonly member?: readonly string[];
+  readonly revokeTokens?: boolean;
+  /** Only from the master's settings file. */
+  readonly id?: string;
+}
+
+const REVOKE_TOKENS: Setting = {
+  flags: "--revoke-tokens",
+  description:
+    "revoke all access tokens, because those that were revoked in the lost part of the log become valid again",
+};
+
+/** `--config` also accepts the master's own settings file. */
+export function withNewClusterSettings(command: Command, settings: readonly Setting[]): Command {
+  return withSettings(command, [...settings, REVOKE_TOKENS], masterSettings)
+    .hook("preAction", resolveDataDir)
+    .hook("preAction", preferStateDirectory("dataDir"));
+}
+
+function configOf(command: Command): string | undefined {
+  const file: string | undefined = command.getOptionValue("config");
+  return file === undefined ? undefined : resolve(toFilePath(file.trim()));
+}
+
+/** A master from `tepui setup` runs in the directory of its settings file. */
+function resolveDataDir(command: Command): void {
+  const config = configOf(command);
+  if (config === undefined || command.getOptionValueSource("dataDir") !== "config" || !isFromSetup(config))
+    return;
+  command.setOptionValueWithSource(
+    "dataDir",
+    resolve(dirname(config), command.getOptionValue("dataDir")),
+    "config",
+  );
+}
+
+function isFromSetup(config: string): boolean {
+  return existsSync(join(dirname(config), "tepui-master.service"));
+}
+
+/** @param point where the log ends, such as "the backup" */
+export function consequences({ revokeTokens }: NewClusterFlags, point: string): readonly string[] {
+  return [
+    "Running tasks and volumes are kept: the masters adopt those that the log lacks when the agents reregister.",
+    `All other changes after ${point} are undone, INCLUDING REVOCATIONS:`,
+    revokeTokens === true
+      ? "  - All tokens are revoked instead. Create new ones with tepui tokens create."
+      : "  - Revoked tokens are valid again. Revoke them again, or repeat this command with --revoke-tokens to revoke all.",
+    "  - Revoked certificates are valid again. Revoke them again with tepui certificates revoke.",
+    "  - Removed namespace members have their roles again, and secrets have their earlier values.",
+  ];
+}
+
+/** The master needs its own TLS flags and store key, which only its settings have. */
+export function startSteps(command: Command, members: readonly MasterMember[]): readonly string[] {
+  const config = configOf(command);
+  const { dataDir } = command.opts<NewClusterFlags>();
+  const isOwn = (name: string) => command.getOptionValueSource(name) === "config";
+  const memberFlags = members.map(
+    ({ id, raftAddress, apiAddress }) => `--member ${id}=${raftAddress},${apiAddress}`,
+  );
+  const overrides = [
+    ...(isOwn("member") ? [] : memberFlags),
+    ...(isOwn("dataDir") ? [] : [`--data-dir ${resolve(dataDir)}`]),
+  ];
+  const agents =
+    "Agents reconnect by themselves if the masters' addresses are unchanged; otherwise restart them with the new ones.";
+  if (config !== undefined && isFromSetup(config) && overrides.length === 0)
+    return ["Then start the daemons:", "  systemctl start tepui-master tepui-services", agents];
+  return [
+    config === undefined
+      ? `Start the master with its usual flags, including those for TLS, and with: ${overrides.join(" ")}`
+      : `Start the master with: ${["tepui master --config", config, ...overrides].join(" ")}`,
+    "It needs the original cluster's --store-key, or secrets cannot be decrypted.",
+    agents,
+    "Then start tepui services with its usual flags.",
+  ];
+}

@@ -1,0 +1,96 @@
+// Adopts an agent's reservations, persistent volumes and named volumes.
+import { availableOn, contains, type Resources, without } from "../../allocator/index.ts";
+import { type Meta, parseMeta, serializeMeta } from "../../allocator/resources/metadata.ts";
+import { agentTotal } from "../agent-resources.ts";
+import type { Event } from "../events.ts";
+import {
+  checkVolumeLimits,
+  persistentDisk,
+  unreservedDisk,
+  unreservedDiskMb,
+} from "../named-volumes/disk.ts";
+import { findNamedVolume, persistentVolumeOf } from "../named-volumes/model.ts";
+import type { NamedVolume } from "../named-volumes/types.ts";
+import { volumeKey, volumesIn } from "../volumes.ts";
+import type { Adoption, ReportedVolume } from "./inventory.ts";
+
+/** Whether the volume was created between the backup and the restore. Others that the log lacks were destroyed. */
+export function isLaterVolume({ state, agent }: Adoption, { since }: ReportedVolume): boolean {
+  return since > (agent.inventory?.volumesAt ?? 0) && since < (state.restore?.revision ?? 0);
+}
+
+export function adoptReserved(adoption: Adoption, resource: Resources[number]): readonly Event[] {
+  const { state, agent, inventory } = adoption;
+  const [key] = volumesIn([resource]).map(volumeKey);
+  if (key !== undefined) {
+    const reported = inventory.volumes.find((each) => volumeKey(each) === key);
+    const isKnown = agent.volumes?.some((each) => volumeKey(each) === key) === true;
+    if (isKnown || reported === undefined || !isLaterVolume(adoption, reported)) return [];
+  }
+  const converted = without([resource], agentTotal(agent));
+  if (converted.length === 0 || checkVolumeLimits(state, agentTotal(agent), 1) !== null) return [];
+  const free = availableOn(state.allocator, agent.id);
+  const consumed = [...sourcesOf(parseMeta(resource.meta))]
+    .map((meta) => converted.map((each) => ({ ...each, meta: serializeMeta(meta) })))
+    .find((source) => contains(free, source));
+  if (consumed === undefined) return [];
+  const operation = key === undefined ? "RESERVE" : "CREATE";
+  return [{ kind: "AgentResourcesConverted", agentId: agent.id, operation, consumed, converted, by: null }];
+}
+
+/** Undoes one operation at a time: the volume's creation, then each dynamic reservation. */
+function* sourcesOf(meta: Meta): Generator<Meta> {
+  const { shared: _shared, disk, ...rest } = meta;
+  const source: { -readonly [Key in keyof Meta]: Meta[Key] } =
+    disk?.source === undefined ? rest : { ...meta, disk: { source: disk.source } };
+  delete source.shared;
+  if (disk?.persistence !== undefined) yield { ...source };
+  while (source.reservations?.at(-1)?.type === "DYNAMIC") {
+    source.reservations = source.reservations.slice(0, -1);
+    if (source.reservations.length === 0) delete source.reservations;
+    yield { ...source };
+  }
+}
+
+/**
+ * If the name is taken, the volume that was created later keeps it, and the other gets a suffix. Neither is deleted.
+ */
+export function adoptNamedVolume(adoption: Adoption, volume: ReportedVolume): readonly Event[] {
+  const { state, agent } = adoption;
+  const { named, id: persistenceId } = volume;
+  if (named === undefined || !isLaterVolume(adoption, volume)) return [];
+  // A reservation that is too small is better than a volume that nobody can find.
+  const freeMb = Math.floor(unreservedDiskMb(availableOn(state.allocator, agent.id)));
+  const sizeMb = Math.min(volume.sizeMb, freeMb);
+  const place = { agentId: agent.id, hostname: agent.spec.hostname, persistenceId, sizeMb };
+  if (persistentVolumeOf(state, place) !== undefined) return [];
+  if (sizeMb === 0 || checkVolumeLimits(state, agentTotal(agent), 1) !== null) return [];
+  const { owner } = named;
+  const other = findNamedVolume(state, named);
+  const isNewest = other === undefined || (persistentVolumeOf(state, other)?.since ?? 0) < volume.since;
+  const name = isNewest ? named.name : `${named.name}-restored-${volume.since}`;
+  const displaced = isNewest && other !== undefined ? moveAside(adoption, other) : [];
+  if (displaced === null || (!isNewest && findNamedVolume(state, { owner, name }) !== undefined)) return [];
+  const disk = { consumed: unreservedDisk(sizeMb), converted: persistentDisk(place) };
+  return [
+    ...displaced,
+    { kind: "AgentResourcesConverted", agentId: agent.id, operation: "CREATE", ...disk, by: null },
+    { kind: "VolumeCreated", owner, name, ...place },
+    ...(named.initialized ? [{ kind: "VolumeInitialized", owner, name } as const] : []),
+  ];
+}
+
+/** Frees the volume's name. Returns null if its new name is taken too. */
+function moveAside({ state }: Adoption, volume: NamedVolume): readonly Event[] | null {
+  const { owner, agentId, hostname, persistenceId, sizeMb } = volume;
+  const removed: Event = { kind: "VolumeRemoved", owner, name: volume.name };
+  const persistent = persistentVolumeOf(state, volume);
+  if (persistent === undefined) return [removed];
+  const name = `${volume.name}-restored-${persistent.since}`;
+  if (findNamedVolume(state, { owner, name }) !== undefined) return null;
+  return [
+    removed,
+    { kind: "VolumeCreated", owner, name, agentId, hostname, persistenceId, sizeMb },
+    ...(persistent.named?.initialized === true ? [{ kind: "VolumeInitialized", owner, name } as const] : []),
+  ];
+}
