@@ -20,6 +20,20 @@ export class MemoryStore implements KeyStore {
   private readonly changes: Change[] = [];
   private readonly waiting = new Set<() => void>();
   private revision = 0;
+  private restore: Pick<StoreListing, "restore"> = {};
+
+  /** Goes back to a listing, as `tepui restore` does. Watchers see a change of every key instead of a new listing. */
+  restoreFrom({ entries }: StoreListing): void {
+    this.revision += 2e15;
+    const { revision } = this;
+    const deleted = [...this.entries.keys()].filter((key) => !entries.some((each) => each.key === key));
+    const put = entries.map((entry) => ({ ...entry, version: revision }));
+    this.entries.clear();
+    for (const entry of put) this.entries.set(entry.key, entry);
+    this.restore = { restore: { revision, at: 0, backupAt: 0 } };
+    this.changes.push({ kind: "changed", revision, put, deleted });
+    for (const wake of this.waiting) wake();
+  }
 
   async get(key: string): Promise<StoreEntry | undefined> {
     return this.entries.get(key);
@@ -66,7 +80,11 @@ export class MemoryStore implements KeyStore {
 
   private listing(prefix: string): StoreListing {
     const entries = [...this.entries.values()].filter(({ key }) => key.startsWith(prefix));
-    return { revision: this.revision, entries: entries.sort((a, b) => compareText(a.key, b.key)) };
+    return {
+      revision: this.revision,
+      ...this.restore,
+      entries: entries.sort((a, b) => compareText(a.key, b.key)),
+    };
   }
 
   private nextChange(signal?: AbortSignal): Promise<void> {

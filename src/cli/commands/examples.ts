@@ -283,6 +283,10 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   ],
   restore: [
     [
+      "Restore a backup on a master from tepui setup",
+      "tepui restore backup.tepui --config /etc/tepui-master/master.json",
+    ],
+    [
       "Restore a backup as a single-master cluster",
       "tepui restore backup.tepui --data-dir /var/lib/tepui/master --member m1=10.0.0.1:5052,10.0.0.1:5050",
     ],

@@ -82,7 +82,11 @@ export const RULES: readonly Rule[] = [
   { command: /^tepui log export /, setup: "mkdir -p backup", fill: [/\/backup/, "backup"] },
   {
     command: /^tepui restore /,
-    fill: [/\/backup\/\S+ --data-dir \S+/, "backup/tepui-* --data-dir restored"],
+    fill: [/\/backup\/\S+ --config \S+/, "backup/tepui-* --data-dir restored --member m1=h:5052,h:5050"],
+  },
+  {
+    command: /^systemctl (stop|start) tepui-|^mv \/var\/lib\/tepui\/master /,
+    skip: "replaces the masters; replication/restore.test.ts does that",
   },
   { command: /^tepui agents \S+ host-7/, fill: [/host-7/, '"$(hostname_or_id host-2)"'], last: 1 },
   { command: /^tepui certificates revoke /, last: 2 },

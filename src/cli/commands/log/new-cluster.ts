@@ -57,7 +57,7 @@ export function consequences({ revokeTokens }: NewClusterFlags, point: string): 
     `All other changes after ${point} are undone, INCLUDING REVOCATIONS:`,
     revokeTokens === true
       ? "  - All tokens are revoked instead. Create new ones with tepui tokens create."
-      : "  - Revoked tokens are valid again. Revoke them again, or repeat this command with --revoke-tokens to revoke all.",
+      : "  - Revoked tokens are valid again. Revoke them again, or start over with --revoke-tokens to revoke all.",
     "  - Revoked certificates are valid again. Revoke them again with tepui certificates revoke.",
     "  - Removed namespace members have their roles again, and secrets have their earlier values.",
   ];

@@ -98,6 +98,14 @@ test("a leader that cleared a challenge and then dies is challenged again at onc
   expect(await group.clock.until(() => group.leaders()[0] === "two:1")).toBeLessThan(1_600);
 });
 
+test("a restore ends the term of a leader that has survived it, and a new term starts", async () => {
+  const group = new Group();
+  await group.add("one:1");
+  group.store.restoreFrom(await group.store.list());
+  await group.clock.advance(5_000);
+  expect(group.active.get("one:1")).toBeGreaterThan((await group.store.list()).restore?.revision ?? Infinity);
+});
+
 test("a released lease is acquired at once", async () => {
   const { group, one } = await groupOfTwo();
   await one.lease.stop();

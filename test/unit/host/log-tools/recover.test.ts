@@ -1,10 +1,14 @@
 // Recovering a single-master cluster from a surviving log: the report is accurate, the backup precedes any change, and
 // the data is preserved.
+
 import { cp, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
+import { exportLog } from "../../../../src/host/log-tools/export-import.ts";
+import { stateBefore } from "../../../../src/host/log-tools/log-dir.ts";
 import { inspectSurvivor, recoverAsSoleVoter } from "../../../../src/host/log-tools/recover.ts";
+import { restoreLog } from "../../../../src/host/log-tools/restore.ts";
 import { verifyLog } from "../../../../src/host/log-tools/verify.ts";
 import { createNodeDisk } from "../../../../src/host/node/disk.ts";
 import { asId, type MemberId } from "../../../../src/kernel/ids.ts";
@@ -85,6 +89,26 @@ it("makes the member the only voter in a higher term, after a backup", async () 
   expect((await verifyLog(dir)).problems).toEqual([]);
   expect(await contentOf(backup)).toEqual(before);
 });
+
+it.each(["v3", "v10"])(
+  "restores a backup of %s identically on every master, with a record of the restore",
+  async (name) => {
+    const file = join(dir, "backup");
+    await exportLog(join(import.meta.dirname, "../../../histories", name), file);
+    const members = [{ id: self, ...contact }];
+    const restored = [];
+    for (const [each, revokesTokens] of [
+      ["a", false],
+      ["b", false],
+      ["c", true],
+    ] as const)
+      restored.push(await restoreLog(file, join(dir, each), members, { revokesTokens }));
+    expect(await contentOf(join(dir, "a"))).toEqual(await contentOf(join(dir, "b")));
+    expect(new Set(restored.map(({ groupId }) => groupId)).size).toBe(2);
+    const state = await stateBefore(join(dir, "c"), (restored[2]?.index ?? 0) + 2);
+    expect(state).toMatchObject({ format: 11, restore: { revision: 0 }, tokens: new Map() });
+  },
+);
 
 it("reports corruption and recovers the entries before it", async () => {
   const name = (await readdir(join(dir, "log"))).find((each) => each.endsWith(".log")) as string;

@@ -23,6 +23,7 @@ import {
 import { fc } from "../../../support/seeded.ts";
 import { Cluster, customExecutor, encodedStatusOf, settings, taskSpec } from "../support/cluster.ts";
 import { clusterAfter, type Step, steps } from "../support/random-commands.ts";
+import { restoreOnce } from "../support/restore.ts";
 import { StarvationCheckingCluster } from "../support/starvation-cluster.ts";
 
 interface TimedEvent {
@@ -72,6 +73,27 @@ function applyDuringWalk(walk: SnapshotWalk, state: ClusterState, { event, time 
 }
 
 describe("a walk", () => {
+  it("is unaffected by the events of a restore", () => {
+    fc.assert(
+      fc.property(steps, (all) => {
+        const cluster = clusterAfter(all);
+        const state = createClusterState();
+        const before = timedEvents(cluster);
+        for (const { event, time } of before) evolve(state, event, time);
+        restoreOnce(cluster);
+        for (const timedEvent of timedEvents(cluster).slice(before.length)) {
+          const expected = walkUninterrupted(state, 1);
+          const walk = startSnapshotWalk(state, 1);
+          applyDuringWalk(walk, state, timedEvent);
+          expect(Buffer.concat(remainingChunks(walk)).equals(expected), timedEvent.event.kind).toBe(true);
+        }
+        const decoded = decodeSnapshot(encodeSnapshot(state));
+        expect(decoded.ok && decoded.value.restore).toEqual(state.restore);
+      }),
+      { numRuns: 3 },
+    );
+  });
+
   it("is unaffected by any event applied right after the head was read", () => {
     const seen = new Set<Event["kind"]>();
     fc.assert(

@@ -173,6 +173,23 @@ test("revisions increase across a failover after more heartbeats than one reserv
   expect((await open()).committed).toBeGreaterThan(database.committed + 1);
 });
 
+test("no revision goes back after two failovers and a restore, and watchers must list again", async () => {
+  const { start, store } = setUp();
+  await (await start()).put("/a", "old");
+  const backup = await store.list();
+  await start();
+  const seen = await (await start()).put("/a", "lost");
+  store.restoreFrom(backup);
+  const client = await start();
+  const restored = await client.get("/a");
+  expect(String(restored?.value)).toBe("old");
+  expect(restored?.modRevision).toBeGreaterThan(seen);
+  const resumed = await client.watch("/a", { startRevision: seen + 1 });
+  await resumed.until(() => resumed.responses.some(({ compactRevision }) => compactRevision > seen));
+  expect(await client.put("/b", "new")).toBe((restored?.modRevision ?? 0) + 1);
+  expect((await (await start()).get("/a"))?.modRevision).toBe(restored?.modRevision);
+});
+
 test("a key expires at its deadline, also after a failover", async () => {
   const { start, clock } = setUp();
   const first = await start();
