@@ -7,7 +7,7 @@ import { type SetupCluster, startSetupCluster } from "../../machines/setup-clust
 import { eventually } from "../../support/cluster.ts";
 
 const TASK = "--role shop --image busybox --cpus 0.1 --mem 32";
-const SERVER = "echo $$ $(date +%s) > /data/started; httpd -f -p 80 -h /data";
+const SERVER = "echo $$ $(date +%s) > /data/started; echo listening; httpd -f -p 80 -h /data";
 const TIMEOUT_MS = 60_000;
 
 let cluster: SetupCluster;
@@ -26,7 +26,7 @@ async function observe() {
   const pick = (rows: Record<string, unknown>[], ...names: string[]) =>
     rows.map((row) => JSON.stringify(names.map((name) => row[name]))).sort();
   return {
-    tasks: pick(tasks, "id", "state", "agentId"),
+    tasks: pick(tasks, "id", "state", "agent", "since", "containers"),
     agents: pick(agents, "id", "subnet"),
     volumes: pick(volumes, "name", "namespace", "sizeMb", "agentId", "path", "users"),
     networks: pick(networks, "name", "owner"),
@@ -71,7 +71,7 @@ beforeAll(async () => {
     SERVER,
   ];
   client = workstation.start("client", command, { env: admin });
-  await eventually("the task", async () => (await run("tepui ps")).includes("RUNNING"), TIMEOUT_MS);
+  await expect.poll(client.log, { timeout: TIMEOUT_MS }).toContain("listening");
 }, 240_000);
 
 afterAll(() => cluster?.destroy());
