@@ -1,6 +1,7 @@
 // Explains why a framework gets no offers or a task is still pending. Combines the allocator's explanation of the next
 // cycle with cluster state: which frameworks hold each agent and since when, and what a task is waiting for. The report
 // is plain data; the CLI and the web UI render it.
+
 import { taskAclObject, workloadsOf } from "../access/workloads.ts";
 import {
   type AgentVerdict,
@@ -28,6 +29,7 @@ import {
 } from "./preemption/report.ts";
 import type { DemandReport, HoldReport, VictimReport } from "./preemption/report-model.ts";
 import { allocateOptions } from "./requirements.ts";
+import { isRestoring } from "./restore/model.ts";
 import { groupOf } from "./task-groups.ts";
 import { withoutHiddenNames } from "./visibility/hidden-roles.ts";
 import { unfilteredState } from "./visibility/unfiltered.ts";
@@ -54,6 +56,8 @@ export interface WhyReport {
   readonly agents: readonly AgentView[];
   /** Machines that are down for maintenance, at most MACHINES_LISTED_MAX. */
   readonly machinesDown: readonly string[];
+  /** Nothing is offered, because a restored cluster is waiting for its agents. */
+  readonly isRestoring?: true;
   /**
    * Recent operator actions on the framework, its roles, the task's agent and excluded agents. Omitted if there are
    * none.
@@ -244,6 +248,7 @@ export function why(
     roles: explanation?.roles ?? null,
     agents,
     machinesDown: machinesDown(state),
+    ...(isRestoring(state) ? { isRestoring: true } : {}),
     ...(operatorActions.length === 0 ? {} : { orders: operatorActions }),
   });
 }

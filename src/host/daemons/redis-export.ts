@@ -1,6 +1,7 @@
 // Exports committed events to a Redis stream, for dashboards and alerts that must not load the masters. The leader
 // reads its own log. An event's stream id is `<log index>-<position in the entry>`, so a new leader resumes after the
 // newest id in Redis without duplicates. If Redis is down, the export falls behind and the masters are unaffected.
+// A restore reuses log indexes, so its revision is added to them.
 import { Redis } from "ioredis";
 import { describeEvent, toWallClockEvent } from "../../debugger/index.ts";
 import type { LogIndex, MemberId } from "../../kernel/ids.ts";
@@ -56,7 +57,7 @@ export function startRedisExport(options: RedisExportOptions): RedisExport {
       position = null;
       return false;
     }
-    position ??= await lastExported(redis, streamKey(options.clusterName));
+    position ??= await lastExported(redis, options);
     const next = await exportBatch(redis, options, position);
     failing = false;
     const progressed = next > position;
@@ -85,9 +86,12 @@ export function startRedisExport(options: RedisExportOptions): RedisExport {
 }
 
 /** Index of the entry of the newest event in Redis; 0 if there is none. */
-async function lastExported(redis: Redis, key: string): Promise<LogIndex> {
-  const [newest] = await redis.xrevrange(key, "+", "-", "COUNT", 1);
-  return asIndex(Number(newest?.[0].split("-")[0] ?? 0));
+async function lastExported(redis: Redis, { clusterName, master }: RedisExportOptions): Promise<LogIndex> {
+  const { restore } = master.state();
+  const [[id = "0", fields = []] = []] = await redis.xrevrange(streamKey(clusterName), "+", "-", "COUNT", 1);
+  const index = Number(fields[1] ?? 0);
+  const isBeforeRestore = restore !== undefined && Number.parseInt(id, 10) < restore.revision;
+  return asIndex(isBeforeRestore ? Math.min(index, restore.index - 1) : index);
 }
 
 /**
@@ -98,6 +102,7 @@ async function lastExported(redis: Redis, key: string): Promise<LogIndex> {
  */
 async function exportBatch(redis: Redis, options: RedisExportOptions, position: LogIndex): Promise<LogIndex> {
   const key = streamKey(options.clusterName);
+  const offset = options.master.state().restore?.revision ?? 0;
   const additions: (string | number)[][] = [];
   let last: LogIndex | null = null;
   for (const entry of await options.master.history(position)) {
@@ -110,7 +115,7 @@ async function exportBatch(redis: Redis, options: RedisExportOptions, position: 
       const event = toWallClockEvent(logged, entry);
       const body = ["index", entry.index, "term", entry.term, "time", entry.wall, "kind", event.kind];
       const text = ["text", describeEvent(readableEvent(event)), "event", JSON.stringify(event, plainJson)];
-      const id = `${entry.index}-${n + 1}`;
+      const id = `${offset + entry.index}-${n + 1}`;
       additions.push(["xadd", key, "MAXLEN", "~", STREAM_EVENTS_MAX, id, ...body, ...text]);
     });
     if (additions.length >= EVENTS_PER_BATCH) break;

@@ -3,6 +3,7 @@
 
 import { pushAll } from "../../kernel/lists.ts";
 import { victimText } from "../../state/preemption/report-text.ts";
+import { AWAITS_AGENTS } from "../../state/restore/model.ts";
 import type { Readable, WhyReport } from "../../state/why.ts";
 import { formatOperatorAction } from "./operator-action.ts";
 
@@ -131,6 +132,7 @@ function describeAgents(report: Report): string[] {
   const { machinesDown } = report;
   const down =
     machinesDown.length === 0 ? [] : [`Down for maintenance, with their agents: ${machinesDown.join(", ")}.`];
+  if (report.isRestoring === true) return [`${AWAITS_AGENTS}. It makes no offers until then.`, ...down];
   if (agents.length === 0) return ["No agent is registered.", ...down];
   const lines: string[] = [summary(report), ...down];
   for (const kind of VERDICT_KINDS) {

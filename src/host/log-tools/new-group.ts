@@ -34,11 +34,11 @@ export async function bootstrapGroup(
   const { log, hardState } = opened;
   const term = asTerm(Math.max(hardState.term, log.termAt(log.lastIndex) ?? 0) + 1);
   const { time, wall } = await lastTimes(dir, logDirName, opened);
+  const index = asIndex(log.lastIndex + 1);
   const payloads = [
-    encodeEntry({ time, wall, events: [{ kind: "ClusterRestored", revokesTokens }] }, RESTORE_SINCE),
+    encodeEntry({ time, wall, events: [{ kind: "ClusterRestored", index, revokesTokens }] }, RESTORE_SINCE),
     encodeMembershipEntry({ voters, contacts, outgoing: [], learners: [], groupId }),
   ];
-  const index = asIndex(log.lastIndex + 1);
   const entries = payloads.map((payload, at) => ({ index: asIndex(index + at), term, payload }));
   await log.append({ hardState: { term, votedFor: voters[0] ?? null, healing: false }, entries });
   await log.writeGroup(groupId);

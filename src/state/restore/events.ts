@@ -68,7 +68,14 @@ export const RESTORE_EVENTS = {
 function clusterRestored(state: ClusterState, event: EventOf<"ClusterRestored">, wall: WallMillis): void {
   state.format = Math.max(state.format, RESTORE_SINCE);
   const skipped = state.restore?.skipped ?? 0;
-  state.restore = { backupAt: wall, at: wall, revision: 0, skipped, resumesAt: state.time };
+  state.restore = {
+    index: event.index,
+    backupAt: wall,
+    at: wall,
+    revision: 0,
+    skipped,
+    resumesAt: state.time,
+  };
   state.draining = new Map();
   for (const agent of state.agents.values()) {
     const volumesAt = agent.inventory?.volumesAt ?? agent.volumesAt ?? 0;

@@ -1,6 +1,14 @@
 // The state and events of a restore (`tepui restore`, `tepui recover`). The agents outlive the log, so the restored
 // cluster adopts what they report instead of removing it.
-import type { AgentId, ExecutorId, FrameworkId, Millis, RoleName, WallMillis } from "../../kernel/ids.ts";
+import type {
+  AgentId,
+  ExecutorId,
+  FrameworkId,
+  LogIndex,
+  Millis,
+  RoleName,
+  WallMillis,
+} from "../../kernel/ids.ts";
 import type { StartedExecutor } from "../events.ts";
 import type { Agent, AgentVolume, ClusterState } from "../model.ts";
 
@@ -11,6 +19,8 @@ export const RESTORED_IMAGES_OWNER = "(restored)";
 
 /** The latest restore. Immutable. */
 export interface Restore {
+  /** The restored cluster's first log entry. */
+  readonly index: LogIndex;
   /** The time of the backup's last entry. */
   readonly backupAt: WallMillis;
   readonly at: WallMillis;
@@ -34,7 +44,7 @@ export interface InventoryStatus {
 
 export type RestoreEvent =
   /** Written by `tepui restore` and `tepui recover`, identically on every master. Raises the format to RESTORE_SINCE. */
-  | { readonly kind: "ClusterRestored"; readonly revokesTokens: boolean }
+  | { readonly kind: "ClusterRestored"; readonly index: LogIndex; readonly revokesTokens: boolean }
   /** Written by the first leader. `revision` becomes this event's number, and the version of every stored key. */
   | {
       readonly kind: "CountersAdvanced";

@@ -1,5 +1,6 @@
 // Tests `--export-redis` with a real Redis. Every event must reach the stream once and in order, even if the leader or
 // Redis is killed.
+
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -7,6 +8,10 @@ import { join } from "node:path";
 import { Redis } from "ioredis";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Framework, runTasks, type TaskRequest } from "../../../src/frameworks/sdk/index.ts";
+import { startRedisExport } from "../../../src/host/daemons/redis-export.ts";
+import { asId } from "../../../src/kernel/ids.ts";
+import { silentLogger } from "../../../src/kernel/ports.ts";
+import type { Master } from "../../../src/master/types.ts";
 import {
   eventually,
   freePorts,
@@ -72,6 +77,28 @@ test("exports every event once and in order across a leader failover and a Redis
     expect(event.kind).toBe(fields.get("kind"));
     expect(fields.get("text")?.startsWith(event.kind)).toBe(true);
   }
+});
+
+test("continues after a restore, although the stream has later log indexes", async () => {
+  const key = "tepui:restored:events";
+  await redis((client) => client.xadd(key, "900-1", "index", 900));
+  const events = [{ kind: "RestoreCompleted" }];
+  const entries = [7, 8, 9].map((index) => ({ index, term: 1, time: 0, wall: 0, events }));
+  const master = {
+    status: () => ({ ready: true }),
+    state: () => ({ restore: { index: 8, revision: 5_000 } }),
+    history: async (from: number) => entries.filter(({ index }) => index >= from),
+  } as unknown as Master;
+  const url = `redis://127.0.0.1:${redisPort}`;
+  const running = startRedisExport({
+    url,
+    clusterName: "restored",
+    self: asId("m1"),
+    master,
+    logger: silentLogger,
+  });
+  const ids = async () => (await redis((client) => client.xrange(key, "-", "+"))).map(([id]) => id);
+  await expect.poll(ids, { timeout: 10_000 }).toEqual(["900-1", "5008-1", "5009-1"]).finally(running.close);
 });
 
 /** Returns `<index>-<position> <kind>` for every event in the stopped masters' logs. */

@@ -368,12 +368,10 @@ test("adopted tasks keep their subnet, namespace, networks and virtual addresses
   const { taskId, resources, wire } = taskSpec("web", agentId);
   const task = {
     ...{ frameworkId, taskId, resources, wire, role: asId<never>("shop"), executorId: null, volumeIds: [] },
-    ...{
-      state: "TASK_RUNNING",
-      status: null,
-      isUnhealthy: false,
-      network: networkRequest("shared", ["web.shop.svc"]),
-    },
+    state: "TASK_RUNNING",
+    status: null,
+    isUnhealthy: false,
+    network: networkRequest("shared", ["web.shop.svc"]),
     member: { namespace: "shop", networks: [{ name: "shared", aliases: [] }], isChanged: false },
   } as const;
   const inventory: Inventory = {

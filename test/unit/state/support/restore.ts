@@ -1,5 +1,5 @@
 // Restores a test cluster, as `tepui restore` and the first leader would.
-import { asId, asTerm } from "../../../../src/kernel/ids.ts";
+import { asId, asIndex, asTerm } from "../../../../src/kernel/ids.ts";
 import type { Event } from "../../../../src/state/events.ts";
 import { evolve } from "../../../../src/state/evolve.ts";
 import { EMPTY_INVENTORY } from "../../../../src/state/restore/inventory.ts";
@@ -9,7 +9,7 @@ import { agentSpec, Cluster, frameworkSpec, scalars, settings } from "./cluster.
 
 export function restoreInPlace(cluster: Cluster, revokesTokens = false): void {
   const { time, wall, leader } = cluster.state;
-  const event: Event = { kind: "ClusterRestored", revokesTokens };
+  const event: Event = { kind: "ClusterRestored", index: asIndex(cluster.log.length + 1), revokesTokens };
   evolve(cluster.state, event, time, wall);
   cluster.log.push({ time, wall, events: [event] });
   cluster.do({ kind: "lead", memberId: asId("m1"), term: asTerm((leader?.term ?? 0) + 1) });
