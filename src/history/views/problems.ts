@@ -12,13 +12,13 @@ import { describeCondition } from "../../state/health/conditions.ts";
 import { imagesOf } from "../../state/images/catalog.ts";
 import type { Agent, ClusterState } from "../../state/model.ts";
 import { persistentVolumeOf, successorOf } from "../../state/named-volumes/model.ts";
+import { AWAITS_AGENTS, isRestoring, RESTORED_IMAGES_OWNER } from "../../state/restore/model.ts";
 import {
   DEPLOYMENT_STUCK_MS,
   EXPIRY_CRITICAL_MS,
   FRAMEWORK_DOWN_MS,
   PROBLEMS_PER_KIND_MAX,
 } from "../limits.ts";
-import { AWAITS_AGENTS, isRestoring, RESTORED_IMAGES_OWNER } from "../../state/restore/model.ts";
 import { diagnoseByName, jobDiagnosis } from "./diagnoses.ts";
 import { jobRows } from "./jobs.ts";
 import { expiriesAt } from "./masters.ts";
