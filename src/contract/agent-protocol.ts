@@ -241,6 +241,8 @@ export interface AgentVolume {
   readonly id: string;
   /** Distinguishes volumes that reuse an id. Increases with every volume created in the cluster. */
   readonly since: number;
+  /** The volume is from the agent's inventory, so its data is reused even if the agent has only retained it. */
+  readonly isAdopted?: true;
   /** `DiskInfo.source`; null for the agent's work directory. */
   readonly source: { readonly type: string; readonly root: string } | null;
   /** Set for a named volume. Once it is `initialized`, missing data is an error and is never replaced. */

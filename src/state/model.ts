@@ -452,6 +452,8 @@ export interface AgentVolume {
   readonly id: string;
   /** The event count at creation, which distinguishes it from earlier volumes with the same id. */
   readonly since: number;
+  /** The agent reported the volume after a restore. Since format 11. */
+  readonly isAdopted?: true;
   /** The disk source; null for the agent's root disk. */
   readonly source: { readonly type: string; readonly root: string } | null;
   /** Set if this is a named volume. `initialized`: a task has run with it. Since format 8. */

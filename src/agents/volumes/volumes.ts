@@ -31,7 +31,9 @@ export function applyVolumeList(core: Core, { registration, asOf, volumes, conve
   )
     saveRegistration(core, { registration, ...(converted && { converted }) });
   for (const record of core.volumes.values()) {
-    const isAdopted = record.phase === "kept" && volumes.some((each) => isSameVolume(each, record.identity));
+    const isAdopted =
+      record.phase === "kept" &&
+      volumes.some((each) => each.isAdopted === true && isSameVolume(each, record.identity));
     if (isAdopted || record.knownBy === registration) reactivate(core, record);
   }
   const desired = new Map<string, DesiredVolume>();

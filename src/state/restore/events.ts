@@ -107,7 +107,10 @@ function inventoryChanged(state: ClusterState, event: EventOf<"AgentInventoryCha
   changeRestore(state, { resumesAt: event.resumesAt });
   if (agent.volumes === undefined || event.volumes.length === 0) return;
   const since = new Map(event.volumes.map((each) => [volumeKey(each), each.since]));
-  agent.volumes = agent.volumes.map((each) => ({ ...each, since: since.get(volumeKey(each)) ?? each.since }));
+  agent.volumes = agent.volumes.map((each) => {
+    const own = since.get(volumeKey(each));
+    return own === undefined ? each : { ...each, since: own, isAdopted: true };
+  });
   agent.volumesAt = state.eventCount;
 }
 
