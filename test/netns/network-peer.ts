@@ -12,6 +12,11 @@ interface Target {
 
 /** All datagrams come from one socket, so that they are one flow. */
 const flow = createSocket("udp4");
+const floodFlow = createSocket("udp4");
+
+/** The names in the datagrams of `flood`. */
+const flooders = new Set<string>();
+let flooding: NodeJS.Timeout | undefined;
 
 const requests = {
   /** Responds on TCP and UDP with the name and the client's address. */
@@ -19,9 +24,10 @@ const requests = {
     const tcp = createServer((socket) =>
       socket.on("error", () => undefined).end(`${name} ${socket.remoteAddress}`),
     );
-    const udp = createSocket("udp4", (_, from) =>
-      udp.send(`${name} ${from.address}`, from.port, from.address),
-    );
+    const udp = createSocket("udp4", (message, from) => {
+      if (String(message) !== "?") flooders.add(String(message));
+      udp.send(`${name} ${from.address}`, from.port, from.address);
+    });
     await Promise.all([once(tcp.listen(port, "0.0.0.0"), "listening"), once(udp.bind(port), "listening")]);
   },
   /** Resolves to the response, an error code or "timeout". */
@@ -38,6 +44,19 @@ const requests = {
       ([message]) => String(message),
       () => "timeout",
     );
+  },
+  /** Sends the name to port 80 of each host every millisecond, until the next call. */
+  async flood({ name, hosts }: { readonly name: string; readonly hosts: readonly string[] }) {
+    clearInterval(flooding);
+    flooding = setInterval(() => {
+      for (const host of hosts) floodFlow.send(name, 80, host, () => undefined);
+    }, 1);
+  },
+  /** The names that have arrived since the previous call. */
+  async flooders(_: null): Promise<readonly string[]> {
+    const names = [...flooders];
+    flooders.clear();
+    return names;
   },
   /** Retries until a connection succeeds. */
   async reach(target: Target): Promise<void> {

@@ -17,9 +17,10 @@ import type { NetworkInfo } from "../../contract/types.ts";
 import type { TaskScope } from "../../kernel/namespaced-names.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import { readConfigurations } from "../networks/configurations.ts";
+import { HostWatcher } from "../networks/host-watcher.ts";
 import type { ClusterNetworkLink } from "../ports.ts";
 import { Semaphore } from "../runtimes/semaphore.ts";
-import { DataPath } from "./data-path.ts";
+import { DataPath, hasTable } from "./data-path.ts";
 import type { PreparedHost } from "./delegation.ts";
 import { Journal, type NetworkFrame } from "./journal.ts";
 import type { Layout } from "./layout.ts";
@@ -62,6 +63,7 @@ export class ClusterNetwork implements ClusterNetworkLink {
   /** Held once the host meets the requirements. */
   #hostLock: Server | null = null;
   #watcher: FSWatcher | null = null;
+  #hostWatcher: HostWatcher | null = null;
   /** The host has, or should have, the device and the rules. */
   #isInUse = false;
   #isClosed = false;
@@ -143,7 +145,7 @@ export class ClusterNetwork implements ClusterNetworkLink {
     owner?: string,
   ): Promise<void> {
     this.table.setLocal(address, infos, scope, owner);
-    return this.sync();
+    return this.sync().then(() => this.#dataPath.flows.forgotten(address));
   }
 
   /** Resolves when the table's current content is in effect. Changes that arrive during a run share the next one. */
@@ -157,15 +159,16 @@ export class ClusterNetwork implements ClusterNetworkLink {
     return this.#nextSync;
   }
 
-  /** Restores what a firewall reload has removed, and checks whether a problem has been fixed. */
+  /** Undoes what others have changed on the host, and checks whether a problem has been fixed. */
   async repair(): Promise<void> {
     await this.#readLocalNetworks();
     await this.#lock.run(async () => {
       if (this.#options.disabled !== null || this.#isClosed) return;
-      const layout = this.#layout();
       try {
         if (this.#hostLock === null) await this.#claimHost();
-        else if (layout !== null) await this.#dataPath.verify(layout);
+        else if (this.#isInUse) await this.#dataPath.verify();
+        // A saved table, as after a reboot, is replaced or removed.
+        this.#isInUse ||= await hasTable();
       } catch (error) {
         this.#setProblem(firstLine(error));
         return;
@@ -187,7 +190,10 @@ export class ClusterNetwork implements ClusterNetworkLink {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#watcher?.close();
-    await this.#lock.run(async () => void this.#hostLock?.close());
+    await this.#lock.run(async () => {
+      this.#hostWatcher?.close();
+      this.#hostLock?.close();
+    });
   }
 
   #layout(): Layout | null {
@@ -225,16 +231,16 @@ export class ClusterNetwork implements ClusterNetworkLink {
   async #updateHost(isNeeded: boolean): Promise<void> {
     const { config, members, localMembers, virtualAddresses } = this.table;
     const layout = this.#layout();
-    if (layout === null && this.#isInUse && localMembers.size === 0) {
-      await this.#dataPath.remove();
-      this.#isInUse = false;
-    }
+    if (layout === null && this.#isInUse && localMembers.size === 0)
+      this.#isInUse = !(await this.#dataPath.remove());
     // A route that is added later does not take the network away from running containers.
     const collision = config === null || this.#isInUse ? null : await findRouteCollision(config);
     if (collision !== null) throw new Error(collision);
     if (layout === null) return;
     this.#isInUse ||= isNeeded || members.size + localMembers.size + virtualAddresses.size > 0;
-    if (this.#isInUse) this.#mtu = await this.#dataPath.sync(layout);
+    if (!this.#isInUse) return;
+    this.#hostWatcher ??= new HostWatcher(this.#dataPath.monitors(), () => this.repair());
+    this.#mtu = await this.#dataPath.sync(layout);
   }
 
   async #readLocalNetworks(): Promise<void> {

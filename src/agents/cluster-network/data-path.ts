@@ -1,28 +1,24 @@
-// Makes the kernel match the agent's table: the VXLAN device, the nftables table and the iptables chains. Nothing here
-// is needed for a packet to flow, so traffic continues while the agent is down. Calls must not overlap.
+// Makes the kernel match the agent's table: the nftables table, the routing rules, the links and the iptables chains.
+// Nothing here is needed for a packet to flow, so traffic continues while the agent is down. Calls must not overlap.
 import type { Logger } from "../../kernel/ports.ts";
 import { ADMIN_CHAIN, type Chain, ensureChains, removeChains } from "../networks/firewall.ts";
+import { applyRepairs } from "../networks/host-repairs.ts";
+import type { Monitor } from "../networks/host-watcher.ts";
 import { runOrThrow, runProgram } from "../networks/programs.ts";
+import { aliasRepairs, readContainerLinks } from "./container-links.ts";
 import { Elements } from "./elements.ts";
+import { Flows } from "./flows.ts";
+import { admitMark, hex, nextMark, readGuard, removeGuard, revokeMark } from "./guard.ts";
+import { inspectHost } from "./inspection.ts";
 import { gatewayOf, type Layout } from "./layout.ts";
 import { NFT_TABLE, VXLAN_DEVICE } from "./limits.ts";
-import { DELETE_TABLE, ruleset } from "./ruleset.ts";
+import { routingMonitor, tableMonitor } from "./monitors.ts";
+import { DELETE_TABLE, ruleset, setMark } from "./ruleset.ts";
 import type { NetworkTable } from "./table.ts";
-import {
-  aliasOf,
-  configureTunnel,
-  createTunnel,
-  deleteTunnel,
-  isOwnedBy,
-  readTunnel,
-  readUnderlay,
-  updatePeers,
-} from "./tunnel.ts";
-import { UdpFlows } from "./udp-flows.ts";
+import { aliasOf, deleteTunnel, isOwnedBy, peerChanges, readTunnel } from "./tunnel.ts";
 
 interface Installed {
   readonly alias: string;
-  readonly mtu: number;
   readonly elements: Elements;
   /** The subnets that have a route. */
   readonly peers: Map<string, string>;
@@ -32,76 +28,82 @@ const FORWARD = { table: "filter", parent: "FORWARD", name: "TEPUI-CLUSTER-FORWA
 const INPUT = { table: "filter", parent: "INPUT", name: "TEPUI-CLUSTER-INPUT" } as const;
 
 export class DataPath {
+  readonly flows: Flows;
   readonly #dir: string;
   readonly #table: NetworkTable;
   readonly #logger: Logger;
-  readonly #udpFlows: UdpFlows;
   #installed: Installed | null = null;
+  /** The mark that the nftables table sets. */
+  #mark = 0;
+  /** Another program has changed the nftables table. */
+  #isTableChanged = false;
+  /** Null until the rest of the host's state has been checked. */
+  #mtu: number | null = null;
 
   /** @param dir identifies the agent */
   constructor(dir: string, table: NetworkTable, logger: Logger) {
     this.#dir = dir;
     this.#table = table;
     this.#logger = logger;
-    this.#udpFlows = new UdpFlows(logger);
+    this.flows = new Flows(table, logger);
+  }
+
+  /** They report the changes after which `verify` and `sync` are needed. */
+  monitors(): readonly Monitor[] {
+    const onChange = () => {
+      this.#isTableChanged = true;
+    };
+    return [tableMonitor(onChange), routingMonitor(() => this.#mark)];
   }
 
   /** Applies the table's changes, or rebuilds everything if that is not possible. @returns the containers' MTU */
   async sync(layout: Layout): Promise<number> {
-    const installed = this.#installed;
-    if (installed?.alias !== aliasOf(this.#dir, layout)) return await this.#rebuild(layout);
-    try {
-      await this.#update(layout, installed);
-      return installed.mtu;
-    } catch (error) {
-      this.#logger.warn("cluster-network.rebuilding", { error });
-      return await this.#rebuild(layout);
-    }
+    const installed = this.#isTableChanged ? null : this.#installed;
+    if (installed?.alias !== aliasOf(this.#dir, layout)) await this.#rebuild(layout);
+    else
+      await this.#update(layout, installed).catch((error: unknown) => {
+        this.#logger.warn("cluster-network.rebuilding", { error });
+        return this.#rebuild(layout);
+      });
+    this.#mtu ??= await this.#repairHost(layout);
+    return this.#mtu;
   }
 
-  /** Lets the next `sync` rebuild if something is missing, as after a firewall reload, or if the MTU has changed. */
-  async verify(layout: Layout): Promise<void> {
-    if (this.#installed === null) return;
-    // A dry run, because every list command loads all set elements.
-    const rules = await runProgram(["nft", "--check", `flush chain ${NFT_TABLE} source_nat`], {});
-    const [tunnel, { mtu }] = await Promise.all([readTunnel(), readUnderlay(layout.address)]);
-    const isIntact = rules.succeeded && tunnel?.isUp === true && tunnel.mtu === mtu;
-    if (isIntact) await ensureChains(iptablesChains(layout));
-    else this.#installed = null;
+  /** Lets the next `sync` repair whatever differs from the agent's table. */
+  async verify(): Promise<void> {
+    this.#mtu = null;
+    if (!this.#isTableChanged && !(await hasTable(this.#mark))) this.#installed = null;
   }
 
-  /** Removes everything, unless it belongs to another agent. */
-  async remove(): Promise<void> {
+  /**
+   * Removes everything, unless it belongs to another agent.
+   * @returns false if the routing rules remain, to isolate containers of which the agent has no record
+   */
+  async remove(): Promise<boolean> {
     this.#installed = null;
-    const tunnel = await readTunnel();
-    if (tunnel === null || !isOwnedBy(tunnel, this.#dir)) return;
+    const [tunnel, guard] = await Promise.all([readTunnel(), readGuard()]);
+    if (tunnel !== null && !isOwnedBy(tunnel, this.#dir)) return true;
     await removeChains([FORWARD, INPUT]);
-    await nft(DELETE_TABLE);
-    await deleteTunnel();
+    if (await hasTable()) await nft(DELETE_TABLE);
+    if (tunnel !== null) await deleteTunnel();
+    if (guard.range !== undefined && (await readContainerLinks(guard.range)).length > 0) return false;
+    await removeGuard(guard);
+    return true;
   }
 
-  /** Causes no gap: the device stays, nftables replaces the table atomically, and NAT bindings are in conntrack. */
-  async #rebuild(layout: Layout): Promise<number> {
+  /** Causes no gap: nftables replaces the table atomically, and NAT bindings are in conntrack. */
+  async #rebuild(layout: Layout): Promise<void> {
     this.#installed = null;
-    const alias = aliasOf(this.#dir, layout);
-    const [tunnel, underlay] = await Promise.all([readTunnel(), readUnderlay(layout.address)]);
-    if (tunnel?.alias !== alias) {
-      await this.remove();
-      await createTunnel(layout, alias, underlay);
-    }
-    this.#table.takeChanges();
+    this.#isTableChanged = false;
+    this.#mtu = null;
+    const mark = nextMark((await readGuard()).marks);
+    this.flows.follow(this.#table.takeChanges().members);
     const elements = new Elements(this.#table);
     const peers = new Map(this.#table.peers);
-    // The rules come first, because the device accepts packets from anyone once it is up.
-    await nft(`${ruleset(layout)}${elements.initial()}`);
-    await Promise.all([configureTunnel(layout, underlay.mtu, peers), ensureChains(iptablesChains(layout))]);
-    this.#installed = { alias, mtu: underlay.mtu, elements, peers };
-    this.#logger.info("cluster-network.ready", {
-      device: VXLAN_DEVICE,
-      subnet: layout.subnet,
-      mtu: underlay.mtu,
-    });
-    return underlay.mtu;
+    await this.#commit(mark, `${ruleset(layout)}${setMark(layout, mark)}${elements.initial()}`);
+    this.#installed = { alias: aliasOf(this.#dir, layout), elements, peers };
+    this.flows.sweep(layout);
+    this.#logger.info("cluster-network.ready", { device: VXLAN_DEVICE, subnet: layout.subnet });
   }
 
   async #update(layout: Layout, { elements, peers }: Installed): Promise<void> {
@@ -114,10 +116,53 @@ export class DataPath {
       if (endpoint === undefined) peers.delete(subnet);
       else peers.set(subnet, endpoint);
     }
-    await updatePeers(layout, changedPeers);
-    if (script !== "") await nft(script);
-    this.#udpFlows.forget(removedUdpBackends, layout.address);
+    try {
+      await applyRepairs(peerChanges(layout, changedPeers));
+      if (script !== "") await this.#change(layout, script);
+    } finally {
+      this.flows.follow(changed.members);
+    }
+    this.flows.leaveBackends(removedUdpBackends, layout.address);
   }
+
+  /** Fails if a saved copy has replaced the table, which the new mark would otherwise put into effect. */
+  async #change(layout: Layout, script: string): Promise<void> {
+    const old = this.#mark;
+    const mark = nextMark([old]);
+    await this.#commit(mark, `${requireMark(old)}\n${setMark(layout, mark)}${script}`);
+    await revokeMark(old);
+  }
+
+  async #commit(mark: number, script: string): Promise<void> {
+    await admitMark(mark);
+    await nft(script).catch(async (error: unknown) => {
+      await revokeMark(mark);
+      throw error;
+    });
+    this.#mark = mark;
+  }
+
+  /** The nftables table comes first, because the device accepts packets from anyone once it is up. */
+  async #repairHost(layout: Layout): Promise<number> {
+    const peers = this.#installed?.peers ?? this.#table.peers;
+    const { repairs, links, mtu, problem } = await inspectHost(this.#dir, layout, peers, this.#mark);
+    await applyRepairs([...repairs, ...aliasRepairs(links)]);
+    for (const each of repairs) this.#logger.info("cluster-network.repaired", { problem: each.problem });
+    await ensureChains(iptablesChains(layout));
+    if (problem !== null) throw new Error(problem);
+    return mtu;
+  }
+}
+
+/** Whether the nftables table exists; with a mark, whether it is the copy that sets this mark. */
+export async function hasTable(mark?: number): Promise<boolean> {
+  // A dry run, because every list command loads all set elements.
+  const command = mark === undefined ? `flush chain ${NFT_TABLE} source_nat` : requireMark(mark);
+  return (await runProgram(["nft", "--check", command], {})).succeeded;
+}
+
+function requireMark(mark: number): string {
+  return `delete element ${NFT_TABLE} current_mark { ${hex(mark)} }`;
 }
 
 async function nft(script: string): Promise<void> {

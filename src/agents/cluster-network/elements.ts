@@ -3,6 +3,7 @@
 import { createHash } from "node:crypto";
 import { CLUSTER_NETWORK, type VirtualAddress } from "../../contract/cluster-network.ts";
 import { BACKENDS_MAX, NFT_TABLE } from "./limits.ts";
+import { slotKey } from "./ruleset.ts";
 import type { ChangedKeys, NetworkTable } from "./table.ts";
 
 interface Element {
@@ -157,12 +158,12 @@ function backendElements({ address, backends, ports }: VirtualAddress): readonly
   return [
     ...backends
       .slice(0, BACKENDS_MAX)
-      .map((value, slot) => ({ set: "backends", key: `${address} . ${slot}`, value })),
+      .map((value, slot) => ({ set: "backends", key: `${address} . ${slotKey(slot)}`, value })),
     ...ports.flatMap(({ protocol, port, backends: targets }) => {
       const key = `${address} . ${protocol} . ${port}`;
       const slots = targets.slice(0, BACKENDS_MAX).flatMap((target, slot) => [
-        { set: "backend_addresses", key: `${key} . ${slot}`, value: target.address },
-        { set: "backend_ports", key: `${key} . ${slot}`, value: String(target.port) },
+        { set: "backend_addresses", key: `${key} . ${slotKey(slot)}`, value: target.address },
+        { set: "backend_ports", key: `${key} . ${slotKey(slot)}`, value: String(target.port) },
       ]);
       return slots.length === 0 ? [] : [{ set: "ports", key }, ...slots];
     }),

@@ -18,6 +18,10 @@ export function gatewayOf(subnet: string): string {
   return formatAddress(parseSubnet(subnet).address + 1);
 }
 
+export function contains(subnet: string, address: string): boolean {
+  return gatewayOf(subnet.replace(/^[^/]+/, address)) === gatewayOf(subnet);
+}
+
 interface CniOptions {
   readonly mtu: number;
   /** Where host-local records the addresses in use. */

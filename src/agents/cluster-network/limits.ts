@@ -7,6 +7,13 @@ export const VXLAN_DEVICE = "tepui-vxlan";
 /** The outer IPv4, UDP and VXLAN headers, and the inner Ethernet header. */
 export const VXLAN_OVERHEAD_BYTES = 50;
 export const NFT_TABLE = "ip tepui";
+/** The first of the four priorities of the routing rules. */
+export const GUARD_PRIORITY = 74;
+/** The bits of a packet's mark that the table sets, and the lowest of them. kube-proxy and portmap use lower ones. */
+export const MARK_MASK = 0xfff0_0000;
+export const MARK_STEP = 0x10_0000;
+/** Debian 11 has this version, and Ubuntu 22.04 has 1.0.2. */
+export const NFT_VERSION_MIN = "0.9.8";
 
 /** Backends of one virtual address or port that receive connections; further ones are ignored. A power of 4. */
 export const BACKENDS_MAX = 4096;
@@ -21,5 +28,7 @@ export const FAILED_BACKENDS_MAX = 65_535;
 export const CONNECT_SECONDS_MAX = 2;
 /** The time between a kill request and the stop signal, in which all agents remove the task from their backends. */
 export const BACKEND_REMOVAL_MS = 1_000;
+/** The removed containers of other agents whose networks an agent remembers, to notice when an address is reused. */
+export const REMOVED_MEMBERS_MAX = 65_536;
 /** The journal is compacted when the appended changes exceed both this size and the size of its snapshot. */
 export const JOURNAL_APPENDED_BYTES_MIN = 1024 * 1024;

@@ -5,8 +5,8 @@ import { formatSubnet, overlaps, parseSubnet, readRoutes } from "../networks/def
 import { findPlugin, runOrThrow } from "../networks/programs.ts";
 import { findInstalled } from "../runtimes/programs.ts";
 import { CNI_PLUGINS } from "./layout.ts";
-import { VXLAN_DEVICE } from "./limits.ts";
-import { ruleset } from "./ruleset.ts";
+import { MARK_STEP, NFT_VERSION_MIN, VXLAN_DEVICE } from "./limits.ts";
+import { ruleset, setMark } from "./ruleset.ts";
 
 /** Programs and their packages. */
 const PROGRAMS = { nft: "nftables", ip: "iproute2", bridge: "iproute2", iptables: "iptables" };
@@ -28,10 +28,15 @@ export async function findMissingRequirement(pluginDirs: readonly string[]): Pro
 }
 
 /** @returns why nft or the kernel cannot load the rules, or null. Needs root. */
-export function findUnsupportedRule(): Promise<string | null> {
-  return runOrThrow(["nft", "--check", "--file", "-"], {}, ruleset(EXAMPLE)).then(
+export async function findUnsupportedRule(): Promise<string | null> {
+  const version = /v(\d[\d.]*)/.exec(await runOrThrow(["nft", "--version"]).catch(() => ""))?.[1];
+  if (version !== undefined && version.localeCompare(NFT_VERSION_MIN, "en", { numeric: true }) < 0)
+    return `nftables ${version} is not supported; install version ${NFT_VERSION_MIN} or newer`;
+  const rules = `${ruleset(EXAMPLE)}${setMark(EXAMPLE, MARK_STEP)}`;
+  return await runOrThrow(["nft", "--check", "--file", "-"], {}, rules).then(
     () => null,
-    (error: unknown) => `nft rejects the rules (version 1.0.6 or newer is needed): ${firstLine(error)}`,
+    (error: unknown) =>
+      `nftables ${version ?? "of an unknown version"} or the kernel rejects the rules: ${firstLine(error)}`,
   );
 }
 

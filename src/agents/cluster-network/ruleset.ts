@@ -1,7 +1,9 @@
 // The cluster network's nftables table. Its rules depend only on the agent's addresses. Services, containers and peers
 // are elements of hash sets, so neither a change nor a packet costs more in a larger cluster. A chain or a verdict map
 // entry per service would: nft loads, and the kernel validates, all of them for every change.
+// Every supported version of nft must accept both these rules and its own listing of them, which operators save.
 import { formatAddress, parseSubnet } from "../networks/default-bridge.ts";
+import { hex } from "./guard.ts";
 import type { Layout } from "./layout.ts";
 import {
   BACKEND_DRAWS_MAX,
@@ -10,6 +12,7 @@ import {
   CONNECT_SECONDS_MAX,
   FAILED_BACKEND_SECONDS,
   FAILED_BACKENDS_MAX,
+  MARK_MASK,
   NFT_TABLE,
   VXLAN_DEVICE,
   VXLAN_ID,
@@ -24,15 +27,39 @@ const IS_VXLAN = `udp dport ${VXLAN_PORT} @th,96,24 ${VXLAN_ID}`;
 /** The source address is not routed through the interface on which the packet arrived. */
 const IS_SPOOFED = "fib saddr . iif oif missing";
 
+/**
+ * Holds the slot of the backend that a connection's first packet tries. nft 1.0.2 accepts only typed fields in a lookup
+ * key. Unlike the packet's mark, this one does not affect routing.
+ */
+const SLOT = "meta priority";
+
 const REJECT_LISTINGS = "ip saddr @namespaced ip daddr . tcp dport @listings reject with tcp reset";
 
 /** Deletes the table. Adding it first lets the deletion succeed if it does not exist. */
 export const DELETE_TABLE = `add table ${NFT_TABLE}\ndelete table ${NFT_TABLE}\n`;
 
-/** Replaces the table with one that has all rules and no elements. */
+/** Replaces the table with one that has all rules and no elements. It forwards nothing before `setMark`. */
 export function ruleset(layout: Layout): string {
   const parts = [sets(layout), translation(layout), failureDetection(layout), filter(layout)];
   return `${DELETE_TABLE}table ${NFT_TABLE} {\n${parts.flat().join("\n")}\n}\n`;
+}
+
+/** `nft monitor` prints this for the agent's transactions, but never for a saved copy of the table. */
+export const SIGNATURE = `delete element ${NFT_TABLE} signature`;
+
+/** The commands that sign a transaction, and make the table set this mark (see guard.ts). */
+export function setMark({ range }: Layout, mark: number): string {
+  // No verdict: if a saved copy is loaded on top of the table, its rules come last and set the old mark.
+  const statement = `meta mark set meta mark & ${hex(~MARK_MASK)} | ${hex(mark)}`;
+  return [
+    `add element ${NFT_TABLE} signature { 0 }`,
+    `${SIGNATURE} { 0 }`,
+    `flush set ${NFT_TABLE} current_mark`,
+    `add element ${NFT_TABLE} current_mark { ${hex(mark)} }`,
+    `flush chain ${NFT_TABLE} permit`,
+    ...["saddr", "daddr"].map((field) => `add rule ${NFT_TABLE} permit ip ${field} ${range} ${statement}`),
+    "",
+  ].join("\n");
 }
 
 function chain(name: string, rules: readonly string[], hook?: string): string {
@@ -41,28 +68,30 @@ function chain(name: string, rules: readonly string[], hook?: string): string {
 
 /** The backends of a virtual address or port are in consecutive slots, starting at 0. */
 function sets({ subnet }: Layout): readonly string[] {
-  const portKey = `ip daddr . meta l4proto . th dport . ${fixedSlot(0)}`;
+  const portKey = "ipv4_addr . inet_proto . inet_service";
   const { address, prefix } = parseSubnet(subnet);
   const own = Array.from({ length: 2 ** (32 - prefix) }, (_, i) => formatAddress(address + i));
   return [
+    "set signature { type mark; }",
+    "set current_mark { type mark; }",
     "set peers { type ipv4_addr; }",
     "set cluster { type ipv4_addr; }",
     "set namespaced { type ipv4_addr; }",
     "set internal { type ipv4_addr; }",
     "set listings { type ipv4_addr . inet_service; }",
-    `map backends { typeof ip daddr . ${fixedSlot(0)} : ip daddr; }`,
-    "set ports { type ipv4_addr . inet_proto . inet_service; }",
-    `map backend_addresses { typeof ${portKey} : ip daddr; }`,
-    `map backend_ports { typeof ${portKey} : th dport; }`,
+    "map backends { type ipv4_addr . classid : ipv4_addr; }",
+    `set ports { type ${portKey}; }`,
+    `map backend_addresses { type ${portKey} . classid : ipv4_addr; }`,
+    `map backend_ports { type ${portKey} . classid : inet_service; }`,
     `set failed { type ipv4_addr . inet_service; flags dynamic, timeout; timeout ${FAILED_BACKEND_SECONDS}s; size ${FAILED_BACKENDS_MAX}; }`,
     `set hairpin { type ipv4_addr . ipv4_addr; elements = { ${own.map((each) => `${each} . ${each}`).join(", ")} }; }`,
     `ct timeout connecting { protocol tcp; l3proto ip; policy = { syn_sent: ${CONNECT_SECONDS_MAX} }; }`,
   ];
 }
 
-/** nft accepts no constant in a lookup key. */
-function fixedSlot(slot: number): string {
-  return `numgen random mod 1 offset ${slot}`;
+/** A slot in the syntax of its type, `classid`. */
+export function slotKey(slot: number): string {
+  return `0:${slot.toString(16)}`;
 }
 
 /**
@@ -76,19 +105,12 @@ function translation({ range, virtualRange, subnet }: Layout): readonly string[]
   ];
   const fromContainers = [`ip saddr ${subnet} goto select`, 'iifname "tepui-*" goto select'];
   return [
-    ...balancer(
-      "any",
-      (slot) => `ip daddr set ${REQUESTED} . ${slot} map @backends`,
-      (size) => `numgen random mod ${size}`,
-    ),
+    ...balancer("any", `ip daddr set ${REQUESTED} . ${SLOT} map @backends`),
     ...["tcp", "udp"].flatMap((protocol) =>
       balancer(
         protocol,
-        (slot) =>
-          `meta l4proto ${protocol} ip daddr set ${REQUESTED_PORT} . ${slot} map @backend_addresses ` +
-          `${protocol} dport set ${REQUESTED_PORT} . ${slot} map @backend_ports`,
-        // A hash, because both lookups must use the same slot.
-        (size, draw) => `jhash ip saddr . th sport mod ${size} seed ${draw + 1}`,
+        `meta l4proto ${protocol} ip daddr set ${REQUESTED_PORT} . ${SLOT} map @backend_addresses ` +
+          `${protocol} dport set ${REQUESTED_PORT} . ${SLOT} map @backend_ports`,
       ),
     ),
     chain("select", [
@@ -121,19 +143,17 @@ function translation({ range, virtualRange, subnet }: Layout): readonly string[]
  * then draws below it until a slot has a backend that has not failed. If all have failed, the last one drawn remains.
  * @param assign a statement that writes the slot's backend into the packet, and ends the rule if the slot is empty
  */
-function balancer(
-  name: string,
-  assign: (slot: string) => string,
-  draw: (size: number, draw: number) => string,
-): readonly string[] {
+function balancer(name: string, assign: string): readonly string[] {
   const sizes = Array.from({ length: Math.log2(BACKENDS_MAX) / 2 }, (_, i) => BACKENDS_MAX / 4 ** i);
-  const attempt = (slot: string) => `${assign(slot)} ip daddr . th dport != @failed accept`;
-  const draws = (size: number) => Array.from({ length: BACKEND_DRAWS_MAX }, (_, i) => attempt(draw(size, i)));
-  const scan = Array.from({ length: BACKENDS_SCANNED_MAX }, (_, slot) => attempt(fixedSlot(slot)));
+  const use = (slot: string) => `${SLOT} set ${slot} ${assign}`;
+  const attempt = (slot: string) => `${use(slot)} ip daddr . th dport != @failed accept`;
+  const draws = (size: number) =>
+    Array.from({ length: BACKEND_DRAWS_MAX }, () => attempt(`numgen random mod ${size}`));
+  const scan = Array.from({ length: BACKENDS_SCANNED_MAX }, (_, slot) => attempt(slotKey(slot)));
   return [
     chain(`${name}_backend`, [
-      ...sizes.map((size) => `${assign(fixedSlot(size / 4))} goto ${name}_of_${size}`),
-      assign(fixedSlot(0)),
+      ...sizes.map((size) => `${use(slotKey(size / 4))} goto ${name}_of_${size}`),
+      use(slotKey(0)),
     ]),
     ...sizes.map((size) => chain(`${name}_of_${size}`, [...draws(size), `goto ${name}_scan`])),
     chain(`${name}_scan`, scan),
@@ -167,16 +187,18 @@ function filter({ range, virtualRange, subnet }: Layout): readonly string[] {
   return [
     chain(
       "sources",
-      [`ip saddr ${range} ${IS_SPOOFED} drop`, `${IS_VXLAN} goto tunnel`],
+      [`ip saddr ${range} ${IS_SPOOFED} drop`, `${IS_VXLAN} goto from_peers`],
       "filter hook prerouting priority -300",
     ),
-    chain("tunnel", [
+    chain("from_peers", [
       "fib daddr type local ip saddr != @peers drop",
       // A container's packet to a peer would be masqueraded, and the peer would then trust it.
       'iifname "veth*" drop',
       'iifname "tepui-*" drop',
       "fib daddr type local notrack",
     ]),
+    // After NAT, and before routing.
+    chain("permit", [], "filter hook prerouting priority 100"),
     // The inner packet is tracked. Tracking the outer one too would cost throughput and a second table entry.
     chain("tunnel_output", [`${IS_VXLAN} notrack`], "filter hook output priority -300"),
     chain("filter_output", reject, "filter hook output priority -10"),

@@ -1,19 +1,22 @@
 // The VXLAN device, and for each peer a route, a neighbor entry and a forwarding entry. A device's MAC address follows
 // from its subnet, so the kernel needs no ARP, no learning and no multicast.
 import { createHash } from "node:crypto";
+import {
+  type Link,
+  queryIp,
+  type Repair,
+  type Route,
+  repairWith,
+  runBatch,
+} from "../networks/host-repairs.ts";
 import { runOrThrow } from "../networks/programs.ts";
 import { gatewayOf, type Layout } from "./layout.ts";
 import { VXLAN_DEVICE as DEVICE, VXLAN_ID, VXLAN_OVERHEAD_BYTES, VXLAN_PORT } from "./limits.ts";
 
-/** From `ip -json address`. */
-interface Link {
-  readonly ifname: string;
-  readonly mtu: number;
-  readonly flags: readonly string[];
-  readonly addr_info: readonly { readonly local?: string }[];
-}
+type Peer = readonly [subnet: string, endpoint: string | undefined];
 
 export interface Underlay {
+  readonly device: string;
   /** The MTU that remains for containers. */
   readonly mtu: number;
   /** False behind NAT, as with a floating IP. */
@@ -25,31 +28,33 @@ export interface Tunnel {
   readonly alias: string;
   readonly mtu: number;
   readonly isUp: boolean;
-}
-
-async function queryIp<Row>(...args: readonly string[]): Promise<readonly Row[]> {
-  return JSON.parse(await runOrThrow(["ip", "-json", ...args])) as readonly Row[];
+  readonly mac: string | undefined;
+  /** Whether its packets have the agent's address as their source. */
+  readonly isBound: boolean;
 }
 
 /** Inspects the interface that has the agent's address, or else the one that leads to it. */
 export async function readUnderlay(address: string): Promise<Underlay> {
-  const isNamed = ({ ifname }: Partial<Link>) => ifname !== undefined;
-  const own = (await queryIp<Link>("address", "show", "to", address)).find(isNamed);
+  const [[own], [route]] = await queryIp<[Link, Route]>([`address show to ${address}`, "route show default"]);
+  const describe = ({ ifname, mtu }: Link) => ({
+    device: ifname,
+    mtu: mtu - VXLAN_OVERHEAD_BYTES,
+    hasAddress: own !== undefined,
+  });
   // An address on the loopback interface is announced through other interfaces.
-  if (own !== undefined && !own.flags.includes("LOOPBACK"))
-    return { mtu: own.mtu - VXLAN_OVERHEAD_BYTES, hasAddress: true };
-  const [route] = await queryIp<{ dev?: string }>("route", "show", "default");
-  const [link] = await queryIp<Link>("link", "show", "dev", route?.dev ?? "lo");
+  if (own !== undefined && !own.flags.includes("LOOPBACK")) return describe(own);
+  const [[link]] = await queryIp<[Link]>([`link show dev ${route?.dev ?? "lo"}`]);
   if (link === undefined || (own === undefined && route === undefined))
     throw new Error(`no interface has the agent's address ${address}, and there is no default route`);
-  return { mtu: link.mtu - VXLAN_OVERHEAD_BYTES, hasAddress: own !== undefined };
+  return describe(link);
 }
 
 export async function readTunnel(): Promise<Tunnel | null> {
-  const links = await queryIp<Partial<Link> & { ifalias?: string }>("link", "show", "type", "vxlan");
+  const [links] = await queryIp<[Link]>(["link show type vxlan"], ["-details"]);
   const link = links.find(({ ifname }) => ifname === DEVICE);
   if (link === undefined) return null;
-  return { alias: link.ifalias ?? "", mtu: link.mtu ?? 0, isUp: link.flags?.includes("UP") === true };
+  const { ifalias: alias = "", mtu, flags, address: mac, linkinfo } = link;
+  return { alias, mtu, isUp: flags.includes("UP"), mac, isBound: linkinfo?.info_data?.local !== undefined };
 }
 
 function ownerOf(dir: string): string {
@@ -65,76 +70,124 @@ export function isOwnedBy({ alias }: Tunnel, dir: string): boolean {
   return alias === "" || alias.startsWith(ownerOf(dir));
 }
 
-export async function createTunnel(layout: Layout, alias: string, underlay: Underlay): Promise<void> {
+/** The repairs do not interrupt traffic, unless the device is for other addresses. */
+export async function tunnelRepairs(
+  layout: Layout,
+  peers: ReadonlyMap<string, string>,
+  host: { readonly alias: string; readonly tunnel: Tunnel | null; readonly underlay: Underlay },
+): Promise<readonly Repair[]> {
+  const { alias, tunnel, underlay } = host;
+  const mac = macOf(layout.subnet);
+  // The agent may have started before the host got its address.
+  const isUsable = tunnel?.alias === alias && (tunnel.isBound || !underlay.hasAddress);
   const local = underlay.hasAddress ? `local ${layout.address}` : "";
-  await batch("ip", [
-    `link add ${DEVICE} address ${macOf(layout.subnet)} type vxlan id ${VXLAN_ID} dstport ${VXLAN_PORT} ${local} nolearning`,
+  const create = [
+    ...(tunnel === null ? [] : [`link delete ${DEVICE}`]),
+    `link add ${DEVICE} address ${mac} type vxlan id ${VXLAN_ID} dstport ${VXLAN_PORT} ${local} nolearning`,
     `link set ${DEVICE} alias ${alias}`,
-  ]);
+  ];
+  const isSet = isUsable && tunnel.isUp && tunnel.mtu === underlay.mtu && tunnel.mac === mac;
+  const set = `link set ${DEVICE} address ${mac} mtu ${underlay.mtu} up`;
+  const wanted = [...ownEntries(layout), ...[...peers].flatMap((peer) => peerEntries(layout, peer))];
+  const present = isUsable ? await readEntries(layout) : [];
+  // Setting the MAC address flushes the neighbors.
+  const kept = isSet ? present : present.filter(({ key }) => !key.startsWith("neighbor"));
+  return [
+    ...repairWith("ip", `the device ${DEVICE} is missing or has other addresses`, isUsable ? [] : create),
+    ...repairWith("ip", `the device ${DEVICE} is down or has other settings`, isSet ? [] : [set]),
+    ...entryRepairs(wanted, kept),
+  ];
 }
 
-/** Idempotent, and does not interrupt traffic. Removes the peers that are not listed. */
-export async function configureTunnel(
-  layout: Layout,
-  mtu: number,
-  peers: ReadonlyMap<string, string>,
-): Promise<void> {
-  const gateway = gatewayOf(layout.subnet);
-  await batch("ip", [
-    `link set ${DEVICE} mtu ${mtu} up`,
-    `address replace ${gateway}/32 dev ${DEVICE}`,
-    // These keep unassigned addresses off the default route, and give the host a source address that peers can reach.
-    ...[layout.range, layout.virtualRange].map(
-      (range) => `route replace ${range} dev ${DEVICE} src ${gateway}`,
-    ),
+/** An address, route, neighbor or forwarding entry of the device. Both fields are parts of a command. */
+interface Entry {
+  /** The object's type, then its identity. */
+  readonly key: string;
+  readonly value: string;
+}
+
+const entry = {
+  address: (address: string): Entry => ({ key: `address ${address}/32`, value: "" }),
+  route: ({ dst, gateway, prefsrc }: Route): Entry => ({
+    key: `route ${dst}`,
+    value: `${gateway === undefined ? "" : `via ${gateway} onlink `}src ${prefsrc}`,
+  }),
+  neighbor: (address: string, mac = ""): Entry => ({
+    key: `neighbor ${address}`,
+    value: `lladdr ${mac} nud permanent`,
+  }),
+  fdb: (mac: string, endpoint = ""): Entry => ({ key: `fdb ${mac}`, value: `dst ${endpoint} permanent` }),
+};
+
+/** The routes keep unassigned addresses off the default route, and give the host a source address that peers can reach. */
+function ownEntries({ subnet, range, virtualRange }: Layout): readonly Entry[] {
+  const prefsrc = gatewayOf(subnet);
+  return [entry.address(prefsrc), ...[range, virtualRange].map((dst) => entry.route({ dst, prefsrc }))];
+}
+
+function peerEntries(layout: Layout, [subnet, endpoint]: Peer): readonly Entry[] {
+  if (subnet === layout.subnet) return [];
+  const [gateway, mac] = [gatewayOf(subnet), macOf(subnet)];
+  const route = entry.route({ dst: subnet, gateway, prefsrc: gatewayOf(layout.subnet) });
+  return [entry.fdb(mac, endpoint), entry.neighbor(gateway, mac), route];
+}
+
+/** Omits the routes to other ranges, such as that of a Kubernetes node to its Services. */
+async function readEntries({ subnet, range, virtualRange }: Layout): Promise<readonly Entry[]> {
+  const [[addresses, routes, virtualRoutes, neighbors], fdb] = await Promise.all([
+    queryIp<[Link, Route, Route, { dst: string; lladdr?: string }]>([
+      `address show dev ${DEVICE} to ${gatewayOf(subnet)}`,
+      `route show dev ${DEVICE} root ${range}`,
+      `route show dev ${DEVICE} exact ${virtualRange}`,
+      `neighbor show dev ${DEVICE} nud permanent`,
+    ]),
+    runOrThrow(["bridge", "-json", "fdb", "show", "dev", DEVICE]),
   ]);
-  const routes = await queryIp<{ dst: string; gateway?: string }>("route", "show", "dev", DEVICE);
-  const stale = routes.filter((route) => route.gateway !== undefined && !peers.has(route.dst));
-  await updatePeers(layout, [...stale.map(({ dst }) => [dst, undefined] as const), ...peers]);
+  return [
+    ...addresses.map(() => entry.address(gatewayOf(subnet))),
+    ...[...routes, ...virtualRoutes].map(entry.route),
+    ...neighbors.map(({ dst, lladdr }) => entry.neighbor(dst, lladdr)),
+    ...(JSON.parse(fdb) as { mac: string; dst?: string }[]).map(({ mac, dst }) => entry.fdb(mac, dst)),
+  ];
+}
+
+function entryRepairs(wanted: readonly Entry[], present: readonly Entry[]): readonly Repair[] {
+  const keys = new Set(wanted.map(({ key }) => key));
+  const values = new Map(present.map(({ key, value }) => [key, value]));
+  return changeEntries(
+    wanted.filter(({ key, value }) => values.get(key) !== value),
+    present.filter(({ key }) => !keys.has(key)),
+  );
+}
+
+function changeEntries(set: readonly Entry[], removed: readonly Entry[]): readonly Repair[] {
+  const commands = [
+    ...removed.map(({ key }) => `${key.replace(" ", " del ")} dev ${DEVICE}`),
+    ...set.map(({ key, value }) => `${key.replace(" ", " replace ")} dev ${DEVICE} ${value}`),
+  ];
+  const isFdb = (command: string) => command.startsWith("fdb");
+  const others = commands.filter((command) => !isFdb(command));
+  return [
+    ...repairWith("bridge", `forwarding entries of ${DEVICE} are missing or stale`, commands.filter(isFdb)),
+    ...repairWith("ip", `routes or neighbors of ${DEVICE} are missing or stale`, others),
+  ];
 }
 
 /** @param peers subnets with their endpoints; undefined removes the peer */
-export async function updatePeers(
-  layout: Layout,
-  peers: readonly (readonly [subnet: string, endpoint: string | undefined])[],
-): Promise<void> {
-  const commands = peers
-    .filter(([subnet]) => subnet !== layout.subnet)
-    .map(([subnet, endpoint]) => {
-      const [via, mac] = [gatewayOf(subnet), macOf(subnet)];
-      return endpoint === undefined
-        ? {
-            bridge: `fdb del ${mac} dev ${DEVICE}`,
-            ip: [`route del ${subnet} dev ${DEVICE}`, `neighbor del ${via} dev ${DEVICE}`],
-          }
-        : {
-            bridge: `fdb replace ${mac} dev ${DEVICE} dst ${endpoint} permanent`,
-            ip: [
-              `neighbor replace ${via} lladdr ${mac} dev ${DEVICE} nud permanent`,
-              `route replace ${subnet} via ${via} dev ${DEVICE} onlink src ${gatewayOf(layout.subnet)}`,
-            ],
-          };
-    });
-  await batch(
-    "bridge",
-    commands.map(({ bridge }) => bridge),
-  );
-  await batch(
-    "ip",
-    commands.flatMap(({ ip }) => ip),
-  );
+export function peerChanges(layout: Layout, peers: readonly Peer[]): readonly Repair[] {
+  const entries = (isRemoved: boolean) =>
+    peers
+      .filter(([, endpoint]) => (endpoint === undefined) === isRemoved)
+      .flatMap((peer) => peerEntries(layout, peer));
+  return changeEntries(entries(false), entries(true));
 }
 
 /** Its addresses, routes and peers disappear with it. */
 export async function deleteTunnel(): Promise<void> {
-  await batch("ip", [`link delete ${DEVICE}`]);
+  await runBatch("ip", [`link delete ${DEVICE}`]);
 }
 
 function macOf(subnet: string): string {
   const octets = gatewayOf(subnet).split(".");
   return ["02", "54", ...octets.map((octet) => Number(octet).toString(16).padStart(2, "0"))].join(":");
-}
-
-async function batch(program: "ip" | "bridge", commands: readonly string[]): Promise<void> {
-  if (commands.length > 0) await runOrThrow([program, "-batch", "-"], {}, `${commands.join("\n")}\n`);
 }

@@ -1,5 +1,6 @@
 // The agent's side of the cluster network, on hosts in network namespaces whose FORWARD policy is DROP. The tests share
 // the hosts and run in order.
+import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import type { NetworkChange, VirtualPort } from "../../../src/contract/cluster-network.ts";
 import {
@@ -24,7 +25,7 @@ let b: Endpoint;
 let c: Endpoint;
 
 const SERVICE = "198.18.0.1";
-const OWN_STATE = /tepui-vxlan|table ip tepui|TEPUI-/;
+const OWN_STATE = /tepui-vxlan|table ip tepui|TEPUI-|blackhole|goto/;
 /** For connections that must get no response. */
 const SILENCE_MS = 300;
 
@@ -57,10 +58,45 @@ async function expectWorkingNetwork(): Promise<void> {
   expect(await tcp(c, b.address)).toBe(`b ${c.address}`);
 }
 
+/** A running agent would undo a change at once. */
+async function whileStopped(hosts: readonly Host[], work: () => Promise<void>): Promise<void> {
+  await Promise.all(hosts.map(({ agent }) => agent.kill()));
+  try {
+    await work();
+  } finally {
+    for (const host of hosts) host.agent = startAgent(host);
+    await Promise.all(hosts.map(({ agent }) => agent.call("status", null)));
+  }
+}
+
+/** The agents of these tests have no periodic check, so only a notification can cause the repair. */
+async function expectRepair(host: Host, script: string): Promise<void> {
+  const before = await describeHost(host);
+  await shell(host, script);
+  await expect.poll(() => describeHost(host), { timeout: 20_000 }).toEqual(before);
+  await expectWorkingNetwork();
+}
+
+async function describeHost(host: Host): Promise<readonly string[]> {
+  const text = await shell(
+    host,
+    `ip -4 route; ip -4 -brief address; ip neighbor show nud permanent; bridge fdb | grep dst || true
+    ip rule | sed 's/fwmark [^ ]*//'; cat /proc/sys/net/ipv4/ip_forward; iptables -S TEPUI-CLUSTER-FORWARD || true
+    nft list table ip tepui | grep -v -e 0x -e expires || true`,
+  ).catch(String);
+  return text
+    .replaceAll(/elements = \{|[{},]/g, "")
+    .split("\n")
+    .map((line) => line.trim())
+    .sort();
+}
+
 beforeAll(async () => {
   lab = await NetworkLab.create(3);
   [one, two, outsider] = lab.hosts as [Host, Host, Host];
   for (const host of [one, two]) await shell(host, "iptables -P FORWARD DROP; ip link set eth0 mtu 1400");
+  // As on RHEL.
+  await shell(two, "echo 1 > /proc/sys/net/ipv4/conf/all/rp_filter");
   await Promise.all([one, two].map((host) => lab.register(host, [one, two])));
   await Promise.all(lab.hosts.map(({ peer }) => peer.call("listen", { name: "host", port: 31_000 })));
 });
@@ -100,9 +136,10 @@ describe("containers", () => {
     // The route back exists, so only the check of the sender can stop the connection.
     await send([{ kind: "peer", subnet: outsider.subnet, address: outsider.address }]);
     expect(await tcp(outsider, c.address)).toBe("c 10.240.3.1");
-    await shell(two, `nft delete element ip tepui peers { ${outsider.address} }`);
-    expect(await tcp(outsider, c.address, 80, SILENCE_MS)).toBe("timeout");
-    await shell(two, `nft add element ip tepui peers { ${outsider.address} }`);
+    await whileStopped([two], async () => {
+      await shell(two, `nft delete element ip tepui peers { ${outsider.address} }`);
+      expect(await tcp(outsider, c.address, 80, SILENCE_MS)).toBe("timeout");
+    });
     await send([{ kind: "peer", subnet: outsider.subnet, address: null }]);
     expect(await shell(two, "ip route; bridge fdb; nft list set ip tepui peers")).not.toMatch(
       /10\.240\.3\.|10\.99\.0\.3/,
@@ -236,11 +273,100 @@ describe("the host's state", () => {
   });
 
   it("is restored after a firewall reload", async () => {
-    await shell(two, "nft flush ruleset; iptables -P FORWARD DROP");
-    expect(await tcp(a, c.address, 80, SILENCE_MS)).toBe("timeout");
+    await whileStopped([two], async () => {
+      await shell(two, "nft flush ruleset; iptables -P FORWARD DROP");
+      expect(await tcp(a, c.address, 80, SILENCE_MS)).toBe("timeout");
+    });
     await two.agent.call("repair", null);
     await expectWorkingNetwork();
     expect(nameIn(await tcp(outsider, two.address, 31_080))).toBe("c");
+  });
+
+  it.each([
+    "nft flush ruleset",
+    "nft flush table ip tepui",
+    "nft add element ip tepui cluster { 10.240.9.9 }; nft flush set ip tepui peers",
+    "echo 0 > /proc/sys/net/ipv4/ip_forward",
+    "ip link set tepui-vxlan down; ip link set tepui-vxlan up",
+    "ip link delete tepui-vxlan",
+    "ip address flush dev tepui-vxlan",
+    "ip route flush root 10.240.0.0/12",
+    "ip neighbor flush dev tepui-vxlan nud permanent",
+    "bridge fdb replace 02:54:0a:f0:02:01 dev tepui-vxlan dst 10.99.0.77",
+    "bridge fdb add 02:54:0a:f0:09:01 dev tepui-vxlan dst 10.99.0.77",
+    "ip route add 10.240.9.0/24 via 10.240.9.1 dev tepui-vxlan onlink",
+    "ip rule delete priority 74",
+    "ip rule delete priority 76",
+    "for link in $(ip -brief link | grep -o '^veth[^@]*'); do ip link set $link down; done",
+  ])("is repaired after %s", (script) => expectRepair(one, script));
+
+  it("keeps networks apart while the table is missing or an old copy, with or without an agent", async () => {
+    const tenant = await lab.launch(one, "tenant", [{ name: "tenant" }]);
+    const saved = `${one.directory}/saved.nft`;
+    // In the copy, the address still belongs to a member of `cluster`.
+    await whileStopped([one], async () => {
+      await shell(
+        one,
+        `nft add element ip tepui cluster { ${tenant.address} }; nft list table ip tepui > ${saved}`,
+      );
+    });
+    const reloads = ["nft flush ruleset", `nft 'flush ruleset; include "${saved}"'`];
+    const flood = (from: Endpoint, name: string, to: readonly Endpoint[]) =>
+      from.peer.call("flood", { name, hosts: to.map(({ address }) => address) });
+    await Promise.all([flood(tenant, "tenant", [a, c]), flood(a, "a", [tenant, b]), flood(c, "c", [tenant])]);
+    for (const script of [...reloads, `nft --file ${saved}`]) await expectRepair(one, script);
+    await whileStopped([one, two], async () => {
+      await shell(two, "nft flush ruleset");
+      for (const script of [`nft --file ${saved}`, ...reloads]) {
+        await shell(one, script);
+        await sleep(SILENCE_MS);
+      }
+    });
+    await expectWorkingNetwork();
+    await Promise.all([tenant, a, c].map((each) => flood(each, "", [])));
+    const received = await Promise.all([tenant, a, c, b].map(({ peer }) => peer.call("flooders", null)));
+    expect(received).toEqual([[], [], [], ["a"]]);
+  });
+
+  it("has no flow of a removed container when another network's container gets its address", async () => {
+    const on = (name: string) => [{ name, ip_addresses: [{ ip_address: "10.240.1.200" }] }];
+    const first = await lab.launch(one, "first", on("cluster"));
+    await send([memberRow(first)]);
+    for (const from of [a, c]) expect(nameIn(await udp(from, first.address))).toBe("first");
+    await one.agent.call("remove", "first");
+    const second = await lab.launch(one, "second", on("tenant"));
+    expect(second.address).toBe(first.address);
+    expect(await udp(a, second.address)).toBe("timeout");
+    await send([memberRow(second, ["tenant"])]);
+    await eventually("the remote flow to end", async () => (await udp(c, second.address)) === "timeout");
+  });
+
+  it("has no UDP flow that began while the table was missing", async () => {
+    await send([serviceRow("198.18.0.9", [c.address])]);
+    await whileStopped([one], async () => {
+      await shell(one, "nft flush ruleset; iptables -t nat -A POSTROUTING -s 192.0.2.1 -j MASQUERADE");
+      expect(await udp(one, "198.18.0.9")).toBe("timeout");
+    });
+    await eventually("the flow to reach c", async () => nameIn(await udp(one, "198.18.0.9")) === "c");
+  });
+
+  it("follows a new address of the host, and reports the loss of the old one", async () => {
+    const move = async (from: string, to: string) => {
+      await shell(two, `ip address del ${from}/24 dev eth0; ip address add ${to}/24 dev eth0`);
+      await expect
+        .poll(async () => (await two.agent.call("status", null)).problem, { timeout: 20_000 })
+        .toContain(`no longer has the agent's address ${from}`);
+      await two.agent.kill();
+      two.agent = startAgent({ ...two, address: to });
+      await send([{ kind: "peer", subnet: two.subnet, address: to }]);
+      expect(await two.agent.call("status", null)).toMatchObject({ problem: null, address: to });
+      await expectWorkingNetwork();
+      expect(await shell(one, "bridge fdb; nft list set ip tepui peers")).not.toMatch(
+        new RegExp(`${from}\\b`),
+      );
+    };
+    await move(two.address, "10.99.0.77");
+    await move("10.99.0.77", two.address);
   });
 
   it("is rebuilt from the work directory without a master, as after a reboot", async () => {
@@ -261,7 +387,17 @@ describe("the host's state", () => {
 
   it("is removed when the agent leaves the cluster", async () => {
     await outsider.agent.call("leave", null);
-    expect(await shell(outsider, "ip link; ip route; nft list tables; iptables -S")).not.toMatch(OWN_STATE);
+    expect(await shell(outsider, "ip link; ip route; ip rule; nft list tables; iptables -S")).not.toMatch(
+      OWN_STATE,
+    );
+  });
+
+  it("is removed when a saved copy of the table appears on a host that has no use for it", async () => {
+    await outsider.agent.kill();
+    await shell(outsider, `nft --file ${one.directory}/saved.nft`);
+    outsider.agent = startAgent(outsider);
+    await outsider.agent.call("status", null);
+    expect(await shell(outsider, "nft list tables")).not.toMatch(OWN_STATE);
   });
 
   it("is not created while a range overlaps with a route", async () => {

@@ -68,8 +68,8 @@ test("the commands for a change cover only the changed backend, and an equal sna
   expect(elements.update(table.takeChanges()).script).toBe("");
   table.apply(service("s7", "198.18.0.7", ["10.240.0.2", "10.240.0.4"]));
   expect(elements.update(table.takeChanges()).script.split("\n")).toEqual([
-    "delete element ip tepui backends { 198.18.0.7 . 1 }",
-    "add element ip tepui backends { 198.18.0.7 . 1 : 10.240.0.4 }",
+    "delete element ip tepui backends { 198.18.0.7 . 0:1 }",
+    "add element ip tepui backends { 198.18.0.7 . 0:1 : 10.240.0.4 }",
   ]);
 });
 

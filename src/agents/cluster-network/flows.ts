@@ -1,0 +1,146 @@
+// Deletes the conntrack entries that outlive their purpose. A UDP flow has no end, so it would keep its NAT binding to a
+// removed backend. Established flows bypass isolation, so those of a removed container would reach the next one that gets
+// its address.
+import type { Logger } from "../../kernel/ports.ts";
+import { runProgram } from "../networks/programs.ts";
+import type { RemovedBackend } from "./elements.ts";
+import { contains, type Layout } from "./layout.ts";
+import { REMOVED_MEMBERS_MAX } from "./limits.ts";
+import type { NetworkTable } from "./table.ts";
+
+interface Deletion {
+  /** An address that the flows have. */
+  readonly address: string;
+  readonly isUdpOnly: boolean;
+  /** Options of `conntrack --delete`. */
+  readonly filter: readonly string[];
+}
+
+/** What tells one container from the next. For those of other agents, only the networks are known. */
+interface Holder {
+  readonly isLocal: boolean;
+  readonly identity: string;
+}
+
+const UDP = ["--proto", "udp"];
+
+/** Works in the background, because conntrack scans all connections of the host. */
+export class Flows {
+  readonly #table: NetworkTable;
+  readonly #logger: Logger;
+  readonly #holders = new Map<string, Holder>();
+  /** The identities of other agents' removed containers, oldest first. */
+  readonly #removed = new Map<string, string>();
+  /** The deletions in progress, by the address of a removed local container. */
+  readonly #local = new Map<string, Promise<void>>();
+  #pending: Deletion[] = [];
+  #last: Promise<void> = Promise.resolve();
+  #hasWarned = false;
+
+  constructor(table: NetworkTable, logger: Logger) {
+    this.#table = table;
+    this.#logger = logger;
+  }
+
+  /** Resolves when no flow of an earlier local container with this address remains. */
+  async forgotten(address: string): Promise<void> {
+    await this.#local.get(address);
+  }
+
+  /** @param addresses of the members that have changed */
+  follow(addresses: Iterable<string>): void {
+    for (const address of addresses) {
+      const [old, current] = [this.#holders.get(address), this.#holderOf(address)];
+      const previous = old?.identity ?? this.#removed.get(address);
+      if (current === undefined) this.#holders.delete(address);
+      else this.#holders.set(address, current);
+      if (old?.isLocal) {
+        if (current?.identity !== previous) this.#local.set(address, this.#forget(address, false));
+      } else if (current !== undefined) {
+        this.#removed.delete(address);
+        if (previous !== undefined && this.#isReused(address, previous, current))
+          void this.#forget(address, false);
+      } else if (old !== undefined) this.#removeRemote(address, old);
+    }
+  }
+
+  /** @param ownAddress the agent's address */
+  leaveBackends(backends: readonly RemovedBackend[], ownAddress: string): void {
+    for (const { virtualAddress: address, backend, port } of backends) {
+      const source = ["--reply-src", backend, ...(port === undefined ? [] : ["--reply-port-src", `${port}`])];
+      // portmap translates a published port of this host once more, so the reply source may not be the backend.
+      const filter = ["--orig-dst", address, ...(backend === ownAddress ? [] : source)];
+      void this.#delete({ address, isUdpOnly: true, filter });
+    }
+  }
+
+  /** Finds the UDP flows to virtual addresses that began while the nftables table was missing or out of date. */
+  sweep({ virtualRange, address: ownAddress }: Layout): void {
+    const isStale = (destination: string, source: string) => {
+      const { backends = [], ports = [] } = this.#table.virtualAddressAt(destination) ?? {};
+      const all = [...backends, ...ports.flatMap((port) => port.backends.map(({ address }) => address))];
+      if (all.length === 0) return contains(virtualRange, destination);
+      return source === destination || !(all.includes(source) || all.includes(ownAddress));
+    };
+    void this.#enqueue(async () => {
+      const { stdout } = await runProgram(["conntrack", "--dump", ...UDP], {});
+      const flows = [...stdout.matchAll(/ dst=([\d.]+) .* src=([\d.]+) /g)];
+      const stale = flows.filter(([, destination = "", source = ""]) => isStale(destination, source));
+      for (const filter of new Set(stale.map(([, to, from]) => `--orig-dst ${to} --reply-src ${from}`)))
+        await runProgram(["conntrack", "--delete", ...UDP, ...filter.split(" ")], {});
+    });
+  }
+
+  #holderOf(address: string): Holder | undefined {
+    const local = this.#table.localMembers.get(address);
+    if (local !== undefined) return { isLocal: true, identity: local.owner ?? "" };
+    const names = this.#table.members.get(address)?.networks.map(({ name }) => name);
+    return names && { isLocal: false, identity: names.toSorted().join(" ") };
+  }
+
+  /** A container whose own networks change keeps its connections. */
+  #isReused(address: string, previous: string, { isLocal, identity }: Holder): boolean {
+    const { changedContainer, adoptedBy } = this.#table.members.get(address) ?? {};
+    return !isLocal && identity !== previous && (changedContainer ?? adoptedBy) === undefined;
+  }
+
+  /** The container may still run, as on an unreachable agent, so its TCP connections stay until the address is reused. */
+  #removeRemote(address: string, { identity }: Holder): void {
+    this.#removed.set(address, identity);
+    const [oldest = ""] = this.#removed.keys();
+    if (this.#removed.size > REMOVED_MEMBERS_MAX) this.#removed.delete(oldest);
+    void this.#forget(address, true);
+  }
+
+  #forget(address: string, isUdpOnly: boolean): Promise<void> {
+    void this.#delete({ address, isUdpOnly, filter: ["--orig-src", address] });
+    return this.#delete({ address, isUdpOnly, filter: ["--reply-src", address] });
+  }
+
+  /** Deletions that arrive during a run share the next one. */
+  #delete(deletion: Deletion): Promise<void> {
+    if (this.#pending.push(deletion) > 1) return this.#last;
+    return this.#enqueue(() => deleteFlows(this.#pending.splice(0)));
+  }
+
+  #enqueue(work: () => Promise<void>): Promise<void> {
+    this.#last = this.#last.then(work).catch((error: unknown) => {
+      if (!this.#hasWarned) this.#logger.warn("cluster-network.flows-not-deleted", { error });
+      this.#hasWarned = true;
+    });
+    return this.#last;
+  }
+}
+
+/** Lists the flows first, because most addresses have none. */
+async function deleteFlows(deletions: readonly Deletion[]): Promise<void> {
+  const protocol = deletions.every(({ isUdpOnly }) => isUdpOnly) ? UDP : [];
+  const listed = await runProgram(["conntrack", "--dump", ...protocol], {});
+  const addresses = new Set(listed.stdout.match(/(?<= (?:src|dst)=)\S+/g));
+  for (const { address, isUdpOnly, filter } of deletions) {
+    // A list that is too long is cut off.
+    if (listed.succeeded && !addresses.has(address)) continue;
+    // The exit code is 1 if no flow matches.
+    await runProgram(["conntrack", "--delete", ...(isUdpOnly ? UDP : []), ...filter], {});
+  }
+}
