@@ -1,7 +1,8 @@
 // The network modules of one agent, without the rest of it, driven by requests from the parent process.
 // Usage: node network-host.ts <work directory> <address>
 import { join } from "node:path";
-import type { NetworkFrame } from "../../src/agents/cluster-network/journal.ts";
+import { findFaults } from "../../src/agents/cluster-network/inspection.ts";
+import { type NetworkFrame, readSavedTable } from "../../src/agents/cluster-network/journal.ts";
 import { createNetworks } from "../../src/agents/networks/networks.ts";
 import type { NetworkInfo } from "../../src/contract/types.ts";
 import { openClusterNetwork } from "../../src/host/containers/cluster-network.ts";
@@ -40,6 +41,8 @@ const requests = {
   remove: (id: string) => networks.leave(asId<ContainerId>(id)),
   status: async (_: null) => ({ ...clusterNetwork.register(), warnings }),
   repair: (_: null) => networks.repairFirewall(),
+  /** What `tepui doctor` reports for the agent with this work directory. */
+  faults: async (dir: string) => findFaults(await readSavedTable(join(dir, "cluster-network"))),
   leave: (_: null) => clusterNetwork.leave(),
 };
 

@@ -4,16 +4,16 @@ import type { Logger } from "../../kernel/ports.ts";
 import { ADMIN_CHAIN, type Chain, ensureChains, removeChains } from "../networks/firewall.ts";
 import { applyRepairs } from "../networks/host-repairs.ts";
 import type { Monitor } from "../networks/host-watcher.ts";
-import { runOrThrow, runProgram } from "../networks/programs.ts";
+import { runOrThrow } from "../networks/programs.ts";
 import { aliasRepairs, readContainerLinks } from "./container-links.ts";
 import { Elements } from "./elements.ts";
 import { Flows } from "./flows.ts";
-import { admitMark, hex, nextMark, readGuard, removeGuard, revokeMark } from "./guard.ts";
-import { inspectHost } from "./inspection.ts";
+import { admitMark, nextMark, readGuard, removeGuard, revokeMark } from "./guard.ts";
+import { hasTable, inspectHost } from "./inspection.ts";
 import { gatewayOf, type Layout } from "./layout.ts";
-import { NFT_TABLE, VXLAN_DEVICE } from "./limits.ts";
+import { VXLAN_DEVICE } from "./limits.ts";
 import { routingMonitor, tableMonitor } from "./monitors.ts";
-import { DELETE_TABLE, ruleset, setMark } from "./ruleset.ts";
+import { DELETE_TABLE, requireMark, ruleset, setMark } from "./ruleset.ts";
 import type { NetworkTable } from "./table.ts";
 import { aliasOf, deleteTunnel, isOwnedBy, peerChanges, readTunnel } from "./tunnel.ts";
 
@@ -145,24 +145,18 @@ export class DataPath {
   /** The nftables table comes first, because the device accepts packets from anyone once it is up. */
   async #repairHost(layout: Layout): Promise<number> {
     const peers = this.#installed?.peers ?? this.#table.peers;
-    const { repairs, links, mtu, problem } = await inspectHost(this.#dir, layout, peers, this.#mark);
+    const { repairs, links, mtu, problem } = await inspectHost(
+      aliasOf(this.#dir, layout),
+      layout,
+      peers,
+      this.#mark,
+    );
     await applyRepairs([...repairs, ...aliasRepairs(links)]);
     for (const each of repairs) this.#logger.info("cluster-network.repaired", { problem: each.problem });
     await ensureChains(iptablesChains(layout));
     if (problem !== null) throw new Error(problem);
     return mtu;
   }
-}
-
-/** Whether the nftables table exists; with a mark, whether it is the copy that sets this mark. */
-export async function hasTable(mark?: number): Promise<boolean> {
-  // A dry run, because every list command loads all set elements.
-  const command = mark === undefined ? `flush chain ${NFT_TABLE} source_nat` : requireMark(mark);
-  return (await runProgram(["nft", "--check", command], {})).succeeded;
-}
-
-function requireMark(mark: number): string {
-  return `delete element ${NFT_TABLE} current_mark { ${hex(mark)} }`;
 }
 
 async function nft(script: string): Promise<void> {

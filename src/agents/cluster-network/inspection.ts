@@ -1,9 +1,13 @@
-// Compares the host's routing rules, links and sysctls with what the cluster network needs. It changes nothing.
+// Compares the host's nftables table, routing rules, links and sysctls with what the cluster network needs. It changes nothing.
 import type { Repair } from "../networks/host-repairs.ts";
+import { runProgram } from "../networks/programs.ts";
 import { type ContainerLink, containerLinkRepairs, readContainerLinks } from "./container-links.ts";
 import { guardRepairs, readGuard } from "./guard.ts";
 import type { Layout } from "./layout.ts";
-import { aliasOf, readTunnel, readUnderlay, tunnelRepairs } from "./tunnel.ts";
+import { NFT_TABLE, VXLAN_DEVICE } from "./limits.ts";
+import { requireMark } from "./ruleset.ts";
+import type { NetworkTable } from "./table.ts";
+import { addressOf, readTunnel, readUnderlay, tunnelRepairs } from "./tunnel.ts";
 
 export interface Inspection {
   /** In order: the host forwards nothing before the routing rules are in place. */
@@ -15,9 +19,9 @@ export interface Inspection {
   readonly mtu: number;
 }
 
-/** @param dir identifies the agent */
+/** @param alias the one that the VXLAN device should have */
 export async function inspectHost(
-  dir: string,
+  alias: string,
   layout: Layout,
   peers: ReadonlyMap<string, string>,
   mark: number,
@@ -29,15 +33,49 @@ export async function inspectHost(
     readUnderlay(address),
     readContainerLinks(subnet),
   ]);
-  const alias = aliasOf(dir, layout);
   const repairs = await Promise.all([
     guardRepairs(guard, range, mark),
-    tunnelRepairs(layout, peers, { alias, tunnel, underlay }),
-    containerLinkRepairs(subnet, links, underlay.device),
+    underlay === null ? [] : tunnelRepairs(layout, peers, { alias, tunnel, underlay }),
+    containerLinkRepairs(subnet, links, underlay?.device ?? "lo"),
   ]);
-  const hasLostAddress = tunnel?.alias === alias && tunnel.isBound && !underlay.hasAddress;
-  const problem = hasLostAddress
-    ? `the host no longer has the agent's address ${address}; restart the agent with its new address`
-    : null;
-  return { repairs: repairs.flat(), problem, links, mtu: underlay.mtu };
+  const isBound = tunnel?.alias === alias && tunnel.isBound;
+  const problem =
+    underlay === null || (isBound && !underlay.hasAddress)
+      ? `no interface has the agent's address ${address}; if it has changed, restart the agent with the new one`
+      : null;
+  return { repairs: repairs.flat(), problem, links, mtu: underlay?.mtu ?? 0 };
+}
+
+/** Whether the nftables table exists; with a mark, whether it is the copy that sets this mark. */
+export async function hasTable(mark?: number): Promise<boolean> {
+  // A dry run, because every list command loads all set elements.
+  const command = mark === undefined ? `flush chain ${NFT_TABLE} source_nat` : requireMark(mark);
+  return (await runProgram(["nft", "--check", command], {})).succeeded;
+}
+
+/**
+ * Inspects the host from outside the agent. Needs root.
+ * @returns what is wrong, as sentences for the operator; nothing if the agent has not set the network up
+ */
+export async function findFaults({ config, peers }: NetworkTable): Promise<readonly string[]> {
+  if (config?.subnet == null) return [];
+  const { subnet } = config;
+  const [tunnel, { marks }, links] = await Promise.all([
+    readTunnel(),
+    readGuard(),
+    readContainerLinks(subnet),
+  ]);
+  if (tunnel === null)
+    return marks.length + links.length === 0 ? [] : [`the device ${VXLAN_DEVICE} is missing`];
+  const mark = marks.at(-1) ?? 0;
+  const layout = { ...config, subnet, address: addressOf(tunnel) };
+  const [isCurrent, { repairs, problem }] = await Promise.all([
+    hasTable(marks.at(-1)),
+    inspectHost(tunnel.alias, layout, peers, mark),
+  ]);
+  return [
+    ...(isCurrent ? [] : [`the nftables table ${NFT_TABLE} is missing or is a saved copy`]),
+    ...repairs.map((repair) => repair.problem),
+    ...(problem === null ? [] : [problem]),
+  ];
 }

@@ -3,21 +3,17 @@
 // new snapshot at every registration.
 import { appendFile, mkdir, readFile, rename, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import type {
-  NetworkChangesFrame,
-  NetworkConfig,
-  NetworkConfigFrame,
-} from "../../contract/cluster-network.ts";
+import type { NetworkChangesFrame, NetworkConfigFrame } from "../../contract/cluster-network.ts";
 import { JOURNAL_APPENDED_BYTES_MIN } from "./limits.ts";
 import { NetworkTable } from "./table.ts";
 
 export type NetworkFrame = NetworkConfigFrame | NetworkChangesFrame;
 
-/** The configuration that an agent has last received, if it is readable. */
-export async function readSavedConfig(dir: string): Promise<NetworkConfig | null> {
+/** What an agent has last received, as far as it is readable. */
+export async function readSavedTable(dir: string): Promise<NetworkTable> {
   const table = new NetworkTable();
   await new Journal(dir, table).load();
-  return table.config;
+  return table;
 }
 
 export class Journal {

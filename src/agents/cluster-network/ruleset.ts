@@ -62,6 +62,11 @@ export function setMark({ range }: Layout, mark: number): string {
   ].join("\n");
 }
 
+/** A command that fails unless the table sets this mark. */
+export function requireMark(mark: number): string {
+  return `delete element ${NFT_TABLE} current_mark { ${hex(mark)} }`;
+}
+
 function chain(name: string, rules: readonly string[], hook?: string): string {
   return [`chain ${name} {`, ...(hook === undefined ? [] : [`type ${hook}`]), ...rules, "}"].join("\n");
 }

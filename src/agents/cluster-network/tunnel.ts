@@ -33,8 +33,8 @@ export interface Tunnel {
   readonly isBound: boolean;
 }
 
-/** Inspects the interface that has the agent's address, or else the one that leads to it. */
-export async function readUnderlay(address: string): Promise<Underlay> {
+/** Inspects the interface that has the agent's address, or else the one that leads to it. Null if there is neither. */
+export async function readUnderlay(address: string): Promise<Underlay | null> {
   const [[own], [route]] = await queryIp<[Link, Route]>([`address show to ${address}`, "route show default"]);
   const describe = ({ ifname, mtu }: Link) => ({
     device: ifname,
@@ -44,9 +44,7 @@ export async function readUnderlay(address: string): Promise<Underlay> {
   // An address on the loopback interface is announced through other interfaces.
   if (own !== undefined && !own.flags.includes("LOOPBACK")) return describe(own);
   const [[link]] = await queryIp<[Link]>([`link show dev ${route?.dev ?? "lo"}`]);
-  if (link === undefined || (own === undefined && route === undefined))
-    throw new Error(`no interface has the agent's address ${address}, and there is no default route`);
-  return describe(link);
+  return link === undefined || (own === undefined && route === undefined) ? null : describe(link);
 }
 
 export async function readTunnel(): Promise<Tunnel | null> {
@@ -64,6 +62,11 @@ function ownerOf(dir: string): string {
 /** The device's alias records which agent created it, and for which addresses. */
 export function aliasOf(dir: string, { address, subnet, range, virtualRange }: Layout): string {
   return [ownerOf(dir), address, subnet, range, virtualRange].join(",");
+}
+
+/** The agent's address, from the alias. */
+export function addressOf({ alias }: Tunnel): string {
+  return alias.split(",")[1] ?? "";
 }
 
 export function isOwnedBy({ alias }: Tunnel, dir: string): boolean {

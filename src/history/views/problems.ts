@@ -12,6 +12,7 @@ import { describeCondition } from "../../state/health/conditions.ts";
 import { imagesOf } from "../../state/images/catalog.ts";
 import type { Agent, ClusterState } from "../../state/model.ts";
 import { persistentVolumeOf, successorOf } from "../../state/named-volumes/model.ts";
+import { NETWORK_TURNED_OFF } from "../../state/network/model.ts";
 import { AWAITS_AGENTS, isRestoring, RESTORED_IMAGES_OWNER } from "../../state/restore/model.ts";
 import {
   DEPLOYMENT_STUCK_MS,
@@ -30,6 +31,7 @@ const KINDS = {
   "agent-unreachable": ["agents", "agents are unreachable"],
   "disk-full": ["agents", "agents have a full disk"],
   "volume-lost": ["volumes", "volumes are lost"],
+  "network-broken": ["agents", "agents have left the cluster network"],
   "crash-loop": ["services", "services are in a crash loop"],
   "launch-failure": ["services", "services cannot launch"],
   unhealthy: ["services", "services are unhealthy"],
@@ -78,6 +80,7 @@ export function problemsView(
     ...dnsProblems(state),
     ...volumeProblems(state),
     ...restoreProblems(state),
+    ...networkProblems(state),
     ...serviceProblems(state, wallMs, inflate),
     ...jobProblems(state, inflate),
     ...expiryProblems(state, wallMs),
@@ -137,6 +140,18 @@ function absentAgentProblems(state: ClusterState): readonly Problem[] {
 function affectedTasks({ tasks }: Agent): string {
   const count = [...tasks.values()].reduce((sum, ids) => sum + ids.size, 0);
   return count === 0 ? "" : `, which affects ${count} ${count === 1 ? "task" : "tasks"}`;
+}
+
+/** Only an agent that has joined the network has a record. */
+function networkProblems({ network, agents }: ClusterState): readonly Problem[] {
+  return [...network.agents.values()].flatMap(({ id, problem }): readonly Problem[] => {
+    const agent = agents.get(id);
+    if (problem === null || problem === NETWORK_TURNED_OFF || agent?.connection.kind !== "connected")
+      return [];
+    const text = sentence(`Agent ${agent.spec.hostname} cannot use the cluster network: ${problem}`);
+    const severity = agent.tasks.size === 0 ? "warning" : "critical";
+    return [{ kind: "network-broken", severity, text, view: "agents", id }];
+  });
 }
 
 function diskProblems(state: ClusterState): readonly Problem[] {

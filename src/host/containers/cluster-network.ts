@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { ClusterNetwork } from "../../agents/cluster-network/cluster-network.ts";
 import { ipVersionOf, parseAddress } from "../../kernel/address.ts";
 import type { Logger } from "../../kernel/ports.ts";
+import { NETWORK_TURNED_OFF } from "../../state/network/model.ts";
 import { isLoopback } from "../net/host-ip.ts";
 import { DEFAULT_PLUGINS, type NetworkSettings } from "./networks.ts";
 
@@ -17,7 +18,7 @@ interface AgentAddresses {
 /** Returns why the settings rule out the cluster network, or null. */
 export function whyDisabled({ ip, masters, networks }: AgentAddresses): string | null {
   const mode = networks.clusterNetwork ?? "auto";
-  if (mode === "off") return "the agent runs with --cluster-network off";
+  if (mode === "off") return NETWORK_TURNED_OFF;
   if (ipVersionOf(ip) === 6)
     return `the agent advertises ${ip}, but the cluster network needs an IPv4 address`;
   if (mode === "on") return null;

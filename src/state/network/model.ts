@@ -125,3 +125,6 @@ export function hasJoined({ agents }: NetworkState, agentId: AgentId): boolean {
 export function virtualAddressNames({ services, ports }: TaskNetwork): readonly string[] {
   return [...new Set([...services, ...ports.map(({ name }) => name)])];
 }
+
+/** The problem that an agent reports if the operator has turned its network off. */
+export const NETWORK_TURNED_OFF = "the agent runs with --cluster-network off";

@@ -300,6 +300,26 @@ describe("the host's state", () => {
     "for link in $(ip -brief link | grep -o '^veth[^@]*'); do ip link set $link down; done",
   ])("is repaired after %s", (script) => expectRepair(one, script));
 
+  it("is reported while no agent repairs it", async () => {
+    const inspector = startAgent({ ...one, directory: `${one.directory}-inspector` });
+    onTestFinished(() => inspector.kill());
+    const faults = () => inspector.call("faults", one.directory);
+    expect(await faults()).toEqual([]);
+    await whileStopped([one], async () => {
+      await shell(
+        one,
+        "nft flush ruleset; ip link set tepui-vxlan down; echo 0 > /proc/sys/net/ipv4/ip_forward",
+      );
+      expect(await faults()).toEqual([
+        "the nftables table ip tepui is missing or is a saved copy",
+        "the device tepui-vxlan is down or has other settings",
+        "routes or neighbors of tepui-vxlan are missing or stale",
+        "the sysctl net.ipv4.ip_forward is 0",
+      ]);
+    });
+    expect(await faults()).toEqual([]);
+  });
+
   it("keeps networks apart while the table is missing or an old copy, with or without an agent", async () => {
     const tenant = await lab.launch(one, "tenant", [{ name: "tenant" }]);
     const saved = `${one.directory}/saved.nft`;
@@ -355,7 +375,7 @@ describe("the host's state", () => {
       await shell(two, `ip address del ${from}/24 dev eth0; ip address add ${to}/24 dev eth0`);
       await expect
         .poll(async () => (await two.agent.call("status", null)).problem, { timeout: 20_000 })
-        .toContain(`no longer has the agent's address ${from}`);
+        .toContain(`no interface has the agent's address ${from}`);
       await two.agent.kill();
       two.agent = startAgent({ ...two, address: to });
       await send([{ kind: "peer", subnet: two.subnet, address: to }]);

@@ -117,6 +117,16 @@ test("a route in the cluster network's range and a forward policy that drops its
   expect((await doctor(machine)).problems).toEqual([]);
 });
 
+test("a cluster network that is in use and has lost its device is a failure", async () => {
+  const config = { range: "10.240.0.0/12", virtualRange: "198.18.0.0/15", subnet: "10.240.1.0/24" };
+  const frame = JSON.stringify({ kind: "network-config", config });
+  await machine.write("/var/lib/tepui/agent/cluster-network/table.jsonl", `${frame}\n`);
+  await machine.run("ip rule add priority 74 fwmark 0x100000/0xfff00000 goto 77");
+  const { problems } = await doctor(machine);
+  await machine.run("ip rule delete priority 74");
+  expect(problems).toEqual(["failure network: the device tepui-vxlan is missing"]);
+});
+
 test("a disk that is too small and does not complete writes is found", async () => {
   const output =
     await machine.run(`set -e; cd /run/conf; mkdir disk; truncate -s 16M image; mkfs.ext4 -q image

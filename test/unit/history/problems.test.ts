@@ -8,10 +8,13 @@ import { problemsView } from "../../../src/history/views/problems.ts";
 import { checkProblems } from "../../../src/host/doctor/problems.ts";
 import { asId, asTerm } from "../../../src/kernel/ids.ts";
 import { ok } from "../../../src/kernel/result.ts";
+import { FORMAT_VERSION } from "../../../src/state/format.ts";
 import { CONDITIONS_SINCE, type Condition } from "../../../src/state/health/types.ts";
+import { NETWORK_TURNED_OFF } from "../../../src/state/network/model.ts";
 import { masterProblems } from "../../../web/src/health/master-problems.ts";
 import { liveMasters, type MasterStatus, recordedMasters } from "../../../web/src/health/masters.ts";
 import { Cluster, scalars } from "../state/support/cluster.ts";
+import { joinNetwork, networkReport } from "../state/support/network.ts";
 
 function problemsOf({ state }: Cluster, laterMs = 0) {
   const { problems } = problemsView(state, state.wall + laterMs, (packed) => packed);
@@ -146,6 +149,18 @@ test("a volume is lost once another agent has its agent's address, and stays so 
   expect(problemsOf(cluster)).toEqual(["critical volume-lost 1", "warning agent-disconnected 1"]);
   cluster.do({ kind: "unregister-agent", agentId });
   expect(problemsOf(cluster)).toEqual(["critical volume-lost 1"]);
+});
+
+test("an agent that has lost the cluster network is a problem, unless it never had it or turned it off", () => {
+  const cluster = new Cluster();
+  cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
+  const id = cluster.agent();
+  const report = (problem: string | null) => {
+    joinNetwork(cluster, id, networkReport("10.0.0.1", problem === null ? {} : { problem, address: null }));
+    return problemsOf(cluster);
+  };
+  const reports = ["nft is missing", null, "the address is gone", NETWORK_TURNED_OFF, null].map(report);
+  expect(reports).toEqual([[], [], ["warning network-broken 1"], [], []]);
 });
 
 function statusOf(

@@ -1,7 +1,9 @@
 // A node's part of the cluster network. The agent reserves the pods' addresses and writes the CNI configuration; the node
 // adds what Kubernetes' Services need.
-import { execFile } from "node:child_process";
+import { execFile, spawn } from "node:child_process";
 import { getServers } from "node:dns";
+import type { Socket } from "node:net";
+import { createInterface } from "node:readline";
 import { promisify } from "node:util";
 import {
   DELEGATED_NETWORK_VARIABLE,
@@ -15,7 +17,7 @@ const TABLE = "ip tepui-kubernetes";
 const DELETE_TABLE = `add table ${TABLE}; delete table ${TABLE};`;
 /** Marks the route, so that the cleanup removes no other. */
 const ROUTE_METRIC = "7453";
-/** A firewall reload may remove the table. */
+/** For the changes that `onFirewallReload` does not report, such as the loss of the route. */
 const REPAIR_INTERVAL_MS = 10_000;
 
 const run = promisify(execFile);
@@ -36,10 +38,19 @@ export function delegatedNetwork(
  */
 export async function setUpServiceRange(network: DelegatedNetwork, serviceRange: string): Promise<void> {
   await applyServiceRange(network, serviceRange);
-  setInterval(
-    () => void applyServiceRange(network, serviceRange).catch(() => undefined),
-    REPAIR_INTERVAL_MS,
-  ).unref();
+  const repair = () => void applyServiceRange(network, serviceRange).catch(() => undefined);
+  setInterval(repair, REPAIR_INTERVAL_MS).unref();
+  onFirewallReload(repair);
+}
+
+/** A reload deletes the agent's table too. The deletion of the node's own table is a part of each repair. */
+function onFirewallReload(listener: () => void): void {
+  const argv = ["--pdeathsig", "KILL", "nft", "monitor", "destroy", "tables"];
+  const monitor = spawn("setpriv", argv, { stdio: ["ignore", "pipe", "ignore"] });
+  monitor.on("error", () => undefined).unref();
+  createInterface({ input: (monitor.stdout as Socket).unref() }).on("line", (line) => {
+    if (line.startsWith("delete table") && !line.includes(TABLE)) listener();
+  });
 }
 
 async function applyServiceRange(network: DelegatedNetwork, serviceRange: string): Promise<void> {
