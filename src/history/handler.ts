@@ -27,6 +27,7 @@ import { jobDetail, jobRows } from "./views/jobs.ts";
 import { maintenanceView } from "./views/maintenance.ts";
 import { currentTime, mastersView } from "./views/masters.ts";
 import { offerRows } from "./views/offers.ts";
+import { orphansView } from "./views/orphans.ts";
 import { overview } from "./views/overview.ts";
 import { type ListQuery, paginate } from "./views/paginate.ts";
 import {
@@ -112,6 +113,7 @@ const VIEWS: Readonly<
   // Without the client's time, a grace period would never end in an idle cluster.
   problems: (state, { only }, inflate) =>
     problemsView(state, currentTime(state, only?.now), inflate, Number(only?.now) > 0 ? undefined : 0),
+  orphans: (state, _query, inflate) => orphansView(state, inflate),
   namespaces: (state) => ({ names: [...state.namespaces.keys()].sort() }),
   waiting: (state, _query, inflate) => pendingView(state, inflate),
   find: (state, { search = "" }, inflate) => ({ found: searchObjects(state, search, inflate) }),

@@ -273,6 +273,8 @@ export class ReadFilter {
 /** Of the Docker framework's store, only the states of containers are visible by path. Their diagnoses need them. */
 function containerPathsIn(key: string, value: string): readonly string[] | null {
   const [, namespace, name] = /"namespace":"([^"\\]*)","name":"([^"\\]+)"/.exec(value) ?? [];
+  // The views show such an entry only with its task.
+  if (key.startsWith("survivor/")) return [];
   if (!key.startsWith("container-state/") || name === undefined) return null;
   return [namespace === "" ? `/${name}` : `/${namespace}/${name}`];
 }

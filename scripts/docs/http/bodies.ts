@@ -48,6 +48,7 @@ import type { jobDetail, jobRows } from "../../../src/history/views/jobs.ts";
 import type { maintenanceView } from "../../../src/history/views/maintenance.ts";
 import type { mastersView } from "../../../src/history/views/masters.ts";
 import type { offerRows } from "../../../src/history/views/offers.ts";
+import type { orphansView } from "../../../src/history/views/orphans.ts";
 import type { overview } from "../../../src/history/views/overview.ts";
 import type { Page } from "../../../src/history/views/paginate.ts";
 import type { findPendingWorkload, pendingView } from "../../../src/history/views/pending.ts";
@@ -179,6 +180,7 @@ export interface Bodies {
   HistoryJob: AtPosition<Returned<typeof jobDetail>>;
   HistoryDefinition: AtPosition<Returned<typeof definitionView>>;
   HistoryDiagnoses: AtPosition<{ diagnoses: Returned<typeof diagnoseByName> }>;
+  HistoryOrphans: AtPosition<Returned<typeof orphansView>>;
   HistoryProblems: AtPosition<Returned<typeof problemsView>>;
   HistoryMasters: AtPosition<Returned<typeof mastersView>>;
   HistoryMaintenance: AtPosition<Returned<typeof maintenanceView>>;

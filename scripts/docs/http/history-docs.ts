@@ -61,6 +61,7 @@ const VIEW_DOCS: Readonly<Record<string, OperationDoc>> = {
   waiting: view("List pending workloads", "HistoryPendingList"),
   "waiting/{id}": view("Get a pending service or job", "HistoryPending"),
   problems: view("List the problems of agents, workloads and credentials", "HistoryProblems", NOW),
+  orphans: view("List what a restore has kept without its definition", "HistoryOrphans"),
   masters: view("Get the recorded conditions of the masters", "HistoryMasters", NOW),
   maintenance: view("Get the maintenance status", "HistoryMaintenance"),
   diagnoses: view("Diagnose a service or job", "HistoryDiagnoses", {

@@ -262,6 +262,11 @@ export const VOLUME_DOCS: RouteDocs = {
     description: "Requires the certificate of a master.",
     body: UNSPECIFIED,
   }),
+  "POST /tepui/v1/inventory": ok("Get a framework's tasks and persistent volumes (internal)", UNSPECIFIED, {
+    description:
+      "The built-in frameworks read it after a restore. Requires `use_stores` for their principal.",
+    body: UNSPECIFIED,
+  }),
   "GET /tepui/v1/volumes": ok("List the named volumes that the client may view", typed("NamedVolumeList"), {
     query: {
       owner: [STRING, "Only the volumes of this principal."],

@@ -140,6 +140,7 @@ export class SimDriver implements Extender {
     } else if (action.kind === "retry-pod") api.send(life, () => api.annotate(action.pod.metadata.uid, {}));
     else if (action.kind === "remove-pod")
       api.send(life, () => api.disrupt(action.pod.metadata.uid, 0, "the framework deleted it"));
-    else api.send(life, () => api.deleteNode(action.node.metadata.name, action.node.metadata.uid));
+    else if (action.kind === "remove-node")
+      api.send(life, () => api.deleteNode(action.node.metadata.name, action.node.metadata.uid));
   }
 }

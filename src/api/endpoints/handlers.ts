@@ -54,6 +54,7 @@ import {
   revokeCertificates,
 } from "./tepui/certificates.ts";
 import { historyReply } from "./tepui/history.ts";
+import { getInventory } from "./tepui/inventory.ts";
 import { changeMembers, listMembers } from "./tepui/members.ts";
 import {
   createNamespace,
@@ -148,6 +149,7 @@ export const PATH_HANDLERS: Readonly<Record<Exclude<PathName, CallPath>, Endpoin
   "GET /tepui/v1/virtual-addresses": listVirtualAddresses,
   "POST /tepui/v1/virtual-addresses": declareBackends,
   "DELETE /tepui/v1/virtual-addresses": releaseVirtualAddress,
+  "POST /tepui/v1/inventory": getInventory,
   "GET /tepui/v1/volumes": listVolumes,
   "POST /tepui/v1/volumes": createVolume,
   "DELETE /tepui/v1/volumes": removeVolume,

@@ -256,6 +256,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   "image tag": [["Add a tag", "tepui image tag web:1 web:stable"]],
   "image rm": [["Delete an image from all agents", "tepui image rm web:1"]],
   "image prune": [["Delete all unused images", "tepui image prune --all"]],
+  orphans: [["List what needs attention after a restore", "tepui orphans"]],
   "layer ls": [["List the writable layers with their sizes", "tepui layer ls"]],
   "layer rm": [["Delete a layer whose framework is gone", "tepui layer rm 3f9c01d2ab47"]],
   "volume ls": [["List the named volumes", "tepui volume ls"]],

@@ -83,6 +83,11 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
         load: async () => (await import("./cluster/layer.ts")).layerCommand(),
       },
       {
+        name: "orphans",
+        summary: "list what a restore has kept without its definition",
+        load: async () => (await import("./cluster/orphans.ts")).orphansCommand(),
+      },
+      {
         name: "secret",
         summary: "manage the secrets of services and jobs",
         load: async () => (await import("./auth/secret.ts")).secretCommand(),

@@ -220,6 +220,8 @@ export const MASTER_PATHS = {
   "GET /tepui/v1/virtual-addresses": { servedBy: "leader", needs: [] },
   "POST /tepui/v1/virtual-addresses": { servedBy: "leader", needs: [] },
   "DELETE /tepui/v1/virtual-addresses": { servedBy: "leader", needs: [] },
+  /** The handler authorizes by the framework's principal. */
+  "POST /tepui/v1/inventory": { servedBy: "leader", needs: [] },
   /** Named volumes. The handlers authorize each volume by its owner or its path. */
   "GET /tepui/v1/volumes": { servedBy: "leader", needs: [] },
   "POST /tepui/v1/volumes": { servedBy: "leader", needs: [] },

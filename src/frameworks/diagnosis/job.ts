@@ -33,8 +33,8 @@ export function diagnoseJob(
 }
 
 function taskCauses(run: Run, task: Task, { absence }: Environment): readonly Cause[] {
-  const { phase, state, message = "", agentId, host, index, attempt } = task;
-  const id = `${run.jobId}_${run.id}.${index}.${attempt}`;
+  const { phase, state, message = "", agentId, host, index, attempt, idBase = 0 } = task;
+  const id = `${run.jobId}_${run.id}.${index}.${idBase + attempt}`;
   const agent = phase === "live" ? absence(task) : null;
   if (agent !== null) return [{ kind: "agent-unreachable", agent, taskIds: [id] }];
   if (phase !== "waiting" || (state !== "TASK_FAILED" && state !== "TASK_ERROR")) return [];

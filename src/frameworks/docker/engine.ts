@@ -5,6 +5,7 @@ import type { ImageDetails } from "../../contract/images/api.ts";
 import type { Logger, Random } from "../../kernel/ports.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
 import type { SteadyClock } from "../runtime/steady-time.ts";
+import type { Survivor } from "../runtime/survivors.ts";
 import type { AgentClient } from "../sdk/agent/client.ts";
 import type { Images as ClusterImages } from "../sdk/images.ts";
 import type { Platform } from "../sdk/platform.ts";
@@ -43,6 +44,8 @@ export interface EngineBase {
   readonly signal: AbortSignal;
   /** Undefined until the framework has subscribed for the first time. */
   frameworkId(): string | undefined;
+  /** The running tasks of containers that were lost in a restore. */
+  orphans(): readonly Survivor[];
   /** Returns the persistent objects of one kind, such as `networks`. */
   table<Value>(kind: string): Table<Value>;
 }

@@ -1,9 +1,11 @@
 // Plugs the Docker framework into the framework runtime.
+
 import { setMaxListeners } from "node:events";
 import type { Logger } from "../../kernel/ports.ts";
+import type { UserRequest } from "../../kernel/user-request.ts";
 import type { RuntimePorts } from "../runtime/core.ts";
 import { fetchAgents } from "../runtime/master-queries.ts";
-import type { BuiltInFramework, Recovered } from "../runtime/runner.ts";
+import type { BuiltInFramework, Recovered, Term } from "../runtime/runner.ts";
 import type { SchedulerSettings } from "../runtime/scheduler.ts";
 import type { AgentClient } from "../sdk/agent/client.ts";
 import { connectToAgents } from "../sdk/agent/connect.ts";
@@ -25,6 +27,7 @@ import { taskBuilder } from "./lifecycle/task-builder.ts";
 import type { Publishing } from "./ports/ports.ts";
 import { cachedAgents } from "./state/agents.ts";
 import { openTables } from "./state/tables.ts";
+import { withRestoredVersions } from "./swarm/restored-versions.ts";
 
 export const DOCKER_STORE = "docker";
 export const DOCKER_FRAMEWORK = "docker";
@@ -50,9 +53,9 @@ export function dockerFramework(options: DockerFrameworkOptions): BuiltInFramewo
       const json = JSON.stringify(value);
       return [key, isSecret === true ? { value: json, secret: true } : json];
     },
-    async recover(entries, ports) {
+    async recover(entries, ports, { orphans }) {
       await options.namespaces.ready;
-      return startTerm(options, agentClient, entries, ports);
+      return startTerm(options, agentClient, entries, ports, orphans);
     },
   };
 }
@@ -62,6 +65,7 @@ function startTerm(
   agentClient: AgentClient,
   entries: readonly StoreEntry[],
   ports: RuntimePorts<Entry>,
+  orphans: Term["orphans"],
 ): Recovered<Engine> {
   const { masters, platform, logger, namespaces } = options;
   const { clock, random } = ports;
@@ -70,6 +74,14 @@ function startTerm(
   const stored = parseStore(entries);
   const core = new DockerCore({ ...ports, builder: taskBuilder, notify }, stored);
   const view = new ContainerView(stored.containers, logger);
+  const write = (entry: Entry, request?: UserRequest) =>
+    core.run(({ writes }) => void writes.push(entry), request);
+  // A failed write ends the term.
+  const tables = withRestoredVersions(
+    entries,
+    ports.restore,
+    (entry) => void write(entry).catch(() => undefined),
+  );
   const base: EngineBase = {
     ...{ masters, platform, clock, random, logger, namespaces, agentClient },
     servicesApi: options.servicesApi,
@@ -77,9 +89,8 @@ function startTerm(
     agents: cachedAgents(() => fetchAgents(masters, platform), clock),
     signal: term.signal,
     frameworkId: () => core.state.frameworkId,
-    table: openTables(entries, (entry, request) =>
-      core.run(({ writes }) => void writes.push(entry), request),
-    ),
+    table: openTables(tables, write),
+    orphans,
   };
   const orphanedLayers = new OrphanedLayers(base, core);
   const onOverdue = overdueStartHandler(core, options.diagnoseDemand);
@@ -93,6 +104,7 @@ function startTerm(
     core: assemble(base, options.publishing, (engine) => new DockerContainers(engine, core, view)),
     roles: [...core.state.roles.keys()],
     handle: (input) => core.handle(input),
+    adopter: core.adopter,
     needsVolumes: () => core.needsVolumes(),
     demand: () => core.demand(),
     budgets: () => core.budgets(),

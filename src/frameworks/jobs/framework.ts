@@ -55,6 +55,7 @@ export function jobsFramework({
           if (input.kind === "subscribed" || input.kind === "offers" || input.kind === "status")
             await jobs.handle(input);
         },
+        adopter: jobs.adopter,
         needsVolumes: () => jobs.needsVolumes(),
         demand: () => jobs.demand(),
         stop(cause) {

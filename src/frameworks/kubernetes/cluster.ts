@@ -54,6 +54,8 @@ export function kubernetesFramework(
   return {
     store,
     scheduler: { masters, name, gpus: true },
+    // Tasks are useless without the certificates and objects of their own cluster.
+    isTiedToStore: true,
     encode: (entry) => entry,
     recover: (stored, ports, term) => recover({ ...options, spec, store, stored, ports, term }),
   };
@@ -71,7 +73,7 @@ async function recover(context: TermContext): Promise<Recovered<ActiveCluster>> 
   const [volumes, networks] = [new Volumes({ masters }), new Networks({ masters })];
   const agentOf = (node: string): string | undefined =>
     driver.status().nodes.find((each) => nodeNameOf(each.hostname) === node)?.agentId;
-  const storage = new Storage({ spec: spec(), client, volumes, logger, agentOf });
+  const storage = new Storage({ spec: spec(), client, volumes, logger, agentOf, restore: ports.restore });
   const names = new ServiceNames({ spec: spec(), client, networks, logger });
   const configurator = new Configurator({
     ...{ pki, clock, logger, spec, send: ports.send },
@@ -104,6 +106,7 @@ async function recover(context: TermContext): Promise<Recovered<ActiveCluster>> 
   });
   apiServers.start();
   return {
+    adopter: driver.adopter,
     demand: () => driver.demand(),
     budgets: () => driver.budgets(),
     roles: [role],

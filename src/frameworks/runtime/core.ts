@@ -6,6 +6,7 @@ import type { Random } from "../../kernel/ports.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
 import type { Demand, DisruptionBudgets, PreemptionNotice } from "../sdk/scheduler/demand.ts";
 import type { SteadyClock } from "./steady-time.ts";
+import type { Adopter, Restore } from "./survivors.ts";
 
 /** The runtime's services to a core. An `Entry` is the new value of one store key, or its deletion. */
 export interface RuntimePorts<Entry> {
@@ -20,12 +21,16 @@ export interface RuntimePorts<Entry> {
   send(action: SchedulerAction): void;
   /** Makes the runtime read `demand` and `budgets` again soon. Cheap enough to call after every step. */
   refreshDemand?(): void;
+  /** Set if the masters have ever been restored from a backup. */
+  readonly restore?: Restore;
 }
 
 /** A core during one leadership term. */
 export interface RunningCore {
   /** Resolves when the resulting changes are persisted. A status update is acknowledged only then. */
   handle(input: SchedulerInput): Promise<void>;
+  /** Without it, a restore leaves the core alone with the tasks that its store lacks. */
+  readonly adopter?: Adopter;
   /** Only for a framework with custom executors. */
   handleExecutor?(input: ExecutorInput): void;
   /** Whether a task that waits for an offer has named volumes. Offers then come with the list of volumes. */

@@ -28,3 +28,9 @@ export const STOP_TIMEOUT_MS = 1_000;
 export const NAMESPACES_TIMEOUT_MS = 2_000;
 /** Two clocks that differ by less count as equal. Milliseconds. */
 export const CLOCK_SKEW_MS_MIN = 1_000;
+/** After a restore, a framework waits this long for the backup's agents before it starts. Milliseconds. */
+export const AGENTS_RETURN_MS_MAX = 60_000;
+/** Between two checks for those agents. Milliseconds. */
+export const AGENTS_RETURN_POLL_MS = 500;
+/** Between two checks whether an orphan's owner has been defined again. Milliseconds. */
+export const ORPHAN_RETRY_MS = 1_000;

@@ -1,5 +1,6 @@
 // One-off requests from a built-in framework to the masters.
 
+import { INVENTORY_PATH, type Inventory, type InventoryRequest } from "../../contract/calls/inventory.ts";
 import type { NamespaceInfo } from "../../contract/namespace-listing.ts";
 import type { NetworkListing } from "../../contract/network-listing.ts";
 import { FrameworkError } from "../sdk/errors.ts";
@@ -67,6 +68,18 @@ export async function fetchAgents(
   const { status, text } = await query(masters, platform, {}, { method: "GET", path: "/slaves" });
   if (status !== 200) throw new FrameworkError("refused", text, status);
   return (JSON.parse(text) as { readonly slaves: readonly ListedAgent[] }).slaves;
+}
+
+/** @throws FrameworkError */
+export async function fetchInventory(
+  masters: readonly string[],
+  platform: Platform,
+  request: InventoryRequest,
+): Promise<Inventory> {
+  const post = { method: "POST", path: INVENTORY_PATH, body: JSON.stringify(request) } as const;
+  const { status, text } = await query(masters, platform, {}, post);
+  if (status !== 200) throw new FrameworkError("refused", text, status);
+  return JSON.parse(text) as Inventory;
 }
 
 /** The reports of `tepui why`, as JSON values. @throws FrameworkError */

@@ -2,12 +2,23 @@
 
 import { errorMessage } from "../../kernel/errors.ts";
 import type { Clock, Logger, Random, Timer } from "../../kernel/ports.ts";
-import { Framework, FrameworkError, type KeyStore, type StoreEntry } from "../sdk/index.ts";
+import { resolvePlatform } from "../sdk/default-platform.ts";
+import {
+  Framework,
+  FrameworkError,
+  type KeyStore,
+  type StoreEntry,
+  type StoreListing,
+} from "../sdk/index.ts";
+import { parseMasters } from "../sdk/transport/master-addresses.ts";
+import { Adoption } from "./adoption.ts";
 import { ConfigStore } from "./config-store.ts";
 import type { RunningCore, RuntimePorts } from "./core.ts";
 import { RESTART_DELAY_MS } from "./limits.ts";
+import { fetchInventory } from "./master-queries.ts";
 import { Scheduler, type SchedulerSettings } from "./scheduler.ts";
 import { LeaseLost, type StoreWrite, StoreWriter } from "./store-writer.ts";
+import type { Survivor } from "./survivors.ts";
 import { openTermClock } from "./term-clock.ts";
 
 /** A core must persist the id from the `subscribed` input under this key, as JSON. */
@@ -17,6 +28,8 @@ const FRAMEWORK_ID_KEY = "framework";
 export interface BuiltInFramework<Entry, Core> {
   readonly store: KeyStore;
   readonly scheduler: SchedulerSettings;
+  /** A new store is a new framework, even if a restore has left tasks of a framework with the same name. */
+  readonly isTiedToStore?: true;
   encode(entry: Entry): StoreWrite;
   /** Called at the start of every term. @param stored the whole store, including keys that are not the core's */
   recover(stored: readonly StoreEntry[], ports: RuntimePorts<Entry>, term: Term): Promise<Recovered<Core>>;
@@ -28,6 +41,8 @@ export interface Term {
   readonly leaseVersion: number;
   /** Ends the term. The framework then recovers from its store. */
   fail(error: unknown): void;
+  /** The running tasks whose owners were lost in a restore. */
+  orphans(): readonly Survivor[];
 }
 
 export interface Recovered<Core> extends RunningCore {
@@ -97,10 +112,14 @@ export class FrameworkRunner<Entry, Core> {
         ? await StoreWriter.claim(store, leaseVersion)
         : StoreWriter.forLeaseStore(store, leaseVersion);
     const { clock, saveOffset } = await openTermClock(this.#options.clock, store, writer);
-    const configs = new ConfigStore((await store.list()).entries);
+    const listing = await store.list();
+    const configs = new ConfigStore(listing.entries);
     const { entries } = configs;
-    const storedId = entries.find(({ key }) => key === FRAMEWORK_ID_KEY);
-    const frameworkId = storedId === undefined ? undefined : (JSON.parse(storedId.value) as string);
+    let isStopped = false;
+    const fail = (error: unknown): void => (isStopped ? undefined : this.#fail(error, leaseVersion));
+    const adoption = this.#adoptionOf(listing, writer, fail);
+    const frameworkId = await this.#frameworkIdOf(entries, adoption, leaseVersion);
+    if (leaseVersion !== this.#leaseVersion) return;
     let scheduler: Scheduler | undefined;
     let writeError: Error | undefined;
     const ports: RuntimePorts<Entry> = {
@@ -114,18 +133,28 @@ export class FrameworkRunner<Entry, Core> {
         }),
       send: (action) => scheduler?.send(action),
       refreshDemand: () => scheduler?.refreshDemand(),
+      ...(adoption && { restore: adoption.restore }),
     };
-    let isStopped = false;
     const recovered = await this.#framework.recover(entries, ports, {
       leaseVersion,
-      fail: (error) => (isStopped ? undefined : this.#fail(error, leaseVersion)),
+      fail,
+      orphans: () => adoption?.orphans ?? [],
+    });
+    const stop = (): void => {
+      isStopped = true;
+      adoption?.stop();
+      recovered.stop(writeError);
+    };
+    const core = await (adoption?.start(recovered) ?? Promise.resolve(recovered)).catch((error: unknown) => {
+      stop();
+      throw error;
     });
     const onFatal = (error: FrameworkError): void => void this.#onFatal(error, writer, leaseVersion);
     scheduler = new Scheduler({
       settings,
       frameworkId,
       roles: recovered.roles,
-      core: recovered,
+      core,
       logger,
       onFatal,
       // A failure leaves the offset to the next subscription, or ends the term at its next write.
@@ -134,14 +163,33 @@ export class FrameworkRunner<Entry, Core> {
     this.#term = {
       core: recovered.core,
       async stop() {
-        isStopped = true;
-        recovered.stop(writeError);
+        stop();
         await scheduler.stop();
       },
     };
     this.#error = undefined;
     scheduler.start();
     logger.info("framework active", { framework: settings.name, keys: entries.length });
+  }
+
+  #adoptionOf({ restore, entries }: StoreListing, writer: StoreWriter, fail: Term["fail"]) {
+    if (restore === undefined) return undefined;
+    const { masters, platform } = this.#framework.scheduler;
+    return new Adoption({
+      ...this.#options,
+      ...{ restore, stored: entries, fail },
+      fetchInventory: (request) => fetchInventory(parseMasters(masters), resolvePlatform(platform), request),
+      write: (writes) => writer.write(writes.map((write) => [write])),
+    });
+  }
+
+  async #frameworkIdOf(entries: readonly StoreEntry[], adoption: Adoption | undefined, leaseVersion: number) {
+    const { scheduler, isTiedToStore } = this.#framework;
+    const stored = entries.find(({ key }) => key === FRAMEWORK_ID_KEY);
+    const frameworkId = stored === undefined ? undefined : (JSON.parse(stored.value) as string);
+    if (adoption === undefined || (frameworkId === undefined && isTiedToStore)) return frameworkId;
+    const framework = frameworkId === undefined ? { name: scheduler.name } : { frameworkId };
+    return await adoption.awaitAgents(framework, () => leaseVersion !== this.#leaseVersion);
   }
 
   /** Lazy, so that a large write does not block the event loop for all of its store changes at once. */

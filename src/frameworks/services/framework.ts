@@ -59,6 +59,7 @@ export function servicesFramework(options: ServicesFrameworkOptions): BuiltInFra
         core: services,
         roles: [...new Set(["*", ...roles])],
         handle: (input) => services.handle(input),
+        adopter: services.adopter,
         needsVolumes: () => services.needsVolumes(),
         demand: () => services.demand(),
         budgets: () => services.budgets(),

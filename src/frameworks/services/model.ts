@@ -82,6 +82,10 @@ export interface Instance extends Skewed {
   readonly specVersion: string;
   /** Number of launches so far. It is the suffix of the task ids. */
   readonly incarnation: number;
+  /** Added to the suffix after a restore, which loses the count of the latest launches. */
+  readonly idBase?: number;
+  /** The role of its volumes, if they were found after a restore. Its version may then be unknown. */
+  readonly volumeRole?: string;
   readonly condition: Condition;
   readonly goal: Goal;
   /** When the instance entered its condition. Like all times in this file, in wall-clock milliseconds; see `Skewed`. */
@@ -141,6 +145,8 @@ export interface InstanceTask {
   readonly checks?: readonly (Health | null)[];
   /** False from launch until the readiness checks pass. Absent without readiness checks. */
   readonly isReady?: boolean;
+  /** Adopted after a restore. It runs a version that was lost, which may differ from the instance's. */
+  readonly isVersionLost?: true;
 }
 
 export interface IpAddress {

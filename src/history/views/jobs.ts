@@ -49,6 +49,7 @@ interface Run {
 interface Task {
   readonly index: number;
   readonly attempt: number;
+  readonly idBase?: number;
   readonly state: string;
   readonly host: string;
   readonly message?: string;
@@ -144,8 +145,8 @@ function runRow({ id, jobId, createdAt, cause, end, work }: Run, tasks: readonly
     endedAt: end?.at ?? null,
     message: end?.message ?? null,
     wanted: work.instances,
-    tasks: tasks.map(({ index, attempt, state: name, host, message = null }) => ({
-      id: `${jobId}_${id}.${index}.${attempt}`,
+    tasks: tasks.map(({ index, attempt, idBase = 0, state: name, host, message = null }) => ({
+      id: `${jobId}_${id}.${index}.${idBase + attempt}`,
       state: name,
       host,
       message,

@@ -23,6 +23,7 @@ import {
 import { diagnoseByName, jobDiagnosis } from "./diagnoses.ts";
 import { jobRows } from "./jobs.ts";
 import { expiriesAt } from "./masters.ts";
+import { findOrphans } from "./orphans.ts";
 import { type Inflate, readRecords } from "./store-records.ts";
 
 /** In display order. Each has the list that shows all of its problems, and the plural for counting them. */
@@ -40,6 +41,7 @@ const KINDS = {
   "deployment-stuck": ["services", "services have a stuck deployment"],
   "job-failed": ["jobs", "jobs failed in their last run"],
   restore: ["agents", "agents have objects that were not adopted"],
+  orphan: ["tasks", "definitions were lost in a restore"],
   "disk-low": ["agents", "agents are low on disk space"],
   expiry: ["masters", "certificates and tokens expire soon"],
 } as const;
@@ -83,6 +85,7 @@ export function problemsView(
     ...networkProblems(state),
     ...serviceProblems(state, wallMs, inflate),
     ...jobProblems(state, inflate),
+    ...orphanProblems(state, inflate),
     ...expiryProblems(state, wallMs),
   ];
   const withSeverity = (severity: Problem["severity"]) =>
@@ -279,6 +282,16 @@ function jobProblems(state: ClusterState, inflate: Inflate): readonly Problem[] 
     const since = lastRunAt === null ? {} : { since: lastRunAt };
     return { kind: "job-failed", severity: "warning", text, view: "jobs", id, ...since };
   });
+}
+
+/** One problem for each owner. */
+function orphanProblems(state: ClusterState, inflate: Inflate): readonly Problem[] {
+  const texts = findOrphans(state, inflate).map(({ state: is, kind, owner }) =>
+    is === "orphan"
+      ? `The restored backup lacks tasks or volumes of ${kind} ${owner}, which were kept; see tepui orphans.`
+      : `The tasks of ${kind} ${owner} run a newer definition than the restored backup has; see tepui orphans.`,
+  );
+  return [...new Set(texts)].map((text) => ({ kind: "orphan", severity: "warning", text, view: "tasks" }));
 }
 
 function expiryProblems(state: ClusterState, wallMs: number): readonly Problem[] {

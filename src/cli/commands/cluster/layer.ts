@@ -88,7 +88,7 @@ interface StateSummary {
   readonly frameworks: readonly { readonly name: string }[];
 }
 
-async function fetchLayers(flags: OperatorFlags, withSize: boolean): Promise<readonly LayerRow[]> {
+export async function fetchLayers(flags: OperatorFlags, withSize: boolean): Promise<readonly LayerRow[]> {
   const { slaves, frameworks } = (await queryLeader("/state-summary", clusterTarget(flags))) as StateSummary;
   const statusOf = ({ containerId, frameworkName }: LayerInfo): LayerRow["status"] => {
     if (containerId !== undefined) return "in use";

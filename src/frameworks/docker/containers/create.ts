@@ -1,4 +1,6 @@
 // Creates a container from the body of a create request. Nothing is stored until the whole request has been validated.
+import { namespaceOfSurvivor, runsDefinition } from "../core/adoption.ts";
+import { containerIdOf } from "../core/step.ts";
 import type { Engine, ResolvedImage } from "../engine.ts";
 import type { Caller } from "../http/caller.ts";
 import { EngineError } from "../http/errors.ts";
@@ -48,8 +50,21 @@ export async function createContainer(
   const warnings = new Set<string>();
   const warn = (warning: string) => void warnings.add(warning);
   const request = CREATE_REQUEST.decode(body, "", warn) as CreateRequest;
-  const id = randomId(engine.random);
+  const name = options.name ?? request.name;
+  // With the id of an orphan's container, the new container adopts that task.
+  const orphan = engine
+    .orphans()
+    .find(
+      (task) => namespaceOfSurvivor(task) === caller.namespace && task.info.name === name?.replace(/^\//, ""),
+    );
+  const id = orphan === undefined ? randomId(engine.random) : containerIdOf(orphan.info.task_id.value);
   const { definition, volumes } = await define({ engine, caller, warn }, id, request, options);
+  if (orphan !== undefined && !runsDefinition(orphan, definition))
+    throw new EngineError(
+      409,
+      `Conflict. The container "/${orphan.info.name}" was lost in a restore, but still runs with another image or command. ` +
+        `Stop it first: tepui stop ${orphan.info.task_id.value}`,
+    );
   const { NetworkMode, Links = [] } = definition.hostConfig;
   const { namespace, principal: createdBy } = caller;
   const requested = request.NetworkingConfig?.EndpointsConfig ?? {};
@@ -57,7 +72,6 @@ export async function createContainer(
     links: Links,
     warn,
   });
-  const name = options.name ?? request.name;
   for (const { name } of volumeRequestsOf({ namespace, definition })) checkClusterName(name);
   await authorizeLaunch(engine, caller, {
     id,

@@ -1,12 +1,15 @@
 // Runs the core: processes scheduler events, requests and timers one step at a time, and applies each step's effects
 // once its writes are persisted.
+
 import { type Deferred, deferred } from "../../../kernel/deferred.ts";
 import { minOf } from "../../../kernel/lists.ts";
 import type { Timer } from "../../../kernel/ports.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
 import type { RunningCore, RuntimePorts, SchedulerInput } from "../../runtime/core.ts";
 import { Outbox } from "../../runtime/outbox.ts";
+import type { Adopter } from "../../runtime/survivors.ts";
 import type { Demand, DisruptionBudgets } from "../../sdk/scheduler/demand.ts";
+import { adjustToRestore, adopt, classify } from "./adoption.ts";
 import { ContainerIndex } from "./container-index.ts";
 import type { CoreState, Effect, Notification, Outcome, TaskBuilder, Tracked } from "./model.ts";
 import { controlOffers, demandOf, handleOffers, needsVolumes } from "./offers.ts";
@@ -41,6 +44,10 @@ interface Waiter {
 export class DockerCore implements RunningCore {
   /** Includes changes that are not persisted yet. */
   readonly state: CoreState;
+  readonly adopter: Adopter = {
+    classify: (task, live) => classify(this.state, task, live),
+    adopt: (survivors) => this.run((step) => adopt(step, survivors, this.#ports.restore?.counterBase ?? 0)),
+  };
   readonly #ports: CorePorts;
   readonly #outbox: Outbox<Entry, Effect>;
   readonly #waiters = new Map<string, readonly Waiter[]>();
@@ -55,6 +62,7 @@ export class DockerCore implements RunningCore {
     });
     void this.run((step) => {
       for (const container of stored.containers) track(step, container);
+      if (ports.restore?.isNew) adjustToRestore(step, ports.restore.counterBase);
       // Restoring a container is not a change.
       step.effects.length = 0;
       for (const leftover of stored.leftovers) trackLeftover(step, leftover);

@@ -135,7 +135,7 @@ function recordLaunch(step: Step, container: Tracked, offer: Offer, taskId: stri
   step.effects.push({ kind: "launch-sent", launch });
 }
 
-function homeOf({ agent_id, hostname, url }: Offer): Home {
+export function homeOf({ agent_id, hostname, url }: Offer): Home {
   const address = formatAddress({ host: url?.address.ip ?? hostname, port: url?.address.port ?? 0 });
   return { agentId: agent_id.value, hostname, address };
 }

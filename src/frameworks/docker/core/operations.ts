@@ -17,7 +17,7 @@ export type NewRecord = Pick<
   Container,
   "id" | "namespace" | "name" | "createdBy" | "definition" | "endpoints"
 >;
-export type Update = Partial<Pick<Container, "name" | "definition" | "endpoints">>;
+export type Update = Partial<Pick<Container, "name" | "definition" | "endpoints" | "ports">>;
 
 /** `pending`: an outcome follows. `joined`: the same, for an earlier request. `unchanged`: there was nothing to do. */
 export type Progress = "done" | "pending" | "joined" | "unchanged" | Refusal;

@@ -262,7 +262,10 @@ export class DockerContainers implements Containers {
     const container = after ?? before;
     if (container === undefined) return;
     const hasPorts = (before?.ports.length ?? 0) + (after?.ports.length ?? 0) > 0;
-    if (hasPorts && (before?.status !== after?.status || before?.ports !== after?.ports))
+    const isChanged = before?.status !== after?.status || before?.ports !== after?.ports;
+    // A task that is adopted after a restore changes neither.
+    const isAdopted = after?.status === "running" && before?.startedAt !== after.startedAt;
+    if ((hasPorts && isChanged) || (isAdopted && portsOf(container.definition).length > 0))
       this.#inBackground(container, () => this.#syncPorts(container));
     if (after === undefined && container.definition.hostConfig.AutoRemove)
       this.#inBackground(container, () => this.#engine.volumes.removeAnonymous(container));
@@ -274,6 +277,12 @@ export class DockerContainers implements Containers {
     if (container === undefined || !operations.isActive(container)) return await ports.release(namespace, id);
     const { agentAddress = "", containerId, ipAddress = "" } = container.runs.at(-1) ?? {};
     const isRunning = container.task?.phase === "running" && containerId !== undefined;
+    const requested = portsOf(container.definition);
+    // Only an adopted container runs without its ports.
+    if (isRunning && container.ports.length === 0 && requested.length > 0) {
+      const reserved = await ports.reserve(namespace, id, requested);
+      await this.#request(id, (step, each) => operations.updateContainer(step, each, { ports: reserved }));
+    }
     await ports.setBackends(namespace, id, isRunning ? [{ agentAddress, containerId, ipAddress }] : []);
   }
 

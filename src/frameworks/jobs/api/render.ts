@@ -101,7 +101,7 @@ function renderFinishedRun(runState: RunState): object {
     id,
     createdAt: formatTime(createdAt),
     finishedAt: timeOrNull(end?.at),
-    tasks: tasksOf(runState).map((task) => taskIdOf(runState.run, task.index, task.attempt)),
+    tasks: tasksOf(runState).map((task) => taskIdOf(runState.run, task)),
     ...preemptionsOf(runState),
     ...(end?.message === undefined ? {} : { message: end.message }),
   };
@@ -131,9 +131,10 @@ function tasksOf({ tasks }: RunState): readonly Task[] {
   return [...tasks.values()].sort((a, b) => a.index - b.index);
 }
 
-function renderTask(run: Run, { index, attempt, state, startedAt, endedAt, message, host }: Task): object {
+function renderTask(run: Run, task: Task): object {
+  const { state, startedAt, endedAt, message, host } = task;
   return {
-    id: taskIdOf(run, index, attempt),
+    id: taskIdOf(run, task),
     status: state,
     startedAt: timeOrNull(startedAt),
     completedAt: timeOrNull(endedAt),

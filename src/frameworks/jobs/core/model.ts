@@ -59,6 +59,8 @@ export interface Run extends Skewed {
   readonly cause: RunCause;
   /** The run fails if no task has been launched by this time. */
   readonly launchBy: number;
+  /** Set if the run was active across a restore: the `idBase` of its next attempts. */
+  readonly idBase?: number;
   /** The runs that this run replaces. It starts after they have finished. */
   readonly replaces?: readonly string[];
   /** Set when the run is being stopped. It finishes when its last task has terminated. */
@@ -95,6 +97,8 @@ export interface Task extends Skewed {
   readonly index: number;
   /** The attempt number, which is the last part of the task id. */
   readonly attempt: number;
+  /** Added to the attempt number in the task id, because a restore loses the count of the latest attempts. */
+  readonly idBase?: number;
   /** The failed attempts that count toward the retry limit. */
   readonly failures: number;
   /** The consecutive launches that never reached an agent. */

@@ -107,17 +107,22 @@ function launchNext(
     volumes.claim(requests, candidate.offer);
     candidate.remaining = placement.remaining;
     pushAll(candidate.operations, placement.operations);
-    saveTask(step, runState, newLaunchedTask(step, candidate.offer, request, previous));
+    const task = newLaunchedTask(step, candidate.offer, request, previous);
+    saveTask(step, runState, { ...task, ...idBaseOf(runState.run) });
     expectStatusUpdate(step, request.taskId);
     return offerIndex;
   }
   return undefined;
 }
 
+function idBaseOf({ idBase }: Run): Pick<Task, "idBase"> {
+  return idBase === undefined ? {} : { idBase };
+}
+
 function requestOf({ state }: Step, run: Run, index: number, attempt: number): TaskToPlace {
   const { id: runId, jobId, work, cause, createdAt } = run;
   const owner = state.jobs.get(jobId)?.definition.labels.owner;
-  const taskId = taskIdOf(run, index, attempt);
+  const taskId = taskIdOf(run, { ...idBaseOf(run), index, attempt });
   const scheduled = cause.kind === "schedule" ? { scheduledAt: cause.at } : {};
   return { taskId, jobId, runId, index, attempt, work, createdAt, owner, ...scheduled };
 }

@@ -6,6 +6,7 @@ import type { Offer, TaskStatus } from "../../../contract/types.ts";
 import type { Result } from "../../../kernel/result.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
 import type { RuntimePorts, SchedulerAction } from "../../runtime/core.ts";
+import type { Adopter } from "../../runtime/survivors.ts";
 import type { Demand } from "../../sdk/scheduler/demand.ts";
 import type { OfferConstraint } from "../../sdk/scheduler/offer-preferences.ts";
 import type { Namespaces } from "../../services/definitions/namespaces.ts";
@@ -73,6 +74,7 @@ export interface RunningJobs {
   /** Callers must not modify the result. */
   state(): JobsState;
   handle(input: JobsInput): Promise<void>;
+  readonly adopter: Adopter;
   /** Whether the next offers need the list of named volumes. */
   needsVolumes(): boolean;
   demand(): readonly Demand[];

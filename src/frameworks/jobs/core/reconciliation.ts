@@ -25,7 +25,7 @@ export function onSubscribed(step: Step, frameworkId: string): void {
     if (runState.live === 0) continue;
     for (const task of runState.tasks.values()) {
       if (task.phase !== "live") continue;
-      const taskId = taskIdOf(runState.run, task.index, task.attempt);
+      const taskId = taskIdOf(runState.run, task);
       expectStatusUpdate(step, taskId);
       tasks.push({ taskId, agentId: task.agentId });
     }
@@ -59,5 +59,7 @@ export function reconcileUnconfirmed(step: Step): void {
 function findLiveTask({ runs }: JobsState, taskId: string): Task | undefined {
   const parsed = parseTaskId(taskId);
   const task = parsed && runs.get(parsed.runId)?.tasks.get(parsed.index);
-  return task?.phase === "live" && task.attempt === parsed?.attempt ? task : undefined;
+  return task?.phase === "live" && task.attempt === parsed?.attempt && task.idBase === parsed.idBase
+    ? task
+    : undefined;
 }

@@ -127,8 +127,9 @@ export function stopRun(step: Step, runState: RunState, stopping: RunResult): vo
 }
 
 export function killTasks(step: Step, { run, tasks }: RunState): void {
-  for (const { phase, index, attempt, agentId } of tasks.values()) {
-    if (phase === "live") step.actions.push({ kind: "kill", taskId: taskIdOf(run, index, attempt), agentId });
+  for (const task of tasks.values()) {
+    const { phase, agentId } = task;
+    if (phase === "live") step.actions.push({ kind: "kill", taskId: taskIdOf(run, task), agentId });
   }
 }
 
@@ -218,7 +219,7 @@ export function handleLaunchTimeout(step: Step, runState: RunState): void {
 /** Records the end of an attempt, then schedules a retry or finishes the run if it is complete. */
 export function finishAttempt(step: Step, runState: RunState, task: Task): void {
   saveTask(step, runState, task);
-  step.state.unconfirmedTasks.delete(taskIdOf(runState.run, task.index, task.attempt));
+  step.state.unconfirmedTasks.delete(taskIdOf(runState.run, task));
   const at = retryAtOf(task);
   if (at > step.nowMs) setAlarm(step.state, { at, kind: "retry", runId: runState.run.id, index: task.index });
   refreshWaiting(step, runState);

@@ -3,6 +3,7 @@
 import type { Timer } from "../../../kernel/ports.ts";
 import type { SchedulerAction } from "../../runtime/core.ts";
 import { Outbox } from "../../runtime/outbox.ts";
+import { adjustToRestore, adopt, classify } from "./adoption.ts";
 import { handleAlarms, nextAlarms } from "./alarms.ts";
 import { demandOf } from "./demand.ts";
 import { SLEEP_MS_MAX } from "./limits.ts";
@@ -49,9 +50,15 @@ export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): 
     timer = clock.after(delay, () => void runStep(handleAlarms).catch(() => undefined));
   }
 
+  const { counterBase = 0, isNew = false } = ports.restore ?? {};
+  if (isNew) runStep((step) => adjustToRestore(step, counterBase)).catch(() => undefined);
   resetTimer();
   return {
     state: () => state,
+    adopter: {
+      classify: (task) => classify(state, task),
+      adopt: (survivors) => runStep((step) => adopt(step, survivors, counterBase)),
+    },
     handle: (input) => runStep((step) => handleInput(step, input)),
     needsVolumes: () => needsVolumes(state),
     demand: () => demandOf(state, ports),

@@ -45,7 +45,8 @@ function findTask({ state }: Step, taskId: string): { runState: RunState; task: 
   const parsed = parseTaskId(taskId);
   const runState = parsed && state.runs.get(parsed.runId);
   const task = parsed && runState?.tasks.get(parsed.index);
-  if (runState === undefined || task?.phase !== "live" || task.attempt !== parsed?.attempt) return undefined;
+  if (runState === undefined || task?.phase !== "live" || taskIdOf(runState.run, task) !== taskId)
+    return undefined;
   return { runState, task };
 }
 
@@ -87,7 +88,7 @@ export function handleUnreachableTimeout(step: Step, runState: RunState, task: T
   const minutes = Math.round(UNREACHABLE_MS_MAX / 60 / SECOND_MS);
   const message = `the agent was unreachable for ${minutes} min`;
   handleTerminalStatus(step, runState, task, {
-    task_id: { value: taskIdOf(runState.run, task.index, task.attempt) },
+    task_id: { value: taskIdOf(runState.run, task) },
     state: "TASK_LOST",
     message,
   });

@@ -4,6 +4,7 @@
 import { heapPush } from "../../../kernel/heap.ts";
 import type { SchedulerAction } from "../../runtime/core.ts";
 import { type Now, toSteady } from "../../runtime/steady-time.ts";
+import { splitCounter } from "../../runtime/survivors.ts";
 import type { RunSpec } from "../definitions/types.ts";
 import type { Alarm, Job, JobProgress, JobsState, Run, RunState, Task } from "./model.ts";
 import type { JobsPorts } from "./ports.ts";
@@ -91,18 +92,23 @@ function updateCounters(runState: RunState, task: Task | undefined, delta: 1 | -
 }
 
 /** `<job>_<run>.<index>.<attempt>` */
-export function taskIdOf({ jobId, id }: Pick<Run, "id" | "jobId">, index: number, attempt: number): string {
-  return `${jobId}_${id}.${index}.${attempt}`;
+export function taskIdOf(
+  { jobId, id }: Pick<Run, "id" | "jobId">,
+  { index, attempt, idBase = 0 }: Pick<Task, "index" | "attempt" | "idBase">,
+): string {
+  return `${jobId}_${id}.${index}.${idBase + attempt}`;
 }
 
 export interface ParsedTaskId {
   readonly runId: string;
   readonly index: number;
   readonly attempt: number;
+  readonly idBase?: number;
 }
 
 export function parseTaskId(taskId: string): ParsedTaskId | undefined {
   const match = /_(\d{14}[A-Za-z0-9]{5})\.(\d+)\.(\d+)$/.exec(taskId);
   if (match === null) return undefined;
-  return { runId: match[1] ?? "", index: Number(match[2]), attempt: Number(match[3]) };
+  const { count: attempt, ...base } = splitCounter(Number(match[3]));
+  return { runId: match[1] ?? "", index: Number(match[2]), attempt, ...base };
 }

@@ -1,7 +1,9 @@
 // The state, inputs and actions of the core. Only executors are stored. Pods come from the API server's list, and their
 // tasks from reconciliation. Times are monotonic.
+
 import type { ExecutorInfo, Resource, TaskInfo } from "../../../contract/types.ts";
 import type { ExecutorInput, RuntimePorts, SchedulerAction, SchedulerInput } from "../../runtime/core.ts";
+import type { Survivors } from "../../runtime/survivors.ts";
 import type { Place } from "../../services/model.ts";
 import type { Node, Pod } from "../client/types.ts";
 import type { ClusterSpec } from "../model.ts";
@@ -26,6 +28,7 @@ export type KubernetesInput =
   | { readonly kind: "spec"; readonly spec: ClusterSpec }
   | { readonly kind: "pod" | "pod-deleted"; readonly pod: Pod }
   | { readonly kind: "node" | "node-deleted"; readonly node: Node }
+  | { readonly kind: "survivors"; readonly survivors: Survivors }
   | { readonly kind: "listed"; readonly collection: "pods" | "nodes" }
   | ({ readonly kind: "filter" } & FilterRequest)
   | ({ readonly kind: "bind" } & BindRequest);
@@ -40,7 +43,9 @@ export type KubernetesAction =
   | { readonly kind: "retry-pod"; readonly pod: Pod }
   /** The pod's node no longer exists. */
   | { readonly kind: "remove-pod"; readonly pod: Pod }
-  | { readonly kind: "remove-node"; readonly node: Node };
+  | { readonly kind: "remove-node"; readonly node: Node }
+  /** A kubelet registers only once, and a restore has lost its Node. */
+  | { readonly kind: "create-node"; readonly name: string; readonly labels: Labels };
 
 export interface FilterRequest {
   readonly requestId: number;
@@ -89,6 +94,8 @@ export interface Executor extends Observed {
   readonly knownSince: number;
   isHealthy: boolean;
   hasTerminated?: boolean;
+  /** It was started after the backup from which the store was restored. */
+  isAdopted?: boolean;
   /** The message of its latest status update. */
   message?: string | undefined;
   unreachableSince?: number | undefined;

@@ -50,6 +50,8 @@ export function nodeNamesInUse(state: State): ReadonlySet<string> {
 function observeReadiness(step: Step, node: Executor): void {
   const { state, now } = step;
   if (node.readySince !== undefined) return;
+  if (node.isAdopted && !state.nodeObjects.has(nameOf(node)))
+    step.actions.push({ kind: "create-node", name: nameOf(node), labels: node.record.labels });
   const conditions = state.nodeObjects.get(nameOf(node))?.status?.conditions ?? [];
   const ready = conditions.find(({ type }) => type === "Ready");
   if (ready?.status === "True") {

@@ -1,5 +1,7 @@
 // Applies one input to the state, and tells when the next timer is due.
+
 import type { TaskStatus } from "../../../contract/types.ts";
+import { adopt } from "./adoption.ts";
 import { onExecutorStatus, onExecutorTerminated, superviseExecutors } from "./executors.ts";
 import { filterDeadline, serveExtender } from "./extender.ts";
 import {
@@ -76,6 +78,8 @@ function apply(step: Step, input: Input): unknown {
       return onStatus(step, input.status);
     case "executor-terminated":
       return onExecutorTerminated(step, input.agentId, input.executorId);
+    case "survivors":
+      return adopt(step, input.survivors);
     case "spec":
       state.spec = input.spec;
       state.failures.clear();

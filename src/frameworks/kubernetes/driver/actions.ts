@@ -1,6 +1,8 @@
 // The API calls for the core's actions.
+
 import { type KubernetesClient, podPath } from "../client/client.ts";
 import type { Node, Pod } from "../client/types.ts";
+import type { Labels } from "../core/selectors.ts";
 
 const RETRY_ANNOTATION = "tepui.io/offered-at";
 
@@ -23,6 +25,12 @@ export async function removePod(client: KubernetesClient, { metadata, status }: 
     });
   }
   await client.delete(podPath(metadata), { gracePeriodSeconds: 0, preconditions: { uid } });
+}
+
+/** The kubelet adds the status, and the labels of its platform. */
+export async function createNode(client: KubernetesClient, name: string, labels: Labels): Promise<void> {
+  const metadata = { name, labels: { ...labels, "kubernetes.io/hostname": name } };
+  await client.create("/api/v1/nodes", { apiVersion: "v1", kind: "Node", metadata });
 }
 
 export function removeNode(client: KubernetesClient, { metadata: { name, uid } }: Node): Promise<void> {

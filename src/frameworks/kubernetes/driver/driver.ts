@@ -1,21 +1,24 @@
 // Connects the core to Kubernetes: informers and the extender's requests become inputs, and actions become API calls.
+
 import type { Duplex } from "node:stream";
 import { type Deferred, deferred } from "../../../kernel/deferred.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Logger, Timer } from "../../../kernel/ports.ts";
 import type { ExecutorInput, RunningCore, RuntimePorts, SchedulerInput } from "../../runtime/core.ts";
+import type { Adopter } from "../../runtime/survivors.ts";
 import type { Demand, DisruptionBudgets } from "../../sdk/scheduler/demand.ts";
 import { Semaphore } from "../../sdk/semaphore.ts";
 import { hasStatus, type KubernetesClient } from "../client/client.ts";
 import { Informer } from "../client/informer.ts";
 import type { Node, Pod } from "../client/types.ts";
+import { classify } from "../core/adoption.ts";
 import { KubernetesCore } from "../core/core.ts";
 import { BUDGETS } from "../core/demand.ts";
 import type { CorePorts, Entry, Input, KubernetesAction } from "../core/model.ts";
 import { type CoreStatus, statusOf, waitingPodsOf } from "../core/status.ts";
 import type { ClusterSpec } from "../model.ts";
 import type { ExecutorKind } from "../protocol.ts";
-import { bindPod, removeNode, removePod, retryPod } from "./actions.ts";
+import { bindPod, createNode, removeNode, removePod, retryPod } from "./actions.ts";
 import { createExtenderServer } from "./extender-server.ts";
 import { ACTIONS_IN_FLIGHT_MAX, EXPLAIN_INTERVAL_MS } from "./limits.ts";
 import { type Explain, WaitingEvents } from "./waiting-events.ts";
@@ -39,6 +42,10 @@ export function startDriver(options: DriverOptions): Driver {
 }
 
 export class Driver implements RunningCore {
+  readonly adopter: Adopter = {
+    classify: (task) => classify(this.#core.state, task),
+    adopt: (survivors) => this.#core.handle({ kind: "survivors", survivors }),
+  };
   readonly #options: DriverOptions;
   readonly #core: KubernetesCore;
   #informers: readonly { stop(): void }[] = [];
@@ -157,6 +164,8 @@ export class Driver implements RunningCore {
     } else if (action.kind === "retry-pod")
       this.#call(action.kind, () => retryPod(client, action.pod, ports.clock.wallMs()));
     else if (action.kind === "remove-pod") this.#call(action.kind, () => removePod(client, action.pod));
+    else if (action.kind === "create-node")
+      this.#call(action.kind, () => createNode(client, action.name, action.labels));
     else this.#call(action.kind, () => removeNode(client, action.node));
   }
 

@@ -70,6 +70,13 @@ export function volumeNameOf(spec: VolumeOwner, { metadata }: Claim): string {
   return `${volumePrefixOf(spec)}${claim}.${metadata.uid.replaceAll("-", "").slice(0, 12)}${volumeSuffixOf(spec)}`;
 }
 
+/** Whether the volume was made for a claim of this name. A name that fills the limit may be another claim's, cut short. */
+export function isVolumeOfNamesake(spec: VolumeOwner, { metadata }: Claim, volume: string): boolean {
+  const claim = `${metadata.namespace}.${metadata.name}`;
+  if (claim.length >= CLAIM_NAME_CHARACTERS_MAX || !isVolumeOf(spec, volume)) return false;
+  return volume.slice(volumePrefixOf(spec).length, volume.lastIndexOf(".")) === claim;
+}
+
 export function sizeMbOf({ spec }: Claim): number {
   return Math.ceil((parseQuantity(spec.resources.requests.storage) ?? 0) / 2 ** 20);
 }

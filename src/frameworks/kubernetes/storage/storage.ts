@@ -1,18 +1,22 @@
 // The provisioner of the StorageClass `tepui`: creates a named volume on the agent that kube-scheduler has selected for a
 // claim, and removes it when its PersistentVolume is released with the reclaim policy Delete.
+
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Logger } from "../../../kernel/ports.ts";
+import type { Restore } from "../../runtime/survivors.ts";
 import { FrameworkError, type Volumes } from "../../sdk/index.ts";
 import type { KubernetesClient } from "../client/client.ts";
 import { Informer } from "../client/informer.ts";
 import { Reconciler } from "../client/reconciler.ts";
 import type { Pod } from "../client/types.ts";
+import { nodeNameOf } from "../model.ts";
 import { type PodVolume, STORAGE_CLASS } from "./claims.ts";
 import {
   AGENT_ANNOTATION,
   type Claim,
   DEFAULT_STORAGE_CLASS,
   isVolumeOf,
+  isVolumeOfNamesake,
   PROVISIONER,
   PROVISIONER_ANNOTATION,
   type ProvisionedVolume,
@@ -28,12 +32,15 @@ import {
 
 const CLASSES = "/apis/storage.k8s.io/v1/storageclasses";
 const PERSISTENT_VOLUMES = "/api/v1/persistentvolumes";
+/** The masters date a volume that they adopt to its agent's return. A later volume was not lost in the restore. */
+const VOLUME_ADOPTION_MS_MAX = 3_600_000;
 
 export interface StorageOptions {
   readonly spec: VolumeOwner;
   readonly client: KubernetesClient;
-  readonly volumes: Pick<Volumes, "create" | "remove">;
+  readonly volumes: Pick<Volumes, "create" | "list" | "remove">;
   readonly logger: Logger;
+  readonly restore?: Restore | undefined;
   agentOf(nodeName: string): string | undefined;
 }
 
@@ -142,19 +149,37 @@ export class Storage {
     const agentId = agentOf(nodeName);
     if (agentId === undefined) return `The node ${nodeName} no longer exists`;
     const found = await client.get<{ reclaimPolicy?: string }>(`${CLASSES}/${claim.spec.storageClassName}`);
-    const volume = volumeNameOf(spec, claim);
+    const lost = await this.#findLostVolume(claim);
+    const place = lost ?? { volume: volumeNameOf(spec, claim), agentId, nodeName };
     try {
-      await volumes.create(volume, { size: sizeMbOf(claim), agent: agentId });
+      if (lost === undefined) await volumes.create(place.volume, { size: sizeMbOf(claim), agent: agentId });
     } catch (error) {
       if (hasMasterStatus(error, 400, 403, 404, 409)) return errorMessage(error);
       throw error;
     }
     const reclaimPolicy = found?.reclaimPolicy ?? "Delete";
-    await client.create(
-      PERSISTENT_VOLUMES,
-      persistentVolumeOf(claim, { volume, agentId, nodeName, reclaimPolicy }),
-    );
+    await client.create(PERSISTENT_VOLUMES, persistentVolumeOf(claim, { ...place, reclaimPolicy }));
     return null;
+  }
+
+  /** A claim that is created again after a restore has lost it gets its data back, even on another node. */
+  async #findLostVolume(claim: Claim) {
+    const { volumes, spec, restore } = this.#options;
+    if (restore === undefined) return undefined;
+    await this.synced;
+    const known = new Set(
+      [...this.#persistentVolumes.items.values()].map(
+        ({ metadata }) => metadata.annotations?.[VOLUME_ANNOTATION],
+      ),
+    );
+    const lost = (await volumes.list()).volumes.find(
+      ({ name, createdAt }) =>
+        createdAt > restore.backupAt &&
+        createdAt < restore.at + VOLUME_ADOPTION_MS_MAX &&
+        isVolumeOfNamesake(spec, claim, name) &&
+        !known.has(name),
+    );
+    return lost && { volume: lost.name, agentId: lost.agentId, nodeName: nodeNameOf(lost.hostname) };
   }
 
   /** Fails, and is retried, while the pod's task still mounts the volume. */

@@ -5,6 +5,7 @@ import type { Random } from "../../../kernel/ports.ts";
 import { formatTimestamp } from "../../../kernel/timestamps.ts";
 import type { SchedulerAction, TaskRef } from "../../runtime/core.ts";
 import { toSteady } from "../../runtime/steady-time.ts";
+import type { Restore } from "../../runtime/survivors.ts";
 import type { PathId } from "../definitions/types.ts";
 import type { MarathonEvent } from "../interfaces.ts";
 import type { Instance, RunSpec, ServicesState } from "../model.ts";
@@ -21,6 +22,7 @@ export interface Core {
   readonly state: MutableState;
   readonly random: Random;
   readonly placement: Pick<CorePorts, "place" | "secret" | "principal">;
+  restore?: Restore | undefined;
   /** The time of the current core step: see `Now`. */
   nowMs: number;
   wallMs: number;

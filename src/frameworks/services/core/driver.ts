@@ -7,6 +7,7 @@ import { ok, type Result } from "../../../kernel/result.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
 import { Outbox } from "../../runtime/outbox.ts";
 import type { Now } from "../../runtime/steady-time.ts";
+import type { Adopter } from "../../runtime/survivors.ts";
 import type { Demand, DisruptionBudgets } from "../../sdk/scheduler/demand.ts";
 import type { PathId } from "../definitions/types.ts";
 import type {
@@ -19,6 +20,8 @@ import type {
 } from "../interfaces.ts";
 import type { DesiredState, ServicesState } from "../model.ts";
 import type { Action } from "./actions.ts";
+import { adopt, classify } from "./adoption/adopt.ts";
+import { adjustToRestore } from "./adoption/restored-entries.ts";
 import { type Core, newCore, snapshotOf } from "./core.ts";
 import { cancelDeployment, changeDesiredState, killInstances } from "./deployments/change.ts";
 import type { Input } from "./inputs.ts";
@@ -35,6 +38,10 @@ import { finishStep, handleInputs } from "./step.ts";
 export const startServices: StartServices = (ports, entries) => new CoreServices(ports, entries);
 
 class CoreServices implements RunningServices {
+  readonly adopter: Adopter = {
+    classify: (task) => classify(this.core, task),
+    adopt: (survivors) => this.request(() => adopt(this.core, survivors)),
+  };
   private readonly ports: CorePorts;
   private readonly core: Core;
   private readonly listeners = new Set<(event: MarathonEvent) => void>();
@@ -57,7 +64,8 @@ class CoreServices implements RunningServices {
     });
     this.core = newCore(ports.random, ports);
     Object.assign(this.core, ports.clock.now());
-    load(this.core, entries);
+    this.core.restore = ports.restore;
+    load(this.core, adjustToRestore(this.core, entries));
     this.runStep(() => finishStep(this.core));
   }
 

@@ -1,6 +1,7 @@
 // The core's injected dependencies: clock, randomness, placement, the scheduler connection and the store.
 
 import type { RuntimePorts } from "../../runtime/core.ts";
+import type { Adopter } from "../../runtime/survivors.ts";
 import type { Demand, DisruptionBudgets } from "../../sdk/scheduler/demand.ts";
 import type { PlaceInstance, Services } from "../interfaces.ts";
 import type { ServicesState } from "../model.ts";
@@ -24,6 +25,7 @@ export interface LiveState {
 export interface RunningServices extends Services {
   /** Resolves when the resulting state changes are persisted. */
   handle(input: Input): Promise<void>;
+  readonly adopter: Adopter;
   /** For frequent readers. After each `state()`, the core copies every collection that it changes. */
   liveState(): LiveState;
   /** Whether the next offers need the list of named volumes. */

@@ -90,7 +90,7 @@ function findJob(state: ClusterState, id: string, { inflate }: Decoders): Worklo
     if (run?.jobId !== id || task.phase === "live") continue;
     const { agentId, host, endedAt = task.launchedAt } = task;
     const termination = describeTermination(task.state, task);
-    const taskId = `${id}_${run.id}.${task.index}.${task.attempt}`;
+    const taskId = `${id}_${run.id}.${task.index}.${(task.idBase ?? 0) + task.attempt}`;
     records.push({ id: taskId, agentId, host, state: task.state, endedAt, termination });
   }
   return { store, prefix: `${id}_`, restarts: null, records };

@@ -16,6 +16,7 @@ import { constraintsOfJob } from "../../../../src/frameworks/jobs/place-task.ts"
 import { createCalendar } from "../../../../src/frameworks/jobs/schedule/calendar.ts";
 import type { SchedulerAction } from "../../../../src/frameworks/runtime/core.ts";
 import { steadyClock } from "../../../../src/frameworks/runtime/steady-time.ts";
+import type { Restore } from "../../../../src/frameworks/runtime/survivors.ts";
 import { asMillis } from "../../../../src/kernel/ids.ts";
 import { below, chance, seededRandom } from "../../../../src/kernel/random.ts";
 import { isTerminal } from "../../../../src/kernel/task-states.ts";
@@ -59,11 +60,11 @@ export class JobsWorld {
   volumes: VolumeListing | undefined;
   wallOffsetMs = 0;
   jobs: RunningJobs | undefined;
+  readonly store = new Map<string, string>();
 
   private readonly loop = new EventLoop();
   private readonly cluster: Incarnation = { name: "cluster", alive: true };
   private process: Incarnation = { name: "process", alive: false };
-  private readonly store = new Map<string, string>();
   private readonly random;
   private readonly options: Required<WorldOptions>;
   private readonly unreachableAgents = new Set<string>();
@@ -96,7 +97,7 @@ export class JobsWorld {
     this.jobs = undefined;
   }
 
-  start(): void {
+  start(restore?: Restore): void {
     const incarnation: Incarnation = { name: "process", alive: true };
     this.process = incarnation;
     const clock = {
@@ -113,6 +114,7 @@ export class JobsWorld {
       random: this.random,
       calendar: createCalendar(),
       place,
+      ...(restore && { restore }),
       constraintsOf: constraintsOfJob,
       persist: (batches: readonly (readonly JobsStoreEntry[])[]) => this.persist(batches, incarnation),
       send: (action: SchedulerAction) => this.receive(action, incarnation),

@@ -113,12 +113,10 @@ export function removeInstance(core: Core, instance: Instance, condition: Condit
   updateIndexes(core, old, undefined);
   core.lastCallAt.delete(instance.id);
   const spec = specOf(core, instance);
-  if (spec !== undefined && hasVolumes(instance)) {
-    core.orphanedVolumes.set(instance.id, {
-      role: roleOf(spec),
-      untilMs: core.nowMs + ORPHANED_VOLUMES_MS_MAX,
-    });
-    requestOffers(core, spec);
+  const role = instance.volumeRole ?? (spec && roleOf(spec));
+  if (role !== undefined && hasVolumes(instance)) {
+    core.orphanedVolumes.set(instance.id, { role, untilMs: core.nowMs + ORPHANED_VOLUMES_MS_MAX });
+    core.revival.newlyQueued.add(role);
   }
   persist(core, { kind: "instance", id: instance.id, value: undefined });
   core.dirty.add(instance.specId);

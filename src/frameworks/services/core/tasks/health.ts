@@ -31,7 +31,9 @@ export function handleHealthResult(core: Core, result: HealthResult): void {
     putInstance(core, after);
     emitHealthEvents(core, after, next.health);
   }
-  if (result.shouldKill === true) killUnhealthy(core, after, task, result);
+  // A check that has never passed may not suit the task's own version.
+  const isDoubtful = task.isVersionLost && healthOfCheck(task, result.check ?? 0)?.firstSuccess === undefined;
+  if (result.shouldKill === true && !isDoubtful) killUnhealthy(core, after, task, result);
 }
 
 export function handleReadinessResult(

@@ -77,7 +77,7 @@ export function handleStatusUpdate(core: Core, status: TaskStatus): void {
   else if (!isTerminal(found.task.state ?? "") && !isOutdated(found.task, status)) {
     const announcesDrain = status.state === "TASK_RUNNING" && status.reason === "REASON_AGENT_DRAINING";
     const instance = announcesDrain ? recordDrain(core, found.instance) : found.instance;
-    const isOnDigest = acceptDigest(core, instance, found.container, status);
+    const isOnDigest = found.task.isVersionLost || acceptDigest(core, instance, found.container, status);
     applyUpdate(core, instance, found.container, found.task, status);
     if (!isOnDigest) relaunch(core, taskId);
   }
@@ -192,7 +192,9 @@ function handleTermination(core: Core, instance: Instance, condition: Condition,
     ]),
   );
   // The first launch may have been lost, in which case the volumes were never created.
-  const isWithoutVolumes = instance.condition === "Provisioned" && instance.incarnation === 1;
+  // After a restore, it may have run for a long time.
+  const isWithoutVolumes =
+    instance.condition === "Provisioned" && instance.incarnation === 1 && instance.idBase === undefined;
   if (isWithoutVolumes && hasVolumes(instance)) removeInstance(core, instance, condition);
   else requeueOrRemove(core, { ...instance, tasks }, condition);
 }

@@ -106,7 +106,7 @@ function labelVariables(labels: KVLabels): Variables {
 }
 
 /** Converts text to a valid variable name. */
-function toVariableName(text: string): string {
+export function toVariableName(text: string): string {
   return text.replaceAll(/[^a-zA-Z0-9_]+/g, "_").toUpperCase();
 }
 

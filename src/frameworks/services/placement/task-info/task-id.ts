@@ -4,6 +4,6 @@ import type { Instance } from "../../model.ts";
 /** The container name in an app's task id. */
 export const APP_CONTAINER = "_app";
 
-export function taskIdOf({ id, incarnation }: Instance, container: string): string {
-  return `${id}.${container}.${incarnation}`;
+export function taskIdOf({ id, incarnation, idBase = 0 }: Instance, container: string): string {
+  return `${id}.${container}.${idBase + incarnation}`;
 }

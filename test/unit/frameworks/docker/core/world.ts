@@ -12,6 +12,7 @@ import { type Entry, parseStore } from "../../../../../src/frameworks/docker/cor
 import type { ContainerDefinition } from "../../../../../src/frameworks/docker/model.ts";
 import type { SchedulerAction, SchedulerInput } from "../../../../../src/frameworks/runtime/core.ts";
 import { steadyClock } from "../../../../../src/frameworks/runtime/steady-time.ts";
+import type { Restore } from "../../../../../src/frameworks/runtime/survivors.ts";
 import { asMillis } from "../../../../../src/kernel/ids.ts";
 import { below, chance, seededRandom } from "../../../../../src/kernel/random.ts";
 import { isTerminal } from "../../../../../src/kernel/task-states.ts";
@@ -139,7 +140,7 @@ export class DockerWorld {
   }
 
   /** A write in progress may or may not be persisted. */
-  failOverFramework(): DockerCore {
+  failOverFramework(restore?: Restore): DockerCore {
     this.#process.alive = false;
     const process: Incarnation = { name: "process", alive: true };
     this.#process = process;
@@ -153,6 +154,7 @@ export class DockerWorld {
     };
     const ports = {
       ...{ clock: steadyClock(clock, this.nowMs), random: this.#random, builder: this.#builder() },
+      ...(restore && { restore }),
       persist: (groups: readonly (readonly Entry[])[]) => this.#persist(groups.flat(), process),
       send: (action: SchedulerAction) => (process.alive ? this.#receive(action) : undefined),
       notify: (notification: Notification) =>

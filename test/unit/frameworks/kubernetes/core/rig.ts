@@ -101,13 +101,15 @@ export class Rig {
     this.input({ kind: "spec", spec: this.spec });
   }
 
-  failOver(): void {
+  /** @param first an input that precedes the subscription */
+  failOver(first?: Input): void {
     this.core.stop();
     for (const each of [this.offers, this.#filters, this.#requests]) each.clear();
     this.#inbox.length = 0;
     this.#isSuppressed = true;
     const stored = [...this.store].map(([key, value]) => ({ key, value }));
     this.core = new KubernetesCore(this.spec, stored, this.#ports());
+    if (first !== undefined) this.input(first);
     this.#connect();
   }
 
@@ -309,6 +311,11 @@ export class Rig {
     else if (action.kind === "remove-node") {
       this.nodes.delete(action.node.metadata.name);
       this.input({ kind: "node-deleted", node: action.node });
+    } else if (action.kind === "create-node") {
+      const metadata = { name: action.name, uid: `new-${action.name}`, resourceVersion: "1" };
+      const node = { metadata, status: { conditions: [{ type: "Ready", status: "True" }] } } as Node;
+      this.nodes.set(action.name, node);
+      this.input({ kind: "node", node });
     } else this.#onResponse(action);
   }
 

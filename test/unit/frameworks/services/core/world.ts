@@ -2,6 +2,7 @@
 // at any time.
 
 import { steadyClock } from "../../../../../src/frameworks/runtime/steady-time.ts";
+import type { Restore } from "../../../../../src/frameworks/runtime/survivors.ts";
 import { startServices } from "../../../../../src/frameworks/services/core/driver.ts";
 import type { RunningServices } from "../../../../../src/frameworks/services/core/ports.ts";
 import type { StateEntry } from "../../../../../src/frameworks/services/core/state/entries.ts";
@@ -59,7 +60,7 @@ export class World {
   }
 
   /** Starts a process that recovers from the store. */
-  start(): void {
+  start(restore?: Restore): void {
     const { clock, die } = this.clock.ofProcess();
     let isDead = false;
     const handle: HandleInput = (input) => services.handle(input);
@@ -70,6 +71,7 @@ export class World {
           clock.wallMs(),
         ),
         random: seededRandom(`${this.seed}/${this.starts++}`),
+        ...(restore && { restore }),
         place: newPlacement(),
         secret: () => undefined,
         persist: (groups) =>

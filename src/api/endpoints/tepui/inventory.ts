@@ -1,0 +1,105 @@
+// /tepui/v1/inventory: a framework's tasks and persistent volumes. Tasks include their environment, so the client needs
+// the same permission as for the framework's store.
+import {
+  type AgentInventory,
+  INVENTORY_AGENTS_MAX,
+  type Inventory,
+  pack,
+} from "../../../contract/calls/inventory.ts";
+import { taskInfoOf } from "../../../contract/codec/encoded.ts";
+import { messageTypes } from "../../../contract/message-types.ts";
+import { withoutSecrets } from "../../../contract/redact-secrets.ts";
+import type { ExecutorInfo } from "../../../contract/types.ts";
+import { type AgentId, asId, type FrameworkId, type OfferId } from "../../../kernel/ids.ts";
+import { isTerminal } from "../../../kernel/task-states.ts";
+import { agentTotal } from "../../../state/agent-resources.ts";
+import type { Agent, ClusterState, Framework, Offer, Task } from "../../../state/model.ts";
+import { type ApiContext, confirmReply } from "../../context.ts";
+import { badRequest, legacyJson, type Reply } from "../../http/reply.ts";
+import { offerView } from "../../operator/views.ts";
+import { isString, parseJsonFields } from "../json-body.ts";
+import type { PathRequest } from "../request.ts";
+
+export async function getInventory(context: ApiContext, request: PathRequest): Promise<Reply> {
+  const { frameworkId, name, agents = [], since = 0 } = parseJsonFields(request.body);
+  const state = context.master.state();
+  const client = request.principal?.name ?? "";
+  const framework = isString(frameworkId)
+    ? state.frameworks.get(asId<FrameworkId>(frameworkId))
+    : findAbandoned(state, name, client);
+  const principal = framework === undefined ? client : (framework.spec.principal ?? "");
+  const denial = context.gate.authorize(request.principal, [
+    { permission: "use_stores", object: { principal } },
+  ]);
+  if (denial !== null) return denial;
+  if (!Array.isArray(agents) || agents.length > INVENTORY_AGENTS_MAX || !agents.every(isString))
+    return badRequest(`"agents" must be a list of at most ${INVENTORY_AGENTS_MAX} agent ids`);
+  if (typeof since !== "number") return badRequest('"since" must be a time in Unix milliseconds');
+  const inventory: Inventory = {
+    connections: Object.fromEntries([...state.agents].map(([id, { connection }]) => [id, connection.kind])),
+    ...(framework === undefined
+      ? { frameworkId: null, liveTasks: [], agents: [] }
+      : inventoryOf(state, framework, agents, since)),
+  };
+  return await confirmReply(context, legacyJson(JSON.stringify(inventory), null), request.target);
+}
+
+function findAbandoned({ frameworks }: ClusterState, name: unknown, client: string): Framework | undefined {
+  return [...frameworks.values()].find(
+    ({ spec, connection, tasks }) =>
+      spec.name === name &&
+      (spec.principal ?? "") === client &&
+      connection.kind === "disconnected" &&
+      tasks.size > 0,
+  );
+}
+
+function inventoryOf(
+  state: ClusterState,
+  framework: Framework,
+  agentIds: readonly string[],
+  since: number,
+): Omit<Inventory, "connections"> {
+  const agents = [...new Set(agentIds)]
+    .flatMap((id) => state.agents.get(asId<AgentId>(id)) ?? [])
+    .filter(({ connection }) => connection.kind !== "unreachable");
+  const tasks = agents.length === 0 ? [] : [...framework.tasks.values()];
+  return {
+    frameworkId: framework.id,
+    liveTasks: tasks.flatMap((task) => (isTerminal(task.state) ? [] : task.id)),
+    agents: agents.map((agent) => ({
+      offer: describeAgent(framework, agent),
+      tasks: [...(agent.tasks.get(framework.id)?.keys() ?? [])]
+        .flatMap((id) => framework.tasks.get(id) ?? [])
+        .filter((task) => !isTerminal(task.state) && task.launchedAt > since)
+        .map((task) => describeTask(framework, task)),
+    })),
+  };
+}
+
+function describeAgent({ id: frameworkId, spec }: Framework, agent: Agent): string {
+  const all = { id: asId<OfferId>(agent.id), frameworkId, agentId: agent.id, role: "*" };
+  const offer = offerView(
+    { ...all, resources: agentTotal(agent) } as Offer,
+    agent.spec,
+    spec.capabilities,
+    null,
+  );
+  const resources = (offer.resources ?? []).filter(
+    ({ disk }) => disk?.persistence !== undefined && (disk.persistence.principal ?? null) === spec.principal,
+  );
+  return pack(messageTypes.Offer, { ...offer, resources });
+}
+
+function describeTask({ executors }: Framework, task: Task): AgentInventory["tasks"][number] {
+  const { role, launchedAt, executorId, agentId, wire } = task;
+  const executor = executorId === null ? undefined : executors.get(agentId)?.get(executorId)?.wire;
+  return {
+    info: pack(messageTypes.TaskInfo, withoutSecrets(taskInfoOf(wire, role))),
+    ...(executor && {
+      executor: pack(messageTypes.ExecutorInfo, withoutSecrets(executor as unknown as ExecutorInfo)),
+    }),
+    role,
+    launchedAt,
+  };
+}

@@ -1,0 +1,45 @@
+// `tepui orphans`: lists what a restore has kept although the backup lacks its definition.
+import { Command } from "commander";
+import type { Orphan, OrphansView } from "../../../frameworks/diagnosis/orphans.ts";
+import { clusterTarget, queryLeader } from "../../client/masters.ts";
+import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
+import { withSettings } from "../../flags/settings.ts";
+import { print, printJson } from "../../output/terminal.ts";
+import { fetchLayers } from "./layer.ts";
+
+export function orphansCommand(): Command {
+  const command = new Command("orphans").description(
+    "list the tasks, volumes and layers whose definitions were lost in a restore, and how to adopt or remove them",
+  );
+  return withSettings(command, operatorSettings).action(list);
+}
+
+async function list(flags: OperatorFlags): Promise<void> {
+  const view = (await queryLeader("/tepui/v1/history/orphans", clusterTarget(flags))) as OrphansView;
+  const orphans = [...view.orphans, ...(await orphanedLayers(view, flags))];
+  if (flags.json === true) printJson({ orphans });
+  else print(orphans.length === 0 ? "No orphans." : orphans.flatMap(describe));
+}
+
+/** Only agents know the layers of stopped containers. */
+async function orphanedLayers({ containers }: OrphansView, flags: OperatorFlags): Promise<readonly Orphan[]> {
+  if (containers === null) return [];
+  const known = new Set(containers);
+  return (await fetchLayers(flags, false))
+    .filter(
+      ({ id, frameworkName, status }) => frameworkName === "docker" && status !== "in use" && !known.has(id),
+    )
+    .map(({ id, hostname }) => ({
+      ...{ type: "layer", id, state: "orphan", kind: "container", owner: id.slice(0, 12), hostname },
+      ...{ adopt: null, remove: `tepui layer rm ${id}` },
+    }));
+}
+
+function describe({ type, id, state, kind, owner, hostname, adopt, remove }: Orphan): readonly string[] {
+  const cause = state === "orphan" ? "is not in the backup" : "was changed after the backup";
+  return [
+    `${type} ${id}${hostname === "" ? "" : ` on ${hostname}`}: ${kind} ${owner} ${cause}`,
+    ...(adopt === null ? [] : [`  to adopt it:  ${adopt}`]),
+    `  to remove it: ${remove}`,
+  ];
+}

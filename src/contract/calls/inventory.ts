@@ -1,0 +1,52 @@
+// What agents hold for one framework. After a restore, a framework compares it with its store.
+import { decodeProtobuf, encodeProtobuf } from "../codec/codec.ts";
+import type { MessageType } from "../codec/schema.ts";
+
+export const INVENTORY_PATH = "/tepui/v1/inventory";
+/** Agents in one request. */
+export const INVENTORY_AGENTS_MAX = 100_000;
+
+export interface InventoryRequest {
+  readonly frameworkId?: string;
+  /** Without an id: selects the client's disconnected framework of this name that has tasks. */
+  readonly name?: string;
+  /** The agents to describe. Unreachable ones are skipped. */
+  readonly agents?: readonly string[];
+  /** Tasks that the masters have known since this time or longer are not described. Unix milliseconds. */
+  readonly since?: number;
+}
+
+export interface Inventory {
+  /** Null if there is no such framework. */
+  readonly frameworkId: string | null;
+  /** The connection of every agent, by id. */
+  readonly connections: Readonly<Record<string, "connected" | "disconnected" | "unreachable">>;
+  /** The tasks that are neither terminal nor unreachable. Empty if no agent is described. */
+  readonly liveTasks: readonly string[];
+  readonly agents: readonly AgentInventory[];
+}
+
+/** Messages are in protobuf and base64. */
+export interface AgentInventory {
+  /** An Offer that describes the agent. Its resources are the persistent volumes of the framework's principal. */
+  readonly offer: string;
+  readonly tasks: readonly {
+    /** A TaskInfo without secret values. */
+    readonly info: string;
+    /** An ExecutorInfo. */
+    readonly executor?: string;
+    readonly role: string;
+    readonly launchedAt: number;
+  }[];
+}
+
+export function pack<Message>(type: MessageType<Message>, message: Message): string {
+  return Buffer.from(encodeProtobuf(type, message)).toString("base64");
+}
+
+/** @throws Error if the message is invalid */
+export function unpack<Message>(type: MessageType<Message>, text: string): Message {
+  const decoded = decodeProtobuf(type, Buffer.from(text, "base64"));
+  if (!decoded.ok) throw new Error(`invalid inventory: ${decoded.error}`);
+  return decoded.value;
+}

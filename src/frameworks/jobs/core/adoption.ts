@@ -1,0 +1,117 @@
+// Adopts the runs and attempts that were started after the backup from which the store was restored.
+import { groupBy } from "../../../kernel/lists.ts";
+import { parseTimestamp } from "../../../kernel/timestamps.ts";
+import { withSkew } from "../../runtime/steady-time.ts";
+import { type Finding, type Survivor, type Survivors, variableOf } from "../../runtime/survivors.ts";
+import type { Job, JobsState, Run, RunCause, RunState, Task } from "./model.ts";
+import { expectStatusUpdate } from "./reconciliation.ts";
+import { addRun, refreshWaiting } from "./runs.ts";
+import { setScheduleAlarm } from "./schedules.ts";
+import { handleStatusUpdate } from "./status-updates.ts";
+import {
+  type ParsedTaskId,
+  parseTaskId,
+  type Step,
+  saveProgress,
+  saveRun,
+  saveTask,
+  taskIdOf,
+} from "./step.ts";
+
+/**
+ * The occurrences up to now may have run already, so they are skipped. Later attempts get task ids that nobody has seen.
+ */
+export function adjustToRestore(step: Step, idBase: number): void {
+  const { state, wallMs } = step;
+  for (const job of state.jobs.values()) {
+    const checkpoints = Object.entries(job.progress.schedules);
+    if (checkpoints.length === 0) continue;
+    const schedules = Object.fromEntries(checkpoints.map(([id, at]) => [id, Math.max(at, wallMs)]));
+    const next = saveProgress(step, job, { schedules });
+    for (const schedule of next.definition.schedules) setScheduleAlarm(step, next, schedule);
+  }
+  for (const runState of state.runs.values())
+    if (runState.run.end === undefined) saveRun(step, runState, { ...runState.run, idBase });
+}
+
+export function classify({ jobs, runs }: JobsState, { info }: Survivor): Finding {
+  const run = runs.get(parseTaskId(info.task_id.value)?.runId ?? "")?.run;
+  // A run can end before the agent of one of its tasks has returned.
+  const hasOwner = run === undefined ? jobs.has(info.name) : run.end === undefined;
+  return { state: hasOwner ? "adopted" : "orphan", kind: "job", owner: info.name };
+}
+
+export function adopt(step: Step, { tasks }: Survivors, idBase: number): void {
+  const attempts = tasks.flatMap((task) => {
+    const parsed = parseTaskId(task.info.task_id.value);
+    return parsed === undefined ? [] : [{ ...task, ...parsed }];
+  });
+  for (const [runId, ofRun] of groupBy(attempts, (each) => each.runId)) {
+    const [first] = ofRun;
+    const job = step.state.jobs.get(first?.info.name ?? "");
+    const known = step.state.runs.get(runId);
+    const runState = known ?? (job && first && adoptRun(step, job, first, idBase));
+    if (runState === undefined || first === undefined || runState.run.end !== undefined) continue;
+    for (const attempt of ofRun) adoptAttempt(step, runState, attempt);
+    const { instances, parallel = instances } = runState.run.work;
+    const launched = known === undefined ? Math.min(instances, parallel) : 0;
+    endLostTasks(step, runState, first, launched);
+    refreshWaiting(step, runState);
+  }
+}
+
+type Attempt = Survivor & ParsedTaskId;
+
+function adoptRun(step: Step, { definition }: Job, task: Attempt, idBase: number): RunState {
+  const instances = Number(variableOf(task, "TEPUI_INSTANCES")) || definition.run.instances;
+  const [, ...date] = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)/.exec(task.runId) ?? [];
+  const createdAt = parseTimestamp(`${date.slice(0, 3).join("-")}T${date.slice(3).join(":")}.000Z`);
+  const scheduledAt = variableOf(task, "TEPUI_SCHEDULED_AT");
+  const cause: RunCause =
+    scheduledAt === undefined
+      ? { kind: "request" }
+      : { kind: "schedule", scheduleId: definition.schedules[0]?.id ?? "", at: parseTimestamp(scheduledAt) };
+  const work = { ...definition.run, instances };
+  const fields = { id: task.runId, jobId: definition.id, work, createdAt, launchBy: step.wallMs };
+  const run: Run = withSkew({ ...fields, cause, idBase }, step);
+  const runState = addRun(step.state, run);
+  saveRun(step, runState, run);
+  return runState;
+}
+
+function adoptAttempt(step: Step, runState: RunState, survivor: Attempt): void {
+  const { index, attempt, idBase = 0, agent, info } = survivor;
+  const known = runState.tasks.get(index);
+  const isKnown = known !== undefined && known.attempt + (known.idBase ?? 0) >= attempt + idBase;
+  if (isKnown && !(known.message === LOST_MESSAGE && known.phase !== "live")) return;
+  saveTask(step, runState, { ...liveTask(step, survivor), failures: known?.failures ?? 0 });
+  const taskId = info.task_id.value;
+  expectStatusUpdate(step, taskId);
+  step.actions.push({ kind: "reconcile", tasks: [{ taskId, agentId: agent.agent_id.value }] });
+}
+
+function liveTask(step: Step, { index, attempt, idBase, agent, launchedAt }: Attempt): Task {
+  const task: Task = {
+    ...{ index, attempt, failures: 0, lost: 0, phase: "live", state: "TASK_STAGING" },
+    ...{ agentId: agent.agent_id.value, host: agent.hostname, launchedAt, startedAt: launchedAt },
+    ...(idBase === undefined ? {} : { idBase }),
+  };
+  return withSkew(task, step);
+}
+
+const LOST_MESSAGE = "the task's result was lost in a restore";
+
+/**
+ * Tasks are launched in order, so those before an adopted one have run. The restart policy decides whether they run again.
+ * @param launched how many tasks count as launched in any case
+ */
+function endLostTasks(step: Step, runState: RunState, sample: Attempt, launched: number): void {
+  const end = [...runState.tasks.keys()].reduce((most, index) => Math.max(most, index + 1), launched);
+  for (let index = 0; index < end; index++) {
+    if (runState.tasks.has(index)) continue;
+    const task = liveTask(step, { ...sample, index, attempt: 1 });
+    saveTask(step, runState, task);
+    const task_id = { value: taskIdOf(runState.run, task) };
+    handleStatusUpdate(step, { task_id, state: "TASK_LOST", message: LOST_MESSAGE });
+  }
+}

@@ -1,0 +1,97 @@
+// Compares a surviving task with a definition. A restart also creates a version, so an unknown version alone does not
+// mean that the definition has changed.
+import { labelValue } from "../../../../contract/image-labels.ts";
+import type { CommandInfo, TaskInfo } from "../../../../contract/types.ts";
+import type { Survivor } from "../../../runtime/survivors.ts";
+import type { EnvVars, KVLabels } from "../../definitions/types.ts";
+import type { RunSpec } from "../../model.ts";
+import { volumesOf } from "../../placement/resources/volumes.ts";
+import { commandOfApp, commandOfContainer } from "../../placement/task-info/command.ts";
+import { APP_CONTAINER } from "../../placement/task-info/task-id.ts";
+import { isDeepEqual } from "../deep-equal.ts";
+
+/** The variables that a launch adds. */
+const GENERATED_VARIABLE = /^(MESOS_|MARATHON_|PORT|ENDPOINT_|EP_|HOST$)/;
+/** A service that Docker's clients create again gets a new id. */
+const GENERATED_LABEL = /^TEPUI_DOCKER_/;
+const NO_ENVIRONMENT = { variables: [] };
+
+interface Expected {
+  readonly command: CommandInfo;
+  readonly image: string | undefined;
+  readonly variables: EnvVars;
+  readonly labels: KVLabels;
+  readonly cpus: number;
+  readonly mem: number;
+}
+
+/** Compares the command, image, environment, labels, CPUs, memory and persistent volumes. */
+export function runsDefinition(spec: RunSpec, container: string, task: Survivor): boolean {
+  const { info, executor } = task;
+  const expected = expectedOf(spec, container);
+  if (expected === undefined) return false;
+  const { command, image, variables, labels, cpus, mem } = expected;
+  const resources = [...(info.resources ?? []), ...(executor?.resources ?? [])];
+  return (
+    // A custom executor has a generated command.
+    (info.command === undefined || (isSameCommand(command, info.command) && hasVariables(info, variables))) &&
+    isSameImage(image, task) &&
+    Object.entries(labels).every(
+      ([key, value]) => GENERATED_LABEL.test(key) || (labelValue(info, key) ?? value) === value,
+    ) &&
+    hasAmount(info, "cpus", cpus) &&
+    hasAmount(info, "mem", mem) &&
+    resources.filter(({ disk }) => disk?.persistence !== undefined).length >= volumesOf(spec).length
+  );
+}
+
+function expectedOf({ kind, definition }: RunSpec, name: string): Expected | undefined {
+  if (kind === "app") {
+    const { container, env = {}, labels, cpus, mem } = definition;
+    const command = commandOfApp(definition, NO_ENVIRONMENT);
+    const image = container?.docker?.image;
+    return name === APP_CONTAINER ? { command, image, variables: env, labels, cpus, mem } : undefined;
+  }
+  const container = definition.containers.find((each) => each.name === name);
+  return (
+    container && {
+      command: commandOfContainer(definition, container, NO_ENVIRONMENT),
+      image: container.image?.id,
+      variables: { ...definition.environment, ...container.environment },
+      labels: container.labels ?? {},
+      ...container.resources,
+    }
+  );
+}
+
+function isSameCommand(a: CommandInfo, b: CommandInfo): boolean {
+  return a.value === b.value && isDeepEqual(a.arguments ?? [], b.arguments ?? []);
+}
+
+/** The values of secrets are unknown. */
+function hasVariables({ command }: TaskInfo, expected: EnvVars): boolean {
+  const own = (entries: readonly (readonly [string, unknown])[]) =>
+    Object.fromEntries(
+      entries.flatMap(([name, value]) =>
+        GENERATED_VARIABLE.test(name) ? [] : [[name, typeof value === "string" ? value : ""]],
+      ),
+    );
+  const actual = (command?.environment?.variables ?? []).map(({ name, value }) => [name, value] as const);
+  return isDeepEqual(own(actual), own(Object.entries(expected)));
+}
+
+/** A launch adds the digest that its version is pinned to. */
+function isSameImage(expected: string | undefined, { info, executor }: Survivor): boolean {
+  const { docker, mesos } = info.container ?? executor?.container ?? {};
+  const actual = docker?.image ?? mesos?.image?.docker?.name;
+  return actual === expected || actual?.startsWith(`${expected}@`) === true;
+}
+
+function hasAmount({ resources = [] }: TaskInfo, name: string, expected: number): boolean {
+  const amount = resources.reduce(
+    (sum, each) => sum + (each.name === name ? (each.scalar?.value ?? 0) : 0),
+    0,
+  );
+  // The masters round to three decimals.
+  return Math.abs(amount - expected) < 0.001;
+}

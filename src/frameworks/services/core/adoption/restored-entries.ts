@@ -1,0 +1,27 @@
+// Adjusts a store that was restored from a backup, before the core loads it.
+import { withSkew } from "../../../runtime/steady-time.ts";
+import { type Core, persist } from "../core.ts";
+import type { StateEntry } from "../state/entries.ts";
+
+export function adjustToRestore(core: Core, entries: Iterable<StateEntry>): Iterable<StateEntry> {
+  const { restore } = core;
+  if (restore?.isNew !== true) return entries;
+  return [...entries].map((entry) => {
+    const next = adjusted(core, entry, restore.counterBase);
+    if (next !== entry) persist(core, next);
+    return next;
+  });
+}
+
+/**
+ * Later launches get task ids that nobody has seen. Timeouts start again, because their cause may have ended since the
+ * backup: they would roll back a finished deployment, or give up an instance whose agent has returned.
+ */
+function adjusted(core: Core, entry: StateEntry, idBase: number): StateEntry {
+  if (entry.kind === "deployment" && entry.value !== undefined)
+    return { ...entry, value: withSkew({ ...entry.value, startedAt: core.wallMs }, core) };
+  if (entry.kind !== "instance" || entry.value === undefined) return entry;
+  const instance = { ...entry.value, idBase };
+  const isRunning = instance.condition === "Running";
+  return { ...entry, value: isRunning ? instance : withSkew({ ...instance, since: core.wallMs }, core) };
+}

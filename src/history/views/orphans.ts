@@ -1,0 +1,83 @@
+// What still runs or exists after a restore although the backup lacks its definition, and what an operator can do about it.
+import type { Orphan, OrphansView } from "../../frameworks/diagnosis/orphans.ts";
+import { FINDING_PREFIX, type Finding } from "../../frameworks/runtime/survivors.ts";
+import type { Instance } from "../../frameworks/services/model.ts";
+import { asId, type TaskId } from "../../kernel/ids.ts";
+import type { ClusterState, Framework } from "../../state/model.ts";
+import { BUILT_IN_FRAMEWORKS } from "./pending.ts";
+import { type Inflate, readRecord, readRecords } from "./store-records.ts";
+
+const KUBERNETES_PREFIX = "kubernetes-";
+
+export function orphansView(state: ClusterState, inflate: Inflate): OrphansView {
+  const { container: docker } = BUILT_IN_FRAMEWORKS;
+  const containers =
+    readRecord(state, docker, "framework", inflate) === undefined
+      ? null
+      : [...readRecords(state, docker, "container-state/", inflate)].map(([id]) => id);
+  return { orphans: findOrphans(state, inflate), containers };
+}
+
+export function findOrphans(state: ClusterState, inflate: Inflate): readonly Orphan[] {
+  if (state.restore === undefined) return [];
+  const builtIn: readonly string[] = Object.values(BUILT_IN_FRAMEWORKS);
+  const frameworks = [...state.frameworks.values()];
+  const clusters = frameworks.filter(({ spec }) => spec.name.startsWith(KUBERNETES_PREFIX));
+  return [
+    ...[...frameworks.filter(({ spec }) => builtIn.includes(spec.name)), ...clusters].flatMap((framework) =>
+      tasksOf(state, framework, inflate),
+    ),
+    ...volumesOf(state, inflate),
+    ...clusters.flatMap((framework) => lostCluster(state, framework, inflate)),
+  ];
+}
+
+/** A built-in framework's store has the name of the framework. */
+function tasksOf(state: ClusterState, { spec, tasks }: Framework, inflate: Inflate): readonly Orphan[] {
+  return [...readRecords<Finding>(state, spec.name, FINDING_PREFIX, inflate)].flatMap(([id, finding]) => {
+    const task = tasks.get(asId<TaskId>(id));
+    if (task === undefined || finding.state === "adopted") return [];
+    const { kind, owner } = finding;
+    return {
+      ...{ type: "task", id, state: finding.state, kind, owner },
+      hostname: state.agents.get(task.agentId)?.spec.hostname ?? "",
+      adopt: `${finding.state === "orphan" ? "create" : "update"} the ${kind} again`,
+      remove: `tepui stop ${id}`,
+    };
+  });
+}
+
+function volumesOf(state: ClusterState, inflate: Inflate): readonly Orphan[] {
+  const instances = readRecords<Instance>(state, BUILT_IN_FRAMEWORKS.service, "instance/", inflate);
+  return [...instances].flatMap(([, { specId, volumeRole, goal, tasks, place }]) => {
+    const isUnused = volumeRole !== undefined && goal === "Stopped" && Object.keys(tasks).length === 0;
+    return (isUnused ? (place?.volumes ?? []) : []).map(({ persistenceId: id }) => ({
+      ...{ type: "volume", id, state: "orphan", kind: "service", owner: specId },
+      hostname: place?.host ?? "",
+      adopt: "create the service again, or scale it up",
+      remove: `tepui service volumes --rm ${specId}`,
+    }));
+  });
+}
+
+/** Its certificates and objects were in stores that the backup lacks. */
+function lostCluster(state: ClusterState, framework: Framework, inflate: Inflate): readonly Orphan[] {
+  const { id, spec, connection, tasks, registeredAt } = framework;
+  const isAbandoned = connection.kind === "disconnected" && connection.since === registeredAt;
+  if (!isAbandoned || tasks.size === 0 || readRecord(state, spec.name, "framework", inflate) === id)
+    return [];
+  const owner = spec.name.slice(KUBERNETES_PREFIX.length);
+  const remove = `tepui frameworks teardown ${id}`;
+  return [
+    {
+      type: "framework",
+      id,
+      state: "orphan",
+      kind: "Kubernetes cluster",
+      owner,
+      hostname: "",
+      adopt: null,
+      remove,
+    },
+  ];
+}

@@ -1,0 +1,41 @@
+// What a restore has kept without its definition appears in the problem list.
+import { expect, test } from "vitest";
+import { findOrphans } from "../../../src/history/views/orphans.ts";
+import { problemsView } from "../../../src/history/views/problems.ts";
+import { createClusterState } from "../../../src/state/initial-state.ts";
+import type { ClusterState, Framework } from "../../../src/state/model.ts";
+import type { StoredEntry } from "../../../src/state/stores.ts";
+
+function addFramework(
+  state: ClusterState,
+  name: string,
+  taskId: string,
+  stored: object,
+  since?: number,
+): void {
+  const connection = since === undefined ? { kind: "connected" } : { kind: "disconnected", since };
+  const tasks = new Map([[taskId, { id: taskId, agentId: "a" }]]);
+  const framework = { id: name, spec: { name }, connection, registeredAt: 5, tasks } as unknown as Framework;
+  state.frameworks.set(framework.id, framework);
+  const entries = Object.entries(stored).map(
+    ([key, value]) => [key, { value: JSON.stringify(value) } as StoredEntry] as const,
+  );
+  state.stores.all.set(name, { owner: "services", name, entries: new Map(entries), characters: 0 });
+}
+
+test("running orphans and lost Kubernetes clusters are listed with the commands that remove them", () => {
+  const state = Object.assign(createClusterState(), { restore: { revision: 1, at: 1, backupAt: 0 } });
+  const finding = { state: "orphan", kind: "job", owner: "report" };
+  addFramework(state, "jobs", "t1", { "survivor/t1": finding, "survivor/ended": finding });
+  addFramework(state, "kubernetes-lost", "t2", {}, 5);
+  addFramework(state, "kubernetes-known", "t3", { framework: "kubernetes-known" }, 5);
+  expect(findOrphans(state, String).map(({ owner, remove }) => [owner, remove])).toEqual([
+    ["report", "tepui stop t1"],
+    ["lost", "tepui frameworks teardown kubernetes-lost"],
+  ]);
+  const { problems } = problemsView(state, 10, String);
+  expect(problems.filter(({ kind }) => kind === "orphan").map(({ text }) => text)).toEqual([
+    expect.stringContaining("job report"),
+    expect.stringContaining("Kubernetes cluster lost"),
+  ]);
+});
