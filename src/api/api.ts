@@ -52,6 +52,8 @@ import { Tickets } from "./proxy/tickets.ts";
 import { SchedulerEndpoint } from "./scheduler/endpoint.ts";
 import { FrameworkSessions } from "./scheduler/sessions.ts";
 import { StoreWatchers } from "./store/watchers.ts";
+import { fetchStoreKeyIds } from "./store-keys/endpoints.ts";
+import { StoreKeys } from "./store-keys/store-keys.ts";
 import type { Advertised, Api, ApiOptions } from "./types.ts";
 import { UsageAgents } from "./usage/agents.ts";
 import { UsageCache } from "./usage/cache.ts";
@@ -96,6 +98,7 @@ class HttpApi implements Api {
       new HealthMonitor({
         ...this.context,
         diskPressureOf: (member) => fetchDiskPressure(this.context, member),
+        mastersLackingKeys: () => this.context.storeKeys.check(),
       });
     this.agents = new AgentSessions(this.context, this.health);
     this.scheduler = new SchedulerEndpoint(this.context, this.frameworks, this.agents);
@@ -181,6 +184,7 @@ class HttpApi implements Api {
 
   onLeading(term: Term): void {
     this.leading = true;
+    this.context.storeKeys.reset();
     this.health?.start();
     this.context.logger.debug("api is accepting calls", { term });
   }
@@ -220,6 +224,11 @@ class HttpApi implements Api {
     const operatorStreams = () => this.operators.count;
     const trust = () => options.trust?.() ?? null;
     const metrics = new MasterMetrics({ ...options, context: base, backlog, operatorStreams });
+    const storeKeys = new StoreKeys({
+      master,
+      file: options.secrets ?? null,
+      fetchKeys: (member) => fetchStoreKeyIds(member, trust()),
+    });
     return {
       ...base,
       reads: new Reads(base, options.lists ?? null, new LeaderCommit({ ...base, trust })),
@@ -239,7 +248,8 @@ class HttpApi implements Api {
       backup: options.backup ?? (() => null),
       disk: options.disk ?? (() => null),
       signer: options.signer ?? null,
-      secrets: options.secrets ?? null,
+      secrets: storeKeys.box,
+      storeKeys,
       watchers: new StoreWatchers({ ...base, backlog }),
       signIn: options.signIn ?? null,
       history:

@@ -27,6 +27,7 @@ import type { TerminalSessions } from "./proxy/terminal-sessions.ts";
 import type { Tickets } from "./proxy/tickets.ts";
 import type { SecretBox } from "./store/secrets.ts";
 import type { StoreWatchers } from "./store/watchers.ts";
+import type { StoreKeys } from "./store-keys/store-keys.ts";
 import type { CertificateSigner, OwnCertificate, SignInProvider, UiFiles } from "./types.ts";
 import type { UsageAgents } from "./usage/agents.ts";
 import type { UsageCache } from "./usage/cache.ts";
@@ -73,6 +74,7 @@ export interface ApiContext extends BaseContext {
   readonly signer: CertificateSigner | null;
   /** Null if no encryption key for secrets is configured. */
   readonly secrets: SecretBox | null;
+  readonly storeKeys: StoreKeys;
   readonly watchers: StoreWatchers;
   /** Observes each call for metrics. Null if calls are not measured. */
   readonly observeCall: CallObserver | null;

@@ -159,3 +159,9 @@ export const CONDITION_RAISE_MS = 4_000;
 export const CONDITION_CLEAR_MS = 30_000;
 /** How often the leader asks the other masters about their disks, and the timeout of that request. */
 export const MASTER_DISK_POLL_MS = 5_000;
+/** How long the leader waits for another master's store key ids. */
+export const STORE_KEYS_TIMEOUT_MS = 2_000;
+/** The re-encrypted values that wait for their commit together. Each can have several megabytes. */
+export const REENCRYPTED_AT_ONCE_MAX = 32;
+/** A re-encryption request responds after this time, and the client repeats it. */
+export const REENCRYPTION_REQUEST_MS = 3_000;

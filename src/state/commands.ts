@@ -46,7 +46,14 @@ import type { AgentNetworkReport, NetworkRanges } from "./network/model.ts";
 import type { Policy } from "./policy.ts";
 import type { PreemptionCommand } from "./preemption/model.ts";
 import type { SearchSchedule } from "./preemption/schedule.ts";
+
+
 import type { Inventory } from "./restore/inventory.ts";
+
+
+import type { ReencryptSecret } from "./secrets/reencryption.ts";
+
+
 import type { StoreName, StoreValue } from "./stores.ts";
 
 export interface Context {
@@ -238,6 +245,7 @@ type CommandBody =
   | VolumeCommand
   | ImageCommand
   | SetCondition
+  | ReencryptSecret
   | { readonly kind: "release-agent"; readonly agentId: AgentId }
   /** All masters can read `format`. */
   | { readonly kind: "raise-format"; readonly format: number }

@@ -66,7 +66,13 @@ import { decideAdvancePreemptions } from "./preemption/advance.ts";
 import { decideRequest } from "./preemption/request.ts";
 import { decidePreempt } from "./preemption/start.ts";
 import { allocateOptions } from "./requirements.ts";
+
+
 import { isRestoring } from "./restore/model.ts";
+
+
+import { decideReencryptSecret } from "./secrets/reencryption.ts";
+
 
 export type { Decision, Reply } from "./decide/decision.ts";
 
@@ -121,6 +127,8 @@ function dispatch(state: ClusterState, command: Command, context: Context): Deci
       return decideLead(state, command, context);
     case "set-condition":
       return decideSetCondition(state, command);
+    case "reencrypt-secret":
+      return decideReencryptSecret(state, command);
     case "subscribe":
       return decideSubscribe(state, command);
     case "update-framework":

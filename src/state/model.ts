@@ -241,7 +241,7 @@ export interface Executor {
   readonly role: RoleName;
   readonly resources: Resources;
   /** The ExecutorInfo with allocation_info and framework_id filled in. Later tasks must specify an equal one. */
-  readonly wire: Opaque;
+  wire: Opaque;
   /** Resource limits apply to each task separately (`share_cgroups` is false). */
   readonly limitsEachTask?: true;
   /** False while its agent is unreachable. */
@@ -291,7 +291,7 @@ export interface Task {
   readonly role: RoleName;
   readonly resources: Resources;
   /** Omits the executor if the task is in a group. */
-  readonly wire: StoredTaskInfo;
+  wire: StoredTaskInfo;
   readonly launchedAt: Millis;
   /** The latest known state, which may be newer than the last status sent to the framework. */
   state: TaskStateName;

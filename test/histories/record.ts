@@ -34,7 +34,6 @@ import { digest, digestOf, encodeSnapshot } from "../../src/state/snapshot.ts";
 import { Cluster, frameworkSpec, taskSpec } from "../unit/state/support/cluster.ts";
 import { useConditions } from "../unit/state/support/conditions.ts";
 import { useImage } from "../unit/state/support/images.ts";
-
 import { createMemberToken, createNamespace } from "../unit/state/support/namespaces.ts";
 import {
   changeTaskNetworks,
@@ -46,7 +45,13 @@ import {
 } from "../unit/state/support/network.ts";
 import { failLaunch, preemptOnce } from "../unit/state/support/preemption.ts";
 import { populate, runStep } from "../unit/state/support/random-commands.ts";
+
+
 import { restoreOnce } from "../unit/state/support/restore.ts";
+
+
+import { reencryptSecrets } from "../unit/state/support/reencryption.ts";
+
 
 const [, , target = ""] = process.argv;
 const STEPS = 1_500;
@@ -114,6 +119,7 @@ function simulate(seed: string): History {
     useNamedVolume,
     useImage,
     useConditions,
+    reencryptSecrets,
     useNamespace,
     useNamespaceNetworkAndVolume,
     preemptOnce,

@@ -4,6 +4,8 @@
 import type { MemberRole, Membership } from "../../../src/access/namespaces.ts";
 import type { ApiContext } from "../../../src/api/context.ts";
 import type { MasterStatusView } from "../../../src/api/endpoints/tepui/status.ts";
+import type { ReencryptionResult } from "../../../src/api/store-keys/endpoints.ts";
+import type { StoreKeysView } from "../../../src/api/store-keys/store-keys.ts";
 import type { Usage } from "../../../src/api/usage/collect.ts";
 import type { NetworkMembership } from "../../../src/contract/cluster-network.ts";
 import type { VolumeInfo, VolumeListing } from "../../../src/contract/named-volumes.ts";
@@ -95,6 +97,9 @@ export interface Bodies {
     | { kind: "transfer"; id?: string };
   MembershipResult: Bodies["Members"] | { leader: string };
   CommitIndex: { index: number };
+  StoreKeyIds: { self: string; keys: string[] };
+  StoreKeysView: StoreKeysView;
+  ReencryptionResult: ReencryptionResult;
   WhyReports: Readable<WhyReport>[];
   AuditLog: { orders: OperatorAction[] };
   Identity: { name: string | null; role: string | null; serviceRules?: object; memberships?: Membership[] };

@@ -137,6 +137,18 @@ export const ACCESS_DOCS: RouteDocs = {
   "GET /tepui/v1/authority": ok("Get the CA certificate in PEM format", TEXT, {
     responses: { 404: ["This master has no CA key.", TEXT] },
   }),
+  "GET /tepui/v1/store-keys": ok(
+    "List the store keys that the masters have and the secrets need",
+    typed("StoreKeysView"),
+  ),
+  "POST /tepui/v1/store-keys": ok(
+    "Re-encrypt secrets with the first store key",
+    typed("ReencryptionResult"),
+    {
+      description: "Repeat the request until `reencrypted` is 0.",
+      responses: { 409: ["A master lacks the key, does not respond, or runs an older release.", TEXT] },
+    },
+  ),
   "GET /tepui/v1/certificates": ok("List known and revoked certificates", typed("CertificateList")),
   "POST /tepui/v1/certificates": ok("Sign or renew an agent's certificate", TEXT, {
     description:
@@ -204,6 +216,10 @@ export const INTERNAL_DOCS: RouteDocs = {
   "GET /tepui/v1/disk-pressure": ok("Get this master's disk pressure (between masters)", TEXT, {
     description: "`none`, `low` or `full`. A secured cluster requires the certificate of a master.",
   }),
+  "GET /tepui/v1/store-key-ids": ok(
+    "Get the ids of this master's store keys (between masters)",
+    typed("StoreKeyIds"),
+  ),
   "GET /tepui/v1/committed": ok(
     "Get the leader's commit index, for reads from followers",
     typed("CommitIndex"),

@@ -24,6 +24,7 @@ import { expositionReply, snapshotReply } from "../metrics/replies.ts";
 import { setTaskNetworks } from "../network/task-networks.ts";
 import { proxyRequest } from "../proxy/handler.ts";
 import { changeStore, getStores, removeStore } from "../store/handlers.ts";
+import { getStoreKeyIds, getStoreKeys, reencryptSecrets } from "../store-keys/endpoints.ts";
 import { forwardedUsageReply, usageReply } from "../usage/endpoint.ts";
 import { help } from "./help.ts";
 import {
@@ -115,6 +116,9 @@ export const PATH_HANDLERS: Readonly<Record<Exclude<PathName, CallPath>, Endpoin
   "ANY /tepui/v1/status": statusReply,
   "GET /tepui/v1/committed": getCommitIndex,
   "GET /tepui/v1/disk-pressure": diskPressureReply,
+  "GET /tepui/v1/store-key-ids": getStoreKeyIds,
+  "GET /tepui/v1/store-keys": getStoreKeys,
+  "POST /tepui/v1/store-keys": reencryptSecrets,
   "GET /tepui/v1/reachability": reachabilityReply,
   "GET /tepui/v1/members": listMembers,
   "POST /tepui/v1/members": changeMembers,

@@ -3,7 +3,14 @@ import { type DiskPressure, parseDiskPressure } from "../../contract/metrics/dis
 import { type AgentId, asId } from "../../kernel/ids.ts";
 import type { MemberView } from "../../master/members.ts";
 import { TimerGroup } from "../../master/timers.ts";
+
+
 import { CONDITIONS_SINCE, type Condition, DNS_CONDITION_SINCE } from "../../state/health/types.ts";
+
+
+import { CONDITIONS_SINCE, type Condition, STORE_KEY_CONDITION_SINCE } from "../../state/health/types.ts";
+
+
 import type { BaseContext } from "../base-context.ts";
 import { CONDITION_CHECK_MS, MASTER_DISK_POLL_MS } from "../limits.ts";
 import { ConditionFilter } from "./condition-filter.ts";
@@ -13,6 +20,8 @@ type Subject = Condition["subject"];
 export interface HealthMonitorOptions extends Pick<BaseContext, "master" | "clock"> {
   /** Resolves to null if the master does not respond. */
   diskPressureOf(member: MemberView): Promise<DiskPressure | null>;
+  /** The ids of the masters that lack a store key that the data needs. */
+  mastersLackingKeys(): Promise<readonly string[]>;
 }
 
 export class HealthMonitor {
@@ -23,6 +32,7 @@ export class HealthMonitor {
   readonly #disks = { master: new Map<string, DiskPressure>(), agent: new Map<string, DiskPressure>() };
   /** The agents that cannot bind the port of their containers' name server. */
   readonly #dnsBlocked = new Set<string>();
+  #lackingKeys: readonly string[] = [];
   /** The commit index at the previous check. A follower that does not have it yet is lagging. */
   #previousCommit = 0;
 
@@ -38,6 +48,9 @@ export class HealthMonitor {
       if (type === "disk-full" || (type === "disk-low" && !this.#disks[subject].has(id)))
         this.reportDisk(subject, id, type === "disk-full" ? "full" : "low");
       else if (type === "dns-blocked") this.#dnsBlocked.add(id);
+    this.#lackingKeys = [...this.#options.master.state().conditions.values()]
+      .filter((type ) => type === "store-key-missing")
+      .map((id ) => id);
     this.#timers.every(CONDITION_CHECK_MS, () => this.#check());
     this.#timers.every(MASTER_DISK_POLL_MS, () => this.#pollMasters());
   }
@@ -62,6 +75,9 @@ export class HealthMonitor {
   }
 
   #pollMasters(): void {
+    void this.#options.mastersLackingKeys().then((ids) => {
+      this.#lackingKeys = ids;
+    });
     for (const member of this.#options.master.members())
       void this.#options.diskPressureOf(member).then((pressure) => {
         if (pressure !== null) this.reportDisk("master", member.id, pressure);
@@ -78,6 +94,9 @@ export class HealthMonitor {
       ...this.#diskConditions("master", (id) => members.some((member) => member.id === id)),
       ...this.#diskConditions("agent", (id) => state.agents.has(asId<AgentId>(id))),
       ...(state.format < DNS_CONDITION_SINCE ? [] : this.#dnsConditions(state.agents)),
+      ...(state.format < STORE_KEY_CONDITION_SINCE ? [] : this.#lackingKeys).map(
+        (id) => ({ subject: "master", id, type: "store-key-missing" }) as const,
+      ),
     ];
     this.#previousCommit = commitIndex;
     // A command that fails is submitted again at the next check.

@@ -3,14 +3,20 @@
 import type { Chunks } from "../../contract/codec/composer.ts";
 import type { Outcome } from "../../master/types.ts";
 import { TASK_SECRETS_SINCE } from "../../state/format.ts";
-import { findStore, type Store, type StoreName, storeIdOf } from "../../state/stores.ts";
+import { findStore, type Store, type StoreName, type StoreValue, storeIdOf } from "../../state/stores.ts";
 import { type ApiContext, confirmReply, replyToOutcome, unconfirmedReply } from "../context.ts";
 import type { EndpointHandler, PathRequest } from "../endpoints/request.ts";
 import { badRequest, legacyJson, longLegacyJson, type Reply, text } from "../http/reply.ts";
 import { createTimeSlicer } from "../metrics/time-slicer.ts";
 import { parseStoreChange, parseStoreName, resolveOwner, type StoreChangeRequest } from "./request.ts";
-import { type SecretBox, secretLocation } from "./secrets.ts";
+
+
 import { encodeEntries, listingHead, matchingEntries, type StoreReader } from "./views.ts";
+
+
+import { keyIdOf, type SecretBox, secretLocation } from "./secrets.ts";
+
+
 import { changeLine, heartbeatLine, type Watcher } from "./watchers.ts";
 
 const NO_KEY =
@@ -140,7 +146,8 @@ async function watch(
   const watcher = watchers.add(storeIdOf(store ?? options.name), options.reader, options.response);
   if (watcher === null) return text(503, "Too many store watches (STORE_WATCHERS_MAX)");
   const isConfirmed = master.confirmRead();
-  const canResume = after !== null && Number(after) >= stores.forgotten && Number(after) <= eventCount;
+  const isRecent = after !== null && Number(after) >= stores.forgotten && Number(after) <= eventCount;
+  const canResume = isRecent && !needsDroppedKey(context, watcher, Number(after));
   const first = canResume
     ? [...(await changesSince(context, watcher, Number(after))), heartbeatLine(eventCount)]
     : await fullListing(context, store, options.reader);
@@ -150,6 +157,16 @@ async function watch(
   }
   watchers.remove(watcher);
   return unconfirmedReply(context, target);
+}
+
+/** Re-encryption leaves the recent changes as they are, so their key may have been dropped since. */
+function needsDroppedKey({ master }: ApiContext, { storeId, reader }: Watcher, after: number): boolean {
+  const keyIds = reader.secrets?.keyIds();
+  if (keyIds === undefined) return false;
+  const isUnreadable = ({ secret, value }: StoreValue) => secret === true && !keyIds.includes(keyIdOf(value));
+  return [...master.state().stores.recent.values()].some(
+    (change) => change.storeId === storeId && change.revision > after && change.put.some(isUnreadable),
+  );
 }
 
 /** Encodes the changes up to the time of the call. Later changes are buffered for the watcher. */

@@ -5,11 +5,21 @@
  * decrypted elsewhere.
  */
 export interface SecretBox {
-  seal(value: string, location: string): string;
+  /** In the order of the key file. */
+  keyIds(): readonly string[];
+  /** @param keyId defaults to the first key */
+  seal(value: string, location: string, keyId?: string): string;
   /** Like `seal`, but the same value, location and key always give the same result. */
-  sealDeterministically(value: string, location: string): string;
+  sealDeterministically(value: string, location: string, keyId?: string): string;
   /** Returns null if the value was sealed with another key. */
   open(sealed: string, location: string): string | null;
+}
+
+export const KEY_ID_BYTES = 4;
+
+/** A ciphertext is in base64, and begins with the id of its key. */
+export function keyIdOf(sealed: string): string {
+  return Buffer.from(sealed.slice(0, 2 * KEY_ID_BYTES), "base64").toString("hex", 0, KEY_ID_BYTES);
 }
 
 /** Omits the owner, because a store can change owners while its name and keys stay the same. */

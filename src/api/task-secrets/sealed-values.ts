@@ -2,7 +2,8 @@
 import type { FrameworkId } from "../../kernel/ids.ts";
 import type { SecretBox } from "../store/secrets.ts";
 
-const MARKER = Buffer.from("\0tepui-sealed\0");
+export const MARKER_TEXT = "\0tepui-sealed\0";
+const MARKER = Buffer.from(MARKER_TEXT);
 
 /** Encryption is deterministic per framework, because masters compare the ExecutorInfos of its tasks byte for byte. */
 export function sealValue(data: Uint8Array, frameworkId: FrameworkId, box: SecretBox): Uint8Array {
@@ -16,10 +17,16 @@ export function openValue(
   frameworkId: FrameworkId,
   box: SecretBox | null,
 ): Uint8Array | null {
-  if (!MARKER.equals(data.subarray(0, MARKER.length))) return data;
-  const sealed = Buffer.from(data.subarray(MARKER.length)).toString("base64");
+  const sealed = ciphertextOf(data);
+  if (sealed === null) return data;
   const opened = box?.open(sealed, locationOf(frameworkId)) ?? null;
   return opened === null ? null : Buffer.from(opened, "base64");
+}
+
+/** @returns base64, or null if the data is not encrypted */
+export function ciphertextOf(data: Uint8Array): string | null {
+  if (!MARKER.equals(data.subarray(0, MARKER.length))) return null;
+  return Buffer.from(data.subarray(MARKER.length)).toString("base64");
 }
 
 /** Store names are never empty, so this cannot collide with the location of a store entry. */

@@ -165,8 +165,9 @@ export const MASTER_PATHS = {
   "ANY /tepui/v1/status": { servedBy: "each", needs: [] },
   /** The commit index. Followers request it before they serve a read. */
   "GET /tepui/v1/committed": { servedBy: "leader", isPublic: true, needs: [] },
-  /** The leader polls it on the other masters. */
+  /** The leader polls these on the other masters. */
   "GET /tepui/v1/disk-pressure": { servedBy: "each", isPublic: true, needs: [] },
+  "GET /tepui/v1/store-key-ids": { servedBy: "each", isPublic: true, needs: [] },
   /** Whether this master can connect to the other masters and to agents. */
   "GET /tepui/v1/reachability": { servedBy: "each", needs: ["get_endpoints"] },
   "GET /tepui/v1/members": { servedBy: "leader", needs: ["get_endpoints"] },
@@ -241,6 +242,9 @@ export const MASTER_PATHS = {
   "GET /tepui/v1/stores": { servedBy: "leader", needs: ["use_stores"], isOwnerScoped: true },
   "POST /tepui/v1/stores": { servedBy: "leader", needs: ["use_stores"], isOwnerScoped: true },
   "DELETE /tepui/v1/stores": { servedBy: "leader", needs: ["use_stores"], isOwnerScoped: true },
+  /** The store keys of all masters. POST re-encrypts the secrets with the newest key. */
+  "GET /tepui/v1/store-keys": { servedBy: "leader", needs: ["get_endpoints"] },
+  "POST /tepui/v1/store-keys": { servedBy: "leader", needs: ["change_members"] },
   /** Agents upgrade this request to their protocol connection. */
   "ANY /tepui/v1/agent": { servedBy: "each", needs: ["register_agents"] },
 } as const satisfies Readonly<Record<`${PathMethod} /${string}`, PathSpec>>;

@@ -29,6 +29,7 @@ import { type Inflate, readRecords } from "./store-records.ts";
 /** In display order. Each has the list that shows all of its problems, and the plural for counting them. */
 const KINDS = {
   "scheduler-down": ["frameworks", "built-in frameworks are disconnected"],
+  "store-key-missing": ["masters", "masters lack a store key"],
   "agent-unreachable": ["agents", "agents are unreachable"],
   "disk-full": ["agents", "agents have a full disk"],
   "volume-lost": ["volumes", "volumes are lost"],
@@ -83,6 +84,7 @@ export function problemsView(
     ...volumeProblems(state),
     ...restoreProblems(state),
     ...networkProblems(state),
+    ...storeKeyProblems(state),
     ...serviceProblems(state, wallMs, inflate),
     ...jobProblems(state, inflate),
     ...orphanProblems(state, inflate),
@@ -226,6 +228,15 @@ function restoreProblems(state: ClusterState): readonly Problem[] {
     `Images that are newer than the restored backup have no owner (${images}). ` +
     `List them with \`tepui image ls --owner '${RESTORED_IMAGES_OWNER}'\`.`;
   return [...problems, { ...common, view: "images", text }];
+}
+
+function storeKeyProblems(state: ClusterState): readonly Problem[] {
+  return [...state.conditions.values()]
+    .filter(({ type }) => type === "store-key-missing")
+    .map((condition) => ({
+      ...{ kind: "store-key-missing", severity: "critical", view: "masters", since: condition.since },
+      text: `${describeCondition({ kind: "ConditionRaised", condition }, state)}.`,
+    }));
 }
 
 /** Each service has at most one problem: a failure also explains why its deployment is stuck. */

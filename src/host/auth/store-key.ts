@@ -1,13 +1,14 @@
 // Encrypts the frameworks' secrets with AES-256-GCM. The key file is identical on all masters and is never written to
 // the log.
 import { createCipheriv, createDecipheriv, createHash, createHmac, randomBytes } from "node:crypto";
-import { readFile } from "node:fs/promises";
-import type { SecretBox } from "../../api/index.ts";
+import { KEY_ID_BYTES, type SecretBox } from "../../api/store/secrets.ts";
+import { errorMessage } from "../../kernel/errors.ts";
+import type { Logger } from "../../kernel/ports.ts";
+import { watchFile } from "../config/watched-file.ts";
 
 /** Shorter keys could be guessed. */
 const KEY_CHARACTERS_MIN = 32;
 const KEY_BYTES = 32;
-const KEY_ID_BYTES = 4;
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 const CIPHER = "aes-256-gcm";
@@ -21,21 +22,32 @@ interface Key {
 }
 
 /**
+ * Reloads the file when it changes.
  * @param path a file with one key of at least 32 characters per line, for example from `openssl rand -base64 32`. The
  * first key encrypts and all keys decrypt, which allows key rotation.
  * @throws Error that names the file
  */
-export async function openStoreKey(path: string): Promise<SecretBox> {
-  const text = await readFile(path, "utf8").catch((error: Error) => {
-    throw new Error(`--store-key: ${error.message}`);
+export async function openStoreKey(path: string, logger: Logger): Promise<SecretBox & { stop(): void }> {
+  const parse = (text: string) => parseStoreKeys(text, path).map(deriveKey);
+  const file = await watchFile(path, parse, logger).catch((error: unknown) => {
+    throw new Error(`--store-key: ${errorMessage(error)}`);
   });
+  return { ...boxOf(file.content), stop: file.stop };
+}
+
+/** @throws Error if the file has no key, or a short one */
+export function parseStoreKeys(text: string, path: string): readonly string[] {
   const lines = text.split("\n").map((line) => line.trim());
   const keys = lines.filter((line) => line !== "");
   if (keys.length === 0 || keys.some((key) => key.length < KEY_CHARACTERS_MIN))
     throw new Error(
-      `--store-key: ${path} has no key, or a line of fewer than ${KEY_CHARACTERS_MIN} characters. Generate one with: openssl rand -base64 32`,
+      `${path} has no key, or a line of fewer than ${KEY_CHARACTERS_MIN} characters. Generate one with: openssl rand -base64 32`,
     );
-  return createSecretBox(keys);
+  return keys;
+}
+
+export function storeKeyId(text: string): string {
+  return deriveKey(text).id.toString("hex");
 }
 
 /** Returns the content of a new key file. */
@@ -46,10 +58,18 @@ export function newStoreKey(): string {
 /** @param texts at least one */
 export function createSecretBox(texts: readonly string[]): SecretBox {
   const keys = texts.map(deriveKey);
-  const [current] = keys as [Key];
+  return boxOf(() => keys);
+}
+
+function boxOf(keys: () => readonly Key[]): SecretBox {
+  const keyWith = (keyId?: string) =>
+    keys().find(({ id }) => id.toString("hex") === keyId) ?? (keys()[0] as Key);
   return {
-    seal: (value, associatedData) => encrypt(current, randomBytes(NONCE_BYTES), value, associatedData),
-    sealDeterministically(value, associatedData) {
+    keyIds: () => keys().map(({ id }) => id.toString("hex")),
+    seal: (value, associatedData, keyId) =>
+      encrypt(keyWith(keyId), randomBytes(NONCE_BYTES), value, associatedData),
+    sealDeterministically(value, associatedData, keyId) {
+      const current = keyWith(keyId);
       // A synthetic nonce repeats only together with its plaintext, which is safe for GCM.
       const digest = createHmac("sha256", current.nonceKey)
         .update(JSON.stringify([associatedData, value]))
@@ -58,7 +78,7 @@ export function createSecretBox(texts: readonly string[]): SecretBox {
     },
     open(sealed, associatedData) {
       const all = Buffer.from(sealed, "base64");
-      const key = keys.find(({ id }) => all.subarray(0, KEY_ID_BYTES).equals(id));
+      const key = keys().find(({ id }) => all.subarray(0, KEY_ID_BYTES).equals(id));
       if (key === undefined) return null;
       const nonce = all.subarray(KEY_ID_BYTES, KEY_ID_BYTES + NONCE_BYTES);
       const rest = all.subarray(KEY_ID_BYTES + NONCE_BYTES);

@@ -134,7 +134,7 @@ export async function runMaster(config: MasterConfig): Promise<RunningMaster> {
   const ip = resolveHostIp(parseAddressOrThrow(own.apiAddress).host);
   const tls = await openApiTls(config.apiTls, config.logger);
   const signer = await openCertificateSigner(config, tls, () => master);
-  const secrets = config.storeKey == null ? null : await openStoreKey(config.storeKey);
+  const secrets = config.storeKey == null ? null : await openStoreKey(config.storeKey, config.logger);
   const lock = await lockDir(config.dataDirectory);
   warnIfNoFlock(lock, config.dataDirectory, config.logger);
   const member = await startMember(config, own).catch(async (error: unknown) => {
@@ -198,6 +198,7 @@ export async function runMaster(config: MasterConfig): Promise<RunningMaster> {
       stopRevocationChecks();
       stopNetworkFeed();
       expiries.stop();
+      secrets?.stop();
       access.stop();
       whitelist.stop();
       lagMonitor.stop();

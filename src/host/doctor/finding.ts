@@ -11,6 +11,7 @@ export type Check =
   | "clock"
   | "disk"
   | "certificates"
+  | "store-keys"
   | "reachability"
   | "quorum"
   | "agents"

@@ -3,12 +3,14 @@ import type { WallMillis } from "../../kernel/ids.ts";
 
 export const CONDITIONS_SINCE = 10;
 export const DNS_CONDITION_SINCE = 11;
+/** The first format with the condition `store-key-missing`. */
+export const STORE_KEY_CONDITION_SINCE = 11;
 
 export interface Condition {
   readonly subject: "master" | "agent";
   /** The member id or the agent id. */
   readonly id: string;
-  readonly type: "down" | "lagging" | "disk-low" | "disk-full" | "dns-blocked";
+  readonly type: "down" | "lagging" | "disk-low" | "disk-full" | "dns-blocked" | "store-key-missing";
   /** For a master that is down or lagging: the voters of the Raft group, which the state does not have otherwise. */
   readonly voters?: readonly string[];
 }

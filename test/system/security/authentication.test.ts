@@ -67,6 +67,7 @@ test("returns 401 to unauthenticated clients on every non-public route and call"
     "ANY /redirect",
     "GET /tepui/v1/committed",
     "GET /tepui/v1/disk-pressure",
+    "GET /tepui/v1/store-key-ids",
     "GET /ui",
     "POST /tepui/v1/forwarded-usage",
     "GET /tepui/v1/sign-in",

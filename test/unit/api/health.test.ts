@@ -22,7 +22,13 @@ const [RAISE_MS, CLEAR_MS] = [CONDITION_RAISE_MS + 2_000, CONDITION_CLEAR_MS + 2
 function monitored() {
   const [cluster, clock] = [new Cluster(), new ManualClock()];
   cluster.do({ kind: "raise-format", format: CONDITIONS_SINCE });
-  const m2 = { match: 7, healing: false, isResponding: true, disk: "none" as DiskPressure | null };
+  const m2 = {
+    match: 7,
+    healing: false,
+    isResponding: true,
+    disk: "none" as DiskPressure | null,
+    lackingKeys: [] as string[],
+  };
   const members = () => [
     { id: "m1", kind: "voter", progress: null },
     { id: "m2", kind: "voter", progress: m2 },
@@ -37,6 +43,7 @@ function monitored() {
     master,
     clock,
     diskPressureOf: async ({ id }) => (id === "m2" ? m2.disk : "none"),
+    mastersLackingKeys: async () => m2.lackingKeys,
   });
   monitor.start();
   const start = cluster.state.eventCount;

@@ -46,7 +46,7 @@ export interface MastersView {
   readonly leader: { readonly id: string; readonly term: number } | null;
   readonly conditions: readonly {
     readonly id: string;
-    readonly type: "down" | "lagging" | "disk-low" | "disk-full" | "dns-blocked";
+    readonly type: "down" | "lagging" | "disk-low" | "disk-full" | "dns-blocked" | "store-key-missing";
     readonly since: number;
     readonly voters?: readonly string[];
   }[];

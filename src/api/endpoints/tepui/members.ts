@@ -21,9 +21,28 @@ export async function changeMembers(
   const { master, logger } = context;
   // Logged here because Raft's configuration entries cannot record the principal.
   if (principal !== null) logger.info("membership change requested", { ...change, by: principal.name });
+  const refusal = await checkStoreKeys(context, change);
+  if (refusal !== null) return json(refusal, 409);
   if (change.kind === "transfer")
     return replyToTransfer(context, await master.transferLeadership(change.to), target);
   return replyToChange(context, await master.changeMembers(change), target);
+}
+
+/** A master that cannot decrypt the secrets must not join or lead. One that is not running is checked at its promotion. */
+async function checkStoreKeys({ master, storeKeys }: ApiContext, change: MembersRequest) {
+  if (change.kind === "remove") return null;
+  const id = change.kind === "transfer" ? change.to : change.id;
+  const member = master.members().find((each) => each.id === id);
+  const apiAddress = change.kind === "add-learner" ? change.contact.apiAddress : member?.apiAddress;
+  if (id === null || apiAddress === undefined) return null;
+  const missing = await storeKeys.missingOnCandidate({ id, apiAddress });
+  if (missing === "unreachable" && change.kind === "promote" && member?.kind === "learner")
+    return member.progress?.isResponding === true && member.progress.match > 0
+      ? { refused: "store-keys-unknown" }
+      : { refused: "not-caught-up" };
+  return typeof missing === "string" || missing.length === 0
+    ? null
+    : { refused: "store-key-missing", missing };
 }
 
 export function listMembers(context: ApiContext): Reply {

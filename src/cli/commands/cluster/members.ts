@@ -180,6 +180,10 @@ function rejectionMessage(change: MembershipChange, reason: string): string {
       return change.kind === "transfer"
         ? "there is no other voter"
         : `${id} is the only voter; add and promote another first`;
+    case "store-key-missing":
+      return `${id} lacks a store key that the cluster's secrets are encrypted with; copy the --store-key file of the leader to it, and try again in five seconds`;
+    case "store-keys-unknown":
+      return `the leader cannot check the store keys of ${id}; check that it can reach that master's API, and trusts its certificate`;
     case "too-many":
       return "the cluster has the maximum number of members; remove one first";
     case "transfer-failed":

@@ -10,6 +10,7 @@ import { table } from "../../output/table.ts";
 import { print, printJson } from "../../output/terminal.ts";
 import { readSecret } from "../auth/secret-input.ts";
 import { checkStoreOwner } from "./store-owner.ts";
+import { reencrypt } from "./store-reencrypt.ts";
 
 const PATH = "/tepui/v1/stores";
 
@@ -106,6 +107,13 @@ export function storeCommand(): Command {
       .argument("[prefix]", "watch only keys with this prefix")
       .action(watch),
     settings,
+  );
+  withSettings(
+    command
+      .command("reencrypt")
+      .description("re-encrypt all secrets with the first store key, so that the other keys can be dropped")
+      .action(reencrypt),
+    operatorSettings,
   );
   return command;
 }

@@ -25,6 +25,7 @@ import type { AgentRow } from "../cluster/agents.ts";
 import { delayedRemovalsNotice } from "../cluster/delayed-removals.ts";
 import { readProblemList } from "./problem-list.ts";
 import { checkQuorum } from "./quorum.ts";
+import { checkStoreKeys } from "./store-keys.ts";
 
 /** Long enough for an election that is in progress. */
 const ELECTION_WAIT_MS = 2_000;
@@ -88,6 +89,9 @@ export async function checkCluster(masters: readonly string[]): Promise<ClusterR
       ? checkProblems(listed.value)
       : [finding("problems", "skipped", `cannot read the problem list: ${listed.error}`)]),
     ...checkBackups(statuses),
+    ...checkStoreKeys(
+      await (leaderApi === undefined ? err("no leader responds") : read(leaderApi, "/tepui/v1/store-keys")),
+    ),
     ...checkProcesses(reports, Date.now()),
     ...own,
   ];

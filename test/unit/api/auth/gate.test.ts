@@ -72,6 +72,7 @@ describe("a secured master", () => {
       "/redirect",
       "/tepui/v1/committed",
       "/tepui/v1/disk-pressure",
+      "/tepui/v1/store-key-ids",
       "/ui",
       "/tepui/v1/forwarded-usage",
       "/tepui/v1/sign-in",

@@ -41,6 +41,7 @@ import { changeImages } from "./images.ts";
 import { changeNamespaces } from "./namespaces.ts";
 import { changeNetwork, randomNetworkRequest } from "./network.ts";
 import { runPreemption, stateDemand } from "./preemption.ts";
+import { reencryptSecrets } from "./reencryption.ts";
 
 /** `action` selects the action. The other numbers select among the objects that exist at that point. */
 export interface Step {
@@ -287,6 +288,7 @@ function withoutNamedVolumes(resources: Resources): Resources {
 function changeVolumesAndImages(cluster: Cluster, a: number, c: number): void {
   changeImages(cluster, a, c);
   changeConditions(cluster, a, c);
+  reencryptSecrets(cluster);
   const volume = { owner: "", name: `data-${a % 5}`, askedBy: "ops" };
   if (c % 2 === 0) cluster.try({ kind: "remove-volume", ...volume });
   else cluster.try({ kind: "create-volume", ...volume, sizeMb: 8, agentId: null });

@@ -1,0 +1,63 @@
+// Finds everything in the state that a store key protects: secret store entries, and the inline secrets of tasks and
+// executors. Completed tasks are omitted, because their secrets are never decrypted again.
+
+import { taskInfoOf } from "../../contract/codec/encoded.ts";
+import { mapSecrets } from "../../contract/redact-secrets.ts";
+import { toEncodedMessage } from "../../kernel/encoded-message.ts";
+import type { ClusterState, Task } from "../../state/model.ts";
+import type { LaunchId, Reencryption } from "../../state/secrets/reencryption.ts";
+import { keyIdOf, type SecretBox, secretLocation } from "../store/secrets.ts";
+import { ciphertextOf, MARKER_TEXT, openValue, sealValue } from "../task-secrets/sealed-values.ts";
+
+export interface EncryptedValue {
+  readonly keyId: string;
+  /** Where the value is, for messages. */
+  readonly place: string;
+  /** Null if the box cannot decrypt the value. */
+  reencrypt(box: SecretBox): Reencryption | null;
+}
+
+export function* encryptedValues({ stores, frameworks }: ClusterState): Generator<EncryptedValue> {
+  for (const [storeId, { name, entries }] of stores.all)
+    for (const { key, value, version, secret } of entries.values()) {
+      if (secret !== true) continue;
+      const place = secretLocation(name, key);
+      const reencrypt = (box: SecretBox) => {
+        const plaintext = box.open(value, place);
+        return plaintext === null ? null : { storeId, key, version, value: box.seal(plaintext, place) };
+      };
+      yield { keyId: keyIdOf(value), place, reencrypt };
+    }
+  for (const { id: frameworkId, tasks, unreachableTasks, executors } of frameworks.values()) {
+    for (const each of [tasks, unreachableTasks])
+      for (const task of each.values())
+        if (mayHoldCiphertext(task))
+          yield* inlineValues(taskInfoOf(task.wire, task.role), { frameworkId, taskId: task.id });
+    for (const ofAgent of executors.values())
+      for (const { id: executorId, agentId, wire } of ofAgent.values())
+        yield* inlineValues(wire, { frameworkId, agentId, executorId });
+  }
+}
+
+function mayHoldCiphertext({ wire }: Task): boolean {
+  return typeof wire !== "string" || wire.includes(MARKER_TEXT);
+}
+
+function inlineValues(message: object, id: LaunchId): readonly EncryptedValue[] {
+  const values: EncryptedValue[] = [];
+  mapSecrets(message, (secret) => {
+    const data = secret.value?.data;
+    const ciphertext = data === undefined ? null : ciphertextOf(data);
+    if (data === undefined || ciphertext === null) return secret;
+    const reencrypt = (box: SecretBox) => {
+      const plaintext = openValue(data, id.frameworkId, box);
+      if (plaintext === null) return null;
+      const after = toEncodedMessage(sealValue(plaintext, id.frameworkId, box));
+      return { ...id, before: toEncodedMessage(data), after };
+    };
+    const place = "taskId" in id ? `task ${id.taskId}` : `executor ${id.executorId}`;
+    values.push({ keyId: keyIdOf(ciphertext), place, reencrypt });
+    return secret;
+  });
+  return values;
+}

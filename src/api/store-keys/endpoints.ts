@@ -1,0 +1,85 @@
+// /tepui/v1/store-keys: GET reports the keys of all masters, and POST re-encrypts the secrets with the newest key.
+// /tepui/v1/store-key-ids is how the leader asks another master.
+import type { Trust } from "../../http/client.ts";
+import type { MemberView } from "../../master/members.ts";
+import { REENCRYPTION_SINCE } from "../../state/secrets/reencryption.ts";
+import { type ApiContext, confirmReply, replyToOutcome } from "../context.ts";
+import type { PathRequest } from "../endpoints/request.ts";
+import { empty, legacyJson, type Reply, text } from "../http/reply.ts";
+import { REENCRYPTED_AT_ONCE_MAX, REENCRYPTION_REQUEST_MS, STORE_KEYS_TIMEOUT_MS } from "../limits.ts";
+import { sendUpstream } from "../proxy/relay.ts";
+import { encryptedValues } from "./encrypted-values.ts";
+import type { HeldKeys, StoreKeysView } from "./store-keys.ts";
+
+/** The response of POST /tepui/v1/store-keys. */
+export interface ReencryptionResult extends StoreKeysView {
+  /** The client repeats the request until this is 0. */
+  readonly reencrypted: number;
+  /** Some of the values that the leader cannot decrypt. */
+  readonly unreadable: readonly string[];
+}
+
+/** Public, because a joining master does not know the leader yet. An id is 32 bits of a hash of the key. */
+export function getStoreKeyIds({ master, secrets }: ApiContext): Reply {
+  return json({ self: master.status().self, keys: secrets?.keyIds() ?? [] });
+}
+
+export async function fetchStoreKeyIds(
+  { id, apiAddress: address }: Pick<MemberView, "id" | "apiAddress">,
+  trust: Trust | null,
+): Promise<HeldKeys> {
+  if (address === "") return "unsupported";
+  const response = await sendUpstream(
+    { name: `master ${id}`, address, trust },
+    { method: "GET", path: "/tepui/v1/store-key-ids", body: "", headers: {} },
+    AbortSignal.timeout(STORE_KEYS_TIMEOUT_MS),
+  );
+  if ("body" in response) return "unreachable";
+  try {
+    const body = Buffer.concat(await response.toArray()).toString();
+    if (response.statusCode === 404 || response.statusCode === 401) return "unsupported";
+    const { self, keys } = JSON.parse(body);
+    return self === id && Array.isArray(keys) ? keys.map(String) : "unreachable";
+  } catch {
+    return "unreachable";
+  }
+}
+
+export async function getStoreKeys(context: ApiContext, { target }: PathRequest): Promise<Reply> {
+  return await confirmReply(context, json(await context.storeKeys.inspect()), target);
+}
+
+export async function reencryptSecrets(context: ApiContext, { target }: PathRequest): Promise<Reply> {
+  const { master, secrets, storeKeys, clock } = context;
+  if (secrets === null) return text(409, "The leader has no --store-key");
+  if (master.state().format < REENCRYPTION_SINCE)
+    return text(409, "Upgrade all masters before you re-encrypt the secrets");
+  const { preferred, masters } = await storeKeys.inspect();
+  const behind = masters.filter(({ keys }) => keys?.[0] !== preferred);
+  if (behind.length > 0) {
+    const reasons = behind.map(
+      ({ id, keys }) => `${id} ${keys === null ? "does not respond" : "has another"}`,
+    );
+    return text(409, `Every master needs ${preferred} as its first store key, but ${reasons.join(" and ")}`);
+  }
+  const outdated = [...encryptedValues(master.state())].filter(({ keyId }) => keyId !== preferred);
+  const deadline = clock.monotonicMs() + REENCRYPTION_REQUEST_MS;
+  const unreadable: string[] = [];
+  let reencrypted = 0;
+  for (let at = 0; at < outdated.length && clock.monotonicMs() < deadline; at += REENCRYPTED_AT_ONCE_MAX) {
+    const submitted = outdated.slice(at, at + REENCRYPTED_AT_ONCE_MAX).flatMap(({ place, reencrypt }) => {
+      const secret = reencrypt(secrets);
+      if (secret === null && unreadable.length < REENCRYPTED_AT_ONCE_MAX) unreadable.push(place);
+      return secret === null ? [] : master.submit({ kind: "reencrypt-secret", secret });
+    });
+    const failed = (await Promise.all(submitted)).find(({ kind }) => kind !== "done");
+    if (failed !== undefined) return await replyToOutcome(context, failed, empty(200), target);
+    reencrypted += submitted.length;
+  }
+  const result: ReencryptionResult = { ...(await storeKeys.inspect()), reencrypted, unreadable };
+  return await confirmReply(context, json(result), target);
+}
+
+function json(value: object): Reply {
+  return legacyJson(JSON.stringify(value), null);
+}

@@ -1,0 +1,109 @@
+// Replaces the ciphertext of a secret after a rotation of the store key. The plaintext stays the same, so a store entry
+// keeps its version, and neither watchers nor agents are notified.
+import { type EncodedMessage, encodedMessageBytes, toEncodedMessage } from "../../kernel/encoded-message.ts";
+import type { AgentId, ExecutorId, FrameworkId, TaskId } from "../../kernel/ids.ts";
+import { accepted, type Decision } from "../decide/decision.ts";
+import type { EventKinds } from "../event-kinds/event-kind.ts";
+import { noEffects } from "../event-kinds/receivers.ts";
+import { findExecutor } from "../lookups.ts";
+import type { ClusterState, Executor, Task } from "../model.ts";
+import { detachEntry, entrySize } from "../stores.ts";
+
+export const REENCRYPTION_SINCE = 11;
+
+interface EntryReencryption {
+  readonly storeId: string;
+  readonly key: string;
+  /** The version that was decrypted. */
+  readonly version: number;
+  readonly value: string;
+}
+
+export type LaunchId = { readonly frameworkId: FrameworkId } & (
+  | { readonly taskId: TaskId }
+  | { readonly agentId: AgentId; readonly executorId: ExecutorId }
+);
+
+type LaunchReencryption = LaunchId & {
+  /** Both have the same length, so the replacement leaves an encoded TaskInfo valid. */
+  readonly before: EncodedMessage;
+  readonly after: EncodedMessage;
+};
+
+export type Reencryption = EntryReencryption | LaunchReencryption;
+
+export interface ReencryptSecret {
+  readonly kind: "reencrypt-secret";
+  readonly secret: Reencryption;
+}
+
+export interface SecretReencrypted {
+  readonly kind: "SecretReencrypted";
+  readonly secret: Reencryption;
+}
+
+/** Does nothing if the secret has been changed or removed since the leader decrypted it. */
+export function decideReencryptSecret(state: ClusterState, { secret }: ReencryptSecret): Decision {
+  const exists =
+    "storeId" in secret
+      ? state.stores.all.get(secret.storeId)?.entries.get(secret.key)?.version === secret.version
+      : findLaunch(state, secret) !== undefined && secret.before.length === secret.after.length;
+  return accepted(exists ? [{ kind: "SecretReencrypted", secret }] : []);
+}
+
+export const REENCRYPTION_EVENTS = {
+  SecretReencrypted: {
+    since: REENCRYPTION_SINCE,
+    evolve: (state, { secret }) =>
+      "storeId" in secret ? reencryptEntry(state, secret) : reencryptLaunch(state, secret),
+    preserve: (cow, { secret }) => {
+      if ("storeId" in secret) return cow.store(secret.storeId);
+      const framework = cow.state.frameworks.get(secret.frameworkId);
+      const launch = findLaunch(cow.state, secret);
+      if (framework === undefined || launch === undefined) return;
+      if ("statuses" in launch) cow.task(framework, launch);
+      else cow.executor(framework, launch);
+    },
+    effects: noEffects,
+    text: ({ secret }) =>
+      "storeId" in secret
+        ? `${secret.storeId}: ${secret.key}`
+        : `${"taskId" in secret ? secret.taskId : secret.executorId} of ${secret.frameworkId}`,
+  },
+} satisfies Partial<EventKinds>;
+
+function findLaunch({ frameworks }: ClusterState, id: LaunchId): Task | Executor | undefined {
+  const framework = frameworks.get(id.frameworkId);
+  if (framework === undefined) return undefined;
+  return "taskId" in id
+    ? (framework.tasks.get(id.taskId) ?? framework.unreachableTasks.get(id.taskId))
+    : findExecutor(framework, id.agentId, id.executorId);
+}
+
+function reencryptEntry({ stores }: ClusterState, { storeId, key, value }: EntryReencryption): void {
+  const store = stores.all.get(storeId);
+  const before = store?.entries.get(key);
+  if (store === undefined || before === undefined) return;
+  const after = detachEntry({ ...before, value });
+  store.characters += entrySize(after) - entrySize(before);
+  store.entries.set(key, after);
+}
+
+function reencryptLaunch(state: ClusterState, secret: LaunchReencryption): void {
+  const launch = findLaunch(state, secret);
+  if (launch === undefined) return;
+  const { wire } = launch;
+  launch.wire =
+    typeof wire === "string"
+      ? (wire.split(secret.before).join(secret.after) as EncodedMessage)
+      : replaceBytes(wire, secret);
+}
+
+function replaceBytes<Value>(value: Value, secret: LaunchReencryption): Value {
+  if (value instanceof Uint8Array)
+    return toEncodedMessage(value) === secret.before ? (encodedMessageBytes(secret.after) as Value) : value;
+  if (typeof value !== "object" || value === null) return value;
+  if (Array.isArray(value)) return value.map((item: unknown) => replaceBytes(item, secret)) as Value;
+  const fields = Object.entries(value).map(([name, field]) => [name, replaceBytes(field, secret)]);
+  return Object.fromEntries(fields) as Value;
+}
