@@ -159,6 +159,8 @@ export const CONDITION_RAISE_MS = 4_000;
 export const CONDITION_CLEAR_MS = 30_000;
 /** How often the leader asks the other masters about their disks, and the timeout of that request. */
 export const MASTER_DISK_POLL_MS = 5_000;
+/** How often all invited agents together ask the masters whether the CA has changed. */
+export const AUTHORITY_POLLS_PER_SECOND_MAX = 20;
 /** How long the leader waits for another master's store key ids. */
 export const STORE_KEYS_TIMEOUT_MS = 2_000;
 /** The re-encrypted values that wait for their commit together. Each can have several megabytes. */

@@ -24,7 +24,7 @@ import type { SecretBox } from "./store/secrets.ts";
 
 /** Signs the certificates of agents. */
 export interface CertificateSigner {
-  /** Returns the current CA certificate in PEM. */
+  /** Returns the current CA certificates in PEM, the signing one first. */
   authority(): string;
   /**
    * @param from the client's address
@@ -140,6 +140,17 @@ export interface SigningRequest {
   readonly name: string;
   /** The subject alternative names: DNS names and IP addresses. */
   readonly hosts: readonly string[];
+  /** Set if an agent authenticated with its certificate, rather than with an invitation. */
+  readonly renewal?: Renewal;
+}
+
+export interface Renewal {
+  /** The agent's current certificate. PEM. */
+  readonly certificate: string;
+  /** The host that the new certificate is useless without, if the agent names one. */
+  readonly address: string | undefined;
+  /** The host names and addresses of all other agents. */
+  readonly otherHosts: readonly string[];
 }
 
 export type OwnCertificate = Pick<Trust, "cert" | "key">;

@@ -3,9 +3,11 @@ import { readFileSync } from "node:fs";
 import type { ClientRequest, IncomingMessage, RequestOptions } from "node:http";
 import type * as Https from "node:https";
 import { createRequire } from "node:module";
-import type { ConnectionOptions } from "node:tls";
+import type * as Tls from "node:tls";
 import { errorMessage } from "../kernel/errors.ts";
 import { request } from "./node-http.ts";
+
+const RELOAD_MS = 1_000;
 
 /** Certificates and keys are PEM. */
 export interface Trust {
@@ -15,7 +17,7 @@ export interface Trust {
   readonly cert?: string | Buffer;
   readonly key?: string | Buffer;
   /** Runs in addition to chain verification. Defaults to Node's hostname check. */
-  readonly checkServerIdentity?: NonNullable<ConnectionOptions["checkServerIdentity"]>;
+  readonly checkServerIdentity?: NonNullable<Tls.ConnectionOptions["checkServerIdentity"]>;
 }
 
 /** Loads node:https lazily, because it accounts for a third of a command's startup time. */
@@ -24,17 +26,53 @@ export function https(): typeof Https {
 }
 
 /**
- * Reads `TEPUI_CA`, `TEPUI_CERT` and `TEPUI_KEY`, each either PEM text or a file path.
+ * Reads `TEPUI_CA`, `TEPUI_CERT` and `TEPUI_KEY`, each either PEM text or a file path. Reading `ca` of the result reads
+ * them again, at most once a second, so that a long-running client follows renewals and CA rotations.
  * @throws Error if a file cannot be read
  */
 export function trustFromEnvironment(environment: NodeJS.ProcessEnv = process.env): Trust | null {
   const { TEPUI_CA = "", TEPUI_CERT = "", TEPUI_KEY = "" } = environment;
   if (TEPUI_CA.trim() === "") return null;
-  return {
+  const read = () => ({
     ca: readPem("TEPUI_CA", TEPUI_CA),
     ...(TEPUI_CERT === "" ? {} : { cert: readPem("TEPUI_CERT", TEPUI_CERT) }),
     ...(TEPUI_KEY === "" ? {} : { key: readPem("TEPUI_KEY", TEPUI_KEY) }),
+  });
+  let files: Trust = read();
+  let readAt = performance.now();
+  const reload = (): Trust => {
+    if (performance.now() - readAt < RELOAD_MS) return files;
+    readAt = performance.now();
+    try {
+      const newer = read();
+      if (JSON.stringify(newer) !== JSON.stringify(files)) files = validated(newer);
+    } catch {
+      // The files are being replaced.
+    }
+    return files;
   };
+  // `ca` is the first property, so a copy has a certificate and a key that belong together.
+  const getter = (name: string) => ({
+    enumerable: true,
+    get: () => Reflect.get(name === "ca" ? reload() : files, name),
+  });
+  return Object.defineProperties(
+    {},
+    Object.fromEntries(Object.keys(files).map((name) => [name, getter(name)])),
+  );
+}
+
+/** @throws Error if a file is incomplete, or the key belongs to another certificate */
+function validated(files: Trust): Trust {
+  if (!String(files.ca).includes("-----END ")) throw new Error("no CA certificate");
+  (createRequire(import.meta.url)("node:tls") as typeof Tls).createSecureContext(files);
+  return files;
+}
+
+/** Omits the client certificate, and still follows changes of the CA. */
+export function withoutCertificate(trust: Trust | null): Trust {
+  if (trust?.ca === undefined) return {};
+  return Object.defineProperty({}, "ca", { enumerable: true, get: () => trust.ca });
 }
 
 function readPem(name: string, value: string): string {

@@ -31,7 +31,7 @@ import { newPlacement } from "../../frameworks/services/placement/place-instance
 import { SERVICES_STORE } from "../../frameworks/services/placement/secrets.ts";
 import { NamespaceCache } from "../../frameworks/services/store/namespace-cache.ts";
 import { SecretCache } from "../../frameworks/services/store/secret-cache.ts";
-import { type Trust, trustFromEnvironment } from "../../http/client.ts";
+import { trustFromEnvironment, withoutCertificate } from "../../http/client.ts";
 import type { AllowedHost } from "../../http/origin-guard.ts";
 import type { Verbosity } from "../../http/verbosity.ts";
 import { formatAddress } from "../../kernel/address.ts";
@@ -118,7 +118,8 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     clock: nodeClock,
     logger,
     authorizer,
-    trust: tls === null ? null : caOnly(trust),
+    // Proxied requests must not be authorized as this process.
+    trust: tls === null ? null : withoutCertificate(trust),
     tls: withGateway(docker?.api.sharePort(tls?.port) ?? tls?.port, kubernetes),
     allowedHosts: config.allowedHosts,
     verbosity: config.verbosity,
@@ -154,7 +155,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     logger,
     address,
     newId: randomUUID,
-    probe: createProbe(tls === null ? null : caOnly(trust)),
+    probe: createProbe(tls === null ? null : withoutCertificate(trust)),
   });
   jobs = runtime.add(
     jobsFramework({ store: new Store({ masters, name: JOBS_STORE }), scheduler, secrets, namespaces }),
@@ -202,9 +203,4 @@ async function explainDemand(reports: readonly unknown[], framework: string): Pr
 
 function reachableHost(listenHost: string): string {
   return ["0.0.0.0", "::"].includes(listenHost) ? hostname().toLowerCase() : listenHost;
-}
-
-/** Omits the client certificate, so that proxied requests are not authorized as this process. */
-function caOnly(trust: Trust | null): Trust {
-  return trust?.ca === undefined ? {} : { ca: trust.ca };
 }

@@ -1,15 +1,14 @@
 // Checks certificates: their validity period, key, issuer and names.
 import { X509Certificate } from "node:crypto";
 import { access, constants } from "node:fs/promises";
-import { ipVersionOf } from "../../kernel/address.ts";
 import { errorMessage, hasCode } from "../../kernel/errors.ts";
 import { expiresSoon } from "../../state/health/expiries.ts";
+import { isIssuedBy, isValidFor, parseBundle } from "../tls/certificates.ts";
 import { readTlsFiles } from "../tls/files.ts";
 import type { CertificateFiles, Daemon } from "./daemon.ts";
 import { type Finding, finding, needsRoot, orOk, type Remedy } from "./finding.ts";
 
 const DAY_MS = 86_400_000;
-const PEM_CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
 export const RENEW: Remedy = {
   fix: "Issue a new certificate and copy it to the machine. If tepui setup created the cluster in DIRECTORY:",
@@ -68,9 +67,7 @@ async function checkFiles(
     const { cert, ca } = await readTlsFiles(paths, member, nowMs, flags);
     const certificate = new X509Certificate(cert);
     const chain = parseBundle(`${cert}\n${ca}`);
-    const issuers = chain.filter(
-      (each) => certificate.checkIssued(each) && certificate.verify(each.publicKey),
-    );
+    const issuers = chain.filter((each) => isIssuedBy(certificate, each));
     // While a CA is rotated, the bundle also holds the old one, whose expiry does not matter.
     const [issuer] = issuers.sort((a, b) => Date.parse(b.validTo) - Date.parse(a.validTo));
     return [
@@ -89,13 +86,8 @@ async function checkFiles(
 }
 
 function withCaRemedy({ check, status, message }: Finding): Finding {
-  return finding(check, status, message, { fix: "Create a new CA and reissue all certificates from it." });
-}
-
-function parseBundle(pem: string): readonly X509Certificate[] {
-  return [...pem.matchAll(PEM_CERTIFICATE)].map(([text]) => new X509Certificate(text));
-}
-
-function isValidFor(certificate: X509Certificate, host: string): boolean {
-  return (ipVersionOf(host) === null ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined;
+  return finding(check, status, message, {
+    fix: "Create a new CA and reissue all certificates from it. If tepui setup created the cluster in DIRECTORY, begin with:",
+    commands: ["tepui rotate ca DIRECTORY trust"],
+  });
 }

@@ -1,5 +1,6 @@
 // Resolves a host name to the IP address that a master or agent advertises.
 import { lookup } from "node:dns/promises";
+import { networkInterfaces } from "node:os";
 import { ipVersionOf } from "../../kernel/address.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 
@@ -9,6 +10,11 @@ const LOOKUP_TIMEOUT_MS = 1_000;
 
 export function isLoopback(host: string): boolean {
   return host === "localhost" || host === "::1" || /^127(\.\d{1,3}){3}$/.test(host);
+}
+
+export function isOwnAddress(host: string): boolean {
+  const all = Object.values(networkInterfaces()).flatMap((each = []) => each);
+  return isLoopback(host) || all.some(({ address }) => address === host);
 }
 
 /**

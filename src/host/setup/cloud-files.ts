@@ -2,8 +2,8 @@
 import { INVITED_AGENTS } from "../../access/principal.ts";
 import { issueCertificate, type KeyPair } from "../../http/ca.ts";
 import { formatAddress, ipVersionOf } from "../../kernel/address.ts";
+import { certificateDigest } from "../tls/certificates.ts";
 import { formatInvitation } from "../tls/invitation.ts";
-import { certificateDigest } from "../tls/join.ts";
 import type { InstallOptions } from "./boot-script.ts";
 import { AGENT_USER_DATA, heatTemplate, masterUserDataFile } from "./heat-template.ts";
 import type { ClusterPlan, Files, Machine } from "./machines.ts";

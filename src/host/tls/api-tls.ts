@@ -9,6 +9,8 @@ export interface ApiTls {
   readonly paths: Partial<TlsPaths>;
   /** Plain HTTP is served, too. */
   readonly isOptional: boolean;
+  /** Called before each reload. Renews the files if necessary, and returns those to use instead of `paths`. */
+  readonly renew?: () => Promise<TlsPaths>;
 }
 
 export interface OpenTls {
@@ -22,7 +24,7 @@ export interface OpenTls {
  * @throws Error that names the invalid flag or file
  */
 export async function openApiTls(
-  { paths, isOptional }: ApiTls,
+  { paths, isOptional, renew }: ApiTls,
   logger: Logger,
   allowsPlain: (request: IncomingMessage) => boolean = () => false,
 ): Promise<OpenTls | null> {
@@ -31,7 +33,8 @@ export async function openApiTls(
     if (isOptional) throw new Error("--tls-optional requires --tls-cert, --tls-key and --tls-ca");
     return null;
   }
-  const files = await watchTlsFiles(() => readTlsFiles(completePaths, null, Date.now(), "tls"), logger);
+  const read = async () => readTlsFiles((await renew?.()) ?? completePaths, null, Date.now(), "tls");
+  const files = await watchTlsFiles(read, logger);
   const { createTlsPort } = await import("./port.ts");
   const port = createTlsPort({ files, allowsPlain: (request) => isOptional || allowsPlain(request), logger });
   return { files, port };

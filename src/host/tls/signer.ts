@@ -3,10 +3,11 @@ import { createPrivateKey, X509Certificate } from "node:crypto";
 import { lookup } from "node:dns/promises";
 import { readFile } from "node:fs/promises";
 import { isIP } from "node:net";
-import type { CertificateSigner } from "../../api/index.ts";
+import type { CertificateSigner, Renewal } from "../../api/types.ts";
 import type { KeyPair } from "../../http/ca.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import { err, ok } from "../../kernel/result.ts";
+import { parseBundle } from "./certificates.ts";
 import type { LiveTlsFiles } from "./live-files.ts";
 
 const ROLE = "agent";
@@ -29,10 +30,10 @@ export async function openSigner(
    */
   const loadCa = async (): Promise<KeyPair> => {
     const key = await readFile(keyPath, "utf8");
-    const { ca } = files.current();
-    if (!new X509Certificate(ca).checkPrivateKey(createPrivateKey(key)))
-      throw new Error(`--tls-ca-key ${keyPath} is not the key of --tls-ca`);
-    return { cert: ca.toString("utf8"), key };
+    // During a rotation, the new key may be read before the reordered bundle.
+    const ca = parseBundle(files.current().ca).find((each) => each.checkPrivateKey(createPrivateKey(key)));
+    if (ca === undefined) throw new Error(`--tls-ca-key ${keyPath} is not the key of --tls-ca`);
+    return { cert: ca.toString(), key };
   };
   await loadCa();
   const isMasterHost = (host: string): boolean => {
@@ -42,12 +43,28 @@ export async function openSigner(
       certificateCovers(files.current().cert, normalized)
     );
   };
+  /** An agent keeps the hosts that nobody else has taken since, and gains only those that it connects from. */
+  const isKept = (host: string, { certificate, otherHosts }: Renewal): boolean =>
+    certificateCovers(certificate, normalizeHost(host)) &&
+    !isMasterHost(host) &&
+    !otherHosts.some((other) => other.toLowerCase() === normalizeHost(host));
   return {
     authority: () => files.current().ca.toString("utf8"),
-    async sign({ request, name, hosts }, from) {
-      for (const host of hosts.filter(isMasterHost))
-        if (!(await resolveHost(host)).includes(from.replace(/^::ffff:/, "")))
+    async sign({ request, name, hosts: requested, renewal }, from) {
+      const isSource = async (host: string) =>
+        (await resolveHost(host)).map(normalizeHost).includes(normalizeHost(from));
+      const hosts: string[] = [];
+      for (const host of requested) {
+        const isAllowed =
+          renewal === undefined ? !isMasterHost(host) : LOOPBACK.includes(host) || isKept(host, renewal);
+        if (isAllowed || (await isSource(host))) hosts.push(host);
+        else if (renewal === undefined)
           return err(`${host} belongs to a master: only an agent on that machine may use this name`);
+        else if (host === renewal.address)
+          return err(
+            `the request for ${host} came from ${from}: an agent behind NAT needs a new invitation, or a certificate from tepui setup`,
+          );
+      }
       const { signRequest } = await import("../../http/ca.ts");
       try {
         const ca = await loadCa();
@@ -62,7 +79,7 @@ export async function openSigner(
 /** Normalizes a host, because clients ignore case, leading zeros and a trailing dot when they compare hosts. */
 function normalizeHost(host: string): string {
   if (isIP(host) !== 6) return host.toLowerCase().replace(/\.$/, "");
-  const normalized = new URL(`http://[${host}]`).hostname.slice(1, -1);
+  const normalized = new URL(`http://[${host.replace(/%.*/, "")}]`).hostname.slice(1, -1);
   const [, high, low] = /^::ffff:([0-9a-f]+):([0-9a-f]+)$/.exec(normalized) ?? [];
   if (high === undefined || low === undefined) return normalized;
   return [high, low]
@@ -72,8 +89,8 @@ function normalizeHost(host: string): string {
 
 const LOOPBACK = ["localhost", "127.0.0.1", "::1"];
 
-/** Whether this master's certificate covers the host. Loopback names are excluded, because every machine has them. */
-function certificateCovers(cert: Buffer, host: string): boolean {
+/** Whether the certificate covers the host. Loopback names are excluded, because every machine has them. */
+function certificateCovers(cert: Buffer | string, host: string): boolean {
   if (LOOPBACK.includes(host)) return false;
   const own = new X509Certificate(cert);
   return (isIP(host) === 0 ? own.checkHost(host, { wildcards: false }) : own.checkIP(host)) !== undefined;

@@ -1,11 +1,12 @@
 // /tepui/v1/authority and /certificates: issuing certificates to invited agents, and listing and revoking certificates.
 import { X509Certificate } from "node:crypto";
+import type { TLSSocket } from "node:tls";
 import { anyCertificateInfo } from "../../../contract/auth/certificate-info.ts";
 import { type AgentId, asId, asWallMillis } from "../../../kernel/ids.ts";
 import type { CertificateInfo, ClusterState } from "../../../state/model.ts";
 import { type ApiContext, confirmReply, replyToOutcome } from "../../context.ts";
 import { badRequest, empty, legacyJson, type Reply, text } from "../../http/reply.ts";
-import { ID_CHARACTERS_MAX } from "../../limits.ts";
+import { AUTHORITY_POLLS_PER_SECOND_MAX, ID_CHARACTERS_MAX } from "../../limits.ts";
 import { isString, parseJsonFields } from "../json-body.ts";
 import type { EndpointHandler, PathRequest } from "../request.ts";
 
@@ -20,8 +21,11 @@ const HOSTS_MAX = 32;
 const NO_SIGNER =
   "this master cannot sign certificates: it has no --tls-ca-key, which every master needs because the leader signs";
 
-export function getCaCertificate({ signer }: ApiContext): Reply {
-  return signer === null ? text(404, NO_SIGNER) : text(200, signer.authority());
+/** Invited agents ask again after `max-age`, which grows with the cluster so that their rate stays bounded. */
+export function getCaCertificate({ signer, master }: ApiContext): Reply {
+  if (signer === null) return text(404, NO_SIGNER);
+  const seconds = Math.ceil(master.state().agents.size / AUTHORITY_POLLS_PER_SECOND_MAX);
+  return text(200, signer.authority(), ["Cache-Control", `max-age=${seconds}`]);
 }
 
 /** Records the certificate as soon as it is issued, so that it can be revoked before its first use. */
@@ -30,13 +34,27 @@ export const issueCertificate: EndpointHandler = async (context, pathRequest, { 
   if (signer === null) return text(501, NO_SIGNER);
   const signingRequest = parseSigningRequest(pathRequest);
   if ("status" in signingRequest) return signingRequest;
-  const signed = await signer.sign(signingRequest, request.socket.remoteAddress ?? "");
+  const { address, ...subject } = signingRequest;
+  const current = (request.socket as Partial<TLSSocket>).getPeerX509Certificate?.();
+  const renewal = pathRequest.principal?.name === subject.name && {
+    renewal: {
+      certificate: String(current),
+      address,
+      otherHosts: hostsOfOthers(master.state(), subject.name),
+    },
+  };
+  const signed = await signer.sign({ ...subject, ...renewal }, request.socket.remoteAddress ?? "");
   if (!signed.ok) return badRequest(signed.error);
   const certificate = parseCertificate(signed.value);
   if (certificate === null) return text(500, "The signed certificate does not identify a principal");
   const outcome = await master.submit({ kind: "note-certificate", certificate });
   return await replyToOutcome(context, outcome, text(200, signed.value), pathRequest.target);
 };
+
+function hostsOfOthers({ agents }: ClusterState, name: string): readonly string[] {
+  const others = [...agents.values()].filter(({ holder }) => holder !== name);
+  return others.flatMap(({ spec: { hostname, ip = hostname } }) => [hostname, ip]);
+}
 
 export function listCertificates(context: ApiContext, { target }: PathRequest): Promise<Reply> {
   const { certificates: active, revokedCertificates, agents } = context.master.state();
@@ -98,7 +116,7 @@ function parseCertificate(pem: string): CertificateInfo | null {
 /** An agent may renew its own certificate, but not request one for another name. */
 function parseSigningRequest({ body, principal }: PathRequest) {
   if (principal === null) return text(401, "The request is not authenticated: join with an invitation");
-  const { request, name, hosts } = parseJsonFields(body);
+  const { request, name, hosts, address } = parseJsonFields(body);
   if (!isString(request))
     return badRequest('"request" must be a certificate signing request (PKCS #10) in PEM');
   if (!isString(name) || !NAME.test(name) || name.length > ID_CHARACTERS_MAX)
@@ -111,5 +129,5 @@ function parseSigningRequest({ body, principal }: PathRequest) {
     return badRequest(`"hosts" must be a list of at most ${HOSTS_MAX} host names and addresses`);
   if (principal.name.startsWith(AGENT_PREFIX) && principal.name !== AGENT_PREFIX + name)
     return text(403, `'${principal.name}' can only renew its own certificate`);
-  return { request, name: AGENT_PREFIX + name, hosts };
+  return { request, name: AGENT_PREFIX + name, hosts, address: isString(address) ? address : undefined };
 }

@@ -2,8 +2,8 @@
 
 import { INVITED_AGENTS } from "../../../access/principal.ts";
 import type { DomainInfo } from "../../../contract/types.ts";
+import { certificateDigest } from "../../../host/tls/certificates.ts";
 import { formatInvitation } from "../../../host/tls/invitation.ts";
-import { certificateDigest } from "../../../host/tls/join.ts";
 import { expectOk, request, requestJson } from "../../client/http.ts";
 import { clusterTarget, fetchAnyStatus, findLeader, operatorQuery } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";

@@ -15,8 +15,10 @@ import { createLogger } from "../../../host/logging/pino-logger.ts";
 import { createVerbosity } from "../../../host/logging/verbosity.ts";
 import { advertisedIp } from "../../../host/net/host-ip.ts";
 import { nodeClock } from "../../../host/node/clock.ts";
+import { withRenewal } from "../../../host/tls/agent-renewal.ts";
+import { MastersUnavailable } from "../../../host/tls/certificate-requests.ts";
 import { parseInvitation } from "../../../host/tls/invitation.ts";
-import { type Joined, joinWithInvitation, MastersUnavailable } from "../../../host/tls/join.ts";
+import { type Joined, joinWithInvitation } from "../../../host/tls/join.ts";
 import { parseAllowedHosts } from "../../../http/origin-guard.ts";
 import type { Logger } from "../../../kernel/ports.ts";
 import {
@@ -241,12 +243,14 @@ async function run(flags: AgentFlags): Promise<void> {
   });
   const fetcherCache = toFetcherCache(flags);
   const joined = flags.join === undefined ? null : await joinWithRetries(flags.join, flags, logger, shutdown);
-  joined?.startRenewal(logger);
+  const masters = joined?.masters ?? flags.master;
+  const ip = await advertisedIp(flags.ip, flags.listen);
+  const tls = { ...toApiTls(flags), ...(joined && { paths: joined.tls }) };
   const agent = await runAgent({
-    masters: joined?.masters ?? flags.master,
+    masters,
     listenHost: flags.listen,
     port: flags.port,
-    ip: await advertisedIp(flags.ip, flags.listen),
+    ip,
     hostname: flags.hostname ?? null,
     workDirectory: flags.workDir,
     runtime: toRuntimeConfig(flags),
@@ -260,7 +264,10 @@ async function run(flags: AgentFlags): Promise<void> {
     ...(await toPlacement(flags, logger)),
     allowedHosts: parseAllowedHosts(flags.allowedHosts ?? []),
     access: toAgentAccessConfig(flags),
-    tls: joined === null ? toApiTls(flags) : { paths: joined.tls, isOptional: flags.tlsOptional === true },
+    tls: await withRenewal(tls, {
+      ...{ masters, logger, workDirectory: flags.workDir, isInvited: joined !== null },
+      ...{ address: ip, overrides: { hostname: flags.hostname, ip: flags.ip } },
+    }),
     logger,
     logFile: flags.externalLogFile ?? null,
     flags: reportedAgentFlags({

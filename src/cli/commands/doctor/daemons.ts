@@ -1,11 +1,14 @@
 // Finds the settings files of this machine's daemons, and reads them as the daemons do.
-import { existsSync, statSync } from "node:fs";
+import { X509Certificate } from "node:crypto";
+import { existsSync, readFileSync, statSync } from "node:fs";
 import { access, constants, readdir, stat } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { configuredResources } from "../../../host/config/agent-resources.ts";
 import type { CertificateFiles, Daemon, DaemonKind, Listener } from "../../../host/doctor/daemon.ts";
 import { type Finding, finding, needsRoot } from "../../../host/doctor/finding.ts";
 import { parseAddressOrThrow } from "../../../host/net/tcp-network.ts";
+import { movedCertificateFile } from "../../../host/tls/agent-renewal.ts";
+import { isValidFor } from "../../../host/tls/certificates.ts";
 import { requireAllTlsPaths, type TlsFlags } from "../../../host/tls/files.ts";
 import { parseInvitation } from "../../../host/tls/invitation.ts";
 import { errorMessage, hasCode } from "../../../kernel/errors.ts";
@@ -154,7 +157,7 @@ function fromAgent(flags: AgentFlags) {
     // An invited agent gets its certificate when it first starts.
     certificates: certificateFiles(
       "tls",
-      invitation !== undefined && existsSync(joined.tlsCert) ? joined : flags,
+      invitation !== undefined && existsSync(joined.tlsCert) ? joined : withMovedCertificate(flags),
     ),
     runtime: {
       containerdAddress: flags.runtime === "containerd" ? resolve(flags.containerdAddress) : null,
@@ -165,6 +168,18 @@ function fromAgent(flags: AgentFlags) {
           : ranges.map(({ begin, end }) => ({ begin: Number(begin), end: Number(end) })),
     },
   };
+}
+
+/** After a change of its address, an agent uses a certificate from the masters instead of the configured one. */
+function withMovedCertificate(flags: AgentFlags): TlsSettings {
+  try {
+    const configured = readFileSync(flags.tlsCert ?? "");
+    const file = movedCertificateFile(flags.workDir, configured);
+    const hasMoved = !isValidFor(new X509Certificate(configured), flags.ip ?? flags.listen);
+    return hasMoved && existsSync(file) ? { ...flags, tlsCert: file, tlsKey: file } : flags;
+  } catch {
+    return flags;
+  }
 }
 
 function fromServices(flags: ServicesFlags) {

@@ -13,13 +13,9 @@ import {
 } from "../../../host/config/agent-resources.ts";
 import { parseLenientJson } from "../../../host/config/lenient-json.ts";
 import { isContainerdInstalled } from "../../../host/containers/installed.ts";
+import { MastersUnavailable } from "../../../host/tls/certificate-requests.ts";
 import { formatInvitation, INVITATION_PATTERN, parseInvitation } from "../../../host/tls/invitation.ts";
-import {
-  isAgentRegistered,
-  type Joined,
-  joinWithInvitation,
-  MastersUnavailable,
-} from "../../../host/tls/join.ts";
+import { isAgentRegistered, type Joined, joinWithInvitation } from "../../../host/tls/join.ts";
 import { DEFAULT_PORTS } from "../../../kernel/address.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { parseHostFlag, parsePort } from "../../flags/common-settings.ts";

@@ -6,8 +6,9 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { certificateDigest } from "../../../../src/host/tls/certificates.ts";
 import { formatInvitation } from "../../../../src/host/tls/invitation.ts";
-import { certificateDigest, joinWithInvitation } from "../../../../src/host/tls/join.ts";
+import { joinWithInvitation } from "../../../../src/host/tls/join.ts";
 import { createCa, issueCertificate, type KeyPair, signRequest } from "../../../../src/http/ca.ts";
 
 const NOW = Date.now();

@@ -2,6 +2,7 @@
 // for the new leader.
 import type { Membership } from "../../../../contract/auth/namespaces.ts";
 import type { ServiceRule } from "../../../../contract/auth/service-rules.ts";
+import { withoutCertificate } from "../../../../http/client.ts";
 import { errorMessage } from "../../../../kernel/errors.ts";
 import { type Identity, identityHeaders, identityTrust } from "../../../sdk/identity.ts";
 import type { Platform } from "../../../sdk/platform.ts";
@@ -22,9 +23,7 @@ export function createMasterAuthorizer(
 ): Authorizer {
   const trust = identityTrust(identity);
   // No client certificate: a request with the client's header must not be authenticated as this process.
-  const anonymous = platform.connect(
-    trust === null ? null : { ...(trust.ca === undefined ? {} : { ca: trust.ca }) },
-  );
+  const anonymous = platform.connect(trust && withoutCertificate(trust));
   const authenticated = platform.connect(trust);
   const route = { next: 0 };
   return async ({ authorization, certificate }, words) => {
