@@ -10,6 +10,7 @@ import {
   TCP_KEEPALIVE_DELAY_MS,
 } from "../contract/limits.ts";
 import { hasCode } from "../kernel/errors.ts";
+import { addCaReport } from "./ca-report.ts";
 import { coalesceWrites } from "./coalesce-writes.ts";
 import { IncomingMessage, Server, ServerResponse, STATUS_CODES } from "./node-http.ts";
 
@@ -77,6 +78,7 @@ export function createHttpServer(
     (request, response) => {
       // The response to a pipelined request has no socket yet.
       if (response.socket === null) coalesceWrites(request.socket);
+      if (tls !== undefined) addCaReport(request, response);
       handle(request, response);
     },
   );

@@ -73,7 +73,8 @@ export async function startSetupCluster(options: SetupClusterOptions = {}): Prom
     stop: ({ hostname }, daemon, signal) =>
       assertDefined(units.get(`${hostname}/tepui-${daemon}`), `${hostname}'s ${daemon}`).stop(signal),
     async start(machine, daemon) {
-      const file = `/etc/tepui-${daemon === "agent" ? "agent" : "master"}/tepui-${daemon}.service`;
+      const dir = agents.includes(machine) ? `tepui-${daemon === "agent" ? "agent" : "master"}` : "tepui";
+      const file = `/etc/${dir}/tepui-${daemon}.service`;
       units.set(`${machine.hostname}/tepui-${daemon}`, await startUnit(machine, file));
     },
     user: (principal, role) => withToken(`${principal} --role ${role}`),

@@ -17,6 +17,9 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
       "tepui setup production --masters 10.0.0.1,10.0.0.2,10.0.0.3 --agents 10.0.0.11",
     ],
   ],
+  "rotate ca": [["Add new CAs that all machines trust", "tepui rotate ca production trust"]],
+  "rotate store-key": [["Add a new store key", "tepui rotate store-key production add"]],
+  "store reencrypt": [["Re-encrypt the secrets after a new store key was added", "tepui store reencrypt"]],
   join: [["Join with the invitation in a file", "tepui join - < invitation"]],
   simulate: [["Simulate 20 agents at ten times real speed", "tepui simulate --agents 20 --speed 10"]],
   master: [

@@ -270,6 +270,11 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
         load: async () => (await import("./install/setup.ts")).setupCommand(),
       },
       {
+        name: "rotate",
+        summary: "replace a cluster's store key or CAs",
+        load: async () => (await import("./install/rotate.ts")).rotateCommand(),
+      },
+      {
         name: "join",
         summary: "join this machine to a cluster as an agent",
         load: async () => (await import("./install/join.ts")).joinCommand(),

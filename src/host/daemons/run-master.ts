@@ -56,11 +56,12 @@ import { nodeHash } from "../node/hash.ts";
 import { nodeRandom } from "../node/random.ts";
 import { createReadReplica, type HostReadReplica } from "../read-replica/read-replica.ts";
 import { type ApiTls, type OpenTls, openApiTls } from "../tls/api-tls.ts";
-import type { TlsPaths } from "../tls/files.ts";
+import { requireAllTlsPaths, type TlsPaths } from "../tls/files.ts";
 import { rejectRevokedServers } from "../tls/revoked-servers.ts";
 import { openSigner } from "../tls/signer.ts";
 import { uiFiles } from "../ui-files.ts";
 import { packageVersion } from "../version.ts";
+import { checkOwnAddress } from "./address-check.ts";
 import { type ConsensusLink, startConsensus } from "./consensus-link.ts";
 import { openFailureCounts, recordFailure } from "./failure-counts.ts";
 import type { RedisExport } from "./redis-export.ts";
@@ -132,7 +133,8 @@ export async function runMaster(config: MasterConfig): Promise<RunningMaster> {
   const access = await openMasterAccess(config.access ?? NO_AUTHENTICATION, config.logger);
   const whitelist = await watchWhitelist(config.whitelistPath ?? null, config.logger);
   const ip = resolveHostIp(parseAddressOrThrow(own.apiAddress).host);
-  const tls = await openApiTls(config.apiTls, config.logger);
+  const raftPaths = requireAllTlsPaths(config.raftTls, "raft");
+  const tls = await openApiTls({ ...config.apiTls, raftPaths }, config.logger);
   const signer = await openCertificateSigner(config, tls, () => master);
   const secrets = config.storeKey == null ? null : await openStoreKey(config.storeKey, config.logger);
   const lock = await lockDir(config.dataDirectory);
@@ -169,6 +171,7 @@ export async function runMaster(config: MasterConfig): Promise<RunningMaster> {
   master.attach(api);
   try {
     await api.listen(config.listenHost, port);
+    await checkOwnAddress(own, master.members(), logger);
     await master.start();
   } catch (error) {
     backups?.stop();

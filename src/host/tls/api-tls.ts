@@ -1,6 +1,6 @@
 // Loads an API's certificates at startup and reloads them when they change.
 import type { IncomingMessage } from "node:http";
-import type { Logger } from "../../kernel/ports.ts";
+import { type Logger, silentLogger } from "../../kernel/ports.ts";
 import { readTlsFiles, requireAllTlsPaths, type TlsPaths } from "./files.ts";
 import { type LiveTlsFiles, watchTlsFiles } from "./live-files.ts";
 import type { RevocableTlsPort } from "./port.ts";
@@ -11,6 +11,8 @@ export interface ApiTls {
   readonly isOptional: boolean;
   /** Called before each reload. Renews the files if necessary, and returns those to use instead of `paths`. */
   readonly renew?: () => Promise<TlsPaths>;
+  /** A master's Raft files. Another thread uses them, and the API reports their CAs. */
+  readonly raftPaths?: TlsPaths | null;
 }
 
 export interface OpenTls {
@@ -24,7 +26,7 @@ export interface OpenTls {
  * @throws Error that names the invalid flag or file
  */
 export async function openApiTls(
-  { paths, isOptional, renew }: ApiTls,
+  { paths, isOptional, renew, raftPaths }: ApiTls,
   logger: Logger,
   allowsPlain: (request: IncomingMessage) => boolean = () => false,
 ): Promise<OpenTls | null> {
@@ -35,7 +37,16 @@ export async function openApiTls(
   }
   const read = async () => readTlsFiles((await renew?.()) ?? completePaths, null, Date.now(), "tls");
   const files = await watchTlsFiles(read, logger);
+  const otherFiles =
+    raftPaths == null
+      ? []
+      : [await watchTlsFiles(() => readTlsFiles(raftPaths, null, Date.now()), silentLogger)];
   const { createTlsPort } = await import("./port.ts");
-  const port = createTlsPort({ files, allowsPlain: (request) => isOptional || allowsPlain(request), logger });
+  const port = createTlsPort({
+    files,
+    otherFiles,
+    allowsPlain: (request) => isOptional || allowsPlain(request),
+    logger,
+  });
   return { files, port };
 }

@@ -1,10 +1,13 @@
 // An API port that accepts both TLS and plain connections, depending on the first byte.
+import { X509Certificate } from "node:crypto";
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import { createServer, type SecureContextOptions, type Server, type TLSSocket } from "node:tls";
 import { usedCertificate } from "../../contract/auth/request-credential.ts";
+import { type CaReport, offerCaReport } from "../../http/ca-report.ts";
 import type { TlsPort } from "../../http/server.ts";
 import type { Logger } from "../../kernel/ports.ts";
+import { certificateDigest, isIssuedBy, parseBundle } from "./certificates.ts";
 import type { TlsFiles } from "./files.ts";
 import type { LiveTlsFiles } from "./live-files.ts";
 
@@ -17,6 +20,8 @@ export interface TlsPortOptions {
   readonly files: LiveTlsFiles;
   /** Selects requests that are served without TLS. By default none are. */
   readonly allowsPlain?: (request: IncomingMessage) => boolean;
+  /** Further files whose CAs the port reports. */
+  readonly otherFiles?: readonly LiveTlsFiles[];
   readonly logger: Logger;
 }
 
@@ -29,9 +34,11 @@ export interface RevocableTlsPort extends TlsPort {
 export function createTlsPort({
   files,
   allowsPlain = () => false,
+  otherFiles = [],
   logger,
 }: TlsPortOptions): RevocableTlsPort {
   const encrypted = new Set<Socket>();
+  const report = () => reportCas([files, ...otherFiles].map((each) => each.current()));
   return {
     allowsPlain,
     closeRevoked(isRevoked) {
@@ -48,6 +55,7 @@ export function createTlsPort({
     open(serve) {
       const serveEncrypted = (socket: Socket): void => {
         encrypted.add(socket);
+        offerCaReport(socket, report);
         socket.once("close", () => encrypted.delete(socket));
         serve(socket);
       };
@@ -68,6 +76,19 @@ export function createTlsPort({
         },
       };
     },
+  };
+}
+
+function reportCas(all: readonly TlsFiles[]): CaReport {
+  const cas = all.flatMap(({ cert, ca }) =>
+    parseBundle(ca).map((each) => ({
+      digest: certificateDigest(String(each)),
+      isIssuer: isIssuedBy(new X509Certificate(cert), each),
+    })),
+  );
+  return {
+    trusted: cas.map(({ digest }) => digest),
+    issuers: cas.filter(({ isIssuer }) => isIssuer).map(({ digest }) => digest),
   };
 }
 

@@ -14,6 +14,8 @@ import { applyItems } from "../service/apply.ts";
 const ID = "/ingress";
 const PRINCIPAL = "tepui-ingress";
 const SECRET = "ingress/token";
+/** A secret can be replaced without restarting the tasks. */
+const CA_SECRET = "ingress/ca";
 /** Holds the token's ID, so that a new token restarts the instances. */
 const TOKEN_LABEL = "TEPUI_INGRESS_TOKEN_ID";
 const TOKENS_PATH = "/tepui/v1/tokens";
@@ -29,6 +31,9 @@ export async function deployIngress(flags: EverywhereFlags): Promise<void> {
   const operator = { master, timeout: LEADER_TIMEOUT_SECONDS };
   const tokenId = (await isSecured(flags)) ? await storeNewToken(client, operator) : undefined;
   const ca = trustFromEnvironment()?.ca;
+  // Only an ingress that knows the masters can follow their CA.
+  const isCaSecret = ca !== undefined && tokenId !== undefined && services === undefined;
+  if (isCaSecret) await client.send("PUT", `/v2/secrets/${CA_SECRET}`, { value: String(ca) });
   const addressArgs =
     services === undefined ? ["--master", master.join(",")] : ["--services", services.join(",")];
   const body = {
@@ -37,13 +42,25 @@ export async function deployIngress(flags: EverywhereFlags): Promise<void> {
     ...{ cpus: 0.1, mem: 128 },
     labels: { [EVERY_AGENT_LABEL]: "true", ...(tokenId === undefined ? {} : { [TOKEN_LABEL]: tokenId }) },
     env: {
-      ...(ca === undefined ? {} : { TEPUI_CA: String(ca) }),
+      ...(ca === undefined ? {} : { TEPUI_CA: isCaSecret ? { secret: "ca" } : String(ca) }),
       ...(tokenId === undefined ? {} : { TEPUI_TOKEN: { secret: "token" } }),
     },
-    ...(tokenId === undefined ? {} : { secrets: { token: { source: SECRET } } }),
+    ...(tokenId === undefined
+      ? {}
+      : { secrets: { token: { source: SECRET }, ...(isCaSecret && { ca: { source: CA_SECRET } }) } }),
   };
   await applyItems([{ kind: "app", place: "ingress", body }], flags);
   if (tokenId !== undefined) await revokeTokensExcept(tokenId, operator);
+}
+
+/** Gives the CAs to the ingress tasks that start from now on. Running ones get them from the masters. */
+export async function updateIngressCa(flags: ServiceFlags, ca: string): Promise<void> {
+  const client = await createServicesClient(flags);
+  const { secrets } = await client.get<{ readonly secrets: readonly { readonly name: string }[] }>(
+    "/v2/secrets",
+  );
+  if (secrets.some(({ name }) => name === CA_SECRET))
+    await client.send("PUT", `/v2/secrets/${CA_SECRET}`, { value: ca });
 }
 
 /** Whether the cluster rejects a client without a credential. */

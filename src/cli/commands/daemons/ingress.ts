@@ -3,10 +3,11 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command } from "commander";
 import { Ingress } from "../../../frameworks/services/ingress/ingress.ts";
-import { INGRESS_POLL_MS } from "../../../frameworks/services/ingress/limits.ts";
+import { INGRESS_CA_POLL_MS, INGRESS_POLL_MS } from "../../../frameworks/services/ingress/limits.ts";
 import { INGRESS_PATH, type IngressApp, targetsOf } from "../../../frameworks/services/ingress/targets.ts";
 import type { LogLevel } from "../../../host/logging/levels.ts";
 import { createLogger } from "../../../host/logging/pino-logger.ts";
+import { AUTHORITY_PATH, fetchText, tryEachMaster } from "../../../host/tls/certificate-requests.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { AccessDeniedError } from "../../client/http.ts";
 import { createServicesClient } from "../../client/services.ts";
@@ -55,6 +56,8 @@ async function run(flags: IngressFlags): Promise<void> {
   });
   const ingress = new Ingress(flags.listen, logger);
   void untilStopped().then(() => process.exit());
+  if (process.env.TEPUI_CA?.includes("-----BEGIN ") && flags.services === undefined)
+    void followCa(flags.master);
   let hasRoutes = false;
   for (;;) {
     try {
@@ -72,5 +75,15 @@ async function run(flags: IngressFlags): Promise<void> {
       logger.warn("ingress.no-services", { error: errorMessage(error) });
       await sleep(INGRESS_POLL_MS);
     }
+  }
+}
+
+/** A task has the CA in its environment rather than in a file, so it gets the CAs of a rotation from the masters. */
+async function followCa(masters: readonly string[]): Promise<void> {
+  for (;;) {
+    const ca = process.env.TEPUI_CA ?? "";
+    const fetchCa = (master: string) => fetchText(`http://${master}${AUTHORITY_PATH}`, { trust: { ca } });
+    process.env.TEPUI_CA = await tryEachMaster(masters, fetchCa).catch(() => ca);
+    await sleep(INGRESS_CA_POLL_MS);
   }
 }

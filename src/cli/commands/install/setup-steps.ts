@@ -11,20 +11,32 @@ import {
 import { SERVICES_VARIABLES } from "../../../host/setup/units.ts";
 import { type Address, formatAddress } from "../../../kernel/address.ts";
 
-export async function renewalSteps(name: string, dir: string, plan: ClusterPlan): Promise<readonly string[]> {
+export interface ChangedFiles {
+  /** The beginning of a sentence. */
+  readonly done: string;
+  /** Shell patterns. */
+  readonly masterFiles: string;
+  readonly agentFiles?: string | undefined;
+}
+
+export async function copySteps(
+  name: string,
+  dir: string,
+  plan: ClusterPlan,
+  { done, masterFiles, agentFiles }: ChangedFiles,
+): Promise<readonly string[]> {
   const copy = (daemon: "master" | "agent", files: string) => async (machine: Machine) => {
     // Uses the original install directory. The default may have changed if another process was added to the machine.
     const unit = await readFile(join(dir, machine.name, `tepui-${daemon}.service`), "utf8").catch(() => "");
     const remoteDir = /^WorkingDirectory=(.+)$/m.exec(unit)?.[1] ?? configDir(plan, machine, daemon);
     return `  scp ${name}/${machine.name}/${files} root@${scpHost(machine.address)}:${remoteDir}/`;
   };
-  if (isLocalCluster(plan))
-    return [`Renewed the certificates in ${name}. They are reloaded without a restart.`];
+  if (isLocalCluster(plan)) return [`${done} in ${name}. The files are reloaded without a restart.`];
   return [
-    `Renewed the certificates in ${name}. Copy them to the machines, where they are reloaded without a restart:`,
+    `${done} in ${name}. Copy the files to the machines, where they are reloaded without a restart:`,
     "",
-    ...(await Promise.all(plan.masters.map(copy("master", "{tls,raft,services}.{pem,key}")))),
-    ...(await Promise.all(plan.agents.map(copy("agent", "tls.*")))),
+    ...(await Promise.all(plan.masters.map(copy("master", masterFiles)))),
+    ...(agentFiles === undefined ? [] : await Promise.all(plan.agents.map(copy("agent", agentFiles)))),
   ];
 }
 

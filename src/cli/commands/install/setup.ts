@@ -22,7 +22,7 @@ import { errorMessage } from "../../../kernel/errors.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { print, printNotice } from "../../output/terminal.ts";
 import { hoursSetting, type InstallFlags, installSettings, toInstallOptions } from "./cloud-settings.ts";
-import { nextSteps, renewalSteps } from "./setup-steps.ts";
+import { copySteps, nextSteps } from "./setup-steps.ts";
 
 interface SetupFlags extends InstallFlags {
   readonly hours: number;
@@ -102,7 +102,7 @@ async function setup(name: string, flags: SetupFlags): Promise<void> {
     const plan: ClusterPlan = { cluster, ...existing, initialMembers: null };
     await renew(dir, plan);
     await savePlan(dir, plan, install);
-    print(await renewalSteps(name, dir, plan));
+    print(await copySteps(name, dir, plan, RENEWAL));
     print(await writeCloudFiles(name, plan, install, flags.hours));
     return;
   }
@@ -170,7 +170,7 @@ function savePlan(
 }
 
 /** Every run rewrites these files from the machines' directories, with a new invitation. @returns lines to print */
-async function writeCloudFiles(
+export async function writeCloudFiles(
   dir: string,
   plan: ClusterPlan,
   install: InstallOptions,
@@ -207,7 +207,13 @@ async function writeAdminPassword(directory: string): Promise<void> {
 /** The files that a renewal replaces. Settings files are left alone because they may have been edited. */
 const RENEWED_FILES = ["tls.pem", "tls.key", "raft.pem", "raft.key", "services.pem", "services.key"];
 
-async function renew(dir: string, plan: ClusterPlan): Promise<void> {
+const RENEWAL = {
+  done: "Renewed the certificates",
+  masterFiles: "{tls,raft,services}.{pem,key}",
+  agentFiles: "tls.*",
+};
+
+export async function renew(dir: string, plan: ClusterPlan): Promise<void> {
   const secrets = await loadOrCreateSecrets(join(dir, "authority"), plan.cluster);
   const now = Date.now();
   const renewed = (files: Files): Files =>
@@ -221,7 +227,7 @@ async function renew(dir: string, plan: ClusterPlan): Promise<void> {
 }
 
 /** Reads the machines that the directory already contains. */
-async function readPlan(dir: string): Promise<SavedPlan> {
+export async function readPlan(dir: string): Promise<SavedPlan> {
   try {
     return JSON.parse(await readFile(join(dir, "machines.json"), "utf8"));
   } catch (error) {
@@ -299,7 +305,7 @@ async function loadOrCreateCa(dir: string, file: string, name: string): Promise<
   return created;
 }
 
-async function write(dir: string, files: Files): Promise<void> {
+export async function write(dir: string, files: Files): Promise<void> {
   await mkdir(dir, { recursive: true, mode: DIR_MODE });
   for (const [name, text] of Object.entries(files))
     await writeFile(join(dir, name), text, { mode: FILE_MODE });

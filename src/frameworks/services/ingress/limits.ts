@@ -12,3 +12,5 @@ export const INGRESS_ROUNDS = 4;
 export const INGRESS_KEEPALIVE_MS = 60_000;
 /** Interval between connection attempts to a target that was ejected after a failed connection. */
 export const INGRESS_PROBE_MS = 1_000;
+/** How often an ingress task asks the masters for their CAs. Less than their interval for reloading certificates. */
+export const INGRESS_CA_POLL_MS = 5_000;
