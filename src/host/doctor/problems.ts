@@ -17,7 +17,7 @@ export interface MasterBackups {
 /** Other checks report these, with their fixes. */
 const CHECKED_ELSEWHERE: ReadonlySet<string> = new Set([
   ...["scheduler-down", "agent-unreachable", "agent-disconnected"],
-  ...["disk-full", "disk-low", "expiry"],
+  ...["disk-full", "disk-low", "expiry", "store-key-missing"],
 ]);
 
 /** A failing workload is only a warning, because the cluster itself works. */

@@ -86,7 +86,7 @@ export const settings: readonly Setting[] = [
     flags: "--store-key <file>",
     description:
       "file with the key that encrypts the secrets stored in the cluster; must be the same on every master and at " +
-      "least 32 characters long (generate one with openssl rand -base64 32)",
+      "least 32 characters long (generate one with openssl rand -base64 32); reloaded within 5 seconds of a change",
   },
   {
     flags: "--join",

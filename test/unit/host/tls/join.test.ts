@@ -16,11 +16,11 @@ const YEARS_MS = 2 * 365 * 86_400_000;
 const SELF = { name: "agent:a1", role: "agent", hosts: ["localhost"] };
 
 /** A fake master that signs every request. */
-async function startFakeMaster(ca: KeyPair): Promise<number> {
+async function startFakeMaster(ca: KeyPair, bundle = ca.cert): Promise<number> {
   const own = await issueCertificate(ca, { name: "m1", hosts: ["127.0.0.1"] }, NOW);
   const server = createServer({ cert: own.cert, key: own.key }, async (request, response) => {
     const body = Buffer.concat(await request.toArray()).toString("utf8");
-    if (request.method === "GET") response.end(ca.cert);
+    if (request.method === "GET") response.end(bundle);
     else {
       const { request: csr, name } = JSON.parse(body);
       response.end(await signRequest(ca, csr, { ...SELF, name: `agent:${name}` }, NOW));
@@ -94,4 +94,19 @@ test("requests a new certificate only for a new invitation, since the old one ma
   const third = await joinWithToken("third", port, "renamed");
   expect(third).not.toBe(second);
   expect(new X509Certificate(third).subject).toContain("CN=agent:a1");
+});
+
+test("an invitation vouches only for its own CA, not for others in an unverified response", async () => {
+  const [ca, other] = [await createCa("this", NOW), await createCa("other", NOW)];
+  const port = await startFakeMaster(other, ca.cert + other.cert);
+  const dir = await mkdtemp(join(tmpdir(), "tepui-join-"));
+  onTestFinished(() => rm(dir, { recursive: true }));
+  const invitation = formatInvitation({
+    masters: [`127.0.0.1:${port}`],
+    authority: certificateDigest(ca.cert),
+    token: "t",
+  });
+  await expect(joinWithInvitation(dir, invitation, { hostname: "a1", ip: "127.0.0.1" })).rejects.toThrow(
+    "unable to verify",
+  );
 });

@@ -80,3 +80,21 @@ test("rejects another CA's key at startup", async () => {
   const other = await createCa("other", NOW);
   await expect(signer(other.key)).rejects.toThrow("is not the key of --tls-ca");
 });
+
+test("a renewal gains only the address that it comes from, and loses one that another agent has taken", async () => {
+  const { sign } = await signer();
+  const { request } = await requestCertificate("a1");
+  const subject = { name: "agent:a1", hosts: ["a1", "192.0.2.1", "192.0.2.2"] };
+  const { cert: certificate } = await issueCertificate(await createCa("trial", NOW), subject, NOW);
+  const hosts = [...subject.hosts, "192.0.2.7", "192.0.2.8", "a2", "10.0.0.1", "localhost"];
+  const renew = (address: string) =>
+    sign(
+      { ...subject, request, hosts, renewal: { certificate, address, otherHosts: ["192.0.2.2"] } },
+      "::ffff:192.0.2.7",
+    );
+  const signed = await renew("192.0.2.7");
+  expect(signed.ok && new X509Certificate(signed.value).subjectAltName).toBe(
+    "DNS:a1, IP Address:192.0.2.1, IP Address:192.0.2.7, DNS:localhost",
+  );
+  expect(await renew("192.0.2.8")).toMatchObject({ error: expect.stringContaining("192.0.2.8 came from") });
+});
