@@ -66,13 +66,8 @@ import { decideAdvancePreemptions } from "./preemption/advance.ts";
 import { decideRequest } from "./preemption/request.ts";
 import { decidePreempt } from "./preemption/start.ts";
 import { allocateOptions } from "./requirements.ts";
-
-
 import { isRestoring } from "./restore/model.ts";
-
-
 import { decideReencryptSecret } from "./secrets/reencryption.ts";
-
 
 export type { Decision, Reply } from "./decide/decision.ts";
 

@@ -45,13 +45,8 @@ import {
 } from "../unit/state/support/network.ts";
 import { failLaunch, preemptOnce } from "../unit/state/support/preemption.ts";
 import { populate, runStep } from "../unit/state/support/random-commands.ts";
-
-
-import { restoreOnce } from "../unit/state/support/restore.ts";
-
-
 import { reencryptSecrets } from "../unit/state/support/reencryption.ts";
-
+import { restoreOnce } from "../unit/state/support/restore.ts";
 
 const [, , target = ""] = process.argv;
 const STEPS = 1_500;

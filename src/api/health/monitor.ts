@@ -3,14 +3,12 @@ import { type DiskPressure, parseDiskPressure } from "../../contract/metrics/dis
 import { type AgentId, asId } from "../../kernel/ids.ts";
 import type { MemberView } from "../../master/members.ts";
 import { TimerGroup } from "../../master/timers.ts";
-
-
-import { CONDITIONS_SINCE, type Condition, DNS_CONDITION_SINCE } from "../../state/health/types.ts";
-
-
-import { CONDITIONS_SINCE, type Condition, STORE_KEY_CONDITION_SINCE } from "../../state/health/types.ts";
-
-
+import {
+  CONDITIONS_SINCE,
+  type Condition,
+  DNS_CONDITION_SINCE,
+  STORE_KEY_CONDITION_SINCE,
+} from "../../state/health/types.ts";
 import type { BaseContext } from "../base-context.ts";
 import { CONDITION_CHECK_MS, MASTER_DISK_POLL_MS } from "../limits.ts";
 import { ConditionFilter } from "./condition-filter.ts";
@@ -49,8 +47,8 @@ export class HealthMonitor {
         this.reportDisk(subject, id, type === "disk-full" ? "full" : "low");
       else if (type === "dns-blocked") this.#dnsBlocked.add(id);
     this.#lackingKeys = [...this.#options.master.state().conditions.values()]
-      .filter((type ) => type === "store-key-missing")
-      .map((id ) => id);
+      .filter(({ type }) => type === "store-key-missing")
+      .map(({ id }) => id);
     this.#timers.every(CONDITION_CHECK_MS, () => this.#check());
     this.#timers.every(MASTER_DISK_POLL_MS, () => this.#pollMasters());
   }

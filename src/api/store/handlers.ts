@@ -9,14 +9,8 @@ import type { EndpointHandler, PathRequest } from "../endpoints/request.ts";
 import { badRequest, legacyJson, longLegacyJson, type Reply, text } from "../http/reply.ts";
 import { createTimeSlicer } from "../metrics/time-slicer.ts";
 import { parseStoreChange, parseStoreName, resolveOwner, type StoreChangeRequest } from "./request.ts";
-
-
-import { encodeEntries, listingHead, matchingEntries, type StoreReader } from "./views.ts";
-
-
 import { keyIdOf, type SecretBox, secretLocation } from "./secrets.ts";
-
-
+import { encodeEntries, listingHead, matchingEntries, type StoreReader } from "./views.ts";
 import { changeLine, heartbeatLine, type Watcher } from "./watchers.ts";
 
 const NO_KEY =

@@ -5,14 +5,8 @@ import { IMAGE_EVENTS } from "../images/events.ts";
 import { VOLUME_EVENTS } from "../named-volumes/events.ts";
 import { NAMESPACE_EVENTS } from "../namespaces/events.ts";
 import { PREEMPTION_EVENTS } from "../preemption/events.ts";
-
-
 import { RESTORE_EVENTS } from "../restore/events.ts";
-
-
 import { REENCRYPTION_EVENTS } from "../secrets/reencryption.ts";
-
-
 import { AGENT_EVENTS } from "./agents.ts";
 import { CERTIFICATE_EVENTS } from "./certificates.ts";
 import { CLUSTER_EVENTS } from "./cluster.ts";

@@ -60,9 +60,10 @@ export const CONDITION_PREDICATES: Readonly<
     ConditionRaised: "cannot serve DNS to its containers",
     ConditionCleared: "serves DNS to its containers again",
   },
-  "store-key-missing": 
+  "store-key-missing": {
     ConditionRaised: "lacks a store key that secrets are encrypted with",
     ConditionCleared: "no longer lacks a store key",
+  },
 };
 
 /** Such as "Master m2 is down". */

@@ -18,7 +18,8 @@ export const tlsSettings: readonly Setting[] = [
   { flags: "--tls-key <file>", description: "PEM private key for --tls-cert" },
   {
     flags: "--tls-ca <file>",
-    description: "PEM certificate of the CA that signs the certificates of masters, agents and clients; further CAs may follow it",
+    description:
+      "PEM certificate of the CA that signs the certificates of masters, agents and clients; further CAs may follow it",
   },
   {
     flags: "--tls-optional",
