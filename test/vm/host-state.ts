@@ -19,7 +19,7 @@ const EXPECTED_CHANGES = [
   /^\+ rule table ip (tepui|filter)$/,
   /^\+ route .* dev tepui-vxlan .* src /,
   /^\+ link tepui-vxlan$/,
-  /^- sysctl net\.ipv4\.(ip_forward|conf\.\w+\.forwarding|conf\.all\.accept_redirects) /,
+  /^- sysctl net\.ipv4\.(ip_forward|conf\.\w+\.forwarding|conf\.all\.(accept_redirects|src_valid_mark)) /,
   // The CNI plugins leave these tables behind, and they must be empty.
   /^\+ rule table ip6? nat$/,
   // The kernel's counters.

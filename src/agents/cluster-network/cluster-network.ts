@@ -22,6 +22,7 @@ import type { ClusterNetworkLink } from "../ports.ts";
 import { Semaphore } from "../runtimes/semaphore.ts";
 import { DataPath } from "./data-path.ts";
 import type { PreparedHost } from "./delegation.ts";
+import { readGuard } from "./guard.ts";
 import { hasTable } from "./inspection.ts";
 import { Journal, type NetworkFrame } from "./journal.ts";
 import type { Layout } from "./layout.ts";
@@ -212,7 +213,7 @@ export class ClusterNetwork implements ClusterNetworkLink {
     const server = createServer((socket) => socket.destroy()).unref();
     await once(server.listen(HOST_LOCK), "listening").catch(() => Promise.reject(new Error(OTHER_AGENT)));
     this.#hostLock = server;
-    this.#isInUse = tunnel !== null;
+    this.#isInUse = tunnel !== null || (await readGuard()).range !== undefined;
   }
 
   /** Never rejects: a failure becomes the agent's problem, and `repair` retries. */

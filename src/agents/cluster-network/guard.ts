@@ -15,6 +15,8 @@ interface Rule {
   readonly fwmark?: string;
   readonly iif?: string;
   readonly action?: string;
+  readonly table?: string;
+  readonly not?: null;
   readonly nop?: null;
 }
 
@@ -24,6 +26,8 @@ export interface Guard {
   readonly marks: readonly number[];
   /** The range that the rules protect. */
   readonly range: string | undefined;
+  /** The priority of another program's rule that routes all packets before the agent's rules see them. */
+  readonly bypass: number | undefined;
 }
 
 const [MARKED, OWN, DISCARD, END] = [0, 1, 2, 3].map((i) => GUARD_PRIORITY + i);
@@ -72,7 +76,13 @@ export async function readGuard(): Promise<Guard> {
     ...(all.some(({ priority, iif }) => priority === OWN && iif === "lo") ? [OWN_RULE] : []),
     ...(all.some(({ priority, nop }) => priority === END && nop === null) ? [END_RULE] : []),
   ];
-  return { rules, marks: own, range: discards[0]?.[1] };
+  const bypass = all.find(
+    ({ priority, table = "local", src, dst, iif, fwmark, not }) =>
+      priority < GUARD_PRIORITY &&
+      table !== "local" &&
+      (not === null || (src === "all" && !dst && !iif && !fwmark)),
+  );
+  return { rules, marks: own, range: discards[0]?.[1], bypass: bypass?.priority };
 }
 
 /** The exceptions come first, so that a running network has no gap. */

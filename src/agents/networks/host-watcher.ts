@@ -20,6 +20,8 @@ export const FIREWALL_RULES: Monitor = { argv: ["nft", "monitor", "rules"] };
 /** The pause after a repair is this multiple of its duration, so that constant changes do not occupy a core. */
 const PAUSE_FACTOR = 4;
 const PAUSE_MS_MAX = 1_000;
+/** A monitor does not say when it has subscribed, which takes longer on a busy host. */
+const CATCH_UP_MS = [100, 2_000];
 /** The delay before a monitor that has exited is started again. It doubles while the monitor exits early. */
 const RESTART_MS_MIN = 100;
 const RESTART_MS_MAX = 60_000;
@@ -49,7 +51,7 @@ export class HostWatcher {
       const start = performance.now();
       const exited = this.#run(monitor);
       // Finds the changes from before the monitor has subscribed.
-      setTimeout(() => void this.#request(), RESTART_MS_MIN).unref();
+      for (const ms of CATCH_UP_MS) setTimeout(() => void this.#request(), ms).unref();
       await exited;
       delayMs = performance.now() - start > delayMs ? RESTART_MS_MIN : Math.min(2 * delayMs, RESTART_MS_MAX);
       await sleep(delayMs, undefined, { ref: false });

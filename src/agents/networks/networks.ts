@@ -28,6 +28,7 @@ import { localMember } from "../cluster-network/table.ts";
 import type { DnsServers, Networks } from "../ports.ts";
 import { Semaphore } from "../runtimes/semaphore.ts";
 import { type Attachment, type AttachTarget, attach, detach, planAttachment } from "./attachment.ts";
+import { bridgeRepairs, bridgesOf } from "./bridge-link.ts";
 import {
   type LoadedConfigurations,
   type NetworkConfiguration,
@@ -38,6 +39,7 @@ import { type DefaultDns, defaultDnsOf } from "./default-dns.ts";
 import { writeEtcFiles } from "./etc-files.ts";
 import { ensureBridgeRules } from "./firewall.ts";
 import { deleteFlowsOf } from "./flows.ts";
+import { applyRepairs } from "./host-repairs.ts";
 import type { HostResolver } from "./host-resolver.ts";
 import { NETWORK_CHANGES_IN_FLIGHT_MAX } from "./limits.ts";
 import { createNamespace, isNamespace, releaseNamespace } from "./namespace.ts";
@@ -58,6 +60,7 @@ import {
   removeStaleAddresses,
   removeStaleMappings,
 } from "./stale-state.ts";
+import { removeTranslatedRules } from "./translated-rules.ts";
 
 export interface NetworksOptions {
   /** Under the work directory. Must survive restarts and must not be shared with another agent. */
@@ -197,11 +200,12 @@ class CniNetworks implements HostNetworks {
     await this.#removeOrphans();
     await this.#repairLock.run(async () => {
       const records = await this.#readLiveRecords();
-      const bridges = [...records.values()].flatMap(({ attachments }) =>
-        attachments.flatMap((attachment) => bridgeOf(attachment) ?? []),
-      );
-      for (const bridge of new Map(bridges.map((each) => [each.device, each])).values())
-        await this.#ensureBridgeRules(bridge);
+      const attachments = [...records.values()].flatMap((record) => record.attachments);
+      for (const bridge of bridgesOf(attachments))
+        await applyRepairs(await bridgeRepairs(bridge, attachments));
+      if (await this.#firewallLock.run(removeTranslatedRules))
+        this.#logger.info("network.saved-rules-removed", {});
+      for (const bridge of bridgesOf(attachments)) await this.#ensureBridgeRules(bridge);
       await this.#repairPortMappings(records);
       await removeStaleAddresses(this.#ownership());
     });

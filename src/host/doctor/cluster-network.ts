@@ -1,13 +1,12 @@
-// Checks that an agent can join the cluster network, and that the host has the state that the agent has set up.
+// Checks that an agent can join the cluster network.
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
-import { findFaults } from "../../agents/cluster-network/inspection.ts";
+import { readGuard } from "../../agents/cluster-network/guard.ts";
 import { readSavedTable } from "../../agents/cluster-network/journal.ts";
+import { GUARD_PRIORITY } from "../../agents/cluster-network/limits.ts";
 import {
   findMissingRequirement,
   findRouteCollision,
   findUnsupportedRule,
-  firstLine,
 } from "../../agents/cluster-network/requirements.ts";
 import type { NetworkConfig } from "../../contract/cluster-network.ts";
 import { whyDisabled } from "../containers/cluster-network.ts";
@@ -16,8 +15,6 @@ import type { AgentRuntime, Daemon } from "./daemon.ts";
 import { type Finding, finding, orOk } from "./finding.ts";
 import { installCommand, isRoot, missingPrograms } from "./programs.ts";
 
-const RECHECKS = 3;
-const RECHECK_MS = 700;
 const PACKAGES = ["nftables", "iproute2", "iptables", "containernetworking-plugins"];
 
 /** Why the daemon's settings rule out the cluster network, or null. */
@@ -33,22 +30,7 @@ export async function clusterNetworkOf({ dataDirectory }: Daemon): Promise<Netwo
     : (await readSavedTable(join(dataDirectory, "cluster-network"))).config;
 }
 
-/** Omits what the agent is just changing or repairing. */
-async function findLastingFaults(dataDirectory: string): Promise<readonly string[]> {
-  const find = async () =>
-    findFaults(await readSavedTable(join(dataDirectory, "cluster-network"))).catch((error: unknown) => [
-      firstLine(error),
-    ]);
-  let faults = await find();
-  for (let i = 0; i < RECHECKS && faults.length > 0; i++) {
-    await sleep(RECHECK_MS);
-    const again = await find();
-    faults = faults.filter((fault) => again.includes(fault));
-  }
-  return faults;
-}
-
-/** An agent works without the network, so only the faults of a network that is in use are failures. */
+/** Finds only warnings, because the agent works without the network. */
 export async function checkClusterNetwork(
   daemon: Daemon,
   { networks }: AgentRuntime,
@@ -72,10 +54,13 @@ export async function checkClusterNetwork(
   const config = await clusterNetworkOf(daemon);
   const collision = config === null ? null : await findRouteCollision(config);
   if (collision !== null) warn(collision, { fix: "Remove the route, or give the masters another range." });
-  if (missing === null && isRoot() && daemon.dataDirectory !== null) {
-    const fix = "A running agent repairs this. Start it, or see its reason in tepui network ls.";
-    for (const fault of await findLastingFaults(daemon.dataDirectory))
-      findings.push(finding("network", "failure", fault, { fix }));
-  }
+  const { bypass } = missing === null ? await readGuard() : { bypass: undefined };
+  if (bypass !== undefined)
+    warn(
+      `the routing rule with the priority ${bypass} lets packets cross namespaces during a firewall reload`,
+      {
+        fix: `Give it a priority above ${GUARD_PRIORITY + 3}. wg-quick does so if it starts before the agent.`,
+      },
+    );
   return orOk(findings, "network", "the host has what the cluster network needs");
 }

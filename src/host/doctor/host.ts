@@ -8,6 +8,7 @@ import { checkDisk } from "./disk.ts";
 import { type Finding, finding } from "./finding.ts";
 import { checkFirewall } from "./firewall/check.ts";
 import { checkMasters } from "./masters.ts";
+import { checkNetworkState } from "./network-state.ts";
 import { checkPorts } from "./ports.ts";
 import { checkCni, checkContainerd } from "./runtime.ts";
 
@@ -39,5 +40,6 @@ function checkAgent(daemon: Daemon): readonly Promise<readonly Finding[]>[] {
         checkContainerd(runtime, severity),
         checkCni(runtime, severity),
         checkClusterNetwork(daemon, runtime),
+        checkNetworkState(daemon),
       ];
 }

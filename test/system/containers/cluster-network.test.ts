@@ -300,6 +300,15 @@ describe("the host's state", () => {
     "for link in $(ip -brief link | grep -o '^veth[^@]*'); do ip link set $link down; done",
   ])("is repaired after %s", (script) => expectRepair(one, script));
 
+  it("is restored after the whole ruleset is saved with nft and loaded", async () => {
+    const saved = `${two.directory}/all.nft`;
+    await shell(two, `{ echo flush ruleset; nft list ruleset; } > ${saved}; nft --file ${saved}`);
+    await two.agent.call("repair", null);
+    await expectWorkingNetwork();
+    expect(await shell(two, "iptables -S; iptables -t nat -S")).toContain(`--to-destination ${c.address}:80`);
+    expect(nameIn(await tcp(outsider, two.address, 31_080))).toBe("c");
+  });
+
   it("is reported while no agent repairs it", async () => {
     const inspector = startAgent({ ...one, directory: `${one.directory}-inspector` });
     onTestFinished(() => inspector.kill());

@@ -186,6 +186,40 @@ test.each(["nft", "legacy"])("restored rules converge in both directions (iptabl
   expect(await counters()).toMatch(/-c [1-9]/);
 });
 
+test("the bridge, its ports and forwarding are restored", async () => {
+  const web = await startContainer("web", PUBLISHED_PORT);
+  await serve(other, 80);
+  const bridge = "$(ip -brief link | grep -o '^tepui-[0-9a-f]*')";
+  for (const script of [
+    `ip link delete ${bridge}`,
+    `ip link set ${bridge} down; ip address flush dev ${bridge}`,
+    "echo 0 > /proc/sys/net/ipv4/ip_forward",
+  ]) {
+    await runIn(machine, ["sh", "-ec", script]);
+    await agent(SCRIPT, "repair");
+    expect([await reachesPublishedPort(other), await reaches(web.place, lab.address("other"), 80)]).toEqual([
+      true,
+      true,
+    ]);
+  }
+});
+
+test("a ruleset that nft has saved loads, and iptables can use its tables again", async () => {
+  await useBackend("nft");
+  await startContainer("old", PUBLISHED_PORT);
+  await runIn(machine, ["iptables", "-A", "CNI-ADMIN", "-s", "192.0.2.1", "-j", "DROP"]);
+  const saved = await runIn(machine, ["nft", "list", "ruleset"]);
+  for (const server of servers.splice(0)) server.kill("SIGKILL");
+  await agent(SCRIPT, "leave");
+  await startContainer("new", PUBLISHED_PORT);
+  await runIn(machine, ["nft", "--file", "-"], `flush ruleset\n${saved}`);
+  await agent(SCRIPT, "repair");
+  expect(await reachesPublishedPort(other)).toBe(true);
+  expect(await rules()).toContain("-A CNI-ADMIN -s 192.0.2.1/32 -j DROP");
+  await startContainer("next", PUBLISHED_PORT + 1);
+  expect(await reaches(other, lab.address("machine"), PUBLISHED_PORT + 1)).toBe(true);
+});
+
 test("a container of an earlier release becomes reachable, and is cleaned up", async () => {
   const sources = await unpackVersion(OLD_RELEASE, join(dir, "old"));
   const script = join(sources, OLD_SCRIPT);

@@ -117,14 +117,19 @@ test("a route in the cluster network's range and a forward policy that drops its
   expect((await doctor(machine)).problems).toEqual([]);
 });
 
-test("a cluster network that is in use and has lost its device is a failure", async () => {
+test("a cluster network that is in use and has lost its device is a failure, and an earlier routing rule a warning", async () => {
   const config = { range: "10.240.0.0/12", virtualRange: "198.18.0.0/15", subnet: "10.240.1.0/24" };
   const frame = JSON.stringify({ kind: "network-config", config });
   await machine.write("/var/lib/tepui/agent/cluster-network/table.jsonl", `${frame}\n`);
-  await machine.run("ip rule add priority 74 fwmark 0x100000/0xfff00000 goto 77");
+  await machine.run(
+    "ip rule add priority 74 fwmark 0x100000/0xfff00000 goto 77; ip rule add priority 73 lookup main",
+  );
   const { problems } = await doctor(machine);
-  await machine.run("ip rule delete priority 74");
-  expect(problems).toEqual(["failure network: the device tepui-vxlan is missing"]);
+  await machine.run("ip rule delete priority 74; ip rule delete priority 73");
+  expect(problems).toEqual([
+    "warning network: the routing rule with the priority 73 lets packets cross namespaces during a firewall reload",
+    "failure network: the device tepui-vxlan is missing",
+  ]);
 });
 
 test("a disk that is too small and does not complete writes is found", async () => {
