@@ -4,7 +4,7 @@ import type { Logger } from "../../kernel/ports.ts";
 import { ADMIN_CHAIN, type Chain, ensureChains, removeChains } from "../networks/firewall.ts";
 import { applyRepairs } from "../networks/host-repairs.ts";
 import type { Monitor } from "../networks/host-watcher.ts";
-import { runOrThrow } from "../networks/programs.ts";
+import { runNft } from "../networks/programs.ts";
 import { aliasRepairs, readContainerLinks } from "./container-links.ts";
 import { Elements } from "./elements.ts";
 import { Flows } from "./flows.ts";
@@ -84,7 +84,7 @@ export class DataPath {
     const [tunnel, guard] = await Promise.all([readTunnel(), readGuard()]);
     if (tunnel !== null && !isOwnedBy(tunnel, this.#dir)) return true;
     await removeChains([FORWARD, INPUT]);
-    if (await hasTable()) await nft(DELETE_TABLE);
+    if (await hasTable()) await runNft(DELETE_TABLE);
     if (tunnel !== null) await deleteTunnel();
     if (guard.range !== undefined && (await readContainerLinks(guard.range)).length > 0) return false;
     await removeGuard(guard);
@@ -135,7 +135,7 @@ export class DataPath {
 
   async #commit(mark: number, script: string): Promise<void> {
     await admitMark(mark);
-    await nft(script).catch(async (error: unknown) => {
+    await runNft(script).catch(async (error: unknown) => {
       await revokeMark(mark);
       throw error;
     });
@@ -157,10 +157,6 @@ export class DataPath {
     if (problem !== null) throw new Error(problem);
     return mtu;
   }
-}
-
-async function nft(script: string): Promise<void> {
-  await runOrThrow(["nft", "--file", "-"], {}, `${script}\n`);
 }
 
 /** An accept in the nftables table does not override a DROP policy of iptables. That table does the filtering. */

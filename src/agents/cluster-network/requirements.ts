@@ -2,7 +2,7 @@
 import type { NetworkConfig } from "../../contract/cluster-network.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import { formatSubnet, overlaps, parseSubnet, readRoutes } from "../networks/default-bridge.ts";
-import { findPlugin, runOrThrow } from "../networks/programs.ts";
+import { findPlugin, runNft, runOrThrow } from "../networks/programs.ts";
 import { findInstalled } from "../runtimes/programs.ts";
 import { CNI_PLUGINS } from "./layout.ts";
 import { MARK_STEP, NFT_VERSION_MIN, VXLAN_DEVICE } from "./limits.ts";
@@ -33,7 +33,7 @@ export async function findUnsupportedRule(): Promise<string | null> {
   if (version !== undefined && version.localeCompare(NFT_VERSION_MIN, "en", { numeric: true }) < 0)
     return `nftables ${version} is not supported; install version ${NFT_VERSION_MIN} or newer`;
   const rules = `${ruleset(EXAMPLE)}${setMark(EXAMPLE, MARK_STEP)}`;
-  return await runOrThrow(["nft", "--check", "--file", "-"], {}, rules).then(
+  return await runNft(rules, ["--check"]).then(
     () => null,
     (error: unknown) =>
       `nftables ${version ?? "of an unknown version"} or the kernel rejects the rules: ${firstLine(error)}`,

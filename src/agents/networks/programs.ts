@@ -63,6 +63,11 @@ export async function runOrThrow(
   return stdout;
 }
 
+/** Runs the commands as one transaction. nft 0.9.8 can read them from a pipe, but not from the socket that Node passes. */
+export async function runNft(script: string, options: readonly string[] = []): Promise<void> {
+  await runOrThrow(["sh", "-c", 'cat | nft "$@" --file -', "nft", ...options], {}, `${script}\n`);
+}
+
 /** Returns the absolute path of a plugin's executable. Rejects with an error that lists the paths tried. */
 export async function findPlugin(type: string, dirs: readonly string[]): Promise<string> {
   for (const dir of dirs) {

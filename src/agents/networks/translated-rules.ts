@@ -4,7 +4,7 @@
 import { overlaps, parseSubnet } from "./default-bridge.ts";
 import { iptables } from "./firewall.ts";
 import { RULES_OUTPUT_BYTES_MAX } from "./limits.ts";
-import { runOrThrow, runProgram } from "./programs.ts";
+import { runNft, runProgram } from "./programs.ts";
 
 /** Not CNI-ADMIN, which is the operator's. */
 const OWN_CHAIN = /^(TEPUI-|CNI-(HOSTPORT-|DN-|FORWARD$))/;
@@ -28,7 +28,7 @@ export async function removeTranslatedRules(): Promise<boolean> {
     throw new Error(
       `nft has loaded saved iptables rules, which iptables cannot read, and they map a port to ${foreign} on another network; remove the tables "ip filter" and "ip nat" from the saved ruleset, and load it again`,
     );
-  await runOrThrow(["nft", "--file", "-"], {}, `${translated.flatMap(removal).join("\n")}\n`);
+  await runNft(translated.flatMap(removal).join("\n"));
   return true;
 }
 
