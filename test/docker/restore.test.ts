@@ -58,7 +58,7 @@ const orphanNames = async () =>
     .sort();
 
 beforeAll(async () => {
-  cluster = await startDockerCluster({ agents: 2 });
+  cluster = await startDockerCluster();
   await run("docker pull busybox");
   await Promise.all(
     [
