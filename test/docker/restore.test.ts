@@ -87,7 +87,7 @@ test("a restore kills nothing, and orphans can be adopted or removed", async () 
       "docker service update --force wiki_page",
       "docker run --name done busybox true",
       "tepui job run --name report --detach",
-      `tepui job run --name later --detach ${SMALL} -- sleep 3600`,
+      `tepui job run --name later --detach ${SMALL} -- 'trap exit TERM; sleep 3600 & wait'`,
     ].map(run),
   );
   const index = async () =>

@@ -14,9 +14,10 @@ import { type AgentId, asId, type FrameworkId, type OfferId } from "../../../ker
 import { isTerminal } from "../../../kernel/task-states.ts";
 import { agentTotal } from "../../../state/agent-resources.ts";
 import type { Agent, ClusterState, Framework, Offer, Task } from "../../../state/model.ts";
+import { networkAttributesOf } from "../../../state/network/offer-attributes.ts";
 import { type ApiContext, confirmReply } from "../../context.ts";
+import { offerToWire } from "../../convert/offers.ts";
 import { badRequest, legacyJson, type Reply } from "../../http/reply.ts";
-import { offerView } from "../../operator/views.ts";
 import { isString, parseJsonFields } from "../json-body.ts";
 import type { PathRequest } from "../request.ts";
 
@@ -68,7 +69,7 @@ function inventoryOf(
     frameworkId: framework.id,
     liveTasks: tasks.flatMap((task) => (isTerminal(task.state) ? [] : task.id)),
     agents: agents.map((agent) => ({
-      offer: describeAgent(framework, agent),
+      offer: describeAgent(state, framework, agent),
       tasks: [...(agent.tasks.get(framework.id)?.keys() ?? [])]
         .flatMap((id) => framework.tasks.get(id) ?? [])
         .filter((task) => !isTerminal(task.state) && task.launchedAt > since)
@@ -77,16 +78,19 @@ function inventoryOf(
   };
 }
 
-function describeAgent({ id: frameworkId, spec }: Framework, agent: Agent): string {
-  const all = { id: asId<OfferId>(agent.id), frameworkId, agentId: agent.id, role: "*" };
-  const offer = offerView(
-    { ...all, resources: agentTotal(agent) } as Offer,
-    agent.spec,
-    spec.capabilities,
-    null,
-  );
+function describeAgent(
+  { network }: ClusterState,
+  { id: frameworkId, spec }: Framework,
+  agent: Agent,
+): string {
+  const ids = { id: asId<OfferId>(agent.id), frameworkId, agentId: agent.id };
+  const offer = offerToWire({ ...ids, role: "*", resources: agentTotal(agent) } as Offer, agent.spec, [], {
+    ...{ format: "refined", multiRole: false, unavailability: null },
+    networkAttributes: networkAttributesOf(network, agent.id),
+  });
   const resources = (offer.resources ?? []).filter(
-    ({ disk }) => disk?.persistence !== undefined && (disk.persistence.principal ?? null) === spec.principal,
+    ({ disk }) =>
+      disk?.persistence !== undefined && (disk.persistence.principal ?? spec.principal) === spec.principal,
   );
   return pack(messageTypes.Offer, { ...offer, resources });
 }
