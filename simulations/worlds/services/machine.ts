@@ -46,6 +46,7 @@ export class ServicesMachine extends Machine {
       secrets: { find: () => undefined, ready: Promise.resolve() },
       namespaces: { ready: Promise.resolve(), current: NO_NAMESPACES, watch: () => () => undefined },
       probeTask: async () => ({ kind: "failed", error: "the simulation has no probes" }),
+      fetchAgents: async () => [],
       fetchPrincipal: async () => undefined,
     });
     this.#process = new FrameworkRuntime(services, {

@@ -3,6 +3,7 @@
 import { setMaxListeners } from "node:events";
 import type { Logger } from "../../kernel/ports.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
+import { followAgentAddresses } from "../runtime/agent-addresses.ts";
 import type { RuntimePorts } from "../runtime/core.ts";
 import { fetchAgents } from "../runtime/master-queries.ts";
 import type { BuiltInFramework, Recovered, Term } from "../runtime/runner.ts";
@@ -16,6 +17,7 @@ import type { NamespaceCache } from "../services/store/namespace-cache.ts";
 import { assemble } from "./assemble.ts";
 import { DockerCore } from "./core/driver.ts";
 import type { Notification } from "./core/model.ts";
+import { updateAgentAddresses } from "./core/moved-agents.ts";
 import { type Entry, parseStore } from "./core/store-entries.ts";
 import type { Engine, EngineBase } from "./engine.ts";
 import { createEventLog } from "./events/event-log.ts";
@@ -94,6 +96,12 @@ function startTerm(
   };
   const orphanedLayers = new OrphanedLayers(base, core);
   const onOverdue = overdueStartHandler(core, options.diagnoseDemand);
+  const unfollow = followAgentAddresses({
+    clock,
+    isNeeded: () => view.all().some(({ runs }) => runs.length > 0),
+    fetchAgents: () => fetchAgents(masters, platform),
+    update: (addresses) => core.run((step) => updateAgentAddresses(step, addresses)),
+  });
   function notify(notification: Notification): void {
     if (notification.kind === "changed") view.apply(notification.before, notification.after);
     else if (notification.kind === "event") base.events.emit(notification.event);
@@ -109,6 +117,7 @@ function startTerm(
     demand: () => core.demand(),
     budgets: () => core.budgets(),
     stop(cause) {
+      unfollow();
       core.stop(cause);
       term.abort();
     },

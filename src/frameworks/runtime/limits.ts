@@ -34,3 +34,6 @@ export const AGENTS_RETURN_MS_MAX = 60_000;
 export const AGENTS_RETURN_POLL_MS = 500;
 /** Between two checks whether an orphan's owner has been defined again. Milliseconds. */
 export const ORPHAN_RETRY_MS = 1_000;
+/** Between two requests for the agents' addresses. The response grows with the cluster, and so does the interval. */
+export const AGENT_ADDRESSES_POLL_MS_MIN = 5_000;
+export const AGENT_ADDRESSES_POLL_MS_PER_AGENT = 20;

@@ -1,6 +1,9 @@
 // Plugs the services core into the framework runtime, and runs health checks during each term.
 
+import { ipVersionOf } from "../../kernel/address.ts";
 import type { Logger } from "../../kernel/ports.ts";
+import { followAgentAddresses } from "../runtime/agent-addresses.ts";
+import type { ListedAgent } from "../runtime/master-queries.ts";
 import type { BuiltInFramework } from "../runtime/runner.ts";
 import type { SchedulerSettings } from "../runtime/scheduler.ts";
 import type { KeyStore } from "../sdk/index.ts";
@@ -28,6 +31,7 @@ export interface ServicesFrameworkOptions {
   readonly probeTask: Prober;
   /** Reservations must name the principal. Undefined if authentication is off. */
   readonly fetchPrincipal: () => Promise<string | undefined>;
+  readonly fetchAgents: () => Promise<readonly ListedAgent[]>;
 }
 
 export function servicesFramework(options: ServicesFrameworkOptions): BuiltInFramework<StateEntry, Services> {
@@ -54,6 +58,16 @@ export function servicesFramework(options: ServicesFrameworkOptions): BuiltInFra
       const unwatch = namespaces.watch(
         (next) => void services.handle({ kind: "namespaces", namespaces: next }).catch(() => undefined),
       );
+      const unfollow = followAgentAddresses({
+        clock: ports.clock,
+        isNeeded: () => services.state().instances.size > 0,
+        fetchAgents: options.fetchAgents,
+        update(all) {
+          const hosts = [...all].map(([id, { host }]) => [id, host] as const);
+          const addresses = new Map(hosts.filter(([, host]) => ipVersionOf(host) !== null));
+          return services.handle({ kind: "agent-addresses", addresses });
+        },
+      });
       const roles = [...services.state().desired.specs.values()].map(({ definition }) => definition.role);
       return {
         core: services,
@@ -65,6 +79,7 @@ export function servicesFramework(options: ServicesFrameworkOptions): BuiltInFra
         budgets: () => services.budgets(),
         stop(cause) {
           unwatch();
+          unfollow();
           checker.stop();
           services.stop(cause);
         },

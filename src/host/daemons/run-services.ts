@@ -12,6 +12,7 @@ import { JOBS_STORE } from "../../frameworks/jobs/place-task.ts";
 import { Clusters } from "../../frameworks/kubernetes/hosting/clusters.ts";
 import { withGateway } from "../../frameworks/kubernetes/hosting/gateway.ts";
 import {
+  fetchAgents,
   fetchPrincipal,
   fetchWhy,
   namespacesFetcher,
@@ -147,6 +148,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     namespaces,
     place: newPlacement(),
     probeTask: createProber(),
+    fetchAgents: () => fetchAgents(masters, platform),
     fetchPrincipal: () => fetchPrincipal(masters, platform),
   });
   const runtime = new FrameworkRuntime(services, {

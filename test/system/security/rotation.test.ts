@@ -16,6 +16,7 @@ import { eventually } from "../../support/cluster.ts";
 const WAIT_MS = 60_000;
 const WEB = {
   ...{ id: "/web", instances: 3, cpus: 0.1, mem: 32, constraints: [["hostname", "UNIQUE"]] },
+  portDefinitions: [{ port: 0 }],
   cmd: "echo $PASSWORD | tee /password; exec sleep 3600",
   container: { type: "MESOS", docker: { image: "busybox" } },
   secrets: { password: { source: "password" } },
@@ -91,6 +92,9 @@ beforeAll(async () => {
   started = await runningWeb();
   expect(started).toHaveLength(3);
   await run("tepui docker context --env > docker.env");
+  const container = JSON.stringify({ Image: "busybox", Cmd: ["sh", "-c", "echo attached; exec sleep 3600"] });
+  await docker(`/containers/create?name=box --json '${container}'`);
+  await docker("/containers/box/start -X POST");
 }, 300_000);
 
 afterAll(() => cluster?.destroy());
@@ -116,7 +120,7 @@ test("after a rotation of the store key, a master with the old key is refused, a
   await cluster.workstation.write("/etc/tepui/store.key", newKey);
   await eventually("m4 to join", () => run(add), WAIT_MS);
   await run("tepui members transfer m4");
-  await apply({ ...WEB, id: "/reader", instances: 1 });
+  await apply({ ...WEB, id: "/reader", instances: 1, portDefinitions: [] });
   await eventually(
     "the secret",
     async () => (await run("tepui service logs reader")).includes("sesame"),
@@ -154,11 +158,17 @@ test("agents keep their ids and tasks at new addresses, and clients and other ag
   await run("tepui image pull busybox");
   const copies = async () => JSON.parse(await run("tepui image ls --json"))[0].agents.length;
   await eventually("a copy on a second agent", async () => (await copies()) > 1, WAIT_MS);
-  const container = JSON.stringify({ Image: "busybox", Cmd: ["sh", "-c", "echo attached; exec sleep 3600"] });
-  await docker(`/containers/create?name=box --json '${container}'`);
-  await docker("/containers/box/start -X POST");
   const attach = () => docker("/containers/box/attach?logs=1\\&stdout=1 -X POST");
   await eventually("the container's output", async () => (await attach()).includes("attached"), WAIT_MS);
+  const backends = () =>
+    run(
+      `${CURL} -u admin:$(cat production/admin/password) 'https://10.0.0.1:8080/v2/apps?embed=apps.backends'`,
+    );
+  await eventually(
+    "the new backends",
+    async () => (await backends()).match(/"host":"10\.0\.0\.2[123]"/g)?.length === 3,
+    WAIT_MS,
+  );
   const host = await server(1).shell("tepui doctor --json");
   expect(host.stdout).toContain("all certificates are valid");
 });

@@ -262,7 +262,11 @@ export class DockerContainers implements Containers {
     const container = after ?? before;
     if (container === undefined) return;
     const hasPorts = (before?.ports.length ?? 0) + (after?.ports.length ?? 0) > 0;
-    const isChanged = before?.status !== after?.status || before?.ports !== after?.ports;
+    const hasMoved = before?.runs.at(-1)?.agentAddress !== after?.runs.at(-1)?.agentAddress;
+    const isChanged =
+      before?.status !== after?.status ||
+      before?.ports !== after?.ports ||
+      (hasMoved && after?.status === "running");
     // A task that is adopted after a restore changes neither.
     const isAdopted = after?.status === "running" && before?.startedAt !== after.startedAt;
     if ((hasPorts && isChanged) || (isAdopted && portsOf(container.definition).length > 0))

@@ -22,5 +22,7 @@ export type Input =
   /** The combined result of a task's readiness checks. */
   | { readonly kind: "readiness"; readonly taskId: string; readonly isReady: boolean }
   | { readonly kind: "namespaces"; readonly namespaces: Namespaces }
+  /** The IP addresses of agents, by id. */
+  | { readonly kind: "agent-addresses"; readonly addresses: ReadonlyMap<string, string> }
   /** The core's timer fired. */
   | { readonly kind: "time" };

@@ -7,6 +7,7 @@ import { rollbackAt } from "./deployments/deployments.ts";
 import { diagnoseDeployment } from "./deployments/diagnose.ts";
 import type { Input } from "./inputs.ts";
 import { convergeAll } from "./instances/converge.ts";
+import { updateAgentAddress } from "./instances/instances.ts";
 import {
   detectReturnedAgents,
   handleInverseOffers,
@@ -85,6 +86,9 @@ function handleInput(core: Core, input: Input): void {
       break;
     case "namespaces":
       confineRoles(core, input.namespaces);
+      break;
+    case "agent-addresses":
+      for (const [agentId, address] of input.addresses) updateAgentAddress(core, agentId, address);
       break;
     case "time":
       onTime(core);

@@ -1,0 +1,20 @@
+// Follows agents to their new addresses, so that logs, exec and published ports still reach their containers.
+import { formatAddress } from "../../../kernel/address.ts";
+import type { AgentAddresses } from "../../runtime/agent-addresses.ts";
+import { type Step, save } from "./step.ts";
+
+export function updateAgentAddresses(step: Step, addresses: AgentAddresses): void {
+  for (const container of [...step.state.containers.all()]) {
+    const { home, runs } = container;
+    const current = home && addresses.get(home.agentId);
+    if (home === undefined || current === undefined) continue;
+    const address = formatAddress(current);
+    const isOutdated = (run: (typeof runs)[number]) =>
+      run.agentId === home.agentId && run.agentAddress !== address;
+    if (address === home.address && !runs.some(isOutdated)) continue;
+    save(step, container, {
+      home: { ...home, address },
+      runs: runs.map((run) => (isOutdated(run) ? { ...run, agentAddress: address } : run)),
+    });
+  }
+}
