@@ -93,6 +93,7 @@ beforeAll(async () => {
   expect(started).toHaveLength(3);
   await run("tepui docker context --env > docker.env");
   const container = JSON.stringify({ Image: "busybox", Cmd: ["sh", "-c", "echo attached; exec sleep 3600"] });
+  await docker("/images/create?fromImage=busybox\\&tag=latest -X POST");
   await docker(`/containers/create?name=box --json '${container}'`);
   await docker("/containers/box/start -X POST");
 }, 300_000);
@@ -155,8 +156,11 @@ test("agents keep their ids and tasks at new addresses, and clients and other ag
   );
   await expectTasksReachable();
   await run(`tepui cp ${started[0]?.split(" ")[0]}:/password copied && grep -q sesame copied`);
-  await run("tepui image pull busybox");
-  const copies = async () => JSON.parse(await run("tepui image ls --json"))[0].agents.length;
+  await run("tepui image pull nginx");
+  const copies = async () =>
+    JSON.parse(await run("tepui image ls --json")).find(({ tags }: { tags: string[] }) =>
+      /nginx/.test(`${tags}`),
+    ).agents.length;
   await eventually("a copy on a second agent", async () => (await copies()) > 1, WAIT_MS);
   const attach = () => docker("/containers/box/attach?logs=1\\&stdout=1 -X POST");
   await eventually("the container's output", async () => (await attach()).includes("attached"), WAIT_MS);
