@@ -17,6 +17,9 @@ function unitTestsMatching(pattern: RegExp): string[] {
 /** Module mocks and the web UI's sources need Vite's transforms. */
 const TRANSFORMED_TESTS = unitTestsMatching(/\bvi\.(mock|doMock)\(|\/web\/src\//);
 
+/** `npm test` runs only a part of these tests' random inputs. */
+const THOROUGH_TESTS = unitTestsMatching(/\/support\/thorough\.ts"/);
+
 /** Node loads the sources itself. Vite's module runner turns every use of an import into a getter call, which slows hot code. */
 const NATIVE_MODULES = { experimental: { viteModuleRunner: false, nodeLoader: false } };
 const REAL_PROCESSES = {
@@ -52,6 +55,15 @@ export default defineConfig({
           setupFiles: "test/support/restore-globals.ts",
           // Child processes that run the sources would otherwise strip their types on every start.
           env: { NODE_COMPILE_CACHE: join(import.meta.dirname, "node_modules/.cache/test-compile-cache") },
+          testTimeout: 120_000,
+          ...NATIVE_MODULES,
+        },
+      },
+      {
+        test: {
+          name: "system-thorough",
+          include: THOROUGH_TESTS,
+          env: { TEPUI_THOROUGH: "1" },
           testTimeout: 120_000,
           ...NATIVE_MODULES,
         },

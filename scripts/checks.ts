@@ -10,5 +10,6 @@ export const staticChecks: readonly Step[] = [
   { name: "types of the pure core, without Node APIs", command: [TSC, "-p", "tsconfig.pure.json"] },
   { name: "types of the web UI", command: [TSC, "-p", "web/tsconfig.json"] },
   { name: "module dependencies", command: ["depcruise", "src", "simulations"] },
+  { name: "generated reference", command: ["scripts/docs/check.ts"] },
   { name: "dead code", command: ["knip"] },
 ];

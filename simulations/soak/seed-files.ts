@@ -1,4 +1,4 @@
-// Reads and writes the regression seeds in simulations/seeds, which `npm test` runs.
+// Reads and writes the regression seeds in simulations/seeds, which seeds.test.ts runs.
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Report } from "./run.ts";

@@ -1,7 +1,13 @@
 // Regression tests for seeds that once failed. `npm run sim:soak` searches for new ones.
+
 import { describe, expect, test } from "vitest";
+import { IS_THOROUGH } from "../../test/support/thorough.ts";
 import { type Report, runSeed } from "./run.ts";
 import { loadSeeds } from "./seed-files.ts";
+
+/** Longer runs take several seconds each. */
+const QUICK_TICKS_MAX = 1_000;
+const SEEDS = loadSeeds().filter(({ ticks }) => IS_THOROUGH || ticks <= QUICK_TICKS_MAX);
 
 function explain({ seed, ticks, failure }: Report): string {
   return `${failure?.checker}: ${failure?.message}\nnpm run sim -- --seed ${seed} --ticks ${ticks}`;
@@ -9,10 +15,10 @@ function explain({ seed, ticks, failure }: Report): string {
 
 describe("regression seeds", () => {
   test("are present", () => {
-    expect(loadSeeds().length).toBeGreaterThan(0);
+    expect(SEEDS.length).toBeGreaterThan(0);
   });
 
-  test.each(loadSeeds())("$seed: $checker: $message", async ({ seed, ticks }) => {
+  test.each(SEEDS)("$seed: $checker: $message", async ({ seed, ticks }) => {
     const report = await runSeed({ seed, ticks });
     expect(report.failure, explain(report)).toBeNull();
   });

@@ -64,5 +64,7 @@ function commandsIn(lines: readonly string[], hasPrompts: boolean): readonly str
 }
 
 function isComplete(command: string): boolean {
+  // Most commands have no quotes or operators, and starting bash for each would take seconds.
+  if (/^tepui [\w ./:=@,*+-]*(?: #[^\n]*)?(?<!\\)$/.test(command)) return true;
   return !command.endsWith("\\") && spawnSync("bash", ["-n", "-c", command]).stderr.length === 0;
 }

@@ -5,6 +5,7 @@ import { isTerminal } from "../../../src/agents/checkpoints/records.ts";
 import type { RegisterAgent, ToAgent } from "../../../src/contract/agent-protocol.ts";
 import type { TaskState } from "../../../src/contract/types.ts";
 import { fc } from "../../support/seeded.ts";
+import { someOf } from "../../support/thorough.ts";
 import { FRAMEWORK, framework, Rig, runCommand, seconds } from "./rig/rig.ts";
 import { containerId } from "./rig/scripted-runtime.ts";
 
@@ -222,7 +223,7 @@ describe("a crash at any checkpoint write", () => {
         expect(cluster.vanished).toEqual([]);
         expect([...rig.machine.containers.keys()]).toEqual([]);
       }),
-      { numRuns: 150 },
+      { numRuns: someOf(150) },
     );
   });
 

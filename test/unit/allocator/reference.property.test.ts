@@ -12,6 +12,7 @@ import {
   formatResources,
 } from "../../../src/allocator/index.ts";
 import { fc } from "../../support/seeded.ts";
+import { someOf } from "../../support/thorough.ts";
 import { agent, at, formatAllocation, framework } from "./helpers.ts";
 import {
   apply,
@@ -130,7 +131,7 @@ describe("over random histories", () => {
             checkAllocator(state);
           }
         }),
-        { numRuns },
+        { numRuns: someOf(numRuns) },
       );
     },
   );
@@ -143,7 +144,7 @@ describe("over random histories", () => {
         const whole = offersOf(state, world.now);
         expect(truncatedOffersOf(state, world.now, offersMax)).toEqual(whole);
       }),
-      { numRuns: 100 },
+      { numRuns: someOf(100) },
     );
   });
 
@@ -160,7 +161,7 @@ describe("over random histories", () => {
         }
         expect(copy).toEqual(state);
       }),
-      { numRuns: 100 },
+      { numRuns: someOf(100) },
     );
   });
 
@@ -179,7 +180,7 @@ describe("over random histories", () => {
         }
         expect(drafted).toEqual(state);
       }),
-      { numRuns: 60 },
+      { numRuns: someOf(60) },
     );
   });
 });

@@ -6,6 +6,7 @@ import { asIndex, asTerm } from "../../../src/kernel/ids.ts";
 import type { HardState, LogEntry, LogPoint, OpenedLog, SnapshotMeta } from "../../../src/log/index.ts";
 import { LogIoError } from "../../../src/log/index.ts";
 import { fc } from "../../support/seeded.ts";
+import { someOf } from "../../support/thorough.ts";
 import { entry, Machine, stateAt, vote } from "./fixture.ts";
 import type { Change, State } from "./model.ts";
 import { apply, emptyState, entriesAfterSnapshot, lastIndex, termAt, withSnapshot } from "./model.ts";
@@ -362,7 +363,7 @@ describe("a log on a disk that loses power", () => {
 
   it("retains acknowledged entries and invents none", async () => {
     await fc.assert(fc.asyncProperty(fc.integer(), preallocateBytes, fc.array(command, size), playAll), {
-      numRuns: 200,
+      numRuns: someOf(200),
     });
   });
 
@@ -373,7 +374,7 @@ describe("a log on a disk that loses power", () => {
     const decay = { kind: "rot", file: 422_372_791, at: 0, bit: 0, power: false } as const;
     const decayed: Command[] = [append, append, snapshot, { kind: "crash" }, decay];
     await fc.assert(fc.asyncProperty(fc.integer(), preallocateBytes, fc.array(commandOrRot, size), playAll), {
-      numRuns: 150,
+      numRuns: someOf(150),
       examples: [[-317_618_286, 0, decayed]],
     });
   });

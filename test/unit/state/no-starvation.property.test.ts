@@ -7,6 +7,7 @@ import { asId, type FrameworkId } from "../../../src/kernel/ids.ts";
 import type { Offer } from "../../../src/state/model.ts";
 import { decodeSnapshot, digest, encodeSnapshot } from "../../../src/state/snapshot.ts";
 import { fc } from "../../support/seeded.ts";
+import { someOf } from "../../support/thorough.ts";
 import { Cluster, scalars, taskSpec } from "./support/cluster.ts";
 import { clusterAfter, runStep, steps } from "./support/random-commands.ts";
 import { StarvationCheckingCluster } from "./support/starvation-cluster.ts";
@@ -22,9 +23,9 @@ describe("over every history", () => {
         clusterAfter(all, cluster);
         served += cluster.served;
       }),
-      { numRuns: 80 },
+      { numRuns: someOf(80) },
     );
-    expect(served).toBeGreaterThan(100);
+    expect(served).toBeGreaterThan(someOf(100));
   });
 
   it("gives the same digest when it is replayed from the log's bytes, and from a snapshot at any point", () => {
@@ -41,7 +42,7 @@ describe("over every history", () => {
         for (const step of all.slice(cut)) runStep(cluster, step);
         expect(digest(cluster.state)).toBe(digest(whole.state));
       }),
-      { numRuns: 40 },
+      { numRuns: someOf(40) },
     );
   });
 });
@@ -211,7 +212,7 @@ describe("a framework that has the largest share and wants most of an agent", ()
           expect(offeredAt.length).toBeGreaterThan(1);
         },
       ),
-      { numRuns: 30 },
+      { numRuns: someOf(30) },
     );
   });
 

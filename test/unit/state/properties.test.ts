@@ -8,6 +8,7 @@ import { evolve } from "../../../src/state/evolve.ts";
 import { createClusterState, decodeSnapshot, digest, encodeSnapshot } from "../../../src/state/snapshot.ts";
 import { isTerminal } from "../../../src/state/statuses.ts";
 import { fc } from "../../support/seeded.ts";
+import { someOf } from "../../support/thorough.ts";
 import { Cluster } from "./support/cluster.ts";
 import { clusterAfter, runStep, steps } from "./support/random-commands.ts";
 
@@ -18,7 +19,7 @@ describe("every history", () => {
         const cluster = clusterAfter(all);
         expect(cluster.state.eventCount).toBe(cluster.log.flatMap(({ events }) => events).length);
       }),
-      { numRuns: 80 },
+      { numRuns: someOf(80) },
     );
   });
 
@@ -29,7 +30,7 @@ describe("every history", () => {
         const replayed = replay(undefined, cluster.entries());
         expect(replayed.ok && digest(replayed.value)).toBe(digest(cluster.state));
       }),
-      { numRuns: 80 },
+      { numRuns: someOf(80) },
     );
   });
 
@@ -45,7 +46,7 @@ describe("every history", () => {
         for (const step of all.slice(cut)) runStep(cluster, step);
         expect(digest(cluster.state)).toBe(digest(whole.state));
       }),
-      { numRuns: 80 },
+      { numRuns: someOf(80) },
     );
   });
 
@@ -59,7 +60,7 @@ describe("every history", () => {
         expect(digest(last)).toBe(digest(cluster.state));
         expect(digest(start)).toBe(digest(createClusterState()));
       }),
-      { numRuns: 20 },
+      { numRuns: someOf(20) },
     );
   });
 
@@ -76,7 +77,7 @@ describe("every history", () => {
         };
         clusterAfter(all, cluster);
       }),
-      { numRuns: 20 },
+      { numRuns: someOf(20) },
     );
   });
 
@@ -91,7 +92,7 @@ describe("every history", () => {
         if (decideExpire(cluster.state, context).events.length === 0) return;
         expect(hasExpired(cluster.state, context.now)).toBe(true);
       }),
-      { numRuns: 80 },
+      { numRuns: someOf(80) },
     );
   });
 
@@ -113,7 +114,7 @@ describe("every history", () => {
           }
         }
       }),
-      { numRuns: 20 },
+      { numRuns: someOf(20) },
     );
   });
 });

@@ -4,6 +4,7 @@
 import { expect, it } from "vitest";
 import { FORMAT_VERSION } from "../../../src/state/format.ts";
 import { fc } from "../../support/seeded.ts";
+import { someOf } from "../../support/thorough.ts";
 import { Cluster } from "./support/cluster.ts";
 import { populate, runStep, steps } from "./support/random-commands.ts";
 
@@ -37,6 +38,6 @@ it("wall-clock jumps in either direction affect no deadline", () => {
     fc.property(steps, jumps, (walk, some) => {
       expect(runHistory(walk, some)).toEqual(runHistory(walk, [0]));
     }),
-    { numRuns: 40 },
+    { numRuns: someOf(40) },
   );
 });

@@ -8,6 +8,7 @@ import { locateVolume, validateVolumeUses } from "../../../../src/agents/volumes
 import type { AgentVolume, RegisterAgent, ToAgent } from "../../../../src/contract/agent-protocol.ts";
 import type { Resource } from "../../../../src/contract/types.ts";
 import { fc } from "../../../support/seeded.ts";
+import { someOf } from "../../../support/thorough.ts";
 import { FRAMEWORK, Rig, type RigOptions, runCommand } from "../rig/rig.ts";
 
 const REGISTRATION = "cluster-S0 1";
@@ -433,7 +434,7 @@ describe("a crash at any disk or volume operation", () => {
         await rig.clock.advance(120_000);
         expectOwnData(world);
       }),
-      { numRuns: 200 },
+      { numRuns: someOf(200) },
     );
   });
 

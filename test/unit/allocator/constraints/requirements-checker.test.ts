@@ -21,6 +21,7 @@ import {
   setAgentRemote,
 } from "../../../../src/allocator/index.ts";
 import { fc } from "../../../support/seeded.ts";
+import { someOf } from "../../../support/thorough.ts";
 import { agent, at, cluster, formatAllocation, framework, res, role, subscribe } from "../helpers.ts";
 import { apply, arbitraryStep, ROLES, type Step } from "../random-history.ts";
 import { emptyModel, type Offer, referenceCycle } from "../reference.ts";
@@ -343,7 +344,7 @@ describe("over random histories", () => {
           if (bytes === 1_000_000) expect(cache.evaluations).toBe(evaluations);
         }
       }),
-      { numRuns: 150 },
+      { numRuns: someOf(150) },
     );
   });
 });

@@ -13,6 +13,7 @@ import {
   sum,
 } from "../../../../src/allocator/index.ts";
 import { fc } from "../../../support/seeded.ts";
+import { someOf } from "../../../support/thorough.ts";
 import { at, formatAllocation } from "../helpers.ts";
 import { apply, arbitraryStep, MINIMUM_CPUS_MILLIS, type Step } from "../random-history.ts";
 import { emptyModel } from "../reference.ts";
@@ -146,7 +147,7 @@ describe("the slices of a cycle", () => {
           expect(mergeAllocations(slices)).toEqual(whole);
         }
       }),
-      { numRuns: 100, examples: [[twoCopies, { offersMax: 1, workMax: 1 }]] },
+      { numRuns: someOf(100), examples: [[twoCopies, { offersMax: 1, workMax: 1 }]] },
     );
   });
 });

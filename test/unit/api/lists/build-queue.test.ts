@@ -25,6 +25,7 @@ import { evolve } from "../../../../src/state/evolve.ts";
 import type { ClusterState } from "../../../../src/state/model.ts";
 import { createClusterState } from "../../../../src/state/snapshot.ts";
 import { fc } from "../../../support/seeded.ts";
+import { someOf } from "../../../support/thorough.ts";
 import { Cluster } from "../../state/support/cluster.ts";
 import { clusterAfter, type Step, steps } from "../../state/support/random-commands.ts";
 import { StarvationCheckingCluster } from "../../state/support/starvation-cluster.ts";
@@ -173,7 +174,7 @@ describe("a response built while the state changes", () => {
           }
         },
       ),
-      { numRuns: 60, endOnFailure: true },
+      { numRuns: someOf(60), endOnFailure: true },
     );
   });
 
@@ -190,7 +191,7 @@ describe("a response built while the state changes", () => {
         const same = decodeProtobuf(type, Buffer.from(protobuf, "latin1"));
         expect(same.ok && encodeJson(type, same.value)).toBe(text);
       }),
-      { numRuns: 20 },
+      { numRuns: someOf(20) },
     );
   });
 });
@@ -208,7 +209,7 @@ it("the usage of agents and frameworks equals the sum of their tasks, executors 
       for (const { id } of readView.frameworks)
         expectSame(sums.forFramework(id), expected.frameworks.get(id));
     }),
-    { numRuns: 60 },
+    { numRuns: someOf(60) },
   );
 });
 

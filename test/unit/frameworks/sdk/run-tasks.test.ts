@@ -1,15 +1,18 @@
 // `runTasks` against a scripted master: every task has exactly one outcome, even if calls and updates are lost.
+
 import { afterEach, expect, test } from "vitest";
 import type { SchedulerCall } from "../../../../src/contract/types.ts";
 import { Framework, runTasks, type TaskRequest } from "../../../../src/frameworks/sdk/index.ts";
+import { WARNING_DELAY_MS } from "../../../../src/frameworks/sdk/limits.ts";
+import { nodeClock } from "../../../../src/host/node/clock.ts";
 import { ScriptedMaster } from "./scripted-master.ts";
 
 let master: ScriptedMaster;
 let framework: Framework;
 
-async function setUp(): Promise<void> {
+async function setUp(clock = nodeClock): Promise<void> {
   master = await new ScriptedMaster().start();
-  framework = new Framework({ masters: [master.address], name: "test" });
+  framework = new Framework({ masters: [master.address], name: "test", platform: { clock } });
   await framework.start();
 }
 
@@ -222,7 +225,10 @@ test("does not count launches lost in a failover as attempts, and sends one REVI
 });
 
 test("declines offers that fit no task with a long filter, and reports the reason", async () => {
-  await setUp();
+  await setUp({
+    ...nodeClock,
+    after: (ms, action) => nodeClock.after(ms === WARNING_DELAY_MS ? 200 : ms, action),
+  });
   const warning = new Promise<string>((resolve) => {
     void runTasks(framework, [task("big", 64)], {
       onWaiting: ({ id }, reason) => resolve(`${id}: ${reason}`),

@@ -21,6 +21,7 @@ import {
   encodeSnapshot,
 } from "../../../../src/state/snapshot.ts";
 import { fc } from "../../../support/seeded.ts";
+import { someOf } from "../../../support/thorough.ts";
 import { Cluster, customExecutor, encodedStatusOf, settings, taskSpec } from "../support/cluster.ts";
 import { clusterAfter, type Step, steps } from "../support/random-commands.ts";
 import { restoreOnce } from "../support/restore.ts";
@@ -137,7 +138,7 @@ describe("a walk", () => {
           expect(walk.digest()).toBe(digestOf(bytes));
         },
       ),
-      { numRuns: 80, endOnFailure: true },
+      { numRuns: someOf(80), endOnFailure: true },
     );
   });
 
@@ -245,7 +246,7 @@ describe("a snapshot's decoder", () => {
         expect(restored.value).toEqual(state);
         expect(encodeSnapshot(restored.value)).toEqual(encodeSnapshot(state));
       }),
-      { numRuns: 40 },
+      { numRuns: someOf(40) },
     );
   });
 

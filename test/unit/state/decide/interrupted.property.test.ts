@@ -8,6 +8,7 @@ import type { Command } from "../../../../src/state/commands.ts";
 import { hasExpired } from "../../../../src/state/decide/deadlines.ts";
 import { decodeSnapshot, digest, encodeSnapshot } from "../../../../src/state/snapshot.ts";
 import { fc } from "../../../support/seeded.ts";
+import { someOf } from "../../../support/thorough.ts";
 import { Cluster } from "../support/cluster.ts";
 import { populate, runStep, type Step, steps } from "../support/random-commands.ts";
 
@@ -79,6 +80,6 @@ it("can be interrupted safely, and the remaining work finishes", () => {
       const restored = decodeSnapshot(encodeSnapshot(cluster.state));
       expect(restored.ok && digest(restored.value)).toBe(digest(cluster.state));
     }),
-    { numRuns: 60 },
+    { numRuns: someOf(60) },
   );
 });

@@ -2,8 +2,8 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { eventually, startTestCluster, type TestCluster } from "../support/cluster.ts";
-import { type CommandResult, tepui } from "../support/tepui.ts";
+import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
+import { type CommandResult, tepui } from "../../support/tepui.ts";
 
 let cluster: TestCluster;
 

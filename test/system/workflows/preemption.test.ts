@@ -2,8 +2,8 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { eventually, startTestCluster, type TestCluster } from "../support/cluster.ts";
-import { tepui } from "../support/tepui.ts";
+import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
+import { tepui } from "../../support/tepui.ts";
 
 let cluster: TestCluster;
 

@@ -1,9 +1,9 @@
 // Every master resolves a task's DNS name, across a failover, until the task terminates.
 import { Resolver } from "node:dns/promises";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { type DnsPorts, findDnsPorts } from "../../src/host/daemons/local-cluster.ts";
-import { eventually, freePorts, startTestCluster, type TestCluster } from "../support/cluster.ts";
-import { startTepui, tepui } from "../support/tepui.ts";
+import { type DnsPorts, findDnsPorts } from "../../../src/host/daemons/local-cluster.ts";
+import { eventually, freePorts, startTestCluster, type TestCluster } from "../../support/cluster.ts";
+import { startTepui, tepui } from "../../support/tepui.ts";
 
 let cluster: TestCluster;
 let ports: readonly DnsPorts[];

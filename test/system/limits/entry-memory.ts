@@ -1,8 +1,8 @@
 // Run as a script with --expose-gc. Prints the resident and V8-reported bytes per retained entry, for a follower that
 // received each entry in its own frame.
-import { asId, asIndex, asTerm, type MemberId } from "../../../../src/kernel/ids.ts";
-import { decodeMessage, encodeMessage } from "../../../../src/raft/peers/codec.ts";
-import { appendEntries, type EntryLog } from "../../../../src/raft/replication/entry-log.ts";
+import { asId, asIndex, asTerm, type MemberId } from "../../../src/kernel/ids.ts";
+import { decodeMessage, encodeMessage } from "../../../src/raft/peers/codec.ts";
+import { appendEntries, type EntryLog } from "../../../src/raft/replication/entry-log.ts";
 
 const WARM_UP = 50_000;
 const MEASURED = 150_000;

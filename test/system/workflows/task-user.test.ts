@@ -1,9 +1,9 @@
 // The user that a task runs as. test/system/runtimes covers switching to another user, which needs root.
 import { readFile } from "node:fs/promises";
 import { expect, onTestFinished, test } from "vitest";
-import { startTestCluster } from "../support/cluster.ts";
-import { ManualScheduler } from "../support/manual-scheduler.ts";
-import { sandboxFile } from "../support/sandboxes.ts";
+import { startTestCluster } from "../../support/cluster.ts";
+import { ManualScheduler } from "../../support/manual-scheduler.ts";
+import { sandboxFile } from "../../support/sandboxes.ts";
 
 test("with --no-switch-user, a task runs as the agent's user instead of the requested one", async () => {
   const cluster = await startTestCluster({ masters: 1, agentFlags: ["--no-switch-user"] });

@@ -2,10 +2,10 @@
 import { execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
-import { asIndex, asTerm } from "../../../../src/kernel/ids.ts";
-import { memoryBytes } from "../../../../src/raft/replication/entry-log.ts";
+import { asIndex, asTerm } from "../../../src/kernel/ids.ts";
+import { memoryBytes } from "../../../src/raft/replication/entry-log.ts";
 
-const SCRIPT = fileURLToPath(new URL("../support/entry-memory.ts", import.meta.url));
+const SCRIPT = fileURLToPath(new URL("./entry-memory.ts", import.meta.url));
 
 function measured(payloadBytes: number): { resident: number; counted: number } {
   const flags = ["--expose-gc", "--experimental-strip-types", "--no-warnings", SCRIPT, String(payloadBytes)];

@@ -1,0 +1,9 @@
+// The slowest randomized tests run a part of their inputs in `npm test`. The project `system-thorough` runs every file
+// that imports this module again, with all inputs.
+
+export const IS_THOROUGH = process.env.TEPUI_THOROUGH === "1";
+
+/** Returns how many of `all` random inputs to try. */
+export function someOf(all: number): number {
+  return IS_THOROUGH ? all : Math.ceil(all / 4);
+}
