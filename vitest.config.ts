@@ -27,14 +27,14 @@ const REAL_PROCESSES = {
   globalSetup: "test/support/build-bundle.ts",
   testTimeout: 180_000,
   hookTimeout: 120_000,
-  maxWorkers: 2,
+  // These tests often wait, so they have more workers than there are cores.
+  maxWorkers: CONCURRENT_FILES,
   sequence: { groupOrder: 1 },
 };
-/** These suites share one pool of workers. Their tests often wait, so it has more workers than there are cores. */
+/** These suites share one pool of workers. */
 const AS_ROOT = {
   ...REAL_PROCESSES,
   hookTimeout: 300_000,
-  maxWorkers: CONCURRENT_FILES,
   sequence: { groupOrder: 2 },
 };
 
