@@ -1,4 +1,4 @@
-// The membership records each master's address, and `--member` does not change it. A master that has moved would run
+// After its first change, the membership overrides the addresses in `--member`. A master that has moved would run
 // without the others ever reaching it, so it does not start.
 import { TcpProber } from "../../http/reachability.ts";
 import { ipVersionOf } from "../../kernel/address.ts";

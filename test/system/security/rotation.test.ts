@@ -154,6 +154,7 @@ test("agents keep their ids and tasks at new addresses, and clients and other ag
     async () => (await run("tepui agents list --json")).includes("@10.0.0.23:"),
     WAIT_MS,
   );
+  await eventually("its certificate", () => run(`${CURL} https://10.0.0.23:5051/health`), WAIT_MS);
   await expectTasksReachable();
   await run(`tepui cp ${started[0]?.split(" ")[0]}:/password copied && grep -q sesame copied`);
   await run("tepui image pull nginx");
@@ -224,6 +225,7 @@ test("the CAs are replaced while tasks run, and each step waits for the previous
   expect(after).toEqual(expect.arrayContaining(before));
 });
 
+// The membership changes above have recorded the addresses.
 test("a master at a new address does not start", async () => {
   const [machine, file] = [server(3), "/etc/tepui/master.json"];
   await cluster.stop(machine, "master");
