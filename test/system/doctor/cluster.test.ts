@@ -45,6 +45,7 @@ test("a healthy cluster has no findings, and a viewer can run every check", asyn
       "services",
       "problems",
       "backups",
+      "store-keys",
       "versions",
       "reachability",
       "clock",
