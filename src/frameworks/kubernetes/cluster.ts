@@ -5,10 +5,10 @@ import type { BuiltInFramework, Recovered, Term } from "../runtime/runner.ts";
 import type { KeyWrite } from "../runtime/store-writer.ts";
 import { Networks, Store, type StoreEntry, Volumes } from "../sdk/index.ts";
 import type { ClusterStatus } from "./api/types.ts";
-import { KubernetesClient } from "./client/client.ts";
+import { type ClientCredentials, KubernetesClient } from "./client/client.ts";
 import { endpointsForPods } from "./control-plane/api-endpoints.ts";
+import type { CoreStatus } from "./core/status.ts";
 import { type Driver, startDriver } from "./driver/driver.ts";
-import { startEtcdAdapter } from "./etcd/adapter.ts";
 import { ApiServers } from "./hosting/api-servers.ts";
 import { Configurator } from "./hosting/configurator.ts";
 import type { InternalEndpoint } from "./hosting/gateway.ts";
@@ -19,6 +19,8 @@ import { type ClusterSpec, frameworkNameOf, nodeNameOf } from "./model.ts";
 import { ServiceNames } from "./network/service-names.ts";
 import { type IssuedKubeconfig, issueKubeconfig } from "./pki/kubeconfig.ts";
 import { frameworkCredentials, gatewayTlsOptions, loadOrCreatePki } from "./pki/pki.ts";
+import { readCache } from "./restore/api-cache.ts";
+import { startEtcd } from "./restore/start-etcd.ts";
 import { Storage } from "./storage/storage.ts";
 
 /** A cluster during one term. */
@@ -67,7 +69,7 @@ async function recover(context: TermContext): Promise<Recovered<ActiveCluster>> 
   const pki = await loadOrCreatePki(store, name, clock.wallMs());
   const credentials = await frameworkCredentials(pki, clock.wallMs());
   const tls = await gatewayTlsOptions(pki, name, clock.wallMs());
-  const etcd = await startEtcd(context);
+  const etcd = await etcdOf(context, credentials, () => driver.status());
   let servers: readonly string[] = [];
   const client = new KubernetesClient({ servers: () => servers, credentials: () => credentials });
   const [volumes, networks] = [new Volumes({ masters }), new Networks({ masters })];
@@ -120,12 +122,16 @@ async function recover(context: TermContext): Promise<Recovered<ActiveCluster>> 
     },
     handle(input) {
       // Messages are dropped while the scheduler is disconnected.
-      if (input.kind === "subscribed") configurator.announceAddresses();
+      if (input.kind === "subscribed") {
+        configurator.announceAddresses();
+        etcd?.onSubscribed?.();
+      }
       return driver.handle(input);
     },
     handleExecutor(input) {
-      if (input.kind === "message") void configurator.onMessage(input, input.data);
-      else driver.handleExecutor(input);
+      if (input.kind !== "message") return driver.handleExecutor(input);
+      void configurator.onMessage(input, input.data);
+      etcd?.onMessage?.(input, input.data);
     },
     stop(cause) {
       driver.stop(cause);
@@ -136,8 +142,17 @@ async function recover(context: TermContext): Promise<Recovered<ActiveCluster>> 
 }
 
 /** Undefined with an external etcd. */
-async function startEtcd({ spec, masters, ports: { clock }, term }: TermContext) {
+async function etcdOf(context: TermContext, credentials: ClientCredentials, members: () => CoreStatus) {
+  const { spec, masters, logger, ports, term } = context;
+  const { clock, send, restore } = ports;
   if (spec().etcd !== undefined) return undefined;
-  const store = new Store({ masters, name: dataStoreOf(spec().name) });
-  return await startEtcdAdapter({ store, clock, leaseVersion: term.leaseVersion, onFailure: term.fail });
+  return await startEtcd({
+    ...{ clock, logger, send, members, leaseVersion: term.leaseVersion, onFailure: term.fail },
+    store: new Store({ masters, name: dataStoreOf(spec().name) }),
+    restore: restore !== undefined && spec().createdAt < restore.at ? restore : undefined,
+    readCache(apiServer, signal) {
+      const client = new KubernetesClient({ servers: () => [apiServer], credentials: () => credentials });
+      return readCache(client, signal).finally(() => client.close());
+    },
+  });
 }

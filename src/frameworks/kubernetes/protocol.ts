@@ -1,5 +1,6 @@
 // What the framework and its executors send each other, as JSON. Keys travel only in framework messages, which the
 // masters do not record.
+import type { Pod } from "./client/types.ts";
 import type { ClusterSpec } from "./model.ts";
 
 export type ExecutorKind = "control-plane" | "node";
@@ -70,4 +71,17 @@ export interface Configure {
 /** Replaces these fields of the executor's configuration. An executor that is not configured ignores it. */
 export interface Addresses extends Pick<Configure, "gateway" | "apiServers"> {
   readonly kind: "addresses";
+}
+
+/** Asks a node for its pods after a restore. Older executors ignore it. */
+export interface ListPods {
+  readonly kind: "list-pods";
+}
+
+/** A node sends one for each pod, because the size of a message is limited, or one without a pod if it has none. */
+export interface PodReport {
+  readonly kind: "pod";
+  /** The number of pods on the node. */
+  readonly count: number;
+  readonly pod?: Pod | undefined;
 }

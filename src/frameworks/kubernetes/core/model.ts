@@ -194,7 +194,7 @@ export interface State {
 /** The handling of one input. */
 export interface Step {
   readonly state: State;
-  readonly ports: Pick<CorePorts, "random" | "volumesOf" | "foreignAgents">;
+  readonly ports: Pick<CorePorts, "random" | "volumesOf" | "foreignAgents" | "restore">;
   readonly now: number;
   readonly wallMs: number;
   readonly entries: Entry[];

@@ -3,6 +3,7 @@
 import { type KubernetesClient, podPath } from "../client/client.ts";
 import type { Node, Pod } from "../client/types.ts";
 import type { Labels } from "../core/selectors.ts";
+import { ORPHAN_LABEL } from "../restore/merge.ts";
 
 const RETRY_ANNOTATION = "tepui.io/offered-at";
 
@@ -10,6 +11,16 @@ const RETRY_ANNOTATION = "tepui.io/offered-at";
 export async function retryPod(client: KubernetesClient, { metadata }: Pod, wallMs: number): Promise<void> {
   const annotations = { [RETRY_ANNOTATION]: new Date(wallMs).toISOString() };
   await client.patch(podPath(metadata), { metadata: { uid: metadata.uid, annotations } });
+}
+
+export function isAdoptedOrphan({ metadata: { labels, ownerReferences = [] } }: Pod): boolean {
+  return labels?.[ORPHAN_LABEL] !== undefined && ownerReferences.length > 0;
+}
+
+export async function removeOrphanLabel(client: KubernetesClient, { metadata }: Pod): Promise<void> {
+  await client.patch(podPath(metadata), {
+    metadata: { uid: metadata.uid, labels: { [ORPHAN_LABEL]: null } },
+  });
 }
 
 /** Does what Kubernetes' pod garbage collector would do a minute later. */

@@ -18,7 +18,15 @@ import type { CorePorts, Entry, Input, KubernetesAction } from "../core/model.ts
 import { type CoreStatus, statusOf, waitingPodsOf } from "../core/status.ts";
 import type { ClusterSpec } from "../model.ts";
 import type { ExecutorKind } from "../protocol.ts";
-import { bindPod, createNode, removeNode, removePod, retryPod } from "./actions.ts";
+import {
+  bindPod,
+  createNode,
+  isAdoptedOrphan,
+  removeNode,
+  removeOrphanLabel,
+  removePod,
+  retryPod,
+} from "./actions.ts";
 import { createExtenderServer } from "./extender-server.ts";
 import { ACTIONS_IN_FLIGHT_MAX, EXPLAIN_INTERVAL_MS } from "./limits.ts";
 import { type Explain, WaitingEvents } from "./waiting-events.ts";
@@ -82,7 +90,10 @@ export class Driver implements RunningCore {
     if (this.#isStopped) return;
     this.#informers = [
       new Informer<Pod>(client, "/api/v1/pods", {
-        changed: (pod) => this.#input({ kind: "pod", pod }),
+        changed: (pod) => {
+          this.#input({ kind: "pod", pod });
+          if (isAdoptedOrphan(pod)) this.#call("remove-orphan-label", () => removeOrphanLabel(client, pod));
+        },
         deleted: (pod) => this.#input({ kind: "pod-deleted", pod }),
         synced: () => this.#input({ kind: "listed", collection: "pods" }),
         failed: (error) => logger.debug("cannot watch pods", { error: errorMessage(error) }),

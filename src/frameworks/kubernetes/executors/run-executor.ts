@@ -7,7 +7,7 @@ import { errorMessage } from "../../../kernel/errors.ts";
 import type { Logger } from "../../../kernel/ports.ts";
 import { Executor, type ExecutorOptions, type StatusDetails } from "../../sdk/executor/executor.ts";
 import type { ProgramName } from "../model.ts";
-import type { Addresses, Configure, ExecutorData, Hello, TaskData } from "../protocol.ts";
+import type { Addresses, Configure, ExecutorData, Hello, ListPods, TaskData } from "../protocol.ts";
 import { ConfigurationExchange } from "./configuration.ts";
 import { resolvePrograms } from "./programs.ts";
 import { Supervisor } from "./supervisor.ts";
@@ -45,6 +45,7 @@ export interface ExecutorHandlers {
   /** A task other than the executor's own. It may arrive before the first configuration. */
   launch?(task: TaskInfo): void;
   kill?(taskId: string, graceMs: number | undefined): void;
+  reportPods?(): void;
   /** Called before the supervisor stops the remaining programs. */
   stop(graceMs: number | undefined): Promise<void>;
 }
@@ -115,7 +116,7 @@ class ExecutorRun<Name extends ProgramName> {
         if (taskId === this.#taskId) await this.#stop("TASK_KILLED", "The task was killed", graceMs);
         else (await this.#started)?.handlers.kill?.(taskId, graceMs);
       })
-      .on("message", (data) => this.#onMessage(parseData<Configure | Addresses>(data)))
+      .on("message", (data) => this.#onMessage(parseData<Configure | Addresses | ListPods>(data)))
       .on("shutdown", ({ reason }) => this.#stop("TASK_KILLED", `The executor shut down: ${reason}`))
       .on("disconnected", ({ reason }) => this.#logger.warn("disconnected from the agent", { reason }))
       .on("error", (error) => this.#logger.error("event handler failed", { reason: error.message }))
@@ -179,7 +180,8 @@ class ExecutorRun<Name extends ProgramName> {
     return { handlers, exchange };
   }
 
-  async #onMessage(message: Configure | Addresses): Promise<void> {
+  async #onMessage(message: Configure | Addresses | ListPods): Promise<void> {
+    if (message.kind === "list-pods") return (await this.#started)?.handlers.reportPods?.();
     const exchange = (await this.#started)?.exchange;
     if (exchange === undefined) return;
     // A newer framework may send other kinds.

@@ -73,6 +73,11 @@ export class PodTasks {
     this.#scheduleRetry();
   }
 
+  /** The pods that are bound to the node, as last seen. */
+  get pods(): readonly Pod[] {
+    return [...this.#pods.values()];
+  }
+
   launch(id: string, pod: PodId, graceMs?: number): void {
     const launchedAtMs = this.#ports.clock.monotonicMs();
     const task: PodTask = { id, pod, launchedAtMs, graceMs, ended: deferred() };

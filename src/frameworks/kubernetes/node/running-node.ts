@@ -9,7 +9,7 @@ import { Informer } from "../client/informer.ts";
 import type { Node, Pod } from "../client/types.ts";
 import type { Forwarder } from "../executors/forward.ts";
 import { type ExecutorHandlers, parseData } from "../executors/run-executor.ts";
-import type { Configure, PodTaskData } from "../protocol.ts";
+import type { Configure, PodReport, PodTaskData } from "../protocol.ts";
 import { killPodProcesses, type NodeCgroup } from "./cgroups.ts";
 import type { NodeSettings } from "./configuration.ts";
 import { DEREGISTER_TIMEOUT_MS, NODE_READY_TIMEOUT_MS, POD_RETRY_MS, START_FAILURES_MAX } from "./limits.ts";
@@ -82,6 +82,14 @@ export class RunningNode implements ExecutorHandlers {
 
   kill(taskId: string, graceMs: number | undefined): void {
     this.#pods.kill(taskId, graceMs);
+  }
+
+  reportPods(): void {
+    const { pods } = this.#pods;
+    for (const pod of pods.length === 0 ? [undefined] : pods) {
+      const report: PodReport = { kind: "pod", count: pods.length, pod };
+      void this.#node.context.executor.message(JSON.stringify(report));
+    }
   }
 
   async stop(graceMs: number | undefined): Promise<void> {

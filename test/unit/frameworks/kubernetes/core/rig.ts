@@ -58,6 +58,8 @@ export class Rig {
   executorStartMs = 1000;
   /** How long kube-scheduler takes to try its pods on a Node that has become ready. */
   nodeNoticeMs = 0;
+  /** For the next term. */
+  restore: CorePorts["restore"];
   writes = 0;
   spec: ClusterSpec;
   core: KubernetesCore;
@@ -158,6 +160,7 @@ export class Rig {
   #ports(): CorePorts {
     return {
       ...{ clock: steadyClock(this.clock), random: this.#random, foreignAgents: () => [] },
+      ...(this.restore && { restore: this.restore }),
       volumesOf: () => ({ volumes: [], agentId: this.volumeAgent }),
       persist: async (groups) => {
         for (const [key, value] of groups.flat()) {
