@@ -28,7 +28,7 @@ const SYSCTLS = [
  */
 export const HOST_STATE = `
 cut -d ' ' -f 5 /proc/self/mountinfo | grep -vxFf /run/mounts-at-boot | grep -v '//deleted$' | sort
-ip route; ip rule; ip -brief link | cut -d ' ' -f 1
+ip route; ip rule | sed 's/fwmark [^ ]*/fwmark/'; ip -brief link | cut -d ' ' -f 1
 nft list tables | grep -Ev ' ip6? (filter|nat)$' | sort
 (iptables-save; ip6tables-save) | grep -e '^-A' | sort
 ps -e -o args= | grep -E '[k]ube|[c]oredns|[c]ontainerd-shim' || true

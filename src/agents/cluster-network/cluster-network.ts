@@ -7,6 +7,7 @@ import { type FSWatcher, watch } from "node:fs";
 import { rm } from "node:fs/promises";
 import { createServer, type Server } from "node:net";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import type {
   AgentNetworkStatus,
   NetworkAppliedFrame,
@@ -26,7 +27,7 @@ import { readGuard } from "./guard.ts";
 import { hasTable } from "./inspection.ts";
 import { Journal, type NetworkFrame } from "./journal.ts";
 import type { Layout } from "./layout.ts";
-import { VXLAN_DEVICE } from "./limits.ts";
+import { REMOVAL_ATTEMPTS_MAX, REMOVAL_RETRY_MS, VXLAN_DEVICE } from "./limits.ts";
 import { readLocalMembers } from "./local-members.ts";
 import {
   findMissingRequirement,
@@ -182,7 +183,9 @@ export class ClusterNetwork implements ClusterNetworkLink {
   async leave(): Promise<void> {
     this.#isClosed = true;
     await this.#lock.run(async () => {
-      if (this.#isInUse) await this.#dataPath.remove();
+      // The kernel deletes a container's link some time after its network namespace.
+      for (let i = 0; this.#isInUse && i < REMOVAL_ATTEMPTS_MAX && !(await this.#dataPath.remove()); i++)
+        await sleep(REMOVAL_RETRY_MS);
       await rm(this.#options.dir, { recursive: true, force: true });
     });
     await this.close();

@@ -30,5 +30,8 @@ export const CONNECT_SECONDS_MAX = 2;
 export const BACKEND_REMOVAL_MS = 1_000;
 /** The removed containers of other agents whose networks an agent remembers, to notice when an address is reused. */
 export const REMOVED_MEMBERS_MAX = 65_536;
+/** An agent that leaves the cluster waits this often, and this long, for its containers' links to disappear. */
+export const REMOVAL_ATTEMPTS_MAX = 10;
+export const REMOVAL_RETRY_MS = 300;
 /** The journal is compacted when the appended changes exceed both this size and the size of its snapshot. */
 export const JOURNAL_APPENDED_BYTES_MIN = 1024 * 1024;
