@@ -109,11 +109,8 @@ export class Store implements KeyStore {
    * omits the time between the last log entry and a restart of the leader.
    */
   async clusterTimeMs(): Promise<number | undefined> {
-    const listing: StoreListing & { readonly clusterTimeMs?: number } = await this.#read({
-      key: "",
-      time: "",
-    });
-    return listing.clusterTimeMs;
+    const text = await this.#readText({ key: "", time: "" });
+    return (JSON.parse(text) as { readonly clusterTimeMs?: number }).clusterTimeMs;
   }
 
   /** Applies a transaction atomically and exactly once. A failed precondition or size limit is returned, not thrown. */
@@ -177,6 +174,10 @@ export class Store implements KeyStore {
   }
 
   async #read(query: Readonly<Record<string, string>>): Promise<StoreListing> {
+    return toListing(JSON.parse(await this.#readText(query)) as StoreListing);
+  }
+
+  async #readText(query: Readonly<Record<string, string>>): Promise<string> {
     const path = this.#pathWith(query);
     const { status, text } = await this.#client.requestText({
       method: "GET",
@@ -184,7 +185,7 @@ export class Store implements KeyStore {
       isSlow: "prefix" in query,
     });
     if (status !== 200) throw new FrameworkError("refused", text, status);
-    return toListing(JSON.parse(text) as StoreListing);
+    return text;
   }
 
   /** Returns undefined if the signal is aborted or no leader responds. */

@@ -1,11 +1,19 @@
-// Shifts a running master's wall clock. Timeouts must not be affected, and reported timestamps must follow the clock.
+// Shifts the wall clock of a running cluster. Timeouts must not be affected, and reported timestamps must follow the clock.
 import { mkdtemp, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { launcherCommand } from "../../../src/host/launcher.ts";
-import { eventually, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
+import {
+  eventually,
+  getJson,
+  postJson,
+  startTestCluster,
+  statusOf,
+  type TestCluster,
+  type TestClusterOptions,
+} from "../../support/cluster.ts";
 import { ManualScheduler } from "../../support/manual-scheduler.ts";
 
 const HOUR_MS = 3_600_000;
@@ -16,18 +24,23 @@ let cluster: TestCluster;
 beforeEach(async () => {
   dir = await mkdtemp(join(tmpdir(), "tepui-clock-"));
   await setClockOffset(0);
+});
+
+async function startCluster(options: TestClusterOptions = {}): Promise<void> {
   const clock = pathToFileURL(join(import.meta.dirname, "../../support/jumping-clock.mjs"));
   clock.searchParams.set("ahead", join(dir, "ahead"));
   cluster = await startTestCluster({
     masters: 1,
     agents: 1,
     command: launcherCommand(["--import", clock.href]),
+    ...options,
   });
   await cluster.ready();
-});
+}
 
 afterEach(async () => {
   await cluster.destroy();
+  vi.unstubAllEnvs();
   await rm(dir, { recursive: true, force: true });
 });
 
@@ -61,6 +74,7 @@ async function frameworkCalled(name: string): Promise<State["frameworks"][number
 }
 
 test("a disconnected framework keeps its tasks when the clock jumps two hours forward and then back", async () => {
+  await startCluster();
   const away = new ManualScheduler(cluster, { name: "away", failoverTimeoutSeconds: 600 });
   await away.start();
   await away.launch({ id: "works", cpus: 0.1, mem: 32, command: "sleep 1000" });
@@ -83,3 +97,70 @@ test("a disconnected framework keeps its tasks when the clock jumps two hours fo
     expect((await frameworkCalled("away"))?.tasks).toMatchObject([{ id: "works", state: "TASK_RUNNING" }]);
   }
 });
+
+test("an expired token stays expired after a restart of the only master, whatever the clock does", async () => {
+  const credentials = join(dir, "credentials");
+  await writeFile(credentials, "admin password admin\n", { mode: 0o600 });
+  vi.stubEnv("TEPUI_PRINCIPAL", "admin");
+  vi.stubEnv("TEPUI_SECRET", "password");
+  await startCluster({ agents: 0, masterFlags: ["--credentials", credentials] });
+  const [master] = cluster.masters;
+  const url = `http://${cluster.apis[0]}/tepui/v1/tokens`;
+  async function create(seconds: number): Promise<string> {
+    const headers = { Authorization: `Basic ${btoa("admin:password")}` };
+    const body = JSON.stringify({ principal: "kim", role: "admin", seconds });
+    return ((await (await fetch(url, { method: "POST", headers, body })).json()) as { token: string }).token;
+  }
+  const statusWith = async (token: string) =>
+    (await fetch(url, { headers: { Authorization: `Bearer ${token}` } })).status;
+  async function restartAt(offsetMs: number): Promise<void> {
+    await master?.stop("SIGKILL");
+    await setClockOffset(offsetMs);
+    master?.start();
+    await cluster.leader();
+  }
+  const [day, halfHour, short] = [await create(86_400), await create(1_800), await create(3)];
+  const commitIndex = async () => (await statusOf(await cluster.leader())).commitIndex;
+  const before = await commitIndex();
+  await eventually("the expiry to be logged", async () => (await commitIndex()) > before);
+  await restartAt(-HOUR_MS);
+  expect(await Promise.all([day, halfHour, short].map(statusWith))).toEqual([200, 200, 401]);
+  await restartAt(HOUR_MS);
+  expect(await Promise.all([day, halfHour, short].map(statusWith))).toEqual([200, 401, 401]);
+});
+
+test("a service's backoff and rollback timeout survive clock steps and a restart of the scheduler", async () => {
+  await startCluster({ hasServices: true });
+  const url = `http://${cluster.services?.api}/v2`;
+  const appOf = async (id: string) => ((await getJson(`${url}/apps/${id}`)) as { app: App }).app;
+  await eventually("the scheduler", () => getJson(`${url}/apps`));
+  const base = { cpus: 0.1, mem: 32, cmd: "sleep 1000" };
+  await postJson(`${url}/apps`, { ...base, id: "stuck" });
+  await postJson(`${url}/apps`, { ...base, id: "crash", cmd: "exit 1", backoffSeconds: 2, backoffFactor: 1 });
+  const body = JSON.stringify({ cpus: 900, labels: { TEPUI_ROLLBACK_AFTER_SECONDS: "1800" } });
+  const headers = { "Content-Type": "application/json" };
+  expect((await fetch(`${url}/apps/stuck?force=true`, { method: "PUT", headers, body })).ok).toBe(true);
+
+  async function expectProgressAt(offsetMs: number): Promise<void> {
+    await eventually("a failure on the new clock", async () =>
+      isNear(Date.parse((await appOf("crash")).lastTaskFailure?.timestamp ?? ""), offsetMs),
+    );
+    expect((await appOf("stuck")).cpus).toBe(900);
+  }
+  await expectProgressAt(0);
+  for (const offsetMs of [-HOUR_MS, HOUR_MS]) {
+    await setClockOffset(offsetMs);
+    await expectProgressAt(offsetMs);
+  }
+  for (const offsetMs of [-HOUR_MS, 2 * HOUR_MS]) {
+    await cluster.services?.stop("SIGTERM");
+    await setClockOffset(offsetMs);
+    cluster.services?.start();
+    await expectProgressAt(offsetMs);
+  }
+});
+
+interface App {
+  readonly cpus: number;
+  readonly lastTaskFailure?: { readonly timestamp: string };
+}

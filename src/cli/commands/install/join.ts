@@ -96,7 +96,7 @@ async function join(argument: string, flags: AgentSettings & { readonly wait: nu
   // Join before anything is installed, so that a rejected invitation leaves no failing unit.
   const redeem = () =>
     joinWithInvitation(agent["work-dir"] ?? WORK_DIR, invitation, { hostname: agent.hostname, ip: agent.ip });
-  const deadline = Date.now() + flags.wait * 1_000;
+  const deadline = performance.now() + flags.wait * 1_000;
   const joined = flags.wait === 0 ? null : await redeemUntil(redeem, deadline);
   await mkdir(dirname(SETTINGS_FILE), { recursive: true });
   // An existing file would keep its mode, and the invitation is a credential.
@@ -108,7 +108,7 @@ async function join(argument: string, flags: AgentSettings & { readonly wait: nu
   if (joined === null) return print(`Started ${UNIT}. It joins the cluster as soon as a master responds.`);
   if (joined instanceof Error) throw new Error(`${joined.message}. ${UNIT} is enabled and keeps trying`);
   while (!(await isAgentRegistered(joined, agent.port ?? DEFAULT_PORTS.agent))) {
-    if (Date.now() > deadline)
+    if (performance.now() > deadline)
       throw new Error(`the agent has not registered, and keeps trying. Its log:\n${await recentLog()}`);
     await sleep(POLL_MS);
   }
@@ -121,7 +121,7 @@ async function redeemUntil(redeem: () => Promise<Joined>, deadline: number): Pro
       return await redeem();
     } catch (error) {
       if (!(error instanceof MastersUnavailable)) throw error;
-      if (Date.now() > deadline) return error;
+      if (performance.now() > deadline) return error;
     }
     await sleep(POLL_MS);
   }

@@ -165,6 +165,15 @@ test("heartbeats are not stored, and a failover renews them under a new revision
   await resumed.until(() => resumed.responses.some(({ compactRevision }) => compactRevision > last));
 });
 
+test("a step of the wall clock expires no lease", async () => {
+  const { start, clock } = setUp();
+  const client = await start();
+  const lease = await client.grant(15);
+  vi.spyOn(clock, "wallMs").mockReturnValue((clock.wallMs() + 3_600_000) as never);
+  await client.put(MASTER_LEASE, "renewed", lease);
+  expect(await client.grant(15)).toBe(lease);
+});
+
 test("revisions increase across a failover after more heartbeats than one reservation covers", async () => {
   const { open } = setUp();
   const database = await open();
