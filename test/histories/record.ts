@@ -120,7 +120,6 @@ function simulate(seed: string): History {
     preemptOnce,
     failLaunch,
     electAfterOutage,
-    restoreOnce,
   ];
   for (let step = 0; step < STEPS; step++) {
     if (step === FORMAT_RAISED_AT) cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
@@ -136,6 +135,7 @@ function simulate(seed: string): History {
       cluster.do({ kind: "record-digest", index, digest: digestOf(snapshot) });
     }
   }
+  restoreOnce(cluster);
   return { entries: cluster.log, snapshotAfter, snapshot: snapshot ?? new Uint8Array(0) };
 }
 

@@ -31,7 +31,7 @@ export function backUp(cluster: Cluster): (afterMs?: number, revokesTokens?: boo
 }
 
 /** Produces every event of a restore. */
-export function restoreOnce(cluster: Cluster): boolean {
+export function restoreOnce(cluster: Cluster): void {
   const agents = [...cluster.state.agents.values()];
   restoreInPlace(cluster);
   const id = asId<never>(`later-${cluster.log.length}`);
@@ -58,5 +58,4 @@ export function restoreOnce(cluster: Cluster): boolean {
     cluster.wait(waitMs);
     cluster.do({ kind: "expire" });
   }
-  return true;
 }
