@@ -44,7 +44,8 @@ export function secretPathOf(namespace: string, name: string): string {
 
 /** `version` is that of the value, which `tepui secret set` may have replaced since. */
 type SecretRecord = StoredFile & { readonly version?: number };
-type ListedSecret = { readonly name: string; readonly version: number };
+/** `isRestored`: a restore has given the value a new version without changing it. */
+type ListedSecret = { readonly name: string; readonly version: number; readonly isRestored?: true };
 
 const secretsOf = ({ engine }: Context) => engine.table<SecretRecord>("secrets");
 const configsOf = ({ engine }: Context) => engine.table<StoredFile>("configs");
@@ -57,7 +58,7 @@ export const secretStore: FileStore = {
     const listing = await callServices(engine, caller, { method: "GET", path: "/v2/secrets" });
     const prefix = secretPathOf(namespace, "");
     return (listing as { readonly secrets: readonly ListedSecret[] }).secrets.flatMap(
-      ({ name: path, version }) => {
+      ({ name: path, version, isRestored }) => {
         const name = path.slice(prefix.length);
         if (!path.startsWith(prefix) || name.includes("/")) return [];
         const unrecorded = {
@@ -69,7 +70,9 @@ export const secretStore: FileStore = {
           updatedAt: 0,
         };
         const { digest, ...record }: SecretRecord = secretsOf(context).get(namespace, name) ?? unrecorded;
-        return digest !== undefined && record.version === version ? { ...record, digest } : record;
+        return digest !== undefined && (isRestored || record.version === version)
+          ? { ...record, digest }
+          : record;
       },
     );
   },

@@ -11,9 +11,13 @@ const NAME_RULE =
 
 export function listSecrets(context: ApiContext): Promise<Reply> {
   return withStore(context, async (store) => {
-    const { entries } = await store.list(SECRET_PREFIX);
+    const { entries, restore } = await store.list(SECRET_PREFIX);
     const secrets = entries
-      .map((entry) => ({ name: nameOf(entry), version: entry.version }))
+      .map((entry) => ({
+        name: nameOf(entry),
+        version: entry.version,
+        ...(entry.version === restore?.revision && { isRestored: true }),
+      }))
       .filter(({ name }) => context.rights?.mayViewSecret(`/${name}`) ?? true);
     return json({ secrets });
   });
