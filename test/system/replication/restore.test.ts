@@ -71,13 +71,14 @@ beforeAll(async () => {
     SERVER,
   ];
   client = workstation.start("client", command, { env: admin });
-  await expect.poll(client.log, { timeout: TIMEOUT_MS }).toContain("listening");
 }, 240_000);
 
 afterAll(() => cluster?.destroy());
 
 test("a restore adopts the newer agent, namespace, network, task, volume and image, and so does a second one", async () => {
+  await expect.poll(() => client.log(), { timeout: TIMEOUT_MS }).toContain("listening");
   const before = await observe();
+  const [{ id: image }] = await json("image ls");
   expect(before.tasks).toHaveLength(1);
   const read = `tepui run ${TASK} -v data:/data -- cat /data/started`;
   const [started] = /^\d+ \d+$/m.exec(await run(read)) ?? [];
@@ -92,7 +93,7 @@ test("a restore adopts the newer agent, namespace, network, task, volume and ima
     const { code } = await cluster.workstation.shell("tepui agents list", { env: revokedUser });
     expect(code === 0).toBe(flags === "");
     expect(await run(read)).toContain(started);
-    expect(await json("image ls --owner '(restored)'")).toHaveLength(1);
+    expect(await json("image ls --owner '(restored)'")).toMatchObject([{ id: image }]);
     seen = await revision();
   }
   const address = (await run("tepui exec web -- hostname -i")).trim();
