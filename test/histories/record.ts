@@ -110,6 +110,7 @@ function simulate(seed: string): History {
     retryOperations,
     adoptStore,
     revokeCertificate,
+    releaseAgent,
     useNetwork,
     useNamedVolume,
     useImage,
@@ -162,6 +163,13 @@ function revokeCertificate(cluster: Cluster): boolean {
   return (
     cluster.try({ kind: "revoke-certificate", certificate, askedBy: "ops" }).decision.kind === "accepted"
   );
+}
+
+function releaseAgent(cluster: Cluster): boolean {
+  const { decision } = cluster.tryRegister(undefined, [], null, [], null, null, "agent:released");
+  if (decision.kind === "rejected" || decision.reply?.kind !== "registered") return false;
+  cluster.do({ kind: "release-agent", agentId: decision.reply.agentId, askedBy: "ops" });
+  return true;
 }
 
 function useNamespace(cluster: Cluster): boolean {
