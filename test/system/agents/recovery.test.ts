@@ -49,6 +49,7 @@ async function problems(): Promise<readonly string[]> {
 beforeAll(async () => {
   cluster = await startSetupCluster({
     agents: 1,
+    resources: "cpus:4;mem:4096;disk:1024",
     async prepare(site) {
       host = assertDefined(site.servers[0], "a server");
       workDir = workDirectory(site, host);
@@ -86,8 +87,13 @@ test("a master that starts first leaves the containers' name server to the agent
 test("the agent starts on a full disk, keeps its tasks and deletes a volume", async () => {
   const before = await request(31_080);
   await apply(server("large", 31_082, { name: "cluster" }));
+  const volumes: { name: string; path: string }[] = JSON.parse(await run("tepui volume ls --json"));
+  const { path } = assertDefined(
+    volumes.find(({ name }) => name === "large"),
+    "the volume",
+  );
   await cluster.stop(host, "agent");
-  await host.run(`cd ${workDir}/volumes/roles/*/*large*/data; cat /dev/zero >filler || true`);
+  await host.run(`cd '${workDir}/${path}' && ! cat /dev/zero >filler`);
   await cluster.start(host, "agent");
   await expect.poll(problems, POLL).toContain("disk-full");
   await run("tepui service rm /large");
@@ -100,7 +106,7 @@ test("the agent starts on a full disk, keeps its tasks and deletes a volume", as
 test("after a wipe, the agent removes what it has left behind, and its volumes are reported as lost", async () => {
   const count = async (script: string) => Number(await host.run(`${script} | wc -l`));
   const leftovers = async () => ({
-    processes: await count(`{ pgrep -x -f '${PLAIN_COMMAND}'; pgrep -x httpd; }`),
+    processes: await count(`{ pgrep -x -f '${PLAIN_COMMAND}'; pgrep -f '^httpd -f'; }`),
     containers: await count("ctr -n tepui containers ls -q"),
     rules: await count("iptables-save | grep -E 'dnat name|^-A CNI-FORWARD -[sd]'"),
     veths: await count("ip -o link | grep -E ' veth[0-9a-f]{8}'"),
