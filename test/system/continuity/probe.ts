@@ -2,7 +2,7 @@
 import { expect, vi } from "vitest";
 import type { Cluster } from "./cluster.ts";
 import { expectIsolation } from "./isolation.ts";
-import { clusterFindings, hostFindings, problemList } from "./reports.ts";
+import { clusterReport, hostReport, NO_BACKUPS } from "./reports.ts";
 import { findWitnesses, named, type Witness } from "./witnesses.ts";
 import type { Workload } from "./workloads/workload.ts";
 
@@ -52,7 +52,10 @@ export function isOfBank({ name }: Witness): boolean {
 }
 
 async function expectNoProblems(cluster: Cluster): Promise<void> {
-  expect(await problemList(cluster), "the problem list").toEqual([]);
-  expect(await clusterFindings(cluster), "doctor cluster").toEqual([]);
-  for (const server of cluster.servers) expect(await hostFindings(server), server.hostname).toEqual([]);
+  // The previous release's `setup` scheduled no backups.
+  const advice = (await clusterReport(cluster)).filter(
+    (line) => !(cluster.isUpgraded && NO_BACKUPS.test(line)),
+  );
+  expect(advice, "doctor cluster and the problem list").toEqual([]);
+  for (const server of cluster.servers) expect(await hostReport(server), server.hostname).toEqual([]);
 }

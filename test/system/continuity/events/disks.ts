@@ -3,7 +3,7 @@ import { expect } from "vitest";
 import { pick } from "../../../../src/kernel/random.ts";
 import { workDirectory } from "../../../machines/setup-cluster.ts";
 import { recovered } from "../probe.ts";
-import { hostFindings, problemList } from "../reports.ts";
+import { hostReport } from "../reports.ts";
 import { type Event, expectReport, isOn, restart, startAndWait } from "./event.ts";
 
 /** A volume takes all the space, and only the restarted agent can free it. */
@@ -20,9 +20,9 @@ export const fillDisk: Event = async ({ cluster, random }) => {
     fallocate --length $(($(df --output=avail . | tail -1) - 8192))K large
     cat /dev/zero > rest; sync; cat /dev/zero >> rest; true`);
   await restart(cluster, machine, "agent");
-  await expectReport(() => problemList(cluster), new RegExp(`^disk-full.*${machine.hostname}`));
+  await expectReport(cluster, new RegExp(`^disk-full.*${machine.hostname}`));
   await recovered(async () =>
-    expect(await hostFindings(machine)).toContainEqual(expect.stringMatching(/disk/)),
+    expect(await hostReport(machine)).toContainEqual(expect.stringMatching(/^failure disk/)),
   );
   await recovered(() => cluster.shop.run("tepui volume rm shop/hog"));
   await recovered(() => machine.run(`[ ! -e ${volume}/large ]`));

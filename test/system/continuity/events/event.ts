@@ -6,6 +6,7 @@ import type { Random } from "../../../../src/kernel/ports.ts";
 import type { Machine } from "../../../machines/machine.ts";
 import type { Cluster } from "../cluster.ts";
 import { type Probe, recovered, type Selector } from "../probe.ts";
+import { clusterReport } from "../reports.ts";
 
 export interface World {
   readonly cluster: Cluster;
@@ -47,9 +48,10 @@ export function findLeader(cluster: Cluster): Promise<Machine> {
   });
 }
 
-/** Waits until one of the lines that `read` returns matches. */
-export async function expectReport(read: () => Promise<readonly string[]>, pattern: RegExp): Promise<void> {
-  await recovered(async () => expect(await read()).toContainEqual(expect.stringMatching(pattern)));
+/** Waits until the problem list and `doctor cluster` have a line for each pattern. */
+export async function expectReport(cluster: Cluster, ...patterns: readonly RegExp[]): Promise<void> {
+  const lines = expect.arrayContaining(patterns.map((pattern) => expect.stringMatching(pattern)));
+  await recovered(async () => expect(await clusterReport(cluster)).toEqual(lines));
 }
 
 export function isNamed(name: string): Selector {

@@ -4,7 +4,7 @@ import { DAEMONS, type Daemon } from "../../../../src/host/setup/units.ts";
 import { below, pick } from "../../../../src/kernel/random.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
 import { recovered } from "../probe.ts";
-import { clusterFindings, problemList } from "../reports.ts";
+import { NO_BACKUPS } from "../reports.ts";
 import {
   type Event,
   expectReport,
@@ -18,14 +18,13 @@ import {
 
 export const restartAgents: Event = async ({ cluster, random }) => {
   await stopAll(cluster, "agent", pick(random, ["SIGTERM", "SIGKILL"]));
-  await expectReport(() => problemList(cluster), /^agent-disconnected/);
+  await expectReport(cluster, /^agent-disconnected/, /^failure agents/);
   await startAll(cluster, "agent");
 };
 
 export const restartServices: Event = async ({ cluster, random }) => {
   await stopAll(cluster, "services", pick(random, ["SIGTERM", "SIGKILL"]));
-  await expectReport(() => problemList(cluster), /^scheduler-down/);
-  await expectReport(() => clusterFindings(cluster), /^failure .*services/);
+  await expectReport(cluster, /^scheduler-down/, /^failure services/);
   await startAll(cluster, "services");
 };
 
@@ -33,7 +32,7 @@ export const failOver: Event = async ({ cluster }) => {
   const leader = await findLeader(cluster);
   await cluster.stop(leader, "master", "SIGKILL");
   await findLeader(cluster);
-  await expectReport(() => clusterFindings(cluster), /quorum/);
+  await expectReport(cluster, /quorum/);
   await startAndWait(cluster, leader, "master");
 };
 
@@ -72,4 +71,5 @@ export const upgrade: Event = async ({ cluster }) => {
   await recovered(async () =>
     expect(await leader.run("tepui log cat /var/lib/tepui/master")).toMatch(raised),
   );
+  await expectReport(cluster, NO_BACKUPS);
 };
