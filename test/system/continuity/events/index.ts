@@ -1,6 +1,7 @@
 // All events, by name.
 import { fillDisk, wipeWorkDirectory } from "./disks.ts";
 import type { Event } from "./event.ts";
+import { changeAddress, rotateAuthority, rotateKey } from "./identity.ts";
 import { flushFirewall, resetLinks, resetSysctls, restoreFirewall } from "./network.ts";
 import { failOver, reboot, restartAgents, restartEverything, restartServices } from "./restarts.ts";
 import { restoreBackup, stepClocks } from "./time.ts";
@@ -21,6 +22,9 @@ export const EVENTS = {
   "fill a disk": fillDisk,
   "step the clocks": stepClocks,
   "wipe a work directory": wipeWorkDirectory,
+  "change an agent's address": changeAddress,
+  "rotate the store key": rotateKey,
+  "rotate the CA": rotateAuthority,
 } satisfies Record<string, Event>;
 
 export type EventName = keyof typeof EVENTS;
