@@ -14,6 +14,8 @@ const SYSTEM_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bi
 const RESET_NETWORK = `for type in bridge vxlan; do
   for link in $(ip -o link show type $type | cut -d: -f2); do ip link delete $link; done
 done
+ip rule flush; ip rule add priority 32766 lookup main; ip rule add priority 32767 lookup default
+sysctl -q net.ipv4.ip_forward=0 net.ipv4.conf.all.src_valid_mark=0
 nft flush ruleset`;
 
 export interface Site {
