@@ -1,7 +1,8 @@
 // Released versions of Tepui, taken from the repository's history, for upgrade tests.
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
-import { mkdir, rename, rm, symlink } from "node:fs/promises";
+import { cp, mkdir, mkdtemp, rename, rm, symlink } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { launcherCommand } from "../../src/host/launcher.ts";
@@ -43,12 +44,15 @@ export async function installVersion(revision: string): Promise<readonly string[
   const installed = join(CHECKOUT, "node_modules/.cache", `tepui-${revision}`);
   if (!existsSync(installed)) {
     const paths = ["src", "bin", "package.json", "scripts", "web", "tsconfig.json"];
-    const directory = await unpackVersion(revision, `${installed}-${process.pid}`, paths);
-    await run(process.execPath, ["scripts/build.mjs", "bundle"], { cwd: directory });
-    await rename(join(directory, "bundle"), join(directory, "dist"));
-    await rm(join(directory, "src"), { recursive: true });
+    // The build takes sources below node_modules for a dependency.
+    const sources = await unpackVersion(revision, await mkdtemp(join(tmpdir(), "tepui-release-")), paths);
+    const built = `${installed}-${process.pid}`;
+    await run(process.execPath, ["scripts/build.mjs", join(built, "dist")], { cwd: sources });
+    for (const name of ["bin", "package.json"])
+      await cp(join(sources, name), join(built, name), { recursive: true });
+    await rm(sources, { recursive: true });
     // Another test may have built it meanwhile.
-    await rename(directory, installed).catch(() => rm(directory, { recursive: true }));
+    await rename(built, installed).catch(() => rm(built, { recursive: true }));
   }
   return launcherCommand([], join(installed, "bin/tepui.mjs"));
 }
