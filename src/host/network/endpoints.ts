@@ -79,11 +79,14 @@ export function readEndpoint(
   };
 }
 
-/** Newest first. Statuses that the master generated have neither an address nor a health check's result. */
+/**
+ * Newest first. Statuses that the master generated have neither an address nor a health check's result. A missing uuid
+ * does not identify them: the status of a task that was adopted after a restore has none either.
+ */
 function agentStatuses({ statuses }: Task): readonly TaskStatus[] {
   return statuses
-    .filter(({ uuid }) => uuid !== null)
     .flatMap((status) => decodeStored(messageTypes.TaskStatus, encodedStatus(status)) ?? [])
+    .filter(({ source }) => source !== "SOURCE_MASTER")
     .reverse();
 }
 

@@ -113,6 +113,15 @@ test("a task is a member once it has an address, and a backend only while it is 
   expect(table.current?.addresses.get("db.svc")?.address).toBe("198.18.0.1");
 });
 
+test("a task that was adopted after a restore is a backend, although its status has no uuid", async () => {
+  const { cluster, frameworkId, launch, run } = setUp();
+  launch("a", { ...DB, hasHealthCheck: true });
+  run("a", "10.240.0.2", { healthy: true });
+  for (const task of cluster.state.frameworks.get(frameworkId)?.tasks.values() ?? [])
+    task.statuses = task.statuses.map((status) => ({ ...status, uuid: null }));
+  await startFeed(cluster).subscribe().until(["10.240.0.2"]);
+});
+
 test("the services' own checks and a pod's other tasks decide readiness too", async () => {
   const { cluster, agentId, run } = setUp();
   const { until } = startFeed(cluster).subscribe();
