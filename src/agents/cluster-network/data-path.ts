@@ -12,8 +12,8 @@ import { admitMark, nextMark, readGuard, removeGuard, revokeMark } from "./guard
 import { hasTable, inspectHost } from "./inspection.ts";
 import { gatewayOf, type Layout } from "./layout.ts";
 import { VXLAN_DEVICE } from "./limits.ts";
-import { routingMonitor, tableMonitor } from "./monitors.ts";
-import { DELETE_TABLE, requireMark, ruleset, setMark } from "./ruleset.ts";
+import { routingMonitor, tableMonitors } from "./monitors.ts";
+import { DELETE_TABLE, requireMark, ruleset, setMark, signed } from "./ruleset.ts";
 import type { NetworkTable } from "./table.ts";
 import { aliasOf, deleteTunnel, isOwnedBy, peerChanges, readTunnel } from "./tunnel.ts";
 
@@ -53,7 +53,7 @@ export class DataPath {
     const onChange = () => {
       this.#isTableChanged = true;
     };
-    return [tableMonitor(onChange), routingMonitor(() => this.#mark)];
+    return [...tableMonitors(onChange), routingMonitor(() => this.#mark)];
   }
 
   /** Applies the table's changes, or rebuilds everything if that is not possible. @returns the containers' MTU */
@@ -135,7 +135,7 @@ export class DataPath {
 
   async #commit(mark: number, script: string): Promise<void> {
     await admitMark(mark);
-    await runNft(script).catch(async (error: unknown) => {
+    await runNft(signed(script)).catch(async (error: unknown) => {
       await revokeMark(mark);
       throw error;
     });

@@ -3,28 +3,31 @@
 import type { Monitor } from "../networks/host-watcher.ts";
 import { hex } from "./guard.ts";
 import { GUARD_PRIORITY, NFT_TABLE, VXLAN_DEVICE } from "./limits.ts";
-import { SIGNATURE } from "./ruleset.ts";
+import { SIGNATURE_BEGIN } from "./ruleset.ts";
 
-const IN_TABLE = new RegExp(`^\\w+ (\\w+ ){1,2}${NFT_TABLE}( |$)`);
-const IN_IPTABLES = /^\w+ \w+ ip filter (FORWARD|INPUT|TEPUI-CLUSTER-)/;
+const IN_TABLE = new RegExp(`^\\w+ \\w+ ${NFT_TABLE} `);
+const SIGNATURE = new RegExp(`^(\\w+) \\w+ ${NFT_TABLE} signature (?:.*(0x\\w+))?`);
+const IN_IPTABLES = /^\w+ rule ip filter (FORWARD|INPUT|TEPUI-CLUSTER-)/;
 
-/** @param onChange called after each transaction of another program on the table */
-export function tableMonitor(onChange: () => void): Monitor {
-  const seen = new Set<"table" | "iptables" | "signature" | "loss">();
-  const isRelevant = (line: string) => {
-    if (line.startsWith(SIGNATURE)) seen.add("signature");
-    else if (IN_TABLE.test(line)) seen.add("table");
-    else if (IN_IPTABLES.test(line)) seen.add("iptables");
-    else if (line.startsWith("# ERROR")) seen.add("loss");
-    if (!line.startsWith("# new generation")) return line.startsWith("# ERROR");
-    // The signature may be among the lost lines. To rebuild a large table for that reason would lose lines again.
-    const isForeign = seen.has("table") && !seen.has("signature") && !seen.has("loss");
-    const isDue = isForeign || seen.has("iptables");
-    seen.clear();
-    if (isForeign) onChange();
-    return isDue;
-  };
-  return { argv: ["nft", "monitor"], isRelevant };
+/**
+ * One monitor for all kinds of objects would crash: with a recent kernel, nft up to at least 1.1.3 cannot print the deletion of a
+ * `ct timeout`.
+ * @param onChange called when another program changes the table
+ */
+export function tableMonitors(onChange: () => void): readonly Monitor[] {
+  return ["rules", "elements"].map((objects) => {
+    let isOwn = false;
+    const isRelevant = (line: string) => {
+      const [, verb, value] = SIGNATURE.exec(line) ?? [];
+      if (verb === "add") isOwn = Number(value) === SIGNATURE_BEGIN;
+      if (verb !== undefined) return false;
+      const isForeign = !isOwn && IN_TABLE.test(line);
+      if (isForeign) onChange();
+      // nft reports lost notifications as an error.
+      return isForeign || IN_IPTABLES.test(line) || line.startsWith("# ERROR");
+    };
+    return { argv: ["nft", "monitor", objects], isRelevant };
+  });
 }
 
 export function routingMonitor(currentMark: () => number): Monitor {

@@ -35,6 +35,9 @@ const SLOT = "meta priority";
 
 const REJECT_LISTINGS = "ip saddr @namespaced ip daddr . tcp dport @listings reject with tcp reset";
 
+const SIGNATURE = ["set signature { type mark; }", "chain signature { }"];
+export const [SIGNATURE_BEGIN, SIGNATURE_END] = [1, 2];
+
 /** Deletes the table. Adding it first lets the deletion succeed if it does not exist. */
 export const DELETE_TABLE = `add table ${NFT_TABLE}\ndelete table ${NFT_TABLE}\n`;
 
@@ -44,16 +47,32 @@ export function ruleset(layout: Layout): string {
   return `${DELETE_TABLE}table ${NFT_TABLE} {\n${parts.flat().join("\n")}\n}\n`;
 }
 
-/** `nft monitor` prints this for the agent's transactions, but never for a saved copy of the table. */
-export const SIGNATURE = `delete element ${NFT_TABLE} signature`;
+/**
+ * Encloses the agent's transaction in rules and elements that it deletes again. `nft monitor` prints them, and a saved copy of
+ * the table never has them (see monitors.ts).
+ */
+export function signed(script: string): string {
+  const sign = (value: number) => [
+    `add rule ${NFT_TABLE} signature meta mark ${value}`,
+    `add element ${NFT_TABLE} signature { ${value} }`,
+    `delete element ${NFT_TABLE} signature { ${value} }`,
+  ];
+  const declare = `table ${NFT_TABLE} { ${SIGNATURE.join("; ")}; }`;
+  const first = script.startsWith(DELETE_TABLE) ? [declare] : [];
+  return [
+    ...first,
+    ...sign(SIGNATURE_BEGIN),
+    script,
+    ...sign(SIGNATURE_END),
+    `flush chain ${NFT_TABLE} signature`,
+  ].join("\n");
+}
 
-/** The commands that sign a transaction, and make the table set this mark (see guard.ts). */
+/** The commands that make the table set this mark (see guard.ts). */
 export function setMark({ range }: Layout, mark: number): string {
   // No verdict: if a saved copy is loaded on top of the table, its rules come last and set the old mark.
   const statement = `meta mark set meta mark & ${hex(~MARK_MASK)} | ${hex(mark)}`;
   return [
-    `add element ${NFT_TABLE} signature { 0 }`,
-    `${SIGNATURE} { 0 }`,
     `flush set ${NFT_TABLE} current_mark`,
     `add element ${NFT_TABLE} current_mark { ${hex(mark)} }`,
     `flush chain ${NFT_TABLE} permit`,
@@ -77,7 +96,7 @@ function sets({ subnet }: Layout): readonly string[] {
   const { address, prefix } = parseSubnet(subnet);
   const own = Array.from({ length: 2 ** (32 - prefix) }, (_, i) => formatAddress(address + i));
   return [
-    "set signature { type mark; }",
+    ...SIGNATURE,
     "set current_mark { type mark; }",
     "set peers { type ipv4_addr; }",
     "set cluster { type ipv4_addr; }",

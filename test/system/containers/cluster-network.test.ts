@@ -300,6 +300,19 @@ describe("the host's state", () => {
     "for link in $(ip -brief link | grep -o '^veth[^@]*'); do ip link set $link down; done",
   ])("is repaired after %s", (script) => expectRepair(one, script));
 
+  it("is not rebuilt because of the agent's own changes", async () => {
+    const handle = () => shell(one, "nft --handle --terse list table ip tepui | grep ^table");
+    let backend = a;
+    // The notifications of the previous test may still cause a rebuild.
+    await eventually("a change without a rebuild", async () => {
+      const before = await handle();
+      backend = backend === a ? b : a;
+      await send([serviceRow("198.18.0.3", [backend.address])]);
+      await sleep(1_500);
+      return (await handle()) === before;
+    });
+  });
+
   it("is restored after the whole ruleset is saved with nft and loaded", async () => {
     const saved = `${two.directory}/all.nft`;
     await shell(two, `{ echo flush ruleset; nft list ruleset; } > ${saved}; nft --file ${saved}`);

@@ -86,6 +86,7 @@ it.each(Object.keys(SUITES))("works with the nft of %s, and loads its own listin
     .poll(() => shell(host, "nft list set ip tepui cluster"), { timeout: 20_000 })
     .not.toContain("10.240.9.9");
   const { peer } = host.container;
+  await peer.call("reach", { host: "198.18.0.1", port: 80, timeoutMs: 500 });
   for (const target of [
     { host: "198.18.0.1", port: 80 },
     { host: "198.18.0.2", port: 53 },
