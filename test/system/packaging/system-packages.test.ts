@@ -134,6 +134,12 @@ describe("the .deb", { timeout: TIMEOUT_MS }, () => {
     expect(await readable("nobody")).toBe("");
   });
 
+  test("the packaged master writes backups", async () => {
+    await until("ls /var/lib/tepui/backups/*.backup");
+    await machine.run("rm /var/lib/tepui/backups/*; systemctl restart tepui-master");
+    expect(await until("stat -c '%U %a' /var/lib/tepui/backups/*.backup")).toContain("tepui-master 600");
+  });
+
   test("the master serves DNS on port 53 next to a stub resolver", async () => {
     expect(await until("dig +short @10.0.0.1 leader.mesos | grep 10")).toContain("10.0.0.1");
   });
