@@ -6,7 +6,7 @@ import { AGENT_ADDRESSES_POLL_MS_MIN, AGENT_ADDRESSES_POLL_MS_PER_AGENT } from "
 import type { ListedAgent } from "./master-queries.ts";
 
 /** The address of each agent's API, by agent id. */
-export type AgentAddresses = ReadonlyMap<string, Address>;
+type AgentAddresses = ReadonlyMap<string, Address>;
 
 export interface AgentAddressOptions {
   readonly clock: Clock;

@@ -1,9 +1,8 @@
 // Follows agents to their new addresses, so that logs, exec and published ports still reach their containers.
-import { formatAddress } from "../../../kernel/address.ts";
-import type { AgentAddresses } from "../../runtime/agent-addresses.ts";
+import { type Address, formatAddress } from "../../../kernel/address.ts";
 import { type Step, save } from "./step.ts";
 
-export function updateAgentAddresses(step: Step, addresses: AgentAddresses): void {
+export function updateAgentAddresses(step: Step, addresses: ReadonlyMap<string, Address>): void {
   for (const container of [...step.state.containers.all()]) {
     const { home, runs } = container;
     const current = home && addresses.get(home.agentId);
