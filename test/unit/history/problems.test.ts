@@ -1,10 +1,10 @@
 // The problems view, and the web UI's verdict on the masters.
 
 import { expect, test } from "vitest";
-import { readProblemList } from "../../../src/cli/commands/doctor/problem-list.ts";
 import { DEPLOYMENT_STUCK_MS, FRAMEWORK_DOWN_MS } from "../../../src/history/limits.ts";
 import { mastersView } from "../../../src/history/views/masters.ts";
 import { problemsView } from "../../../src/history/views/problems.ts";
+import { readProblemList } from "../../../src/host/doctor/problem-list.ts";
 import { checkProblems } from "../../../src/host/doctor/problems.ts";
 import { asId, asTerm } from "../../../src/kernel/ids.ts";
 import { ok } from "../../../src/kernel/result.ts";

@@ -7,6 +7,7 @@ import { checkProcesses, type ProcessReport } from "../../../host/doctor/cluster
 import { type Finding, finding, listNames, orOk } from "../../../host/doctor/finding.ts";
 import { REQUEST_TIMEOUT_MS } from "../../../host/doctor/limits.ts";
 import { probeApi, tlsFinding, unreachableFinding } from "../../../host/doctor/probe.ts";
+import { readProblemList } from "../../../host/doctor/problem-list.ts";
 import {
   backupProblems,
   checkBackups,
@@ -23,7 +24,6 @@ import type { MasterStatus } from "../../client/master-status.ts";
 import { fetchAnyStatus, fetchMemberStatus } from "../../client/masters.ts";
 import type { AgentRow } from "../cluster/agents.ts";
 import { delayedRemovalsNotice } from "../cluster/delayed-removals.ts";
-import { readProblemList } from "./problem-list.ts";
 import { checkQuorum } from "./quorum.ts";
 import { checkStoreKeys } from "./store-keys.ts";
 
