@@ -136,7 +136,7 @@ describe("the .deb", { timeout: TIMEOUT_MS }, () => {
 
   test("the packaged master writes backups", async () => {
     await until("ls /var/lib/tepui/backups/*.backup");
-    await machine.run("rm /var/lib/tepui/backups/*; systemctl restart tepui-master");
+    await machine.run("rm /var/lib/tepui/backups/*; systemctl try-restart tepui-master");
     expect(await until("stat -c '%U %a' /var/lib/tepui/backups/*.backup")).toContain("tepui-master 600");
   });
 
