@@ -80,7 +80,7 @@ test("a restore adopts the newer agent, namespace, network, task, volume and ima
   const before = await observe();
   const [{ id: image }] = await json("image ls");
   expect(before.tasks).toHaveLength(1);
-  const read = `tepui run ${TASK} -v data:/data -- cat /data/started`;
+  const read = `tepui run ${TASK} --network cluster -v data:/data -- cat /data/started`;
   const [started] = /^\d+ \d+$/m.exec(await run(read)) ?? [];
   let seen = await revision();
   for (const flags of ["", "--revoke-tokens"]) {
