@@ -59,6 +59,15 @@ export function testNetworkAndVolumes(getSite: () => KubernetesSite): void {
     }
   }, 300_000);
 
+  test("a pod's host port is restored after its rules are flushed", async () => {
+    const [node] = await pods("spec.nodeName");
+    const host = getSite().servers.find(({ hostname }) => hostname === node) ?? expect.unreachable(node);
+    const request = () => run(`curl -sS -m 2 ${host.address}:31990 || true`);
+    expect(await request()).toBe("echo-0\n");
+    await host.run("iptables -t nat -F");
+    await expect.poll(request, POLL).toBe("echo-0\n");
+  }, 300_000);
+
   test("a Tepui service on an agent without a node reaches a Service's ready pods by name", async () => {
     const nodes = await lines("kubectl get nodes -o jsonpath='{.items[*].metadata.name}'");
     const other = getSite().servers.find(({ hostname }) => !nodes.includes(hostname));

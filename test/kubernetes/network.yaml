@@ -26,6 +26,7 @@ spec:
               wget -qO first web.platform.svc.mesos:8080
               hostname > index.html; echo start >> starts; touch ready
               trap exit TERM; httpd -f -p 8080 & wait
+          ports: [{ containerPort: 8080, hostPort: 31990 }]
           readinessProbe: { httpGet: { path: /ready, port: 8080 }, periodSeconds: 1, failureThreshold: 1 }
           volumeMounts: [{ name: data, mountPath: /data }]
   volumeClaimTemplates:

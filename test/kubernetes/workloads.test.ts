@@ -69,9 +69,10 @@ function untilRemoved(paths: readonly string[]): Promise<void> {
 
 beforeAll(async () => {
   site = await startKubernetesSite();
-  // An agent sets up the cluster network for its first container, and keeps it.
-  await run(`${FILL_AGENTS}; tepui service rm hog`);
-  await until("the service to stop", async () => !(await hostStates()).join().includes("containerd-shim"));
+  // An agent sets up the cluster network for its first container, and portmap its shared chains for the first port.
+  // Both remain.
+  await run(`${FILL_AGENTS} -p 80; tepui service rm hog`);
+  await until("the service to stop", async () => !/containerd-shim|veth/.test((await hostStates()).join()));
   before = await hostStates();
 });
 

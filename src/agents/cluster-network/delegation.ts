@@ -53,14 +53,25 @@ export async function delegateAddresses(
   // The firewall plugin is slow, and only firewalld needs it.
   const needed = plugins.filter(({ type }) => type !== "firewall" || existsSync(FIREWALLD_DIR));
   const cniConfigDir = join(dir, "cni");
+  const cniCacheDir = join(dir, "cni-cache");
   await mkdir(cniConfigDir, { recursive: true });
+  await mkdir(cniCacheDir, { mode: 0o700 });
   await writeFile(
     join(cniConfigDir, `${name}.conflist`),
     JSON.stringify({ cniVersion: versions[0], name, plugins: needed }),
   );
   const cniPluginDir = dirname(await findPlugin("ptp", pluginDirs));
   const { range } = layout;
-  return { cniConfigDir, cniPluginDir, addresses, hostAddress, nameServer, range, device: VXLAN_DEVICE };
+  return {
+    cniConfigDir,
+    cniPluginDir,
+    cniCacheDir,
+    addresses,
+    hostAddress,
+    nameServer,
+    range,
+    device: VXLAN_DEVICE,
+  };
 }
 
 /** Removes the rules that the executor's containers have left, and frees the addresses. Idempotent. */

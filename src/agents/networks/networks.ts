@@ -281,10 +281,11 @@ class CniNetworks implements HostNetworks {
     owner: ContainerId,
     record: NetworkRecord | null,
   ): Promise<readonly (readonly [containerId: string, Attachment])[]> {
-    if (record?.delegated == null)
+    const cacheDir = record?.delegated?.cniCacheDir;
+    if (cacheDir === undefined)
       return (record?.attachments ?? []).filter(hasPortMappings).map((attachment) => [owner, attachment]);
     const cached = (await delegatedLeases(this.#dirOf(owner))).map(async ({ holder }) => {
-      const attachment = await readCachedAttachment(CNI_NETWORK, holder, this.#pluginSearchPath());
+      const attachment = await readCachedAttachment(cacheDir, CNI_NETWORK, holder, this.#pluginSearchPath());
       return attachment === null ? [] : [[holder, attachment] as const];
     });
     return (await Promise.all(cached)).flat();

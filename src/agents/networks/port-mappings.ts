@@ -22,8 +22,6 @@ const ENTRY_CHAIN = "CNI-HOSTPORT-DNAT";
 const ENTRY_RULE = /--comment "dnat name: \\"([^\\]+)\\" id: \\"([^\\]+)\\"".* -j (\S+)$/;
 const UDP_RULE = /-p udp .*--dport (\d+) .*--to-destination ([\d.]+):/;
 const PORTMAP = { type: "portmap", capabilities: { portMappings: true } };
-/** Where libcni, and therefore containerd, keeps the input and the result of each ADD. */
-const CNI_CACHE_DIR = "/var/lib/cni/results";
 
 /** Returns null if the host has no usable iptables. */
 export async function readPortMappings(): Promise<readonly PortMappings[] | null> {
@@ -86,11 +84,12 @@ export async function removePortMappings(
 
 /** The mappings of a container that an executor has attached through libcni, or null if it has none. */
 export async function readCachedAttachment(
+  cacheDir: string,
   network: string,
   containerId: string,
   pluginFolders: readonly string[],
 ): Promise<Attachment | null> {
-  const cached = await readFile(`${CNI_CACHE_DIR}/${network}-${containerId}-eth0`, "utf8")
+  const cached = await readFile(`${cacheDir}/results/${network}-${containerId}-eth0`, "utf8")
     .then((text) => JSON.parse(text) as { capabilityArgs?: JsonObject; result?: JsonObject })
     .catch(() => null);
   const mappings = cached?.capabilityArgs?.portMappings;

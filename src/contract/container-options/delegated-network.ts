@@ -18,6 +18,11 @@ export interface DelegatedNetwork {
   readonly cniConfigDir: string;
   /** The directory of the CNI plugins. */
   readonly cniPluginDir: string;
+  /**
+   * The directory for libcni's cache, which is normally /var/lib/cni. The agent reads it to restore the containers' port
+   * mappings after a firewall reload. Older agents omit it.
+   */
+  readonly cniCacheDir?: string;
   /** The addresses for containers. */
   readonly addresses: readonly string[];
   /** An additional address of the host that containers reach. The executor may listen on any of its ports. */

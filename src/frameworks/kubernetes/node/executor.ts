@@ -31,7 +31,7 @@ async function start(context: NodeContext): Promise<ExecutorHandlers> {
   const network = delegatedNetwork(process.env);
   await requireTools(context);
   await claimHost({ cluster: spec.name, hostname: agent.hostname, privateDir });
-  await prepareMounts(sandbox, privateDir);
+  await prepareMounts(sandbox, privateDir, network.cniCacheDir);
   const cgroup = await prepareCgroup(delegated);
   await setUpServiceRange(network, spec.serviceRange);
   const forwarder = await forward({ host: "127.0.0.1", port: 0 });

@@ -18,13 +18,18 @@ const KUBELET_SYSCTLS = {
   "kernel/keys/root_maxbytes": 25_000_000,
 };
 
-export async function prepareMounts(sandbox: string, privateDir: string): Promise<void> {
+export async function prepareMounts(
+  sandbox: string,
+  privateDir: string,
+  cniCacheDir?: string,
+): Promise<void> {
   if ((await readlink("/proc/self/ns/mnt")) === (await readlink(`/proc/${process.ppid}/ns/mnt`)))
     throw new Error("A node executor must start in a mount namespace of its own");
   // For the mount propagation of pods' volumes. The mounts remain slaves of the host's.
   await mount("--make-rshared", "/");
   for (const path of [CONTAINERD_STATE, CNI_CACHE])
     await mount("--types=tmpfs", "--options=mode=711", "tmpfs", path);
+  if (cniCacheDir !== undefined) await mount("--bind", cniCacheDir, CNI_CACHE);
   await mkdir(CONTAINERD_ROOT);
   await bindNewDirectory(join(privateDir, "containerd"), CONTAINERD_ROOT);
   await bindNewDirectory(join(privateDir, "kubelet"), KUBELET_ROOT);
