@@ -47,7 +47,7 @@ import type { Policy } from "./policy.ts";
 import type { PreemptionCommand } from "./preemption/model.ts";
 import type { SearchSchedule } from "./preemption/schedule.ts";
 import type { Inventory } from "./restore/inventory.ts";
-import type { ReencryptSecret } from "./secrets/reencryption.ts";
+import type { ReencryptSecret } from "./secrets/types.ts";
 import type { StoreName, StoreValue } from "./stores.ts";
 
 export interface Context {

@@ -43,7 +43,7 @@ import type { NetworkEvent } from "./network/events.ts";
 import type { RecordedPolicy } from "./policy.ts";
 import type { PreemptionEvent } from "./preemption/model.ts";
 import type { RestoreEvent } from "./restore/model.ts";
-import type { SecretReencrypted } from "./secrets/reencryption.ts";
+import type { SecretReencrypted } from "./secrets/types.ts";
 import type { StoreName, StoreValue } from "./stores.ts";
 
 export type Event = EventBody & {

@@ -5,7 +5,7 @@ import { taskInfoOf } from "../../contract/codec/encoded.ts";
 import { mapSecrets } from "../../contract/redact-secrets.ts";
 import { toEncodedMessage } from "../../kernel/encoded-message.ts";
 import type { ClusterState, Task } from "../../state/model.ts";
-import type { LaunchId, Reencryption } from "../../state/secrets/reencryption.ts";
+import type { LaunchId, Reencryption } from "../../state/secrets/types.ts";
 import { keyIdOf, type SecretBox, secretLocation } from "../store/secrets.ts";
 import { ciphertextOf, MARKER_TEXT, openValue, sealValue } from "../task-secrets/sealed-values.ts";
 

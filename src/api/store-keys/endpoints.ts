@@ -2,7 +2,7 @@
 // /tepui/v1/store-key-ids is how the leader asks another master.
 import type { Trust } from "../../http/client.ts";
 import type { MemberView } from "../../master/members.ts";
-import { REENCRYPTION_SINCE } from "../../state/secrets/reencryption.ts";
+import { REENCRYPTION_SINCE } from "../../state/secrets/types.ts";
 import { type ApiContext, confirmReply, replyToOutcome } from "../context.ts";
 import type { PathRequest } from "../endpoints/request.ts";
 import { empty, legacyJson, type Reply, text } from "../http/reply.ts";

@@ -1,46 +1,19 @@
 // Replaces the ciphertext of a secret after a rotation of the store key. The plaintext stays the same, so a store entry
 // keeps its version, and neither watchers nor agents are notified.
 import { type EncodedMessage, encodedMessageBytes, toEncodedMessage } from "../../kernel/encoded-message.ts";
-import type { AgentId, ExecutorId, FrameworkId, TaskId } from "../../kernel/ids.ts";
 import { accepted, type Decision } from "../decide/decision.ts";
 import type { EventKinds } from "../event-kinds/event-kind.ts";
 import { noEffects } from "../event-kinds/receivers.ts";
 import { findExecutor } from "../lookups.ts";
 import type { ClusterState, Executor, Task } from "../model.ts";
 import { detachEntry, entrySize } from "../stores.ts";
-
-export const REENCRYPTION_SINCE = 11;
-
-interface EntryReencryption {
-  readonly storeId: string;
-  readonly key: string;
-  /** The version that was decrypted. */
-  readonly version: number;
-  readonly value: string;
-}
-
-export type LaunchId = { readonly frameworkId: FrameworkId } & (
-  | { readonly taskId: TaskId }
-  | { readonly agentId: AgentId; readonly executorId: ExecutorId }
-);
-
-type LaunchReencryption = LaunchId & {
-  /** Both have the same length, so the replacement leaves an encoded TaskInfo valid. */
-  readonly before: EncodedMessage;
-  readonly after: EncodedMessage;
-};
-
-export type Reencryption = EntryReencryption | LaunchReencryption;
-
-export interface ReencryptSecret {
-  readonly kind: "reencrypt-secret";
-  readonly secret: Reencryption;
-}
-
-export interface SecretReencrypted {
-  readonly kind: "SecretReencrypted";
-  readonly secret: Reencryption;
-}
+import {
+  type EntryReencryption,
+  type LaunchId,
+  type LaunchReencryption,
+  REENCRYPTION_SINCE,
+  type ReencryptSecret,
+} from "./types.ts";
 
 /** Does nothing if the secret has been changed or removed since the leader decrypted it. */
 export function decideReencryptSecret(state: ClusterState, { secret }: ReencryptSecret): Decision {

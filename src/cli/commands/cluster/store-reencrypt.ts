@@ -25,7 +25,7 @@ export async function reencrypt(flags: OperatorFlags): Promise<void> {
  * Retries until the timeout while the masters' keys differ, because they may not have reloaded their files yet.
  * @throws Error if a secret still needs another key
  */
-export async function reencryptAll(flags: OperatorFlags): Promise<ReencryptionResult> {
+async function reencryptAll(flags: OperatorFlags): Promise<ReencryptionResult> {
   let target = clusterTarget(flags);
   let reencrypted = 0;
   for (;;) {
