@@ -6,6 +6,7 @@
 import type { WorkloadPolicy } from "../access/workload-policy.ts";
 import type { EncodedMessage } from "../kernel/encoded-message.ts";
 import type { TaskScope } from "../kernel/namespaced-names.ts";
+import type { AgentVolume } from "./agent-volume.ts";
 import type {
   AgentNetworkStatus,
   NetworkAppliedFrame,
@@ -231,22 +232,6 @@ export interface AgentVolumes {
   readonly volumes: readonly AgentVolume[];
   /** The dynamic reservations and volumes, if any. The agent only saves them, for its inventory. */
   readonly converted?: readonly Resource[];
-}
-
-/** Role and id are unique on an agent at any time. */
-export interface AgentVolume {
-  /** The role of the volume's most refined reservation. */
-  readonly role: string;
-  /** The persistence id. */
-  readonly id: string;
-  /** Distinguishes volumes that reuse an id. Increases with every volume created in the cluster. */
-  readonly since: number;
-  /** The volume is from the agent's inventory, so its data is reused even if the agent has only retained it. */
-  readonly isAdopted?: true;
-  /** `DiskInfo.source`; null for the agent's work directory. */
-  readonly source: { readonly type: string; readonly root: string } | null;
-  /** Set for a named volume. Once it is `initialized`, missing data is an error and is never replaced. */
-  readonly named?: { readonly owner: string; readonly name: string; readonly initialized: boolean };
 }
 
 /** The DNS servers that resolve task names. */

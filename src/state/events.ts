@@ -42,7 +42,7 @@ import type { NamespaceEvent } from "./namespaces/event-types.ts";
 import type { NetworkEvent } from "./network/events.ts";
 import type { RecordedPolicy } from "./policy.ts";
 import type { PreemptionEvent } from "./preemption/model.ts";
-import type { RestoreEvent } from "./restore/model.ts";
+import type { RestoreEvent } from "./restore/types.ts";
 import type { SecretReencrypted } from "./secrets/types.ts";
 import type { StoreName, StoreValue } from "./stores.ts";
 
@@ -73,6 +73,13 @@ type EventBody =
   | NetworkEvent
   | PreemptionEvent
   | RestoreEvent
+  | ({
+      readonly kind: "ExecutorAdopted";
+      readonly frameworkId: FrameworkId;
+      readonly agentId: AgentId;
+      readonly executorId: ExecutorId;
+      readonly role: RoleName;
+    } & StartedExecutor)
   /** If a role appears twice, the last entry wins. */
   | { readonly kind: "WeightsUpdated"; readonly weights: readonly RoleWeight[] }
   /** If a role appears twice, the last entry wins. */

@@ -35,7 +35,7 @@ import type { NamedVolume } from "./named-volumes/types.ts";
 import type { NetworkState, TaskNetwork } from "./network/model.ts";
 import type { Policy } from "./policy.ts";
 import type { PreemptedFor, PreemptionState } from "./preemption/model.ts";
-import type { InventoryStatus, Restore } from "./restore/model.ts";
+import type { InventoryStatus, Restore } from "./restore/types.ts";
 import type { Stores } from "./stores.ts";
 
 /** A message that the state carries but does not interpret: plain data in its wire shape, with bytes as Uint8Array. */

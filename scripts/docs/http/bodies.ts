@@ -4,9 +4,8 @@
 import type { MemberRole, Membership } from "../../../src/access/namespaces.ts";
 import type { ApiContext } from "../../../src/api/context.ts";
 import type { MasterStatusView } from "../../../src/api/endpoints/tepui/status.ts";
-import type { ReencryptionResult } from "../../../src/api/store-keys/endpoints.ts";
-import type { StoreKeysView } from "../../../src/api/store-keys/store-keys.ts";
 import type { Usage } from "../../../src/api/usage/collect.ts";
+import type { ReencryptionResult, StoreKeysView } from "../../../src/contract/calls/store-keys.ts";
 import type { NetworkMembership } from "../../../src/contract/cluster-network.ts";
 import type { VolumeInfo, VolumeListing } from "../../../src/contract/named-volumes.ts";
 import type {

@@ -2,7 +2,8 @@
 // changes records in place and marks their keys; the driver writes them before it performs any effect. Property names
 // are part of the disk format.
 
-import type { AgentVolume, DrainRequest } from "../../contract/agent-protocol.ts";
+import type { DrainRequest } from "../../contract/agent-protocol.ts";
+import type { AgentVolume } from "../../contract/agent-volume.ts";
 import type {
   CommandInfoURI,
   ExecutorInfo,

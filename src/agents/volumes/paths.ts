@@ -1,6 +1,6 @@
 // The host paths and container paths of persistent volumes. Roles and ids are validated again here before they become
 // paths, even though the master has validated them.
-import type { AgentVolume } from "../../contract/agent-protocol.ts";
+import type { AgentVolume } from "../../contract/agent-volume.ts";
 import { normalizeTarget } from "../../contract/container-options/paths.ts";
 import type { Resource } from "../../contract/types.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";

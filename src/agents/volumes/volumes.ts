@@ -2,7 +2,8 @@
 // before its directory is created or removed, so that an interrupted operation resumes after a restart. A volume in use
 // is never removed, and a container starts only after its volumes exist.
 
-import type { AgentVolume, AgentVolumes } from "../../contract/agent-protocol.ts";
+import type { AgentVolumes } from "../../contract/agent-protocol.ts";
+import type { AgentVolume } from "../../contract/agent-volume.ts";
 import { assertNever } from "../../kernel/assert.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import { ok, type Result } from "../../kernel/result.ts";

@@ -1,5 +1,7 @@
 // /tepui/v1/store-keys: GET reports the keys of all masters, and POST re-encrypts the secrets with the newest key.
 // /tepui/v1/store-key-ids is how the leader asks another master.
+
+import type { ReencryptionResult } from "../../contract/calls/store-keys.ts";
 import type { Trust } from "../../http/client.ts";
 import type { MemberView } from "../../master/members.ts";
 import { REENCRYPTION_SINCE } from "../../state/secrets/types.ts";
@@ -9,15 +11,7 @@ import { empty, legacyJson, type Reply, text } from "../http/reply.ts";
 import { REENCRYPTED_AT_ONCE_MAX, REENCRYPTION_REQUEST_MS, STORE_KEYS_TIMEOUT_MS } from "../limits.ts";
 import { sendUpstream } from "../proxy/relay.ts";
 import { encryptedValues } from "./encrypted-values.ts";
-import type { HeldKeys, StoreKeysView } from "./store-keys.ts";
-
-/** The response of POST /tepui/v1/store-keys. */
-export interface ReencryptionResult extends StoreKeysView {
-  /** The client repeats the request until this is 0. */
-  readonly reencrypted: number;
-  /** Some of the values that the leader cannot decrypt. */
-  readonly unreadable: readonly string[];
-}
+import type { HeldKeys } from "./store-keys.ts";
 
 /** Public, because a joining master does not know the leader yet. An id is 32 bits of a hash of the key. */
 export function getStoreKeyIds({ master, secrets }: ApiContext): Reply {

@@ -1,4 +1,5 @@
 // The leader's view of the store keys: which keys each master has, which keys the data needs, and which key encrypts.
+import type { StoreKeysView } from "../../contract/calls/store-keys.ts";
 import type { MemberView } from "../../master/members.ts";
 import type { Master } from "../../master/types.ts";
 import type { SecretBox } from "../store/secrets.ts";
@@ -12,23 +13,6 @@ export interface StoreKeysOptions {
   /** This master's key file, or null. */
   readonly file: SecretBox | null;
   fetchKeys(member: Pick<MemberView, "id" | "apiAddress">): Promise<HeldKeys>;
-}
-
-/** The response of GET /tepui/v1/store-keys. */
-export interface StoreKeysView {
-  /** The id of the key that encrypts new values. */
-  readonly current: string | null;
-  /** The id of the first key in the leader's file, which becomes `current` once every master has it. */
-  readonly preferred: string | null;
-  /** How many values each key has encrypted. */
-  readonly used: readonly { readonly id: string; readonly values: number }[];
-  readonly masters: readonly {
-    readonly id: string;
-    /** Null if the master does not respond, or runs an older release. */
-    readonly keys: readonly string[] | null;
-    /** The keys in `used` that it lacks. */
-    readonly missing: readonly string[];
-  }[];
 }
 
 export class StoreKeys {

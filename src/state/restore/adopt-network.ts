@@ -9,7 +9,8 @@ import { NAMED_NETWORKS_MAX, VIRTUAL_ADDRESSES_MAX } from "../network/limits.ts"
 import { type NetworkAllocation, virtualAddressNames } from "../network/model.ts";
 import { activeRanges } from "../network/subnets.ts";
 import { namespaceOfTask } from "../network/task-namespace.ts";
-import type { Adoption, ReportedTask } from "./inventory.ts";
+import type { Adoption } from "./adoption.ts";
+import type { ReportedTask } from "./inventory.ts";
 
 type Assigned = EventOf<"VirtualAddressAssigned">;
 

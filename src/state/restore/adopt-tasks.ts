@@ -9,13 +9,8 @@ import { pairsOf } from "../pairs.ts";
 import { isTerminal, masterStatus, orLost, sentState, statusOfTask } from "../statuses.ts";
 import { withKnownVolumes } from "../volumes.ts";
 import { adoptNetworks } from "./adopt-network.ts";
-import {
-  type Adoption,
-  type Inventory,
-  type ReportedExecutor,
-  type ReportedTask,
-  taskKeyOf,
-} from "./inventory.ts";
+import type { Adoption } from "./adoption.ts";
+import { type Inventory, type ReportedExecutor, type ReportedTask, taskKeyOf } from "./inventory.ts";
 import { RESTORED_FRAMEWORK_TIMEOUT_MS } from "./limits.ts";
 
 const REASON = "AGENT_REREGISTERED";

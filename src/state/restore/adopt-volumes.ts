@@ -12,7 +12,8 @@ import {
 import { findNamedVolume, persistentVolumeOf } from "../named-volumes/model.ts";
 import type { NamedVolume } from "../named-volumes/types.ts";
 import { volumeKey, volumesIn } from "../volumes.ts";
-import type { Adoption, ReportedVolume } from "./inventory.ts";
+import type { Adoption } from "./adoption.ts";
+import type { ReportedVolume } from "./inventory.ts";
 
 /** Whether the volume was created between the backup and the restore. Others that the log lacks were destroyed. */
 export function isLaterVolume({ state, agent }: Adoption, { since }: ReportedVolume): boolean {

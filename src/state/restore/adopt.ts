@@ -13,9 +13,11 @@ import { volumeKey } from "../volumes.ts";
 import { adoptSubnet } from "./adopt-network.ts";
 import { adoptExecutor, adoptFramework, adoptLaunch, endedEvents, updateKnownTask } from "./adopt-tasks.ts";
 import { adoptNamedVolume, adoptReserved, isLaterVolume } from "./adopt-volumes.ts";
-import { type Adoption, EMPTY_INVENTORY, type Inventory } from "./inventory.ts";
+import type { Adoption } from "./adoption.ts";
+import { EMPTY_INVENTORY, type Inventory } from "./inventory.ts";
 import { RESTORE_SETTLE_MS, UNADOPTED_LISTED_MAX } from "./limits.ts";
-import { type InventoryStatus, isRestoring, RESTORED_IMAGES_OWNER } from "./model.ts";
+import { isRestoring, RESTORED_IMAGES_OWNER } from "./model.ts";
+import type { InventoryStatus } from "./types.ts";
 
 /** Returns the events for the inventory's object at `index`, or null after the last one. */
 type Step = (adoption: Adoption, index: number) => readonly Event[] | null;

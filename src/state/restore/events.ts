@@ -12,7 +12,8 @@ import { agentOf, frameworkOf } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
 import { skipAddresses } from "../network/evolve.ts";
 import { volumeKey } from "../volumes.ts";
-import { RESTORE_SINCE, type Restore } from "./model.ts";
+import { RESTORE_SINCE } from "./model.ts";
+import type { Restore } from "./types.ts";
 
 const COMMON = { since: RESTORE_SINCE, effects: noEffects };
 

@@ -1,12 +1,11 @@
-// What an agent reports to a restored cluster, as parsed by the API layer, and the context in which it is adopted.
+// What an agent reports to a restored cluster, as parsed by the API layer.
 import type { WorkloadPolicy } from "../../access/workload-policy.ts";
 import type { Resources } from "../../allocator/index.ts";
 import type { EncodedMessage, StoredTaskInfo } from "../../kernel/encoded-message.ts";
 import type { ExecutorId, FrameworkId, RoleName, TaskId } from "../../kernel/ids.ts";
 import type { StoredImage } from "../../kernel/images/stored-image.ts";
-import type { Context, RegisterAgent } from "../commands.ts";
 import type { StartedExecutor, TaskRef } from "../events.ts";
-import type { Agent, AgentVolume, ClusterState, FrameworkSpec, TaskStateName, TaskStatus } from "../model.ts";
+import type { AgentVolume, FrameworkSpec, TaskStateName, TaskStatus } from "../model.ts";
 import type { NetworkRequest } from "../network/commands.ts";
 import type { Membership } from "../network/model.ts";
 
@@ -61,15 +60,6 @@ export interface ReportedTask {
     readonly networks: readonly Membership[];
     readonly isChanged: boolean;
   };
-}
-
-/** The agent is disconnected and has no offers, so the events send nothing to it. */
-export interface Adoption {
-  readonly state: ClusterState;
-  readonly agent: Agent;
-  readonly command: RegisterAgent;
-  readonly inventory: Inventory;
-  readonly context: Context;
 }
 
 export function taskKeyOf({ frameworkId, taskId }: Record<keyof TaskRef, string>): string {

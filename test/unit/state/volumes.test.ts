@@ -71,7 +71,9 @@ describe("an agent receives its volume list", () => {
       { kind: "launch", operationId: null, tasks: [task] },
     );
     expect(agentMessages(effects).map(({ kind }) => kind)).toEqual(["volumes", "volumes", "run"]);
-    const [first, second] = sentVolumes(effects);
+    // The agent also records reservations, for its inventory after a restore.
+    const [reserved, first, second] = sentVolumes(effects);
+    expect(reserved?.volumes).toEqual([]);
     expect(first?.volumes.map(({ role, id, source }) => [role, id, source])).toEqual([["dev", "a", null]]);
     expect(second?.volumes.map(({ id }) => id)).toEqual(["a", "b"]);
     const later = accept(cluster, operation("DESTROY", disk(10, "b")));
@@ -105,7 +107,7 @@ describe("an agent receives its volume list", () => {
       [offer],
       [operation("RESERVE", disk(10, undefined, { source })), operation("CREATE", disk(10, "a", { source }))],
     );
-    expect(sentVolumes(effects)[0]?.volumes[0]?.source).toEqual({ type: "MOUNT", root: "/mnt/d" });
+    expect(sentVolumes(effects).at(-1)?.volumes[0]?.source).toEqual({ type: "MOUNT", root: "/mnt/d" });
   });
 
   it("on reregistration, even if empty, because the cluster may have lost some", () => {

@@ -1,6 +1,6 @@
 // `tepui store reencrypt`: re-encrypts all secrets with the first store key, and says which keys can be dropped.
 import { setTimeout as sleep } from "node:timers/promises";
-import type { ReencryptionResult } from "../../../api/store-keys/endpoints.ts";
+import type { ReencryptionResult } from "../../../contract/calls/store-keys.ts";
 import { expectOk, request } from "../../client/http.ts";
 import { clusterTarget, findLeader } from "../../client/masters.ts";
 import type { OperatorFlags } from "../../flags/client-settings.ts";

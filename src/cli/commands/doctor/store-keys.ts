@@ -1,5 +1,5 @@
 // Checks that every master can decrypt the cluster's secrets.
-import type { StoreKeysView } from "../../../api/store-keys/store-keys.ts";
+import type { StoreKeysView } from "../../../contract/calls/store-keys.ts";
 import { type Finding, finding, listNames, orOk } from "../../../host/doctor/finding.ts";
 import type { Result } from "../../../kernel/result.ts";
 

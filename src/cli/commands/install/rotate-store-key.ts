@@ -1,7 +1,7 @@
 // The steps of `tepui rotate store-key`.
 import { appendFile, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { StoreKeysView } from "../../../api/store-keys/store-keys.ts";
+import type { StoreKeysView } from "../../../contract/calls/store-keys.ts";
 import { newStoreKey, parseStoreKeys, storeKeyId } from "../../../host/auth/store-key.ts";
 import { clusterTarget, queryLeader } from "../../client/masters.ts";
 import { type Rotation, type RotationStep, waitUntilReady } from "./rotation.ts";

@@ -3,7 +3,6 @@ import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import type { Command } from "commander";
 import { toFilePath } from "../../../host/config/text-files.ts";
-import type { MasterMember } from "../../../master/master.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";
 import { settings as masterSettings } from "../daemons/master.ts";
 import { preferStateDirectory } from "../daemons/state-directory.ts";
@@ -64,7 +63,10 @@ export function consequences({ revokeTokens }: NewClusterFlags, point: string): 
 }
 
 /** The master needs its own TLS flags and store key, which only its settings have. */
-export function startSteps(command: Command, members: readonly MasterMember[]): readonly string[] {
+export function startSteps(
+  command: Command,
+  members: readonly Readonly<Record<"id" | "raftAddress" | "apiAddress", string>>[],
+): readonly string[] {
   const config = configOf(command);
   const { dataDir } = command.opts<NewClusterFlags>();
   const isOwn = (name: string) => command.getOptionValueSource(name) === "config";

@@ -1,4 +1,5 @@
 // Runs the core of one Kubernetes cluster for one leadership term.
+
 import type { Timer } from "../../../kernel/ports.ts";
 import type { SchedulerAction } from "../../runtime/core.ts";
 import { Outbox } from "../../runtime/outbox.ts";
@@ -6,6 +7,7 @@ import type { Demand } from "../../sdk/scheduler/demand.ts";
 import type { ClusterSpec } from "../model.ts";
 import { demandOf } from "./demand.ts";
 import { addExecutor, EXECUTOR_KEY_PREFIX } from "./executors.ts";
+import { NODE_UNREACHABLE_MS } from "./limits.ts";
 import type { CorePorts, Entry, Input, State, Step } from "./model.ts";
 import { FRAMEWORK_KEY, nextTimerAt, runStep } from "./step.ts";
 
@@ -20,7 +22,7 @@ export class KubernetesCore {
 
   /** @param stored may include keys that are not the core's */
   constructor(spec: ClusterSpec, stored: Stored, ports: CorePorts) {
-    this.state = restore(spec, stored, ports.clock.monotonicMs());
+    this.state = restore(spec, stored, ports);
     this.#ports = ports;
     this.#outbox = new Outbox({
       persist: (groups) => ports.persist(groups),
@@ -68,7 +70,8 @@ export class KubernetesCore {
   }
 }
 
-function restore(spec: ClusterSpec, stored: Stored, now: number): State {
+function restore(spec: ClusterSpec, stored: Stored, ports: CorePorts): State {
+  const now = ports.clock.monotonicMs();
   const never = Number.NEGATIVE_INFINITY;
   const state: State = {
     ...{ spec, frameworkId: undefined, isSubscribed: false, isSuppressed: true, needsRevive: false },
@@ -76,6 +79,8 @@ function restore(spec: ClusterSpec, stored: Stored, now: number): State {
       revivedAt: never,
       acceptedAt: never,
       tickAt: now,
+      // The core learns of a node that the backup lacks only when its agent returns.
+      keepsOrphansUntil: ports.restore?.isNew ? now + NODE_UNREACHABLE_MS : now,
       replicaWantedSince: undefined,
       replicaEndedAt: now,
     },

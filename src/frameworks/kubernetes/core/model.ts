@@ -164,6 +164,8 @@ export interface State {
   revivedAt: number;
   acceptedAt: number;
   tickAt: number;
+  /** Until then, Nodes and pods without a known executor stay. */
+  readonly keepsOrphansUntil: number;
   /** Since when a replica has been waiting for an offer. */
   replicaWantedSince: number | undefined;
   /** When a replica last ended, or the start of this term. */
@@ -194,7 +196,7 @@ export interface State {
 /** The handling of one input. */
 export interface Step {
   readonly state: State;
-  readonly ports: Pick<CorePorts, "random" | "volumesOf" | "foreignAgents" | "restore">;
+  readonly ports: Pick<CorePorts, "random" | "volumesOf" | "foreignAgents">;
   readonly now: number;
   readonly wallMs: number;
   readonly entries: Entry[];

@@ -8,7 +8,6 @@ import {
   NODE_BACKOFF_MS_MAX,
   NODE_BACKOFF_MS_MIN,
   NODE_START_TIMEOUT_MS,
-  NODE_UNREACHABLE_MS,
   NODE_UNUSED_MS_MIN,
   REPEAT_MS,
   UPGRADE_POD_READY_MS,
@@ -135,9 +134,8 @@ function isStarting({ wallMs }: Step, pod: Pod, nodeAgeMs: number): boolean {
   return pod.spec.nodeName !== undefined && isUnready && isRecent && !hasEnded(pod);
 }
 
-function removeOrphans({ state, ports, now, wallMs, actions }: Step): void {
-  // The core learns of a node that the backup lacks only when its agent returns.
-  if (ports.restore !== undefined && Math.abs(wallMs - ports.restore.at) < NODE_UNREACHABLE_MS) return;
+function removeOrphans({ state, now, actions }: Step): void {
+  if (now < state.keepsOrphansUntil) return;
   const nodes = nodesByName(state);
   const isDue = ({ metadata: { uid } }: Pod | Node): boolean => {
     if (now < (state.removedAt.get(uid) ?? Number.NEGATIVE_INFINITY) + REPEAT_MS) return false;

@@ -2,7 +2,8 @@
 // delivery.
 import { expect, test } from "vitest";
 import type { Agent, ExecutorStream } from "../../../../src/agents/agent-types.ts";
-import type { AgentVolume, ToAgent } from "../../../../src/contract/agent-protocol.ts";
+import type { ToAgent } from "../../../../src/contract/agent-protocol.ts";
+import type { AgentVolume } from "../../../../src/contract/agent-volume.ts";
 import type { ContainerInfo, ExecutorEvent, Resource } from "../../../../src/contract/types.ts";
 import { executorInfo, FRAMEWORK, Rig, runInExecutor } from "../rig/rig.ts";
 
