@@ -13,6 +13,7 @@ import {
 export const CLUSTER_DOMAIN = "cluster.local";
 
 const TABLE = "ip tepui-kubernetes";
+const PROXY_TABLE = "ip kube-proxy";
 /** Adding the table first lets the deletion succeed if it does not exist. */
 const DELETE_TABLE = `add table ${TABLE}; delete table ${TABLE};`;
 /** Marks the route, so that the cleanup removes no other. */
@@ -35,21 +36,30 @@ export function delegatedNetwork(
 /**
  * Routes the cluster IPs on a host without a default route, and closes them and CoreDNS to all but the node's pods and the
  * host. kube-proxy translates a cluster IP for any client, and the cluster network would take it for a published port.
+ * @param restartProxy kube-proxy writes only changes, so it does not notice that its table is gone or was replaced by an old copy
  */
-export async function setUpServiceRange(network: DelegatedNetwork, serviceRange: string): Promise<void> {
+export async function setUpServiceRange(
+  network: DelegatedNetwork,
+  serviceRange: string,
+  restartProxy: () => void,
+): Promise<void> {
   await applyServiceRange(network, serviceRange);
   const repair = () => void applyServiceRange(network, serviceRange).catch(() => undefined);
   setInterval(repair, REPAIR_INTERVAL_MS).unref();
-  onFirewallReload(repair);
+  onFirewallReload((table) => {
+    repair();
+    if (table === PROXY_TABLE) restartProxy();
+  });
 }
 
 /** A reload deletes the agent's table too. The deletion of the node's own table is a part of each repair. */
-function onFirewallReload(listener: () => void): void {
+function onFirewallReload(listener: (deletedTable: string) => void): void {
   const argv = ["--pdeathsig", "KILL", "nft", "monitor", "destroy", "tables"];
   const monitor = spawn("setpriv", argv, { stdio: ["ignore", "pipe", "ignore"] });
   monitor.on("error", () => undefined).unref();
   createInterface({ input: (monitor.stdout as Socket).unref() }).on("line", (line) => {
-    if (line.startsWith("delete table") && !line.includes(TABLE)) listener();
+    const table = /^delete table (\S+ \S+)/.exec(line)?.[1];
+    if (table !== undefined && table !== TABLE) listener(table);
   });
 }
 

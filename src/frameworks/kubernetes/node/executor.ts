@@ -33,7 +33,7 @@ async function start(context: NodeContext): Promise<ExecutorHandlers> {
   await claimHost({ cluster: spec.name, hostname: agent.hostname, privateDir });
   await prepareMounts(sandbox, privateDir, network.cniCacheDir);
   const cgroup = await prepareCgroup(delegated);
-  await setUpServiceRange(network, spec.serviceRange);
+  await setUpServiceRange(network, spec.serviceRange, () => void context.supervisor.restart("kube-proxy"));
   const forwarder = await forward({ host: "127.0.0.1", port: 0 });
   const { address } = await lookup(context.address, 4);
   const { nodeName, labels = {} } = parseData<NodeTaskData>(context.task.data);
