@@ -19,7 +19,7 @@ export interface Probe {
 }
 
 export function recovered<Value>(check: () => Promise<Value>): Promise<Value> {
-  return vi.waitFor(check, { timeout: RECOVERY_TIMEOUT_MS, interval: 1_000 });
+  return vi.waitFor(check, { timeout: RECOVERY_TIMEOUT_MS, interval: 2_000 });
 }
 
 export function createProbe(cluster: Cluster, workloads: readonly Workload[]): Probe {
@@ -34,7 +34,7 @@ export function createProbe(cluster: Cluster, workloads: readonly Workload[]): P
   const probe = {
     witnesses: [] as readonly Witness[],
     async run(mayRestart: Selector = () => false) {
-      for (const workload of workloads) await recovered(async () => workload.check(await findAll()));
+      await Promise.all(workloads.map(({ check }) => recovered(async () => check(await findAll()))));
       await recovered(() => expectNoProblems(cluster));
       const found = await findAll();
       const survivors = probe.witnesses.filter((each) => !mayRestart(each));
@@ -57,5 +57,5 @@ async function expectNoProblems(cluster: Cluster): Promise<void> {
     (line) => !(cluster.isUpgraded && NO_BACKUPS.test(line)),
   );
   expect(advice, "doctor cluster and the problem list").toEqual([]);
-  for (const server of cluster.servers) expect(await hostReport(server), server.hostname).toEqual([]);
+  expect(await Promise.all(cluster.servers.map(hostReport)), "doctor on each host").toEqual([[], [], []]);
 }

@@ -26,7 +26,7 @@ export function defineScenario(names: readonly EventName[], isUpgraded: boolean)
   beforeAll(async () => {
     cluster = await startCluster(isUpgraded);
     const workloads = [services(cluster), cron(cluster), docker(cluster), kubernetes(cluster)];
-    for (const workload of workloads) await workload.deploy();
+    await Promise.all(workloads.map(({ deploy }) => deploy()));
     world = { cluster, random, probe: createProbe(cluster, workloads) };
     await world.probe.run();
   });

@@ -1,5 +1,6 @@
 // A witness is a container of a workload that serves one directory over HTTP. The test finds witnesses in the machines'
 // process lists and enters them with nsenter, so that looking at them makes Tepui start nothing.
+import { readdir } from "node:fs/promises";
 import { assertDefined } from "../../../src/kernel/assert.ts";
 import type { Machine } from "../../machines/machine.ts";
 
@@ -21,27 +22,25 @@ export function witnessCommand(name: string): readonly string[] {
   return ["sh", "-c", `: witness ${name} ; ${files}; echo started; trap exit TERM; httpd -f -h /www & wait`];
 }
 
-/** A shell's child has its parent's arguments until it executes its program. */
-const LIST = `pids=$(pgrep -f '^sh -c : witness ' || true)
-for pid in $pids; do
-  read -r -a stat < /proc/$pid/stat || continue
-  [[ " $(echo $pids) " != *" \${stat[3]} "* ]] || continue
-  read -r -a address < <(nsenter -t $pid -n ip -4 -brief address show scope global)
-  echo $(tr '\\0' ' ' < /proc/$pid/cmdline | cut -d ' ' -f 5) $pid \${stat[21]} \${address[2]%/*}
-done`;
-
 export async function findWitnesses(machines: readonly Machine[]): Promise<readonly Witness[]> {
-  const lists = machines.map(async (machine) =>
-    (await machine.run(LIST))
-      .split("\n")
-      .filter(Boolean)
-      .map((line) => parse(machine, line)),
-  );
-  return (await Promise.all(lists)).flat();
+  const lists = machines.map(async (machine) => {
+    const pids = (await readdir(machine.path("/proc"))).filter((name) => /^\d+$/.test(name));
+    // A process can exit at any time.
+    return await Promise.all(pids.map((pid) => inspect(machine, pid).catch(() => undefined)));
+  });
+  return (await Promise.all(lists)).flat().filter((each) => each !== undefined);
 }
 
-function parse(machine: Machine, line: string): Witness {
-  const [name = "", pid, startTime, address = ""] = line.split(" ");
+async function inspect(machine: Machine, pid: string): Promise<Witness | undefined> {
+  const read = (file: string) => machine.read(`/proc/${pid}/${file}`);
+  const name = /^sh\0-c\0: witness (\S+)/.exec(await read("cmdline"))?.[1];
+  // Only the container's first process counts: a child has the same arguments until it executes its program.
+  if (name === undefined || !/^NSpid:.*\t1$/m.test(await read("status"))) return undefined;
+  const startTime = (await read("stat")).split(" ")[21];
+  const address = assertDefined(
+    /(10\.[\d.]+)\n *\/32 host LOCAL/.exec(await read("net/fib_trie"))?.[1],
+    "an address",
+  );
   return {
     name,
     machine,
@@ -49,7 +48,7 @@ function parse(machine: Machine, line: string): Witness {
     id: `${name} on ${machine.hostname}, process ${pid} since ${startTime}`,
     run: (script) =>
       machine.run(`nsenter -t ${pid} --net --mount /bin/sh -ec "$SCRIPT"`, { env: { SCRIPT: script } }),
-    environment: async () => (await machine.run(`cat /proc/${pid}/environ`)).split("\0"),
+    environment: async () => (await read("environ")).split("\0"),
   };
 }
 

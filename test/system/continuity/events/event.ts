@@ -21,7 +21,8 @@ const PORTS = { master: 5050, services: 8080, agent: 5051 } as const;
 
 export async function startAndWait(cluster: Cluster, machine: Machine, daemon: Daemon): Promise<void> {
   await cluster.start(machine, daemon);
-  await recovered(() => machine.run(`ss -Hltn sport = ${PORTS[daemon]} | grep -q .`));
+  const isListening = `ss -Hltn sport = ${PORTS[daemon]} | grep -q .`;
+  await machine.run(`timeout 100 sh -c 'until ${isListening}; do sleep 0.3; done'`);
 }
 
 export async function restart(cluster: Cluster, machine: Machine, daemon: Daemon): Promise<void> {

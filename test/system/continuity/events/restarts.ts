@@ -5,10 +5,12 @@ import { below, pick } from "../../../../src/kernel/random.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
 import { recovered } from "../probe.ts";
 import { NO_BACKUPS } from "../reports.ts";
+import { findWitnesses, only } from "../witnesses.ts";
 import {
   type Event,
   expectReport,
   findLeader,
+  isNamed,
   isOn,
   restart,
   startAll,
@@ -59,7 +61,7 @@ export const reboot: Event = async ({ cluster, random }) => {
 };
 
 /** Follows docs/guides/upgrading.md. */
-export const upgrade: Event = async ({ cluster }) => {
+export const upgrade: Event = async ({ cluster, probe }) => {
   await cluster.installCurrentVersion();
   for (const daemon of DAEMONS)
     for (const server of cluster.servers) {
@@ -72,4 +74,11 @@ export const upgrade: Event = async ({ cluster }) => {
     expect(await leader.run("tepui log cat /var/lib/tepui/master")).toMatch(raised),
   );
   await expectReport(cluster, NO_BACKUPS);
+  await probe.run();
+  await cluster.bank.run("tepui kubernetes upgrade dev");
+  const { id } = only(probe.witnesses, "bank/ledger");
+  await recovered(async () =>
+    expect(await findWitnesses(cluster.servers)).not.toContainEqual(expect.objectContaining({ id })),
+  );
+  return isNamed("bank/ledger");
 };

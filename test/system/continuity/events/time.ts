@@ -1,7 +1,8 @@
 // Going back in time: a step of the wall clocks, and a restore.
 import { expect } from "vitest";
+import { chance } from "../../../../src/kernel/random.ts";
+import { addRetiredStoreKeys, rotateStoreKey } from "../../../machines/keys.ts";
 import { recovered } from "../probe.ts";
-import { named, only } from "../witnesses.ts";
 import { type Event, findLeader, isNamed, startAll, stopAll } from "./event.ts";
 
 const HOUR_MS = 3_600_000;
@@ -16,7 +17,7 @@ export const stepClocks: Event = async ({ cluster }) => {
 };
 
 /** The cluster changes between the backup and the restore. Nothing that runs before the restore may restart. */
-export const restoreBackup: Event = async ({ cluster, probe }) => {
+export const restoreBackup: Event = async ({ cluster, probe, random }) => {
   const { shop, servers, workstation } = cluster;
   const backup = `${workstation.home}/backup`;
   await (await findLeader(cluster)).run(`rm -f ${backup}; tepui log export ${DATA_DIRECTORY} ${backup}`);
@@ -26,19 +27,23 @@ export const restoreBackup: Event = async ({ cluster, probe }) => {
   await shop.run(
     "tepui service restart shop/db; tepui service restart shop/web; docker restart blog-store-1",
   );
+  await cluster.bank.run(
+    "kubectl rollout restart deployment ledger; kubectl rollout status deployment ledger",
+  );
+  const rotates = chance(random, 0.5);
+  if (rotates) await rotateStoreKey(cluster);
   for (const _ of ["once", "twice"]) {
     await stopAll(cluster, "services");
     await startAll(cluster, "services");
     await recovered(() => cluster.bank.run("kubectl --request-timeout=10s get deployments"));
   }
-  const { witnesses: before } = probe;
-  const restarted = [only(before, "shop/db"), only(before, "shop/blog-store"), ...named(before, "shop/web")];
-  await probe.run((witness) => restarted.includes(witness));
+  await probe.run(({ name }) => ["shop/db", "shop/web", "shop/blog-store", "bank/ledger"].includes(name));
 
   await stopAll(cluster, "services");
   await stopAll(cluster, "master");
   const restore = `tepui restore ${backup} --config /etc/tepui-master/master.json`;
   await Promise.all(servers.map((server) => server.run(`rm -r ${DATA_DIRECTORY} && ${restore}`)));
+  if (rotates) await addRetiredStoreKeys(cluster);
   await startAll(cluster, "master");
   await startAll(cluster, "services");
   await recovered(() => shop.run("tepui job ls"));

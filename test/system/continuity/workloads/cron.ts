@@ -23,7 +23,8 @@ export function cron({ shop }: Cluster): Workload {
     name: "cron job",
     instances: {},
     async deploy() {
-      await shop.run(`tepui job run --name tick --cron '* * * * *' --retries 10 --image busybox --network cluster \\
+      await shop.run(`tepui volume create shop/rows --agent host-1
+        tepui job run --name tick --cron '* * * * *' --retries 10 --image busybox --network cluster \\
         -v rows:/data -- 'date +%s >> /data/runs'`);
       deployedAt = Date.now();
     },
