@@ -19,6 +19,7 @@ const TRANSFORMED_TESTS = unitTestsMatching(/\bvi\.(mock|doMock)\(|\/web\/src\//
 
 /** `npm test` runs only a part of these tests' random inputs. */
 const THOROUGH_TESTS = unitTestsMatching(/\/support\/thorough\.ts"/);
+const THOROUGH = { env: { TEPUI_THOROUGH: "1" }, testTimeout: 120_000 };
 
 /** Node loads the sources itself. Vite's module runner turns every use of an import into a getter call, which slows hot code. */
 const NATIVE_MODULES = { experimental: { viteModuleRunner: false, nodeLoader: false } };
@@ -61,11 +62,18 @@ export default defineConfig({
       },
       {
         test: {
-          name: "system-thorough",
+          name: "thorough",
           include: THOROUGH_TESTS,
-          env: { TEPUI_THOROUGH: "1" },
-          testTimeout: 120_000,
+          exclude: TRANSFORMED_TESTS,
+          ...THOROUGH,
           ...NATIVE_MODULES,
+        },
+      },
+      {
+        test: {
+          name: "thorough-vite",
+          include: THOROUGH_TESTS.filter((file) => TRANSFORMED_TESTS.includes(file)),
+          ...THOROUGH,
         },
       },
       { test: { name: "unit-vite", include: TRANSFORMED_TESTS, testTimeout: 120_000 } },

@@ -24,7 +24,7 @@ export class LongestFirst extends BaseSequencer {
 /** Updates the file for each test file that passes. */
 export class DurationRecorder implements Reporter {
   onTestModuleEnd(module: TestModule): void {
-    if (module.state() !== "passed") return;
+    if (module.state() !== "passed" || module.project.name.startsWith("thorough")) return;
     const { duration, collectDuration } = module.diagnostic();
     const seconds = Math.floor((duration + collectDuration) / 1_000);
     const entries = Object.entries({ ...recordedDurations(), [relative(ROOT, module.moduleId)]: seconds });
