@@ -77,8 +77,15 @@ export default defineConfig({
         },
       },
       { test: { name: "unit-vite", include: TRANSFORMED_TESTS, testTimeout: 120_000 } },
-      { test: { name: "e2e", include: ["test/{e2e,conformance}/**/*.test.ts"], ...REAL_PROCESSES } },
-      { test: { name: "system", include: ["test/system/**/*.test.ts"], exclude: LOAD_TESTS, ...AS_ROOT } },
+      { test: { name: "e2e", include: ["test/e2e/**/*.test.ts"], ...REAL_PROCESSES } },
+      {
+        test: {
+          name: "system",
+          include: ["test/{system,conformance}/**/*.test.ts"],
+          exclude: LOAD_TESTS,
+          ...AS_ROOT,
+        },
+      },
       { test: { name: "kubernetes", include: ["test/kubernetes/**/*.test.ts"], ...AS_ROOT } },
       { test: { name: "docker", include: ["test/docker/**/*.test.ts"], ...AS_ROOT } },
       {

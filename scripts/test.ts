@@ -2,5 +2,5 @@
 import { runVitest } from "./vitest.ts";
 
 const args = process.argv.slice(2);
-const namesSystemTest = args.some((arg) => arg.includes("test/system"));
+const namesSystemTest = args.some((arg) => /test\/(system|conformance)/.test(arg));
 runVitest(namesSystemTest ? ["*"] : ["unit*", "e2e"], args);

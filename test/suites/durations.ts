@@ -17,7 +17,9 @@ export class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const durations = recordedDurations();
     const seconds = ({ moduleId }: TestSpecification) => durations[relative(ROOT, moduleId)] ?? 0;
-    return (await super.sort(files)).toSorted((a, b) => seconds(b) - seconds(a));
+    // Files that share a process stay together, because a file of another project replaces that process.
+    const isShared = ({ project }: TestSpecification) => Number(!project.config.isolate);
+    return (await super.sort(files)).toSorted((a, b) => isShared(a) - isShared(b) || seconds(b) - seconds(a));
   }
 }
 

@@ -31,6 +31,7 @@ export function testEngine({ policy, address = "192.0.2.99", named = [] }: Optio
   const engine = {
     random: { uint32: () => ++counter },
     clock: { wallMs: () => 0 },
+    orphans: () => [],
     events: { emit: () => undefined },
     table: openTables([], async () => undefined),
     namespaces: { current: { policies }, refresh: async () => undefined },
