@@ -30,7 +30,8 @@ export type InventoryItem =
   | InventoryTask
   /** The final status of a completed task. */
   | { readonly type: "ended"; readonly frameworkId: string; readonly status: TaskStatus }
-  | { readonly type: "image"; readonly image: StoredImage };
+  | { readonly type: "image"; readonly image: StoredImage }
+  | { readonly type: "unreadable"; readonly what: string };
 
 export interface InventoryExecutor {
   readonly type: "executor";

@@ -10,15 +10,17 @@ export function listInventory(core: Core, table: NetworkTable | undefined): read
   return [...networkItems(table), ...storageItems(core), ...workloadItems(core, table)].map(withoutSecrets);
 }
 
-/** An image that cannot be read is left out. */
 export async function listImages(
   images: LocalImages | undefined,
   known: ReadonlySet<string>,
 ): Promise<readonly InventoryItem[]> {
   const items: InventoryItem[] = [];
   for (const digest of (await images?.list()) ?? []) {
-    const image = known.has(digest) ? undefined : await images?.describe(digest).catch(() => undefined);
-    if (image !== undefined) items.push({ type: "image", image });
+    if (known.has(digest)) continue;
+    const image = await images?.describe(digest).catch(() => undefined);
+    items.push(
+      image === undefined ? { type: "unreadable", what: `image ${digest}` } : { type: "image", image },
+    );
   }
   return items;
 }

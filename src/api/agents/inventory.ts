@@ -57,9 +57,19 @@ export class InventoryCollector {
   readonly #launches = new Map<string, ReportedTask[]>();
   readonly #ended = new Map<string, TaskStatus>();
   readonly #images: StoredImage[] = [];
+  #ignored = 0;
 
   /** @throws Error if the item is invalid, or if the inventory is too large */
   add(item: InventoryItem, bytes: number): void {
+    try {
+      this.#add(item, bytes);
+    } catch (error) {
+      this.#ignored++;
+      throw error;
+    }
+  }
+
+  #add(item: InventoryItem, bytes: number): void {
     this.#bytes += bytes;
     check(this.#bytes <= INVENTORY_BYTES_MAX, "size (INVENTORY_BYTES_MAX)");
     switch (item.type) {
@@ -99,6 +109,9 @@ export class InventoryCollector {
         return;
       case "image":
         this.#images.push(toImage(item.image));
+        return;
+      case "unreadable":
+        throw new Error(`the agent cannot read ${item.what}`);
     }
   }
 
@@ -116,6 +129,7 @@ export class InventoryCollector {
       launches: [...this.#launches.values()].sort((a, b) => isLive(a) - isLive(b)),
       ended: this.#ended,
       images: this.#images,
+      ignored: this.#ignored,
     };
   }
 

@@ -21,6 +21,8 @@ export interface Inventory {
   readonly frameworkId: string | null;
   /** The connection of every agent, by id. */
   readonly connections: Readonly<Record<string, "connected" | "disconnected" | "unreachable">>;
+  /** The agents from which the masters may still adopt tasks or volumes, for example after the agent's upgrade. */
+  readonly incomplete: readonly string[];
   /** The tasks that are neither terminal nor unreachable. Empty if no agent is described. */
   readonly liveTasks: readonly string[];
   readonly agents: readonly AgentInventory[];

@@ -41,6 +41,8 @@ export class Adoption {
   readonly restore: Restore;
   readonly #options: AdoptionOptions;
   readonly #inspected = new Set<string>();
+  /** Inspected, but the masters may adopt more from them. */
+  #incomplete: ReadonlySet<string> = new Set();
   /** By task id. */
   readonly #findings = new Map<string, Finding & { readonly agentId: string }>();
   readonly #orphans = new Map<string, Survivor>();
@@ -142,11 +144,14 @@ export class Adoption {
         this.#findings.get(task_id.value)?.state === "orphan" && !this.#orphans.has(task_id.value);
       return state !== "TASK_UNREACHABLE" && (isNew(agent_id) || isMissed);
     }
-    // A new definition must find its tasks before it launches any.
-    return (
-      input.kind === "offers" &&
-      (input.offers.some(({ agent_id }) => isNew(agent_id)) || this.#hasClaim(core))
+    if (input.kind !== "offers") return false;
+    const hasNews = input.offers.some(
+      ({ agent_id, resources = [] }) =>
+        isNew(agent_id) &&
+        (!this.#incomplete.has(agent_id.value) || resources.some(({ disk }) => disk?.persistence)),
     );
+    // A new definition must find its tasks before it launches any.
+    return hasNews || this.#hasClaim(core);
   }
 
   #hasClaim(core: Core): boolean {
@@ -184,7 +189,9 @@ export class Adoption {
       .flatMap((task): readonly Survivor[] => {
         if (this.#findings.get(task.info.task_id.value)?.state === "orphan")
           return [{ ...task, isClaimed: true }];
-        return this.#isInspected(task.agent) ? [] : [task];
+        return this.#isInspected(task.agent) || task.launchedAt <= this.#options.restore.backupAt
+          ? []
+          : [task];
       })
       .map((task) => ({ task, finding: core.classify(task, live) }));
     const tasks = found.flatMap(({ task, finding }) => (finding.state === "orphan" ? [] : task));
@@ -194,9 +201,11 @@ export class Adoption {
       ([id, { agentId }]) => !(agentId in inventory.connections) || (described.has(agentId) && !live.has(id)),
     );
     // The masters may still be adopting the tasks of an agent that is not connected.
+    const isConnected = (id: string) => inventory.connections[id] === "connected";
+    this.#incomplete = new Set(inventory.incomplete.filter(isConnected));
     const finished = newAgents
       .map(({ agent_id }) => agent_id.value)
-      .filter((id) => inventory.connections[id] === "connected");
+      .filter((id) => isConnected(id) && !this.#incomplete.has(id));
     const revision = String(this.#options.restore.revision);
     this.#orphans.clear();
     await this.#options.write([
@@ -222,9 +231,9 @@ export class Adoption {
     const agents = Object.keys(summary.connections).filter(
       (id) => !this.#inspected.has(id) || withFindings.has(id),
     );
-    return agents.length === 0
-      ? summary
-      : await fetchInventory({ frameworkId, agents, since: restore.backupAt });
+    // The orphans of an earlier restore are older than the backup.
+    const since = withFindings.size > 0 ? 0 : restore.backupAt;
+    return agents.length === 0 ? summary : await fetchInventory({ frameworkId, agents, since });
   }
 
   #record(task: Survivor, finding: Finding): readonly KeyWrite[] {

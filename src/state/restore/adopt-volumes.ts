@@ -14,6 +14,7 @@ import type { NamedVolume } from "../named-volumes/types.ts";
 import { volumeKey, volumesIn } from "../volumes.ts";
 import type { Adoption } from "./adoption.ts";
 import type { ReportedVolume } from "./inventory.ts";
+import { isRestoring } from "./model.ts";
 
 /** Whether the volume was created between the backup and the restore. Others that the log lacks were destroyed. */
 export function isLaterVolume({ state, agent }: Adoption, { since }: ReportedVolume): boolean {
@@ -55,6 +56,7 @@ function* sourcesOf(meta: Meta): Generator<Meta> {
 
 /**
  * If the name is taken, the volume that was created later keeps it, and the other gets a suffix. Neither is deleted.
+ * Once offers have resumed, a name stays with its volume: tasks may use it, and no agent may redirect them.
  */
 export function adoptNamedVolume(adoption: Adoption, volume: ReportedVolume): readonly Event[] {
   const { state, agent } = adoption;
@@ -68,10 +70,12 @@ export function adoptNamedVolume(adoption: Adoption, volume: ReportedVolume): re
   if (sizeMb === 0 || checkVolumeLimits(state, agentTotal(agent), 1) !== null) return [];
   const { owner } = named;
   const other = findNamedVolume(state, named);
-  const isNewest = other === undefined || (persistentVolumeOf(state, other)?.since ?? 0) < volume.since;
-  const name = isNewest ? named.name : `${named.name}-restored-${volume.since}`;
-  const displaced = isNewest && other !== undefined ? moveAside(adoption, other) : [];
-  if (displaced === null || (!isNewest && findNamedVolume(state, { owner, name }) !== undefined)) return [];
+  const getsName =
+    other === undefined ||
+    (isRestoring(state) && (persistentVolumeOf(state, other)?.since ?? 0) < volume.since);
+  const name = getsName ? named.name : `${named.name}-restored-${volume.since}`;
+  const displaced = getsName && other !== undefined ? moveAside(adoption, other) : [];
+  if (displaced === null || (!getsName && findNamedVolume(state, { owner, name }) !== undefined)) return [];
   const disk = { consumed: unreservedDisk(sizeMb), converted: persistentDisk(place) };
   return [
     ...displaced,

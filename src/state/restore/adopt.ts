@@ -146,6 +146,7 @@ function* findUnadopted(adoption: Adoption): Generator<string> {
     if (isLaterVolume(adoption, volume) && !known.has(volumeKey(volume)))
       yield `volume ${volume.named?.name ?? volume.id}`;
   for (const { digest } of inventory.images) if (!hasImage(state, digest)) yield `image ${digest}`;
-  const { subnet } = inventory;
+  const { subnet, ignored = 0 } = inventory;
+  if (ignored > 0) yield `${ignored} objects that it could not report`;
   if (subnet !== null && state.network.agents.get(agent.id)?.subnet !== subnet) yield `subnet ${subnet}`;
 }

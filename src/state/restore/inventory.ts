@@ -24,6 +24,8 @@ export interface Inventory {
   /** The final statuses of tasks that the agent remembers, by `taskKeyOf`. */
   readonly ended: ReadonlyMap<string, TaskStatus>;
   readonly images: readonly StoredImage[];
+  /** How many of the agent's items were invalid, unreadable or beyond the size limit. */
+  readonly ignored?: number;
 }
 
 export interface ReportedVolume extends Omit<AgentVolume, "source"> {

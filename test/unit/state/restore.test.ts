@@ -285,15 +285,18 @@ test("nothing is offered, created or declared unknown until the agents have repo
   expect(problems(restored)).toEqual([]);
 });
 
-test("of two volumes with one name, the newer keeps it and the other is renamed", async () => {
+test("of two volumes with one name, the newer keeps it while offers are paused, and then neither is displaced", async () => {
   const cluster = newCluster();
-  const [first, late] = [await new Host(cluster).connect(), await new Host(cluster).connect()];
-  await first.createVolume("replaced");
+  const connect = () => new Host(cluster).connect();
+  const [first, prompt, late] = [await connect(), await connect(), await connect()];
+  for (const name of ["replaced", "kept"]) await first.createVolume(name);
   const restore = backUp(cluster);
-  await first.do({ kind: "remove-volume", owner: "", name: "replaced" });
-  for (const name of ["replaced", "twice"]) await late.createVolume(name);
+  for (const name of ["replaced", "kept"]) await first.do({ kind: "remove-volume", owner: "", name });
+  await prompt.createVolume("replaced");
+  for (const name of ["kept", "twice"]) await late.createVolume(name);
   const restored = restore();
   await first.connect(restored);
+  await prompt.connect(restored);
   restored.wait(100_000);
   restored.do({ kind: "expire" });
   settle(restored);
@@ -304,7 +307,9 @@ test("of two volumes with one name, the newer keeps it and the other is renamed"
     agentId,
   ]);
   expect(Object.fromEntries(places)).toEqual({
-    replaced: late.id,
+    kept: first.id,
+    "kept-restored-N": late.id,
+    replaced: prompt.id,
     "replaced-restored-N": first.id,
     twice: first.id,
     "twice-restored-N": late.id,

@@ -1,5 +1,6 @@
 // /tepui/v1/inventory: a framework's tasks and persistent volumes. Tasks include their environment, so the client needs
 // the same permission as for the framework's store.
+import { workloadsOf } from "../../../access/workloads.ts";
 import {
   type AgentInventory,
   INVENTORY_AGENTS_MAX,
@@ -30,7 +31,7 @@ export async function getInventory(context: ApiContext, request: PathRequest): P
     : findAbandoned(state, name, client);
   const principal = framework === undefined ? client : (framework.spec.principal ?? "");
   const denial = context.gate.authorize(request.principal, [
-    { permission: "use_stores", object: { principal } },
+    { permission: "use_stores", object: { principal, ...workloadsOf(framework?.spec.name ?? "") } },
   ]);
   if (denial !== null) return denial;
   if (!Array.isArray(agents) || agents.length > INVENTORY_AGENTS_MAX || !agents.every(isString))
@@ -38,6 +39,9 @@ export async function getInventory(context: ApiContext, request: PathRequest): P
   if (typeof since !== "number") return badRequest('"since" must be a time in Unix milliseconds');
   const inventory: Inventory = {
     connections: Object.fromEntries([...state.agents].map(([id, { connection }]) => [id, connection.kind])),
+    incomplete: [...state.agents.values()].flatMap(({ id, inventory }) =>
+      inventory === undefined ? [] : id,
+    ),
     ...(framework === undefined
       ? { frameworkId: null, liveTasks: [], agents: [] }
       : inventoryOf(state, framework, agents, since)),
@@ -60,7 +64,7 @@ function inventoryOf(
   framework: Framework,
   agentIds: readonly string[],
   since: number,
-): Omit<Inventory, "connections"> {
+): Omit<Inventory, "connections" | "incomplete"> {
   const agents = [...new Set(agentIds)]
     .flatMap((id) => state.agents.get(asId<AgentId>(id)) ?? [])
     .filter(({ connection }) => connection.kind !== "unreachable");

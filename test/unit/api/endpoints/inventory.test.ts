@@ -8,7 +8,7 @@ import { FakeAgent } from "../support/fake-agent.ts";
 import { startApi } from "../support/fixture.ts";
 
 const FRAMEWORK = {
-  ...{ user: "root", name: "web", principal: "ann", roles: ["dev"], failover_timeout: 100 },
+  ...{ user: "root", name: "marathon", principal: "ann", roles: ["dev"], failover_timeout: 100 },
   capabilities: [{ type: "MULTI_ROLE" }, { type: "RESERVATION_REFINEMENT" }],
 };
 const scalar = (name: string, value: number) => ({ name, type: "SCALAR", scalar: { value } });
@@ -66,6 +66,6 @@ test("it has the newer tasks without secrets, and the volumes, for those who may
 
   const refusing = { master, gate: { authorize: (_: unknown, needs: unknown) => needs } };
   expect(await getInventory(refusing as never, { body: JSON.stringify(request) } as never)).toEqual([
-    { permission: "use_stores", object: { principal: "ann" } },
+    { permission: "use_stores", object: { principal: "ann", workloads: "services" } },
   ]);
 });

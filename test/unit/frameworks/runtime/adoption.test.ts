@@ -19,18 +19,20 @@ class Cluster {
   /** What the core was told, in order. */
   readonly heard: string[] = [];
   readonly failures: unknown[] = [];
+  incomplete: readonly string[] = [];
   isDown = false;
+  backupAt = 0;
   revision = 5e15;
 
   open(): Adoption {
     const ignore = () => undefined;
     return new Adoption({
-      restore: { revision: this.revision, backupAt: 0, at: 1 },
+      restore: { revision: this.revision, backupAt: this.backupAt, at: 1 },
       stored: [...this.store].map(([key, value]) => ({ key, value, version: 1 })),
       clock: this.clock,
       logger: { debug: ignore, info: ignore, warn: ignore, error: ignore },
       fail: (error) => this.failures.push(error),
-      fetchInventory: async ({ agents = [] }) => this.#inventory(agents),
+      fetchInventory: async ({ agents = [], since = 0 }) => this.#inventory(agents, since),
       write: async (writes) => {
         for (const [key, value] of writes)
           if (value === undefined) this.store.delete(key);
@@ -58,12 +60,12 @@ class Cluster {
     });
   }
 
-  #inventory(agents: readonly string[]): Inventory {
+  #inventory(agents: readonly string[], since: number): Inventory {
     if (this.isDown) throw new Error("no leader");
     const describe = (id: string) => ({
       offer: pack(messageTypes.Offer, agentOf(id)),
       tasks: [...this.tasks]
-        .filter((task) => task.endsWith(`.${id}`))
+        .filter((task) => task.endsWith(`.${id}`) && since < 1)
         .map((value) => {
           const info = { name: value.split(".")[0] ?? "", task_id: { value }, agent_id: { value: id } };
           return { info: pack(messageTypes.TaskInfo, info), role: "*", launchedAt: 1 };
@@ -73,6 +75,7 @@ class Cluster {
     return {
       frameworkId: "f",
       connections: { ...this.connections },
+      incomplete: this.incomplete,
       liveTasks: [...this.tasks],
       agents: described,
     };
@@ -145,4 +148,25 @@ test("a failed inspection ends the term, and lets no input through", async () =>
   await expect(core.handle(status("web.a"))).rejects.toThrow("no leader");
   expect(cluster.heard).toEqual([]);
   expect(cluster.failures).not.toEqual([]);
+});
+
+test("the tasks that an old agent reports only after its upgrade are adopted too", async () => {
+  const cluster = new Cluster();
+  cluster.incomplete = ["a"];
+  const core = await cluster.start();
+  cluster.incomplete = [];
+  cluster.tasks.add("web.a");
+  await core.handle(status("web.a"));
+  expect(cluster.heard).toEqual(["adopt web.a", "status web.a"]);
+});
+
+test("an orphan can still be claimed after the restore of a later backup", async () => {
+  const cluster = new Cluster();
+  cluster.tasks.add("db.a");
+  await cluster.start();
+  cluster.revision += 1e6;
+  cluster.backupAt = 2;
+  cluster.owners.add("db");
+  await cluster.start();
+  expect(cluster.heard).toEqual(["adopt db.a"]);
 });
