@@ -97,10 +97,12 @@ export class DataPath {
     this.#isTableChanged = false;
     this.#mtu = null;
     const mark = nextMark((await readGuard()).marks);
-    this.flows.follow(this.#table.takeChanges().members);
+    const changed = this.#table.takeChanges();
     const elements = new Elements(this.#table);
     const peers = new Map(this.#table.peers);
-    await this.#commit(mark, `${ruleset(layout)}${setMark(layout, mark)}${elements.initial()}`);
+    const script = `${ruleset(layout)}${setMark(layout, mark)}${elements.initial()}`;
+    // The old table would admit a deleted flow again.
+    await this.#commit(mark, script).finally(() => this.flows.follow(changed.members));
     this.#installed = { alias: aliasOf(this.#dir, layout), elements, peers };
     this.flows.sweep(layout);
     this.#logger.info("cluster-network.ready", { device: VXLAN_DEVICE, subnet: layout.subnet });

@@ -32,7 +32,8 @@ export function tableMonitors(onChange: () => void): readonly Monitor[] {
 
 export function routingMonitor(currentMark: () => number): Monitor {
   const isRelevant = (line: string) => {
-    if (line.startsWith("[NEIGH]")) return line.includes(VXLAN_DEVICE) && /permanent/i.test(line);
+    // The kernel reports a deleted permanent neighbor as FAILED.
+    if (line.startsWith("[NEIGH]")) return line.includes(VXLAN_DEVICE) && /permanent|failed/i.test(line);
     if (line.startsWith("[ROUTE]")) return / dev (veth|tepui-)|default/.test(line) && !line.includes("::");
     if (line.startsWith(`[RULE]${GUARD_PRIORITY}:`)) return false;
     if (line.startsWith(`[RULE]Deleted ${GUARD_PRIORITY}:`)) return line.includes(`${hex(currentMark())}/`);
