@@ -164,8 +164,12 @@ describe("the .deb", { timeout: TIMEOUT_MS }, () => {
     );
     for (const unit of ["tepui-master", "tepui-services"])
       await until(`grep 'certificates renewed' /run/units/${unit}.log`);
-    const served = await machine.run("openssl s_client -connect 10.0.0.1:5050 | openssl x509");
-    expect(served.trim()).toBe((await machine.read("/etc/tepui/tls.pem")).trim());
+    // The master logs that line for its Raft certificate too, which may be reloaded first.
+    const served = async () =>
+      (await machine.run("openssl s_client -connect 10.0.0.1:5050 | openssl x509")).trim();
+    await expect
+      .poll(served, { timeout: 30_000, interval: 500 })
+      .toBe((await machine.read("/etc/tepui/tls.pem")).trim());
   });
 
   test("only after SIGUSR1 does the agent exit with a code that prevents its restart", async () => {
@@ -223,7 +227,7 @@ describe("the tarball", { timeout: TIMEOUT_MS }, () => {
     await until("tepui run -- true");
     expect(await machine.run("/usr/lib/tepui/install.sh --uninstall")).toContain("Kept Tepui's data");
     expect(await machine.run(`${LIST_FILES}; find /run/units -name '*.pid'`)).toBe("");
-    expect(await machine.run("ls /var/lib/tepui")).toBe("agent\nmaster\n");
+    expect(await machine.run("ls /var/lib/tepui")).toBe("agent\nbackups\nmaster\n");
     expect(await taskPid()).toBe(task);
   });
 });

@@ -103,4 +103,4 @@ test("a restore adopts the newer agent, namespace, network, task, volume and ima
     run(`tepui run --image busybox --cpus 0.1 --mem 32 --network cluster ${fetch}`),
   ).rejects.toThrow();
   await run("timeout 60 tepui service run after --image busybox -- sleep 600");
-}, 240_000);
+}, 400_000);
