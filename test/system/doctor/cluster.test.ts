@@ -148,6 +148,9 @@ test("a shifted clock, an expiring certificate and a certificate for another add
     await host(n).write(`${cwd}/tls.key`, key);
     return host(n).start(`${daemon}-again`, ["tepui", daemon, "--config", `${daemon}.json`], { cwd, env });
   };
+  // An agent replaces a certificate for another address, unless it cannot store the new one.
+  const settings = JSON.parse(await host(1).read("/etc/tepui-agent/agent.json"));
+  await host(1).run(`touch ${settings["work-dir"]}/tls`);
   const [agent] = await Promise.all([
     restart(1, "agent", ["10.0.0.99"], 0, {}),
     restart(3, "master", ["10.0.0.3"], 354.5, { NODE_OPTIONS: `--import=${clock.href}` }),

@@ -97,7 +97,8 @@ test("a restore adopts the newer agent, namespace, network, task, volume and ima
     seen = await revision();
   }
   const address = (await run("tepui exec web -- hostname -i")).trim();
-  const fetch = `-- timeout 3 wget -qO- http://${address}/started`;
+  // A container's first process ignores the signal of `timeout`.
+  const fetch = `-- sh -c 'timeout 3 wget -qO- http://${address}/started || exit 1'`;
   expect(await run(`tepui run ${TASK} --network back ${fetch}`)).toContain(started);
   await expect(
     run(`tepui run --image busybox --cpus 0.1 --mem 32 --network cluster ${fetch}`),

@@ -41,7 +41,8 @@ test.each([
     roles.A === roles.B
       ? { [roles.A]: used }
       : { [roles.A]: { cpus: 3, mem: 12_288 }, [roles.B]: { cpus: 6, mem: 2_048 } };
-  expect(await allocatedByRole()).toMatchObject(ofRoles);
+  // A role's allocation includes the unused memory while that is offered to it.
+  await expect.poll(allocatedByRole, { timeout: 30_000 }).toMatchObject(ofRoles);
 
   await Promise.all([a, b].map(({ framework }) => framework.stop({ teardown: true })));
   await eventually("the tasks to terminate", async () => (await usedOfAgent()).cpus === 0);
