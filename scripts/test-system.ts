@@ -2,7 +2,7 @@
 // argument is the suite, and the others go to vitest: `npm run test:system -- web-ui`. As root on Debian it first installs the
 // programs that the suite needs, unless TEPUI_TEST_NO_INSTALL=1; elsewhere it lists the missing ones.
 import { ensureDocker } from "../test/docker/programs.ts";
-import { FULL_ONLY } from "../test/suites/full-only.ts";
+import { FULL_ONLY_SYSTEM } from "../test/suites/full-only.ts";
 import { ensureKubernetes, ensurePrograms, ensureTraefik } from "../test/support/programs.ts";
 import { runVitest } from "./vitest.ts";
 
@@ -59,7 +59,7 @@ const SUITES: Readonly<Record<string, Suite>> = {
     projects: ["kubernetes"],
     install: () => Promise.all([ensurePrograms(KUBERNETES_PROGRAMS), ensureKubernetes()]),
   },
-  main: { projects: ["system*", "docker", "kubernetes"], excluded: FULL_ONLY, install: installAll },
+  main: { projects: ["system*", "docker", "kubernetes"], excluded: FULL_ONLY_SYSTEM, install: installAll },
   full: { projects: ["*"], install: installAll },
 };
 
