@@ -48,6 +48,8 @@ export async function reencryptSecrets(context: ApiContext, { target }: PathRequ
   if (secrets === null) return text(409, "The leader has no --store-key");
   if (master.state().format < REENCRYPTION_SINCE)
     return text(409, "Upgrade all masters before you re-encrypt the secrets");
+  // Just after the files were replaced, all masters would still agree on the old key, and nothing would be re-encrypted.
+  await secrets.reload?.();
   const { preferred, masters } = await storeKeys.inspect();
   const behind = masters.filter(({ keys }) => keys?.[0] !== preferred);
   if (behind.length > 0) {

@@ -13,6 +13,8 @@ export interface SecretBox {
   sealDeterministically(value: string, location: string, keyId?: string): string;
   /** Returns null if the value was sealed with another key. */
   open(sealed: string, location: string): string | null;
+  /** Reads the key file now. Omitted if the keys cannot change. */
+  reload?(): Promise<void>;
 }
 
 export const KEY_ID_BYTES = 4;

@@ -32,7 +32,7 @@ export async function openStoreKey(path: string, logger: Logger): Promise<Secret
   const file = await watchFile(path, parse, logger).catch((error: unknown) => {
     throw new Error(`--store-key: ${errorMessage(error)}`);
   });
-  return { ...boxOf(file.content), stop: file.stop };
+  return { ...boxOf(file.content), reload: file.reload, stop: file.stop };
 }
 
 /** @throws Error if the file has no key, or a short one */

@@ -13,6 +13,8 @@ const SETTLED_MS = 50;
 export interface WatchedFile<Content> {
   /** Returns the same object until the file changes. */
   readonly content: () => Content;
+  /** Reads the file without waiting for the next poll. Does not reject. */
+  readonly reload: () => Promise<void>;
   readonly stop: () => void;
 }
 
@@ -51,5 +53,5 @@ export async function watchFile<Content>(
   }
   const timer = setInterval(() => void reload(), intervalMs);
   timer.unref();
-  return { content: () => content, stop: () => clearInterval(timer) };
+  return { content: () => content, reload, stop: () => clearInterval(timer) };
 }

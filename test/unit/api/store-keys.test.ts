@@ -1,6 +1,9 @@
 // Rotation of the store key: which key encrypts, which masters may join, and re-encryption.
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { keyIdOf, type SecretBox } from "../../../src/api/store/secrets.ts";
 import { encryptedValues } from "../../../src/api/store-keys/encrypted-values.ts";
@@ -9,8 +12,9 @@ import { encodedTaskInfo, taskInfoOf } from "../../../src/contract/codec/encoded
 import { mapSecrets } from "../../../src/contract/redact-secrets.ts";
 import type { TaskInfo } from "../../../src/contract/types.ts";
 import { Store } from "../../../src/frameworks/sdk/index.ts";
-import { createSecretBox, storeKeyId } from "../../../src/host/auth/store-key.ts";
+import { createSecretBox, openStoreKey, storeKeyId } from "../../../src/host/auth/store-key.ts";
 import { assertDefined } from "../../../src/kernel/assert.ts";
+import { silentLogger } from "../../../src/kernel/ports.ts";
 import { FORMAT_VERSION } from "../../../src/state/format.ts";
 import { Cluster, customExecutor, taskSpec } from "../state/support/cluster.ts";
 import { sendRequest } from "./support/client.ts";
@@ -20,7 +24,7 @@ const [OLD, NEW] = ["the old key of at least 32 characters", "the new key of at 
 const [OLD_ID, NEW_ID] = [storeKeyId(OLD), storeKeyId(NEW)];
 
 /** A leader m1 with one secret under the old key, and a master m2. The test changes both key files. */
-async function start() {
+async function start(keyFile?: SecretBox) {
   const files = { m1: [OLD], m2: [OLD] as string[] | null };
   const m2 = createServer((request, response) => {
     if (files.m2 === null) request.socket.destroy();
@@ -30,7 +34,7 @@ async function start() {
   onTestFinished(() => void m2.close());
   const apiAddress = `127.0.0.1:${(m2.address() as AddressInfo).port}`;
   const box = () => createSecretBox(files.m1);
-  const secrets: SecretBox = {
+  const secrets: SecretBox = keyFile ?? {
     keyIds: () => box().keyIds(),
     seal: (...args) => box().seal(...args),
     sealDeterministically: (...args) => box().sealDeterministically(...args),
@@ -86,6 +90,21 @@ test("re-encryption keeps the versions, and a watch resumes after the old key is
     expect(JSON.stringify(event)).toContain("sesame");
     break;
   }
+});
+
+test("re-encryption waits for the new key if no master has reloaded its file yet", async () => {
+  const dir = await mkdtemp(join(tmpdir(), "tepui-store-key-"));
+  onTestFinished(() => rm(dir, { recursive: true }));
+  const path = join(dir, "store.key");
+  await writeFile(path, OLD);
+  const keyFile = await openStoreKey(path, silentLogger);
+  onTestFinished(keyFile.stop);
+  const { call } = await start(keyFile);
+  await writeFile(path, `${NEW}\n${OLD}\n`);
+  expect(await call("POST", "store-keys")).toMatchObject({
+    status: 409,
+    text: expect.stringContaining(`Every master needs ${NEW_ID}`),
+  });
 });
 
 test("a master without a needed key is not added, promoted or made leader", async () => {
