@@ -20,6 +20,7 @@ test("a restore stops no pod and starts none, with or without a surviving API se
   const processes = () => agent.run("pgrep -xf 'sleep 1d'");
   await run(`${CREATE}
     kubectl create deployment web ${SLEEP}
+    kubectl expose deployment web --port 80
     kubectl rollout status deployment web --timeout=120s`);
   await agent.run(`sleep 1; tepui log export /var/lib/tepui/master ${backup}`);
   await run(`kubectl rollout restart deployment web
@@ -49,7 +50,13 @@ test("a restore stops no pod and starts none, with or without a surviving API se
     expect([await pods(), await processes()]).toEqual(before);
   }
 
+  const slices = () =>
+    run(`kubectl get endpointslices -l kubernetes.io/service-name=web --no-headers \
+      -o 'custom-columns=generation:.metadata.generation,addresses:.endpoints[*].addresses'`);
+  await expect.poll(slices, POLL).toMatch(/^\d+ +\[[\d.]+\]\n$/);
+  const slicesBefore = await slices();
   await restore();
+  expect(await slices()).toBe(slicesBefore);
   expect(await run("kubectl -n later get deployment api")).toContain("1/1");
 
   // The supervisor restarts the API server, with an empty cache.

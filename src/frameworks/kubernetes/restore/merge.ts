@@ -1,7 +1,7 @@
 // Decides how the objects of a backup must change so that Kubernetes keeps the pods that run now, and starts no others.
 import { groupBy } from "../../../kernel/lists.ts";
 import type { Manifest, Pod } from "../client/types.ts";
-import { KINDS, keyOf, prefixOf, type StoredObject } from "./objects.ts";
+import { hasRole, keyOf, prefixOf, type StoredObject } from "./objects.ts";
 
 export const ORPHAN_LABEL = "tepui.io/orphan";
 const TEMPLATE_HASH = "pod-template-hash";
@@ -21,18 +21,22 @@ export interface Changes {
 export function mergeObjects(backup: Backup, current: readonly Manifest[]): Changes {
   const keys = new Set(current.map(keyOf));
   const remaining = new Set([...keys].map((key) => backup.get(key)?.metadata.uid));
-  const prefixes = KINDS.filter(({ role }) => role === "workload").map(({ kind }) => prefixOf(kind));
   // A deleted Deployment returns with its ReplicaSets, but a ReplicaSet that its Deployment has deleted does not.
-  const isObsolete = (key: string, { metadata }: StoredObject) =>
+  const isObsolete = (key: string, { metadata: { ownerReferences: owners = [] } }: StoredObject) =>
     key.startsWith(prefixOf("Pod")) ||
-    (prefixes.some((prefix) => key.startsWith(prefix)) &&
-      (metadata.ownerReferences ?? []).some(({ uid }) => uid !== undefined && remaining.has(uid)));
-  return releaseOrphans(backup, {
-    put: current.filter((object) => replacesBackup(backup, object)),
+    (hasRole(key, "derived") && owners.length > 0) ||
+    (hasRole(key, "workload") && owners.some(({ uid }) => uid !== undefined && remaining.has(uid)));
+  const isDerived = (object: Manifest) => hasRole(keyOf(object), "derived");
+  const changed = current.filter((object) => replacesBackup(backup, object));
+  const { put, remove } = releaseOrphans(backup, {
+    put: changed.filter((object) => !isDerived(object)),
     remove: [...backup]
       .filter(([key, object]) => !keys.has(key) && isObsolete(key, object))
       .map(([key]) => key),
   });
+  // The garbage collector may delete those whose owner the backup lacks.
+  const derived = changed.filter((object) => isDerived(object) && object.metadata.ownerReferences?.length);
+  return { put: [...put, ...derived], remove };
 }
 
 function replacesBackup(backup: Backup, object: Manifest): boolean {
@@ -42,7 +46,7 @@ function replacesBackup(backup: Backup, object: Manifest): boolean {
   if (String(stored.revision) === resourceVersion) return false;
   // The restore may be meant to undo the deletion.
   if (deletionTimestamp !== undefined) return object.kind === "Pod";
-  return KINDS.some(({ kind, role }) => kind === object.kind && role !== "input");
+  return !hasRole(keyOf(object), "input");
 }
 
 export interface NodeReports {

@@ -11,8 +11,10 @@ export interface Kind {
    * - `workload`: the current version is kept, because a controller would stop pods to return to the backup's.
    * - `binding`: the current version is kept, because it says where a pod or its data is.
    * - `input`: it is added only if the backup lacks it.
+   * - `derived`: only the current objects are kept, because their controller stops if a generation goes back. Those without
+   *   an owner are a user's, and stay as in the backup.
    */
-  readonly role: "workload" | "binding" | "input";
+  readonly role: "workload" | "binding" | "input" | "derived";
 }
 
 function kindsOf(apiVersion: string, role: Kind["role"], names: readonly string[]): readonly Kind[] {
@@ -31,7 +33,12 @@ export const KINDS: readonly Kind[] = [
   ...kindsOf("batch/v1", "workload", ["Job", "CronJob"]),
   ...kindsOf("v1", "binding", ["Node", "PersistentVolume", "PersistentVolumeClaim"]),
   ...kindsOf("v1", "input", ["Namespace", "ServiceAccount", "ConfigMap", "Secret"]),
+  ...kindsOf("discovery.k8s.io/v1", "derived", ["EndpointSlice"]),
 ];
+
+export function hasRole(key: string, role: Kind["role"]): boolean {
+  return KINDS.some((each) => each.role === role && key.startsWith(prefixOf(each.kind)));
+}
 
 /** The resources whose keys do not have their name. */
 const DIRECTORIES: Readonly<Record<string, string>> = {

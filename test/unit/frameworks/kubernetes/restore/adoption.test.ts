@@ -150,6 +150,16 @@ test("other objects return to the backup's version, unless they are new or bind 
   expect(await adopt(cached(...taken, ...ignored))).toEqual(byName(...kept, ...taken));
 });
 
+test("the EndpointSlices of Services stay as their controller wrote them last", async () => {
+  const slice = (name: string, generation: number) =>
+    object("EndpointSlice", name, { generation, ...ownedBy(name.split("-")[0] ?? "", "Service") });
+  const kept = [object("Service", "web"), object("EndpointSlice", "manual")];
+  const { adopt } = await restored([...kept, slice("web-a", 1), slice("web-b", 1)]);
+  const current = [slice("web-a", 4), slice("later-a", 2)];
+  const manual = object("EndpointSlice", "manual", { generation: 2 });
+  expect(await adopt(cached(...current, manual))).toEqual(byName(...kept, ...current));
+});
+
 test("an object whose custom owner the backup lacks is labeled and not left to the garbage collector", async () => {
   const { adopt } = await restored([object("Database", "known")]);
   const owned = object("Pod", "owned", ownedBy("known", "Database"));
