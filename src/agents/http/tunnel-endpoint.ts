@@ -2,8 +2,9 @@
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import { ServerResponse } from "../../http/node-http.ts";
-import { connectToPort, pipeSocket } from "../../http/port-connection.ts";
+import { connectToPort } from "../../http/port-connection.ts";
 import { sendText } from "../../http/responses.ts";
+import { splice } from "../../http/tcp-proxy.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import { asId } from "../../kernel/ids.ts";
 import type { AgentApi } from "./api.ts";
@@ -51,8 +52,7 @@ export async function serveTunnel(api: AgentApi, request: IncomingMessage, respo
     response.detachSocket(socket);
     socket.allowHalfOpen = true;
     socket.write("HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n");
-    pipeSocket(socket, upstream);
-    pipeSocket(upstream, socket);
+    splice(socket, upstream);
   } catch (error) {
     sendText(response, { status: 502, text: `Cannot connect to port ${port}: ${errorMessage(error)}` });
   }

@@ -10,6 +10,7 @@ import {
   type TLSSocket,
 } from "node:tls";
 import type { KeyPair } from "../../../http/ca.ts";
+import { splice, withoutHalfClose } from "../../../http/tcp-proxy.ts";
 import { parseAddress } from "../../../kernel/address.ts";
 import type { Logger } from "../../../kernel/ports.ts";
 import { readLine } from "../http/stream-reader.ts";
@@ -63,14 +64,7 @@ export class TlsEndpoint {
     // For the leader, a client on this machine has this machine's address.
     const address = isLocal(client.address) ? plainAddress(upstream.localAddress) : client.address;
     upstream.write(`${JSON.stringify({ ...client, address } satisfies Client)}\n`);
-    socket.once("close", () => upstream.destroySoon());
-    upstream.once("close", () => socket.destroySoon());
-    // The leader never half-closes.
-    upstream.once("end", () => socket.once("finish", () => socket.destroy()));
-    socket
-      .once("close", () => upstream.resume())
-      .pipe(upstream)
-      .pipe(socket);
+    splice(socket, withoutHalfClose(upstream));
   }
 
   async #connect(leader: string): Promise<TLSSocket> {

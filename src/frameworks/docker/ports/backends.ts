@@ -2,6 +2,7 @@
 // container, because a program that serves a single connection would exit.
 import { EventEmitter, once } from "node:events";
 import type { Duplex } from "node:stream";
+import { connectToFirst, inTurn } from "../../../http/tcp-proxy.ts";
 import type { PlatformClock } from "../../sdk/platform.ts";
 import type { PortBackend } from "../engine.ts";
 import type { PublishedPort } from "../model.ts";
@@ -36,27 +37,28 @@ export class Backends {
   }
 
   /** Resolves to undefined if no backend accepts the connection. */
-  async connect(): Promise<{ readonly stream: Duplex; readonly containerId: string } | undefined> {
+  async connect(
+    client: Pick<Duplex, "destroyed">,
+  ): Promise<{ readonly stream: Duplex; readonly containerId: string } | undefined> {
     if (this.#backends.length === 0) {
       const signal = AbortSignal.timeout(NO_BACKEND_WAIT_MS);
       await once(this.#changes, "available", { signal }).catch(() => undefined);
     }
-    for (const backend of this.#candidates()) {
+    return await connectToFirst(client, this.#candidates(), async (backend) => {
       const { containerId } = backend;
       try {
         return { stream: await this.#dial(backend, this.#port), containerId };
       } catch {
         this.#failed.set(containerId, this.#clock.monotonicMs() + FAILED_BACKEND_MS);
+        return undefined;
       }
-    }
-    return undefined;
+    });
   }
 
   #candidates(): readonly PortBackend[] {
     const now = this.#clock.monotonicMs();
     const hasFailed = ({ containerId }: PortBackend) => (this.#failed.get(containerId) ?? now) > now;
     const live = this.#backends.filter((each) => !hasFailed(each));
-    const first = this.#next++ % Math.max(1, live.length);
-    return [...live.slice(first), ...live.slice(0, first), ...this.#backends.filter(hasFailed)];
+    return [...inTurn(live, this.#next++), ...this.#backends.filter(hasFailed)];
   }
 }

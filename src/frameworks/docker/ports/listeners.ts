@@ -1,13 +1,11 @@
 // Listens on one published port, and proxies its TCP connections or UDP flows to the backends.
 import { createSocket, type RemoteInfo, type Socket as UdpSocket } from "node:dgram";
 import { once } from "node:events";
-import { createServer, type Socket } from "node:net";
 import { PassThrough } from "node:stream";
-import { DATAGRAM_BUFFER_BYTES_MAX, pipeSocket } from "../../../http/port-connection.ts";
+import { DATAGRAM_BUFFER_BYTES_MAX } from "../../../http/port-connection.ts";
 import { frameTcpMessage, TcpMessageReader } from "../../../http/tcp-framing.ts";
+import { listenAndProxy } from "../../../http/tcp-proxy.ts";
 import { hasCode } from "../../../kernel/errors.ts";
-import { INGRESS_CONNECTIONS_MAX } from "../../services/ingress/limits.ts";
-import { KEEPALIVE_OPTIONS } from "../../services/ingress/pool.ts";
 import type { Backends } from "./backends.ts";
 import { UDP_FLOW_IDLE_MS, UDP_FLOWS_MAX } from "./limits.ts";
 import type { HostPort } from "./model.ts";
@@ -26,25 +24,9 @@ export async function listen(port: HostPort, backends: Backends): Promise<StopLi
 }
 
 async function listenTcp(host: string, port: HostPort, backends: Backends): Promise<StopListening> {
-  const options = { allowHalfOpen: true, pauseOnConnect: true, noDelay: true, ...KEEPALIVE_OPTIONS };
-  const server = createServer(options, (client) => void proxy(client, backends));
-  server.maxConnections = INGRESS_CONNECTIONS_MAX;
-  await once(server.listen({ host, port: port.hostPort, ipv6Only: port.hostIp === "::" }), "listening");
-  // A failed accept concerns only that connection.
-  server.on("error", () => undefined);
+  const address = { host, port: port.hostPort, ipv6Only: port.hostIp === "::" };
+  const server = await listenAndProxy(address, async (client) => (await backends.connect(client))?.stream);
   return () => void server.close();
-}
-
-async function proxy(client: Socket, backends: Backends): Promise<void> {
-  client.on("error", () => client.destroy());
-  const upstream = (await backends.connect())?.stream;
-  if (upstream === undefined || client.destroyed) {
-    upstream?.destroy();
-    client.destroy();
-    return;
-  }
-  pipeSocket(client, upstream);
-  pipeSocket(upstream, client);
 }
 
 /** The datagrams of one client, which all go to one backend. */
@@ -100,14 +82,14 @@ function openFlow(socket: UdpSocket, { address, port }: RemoteInfo, backends: Ba
     flow.idle.refresh();
     socket.send(datagram, port, address);
   });
-  void backends.connect().then((upstream) => {
+  void backends.connect(outgoing).then((upstream) => {
     if (upstream === undefined || outgoing.destroyed) {
       upstream?.stream.destroy();
       close();
       return;
     }
     flow.containerId = upstream.containerId;
-    pipeSocket(outgoing, upstream.stream);
+    outgoing.once("close", () => upstream.stream.destroy()).pipe(upstream.stream);
     upstream.stream.on("data", (bytes: Buffer) => responses.push(bytes));
     upstream.stream.once("end", close).once("close", close);
   });

@@ -1,12 +1,14 @@
 // A local TCP or Unix socket forwarder. It gives Kubernetes' programs a fixed address for servers that move.
-import { once } from "node:events";
-import { connect, createServer, type Socket } from "node:net";
+import type { Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
+import { connectToFirst, dial, listenAndProxy } from "../../../http/tcp-proxy.ts";
 import { parseAddress } from "../../../kernel/address.ts";
 import { FORWARD_CONNECT_TIMEOUT_MS, FORWARD_KEEPALIVE_MS, FORWARD_RETRY_MS } from "./limits.ts";
 
 /** Port 0 selects a free port. */
 export type ListenAddress = { readonly host: string; readonly port: number } | { readonly path: string };
+
+const DIAL_OPTIONS = { timeoutMs: FORWARD_CONNECT_TIMEOUT_MS, keepAliveMs: FORWARD_KEEPALIVE_MS };
 
 export interface Forwarder {
   /** Zero for a Unix socket. */
@@ -31,38 +33,37 @@ export async function forward(
   /** The target of each client; undefined while it connects. */
   const clients = new Map<Socket, string | undefined>();
 
-  async function serve(client: Socket): Promise<void> {
+  async function connectFor(client: Socket): Promise<Socket | undefined> {
     clients.set(client, undefined);
-    client.on("error", () => client.destroy()).once("close", () => clients.delete(client));
+    client.once("close", () => clients.delete(client));
     const deadlineMs = performance.now() + retryForMs;
     const greeting = retryForMs === 0 ? undefined : await firstMessage(client);
     while (greeting !== null && !client.destroyed) {
-      if (await connectToTarget(client, greeting)) return;
-      if (performance.now() >= deadlineMs) break;
+      const ordered = targets.toSorted((a, b) => Number(b === preferred) - Number(a === preferred));
+      const upstream = await connectToFirst(client, ordered, (target) => connectTo(target, client, greeting));
+      if (upstream !== undefined || performance.now() >= deadlineMs) return upstream;
       await sleep(FORWARD_RETRY_MS);
     }
-    client.destroy();
+    return undefined;
   }
 
-  async function connectToTarget(client: Socket, greeting: Buffer | undefined): Promise<boolean> {
-    for (const target of targets.toSorted((a, b) => Number(b === preferred) - Number(a === preferred))) {
-      const upstream = await dial(target);
-      if (upstream === null) continue;
-      const isUsable = () => !client.destroyed && targets.includes(target);
-      if (isUsable()) clients.set(client, target);
-      if (isUsable() && (greeting === undefined || (await exchange(client, upstream, greeting)))) {
+  async function connectTo(target: string, client: Socket, greeting?: Buffer): Promise<Socket | undefined> {
+    const address = parseAddress(target, 443);
+    if (!address.ok) return undefined;
+    const upstream = await dial(address.value, DIAL_OPTIONS);
+    if (!client.destroyed && targets.includes(target)) {
+      clients.set(client, target);
+      if (greeting === undefined || (await exchange(client, upstream, greeting))) {
         preferred = target;
-        splice(client, upstream);
-        return true;
+        return upstream;
       }
-      upstream.destroy();
-      if (!client.destroyed) clients.set(client, undefined);
     }
-    return false;
+    upstream.destroy();
+    if (!client.destroyed) clients.set(client, undefined);
+    return undefined;
   }
 
-  const server = createServer({ allowHalfOpen: true, noDelay: true }, (client) => void serve(client));
-  await once(server.listen(listen), "listening");
+  const server = await listenAndProxy(listen, connectFor);
   const address = server.address();
   return {
     port: typeof address === "string" ? 0 : (address?.port ?? 0),
@@ -76,20 +77,6 @@ export async function forward(
       return new Promise((resolve) => server.close(() => resolve()));
     },
   };
-}
-
-async function dial(target: string): Promise<Socket | null> {
-  const address = parseAddress(target, 443);
-  if (!address.ok) return null;
-  const socket = connect({ ...address.value, allowHalfOpen: true, noDelay: true });
-  socket.on("error", () => socket.destroy());
-  try {
-    await once(socket, "connect", { signal: AbortSignal.timeout(FORWARD_CONNECT_TIMEOUT_MS) });
-    return socket.setKeepAlive(true, FORWARD_KEEPALIVE_MS);
-  } catch {
-    socket.destroy();
-    return null;
-  }
 }
 
 /** Null if the socket ends without data. */
@@ -108,15 +95,4 @@ async function exchange(client: Socket, upstream: Socket, greeting: Buffer): Pro
   client.off("close", abort);
   if (response !== null) client.write(response);
   return response !== null;
-}
-
-function splice(client: Socket, upstream: Socket): void {
-  for (const [from, to] of [
-    [client, upstream],
-    [upstream, client],
-  ] as const) {
-    from.pipe(to);
-    // After a clean end, the peer may still have data to flush.
-    from.once("close", () => (from.readableEnded ? to.destroySoon() : to.destroy()));
-  }
 }

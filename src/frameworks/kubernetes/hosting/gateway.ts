@@ -1,8 +1,8 @@
 // Routes the TLS connections of the services port by their server name. `api.NAME.kubernetes.tepui` is passed through
 // to an API server. The leader terminates the cluster's other names. Everything else reaches the services API.
-import { once } from "node:events";
-import { connect, type Socket } from "node:net";
+import type { Socket } from "node:net";
 import type { TlsPort } from "../../../http/server.ts";
+import { connectToFirst, dial, inTurn, splice, withoutHalfClose } from "../../../http/tcp-proxy.ts";
 import { parseAddress } from "../../../kernel/address.ts";
 import { GATEWAY_CONNECT_TIMEOUT_MS } from "./limits.ts";
 import { peekServerName } from "./server-name.ts";
@@ -22,7 +22,7 @@ const SERVER_NAME = /^(api|etcd|extender)\.([^.]+)\.kubernetes\.tepui$/;
 export function withGateway(port: TlsPort | undefined, routes: GatewayRoutes): TlsPort {
   let connections = 0;
   const route = (socket: Socket, endpoint: string, cluster: string): void => {
-    if (endpoint === "api") void passThrough(socket, rotate(routes.apiServersOf(cluster), connections++));
+    if (endpoint === "api") void passThrough(socket, inTurn(routes.apiServersOf(cluster), connections++));
     else routes.accept(cluster, endpoint as InternalEndpoint, socket);
   };
   return {
@@ -50,32 +50,11 @@ export function withGateway(port: TlsPort | undefined, routes: GatewayRoutes): T
 }
 
 async function passThrough(client: Socket, servers: readonly string[]): Promise<void> {
-  for (const address of servers) {
-    const server = await connectTo(address);
-    if (server === undefined) continue;
-    if (client.destroyed) return void server.destroy();
-    client.once("close", () => server.destroy());
-    server.once("close", () => client.destroySoon());
-    client.pipe(server).pipe(client);
-    return;
-  }
-  client.destroy();
+  splice(client, await connectToFirst(client, servers, connectTo));
 }
 
-async function connectTo(text: string): Promise<Socket | undefined> {
-  const address = parseAddress(text, null);
+async function connectTo(server: string): Promise<Socket | undefined> {
+  const address = parseAddress(server, null);
   if (!address.ok) return undefined;
-  const socket = connect({ ...address.value, noDelay: true, keepAlive: true });
-  socket.on("error", () => socket.destroy());
-  try {
-    await once(socket, "connect", { signal: AbortSignal.timeout(GATEWAY_CONNECT_TIMEOUT_MS) });
-    return socket;
-  } catch {
-    return void socket.destroy();
-  }
-}
-
-function rotate(servers: readonly string[], by: number): readonly string[] {
-  const first = by % Math.max(1, servers.length);
-  return [...servers.slice(first), ...servers.slice(0, first)];
+  return withoutHalfClose(await dial(address.value, { timeoutMs: GATEWAY_CONNECT_TIMEOUT_MS }));
 }

@@ -1,7 +1,8 @@
 // Connects to a container's port through its agent.
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { PORT_CONNECT_TIMEOUT_MS, type PortProtocol, TUNNEL_PATH } from "../../../http/port-connection.ts";
+import { type PortProtocol, TUNNEL_PATH } from "../../../http/port-connection.ts";
+import { PROXY_CONNECT_TIMEOUT_MS } from "../../../http/tcp-proxy.ts";
 import { type AgentClient, responseTo } from "./client.ts";
 
 export interface TunnelTarget {
@@ -17,7 +18,7 @@ export async function openTunnel(client: AgentClient, agent: string, target: Tun
     path: TUNNEL_PATH,
     query: { ...target },
     headers: { Connection: "Upgrade", Upgrade: "tcp" },
-    timeoutMs: 2 * PORT_CONNECT_TIMEOUT_MS,
+    timeoutMs: 2 * PROXY_CONNECT_TIMEOUT_MS,
   });
   return await new Promise((resolve, reject) => {
     request.once("upgrade", (_, socket: Socket, head: Buffer) => {

@@ -1,17 +1,18 @@
 // A TCP proxy that listens on service ports and balances connections round-robin across instances.
-import { createServer, type Server, type Socket } from "node:net";
-import { pipeSocket } from "../../../http/port-connection.ts";
+import type { Server, Socket } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
+import { connectToFirst, listenAndProxy } from "../../../http/tcp-proxy.ts";
 import { formatAddress } from "../../../kernel/address.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
 import type { Logger } from "../../../kernel/ports.ts";
 import { throttledWarnings, type Warn } from "../throttled-warnings.ts";
-import { INGRESS_CONNECTIONS_MAX, INGRESS_POLL_MS, INGRESS_ROUNDS } from "./limits.ts";
-import { KEEPALIVE_OPTIONS, TargetPool } from "./pool.ts";
+import { INGRESS_POLL_MS, INGRESS_ROUNDS } from "./limits.ts";
+import { TargetPool } from "./pool.ts";
 import type { Target, Targets } from "./targets.ts";
 
 interface Listener {
-  readonly port: number;
-  readonly server: Server;
-  readonly warn: Warn;
+  /** Undefined if the port could not be opened. */
+  readonly server: Promise<Server | undefined>;
   readonly pool: TargetPool;
 }
 
@@ -31,7 +32,7 @@ export class Ingress {
   setTargets(targets: Targets): void {
     for (const [port, { pool, server }] of this.#listeners) {
       if (targets.has(port)) continue;
-      server.close();
+      void server.then((opened) => opened?.close());
       pool.setTargets([]);
       this.#listeners.delete(port);
       this.#logger.info("ingress.port-closed", { port });
@@ -49,64 +50,38 @@ export class Ingress {
 
   /** If the port is in use, the next update retries it. */
   #listen(port: number, targets: readonly Target[]): void {
-    const server = createServer(
-      { allowHalfOpen: true, pauseOnConnect: true, ...KEEPALIVE_OPTIONS },
-      (client) => {
-        // A client can disconnect before it is proxied.
-        client.on("error", () => client.destroy());
-        handleConnection(listener, client, INGRESS_ROUNDS);
+    const pool = new TargetPool();
+    pool.setTargets(targets);
+    // `reusePort` lets a replacement ingress start before this one exits.
+    const address = { host: this.#host, port, reusePort: true };
+    const server = listenAndProxy(address, (client) => this.#connect(client, port, pool)).then(
+      (opened) => {
+        this.#logger.info("ingress.port-opened", { port, instances: targets.length });
+        return opened;
+      },
+      (error: unknown) => {
+        this.#warn(`listen ${port}`, "ingress.port-not-opened", { port, error: errorMessage(error) });
+        if (this.#listeners.get(port)?.pool === pool) this.#listeners.delete(port);
+        return undefined;
       },
     );
-    const listener: Listener = { port, server, warn: this.#warn, pool: new TargetPool() };
-    listener.pool.setTargets(targets);
-    this.#listeners.set(port, listener);
-    server.maxConnections = INGRESS_CONNECTIONS_MAX;
-    server.on("error", (error: NodeJS.ErrnoException) => {
-      this.#warn(`listen ${port}`, "ingress.port-not-opened", { port, error: error.message });
-      listener.pool.setTargets([]);
-      this.#listeners.delete(port);
-    });
-    // `reusePort` lets a replacement ingress start before this one exits.
-    server.listen({ host: this.#host, port, reusePort: true }, () =>
-      this.#logger.info("ingress.port-opened", { port, instances: targets.length }),
-    );
+    this.#listeners.set(port, { server, pool });
   }
-}
 
-/** Tries all targets, starting with the next in turn. If all fail, retries after the next poll. */
-function handleConnection(listener: Listener, client: Socket, rounds: number): void {
-  const { pool, port } = listener;
-  proxyToFirst(listener, client, pool.candidates(), () => {
-    if (rounds > 1) setTimeout(() => handleConnection(listener, client, rounds - 1), INGRESS_POLL_MS);
-    else {
-      listener.warn(`none ${port}`, "ingress.no-instance", { port, instances: pool.size });
-      client.destroy();
+  /** Tries all targets, starting with the next in turn. If all fail, retries after the next poll. */
+  async #connect(client: Socket, port: number, pool: TargetPool): Promise<Socket | undefined> {
+    const connectTo = (target: Target) =>
+      pool.connect(target).catch((error: unknown) => {
+        const address = formatAddress(target);
+        this.#warn(address, "ingress.connect-failed", { port, address, error: errorMessage(error) });
+        return undefined;
+      });
+    for (let round = 0; round < INGRESS_ROUNDS; round++) {
+      if (round > 0) await sleep(INGRESS_POLL_MS);
+      const upstream = await connectToFirst(client, pool.candidates(), connectTo);
+      if (upstream !== undefined || client.destroyed) return upstream;
     }
-  });
-}
-
-/**
- * Proxies the client to the first target that accepts the connection.
- * @param onAllFailed called if no target does
- */
-function proxyToFirst(
-  listener: Listener,
-  client: Socket,
-  [target, ...others]: readonly Target[],
-  onAllFailed: () => void,
-): void {
-  if (client.destroyed) return;
-  if (target === undefined) {
-    onAllFailed();
-    return;
+    this.#warn(`none ${port}`, "ingress.no-instance", { port, instances: pool.size });
+    return undefined;
   }
-  const onConnected = (upstream: Socket): void => {
-    pipeSocket(client, upstream);
-    pipeSocket(upstream, client);
-  };
-  listener.pool.connect(target, onConnected, (error) => {
-    const address = formatAddress(target);
-    listener.warn(address, "ingress.connect-failed", { port: listener.port, address, error });
-    proxyToFirst(listener, client, others, onAllFailed);
-  });
 }

@@ -1,12 +1,10 @@
 // The targets of one port. A target is ejected after a failed connection and probed in the background, so that no
 // client waits for it again.
-import { connect, type Socket } from "node:net";
+import type { Socket } from "node:net";
+import { dial, inTurn } from "../../../http/tcp-proxy.ts";
 import { formatAddress } from "../../../kernel/address.ts";
-import { INGRESS_CONNECT_MS_MAX, INGRESS_KEEPALIVE_MS, INGRESS_PROBE_MS } from "./limits.ts";
+import { INGRESS_PROBE_MS } from "./limits.ts";
 import type { Target } from "./targets.ts";
-
-/** Without TCP keepalive, a peer that vanished would occupy a connection slot forever. */
-export const KEEPALIVE_OPTIONS = { keepAlive: true, keepAliveInitialDelay: INGRESS_KEEPALIVE_MS };
 
 export class TargetPool {
   #targets: readonly Target[] = [];
@@ -29,38 +27,26 @@ export class TargetPool {
   candidates(): readonly Target[] {
     const live =
       this.#ejected.size === 0 ? [] : this.#targets.filter((each) => !this.#ejected.has(formatAddress(each)));
-    const targets = live.length > 0 ? live : this.#targets;
-    const first = targets.length === 0 ? 0 : this.#next++ % targets.length;
-    return [...targets.slice(first), ...targets.slice(0, first)];
+    return inTurn(live.length > 0 ? live : this.#targets, this.#next++);
   }
 
-  /** Connects to the target, and ejects or restores it according to the result. Calls exactly one of the callbacks. */
-  connect(target: Target, onConnected: (socket: Socket) => void, onFailed: (error: string) => void): void {
-    const socket = connect({ ...target, allowHalfOpen: true, ...KEEPALIVE_OPTIONS });
-    const timer = setTimeout(
-      () => socket.destroy(new Error(`timeout after ${INGRESS_CONNECT_MS_MAX} ms`)),
-      INGRESS_CONNECT_MS_MAX,
-    );
-    const onError = (error: Error): void => {
-      clearTimeout(timer);
-      this.#eject(target);
-      onFailed(error.message);
-    };
-    socket.once("error", onError);
-    socket.once("connect", () => {
-      clearTimeout(timer);
-      socket.off("error", onError);
+  /** Connects to the target, and ejects or restores it according to the result. */
+  async connect(target: Target): Promise<Socket> {
+    try {
+      const socket = await dial(target);
       this.#restore(formatAddress(target));
-      onConnected(socket);
-    });
+      return socket;
+    } catch (error) {
+      this.#eject(target);
+      throw error;
+    }
   }
 
   #eject(target: Target): void {
     const address = formatAddress(target);
     if (this.#ejected.has(address) || !this.#targets.some((each) => formatAddress(each) === address)) return;
     const probe = () =>
-      this.connect(
-        target,
+      this.connect(target).then(
         (socket) => socket.destroy(),
         () => undefined,
       );

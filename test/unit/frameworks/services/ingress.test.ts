@@ -1,16 +1,14 @@
 // The ingress proxy, with real sockets.
 import { createServer, type Server } from "node:http";
-import type { AddressInfo, Socket } from "node:net";
-import { Duplex } from "node:stream";
+import { type AddressInfo, type Socket, Server as TcpServer } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { afterEach, expect, test } from "vitest";
+import { afterEach, expect, test, vi } from "vitest";
 import { Ingress } from "../../../../src/frameworks/services/ingress/ingress.ts";
 import {
   type IngressApp,
   type Target,
   targetsOf,
 } from "../../../../src/frameworks/services/ingress/targets.ts";
-import { pipeSocket } from "../../../../src/http/port-connection.ts";
 import { silentLogger } from "../../../../src/kernel/ports.ts";
 
 const HOST = "127.0.0.1";
@@ -100,26 +98,18 @@ test("holds a connection until an instance is available", async () => {
   expect(await waiting).toBe("a");
 });
 
-test("a slow client receives the entire response after the instance has closed", async () => {
-  const received: string[] = [];
-  let finishWrite = (): void => undefined;
-  const client = new Duplex({
-    read: () => undefined,
-    write(part, _, done) {
-      received.push(String(part));
-      finishWrite = done;
-    },
-  });
-  const instance = new Duplex({ read: () => undefined, write: (_part, _encoding, done) => done() });
-  pipeSocket(instance, client);
-  instance.push("first");
-  instance.push("last");
-  instance.push(null);
-  instance.end();
-  await new Promise((resolve) => instance.once("close", resolve));
-  finishWrite();
-  await new Promise((resolve) => setImmediate(resolve));
-  expect(received.join("")).toBe("firstlast");
+test("keeps its port and targets after a failed accept", async () => {
+  const ingress = new Ingress(HOST, silentLogger);
+  cleanups.push(() => ingress.close());
+  const [port, target] = [await freePort(), await instance("a")];
+  const listen = vi.spyOn(TcpServer.prototype, "listen");
+  cleanups.push(() => listen.mockRestore());
+  ingress.setTargets(new Map([[port, [target]]]));
+  expect(await sendRequest(port)).toBe("a");
+  (listen.mock.contexts[0] as TcpServer).emit("error", new Error("accept EMFILE"));
+  ingress.setTargets(new Map([[port, [target]]]));
+  expect(listen).toHaveBeenCalledTimes(1);
+  expect(await sendRequest(port)).toBe("a");
 });
 
 test("uses running, healthy tasks as targets if the leader reports no backends", () => {
