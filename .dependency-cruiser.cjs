@@ -67,6 +67,8 @@ const pure = [
   "frameworks/kubernetes/core",
   "frameworks/services/core",
   "frameworks/services/definitions",
+  "frameworks/shared/definitions",
+  "frameworks/shared/placement",
 ];
 
 module.exports = {

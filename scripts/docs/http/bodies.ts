@@ -37,10 +37,10 @@ import type { renderInstance } from "../../../src/frameworks/services/api/render
 import type { renderPodStatus } from "../../../src/frameworks/services/api/render/pods.ts";
 import type { renderQueue } from "../../../src/frameworks/services/api/render/queue.ts";
 import type { renderTask } from "../../../src/frameworks/services/api/render/tasks.ts";
-import type { RejectionBody } from "../../../src/frameworks/services/definitions/rejection.ts";
 import type { App, GroupUpdate, Pod } from "../../../src/frameworks/services/definitions/types.ts";
 import type { TargetGroup } from "../../../src/frameworks/services/discovery/prometheus.ts";
 import type { TraefikConfiguration } from "../../../src/frameworks/services/discovery/traefik.ts";
+import type { RejectionBody } from "../../../src/frameworks/shared/definitions/rejection.ts";
 import type { agentDetail, agentRow } from "../../../src/history/views/agents.ts";
 import type { definitionView } from "../../../src/history/views/definition.ts";
 import type { diagnoseByName } from "../../../src/history/views/diagnoses.ts";

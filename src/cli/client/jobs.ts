@@ -1,7 +1,7 @@
 // Types and requests for the jobs API (`/v1/jobs`), which the services process serves.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import type { ConfigFile } from "../../frameworks/services/definitions/types.ts";
+import type { ConfigFile } from "../../frameworks/shared/definitions/types.ts";
 import { NotFoundError, type ServicesClient } from "./services.ts";
 
 export interface JobView {

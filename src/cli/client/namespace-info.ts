@@ -1,6 +1,6 @@
 // Reads the namespaces from the services' `/v2/info`, so that definitions can be validated before they are sent.
 import type { WorkloadPolicy } from "../../contract/auth/namespaces.ts";
-import { type Namespaces, NO_NAMESPACES } from "../../frameworks/services/definitions/namespaces.ts";
+import { type Namespaces, NO_NAMESPACES } from "../../frameworks/shared/definitions/namespaces.ts";
 
 export interface NamespacesInfo {
   /** Absent if the client may view none. */

@@ -1,5 +1,5 @@
 // The parts of the services API's responses that the CLI reads.
-import type { ConfigFile } from "../../frameworks/services/definitions/types.ts";
+import type { ConfigFile } from "../../frameworks/shared/definitions/types.ts";
 
 export interface DeploymentResult {
   readonly deploymentId: string;

@@ -1,7 +1,7 @@
 // Client for the services API. Its address comes from `--services` or is discovered through the masters.
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Detail, RejectionBody } from "../../frameworks/services/definitions/index.ts";
 import { describeErrors } from "../../frameworks/services/definitions/input/messages.ts";
+import type { Detail, RejectionBody } from "../../frameworks/shared/definitions/rejection.ts";
 import type { ServiceFlags } from "../flags/client-settings.ts";
 import {
   AccessDeniedError,

@@ -6,7 +6,7 @@ import { parameterVolume, type VolumeRequest, validateVolumeName } from "../../c
 import type { ContainerInfo, Parameter } from "../../contract/types.ts";
 import type { TerminalWindow } from "../../frameworks/sdk/agent/process-io.ts";
 import type { TaskRequest } from "../../frameworks/sdk/index.ts";
-import type { ConfigFile } from "../../frameworks/services/definitions/types.ts";
+import type { ConfigFile } from "../../frameworks/shared/definitions/types.ts";
 import { expectedOptionValue, parseBytes, volumesFromOptions } from "../../host/containers/docker-options.ts";
 import { configFileSetting } from "./config-files.ts";
 import type { Setting } from "./settings.ts";

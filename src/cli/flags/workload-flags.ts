@@ -1,5 +1,5 @@
 // Builds the fields that apps and jobs share from the flags of `tepui service run` and `tepui job run`.
-import type { AppHostVolume, ConfigFile, NamedVolume } from "../../frameworks/services/definitions/types.ts";
+import type { AppHostVolume, ConfigFile, NamedVolume } from "../../frameworks/shared/definitions/types.ts";
 import { type ContainerFlags, toContainerFields, toNamedVolumes } from "./container-flags.ts";
 
 export interface WorkloadFlags extends ContainerFlags {

@@ -2,7 +2,7 @@
 
 import type { Run, Task } from "../jobs/core/model.ts";
 import { volumeRequestsOfJob } from "../jobs/definitions/volumes.ts";
-import { networkNamesOf } from "../services/placement/networks.ts";
+import { networkNamesOf } from "../shared/placement/networks.ts";
 import { failureCause } from "./failure.ts";
 import { type Cause, type Diagnosis, relevantCauses } from "./model.ts";
 import type { Requirements } from "./placement.ts";

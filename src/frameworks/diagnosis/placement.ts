@@ -4,11 +4,13 @@ import { WEB_PORTS } from "../../contract/host-ports.ts";
 import type { VolumeRequest } from "../../contract/named-volumes.ts";
 import { canJoinNetwork } from "../../contract/offered-networks.ts";
 import type { Resource } from "../../contract/types.ts";
-import type { AppConstraint, AppDefinition } from "../services/definitions/types.ts";
-import type { Instance, Place } from "../services/model.ts";
-import { Constraints } from "../services/placement/constraints.ts";
-import { containsPort } from "../services/placement/resources/port-ranges.ts";
-import { ownerOf, roleOf, UNRESERVED } from "../services/placement/resources/reservations.ts";
+import type { AppDefinition } from "../services/definitions/types.ts";
+import type { Instance } from "../services/model.ts";
+import type { AppConstraint } from "../shared/definitions/types.ts";
+import { Constraints } from "../shared/placement/constraints.ts";
+import type { Place } from "../shared/placement/place.ts";
+import { containsPort } from "../shared/placement/port-ranges.ts";
+import { ownerOf, roleOf, UNRESERVED } from "../shared/placement/reservations.ts";
 import { type AbsentAgent, type Cause, isTransient, type QuotaBound } from "./model.ts";
 import { type FindVolume, volumeRestriction } from "./named-volumes.ts";
 
@@ -120,7 +122,7 @@ function filterByConstraints(
   for (const constraint of requirements.constraints) {
     // Reuses the scheduler's evaluator, which reads no other field of the definition.
     const definition = { constraints: [constraint] } as unknown as AppDefinition;
-    agents = agents.filter(({ place }) => checker.areMet({ kind: "app", definition }, place, peers));
+    agents = agents.filter(({ place }) => checker.areMet(definition.constraints ?? [], place, peers));
     if (agents.length === 0) return { kind: "constraint", constraint: constraint.join(" ").trim() };
   }
   return agents;

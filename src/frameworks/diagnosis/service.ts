@@ -12,10 +12,10 @@ import {
   volumeRequestsOf,
 } from "../services/core/run-spec.ts";
 import type { Delay, Deployment, Instance, RunSpec } from "../services/model.ts";
-import { networkNamesOf } from "../services/placement/networks.ts";
 import { resourceRequestsOf } from "../services/placement/resources/requests.ts";
 import { volumesOf } from "../services/placement/resources/volumes.ts";
 import { portsOf } from "../services/placement/spec-ports.ts";
+import { networkNamesOf } from "../shared/placement/networks.ts";
 import { failureCause } from "./failure.ts";
 import { type Cause, type Diagnosis, relevantCauses } from "./model.ts";
 import { type ClusterView, type Requirements, roundAmount } from "./placement.ts";

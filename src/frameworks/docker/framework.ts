@@ -13,7 +13,7 @@ import { connectToAgents } from "../sdk/agent/connect.ts";
 import type { KeyStore, StoreEntry } from "../sdk/index.ts";
 import type { Platform } from "../sdk/platform.ts";
 import type { LocalServicesApi } from "../services/api/server.ts";
-import type { NamespaceCache } from "../services/store/namespace-cache.ts";
+import type { NamespaceCache } from "../shared/caches/namespace-cache.ts";
 import { assemble } from "./assemble.ts";
 import { DockerCore } from "./core/driver.ts";
 import type { Notification } from "./core/model.ts";

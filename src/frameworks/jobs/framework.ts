@@ -3,8 +3,8 @@
 import type { BuiltInFramework } from "../runtime/runner.ts";
 import type { SchedulerSettings } from "../runtime/scheduler.ts";
 import type { KeyStore } from "../sdk/index.ts";
-import type { NamespaceCache } from "../services/store/namespace-cache.ts";
-import type { SecretCache } from "../services/store/secret-cache.ts";
+import type { NamespaceCache } from "../shared/caches/namespace-cache.ts";
+import type { SecretCache } from "../shared/caches/secret-cache.ts";
 import type { RunningJobs } from "./core/ports.ts";
 import { startJobs } from "./core/start.ts";
 import { type JobsStoreEntry, parseStoreEntry, storeKeyOf } from "./core/store-entries.ts";

@@ -1,26 +1,27 @@
-// Builds the LAUNCH operation for a run's task if it fits an offer. The run spec is converted to an app definition, so
-// that jobs and services share the code that builds tasks.
+// Builds the LAUNCH operation for a run's task if it fits an offer.
 
 import { pathOfJob } from "../../contract/auth/service-rules.ts";
 import { PRIORITY_LABEL } from "../../contract/priority-label.ts";
 import type { TaskInfo } from "../../contract/types.ts";
 import type { OfferConstraint } from "../sdk/index.ts";
-import type { AppDefinition } from "../services/definitions/types.ts";
-import { formatDouble } from "../services/definitions/validation/common.ts";
-import type { Place } from "../services/model.ts";
-import { Constraints } from "../services/placement/constraints.ts";
-import { agentConstraintsOf } from "../services/placement/demand.ts";
-import { canJoinNetworks, identityOfJob, withNetworkIdentity } from "../services/placement/networks.ts";
-import { placeOf } from "../services/placement/place-of.ts";
-import { takeScalars } from "../services/placement/resources/requests.ts";
-import { preferPlainResources } from "../services/placement/resources/reservations.ts";
-import { ResourcePool } from "../services/placement/resources/resource-pool.ts";
-import { type FindSecret, type SecretOf, secretsOf } from "../services/placement/secrets.ts";
-import { killPolicyOf } from "../services/placement/task-info/app-task.ts";
-import { commandOfApp } from "../services/placement/task-info/command.ts";
-import { containerOfApp } from "../services/placement/task-info/container.ts";
-import { labelsOf } from "../services/placement/task-info/labels.ts";
-import { omitUndefined } from "../services/placement/task-info/omit-undefined.ts";
+import type { Namespaces } from "../shared/definitions/namespaces.ts";
+import type { AppConstraint, TaskDefinition } from "../shared/definitions/types.ts";
+import { formatDouble } from "../shared/definitions/violations.ts";
+import { Constraints } from "../shared/placement/constraints.ts";
+import { canJoinNetworks, identityOfJob, withNetworkIdentity } from "../shared/placement/networks.ts";
+import { agentConstraintsOf } from "../shared/placement/offer-constraints.ts";
+import type { Place } from "../shared/placement/place.ts";
+import { placeOf } from "../shared/placement/place-of.ts";
+import { preferPlainResources } from "../shared/placement/reservations.ts";
+import { ResourcePool } from "../shared/placement/resource-pool.ts";
+import { takeScalars } from "../shared/placement/scalars.ts";
+import { commandInfoOf } from "../shared/tasks/command.ts";
+import { containerInfoOf } from "../shared/tasks/container.ts";
+import { killPolicyOf } from "../shared/tasks/kill-policy.ts";
+import { labelsOf } from "../shared/tasks/labels.ts";
+import { omitUndefined } from "../shared/tasks/omit-undefined.ts";
+import { checkDefinitionPolicy, type FieldViolation } from "../shared/tasks/policy.ts";
+import { type FindSecret, type SecretOf, secretsOf } from "../shared/tasks/secrets.ts";
 import type { PlaceTask, TaskToPlace } from "./core/ports.ts";
 import type { RunSpec } from "./definitions/types.ts";
 import { containerOfJob } from "./definitions/volumes.ts";
@@ -30,28 +31,23 @@ export const JOBS_STORE = "jobs";
 
 const NS_PER_SECOND = 1_000_000_000n;
 /** Job constraints depend only on the agent, not on other instances. */
-const NO_PEERS = { instances: [], except: "", since: "" };
+const NO_PEERS = { instances: [], since: "" };
+const SAMPLE = "sample";
 const NO_PORTS = { ports: [], hostPorts: [] };
 
 /** @param secret looks up a secret by its source */
 export function newTaskPlacement(secret: FindSecret): PlaceTask {
   const constraints = new Constraints();
-  const apps = new WeakMap<RunSpec, AppDefinition>();
-  const appOf = (runSpec: RunSpec): AppDefinition => {
-    const app = apps.get(runSpec) ?? toApp(runSpec);
-    apps.set(runSpec, app);
-    return app;
-  };
   return ({ offer, resources = [] }, request) => {
-    const app = appOf(request.work);
+    const { jobId, work: runSpec } = request;
     const place = placeOf(offer);
-    if (!canJoinNetworks(app.networks, place)) return { kind: "rejected" };
-    if (!constraints.areMet({ kind: "app", definition: app }, place, NO_PEERS)) return { kind: "rejected" };
+    if (!canJoinNetworks(runSpec.networks, place)) return { kind: "rejected" };
+    if (!constraints.areMet(placementConstraintsOf(runSpec), place, NO_PEERS)) return { kind: "rejected" };
     const pool = new ResourcePool(resources, preferPlainResources);
-    const taken = takeScalars(pool, [request.work]);
+    const taken = takeScalars(pool, [runSpec]);
     if (typeof taken === "string") return { kind: "rejected" };
     const task: TaskInfo = {
-      ...taskOf(app, request, place, secretsOf(app.secrets, secret)),
+      ...taskOf(taskDefinitionOf(jobId, runSpec), request, place, secretsOf(runSpec.secrets, secret)),
       agent_id: offer.agent_id,
       resources: taken.flat(),
     };
@@ -64,11 +60,25 @@ export function newTaskPlacement(secret: FindSecret): PlaceTask {
 }
 
 export function constraintsOfJob(runSpec: RunSpec): readonly OfferConstraint[] {
-  return agentConstraintsOf({ kind: "app", definition: toApp(runSpec) });
+  return agentConstraintsOf(placementConstraintsOf(runSpec), runSpec.networks);
+}
+
+/** The path of a violation is that of the field in a `TaskDefinition`. */
+export function checkJobPolicy(
+  jobId: string,
+  runSpec: RunSpec,
+  namespaces: Namespaces,
+): FieldViolation | undefined {
+  const request = { jobId, work: runSpec, taskId: SAMPLE, runId: SAMPLE, index: 0, attempt: 1 };
+  const place = { agentId: SAMPLE, host: SAMPLE, attributes: [], volumes: [] };
+  const secretOf = secretsOf(runSpec.secrets, () => undefined);
+  return checkDefinitionPolicy(taskDefinitionOf(jobId, runSpec), namespaces, (definition) => ({
+    tasks: [{ ...taskOf(definition, request, place, secretOf), agent_id: { value: SAMPLE } }],
+  }));
 }
 
 function taskOf(
-  app: AppDefinition,
+  definition: TaskDefinition,
   request: TaskToPlace,
   place: Place,
   secretOf: SecretOf,
@@ -82,11 +92,11 @@ function taskOf(
         ? { name, value }
         : ({ name, type: "SECRET", secret: secretOf(value.secret) } as const),
   );
-  const container = containerOfApp({ ...app, id: pathOfJob(jobId) }, taskId, NO_PORTS, secretOf, JOBS_STORE);
+  const container = containerInfoOf(definition, taskId, NO_PORTS, secretOf, JOBS_STORE);
   return {
     name: jobId,
     task_id: { value: taskId },
-    command: commandOfApp(app, { variables }),
+    command: commandInfoOf(definition, { variables }),
     ...omitUndefined({ container: withNetworkIdentity(container, identityOfJob(jobId), place) }),
     ...labelsOf(priority === 0 ? {} : { [PRIORITY_LABEL]: String(priority) }),
     ...killPolicyOf(taskKillGracePeriodSeconds),
@@ -126,31 +136,23 @@ function chronosVariables(request: TaskToPlace): Readonly<Record<string, string>
   };
 }
 
-/** Converts a run spec to the parts of an app definition that are needed to build a task. */
-export function toApp(runSpec: RunSpec): AppDefinition {
-  const { cmd, args, cpus, mem, disk, gpus, user, secrets, artifacts, networks, placement } = runSpec;
+function taskDefinitionOf(jobId: string, runSpec: RunSpec): TaskDefinition {
+  const { cmd, args, user, configs, artifacts, networks } = runSpec;
   return {
-    id: "/",
-    ...{ cpus, mem, disk, gpus, secrets, networks },
-    ...omitUndefined({ cmd, args, user, configs: runSpec.configs, container: containerOfJob(runSpec) }),
+    id: pathOfJob(jobId),
+    networks,
     fetch: artifacts.map(({ extract = true, ...artifact }) => ({ ...artifact, extract })),
-    constraints: placement.constraints.map(({ attribute, operator, value = "" }) => [
-      attribute,
-      operator,
-      value,
-    ]),
-    backoffFactor: 1,
-    backoffSeconds: 0,
-    maxLaunchDelaySeconds: 0,
-    executor: "",
-    instances: 1,
-    killSelection: "YOUNGEST_FIRST",
-    labels: {},
-    requirePorts: false,
-    role: "*",
-    unreachableStrategy: "disabled",
-    upgradeStrategy: { maximumOverCapacity: 0, minimumHealthCapacity: 0 },
-    version: "",
-    versionInfo: { lastScalingAt: "", lastConfigChangeAt: "" },
+    ...omitUndefined({ cmd, args, user, configs, container: containerOfJob(runSpec) }),
   };
+}
+
+/** `Constraints` caches compiled expressions by object identity. */
+const converted = new WeakMap<RunSpec["placement"], readonly AppConstraint[]>();
+
+function placementConstraintsOf({ placement }: RunSpec): readonly AppConstraint[] {
+  const constraints =
+    converted.get(placement) ??
+    placement.constraints.map(({ attribute, operator, value = "" }) => [attribute, operator, value]);
+  converted.set(placement, constraints);
+  return constraints;
 }

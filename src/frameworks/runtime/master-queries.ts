@@ -8,7 +8,7 @@ import { type Identity, identityHeaders, identityTrust } from "../sdk/identity.t
 import { STORE_TIMEOUT_MS } from "../sdk/limits.ts";
 import type { Platform } from "../sdk/platform.ts";
 import { LeaderClient } from "../sdk/transport/leader-client.ts";
-import { type Namespaces, NO_NAMESPACES } from "../services/definitions/namespaces.ts";
+import { type Namespaces, NO_NAMESPACES } from "../shared/definitions/namespaces.ts";
 import { NAMESPACES_TIMEOUT_MS } from "./limits.ts";
 
 const CAN_I = { method: "POST", path: "/tepui/v1/can-i", body: '{"words":["run_tasks"]}' } as const;

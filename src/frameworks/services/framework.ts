@@ -7,6 +7,8 @@ import type { ListedAgent } from "../runtime/master-queries.ts";
 import type { BuiltInFramework } from "../runtime/runner.ts";
 import type { SchedulerSettings } from "../runtime/scheduler.ts";
 import type { KeyStore } from "../sdk/index.ts";
+import type { NamespaceCache } from "../shared/caches/namespace-cache.ts";
+import type { SecretCache } from "../shared/caches/secret-cache.ts";
 import { Checker } from "./checks/checker.ts";
 import type { Prober } from "./checks/prober.ts";
 import { startServices } from "./core/driver.ts";
@@ -14,8 +16,6 @@ import { keyOf, type StateEntry } from "./core/state/entries.ts";
 import type { PlaceInstance, Services } from "./interfaces.ts";
 import { withPolicyCheck } from "./placement/policy.ts";
 import { decodeEntries, encodeValue } from "./store/codec.ts";
-import type { NamespaceCache } from "./store/namespace-cache.ts";
-import type { SecretCache } from "./store/secret-cache.ts";
 
 /** Mesos-DNS and load balancers look for this name. */
 const FRAMEWORK_NAME = "marathon";

@@ -1,21 +1,14 @@
 // Interfaces between the modules of the services framework, so that each can be tested alone. `core` decides which
 // instances run, `placement` builds tasks from offers, and `api` serves Marathon's REST API.
 
-import type { Offer, OfferOperation } from "../../contract/types.ts";
+import type { OfferOperation } from "../../contract/types.ts";
 import type { Result } from "../../kernel/result.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
 import type { Now } from "../runtime/steady-time.ts";
-import type { PathId } from "./definitions/types.ts";
-import type {
-  DesiredState,
-  Instance,
-  InstanceTask,
-  Place,
-  RejectReason,
-  RunSpec,
-  ServicesState,
-} from "./model.ts";
-import type { FindSecret } from "./placement/secrets.ts";
+import type { PathId } from "../shared/definitions/types.ts";
+import type { Place, RemainingOffer } from "../shared/placement/place.ts";
+import type { FindSecret } from "../shared/tasks/secrets.ts";
+import type { DesiredState, Instance, InstanceTask, RejectReason, RunSpec, ServicesState } from "./model.ts";
 
 /** The core's interface for the REST API and the CLI. */
 export interface Services {
@@ -102,12 +95,6 @@ export interface MarathonEvent {
 
 /** Tries to place one instance on an offer. A pure function. */
 export type PlaceInstance = (offer: RemainingOffer, request: PlacementRequest) => Placement;
-
-/** An offer and its unused resources. */
-export interface RemainingOffer {
-  readonly offer: Offer;
-  readonly resources: Offer["resources"];
-}
 
 export interface PlacementRequest {
   readonly spec: RunSpec;

@@ -3,7 +3,9 @@
 
 import type { Offer } from "../../contract/types.ts";
 import type { Skewed } from "../runtime/steady-time.ts";
-import type { AppDefinition, PathId, PodDefinition } from "./definitions/types.ts";
+import type { PathId } from "../shared/definitions/types.ts";
+import type { Place } from "../shared/placement/place.ts";
+import type { AppDefinition, PodDefinition } from "./definitions/types.ts";
 
 /** One version of an app or a pod. */
 export type RunSpec = (
@@ -96,32 +98,6 @@ export interface Instance extends Skewed {
   readonly place?: Place;
   /** By container name, which is `_app` for an app. Empty until the instance is placed. */
   readonly tasks: Readonly<Record<string, InstanceTask>>;
-}
-
-export interface Place {
-  readonly agentId: string;
-  /** The agent's hostname, for constraints and display. */
-  readonly host: string;
-  /** The agent's IP address, for connections. Older releases did not store it. */
-  readonly address?: string;
-  readonly attributes: readonly AgentAttribute[];
-  readonly region?: string;
-  readonly zone?: string;
-  readonly volumes: readonly LocalVolume[];
-  /** The agent is draining, so the instance is killed once its replacement is ready. */
-  readonly isDraining?: true;
-}
-
-/** An agent attribute as constraints compare it. Ranges and sets use Mesos' text format. */
-export interface AgentAttribute {
-  readonly name: string;
-  readonly text: string;
-}
-
-export interface LocalVolume {
-  /** The Mesos persistence id: `path#container#uuid`. */
-  readonly persistenceId: string;
-  readonly containerPath: string;
 }
 
 export interface InstanceTask {

@@ -1,7 +1,7 @@
 // The `compare` view: what differs between two states of the cluster.
 
-import { redacted } from "../../frameworks/services/api/auth/redaction.ts";
-import { isDeepEqual } from "../../frameworks/services/core/deep-equal.ts";
+import { redacted } from "../../frameworks/shared/auth/redaction.ts";
+import { isDeepEqual } from "../../kernel/deep-equal.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { canViewRole } from "../../state/visibility/hidden-roles.ts";

@@ -1,7 +1,8 @@
 // The marks of services: deployments, crashes, and instances that are replaced because their agent is unreachable.
-import { isDeepEqual } from "../../frameworks/services/core/deep-equal.ts";
+
 import { VERSIONS_MAX } from "../../frameworks/services/core/limits.ts";
 import type { Deployment, Instance, TaskFailure } from "../../frameworks/services/model.ts";
+import { isDeepEqual } from "../../kernel/deep-equal.ts";
 import { asId } from "../../kernel/ids.ts";
 import { formatCount, type MarkContent } from "./model.ts";
 import type { KeyChange, StoreChange } from "./store-change.ts";

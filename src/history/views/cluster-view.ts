@@ -6,7 +6,7 @@ import { isInRoleSubtree, parseMeta } from "../../allocator/resources/metadata.t
 import type { QuotaBound } from "../../frameworks/diagnosis/model.ts";
 import { type AgentView, type ClusterView, placementCauses } from "../../frameworks/diagnosis/placement.ts";
 import type { Environment } from "../../frameworks/diagnosis/service.ts";
-import { placeOf } from "../../frameworks/services/placement/place-of.ts";
+import { placeOf } from "../../frameworks/shared/placement/place-of.ts";
 import { asId } from "../../kernel/ids.ts";
 import { prefixOf } from "../../kernel/namespaced-names.ts";
 import { findStoreByName } from "../../state/health/built-in-frameworks.ts";

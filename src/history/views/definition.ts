@@ -3,7 +3,7 @@ import { pathOfJob } from "../../access/service-rules.ts";
 import { renderDefinition } from "../../frameworks/jobs/api/render.ts";
 import type { JobDefinition } from "../../frameworks/jobs/definitions/types.ts";
 import { createCalendar } from "../../frameworks/jobs/schedule/calendar.ts";
-import { redacted } from "../../frameworks/services/api/auth/redaction.ts";
+import { redacted } from "../../frameworks/shared/auth/redaction.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { type Inflate, readRecords } from "./store-records.ts";
 

@@ -21,7 +21,7 @@ import { fetchWhy } from "../../frameworks/runtime/master-queries.ts";
 import type { FrameworkRuntime } from "../../frameworks/runtime/runtime.ts";
 import { connectToAgents } from "../../frameworks/sdk/agent/connect.ts";
 import { Store } from "../../frameworks/sdk/index.ts";
-import { type Authorizer, Gate } from "../../frameworks/services/api/auth/gate.ts";
+import { type Authorizer, Gate } from "../../frameworks/shared/auth/gate.ts";
 import type { Readable, WhyReport } from "../../state/why.ts";
 import { nodeClock } from "../node/clock.ts";
 import type { LiveTlsFiles } from "../tls/live-files.ts";

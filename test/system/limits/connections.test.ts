@@ -9,9 +9,9 @@ import { findLimit } from "../../../scripts/limits.ts";
 import { startAgentHttp } from "../../../src/agents/http/server.ts";
 import { OPERATOR_STREAMS_MAX, STORE_WATCHERS_MAX } from "../../../src/api/limits.ts";
 import { startDnsServer } from "../../../src/dns/server.ts";
-import { EVENT_STREAMS_MAX, SERVICES_REQUESTS_MAX } from "../../../src/frameworks/services/api/limits.ts";
 import { createServicesApi } from "../../../src/frameworks/services/api/server.ts";
 import { defaultSettings } from "../../../src/frameworks/services/definitions/index.ts";
+import { EVENT_STREAMS_MAX, SERVICES_REQUESTS_MAX } from "../../../src/frameworks/shared/api/limits.ts";
 import { nodeClock } from "../../../src/host/node/clock.ts";
 import { createTlsPort } from "../../../src/host/tls/port.ts";
 import { createCa, issueCertificate } from "../../../src/http/ca.ts";
@@ -80,7 +80,7 @@ async function firstBytes(socket: Socket): Promise<string> {
 test.each([
   ["CONNECTIONS_MAX", "api", () => startApi()],
   ["AGENT_CONNECTIONS_MAX", "agents", startAgent],
-  ["SERVICES_CONNECTIONS_MAX", "frameworks/services/api", startServices],
+  ["SERVICES_CONNECTIONS_MAX", "frameworks/shared/api", startServices],
   ["DNS_HTTP_CONNECTIONS_MAX", "dns", startDns],
 ])("%s", async (name, module, start) => {
   const server = await serverOf(start);

@@ -19,7 +19,7 @@ const PORTS = [
     name: "services",
     offset: 5,
     path: "/v2/apps",
-    body: ["frameworks/services/api", "SERVICES_BODY_BYTES_MAX"],
+    body: ["frameworks/shared/api", "SERVICES_BODY_BYTES_MAX"],
   },
   { name: "DNS", offset: 4, path: "/v1/version", body: ["dns", "DNS_HTTP_BODY_BYTES_MAX"] },
 ] as const;

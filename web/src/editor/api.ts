@@ -1,7 +1,7 @@
 // Requests to `/v2/definitions` of the services API.
 
 import { describeErrors } from "../../../src/frameworks/services/definitions/input/messages.ts";
-import type { Detail, RejectionBody } from "../../../src/frameworks/services/definitions/rejection.ts";
+import type { Detail, RejectionBody } from "../../../src/frameworks/shared/definitions/rejection.ts";
 import { HttpError, proxyRequest } from "../api/proxy.ts";
 import type { Kind } from "./links.tsx";
 

@@ -1,7 +1,7 @@
 // Parses the editor's text as `tepui service apply` does, locates fields in it, and merges concurrent changes into it.
 import { type Document, isMap, isNode, isSeq, parseDocument } from "yaml";
-import { isDeepEqual } from "../../../src/frameworks/services/core/deep-equal.ts";
 import { keepStrings } from "../../../src/frameworks/services/definitions/input/yaml.ts";
+import { isDeepEqual } from "../../../src/kernel/deep-equal.ts";
 import { isObject } from "../../../src/kernel/is-object.ts";
 
 export interface Problem {

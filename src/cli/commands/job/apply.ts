@@ -7,7 +7,7 @@ import { renderDefinition, renderSchedule } from "../../../frameworks/jobs/api/r
 import { parseChronosJob } from "../../../frameworks/jobs/definitions/chronos.ts";
 import { parseJob } from "../../../frameworks/jobs/definitions/parse.ts";
 import type { JobDefinition, Schedule } from "../../../frameworks/jobs/definitions/types.ts";
-import type { Namespaces } from "../../../frameworks/services/definitions/namespaces.ts";
+import type { Namespaces } from "../../../frameworks/shared/definitions/namespaces.ts";
 import { fetchJobs, type JobView, sortByDependencies } from "../../client/jobs.ts";
 import { type NamespacesInfo, parseNamespaces } from "../../client/namespace-info.ts";
 import { createServicesClient, formatValidationError, type ServicesClient } from "../../client/services.ts";

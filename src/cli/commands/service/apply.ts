@@ -2,8 +2,8 @@
 // before anything is sent.
 
 import type { Command } from "commander";
-import { absolutePath } from "../../../frameworks/services/definitions/index.ts";
 import type { DesiredState, RunSpec } from "../../../frameworks/services/model.ts";
+import { absolutePath } from "../../../frameworks/shared/definitions/paths.ts";
 import type { DeploymentResult, DeploymentView } from "../../client/service-types.ts";
 import { createServicesClient, type ServicesClient } from "../../client/services.ts";
 import { jsonSetting, serviceSettings } from "../../flags/client-settings.ts";

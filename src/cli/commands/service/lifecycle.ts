@@ -1,6 +1,6 @@
 // `tepui service scale`, `restart`, `rollback` and `rm`.
 import type { Command } from "commander";
-import { absolutePath } from "../../../frameworks/services/definitions/index.ts";
+import { absolutePath } from "../../../frameworks/shared/definitions/paths.ts";
 import { RejectedError } from "../../client/http.ts";
 import type { AppView, DeploymentResult, PodView } from "../../client/service-types.ts";
 import { createServicesClient, type ServicesClient } from "../../client/services.ts";

@@ -3,9 +3,9 @@
 import type { Command } from "commander";
 import { type DiagnosisReport, displayLabel } from "../../../frameworks/diagnosis/format.ts";
 import { hasEveryAgentLabel } from "../../../frameworks/services/core/run-spec.ts";
-import { absolutePath } from "../../../frameworks/services/definitions/index.ts";
 import type { App, Pod } from "../../../frameworks/services/definitions/types.ts";
 import type { LabelError } from "../../../frameworks/services/discovery/ports.ts";
+import { absolutePath } from "../../../frameworks/shared/definitions/paths.ts";
 import { formatAddress } from "../../../kernel/address.ts";
 import type { AppView, PodStatusView, PodView, TaskView } from "../../client/service-types.ts";
 import { createServicesClient, type ServicesClient } from "../../client/services.ts";

@@ -1,7 +1,7 @@
 // `tepui service logs`: prints the output of all instances of a service, including those that start later.
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Command } from "commander";
-import { absolutePath } from "../../../frameworks/services/definitions/index.ts";
+import { absolutePath } from "../../../frameworks/shared/definitions/paths.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { AccessDeniedError } from "../../client/http.ts";
 import { clusterTarget } from "../../client/masters.ts";

@@ -8,11 +8,11 @@ import {
   VIP_LABEL_PREFIX,
 } from "../../../contract/cluster-network.ts";
 import type { NetworkListing, VirtualAddressInfo } from "../../../contract/network-listing.ts";
-import { absolutePath } from "../../../frameworks/services/definitions/index.ts";
-import { defaultNetworkOf, namespaceOf } from "../../../frameworks/services/definitions/namespaces.ts";
-import type { App, Network, Pod } from "../../../frameworks/services/definitions/types.ts";
+import type { App, Pod } from "../../../frameworks/services/definitions/types.ts";
 import { isHostNetwork } from "../../../frameworks/services/placement/spec-ports.ts";
-import { hostNameOf } from "../../../frameworks/services/placement/task-info/discovery.ts";
+import { defaultNetworkOf, namespaceOf } from "../../../frameworks/shared/definitions/namespaces.ts";
+import { absolutePath, hostNameOf } from "../../../frameworks/shared/definitions/paths.ts";
+import type { Network } from "../../../frameworks/shared/definitions/types.ts";
 import { ipVersionOf } from "../../../kernel/address.ts";
 import { queryLeader } from "../../client/masters.ts";
 import { createServicesClient } from "../../client/services.ts";

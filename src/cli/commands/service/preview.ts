@@ -2,7 +2,6 @@
 
 import { checkNamespaceRules } from "../../../frameworks/services/api/guards/namespaces.ts";
 import { checkVolumesUnchanged } from "../../../frameworks/services/api/guards/volumes.ts";
-import { isDeepEqual } from "../../../frameworks/services/core/deep-equal.ts";
 import { ServicePorts } from "../../../frameworks/services/core/state/service-ports.ts";
 import { changedKeys } from "../../../frameworks/services/definitions/edits/overlay-map.ts";
 import {
@@ -13,16 +12,16 @@ import {
   defaultSettings,
   type Edit,
   type Feature,
-  type FieldWarning,
   parseGroupTree,
-  type Rejection,
-  toFieldWarnings,
 } from "../../../frameworks/services/definitions/index.ts";
-import { NO_NAMESPACES } from "../../../frameworks/services/definitions/namespaces.ts";
-import { NULL_NUMBER } from "../../../frameworks/services/definitions/schema/combinators.ts";
-import type { ConfigFile } from "../../../frameworks/services/definitions/types.ts";
 import { labelErrors } from "../../../frameworks/services/discovery/label-errors.ts";
 import type { DesiredState, RunSpec } from "../../../frameworks/services/model.ts";
+import { NULL_NUMBER } from "../../../frameworks/shared/definitions/combinators.ts";
+import { type FieldWarning, toFieldWarnings } from "../../../frameworks/shared/definitions/field-warnings.ts";
+import { NO_NAMESPACES } from "../../../frameworks/shared/definitions/namespaces.ts";
+import type { Rejection } from "../../../frameworks/shared/definitions/rejection.ts";
+import type { ConfigFile } from "../../../frameworks/shared/definitions/types.ts";
+import { isDeepEqual } from "../../../kernel/deep-equal.ts";
 import { isObject } from "../../../kernel/is-object.ts";
 import { pushAll } from "../../../kernel/lists.ts";
 import type { Result } from "../../../kernel/result.ts";

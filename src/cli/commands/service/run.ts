@@ -5,9 +5,10 @@ import { IMAGE_HEALTHCHECK_LABEL } from "../../../contract/image-labels.ts";
 import type { PublishedPort } from "../../../frameworks/sdk/index.ts";
 import { INGRESS_LABEL } from "../../../frameworks/services/core/run-spec.ts";
 import { withMinHealthy } from "../../../frameworks/services/definitions/normalization/defaults.ts";
-import type { App, Container, Network } from "../../../frameworks/services/definitions/types.ts";
+import type { App } from "../../../frameworks/services/definitions/types.ts";
 import { isHostNetwork } from "../../../frameworks/services/placement/spec-ports.ts";
-import { omitUndefined } from "../../../frameworks/services/placement/task-info/omit-undefined.ts";
+import type { Container, Network } from "../../../frameworks/shared/definitions/types.ts";
+import { omitUndefined } from "../../../frameworks/shared/tasks/omit-undefined.ts";
 import { jsonSetting, serviceSettings } from "../../flags/client-settings.ts";
 import { containerSettings, validateContainerFlags } from "../../flags/container-flags.ts";
 import {

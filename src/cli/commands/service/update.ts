@@ -1,18 +1,14 @@
 // `tepui service update`: changes the named fields of an app and leaves all others as they are.
 
 import { type Command, InvalidArgumentError } from "commander";
-import { absolutePath } from "../../../frameworks/services/definitions/index.ts";
 import {
   withMinHealthy,
   withoutOutdatedDefaults,
 } from "../../../frameworks/services/definitions/normalization/defaults.ts";
-import type {
-  App,
-  AppDefinition,
-  ConfigFile,
-  DockerParameter,
-} from "../../../frameworks/services/definitions/types.ts";
-import { omitUndefined } from "../../../frameworks/services/placement/task-info/omit-undefined.ts";
+import type { App, AppDefinition } from "../../../frameworks/services/definitions/types.ts";
+import { absolutePath } from "../../../frameworks/shared/definitions/paths.ts";
+import type { ConfigFile, DockerParameter } from "../../../frameworks/shared/definitions/types.ts";
+import { omitUndefined } from "../../../frameworks/shared/tasks/omit-undefined.ts";
 import { RejectedError } from "../../client/http.ts";
 import type { DeploymentResult } from "../../client/service-types.ts";
 import { createServicesClient } from "../../client/services.ts";

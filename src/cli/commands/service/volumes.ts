@@ -2,9 +2,8 @@
 import type { Command } from "commander";
 import type { VolumeView } from "../../../frameworks/services/api/handlers/volumes.ts";
 import { isResident, volumeRequestsOf } from "../../../frameworks/services/core/run-spec.ts";
-import { absolutePath } from "../../../frameworks/services/definitions/index.ts";
-import { isWithin } from "../../../frameworks/services/definitions/paths.ts";
 import type { DesiredState } from "../../../frameworks/services/model.ts";
+import { absolutePath, isWithin } from "../../../frameworks/shared/definitions/paths.ts";
 import { RejectedError } from "../../client/http.ts";
 import { createServicesClient, type ServicesClient } from "../../client/services.ts";
 import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";

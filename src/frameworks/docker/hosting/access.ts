@@ -1,8 +1,8 @@
 // Authorizes the requests of the Engine API with the masters, as the user for whom the client certificate stands.
 import type { Clock } from "../../../kernel/ports.ts";
-import type { Gate } from "../../services/api/auth/gate.ts";
-import type { Rights } from "../../services/api/auth/rights.ts";
-import type { NamespaceCache } from "../../services/store/namespace-cache.ts";
+import type { Gate } from "../../shared/auth/gate.ts";
+import type { Rights } from "../../shared/auth/rights.ts";
+import type { NamespaceCache } from "../../shared/caches/namespace-cache.ts";
 import type { Caller } from "../http/caller.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Route } from "../http/route.ts";

@@ -3,7 +3,7 @@
 import { createCipheriv, createDecipheriv, randomBytes, X509Certificate } from "node:crypto";
 import { createCa, issueCertificate, type KeyPair, signRequest } from "../../../http/ca.ts";
 import type { KeyStore } from "../../sdk/index.ts";
-import type { ClientCredential } from "../../services/api/auth/gate.ts";
+import type { ClientCredential } from "../../shared/auth/gate.ts";
 import { DAY_MS, DOCKER_CERTIFICATE_DAYS } from "./limits.ts";
 
 const STORE_KEY = "pki";

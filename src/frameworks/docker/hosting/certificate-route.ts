@@ -1,9 +1,9 @@
 // POST /v2/docker/certificates of the services API, which issues client certificates for the Engine API.
 import { isObject } from "../../../kernel/is-object.ts";
-import type { Rights } from "../../services/api/auth/rights.ts";
 import type { ApiContext } from "../../services/api/context.ts";
-import { errorReply, json, message, type Reply } from "../../services/api/reply.ts";
-import { type ApiRequest, bodyOf } from "../../services/api/request.ts";
+import { errorReply, json, message, type Reply } from "../../shared/api/reply.ts";
+import { type ApiRequest, bodyOf } from "../../shared/api/request.ts";
+import type { Rights } from "../../shared/auth/rights.ts";
 import { EngineError } from "../http/errors.ts";
 
 const DISABLED =

@@ -1,5 +1,5 @@
 // The interface through which the services API gets client certificates for the Engine API.
-import type { ClientCredential } from "../../services/api/auth/gate.ts";
+import type { ClientCredential } from "../../shared/auth/gate.ts";
 
 export interface CertificateRequest {
   /** "" outside namespaces. */

@@ -1,5 +1,5 @@
 // The authenticated client of an Engine API request.
-import type { Rights } from "../../services/api/auth/rights.ts";
+import type { Rights } from "../../shared/auth/rights.ts";
 
 export interface Caller {
   /** The only namespace that the request sees; "" outside namespaces. */

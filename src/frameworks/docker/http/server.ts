@@ -5,7 +5,7 @@ import { whenSafeToRespond } from "../../../http/request-body.ts";
 import { createHttpServer } from "../../../http/server.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Clock, Logger, Timer } from "../../../kernel/ports.ts";
-import { VERDICT_CACHE_MS } from "../../services/api/limits.ts";
+import { VERDICT_CACHE_MS } from "../../shared/api/limits.ts";
 import type { Engine } from "../engine.ts";
 import type { Caller } from "./caller.ts";
 import { EngineError } from "./errors.ts";

@@ -1,10 +1,10 @@
 // Fits a container's task into an offer, with the services' placement helpers.
 import { noAgentCanJoin } from "../../../contract/offered-networks.ts";
 import { clusterNetworkConstraints } from "../../sdk/scheduler/offer-preferences.ts";
-import { isInMaintenance, placeOf } from "../../services/placement/place-of.ts";
-import { takeScalars } from "../../services/placement/resources/requests.ts";
-import { preferPlainResources } from "../../services/placement/resources/reservations.ts";
-import { ResourcePool } from "../../services/placement/resources/resource-pool.ts";
+import { isInMaintenance, placeOf } from "../../shared/placement/place-of.ts";
+import { preferPlainResources } from "../../shared/placement/reservations.ts";
+import { ResourcePool } from "../../shared/placement/resource-pool.ts";
+import { takeScalars } from "../../shared/placement/scalars.ts";
 import { requestsOf, taskOf, volumeRequestsOf } from "../containers/task.ts";
 import type { TaskBuilder } from "../core/model.ts";
 import { unavailableNetwork } from "../networks/task-networks.ts";

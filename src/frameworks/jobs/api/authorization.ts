@@ -1,14 +1,15 @@
 // Wraps the jobs with one principal's permissions. A job is authorized like the service with the same path.
 
-import { pathOfJob } from "../../../contract/auth/service-rules.ts";
+import { pathOfJob, taskUser } from "../../../contract/auth/service-rules.ts";
 import { err, type Result } from "../../../kernel/result.ts";
-import { requirementsOfJob } from "../../services/api/auth/launch-requirements.ts";
-import { redacted } from "../../services/api/auth/redaction.ts";
-import type { Rights } from "../../services/api/auth/rights.ts";
-import type { Rejection } from "../../services/definitions/rejection.ts";
+import { DEFAULT_USER, type LaunchRequirements, sourcesOf } from "../../shared/auth/launch-requirements.ts";
+import { redacted } from "../../shared/auth/redaction.ts";
+import type { Rights } from "../../shared/auth/rights.ts";
+import type { Rejection } from "../../shared/definitions/rejection.ts";
 import type { JobsState } from "../core/model.ts";
 import type { JobRejection, RunningJobs } from "../core/ports.ts";
-import type { RunSpec } from "../definitions/types.ts";
+import type { RunSpec as JobRunSpec, RunSpec } from "../definitions/types.ts";
+import { volumeRequestsOfJob } from "../definitions/volumes.ts";
 
 /** An exception, so that it bypasses the handlers, which build Metronome's and Chronos' own error responses. */
 export class JobForbidden extends Error {
@@ -100,5 +101,14 @@ function visibleJobs(state: JobsState, rights: Rights): JobsState {
       ]),
     ),
     dependents: new Map(dependents.map(([id, others]) => [id, new Set([...others].filter(mayView))])),
+  };
+}
+
+export function requirementsOfJob(id: string, runSpec: JobRunSpec): LaunchRequirements {
+  const { user, docker, secrets, env, volumes } = runSpec;
+  return {
+    volumes: volumeRequestsOfJob(id, runSpec).map(({ name }) => name),
+    users: [taskUser(user || DEFAULT_USER, docker?.parameters)],
+    secrets: sourcesOf(secrets, [...Object.values(env), ...volumes]),
   };
 }

@@ -1,6 +1,6 @@
 // Handlers for Chronos' REST API. As in Chronos, a successful write has no body and errors are plain text.
-import { json, type Reply } from "../../services/api/reply.ts";
-import { type ApiRequest, bodyOf } from "../../services/api/request.ts";
+import { json, type Reply } from "../../shared/api/reply.ts";
+import { type ApiRequest, bodyOf } from "../../shared/api/request.ts";
 import type { RunningJobs } from "../core/ports.ts";
 import { activeRuns } from "../core/runs.ts";
 import { parseChronosJob, renderChronosJob } from "../definitions/chronos.ts";

@@ -1,6 +1,6 @@
 // The types that connect the jobs routes to the API server.
-import type { Reply } from "../../services/api/reply.ts";
-import type { ApiRequest } from "../../services/api/request.ts";
+import type { Reply } from "../../shared/api/reply.ts";
+import type { ApiRequest } from "../../shared/api/request.ts";
 import type { RunningJobs } from "../core/ports.ts";
 
 export interface JobsApiContext {

@@ -2,17 +2,17 @@
 // another user has changed the job since.
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
 import { err, type Result } from "../../../kernel/result.ts";
-import { requirementsOfJob } from "../../services/api/auth/launch-requirements.ts";
 import type { ApiContext } from "../../services/api/context.ts";
-import { checkRevision, revisionOf } from "../../services/api/guards/revision.ts";
-import { errorReply, json, message, notFound, type Reply } from "../../services/api/reply.ts";
-import { type ApiRequest, bodyOf, queryFlag } from "../../services/api/request.ts";
-import { omitDefaults } from "../../services/definitions/omit-defaults.ts";
-import type { Rejection } from "../../services/definitions/rejection.ts";
+import { errorReply, json, message, notFound, type Reply } from "../../shared/api/reply.ts";
+import { type ApiRequest, bodyOf, queryFlag } from "../../shared/api/request.ts";
+import { checkRevision, revisionOf } from "../../shared/api/revision.ts";
+import { omitDefaults } from "../../shared/definitions/omit-defaults.ts";
+import type { Rejection } from "../../shared/definitions/rejection.ts";
 import { validateDependencies } from "../core/operations.ts";
 import { confinedRunSpec } from "../definitions/namespaces.ts";
 import { parseJob } from "../definitions/parse.ts";
 import type { JobDefinition } from "../definitions/types.ts";
+import { requirementsOfJob } from "./authorization.ts";
 import { rejectionReply } from "./metronome.ts";
 import { admitJob } from "./namespaces.ts";
 import { renderDefinition } from "./render.ts";

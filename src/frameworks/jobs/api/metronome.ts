@@ -1,8 +1,8 @@
 // Handlers for Metronome's REST API.
 
 import { isObject } from "../../../kernel/is-object.ts";
-import { errorReply, json, message, type Reply } from "../../services/api/reply.ts";
-import { type ApiRequest, bodyOf, queryFlag } from "../../services/api/request.ts";
+import { errorReply, json, message, type Reply } from "../../shared/api/reply.ts";
+import { type ApiRequest, bodyOf, queryFlag } from "../../shared/api/request.ts";
 import type { Job } from "../core/model.ts";
 import type { JobRejection, RunningJobs } from "../core/ports.ts";
 import { activeRuns } from "../core/runs.ts";

@@ -1,15 +1,14 @@
 // Applies the rules of namespaces to the jobs that are defined or started through the API.
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
 import { err, ok, type Result } from "../../../kernel/result.ts";
-import { isRedacted, REDACTED_ERROR } from "../../services/api/auth/redaction.ts";
-import { type Namespaces, namespaceOf } from "../../services/definitions/namespaces.ts";
-import type { Rejection } from "../../services/definitions/rejection.ts";
-import { checkSpecPolicy } from "../../services/placement/policy.ts";
+import { isRedacted, REDACTED_ERROR } from "../../shared/auth/redaction.ts";
+import { type Namespaces, namespaceOf } from "../../shared/definitions/namespaces.ts";
+import type { Rejection } from "../../shared/definitions/rejection.ts";
 import type { RunningJobs } from "../core/ports.ts";
 import { confinedRunSpec } from "../definitions/namespaces.ts";
 import { validationRejection } from "../definitions/parse.ts";
 import type { JobDefinition } from "../definitions/types.ts";
-import { toApp } from "../place-task.ts";
+import { checkJobPolicy } from "../place-task.ts";
 import { JobForbidden } from "./authorization.ts";
 
 /** Write methods reject with JobForbidden if the job violates a rule. */
@@ -55,7 +54,7 @@ export function admitJob(
   }
   if (namespace === undefined) return ok(definition);
   if (isRedacted(run)) return invalid("/run", REDACTED_ERROR);
-  const violation = checkSpecPolicy({ kind: "app", definition: { ...toApp(run), id: path } }, namespaces);
+  const violation = checkJobPolicy(id, run, namespaces);
   if (violation === undefined) return ok({ ...definition, run });
   const field = violation.path.replace("/container", "").replace("/fetch", "/artifacts") || "/docker";
   return invalid(`/run${run.ucr === undefined ? field : field.replace("/docker", "/ucr")}`, violation.error);

@@ -1,5 +1,5 @@
 // The route table for jobs: Metronome's routes, and Chronos' with and without the `/v1` prefix.
-import { message } from "../../services/api/reply.ts";
+import { message } from "../../shared/api/reply.ts";
 import * as chronos from "./chronos.ts";
 import type { JobsHandler, JobsRoute } from "./context.ts";
 import * as metronome from "./metronome.ts";

@@ -1,5 +1,5 @@
 // Moves jobs and their active runs into the role of a namespace that was created after them, and other jobs out of it.
-import type { Namespaces } from "../../services/definitions/namespaces.ts";
+import type { Namespaces } from "../../shared/definitions/namespaces.ts";
 import { confinedRunSpec } from "../definitions/namespaces.ts";
 import { refreshWaiting } from "./runs.ts";
 import { type Step, saveRun } from "./step.ts";

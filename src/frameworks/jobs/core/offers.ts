@@ -5,7 +5,7 @@ import { type VolumeListing, VolumePlacement } from "../../../contract/named-vol
 import type { Offer, OfferOperation } from "../../../contract/types.ts";
 import { pushAll } from "../../../kernel/lists.ts";
 import { withSkew } from "../../runtime/steady-time.ts";
-import type { RemainingOffer } from "../../services/interfaces.ts";
+import type { RemainingOffer } from "../../shared/placement/place.ts";
 import { volumeRequestsOfJob } from "../definitions/volumes.ts";
 import { DECLINE_SECONDS, DECLINE_VOLUME_SECONDS, LAUNCHES_PER_STEP_MAX } from "./limits.ts";
 import type { JobsState, Run, RunState, Task } from "./model.ts";

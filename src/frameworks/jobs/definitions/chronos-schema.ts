@@ -12,8 +12,8 @@ import {
   type Schema,
   text,
   withDefault,
-} from "../../services/definitions/schema/combinators.ts";
-import { nonEmptyText, readMode } from "../../services/definitions/schema/common.ts";
+} from "../../shared/definitions/combinators.ts";
+import { nonEmptyText, readMode } from "../../shared/definitions/fields.ts";
 import { parsePeriod } from "../schedule/interval.ts";
 import { id } from "./schema.ts";
 

@@ -1,9 +1,9 @@
 // Converts Chronos jobs to job definitions, and renders job definitions in Chronos' format.
 
+import { isDeepEqual } from "../../../kernel/deep-equal.ts";
 import { isObject } from "../../../kernel/is-object.ts";
 import { err, ok, type Result } from "../../../kernel/result.ts";
-import { isDeepEqual } from "../../services/core/deep-equal.ts";
-import { detailsOf, newIssues } from "../../services/definitions/schema/combinators.ts";
+import { detailsOf, newIssues } from "../../shared/definitions/combinators.ts";
 import type { Job } from "../core/model.ts";
 import { NO_PROGRESS } from "../core/step.ts";
 import { hasOffset, periodMs } from "../schedule/interval.ts";

@@ -5,7 +5,7 @@ import {
   defaultNetworkOf,
   type Namespaces,
   namespaceOf,
-} from "../../services/definitions/namespaces.ts";
+} from "../../shared/definitions/namespaces.ts";
 import type { RunSpec } from "./types.ts";
 
 /** Returns the same object if it already has a permitted role and needs no default network. */

@@ -2,14 +2,9 @@
 
 import { pushAll } from "../../../kernel/lists.ts";
 import { err, ok, type Result } from "../../../kernel/result.ts";
-import { createRejection, type Detail, type Rejection } from "../../services/definitions/rejection.ts";
-import {
-  detailsOf,
-  type Issues,
-  newIssues,
-  type Schema,
-} from "../../services/definitions/schema/combinators.ts";
-import { toFieldWarnings } from "../../services/definitions/validation/field-warnings.ts";
+import { detailsOf, type Issues, newIssues, type Schema } from "../../shared/definitions/combinators.ts";
+import { toFieldWarnings } from "../../shared/definitions/field-warnings.ts";
+import { createRejection, type Detail, type Rejection } from "../../shared/definitions/rejection.ts";
 import { jobSchema, scheduleSchema } from "./schema.ts";
 import type { JobDefinition, Schedule } from "./types.ts";
 import { validateJob, validateSchedule } from "./validate.ts";

@@ -1,7 +1,5 @@
 // The schema of a job: Metronome's fields with their limits and defaults, and Tepui's extensions.
 
-import { configFiles } from "../../services/definitions/config-files.ts";
-import { volumeSize } from "../../services/definitions/named-volumes.ts";
 import {
   bool,
   dictionary,
@@ -17,14 +15,16 @@ import {
   type Schema,
   text,
   withDefault,
-} from "../../services/definitions/schema/combinators.ts";
+} from "../../shared/definitions/combinators.ts";
+import { configFiles } from "../../shared/definitions/config-files.ts";
 import {
   environmentValue,
   labels,
   nonEmptyText,
   readMode,
   secrets,
-} from "../../services/definitions/schema/common.ts";
+} from "../../shared/definitions/fields.ts";
+import { volumeSize } from "../../shared/definitions/named-volumes.ts";
 import { RUN_TASKS_MAX } from "../core/limits.ts";
 import { parseCron } from "../schedule/cron.ts";
 import type {

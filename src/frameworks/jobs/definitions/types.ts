@@ -1,5 +1,5 @@
 // The job definition: Metronome's fields plus Tepui's extensions. Chronos jobs are converted to these types.
-import type { ConfigFile, EnvVarValueOrSecret, KVLabels, Secrets } from "../../services/definitions/types.ts";
+import type { ConfigFile, EnvVarValueOrSecret, KVLabels, Secrets } from "../../shared/definitions/types.ts";
 
 /** A job with all defaults filled in. */
 export interface JobDefinition {

@@ -2,11 +2,11 @@
 
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
 import { validateRole } from "../../../contract/role-names.ts";
-import { validateConfigs } from "../../services/definitions/config-files.ts";
-import { validateNamedVolumes } from "../../services/definitions/named-volumes.ts";
-import type { Detail } from "../../services/definitions/rejection.ts";
-import { detailsOf } from "../../services/definitions/schema/combinators.ts";
-import { isValidRegex, within } from "../../services/definitions/validation/common.ts";
+import { detailsOf } from "../../shared/definitions/combinators.ts";
+import { validateConfigs } from "../../shared/definitions/config-files.ts";
+import { validateNamedVolumes } from "../../shared/definitions/named-volumes.ts";
+import type { Detail } from "../../shared/definitions/rejection.ts";
+import { isValidRegex, within } from "../../shared/definitions/violations.ts";
 import { parseInterval } from "../schedule/interval.ts";
 import { isTimeZone } from "../schedule/time-zone.ts";
 import type { JobDefinition, RunSpec, Schedule } from "./types.ts";

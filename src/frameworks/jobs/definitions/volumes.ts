@@ -1,8 +1,8 @@
-// Converts a job's container to an app's, so that jobs and services share the code for volumes.
+// The container and the named volumes of a job.
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
 import type { VolumeRequest } from "../../../contract/named-volumes.ts";
-import { scopedVolumes } from "../../services/definitions/named-volumes.ts";
-import type { AppVolume, Container } from "../../services/definitions/types.ts";
+import { scopedVolumes } from "../../shared/definitions/named-volumes.ts";
+import type { AppVolume, Container } from "../../shared/definitions/types.ts";
 import type { JobVolume, RunSpec } from "./types.ts";
 
 export function containerOfJob({ docker, ucr, volumes }: RunSpec): Container | undefined {

@@ -1,8 +1,8 @@
 // Who may view and change a Kubernetes cluster. Its administrators are root on its nodes.
 import type { WorkloadPolicy } from "../../../contract/auth/namespaces.ts";
-import type { Rights } from "../../services/api/auth/rights.ts";
-import type { Namespaces } from "../../services/definitions/namespaces.ts";
-import { createRejection, type Rejection } from "../../services/definitions/rejection.ts";
+import type { Rights } from "../../shared/auth/rights.ts";
+import type { Namespaces } from "../../shared/definitions/namespaces.ts";
+import { createRejection, type Rejection } from "../../shared/definitions/rejection.ts";
 import type { ClusterSpec } from "../model.ts";
 
 type Identity = Pick<ClusterSpec, "name" | "role">;

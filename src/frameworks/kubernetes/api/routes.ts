@@ -2,8 +2,8 @@
 import type { UserRequest } from "../../../kernel/user-request.ts";
 import { FrameworkError } from "../../sdk/index.ts";
 import type { ApiContext } from "../../services/api/context.ts";
-import { errorReply, json, message, type Reply } from "../../services/api/reply.ts";
-import { type ApiRequest, bodyOf, queryFlag } from "../../services/api/request.ts";
+import { errorReply, json, message, type Reply } from "../../shared/api/reply.ts";
+import { type ApiRequest, bodyOf, queryFlag } from "../../shared/api/request.ts";
 import type { ClusterSpec } from "../model.ts";
 import { checkAdministration, mayView, namespaceOfCluster, pathOfCluster } from "./authorization.ts";
 import type { ApiFailure, ClusterView, KubernetesClusters } from "./types.ts";

@@ -2,7 +2,7 @@
 // tasks of pods are not stored: reconciliation finds them in every term.
 import { formatAddress } from "../../../kernel/address.ts";
 import type { Finding, Survivor, Survivors } from "../../runtime/survivors.ts";
-import { placeOf } from "../../services/placement/place-of.ts";
+import { placeOf } from "../../shared/placement/place-of.ts";
 import type { ExecutorData } from "../protocol.ts";
 import { addExecutor, EXECUTOR_KEY_PREFIX, onExecutorStatus } from "./executors.ts";
 import type { ExecutorRecord, State, Step } from "./model.ts";

@@ -4,7 +4,7 @@
 import type { ExecutorInfo, Resource, TaskInfo } from "../../../contract/types.ts";
 import type { ExecutorInput, RuntimePorts, SchedulerAction, SchedulerInput } from "../../runtime/core.ts";
 import type { Survivors } from "../../runtime/survivors.ts";
-import type { Place } from "../../services/model.ts";
+import type { Place } from "../../shared/placement/place.ts";
 import type { Node, Pod } from "../client/types.ts";
 import type { ClusterSpec } from "../model.ts";
 import type { ExecutorKind } from "../protocol.ts";

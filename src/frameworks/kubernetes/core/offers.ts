@@ -1,6 +1,6 @@
 // Receives, holds and returns offers. Offers are suppressed unless a pod or a replica needs one.
 import type { InverseOffer, Offer, Unavailability } from "../../../contract/types.ts";
-import { placeOf } from "../../services/placement/place-of.ts";
+import { placeOf } from "../../shared/placement/place-of.ts";
 import {
   DECLINE_SECONDS,
   OFFER_HOLD_MS,

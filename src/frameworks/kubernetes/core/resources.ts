@@ -1,8 +1,8 @@
 // Takes a task's resources from offered ones.
 import type { Resource } from "../../../contract/types.ts";
 import { pushAll } from "../../../kernel/lists.ts";
-import { preferPlainResources } from "../../services/placement/resources/reservations.ts";
-import { ResourcePool } from "../../services/placement/resources/resource-pool.ts";
+import { preferPlainResources } from "../../shared/placement/reservations.ts";
+import { ResourcePool } from "../../shared/placement/resource-pool.ts";
 import type { Size } from "./pod-size.ts";
 
 export interface Taken {

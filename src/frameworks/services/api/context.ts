@@ -7,13 +7,13 @@ import type { JobsApiContext } from "../../jobs/api/context.ts";
 import type { KubernetesClusters } from "../../kubernetes/api/types.ts";
 import type { KeyStore } from "../../sdk/index.ts";
 import type { PlatformClock } from "../../sdk/platform.ts";
+import type { RequestCounter } from "../../shared/api/request-counter.ts";
+import type { Rights } from "../../shared/auth/rights.ts";
+import type { NamespaceCache } from "../../shared/caches/namespace-cache.ts";
 import type { DefinitionSettings } from "../definitions/index.ts";
-import type { NamespaceCache } from "../store/namespace-cache.ts";
 import type { HandlerServices } from "./auth/restricted-services.ts";
-import type { Rights } from "./auth/rights.ts";
 import type { EventHub } from "./event-hub.ts";
 import { toTimestamp } from "./render/timestamp.ts";
-import type { RequestCounter } from "./request-counter.ts";
 
 export interface ApiContext extends JobsApiContext {
   readonly services: HandlerServices;

@@ -2,8 +2,8 @@
 // memory and never delays others. All streams end when this process loses leadership.
 import type { ServerResponse } from "node:http";
 import type { PlatformClock, PlatformTimer } from "../../sdk/platform.ts";
+import { EVENTS_HEARTBEAT_MS, EVENTS_TICK_MS, EVENTS_UNSENT_BYTES_MAX } from "../../shared/api/limits.ts";
 import type { Leadership, MarathonEvent, Services } from "../interfaces.ts";
-import { EVENTS_HEARTBEAT_MS, EVENTS_TICK_MS, EVENTS_UNSENT_BYTES_MAX } from "./limits.ts";
 import { toTimestamp } from "./render/timestamp.ts";
 
 /** Returns the event as one subscriber may see it, or null. */

@@ -1,7 +1,8 @@
 // An index of each group's children, cached per desired state.
 
-import { parentOf, ROOT } from "../definitions/paths.ts";
-import type { AppDefinition, PathId, PodDefinition } from "../definitions/types.ts";
+import { parentOf, ROOT } from "../../shared/definitions/paths.ts";
+import type { PathId } from "../../shared/definitions/types.ts";
+import type { AppDefinition, PodDefinition } from "../definitions/types.ts";
 import type { DesiredState } from "../model.ts";
 
 export interface GroupContents {

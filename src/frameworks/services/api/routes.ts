@@ -4,7 +4,9 @@ import { DOCKER_ROUTES } from "../../docker/hosting/certificate-route.ts";
 import { getJobDefinition, postJobDefinition } from "../../jobs/api/definitions.ts";
 import { JOB_ROUTES } from "../../jobs/api/routes.ts";
 import { KUBERNETES_ROUTES } from "../../kubernetes/api/routes.ts";
-import type { Permission } from "./auth/rights.ts";
+import type { Reply } from "../../shared/api/reply.ts";
+import type { ApiRequest } from "../../shared/api/request.ts";
+import type { RouteSpec } from "../../shared/api/route.ts";
 import type { ApiContext } from "./context.ts";
 import { deleteApp, postApp, restartApp, updateApp, updateApps } from "./handlers/app-changes.ts";
 import { getAppOrApps, listApps } from "./handlers/apps.ts";
@@ -48,23 +50,11 @@ import {
 import { killTaskOfApp, killTasks, killTasksOfApp, listAppTasks, listTasks } from "./handlers/tasks.ts";
 import { getAppVersion, getPodVersion, listAppVersions, listPodVersions } from "./handlers/versions.ts";
 import { deleteVolumes, listVolumes } from "./handlers/volumes.ts";
-import type { Reply } from "./reply.ts";
-import type { ApiRequest } from "./request.ts";
-
-export type Method = "GET" | "HEAD" | "POST" | "PUT" | "PATCH" | "DELETE";
 
 export type Handler = (context: ApiContext, request: ApiRequest) => Reply | Promise<Reply>;
 
-export interface Route {
-  readonly method: Method;
-  /** `{name}` matches one path segment and `{name+}` one or more. The first matching route wins. */
-  readonly path: string;
-  readonly permission: Permission;
+export interface Route extends RouteSpec {
   readonly handle: Handler;
-  /** With `any`, the body is parsed as JSON regardless of its Content-Type, as in Marathon. */
-  readonly body?: "json" | "any";
-  /** The response's media type. Defaults to JSON. */
-  readonly type?: "text";
 }
 
 export const ROUTES: readonly Route[] = [

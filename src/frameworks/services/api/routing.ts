@@ -1,5 +1,6 @@
 // Matches a request to a route.
-import { type Method, ROUTES, type Route } from "./routes.ts";
+import type { Method } from "../../shared/api/route.ts";
+import { ROUTES, type Route } from "./routes.ts";
 
 export type RouteMatch =
   | {

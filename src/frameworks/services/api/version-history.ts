@@ -1,7 +1,8 @@
 // Reconstructs earlier desired states from the version history of run specs, for rollbacks and version listings.
+
+import { isWithin, parentsOf } from "../../shared/definitions/paths.ts";
+import type { PathId } from "../../shared/definitions/types.ts";
 import type { VersionHistory } from "../definitions/index.ts";
-import { isWithin, parentsOf } from "../definitions/paths.ts";
-import type { PathId } from "../definitions/types.ts";
 import type { DesiredState, Group, RunSpec, ServicesState } from "../model.ts";
 
 export function versionHistoryOf(state: ServicesState): VersionHistory {

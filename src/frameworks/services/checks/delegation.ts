@@ -1,9 +1,9 @@
 // Hands the scheduler's checks of unpublished ports on the cluster network to the agent, because the scheduler's machine
 // has a route to containers only if it also runs an agent. A task has room for one health check and one general check.
 
+import { hasClusterAddress } from "../../shared/placement/networks.ts";
+import type { Place } from "../../shared/placement/place.ts";
 import type { AppCheck, AppDefinition, AppHealthCheck, ReadinessCheck } from "../definitions/types.ts";
-import type { Place } from "../model.ts";
-import { hasClusterAddress } from "../placement/networks.ts";
 import { hasCustomExecutor } from "../placement/resources/requests.ts";
 import { type AppPorts, isHostNetwork, portsOfApp } from "../placement/spec-ports.ts";
 import { isRunByAgent } from "../placement/task-info/checks.ts";

@@ -2,8 +2,9 @@
 // checks. Mesos health checks run on the agent instead.
 
 import { ipVersionOf } from "../../../kernel/address.ts";
+import type { Place } from "../../shared/placement/place.ts";
 import type { AppDefinition, AppHealthCheck } from "../definitions/types.ts";
-import type { InstanceTask, Place, RunSpec } from "../model.ts";
+import type { InstanceTask, RunSpec } from "../model.ts";
 import { isHostNetwork, portsOfApp } from "../placement/spec-ports.ts";
 import { portIndexOf, withDelegatedChecks } from "./delegation.ts";
 

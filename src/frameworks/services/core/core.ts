@@ -6,7 +6,7 @@ import { formatTimestamp } from "../../../kernel/timestamps.ts";
 import type { SchedulerAction, TaskRef } from "../../runtime/core.ts";
 import { toSteady } from "../../runtime/steady-time.ts";
 import type { Restore } from "../../runtime/survivors.ts";
-import type { PathId } from "../definitions/types.ts";
+import type { PathId } from "../../shared/definitions/types.ts";
 import type { MarathonEvent } from "../interfaces.ts";
 import type { Instance, RunSpec, ServicesState } from "../model.ts";
 import type { Action } from "./actions.ts";

@@ -9,7 +9,7 @@ import { Outbox } from "../../runtime/outbox.ts";
 import type { Now } from "../../runtime/steady-time.ts";
 import type { Adopter } from "../../runtime/survivors.ts";
 import type { Demand, DisruptionBudgets } from "../../sdk/scheduler/demand.ts";
-import type { PathId } from "../definitions/types.ts";
+import type { PathId } from "../../shared/definitions/types.ts";
 import type {
   ChangeOptions,
   ChangeResult,

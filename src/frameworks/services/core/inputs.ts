@@ -1,7 +1,7 @@
 // Events that the core consumes. User requests arrive through `Services` instead.
 
 import type { SchedulerInput } from "../../runtime/core.ts";
-import type { Namespaces } from "../definitions/namespaces.ts";
+import type { Namespaces } from "../../shared/definitions/namespaces.ts";
 
 export type Input =
   | SchedulerInput

@@ -3,9 +3,9 @@
 import type { RuntimePorts } from "../../runtime/core.ts";
 import type { Adopter } from "../../runtime/survivors.ts";
 import type { Demand, DisruptionBudgets } from "../../sdk/scheduler/demand.ts";
+import type { FindSecret } from "../../shared/tasks/secrets.ts";
 import type { PlaceInstance, Services } from "../interfaces.ts";
 import type { ServicesState } from "../model.ts";
-import type { FindSecret } from "../placement/secrets.ts";
 import type { Input } from "./inputs.ts";
 import type { StateEntry } from "./state/entries.ts";
 

@@ -2,11 +2,12 @@
 
 import type { VolumeRequest } from "../../../contract/named-volumes.ts";
 import { PRIORITY_LABEL } from "../../../contract/priority-label.ts";
+import { isDeepEqual } from "../../../kernel/deep-equal.ts";
 import { maxOf } from "../../../kernel/lists.ts";
-import { namedVolumesOf } from "../definitions/named-volumes.ts";
-import type { AppHealthCheck, PathId, UnreachableStrategy } from "../definitions/types.ts";
+import type { PathId } from "../../shared/definitions/types.ts";
+import { namedVolumesOf } from "../definitions/mounted-volumes.ts";
+import type { AppHealthCheck, UnreachableStrategy } from "../definitions/types.ts";
 import type { RunSpec } from "../model.ts";
-import { isDeepEqual } from "./deep-equal.ts";
 import { IMAGE_KILL_GRACE_SECONDS, KILL_GRACE_SECONDS_DEFAULT } from "./limits.ts";
 
 /** Label that runs one instance on every agent that has the resources and satisfies the constraints. */

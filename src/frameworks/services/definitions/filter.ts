@@ -1,7 +1,8 @@
 // Filters app lists by id substring, command substring and label selector.
 import { err, ok, type Result } from "../../../kernel/result.ts";
-import { createRejection, type Rejection } from "./rejection.ts";
-import type { AppDefinition, KVLabels } from "./types.ts";
+import { createRejection, type Rejection } from "../../shared/definitions/rejection.ts";
+import type { KVLabels } from "../../shared/definitions/types.ts";
+import type { AppDefinition } from "./types.ts";
 
 export interface AppQuery {
   readonly id?: string | undefined;

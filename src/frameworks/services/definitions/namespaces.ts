@@ -1,37 +1,8 @@
 // The role and the default network of the services and jobs in a namespace.
-import { namespaceNameOf, type WorkloadPolicy } from "../../../contract/auth/namespaces.ts";
-import { CLUSTER_NETWORK } from "../../../contract/cluster-network.ts";
-import { absolutePath } from "./paths.ts";
-import type { App, ContainerPortMapping, Pod, PortDefinition } from "./types.ts";
-
-export interface Namespaces {
-  /** By namespace name. */
-  readonly policies: ReadonlyMap<string, WorkloadPolicy>;
-  readonly hasClusterNetwork: boolean;
-  /** The bridge and the CNI networks that the agents report. */
-  readonly localNetworks?: readonly string[] | undefined;
-}
-
-export const NO_NAMESPACES: Namespaces = { policies: new Map(), hasClusterNetwork: false };
-
-/** Returns the namespace that contains a path or a role, if any. */
-export function namespaceOf(pathOrRole: string, { policies }: Namespaces): string | undefined {
-  const name = namespaceNameOf(pathOrRole);
-  return policies.has(name) ? name : undefined;
-}
-
-/** Returns `role` if the service or job may use it. Otherwise returns its namespace's role, or `*` outside namespaces. */
-export function confinedRole(path: string, role: string, namespaces: Namespaces): string {
-  const namespace = namespaceOf(path, namespaces);
-  return namespaceOf(role, namespaces) === namespace ? role : (namespace ?? "*");
-}
-
-/** The master maps the cluster network to the namespace's own network. */
-export function defaultNetworkOf({ hasClusterNetwork }: Pick<Namespaces, "hasClusterNetwork">) {
-  return hasClusterNetwork
-    ? ({ mode: "container", name: CLUSTER_NETWORK } as const)
-    : ({ mode: "container/bridge" } as const);
-}
+import { defaultNetworkOf, type Namespaces, namespaceOf } from "../../shared/definitions/namespaces.ts";
+import { absolutePath } from "../../shared/definitions/paths.ts";
+import type { ContainerPortMapping } from "../../shared/definitions/types.ts";
+import type { App, Pod, PortDefinition } from "./types.ts";
 
 /** Moves a container that names no network to the namespace's network, and publishes its ports on the agent. */
 export function withNamespaceNetwork(app: App, namespaces: Namespaces): App {

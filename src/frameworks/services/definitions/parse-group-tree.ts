@@ -1,8 +1,5 @@
 // Parses a GET /v2/groups response back into a desired state, so that clients can preview a change.
 import { err, ok, type Result } from "../../../kernel/result.ts";
-import type { DesiredState, Group, RunSpec } from "../model.ts";
-import type { Rejection } from "./rejection.ts";
-import { storedAppSchema } from "./schema/app.ts";
 import {
   bool,
   list,
@@ -12,10 +9,14 @@ import {
   type Schema,
   text,
   timestamp,
-} from "./schema/combinators.ts";
+} from "../../shared/definitions/combinators.ts";
+import type { Rejection } from "../../shared/definitions/rejection.ts";
+import type { PathId } from "../../shared/definitions/types.ts";
+import type { DesiredState, Group, RunSpec } from "../model.ts";
+import { storedAppSchema } from "./schema/app.ts";
 import { parseWithSchema } from "./schema/parse.ts";
 import { storedPodSchema } from "./schema/pod.ts";
-import type { AppDefinition, PathId, PodDefinition } from "./types.ts";
+import type { AppDefinition, PodDefinition } from "./types.ts";
 
 interface GroupResponse extends Group {
   readonly apps: readonly AppDefinition[];

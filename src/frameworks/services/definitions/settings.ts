@@ -1,5 +1,5 @@
 // Settings that affect validation and defaults. They have the same names and meanings as Marathon's flags.
-import { type Namespaces, NO_NAMESPACES } from "./namespaces.ts";
+import { type Namespaces, NO_NAMESPACES } from "../../shared/definitions/namespaces.ts";
 
 export type Feature = "external_volumes" | "gpu_resources" | "secrets";
 

@@ -1,5 +1,27 @@
 // Types of the definitions in Marathon's REST API. Requests may omit optional fields; the stored forms, `AppDefinition`
 // and `PodDefinition`, have their defaults filled in.
+import type {
+  AnyPort,
+  AppConstraint,
+  Artifact,
+  ConfigFile,
+  Constraint,
+  Container,
+  DockerPullConfig,
+  EnvVarValueOrSecret,
+  KVLabels,
+  LegacyName,
+  LinuxInfo,
+  Name,
+  NamedVolume,
+  Network,
+  NetworkProtocol,
+  Path,
+  PathId,
+  PersistentVolumeInfo,
+  Secrets,
+  Uri,
+} from "../../shared/definitions/types.ts";
 
 /** Fields that every stored app has. */
 type DefaultedField =
@@ -105,18 +127,6 @@ export interface GroupUpdate {
   readonly enforceRole?: boolean;
 }
 
-export type PathId = string;
-
-export type AppConstraint = readonly string[];
-
-export interface Container {
-  readonly type: EngineType;
-  readonly docker?: DockerContainer;
-  readonly linuxInfo?: LinuxInfo;
-  readonly volumes?: readonly AppVolume[];
-  readonly portMappings?: readonly ContainerPortMapping[];
-}
-
 export interface LegacyEnvVars {
   readonly [key: string]: EnvVarValueOrSecret;
 }
@@ -125,25 +135,6 @@ export interface ExecutorResources {
   readonly cpus?: number;
   readonly mem?: number;
   readonly disk?: number;
-}
-
-/** A Tepui extension: a file that is part of the definition and appears read-only in the container. */
-export interface ConfigFile {
-  /** Absolute in the image, or relative to the sandbox. */
-  readonly containerPath: string;
-  readonly content: string;
-  /** Without it, `content` is UTF-8 text. */
-  readonly encoding?: "base64";
-  /** Octal permission bits. Default: `0444`. */
-  readonly mode?: string;
-}
-
-export interface Artifact {
-  readonly uri: Uri;
-  readonly extract?: boolean;
-  readonly executable?: boolean;
-  readonly cache?: boolean;
-  readonly destPath?: Path;
 }
 
 export interface AppHealthCheck {
@@ -170,24 +161,12 @@ export interface AppCheck {
   readonly delaySeconds?: number;
 }
 
-export interface KVLabels {
-  readonly [key: string]: string;
-}
-
 export interface IpAddress {
   readonly discovery?: IpDiscovery;
   readonly groups?: readonly string[];
   readonly labels?: KVLabels;
   readonly networkName?: string;
 }
-
-export interface Network {
-  readonly name?: NetworkName;
-  readonly mode?: NetworkMode;
-  readonly labels?: KVLabels;
-}
-
-export type AnyPort = number;
 
 export interface PortDefinition {
   readonly port?: AnyPort;
@@ -217,16 +196,10 @@ export interface ResourceLimits {
   readonly mem?: ResourceLimit;
 }
 
-export interface Secrets {
-  readonly [key: string]: SecretDef;
-}
-
 export interface UpgradeStrategy {
   readonly maximumOverCapacity: number;
   readonly minimumHealthCapacity: number;
 }
-
-export type Uri = string;
 
 export interface VersionInfo {
   readonly lastScalingAt: string;
@@ -277,56 +250,6 @@ export interface PodSchedulingPolicy {
   readonly unreachableStrategy?: UnreachableStrategy;
 }
 
-export interface LinuxInfo {
-  readonly seccomp?: Seccomp;
-  readonly ipcInfo?: IPCInfo;
-}
-
-export type EngineType = "MESOS" | "DOCKER";
-
-export interface DockerContainer {
-  readonly credential?: DockerCredentials;
-  readonly pullConfig?: DockerPullConfig;
-  readonly forcePullImage?: boolean;
-  readonly image: string;
-  readonly network?: DockerNetwork;
-  readonly parameters?: readonly DockerParameter[];
-  readonly portMappings?: readonly ContainerPortMapping[];
-  readonly privileged?: boolean;
-}
-
-export type AppVolume =
-  | AppPersistentVolume
-  | AppExternalVolume
-  | AppSecretVolume
-  | AppHostVolume
-  | NamedVolume;
-
-/** A Tepui extension: a volume that lives on one agent and outlives the service. */
-export interface NamedVolume {
-  readonly containerPath: string;
-  readonly name: string;
-  readonly mode: ReadMode;
-  /** The megabytes of disk to reserve if the volume is new. */
-  readonly size?: number;
-  /** Do not fill a new volume from the image. */
-  readonly noCopy?: boolean;
-}
-
-export interface ContainerPortMapping {
-  readonly containerPort: AnyPort;
-  readonly hostPort?: AnyPort;
-  readonly labels?: KVLabels;
-  readonly name?: LegacyName;
-  readonly protocol?: NetworkProtocol;
-  readonly servicePort?: AnyPort;
-  readonly networkNames?: readonly Name[];
-}
-
-export type EnvVarValueOrSecret = EnvVarValue | EnvVarSecret;
-
-export type Path = string;
-
 export interface AppCommandCheck {
   readonly value: string;
 }
@@ -362,23 +285,11 @@ export interface IpDiscovery {
   readonly ports?: readonly IpDiscoveryPort[];
 }
 
-export type NetworkName = string;
-
-export type NetworkMode = "container" | "container/bridge" | "host";
-
-export type LegacyName = string;
-
-export type NetworkProtocol = "tcp" | "udp" | "udp,tcp";
-
 export type HttpScheme = "HTTP" | "HTTPS";
 
 export type TaskLostBehavior = "WAIT_FOREVER" | "RELAUNCH_AFTER_TIMEOUT";
 
 export type ResourceLimit = ResourceLimitUnlimited | ResourceLimitNumber;
-
-export interface SecretDef {
-  readonly source: string;
-}
 
 export type UnreachableDisabled = "disabled";
 
@@ -386,8 +297,6 @@ export interface UnreachableEnabled {
   readonly inactiveAfterSeconds?: number;
   readonly expungeAfterSeconds?: number;
 }
-
-export type Name = string;
 
 export interface MesosExec {
   readonly command: MesosCommand;
@@ -485,61 +394,6 @@ export interface PodPlacementPolicy {
   readonly acceptedResourceRoles?: readonly string[];
 }
 
-export interface Seccomp {
-  readonly profileName?: string;
-  readonly unconfined: boolean;
-}
-
-export interface IPCInfo {
-  readonly mode: IPCMode;
-  readonly shmSize?: number;
-}
-
-export interface DockerCredentials {
-  readonly principal: string;
-  readonly secret?: string;
-}
-
-export interface DockerPullConfig {
-  readonly secret: string;
-}
-
-export type DockerNetwork = "BRIDGE" | "HOST" | "NONE" | "USER";
-
-export interface DockerParameter {
-  readonly key: string;
-  readonly value: string;
-}
-
-export interface AppPersistentVolume {
-  readonly containerPath: string;
-  readonly persistent: PersistentVolumeInfo;
-  readonly mode: ReadMode;
-}
-
-export interface AppExternalVolume {
-  readonly containerPath: string;
-  readonly external: ExternalVolumeInfo;
-  readonly mode: ReadMode;
-}
-
-export interface AppSecretVolume {
-  readonly containerPath: string;
-  readonly secret: string;
-}
-
-export interface AppHostVolume {
-  readonly containerPath: string;
-  readonly hostPath: string;
-  readonly mode: ReadMode;
-}
-
-export type EnvVarValue = string;
-
-export interface EnvVarSecret {
-  readonly secret: string;
-}
-
 export type MesosCommand = ShellCommand | ArgvCommand;
 
 export interface IpDiscoveryPort {
@@ -567,70 +421,10 @@ export interface TcpCheck {
   readonly endpoint: Name;
 }
 
-export interface PersistentVolumeInfo {
-  readonly type?: PersistentVolumeType;
-  readonly size: number;
-  readonly maxSize?: number;
-  readonly profileName?: string;
-  readonly constraints?: readonly VolumeConstraint[];
-}
-
-export interface Constraint {
-  readonly fieldName: string;
-  readonly operator: ConstraintOperator;
-  readonly value?: string;
-}
-
-export type IPCMode = "PRIVATE" | "SHARE_PARENT";
-
-export type ReadMode = "RO" | "RW";
-
-export type ExternalVolumeInfo = DVDIExternalVolumeInfo | CSIExternalVolumeInfo;
-
 export interface ShellCommand {
   readonly shell: string;
 }
 
 export interface ArgvCommand {
   readonly argv: readonly string[];
-}
-
-export type PersistentVolumeType = "root" | "path" | "mount";
-
-export type VolumeConstraint = readonly string[];
-
-export type ConstraintOperator = "UNIQUE" | "CLUSTER" | "GROUP_BY" | "LIKE" | "UNLIKE" | "MAX_PER" | "IS";
-
-export interface DVDIExternalVolumeInfo {
-  readonly size?: number;
-  readonly name?: string;
-  readonly provider?: string;
-  readonly options?: KVLabels;
-  readonly shared?: boolean;
-}
-
-export interface CSIExternalVolumeInfo {
-  readonly name: string;
-  readonly provider: "csi";
-  readonly options: CSIExternalVolumeInfoOptions;
-}
-
-export interface CSIExternalVolumeInfoOptions {
-  readonly pluginName: string;
-  readonly capability: CSICapability;
-  readonly nodeStageSecret?: KVLabels;
-  readonly nodePublishSecret?: KVLabels;
-  readonly volumeContext?: KVLabels;
-}
-
-export interface CSICapability {
-  readonly accessMode:
-    | "SINGLE_NODE_WRITER"
-    | "SINGLE_NODE_READER_ONLY"
-    | "MULTI_NODE_READER_ONLY"
-    | "MULTI_NODE_SINGLE_WRITER"
-    | "MULTI_NODE_MULTI_WRITER";
-  readonly accessType: "block" | "mount";
-  readonly fsType?: string;
-  readonly mountFlags?: readonly string[];
 }

@@ -1,6 +1,6 @@
 // The errors in an app's Traefik and Prometheus labels. They do not reject a definition, because Marathon accepts any
 // label. Only the labels that a namespace refuses do.
-import type { Namespaces } from "../definitions/namespaces.ts";
+import type { Namespaces } from "../../shared/definitions/namespaces.ts";
 import type { AppDefinition } from "../definitions/types.ts";
 import type { LabelError } from "./ports.ts";
 import { parseScrapeLabels } from "./prometheus.ts";

@@ -1,7 +1,7 @@
 // Builds one app's routers, services and middlewares, with the defaults of Traefik's Docker and Marathon providers.
 // Every name is prefixed with the app's id, so that no app can redefine another app's objects.
 import { err, ok, type Result } from "../../../kernel/result.ts";
-import { type Namespaces, namespaceOf } from "../definitions/namespaces.ts";
+import { type Namespaces, namespaceOf } from "../../shared/definitions/namespaces.ts";
 import type { AppDefinition } from "../definitions/types.ts";
 import { type LabelError, NO_SUCH_PORT, type SelectedPort, selectPort } from "./ports.ts";
 import { type Options, parseBoolean, parseHttpLabels, withoutLabelProvider } from "./traefik-labels.ts";

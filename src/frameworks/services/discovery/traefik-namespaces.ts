@@ -1,6 +1,6 @@
 // The Traefik labels that a service in a namespace may not use. A shared Traefik runs outside the namespace, and would
 // use its own network access, files and objects on the service's behalf.
-import { type Namespaces, namespaceOf } from "../definitions/namespaces.ts";
+import { type Namespaces, namespaceOf } from "../../shared/definitions/namespaces.ts";
 import type { AppDefinition } from "../definitions/types.ts";
 import { isHostNetwork } from "../placement/spec-ports.ts";
 import { type LabelError, selectPort } from "./ports.ts";

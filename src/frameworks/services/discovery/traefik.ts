@@ -1,6 +1,7 @@
 // Merges the routes of all apps into the response that Traefik's HTTP provider polls.
-import { type Namespaces, NO_NAMESPACES } from "../definitions/namespaces.ts";
-import type { AppDefinition, PathId } from "../definitions/types.ts";
+import { type Namespaces, NO_NAMESPACES } from "../../shared/definitions/namespaces.ts";
+import type { PathId } from "../../shared/definitions/types.ts";
+import type { AppDefinition } from "../definitions/types.ts";
 import type { ServicesState } from "../model.ts";
 import { addressesOf, type LabelError } from "./ports.ts";
 import { type AppRoutes, qualifiedName, type Router, routesOfApp } from "./traefik-app.ts";

@@ -1,17 +1,15 @@
 // Translates what an instance needs from an agent into demand, so that the master preempts only where it would fit.
 import type { Demand } from "../../sdk/scheduler/demand.ts";
-import {
-  clusterNetworkConstraints,
-  type OfferConstraint,
-  type OfferConstraintSubject,
-} from "../../sdk/scheduler/offer-preferences.ts";
+import type { OfferConstraint } from "../../sdk/scheduler/offer-preferences.ts";
+import { Constraints, partsOf } from "../../shared/placement/constraints.ts";
+import { agentConstraintsOf, PSEUDOATTRIBUTES, subjectOf } from "../../shared/placement/offer-constraints.ts";
+import { fieldValueOf } from "../../shared/placement/peer-counts.ts";
+import type { Place } from "../../shared/placement/place.ts";
 import { configVersionOf } from "../core/run-spec.ts";
-import type { Instance, Place, RunSpec } from "../model.ts";
-import { Constraints, constraintsOf, fieldsWith, hasRegionConstraint, partsOf } from "./constraints.ts";
-import { networkNamesOf } from "./networks.ts";
-import { fieldValueOf } from "./peer-counts.ts";
+import type { Instance, RunSpec } from "../model.ts";
 import { resourceRequestsOf } from "./resources/requests.ts";
 import { volumesOf } from "./resources/volumes.ts";
+import { constraintsOf, fieldsWith, hasRegionConstraint } from "./spec-constraints.ts";
 
 /** The master evaluates each excluded value on each agent. Further values are excluded by agent id only. */
 const EXCLUDED_VALUES_MAX = 100;
@@ -25,20 +23,6 @@ export function scalarsOf(spec: RunSpec): Demand["resources"] {
     for (const name of ["cpus", "mem", "disk", "gpus"] as const) total[name] += request[name] ?? 0;
   for (const { info } of volumesOf(spec)) total.disk += info.size;
   return total;
-}
-
-/** The constraints on an agent that do not depend on other instances. */
-export function agentConstraintsOf(spec: RunSpec): readonly OfferConstraint[] {
-  const own = constraintsOf(spec)
-    .map(partsOf)
-    .map(([field = "", operator, value = ""]): OfferConstraint => {
-      const subject = subjectOf(field);
-      if (operator === "LIKE") return { ...subject, matches: value };
-      if (operator === "UNLIKE") return { ...subject, notMatches: value };
-      const isEquality = operator === "IS" || (operator === "CLUSTER" && value !== "");
-      return isEquality ? { ...subject, equals: value } : { ...subject, exists: true };
-    });
-  return [...own, ...clusterNetworkConstraints(networkNamesOf(spec.definition.networks))];
 }
 
 /**
@@ -56,7 +40,7 @@ export function placementDemandOf(
   const places = peers.flatMap(({ place }) => place ?? []);
   const evaluator = new Constraints();
   const others = { instances: peers, since: configVersionOf(spec) };
-  const group = [...agentConstraintsOf(spec)];
+  const group = [...agentConstraintsOf(constraintsOf(spec), spec.definition.networks)];
   const excludedAgentIds: string[] = [];
   for (const constraint of constraintsOf(spec)) {
     const [field = "", operator = ""] = partsOf(constraint);
@@ -104,16 +88,4 @@ function failingValues(
 ): ReadonlySet<string | undefined> {
   const byValue = new Map(places.map((place) => [fieldValueOf(place, field), place]));
   return new Set([...byValue].filter(([, place]) => !isMet(place)).map(([value]) => value));
-}
-
-const PSEUDOATTRIBUTES: ReadonlyMap<string, "hostname" | "region" | "zone"> = new Map([
-  ["hostname", "hostname"],
-  ["@hostname", "hostname"],
-  ["@region", "region"],
-  ["@zone", "zone"],
-] as const);
-
-function subjectOf(field: string): OfferConstraintSubject {
-  const agent = PSEUDOATTRIBUTES.get(field);
-  return agent === undefined ? { attribute: field } : { agent };
 }

@@ -2,19 +2,21 @@
 // order.
 
 import type { Offer } from "../../../contract/types.ts";
+import { Constraints } from "../../shared/placement/constraints.ts";
+import { canJoinNetworks } from "../../shared/placement/networks.ts";
+import type { Place, RemainingOffer } from "../../shared/placement/place.ts";
+import { isInMaintenance, placeOf } from "../../shared/placement/place-of.ts";
+import { roleOf, UNRESERVED } from "../../shared/placement/reservations.ts";
+import { ResourcePool } from "../../shared/placement/resource-pool.ts";
+import { secretsOf } from "../../shared/tasks/secrets.ts";
 import { withDelegatedChecks } from "../checks/delegation.ts";
 import { configVersionOf, hasReadinessChecks } from "../core/run-spec.ts";
-import type { PlaceInstance, Placement, PlacementRequest, RemainingOffer } from "../interfaces.ts";
-import type { Place, RejectReason, RunSpec } from "../model.ts";
-import { Constraints, hasRegionConstraint } from "./constraints.ts";
-import { canJoinNetworks } from "./networks.ts";
-import { isInMaintenance, placeOf } from "./place-of.ts";
+import type { PlaceInstance, Placement, PlacementRequest } from "../interfaces.ts";
+import type { RejectReason, RunSpec } from "../model.ts";
 import { allocate, preferenceOf } from "./resources/allocate.ts";
 import { resourceRequestsOf } from "./resources/requests.ts";
-import { roleOf, UNRESERVED } from "./resources/reservations.ts";
-import { ResourcePool } from "./resources/resource-pool.ts";
 import { findVolumes } from "./resources/volumes.ts";
-import { secretsOf } from "./secrets.ts";
+import { constraintsOf, hasRegionConstraint } from "./spec-constraints.ts";
 import { launchApp } from "./task-info/app-task.ts";
 import { launchPod } from "./task-info/pod-tasks.ts";
 
@@ -46,7 +48,8 @@ function findRejectReason(
   const { region = homeRegion } = place;
   const isRemoteRegion = homeRegion !== undefined && region !== homeRegion && !hasRegionConstraint(spec);
   const others = { instances: peers, since: configVersionOf(spec) };
-  if (isRemoteRegion || !constraints.areMet(spec, place, others)) return "UnfulfilledConstraint";
+  if (isRemoteRegion || !constraints.areMet(constraintsOf(spec), place, others))
+    return "UnfulfilledConstraint";
   if (!canJoinNetworks(spec.definition.networks, place)) return "UnfulfilledConstraint";
   if (findVolumes(instance.place?.volumes ?? [], unused ?? []) === null)
     return "NoCorrespondingReservationFound";

@@ -1,19 +1,21 @@
-// Checks a definition against its namespace's workload policy, by building the tasks that it would launch.
-import type { ExecutorInfo, Offer, TaskInfo } from "../../../contract/types.ts";
-import { checkTaskPolicy } from "../../../contract/workload-policy/check-task.ts";
-import { checkLocalNetworks } from "../../../contract/workload-policy/local-networks.ts";
+// Checks an app or a pod against its namespace's workload policy.
+import type { Offer } from "../../../contract/types.ts";
+import { type Namespaces, namespaceOf } from "../../shared/definitions/namespaces.ts";
+import {
+  checkDefinitionPolicy,
+  type FieldViolation,
+  findViolation,
+  type SampleLaunch,
+} from "../../shared/tasks/policy.ts";
+import { secretsOf } from "../../shared/tasks/secrets.ts";
 import { roleOf } from "../core/run-spec.ts";
-import { type Namespaces, namespaceOf } from "../definitions/namespaces.ts";
-import type { AppDefinition } from "../definitions/types.ts";
 import type { PlaceInstance } from "../interfaces.ts";
 import type { Instance, RunSpec } from "../model.ts";
-import { secretsOf } from "./secrets.ts";
 import { portsOf } from "./spec-ports.ts";
 import { launchApp } from "./task-info/app-task.ts";
 import type { Grant } from "./task-info/launch.ts";
 import { launchPod } from "./task-info/pod-tasks.ts";
 
-const FRAMEWORK_USER = "root";
 const SAMPLE_PORT = 31_000;
 const SAMPLE_ID = { value: "sample" };
 const SAMPLE_OFFER: Offer = {
@@ -21,20 +23,6 @@ const SAMPLE_OFFER: Offer = {
   framework_id: SAMPLE_ID,
   agent_id: SAMPLE_ID,
   hostname: "sample",
-};
-
-export interface FieldViolation {
-  /** The field of the definition, such as `/container/docker/privileged`. */
-  readonly path: string;
-  readonly error: string;
-}
-
-const APP_FIELDS: Readonly<Record<string, string>> = {
-  root: "/user",
-  privileged: "/container/docker/privileged",
-  "host-mounts": "/container/volumes",
-  "host-network": "/networks",
-  registries: "/container/docker/image",
 };
 
 const POD_CONTAINER_FIELDS: Readonly<Record<string, string>> = {
@@ -45,31 +33,12 @@ const POD_CONTAINER_FIELDS: Readonly<Record<string, string>> = {
 };
 
 export function checkSpecPolicy(spec: RunSpec, namespaces: Namespaces): FieldViolation | undefined {
-  const name = namespaceOf(spec.definition.id, namespaces);
-  const policy = namespaces.policies.get(name ?? "");
-  if (name === undefined || policy === undefined) return undefined;
-  const checkNetworks = ({ container }: Pick<TaskInfo, "container">) =>
-    namespaces.hasClusterNetwork
-      ? checkLocalNetworks({ name, policy }, container, namespaces.localNetworks)
-      : null;
-  const violationsOf = (each: RunSpec) => {
-    const { tasks, executor } = sampleLaunch(each);
-    return tasks.map(
-      (task) =>
-        checkTaskPolicy({ name, policy }, task, executor, FRAMEWORK_USER) ?? checkNetworks(executor ?? task),
+  if (spec.kind === "app")
+    return checkDefinitionPolicy(spec.definition, namespaces, (definition) =>
+      sampleLaunch({ ...spec, definition }),
     );
-  };
-  const violations = violationsOf(spec);
-  const at = violations.findIndex((each) => each !== null);
-  const violation = violations[at];
-  if (violation === undefined || violation === null) return undefined;
-  const { rule, message: error } = violation;
-  if (spec.kind === "pod") return { path: podField(rule, at), error };
-  const [cause] =
-    withoutEachField(spec.definition).find(
-      ([, definition]) => violationsOf({ ...spec, definition })[0]?.message !== error,
-    ) ?? [];
-  return { path: cause ?? APP_FIELDS[rule] ?? "/container", error };
+  const violation = findViolation(spec.definition.id, namespaces, () => sampleLaunch(spec));
+  return violation && { path: podField(violation.rule, violation.at), error: violation.message };
 }
 
 /** A resident service can keep a role outside its namespace, where the master does not apply the policy. */
@@ -89,22 +58,7 @@ function podField(rule: string, container: number): string {
   return `/containers(${container})${POD_CONTAINER_FIELDS[rule] ?? ""}`;
 }
 
-/** These fields can violate several rules. A field is the cause if the violation disappears without it. */
-function withoutEachField(app: AppDefinition): readonly (readonly [string, AppDefinition])[] {
-  const { container } = app;
-  if (container?.docker === undefined) return [];
-  const docker = { ...container.docker, parameters: [] };
-  return [
-    ["/container/docker/parameters", { ...app, container: { ...container, docker } }],
-    ["/container/linuxInfo", { ...app, container: { ...container, linuxInfo: {} } }],
-    ["/fetch", { ...app, fetch: [] }],
-  ];
-}
-
-function sampleLaunch(spec: RunSpec): {
-  readonly tasks: readonly TaskInfo[];
-  readonly executor: ExecutorInfo | undefined;
-} {
+function sampleLaunch(spec: RunSpec): SampleLaunch {
   const grant = sampleGrant(spec);
   const { launch, launch_group: group } = (
     spec.kind === "app" ? launchApp(spec.definition, grant) : launchPod(spec.definition, grant)

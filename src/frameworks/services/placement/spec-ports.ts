@@ -1,28 +1,22 @@
 // A common representation of Marathon's three kinds of ports: port definitions, port mappings and pod endpoints.
+
+import type { ContainerPortMapping, KVLabels, MappedPort, Network } from "../../shared/definitions/types.ts";
 import type {
   AppDefinition,
-  ContainerPortMapping,
   Endpoint,
-  KVLabels,
-  Network,
   PodContainer,
   PodDefinition,
   PortDefinition,
 } from "../definitions/types.ts";
 import type { RunSpec } from "../model.ts";
 
-export interface SpecPort {
+export interface SpecPort extends MappedPort {
   readonly name?: string;
-  readonly protocols: readonly string[];
   readonly labels: KVLabels;
   /** 0 for a dynamic port, undefined for no host port. */
   readonly hostPort: number | undefined;
-  /** 0 means the same as the host port. Undefined on the host network. */
-  readonly containerPort: number | undefined;
   /** The number in the name of the `PORT_<number>` variable. */
   readonly declared: number;
-  /** The networks on which the port is mapped. Empty means all. */
-  readonly networkNames: readonly string[];
 }
 
 export function isHostNetwork(networks: readonly Network[] = []): boolean {

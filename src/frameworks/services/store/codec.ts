@@ -3,8 +3,8 @@
 import { deflateRawSync, inflateRawSync } from "node:zlib";
 import { hasConfigs } from "../../runtime/config-store.ts";
 import type { StoreEntry } from "../../sdk/index.ts";
+import type { PathId } from "../../shared/definitions/types.ts";
 import type { StateEntry } from "../core/state/entries.ts";
-import type { PathId } from "../definitions/types.ts";
 import type { Deployment, RunSpec } from "../model.ts";
 import { UNCOMPRESSED_CHARACTERS_MAX } from "./limits.ts";
 

@@ -4,5 +4,3 @@
 export const UNCOMPRESSED_CHARACTERS_MAX = 100_000;
 /** One version of an app or a pod, as JSON. It fits into a store value even if compression does not help. Characters. */
 export const DEFINITION_CHARACTERS_MAX = 750_000;
-/** How long services and jobs may take to notice a new namespace or policy, unless a request changes them earlier. */
-export const NAMESPACES_POLL_MS = 1_000;

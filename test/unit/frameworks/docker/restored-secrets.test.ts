@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { secretStore } from "../../../../src/frameworks/docker/swarm/file-stores.ts";
 import { listSecrets } from "../../../../src/frameworks/services/api/handlers/secrets.ts";
-import { SECRET_PREFIX } from "../../../../src/frameworks/services/placement/secrets.ts";
+import { SECRET_PREFIX } from "../../../../src/frameworks/shared/tasks/secrets.ts";
 import { MemoryStore } from "../../../support/memory-store.ts";
 
 test("a secret keeps its digest across a restore, until its value is replaced", async () => {

@@ -2,16 +2,16 @@
 import { expect, test } from "vitest";
 import { DEFAULT_WORKLOAD_POLICY } from "../../../../src/access/workload-policy.ts";
 import { RestrictedServices } from "../../../../src/frameworks/services/api/auth/restricted-services.ts";
-import type { Rights } from "../../../../src/frameworks/services/api/auth/rights.ts";
 import type { ApiContext } from "../../../../src/frameworks/services/api/context.ts";
 import {
   getTraefikConfiguration,
   listLabelErrors,
   listPrometheusTargets,
 } from "../../../../src/frameworks/services/api/handlers/discovery.ts";
-import type { ApiRequest } from "../../../../src/frameworks/services/api/request.ts";
 import type { Handler } from "../../../../src/frameworks/services/api/routes.ts";
-import { NO_NAMESPACES } from "../../../../src/frameworks/services/definitions/namespaces.ts";
+import type { ApiRequest } from "../../../../src/frameworks/shared/api/request.ts";
+import type { Rights } from "../../../../src/frameworks/shared/auth/rights.ts";
+import { NO_NAMESPACES } from "../../../../src/frameworks/shared/definitions/namespaces.ts";
 import { deployed, instancesOf, running, SECOND, taskIdsOf } from "./core/scenario.ts";
 import type { World } from "./core/world.ts";
 import { app } from "./placement/samples.ts";

@@ -2,7 +2,6 @@
 import { expect, test } from "vitest";
 import { DEFAULT_WORKLOAD_POLICY } from "../../../../src/access/workload-policy.ts";
 import { admitJob } from "../../../../src/frameworks/jobs/api/namespaces.ts";
-import { isRedacted, redacted } from "../../../../src/frameworks/services/api/auth/redaction.ts";
 import { checkNamespaceRules } from "../../../../src/frameworks/services/api/guards/namespaces.ts";
 import {
   changeApp,
@@ -10,6 +9,7 @@ import {
   defaultSettings,
 } from "../../../../src/frameworks/services/definitions/index.ts";
 import type { DesiredState } from "../../../../src/frameworks/services/model.ts";
+import { isRedacted, redacted } from "../../../../src/frameworks/shared/auth/redaction.ts";
 import { JobsWorld, job } from "../jobs/world.ts";
 import { definitionOf, deployed, failOver, sendStatus, taskIdsOf } from "./core/scenario.ts";
 

@@ -6,7 +6,7 @@ import {
   SCOPE_LABEL,
   SERVICE_LABEL,
 } from "../../../../contract/cluster-network.ts";
-import type { Network as AppNetwork } from "../../../services/definitions/types.ts";
+import type { Network as AppNetwork } from "../../../shared/definitions/types.ts";
 import { invalid } from "../../containers/request/decode.ts";
 import { isBuiltIn, type Network } from "../../networks/model.ts";
 import type { ServiceSpec } from "./types.ts";

@@ -2,22 +2,13 @@
 // named volumes that they receive.
 
 import { taskUser } from "../../../../contract/auth/service-rules.ts";
-import type { RunSpec as JobRunSpec } from "../../../jobs/definitions/types.ts";
-import { volumeRequestsOfJob } from "../../../jobs/definitions/volumes.ts";
-import { namedVolumesOf } from "../../definitions/named-volumes.ts";
-import type { Secrets } from "../../definitions/types.ts";
+import {
+  DEFAULT_USER,
+  type LaunchRequirements,
+  sourcesOf,
+} from "../../../shared/auth/launch-requirements.ts";
+import { namedVolumesOf } from "../../definitions/mounted-volumes.ts";
 import type { RunSpec } from "../../model.ts";
-
-/** The framework user, which a task inherits if its definition has none. */
-const DEFAULT_USER = "root";
-
-export interface LaunchRequirements {
-  readonly users: readonly string[];
-  /** The secrets' sources. */
-  readonly secrets: readonly string[];
-  /** The full names of the named volumes. */
-  readonly volumes: readonly string[];
-}
 
 export function requirementsOfSpec({ kind, definition }: RunSpec): LaunchRequirements {
   const named = namedVolumesOf(definition).map(({ name }) => name);
@@ -41,23 +32,4 @@ export function requirementsOfSpec({ kind, definition }: RunSpec): LaunchRequire
     secrets: sourcesOf(secrets, references),
     volumes: named,
   };
-}
-
-export function requirementsOfJob(id: string, runSpec: JobRunSpec): LaunchRequirements {
-  const { user, docker, secrets, env, volumes } = runSpec;
-  return {
-    volumes: volumeRequestsOfJob(id, runSpec).map(({ name }) => name),
-    users: [taskUser(user || DEFAULT_USER, docker?.parameters)],
-    secrets: sourcesOf(secrets, [...Object.values(env), ...volumes]),
-  };
-}
-
-/** At launch, a reference to a name that the definition does not declare is looked up as a source. */
-function sourcesOf(declared: Secrets | undefined, references: readonly unknown[]): readonly string[] {
-  const names = references.flatMap((each) =>
-    typeof each === "object" && each !== null && "secret" in each && typeof each.secret === "string"
-      ? [each.secret]
-      : [],
-  );
-  return [...Object.keys(declared ?? {}), ...names].map((name) => declared?.[name]?.source ?? name);
 }

@@ -1,7 +1,8 @@
 // Filters the event stream for the members of namespaces.
+
+import { redacted } from "../../../shared/auth/redaction.ts";
+import type { Rights } from "../../../shared/auth/rights.ts";
 import type { MarathonEvent } from "../../interfaces.ts";
-import { redacted } from "./redaction.ts";
-import type { Rights } from "./rights.ts";
 
 /** The fields by which events name their services. */
 interface Subjects {

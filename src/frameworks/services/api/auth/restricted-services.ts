@@ -1,16 +1,18 @@
 // Wraps the services with one client's rights. Apps, pods and groups that the client may not view are hidden, and a
 // change that touches a forbidden path is rejected entirely.
 
+import { isDeepEqual } from "../../../../kernel/deep-equal.ts";
 import { err, ok, type Result } from "../../../../kernel/result.ts";
 import type { UserRequest } from "../../../../kernel/user-request.ts";
 import type { Now } from "../../../runtime/steady-time.ts";
-import { isDeepEqual } from "../../core/deep-equal.ts";
+import type { LaunchRequirements } from "../../../shared/auth/launch-requirements.ts";
+import type { Rights } from "../../../shared/auth/rights.ts";
+import { parentsOf } from "../../../shared/definitions/paths.ts";
+import { createRejection, type Rejection } from "../../../shared/definitions/rejection.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
 import { dependenciesOf } from "../../core/run-spec.ts";
 import { rollbackTarget } from "../../core/state/healthy-versions.ts";
 import { changedKeys } from "../../definitions/edits/overlay-map.ts";
-import { parentsOf } from "../../definitions/paths.ts";
-import { createRejection, type Rejection } from "../../definitions/rejection.ts";
-import type { PathId } from "../../definitions/types.ts";
 import type {
   ChangeOptions,
   ChangeResult,
@@ -21,8 +23,7 @@ import type {
 } from "../../interfaces.ts";
 import type { DesiredState, Group, RunSpec, ServicesState } from "../../model.ts";
 import { launchedBy } from "../guards/namespaces.ts";
-import { type LaunchRequirements, requirementsOfSpec } from "./launch-requirements.ts";
-import type { Rights } from "./rights.ts";
+import { requirementsOfSpec } from "./launch-requirements.ts";
 import { visibleDesiredState, visibleState } from "./visible-state.ts";
 
 /** The part of `Services` that handlers use, with authorization failures added to the results. */

@@ -1,9 +1,10 @@
 // The state of the services as one client may see it.
-import { parentsOf, ROOT } from "../../definitions/paths.ts";
-import type { PathId } from "../../definitions/types.ts";
+
+import { redacted } from "../../../shared/auth/redaction.ts";
+import type { Rights } from "../../../shared/auth/rights.ts";
+import { parentsOf, ROOT } from "../../../shared/definitions/paths.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
 import type { DesiredState, OfferStatistics, RunSpec, ServicesState } from "../../model.ts";
-import { redacted } from "./redaction.ts";
-import type { Rights } from "./rights.ts";
 
 export function visibleState(state: ServicesState, rights: Rights): ServicesState {
   const visible = filterState(state, rights.mayView);

@@ -1,6 +1,6 @@
 // Rejects definitions that are too large to store, before the change has any effect.
 import { err, type Result } from "../../../../kernel/result.ts";
-import { createRejection, type Rejection } from "../../definitions/rejection.ts";
+import { createRejection, type Rejection } from "../../../shared/definitions/rejection.ts";
 import type { DesiredState } from "../../model.ts";
 import { DEFINITION_CHARACTERS_MAX } from "../../store/limits.ts";
 

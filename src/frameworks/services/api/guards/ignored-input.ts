@@ -1,8 +1,9 @@
 // Reports input that Marathon would ignore silently: bad query parameters are rejected, and ignored fields are listed
 // in a Warning header.
+
+import { message, type Reply } from "../../../shared/api/reply.ts";
+import { toFieldWarnings } from "../../../shared/definitions/field-warnings.ts";
 import type { Edit } from "../../definitions/edits/edit.ts";
-import { toFieldWarnings } from "../../definitions/validation/field-warnings.ts";
-import { message, type Reply } from "../reply.ts";
 
 const BOOLEANS = ["dryRun", "force", "partialUpdate", "scale", "stopCurrentJobRuns", "volumes", "wipe"];
 const DRY_RUN_ROUTES = /^(PUT \/v2\/groups|POST \/v2\/definitions)/;

@@ -1,18 +1,18 @@
 // Rejects a change that would launch a task against the rules of its namespace. Scaling down and deleting always pass.
 import { err, type Result } from "../../../../kernel/result.ts";
+import { isRedacted, REDACTED_ERROR } from "../../../shared/auth/redaction.ts";
+import { confinedRole, type Namespaces, namespaceOf } from "../../../shared/definitions/namespaces.ts";
+import { createRejection, type Rejection } from "../../../shared/definitions/rejection.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
+import { type Violations, when } from "../../../shared/definitions/violations.ts";
 import { checksBeyondTask } from "../../checks/delegation.ts";
 import { instanceCountOf, isSameConfig, roleOf } from "../../core/run-spec.ts";
 import { servicePortsOf } from "../../core/state/service-ports.ts";
 import { changedKeys } from "../../definitions/edits/overlay-map.ts";
-import { confinedRole, type Namespaces, namespaceOf } from "../../definitions/namespaces.ts";
-import { createRejection, type Rejection } from "../../definitions/rejection.ts";
-import type { PathId } from "../../definitions/types.ts";
-import { type Violations, when } from "../../definitions/validation/common.ts";
 import { routesOfApp } from "../../discovery/traefik-app.ts";
 import { refusedLabels } from "../../discovery/traefik-namespaces.ts";
 import type { DesiredState, RunSpec } from "../../model.ts";
 import { checkSpecPolicy } from "../../placement/policy.ts";
-import { isRedacted, REDACTED_ERROR } from "../auth/redaction.ts";
 
 /** @param next the result of a change to `desired` */
 export function checkNamespaceRules(

@@ -1,8 +1,8 @@
 // Rejects a change that would lose or strand a persistent volume. Every route that changes definitions passes through here, and
 // `force` does not override it.
 import { err, type Result } from "../../../../kernel/result.ts";
+import { createRejection, type Rejection } from "../../../shared/definitions/rejection.ts";
 import { changedKeys } from "../../definitions/edits/overlay-map.ts";
-import { createRejection, type Rejection } from "../../definitions/rejection.ts";
 import { describeVolumes, hasSameVolumes } from "../../definitions/validation/volume-changes.ts";
 import type { DesiredState, RunSpec, ServicesState } from "../../model.ts";
 import { instancesOf, specOf } from "../render/specs.ts";

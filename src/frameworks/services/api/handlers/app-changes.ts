@@ -1,29 +1,27 @@
 // Handlers that create, update, restart and delete apps under `/v2/apps`.
 
 import { err, ok, type Result } from "../../../../kernel/result.ts";
+import { errorReply, json, message, type Reply } from "../../../shared/api/reply.ts";
+import { type ApiRequest, bodyOf, idParam, locationOf, queryFlag } from "../../../shared/api/request.ts";
+import type { Rejection } from "../../../shared/definitions/rejection.ts";
 import {
   type ChangeAppOptions,
   changeApp,
   changeApps,
   createApp,
   type Edit,
-  type Rejection,
   remove,
   renderAppDefinition,
 } from "../../definitions/index.ts";
 import type { ChangeOptions } from "../../interfaces.ts";
 import { type ApiContext, publish } from "../context.ts";
-import { checkNamespaceRules } from "../guards/namespaces.ts";
 import {
+  changeErrorReply,
   deploymentHeader,
   deploymentIdOf,
   deploymentReply,
-  errorReply,
-  json,
-  message,
-  type Reply,
-} from "../reply.ts";
-import { type ApiRequest, bodyOf, idParam, locationOf, queryFlag } from "../request.ts";
+} from "../deployment-replies.ts";
+import { checkNamespaceRules } from "../guards/namespaces.ts";
 import { versionHistoryOf } from "../version-history.ts";
 import { applyEdit, appOf, deleteOptions } from "./apply-edit.ts";
 
@@ -96,7 +94,7 @@ export async function restartApp(context: ApiContext, request: ApiRequest): Prom
     { force: queryFlag(request, "force"), restart: [id], pull: queryFlag(request, "pull") },
   );
   if (changed.ok) return deploymentReply(changed.value);
-  return changed.error.kind === "unknown" ? notFound : errorReply(changed.error);
+  return changed.error.kind === "unknown" ? notFound : changeErrorReply(changed.error);
 }
 
 /** `force` defaults to true. */

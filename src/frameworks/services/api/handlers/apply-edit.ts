@@ -1,17 +1,20 @@
 // The common path of all requests that change the desired state.
 
 import type { Result } from "../../../../kernel/result.ts";
-import type { Edit, Rejection } from "../../definitions/index.ts";
-import type { AppDefinition, PathId, PodDefinition } from "../../definitions/types.ts";
+import { errorReply, type Reply } from "../../../shared/api/reply.ts";
+import { type ApiRequest, queryFlag } from "../../../shared/api/request.ts";
+import type { Rejection } from "../../../shared/definitions/rejection.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
+import type { Edit } from "../../definitions/index.ts";
+import type { AppDefinition, PodDefinition } from "../../definitions/types.ts";
 import type { ChangeOptions, ChangeResult } from "../../interfaces.ts";
 import type { DesiredState, ServicesState } from "../../model.ts";
 import type { ApiContext } from "../context.ts";
+import { changeErrorReply } from "../deployment-replies.ts";
 import { checkDefinitionSizes } from "../guards/definition-size.ts";
 import { withWarning } from "../guards/ignored-input.ts";
 import { checkNamespaceRules } from "../guards/namespaces.ts";
 import { checkVolumesUnchanged } from "../guards/volumes.ts";
-import { errorReply, type Reply } from "../reply.ts";
-import { type ApiRequest, queryFlag } from "../request.ts";
 
 export interface AppliedEdit extends ChangeResult {
   /** The first id in the request. */
@@ -44,7 +47,7 @@ export async function applyEdit(
     if (next.ok) requested = next.value;
     return next;
   }, options);
-  if (!changed.ok) return errorReply(changed.error);
+  if (!changed.ok) return changeErrorReply(changed.error);
   return withWarning(
     respond({ ...changed.value, id, isNew, requested: requested ?? changed.value.desired }),
     edit.value,

@@ -1,11 +1,14 @@
 // Handlers that read apps under `/v2/apps`.
-import { absolutePath, appFilter } from "../../definitions/index.ts";
-import type { AppDefinition, PathId } from "../../definitions/types.ts";
+
+import { errorReply, json, jsonList, notFound, type Reply } from "../../../shared/api/reply.ts";
+import { type ApiRequest, idParam } from "../../../shared/api/request.ts";
+import { absolutePath } from "../../../shared/definitions/paths.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
+import { appFilter } from "../../definitions/index.ts";
+import type { AppDefinition } from "../../definitions/types.ts";
 import type { ApiContext } from "../context.ts";
 import { treeOf } from "../group-tree.ts";
 import { type AppPart, AppRenderer, appParts } from "../render/apps.ts";
-import { errorReply, json, jsonList, notFound, type Reply } from "../reply.ts";
-import { type ApiRequest, idParam } from "../request.ts";
 import { appOf } from "./apply-edit.ts";
 
 const LIST_EMBEDS: readonly AppPart[] = ["counts", "deployments"];

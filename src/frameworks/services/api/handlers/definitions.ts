@@ -2,23 +2,19 @@
 // it unless another user has changed the service since.
 import { isObject } from "../../../../kernel/is-object.ts";
 import { err, ok, type Result } from "../../../../kernel/result.ts";
+import { errorReply, json, notFound, type Reply } from "../../../shared/api/reply.ts";
+import { type ApiRequest, bodyOf, idParam, queryFlag } from "../../../shared/api/request.ts";
+import { checkRevision, revisionOf } from "../../../shared/api/revision.ts";
+import { NULL_NUMBER } from "../../../shared/definitions/combinators.ts";
+import { toFieldWarnings } from "../../../shared/definitions/field-warnings.ts";
+import { omitDefaults } from "../../../shared/definitions/omit-defaults.ts";
+import { absolutePath, ROOT } from "../../../shared/definitions/paths.ts";
+import { createRejection, type Detail, type Rejection } from "../../../shared/definitions/rejection.ts";
 import { ServicePorts } from "../../core/state/service-ports.ts";
-import {
-  absolutePath,
-  changeApp,
-  changePod,
-  type Detail,
-  type Edit,
-  type Rejection,
-  toFieldWarnings,
-} from "../../definitions/index.ts";
+import { changeApp, changePod, type Edit } from "../../definitions/index.ts";
 import { normalizeApp } from "../../definitions/normalization/app.ts";
 import { normalizePod } from "../../definitions/normalization/pod.ts";
-import { omitDefaults } from "../../definitions/omit-defaults.ts";
-import { ROOT } from "../../definitions/paths.ts";
-import { createRejection } from "../../definitions/rejection.ts";
 import { appSchema } from "../../definitions/schema/app.ts";
-import { NULL_NUMBER } from "../../definitions/schema/combinators.ts";
 import { parseWithSchema } from "../../definitions/schema/parse.ts";
 import { podSchema } from "../../definitions/schema/pod.ts";
 import { rolesFor } from "../../definitions/validation/roles.ts";
@@ -26,9 +22,6 @@ import { labelErrors } from "../../discovery/label-errors.ts";
 import type { DesiredState, RunSpec } from "../../model.ts";
 import { requirementsOfSpec } from "../auth/launch-requirements.ts";
 import { type ApiContext, currentTimestamp } from "../context.ts";
-import { checkRevision, revisionOf } from "../guards/revision.ts";
-import { errorReply, json, notFound, type Reply } from "../reply.ts";
-import { type ApiRequest, bodyOf, idParam, queryFlag } from "../request.ts";
 import { versionHistoryOf } from "../version-history.ts";
 import { applyEdit, checkChange } from "./apply-edit.ts";
 

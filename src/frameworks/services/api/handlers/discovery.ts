@@ -1,4 +1,7 @@
 // Handlers under `/v2/discovery`, which Marathon does not have: service discovery for Traefik and Prometheus.
+
+import { json, type Reply } from "../../../shared/api/reply.ts";
+import type { ApiRequest } from "../../../shared/api/request.ts";
 import type { AppDefinition } from "../../definitions/types.ts";
 import { labelErrors } from "../../discovery/label-errors.ts";
 import { targetGroups } from "../../discovery/prometheus.ts";
@@ -6,8 +9,6 @@ import { ruleConflicts, traefikConfiguration } from "../../discovery/traefik.ts"
 import type { ServicesState } from "../../model.ts";
 import type { ApiContext } from "../context.ts";
 import { treeOf } from "../group-tree.ts";
-import { json, type Reply } from "../reply.ts";
-import type { ApiRequest } from "../request.ts";
 
 export function getTraefikConfiguration({ services, settings }: ApiContext): Reply {
   const state = services.state();

@@ -1,18 +1,19 @@
 // Handlers that read and change the group tree under `/v2/groups`.
 
 import { ok } from "../../../../kernel/result.ts";
+import { errorReply, json, jsonPieces, type Reply } from "../../../shared/api/reply.ts";
+import { type ApiRequest, bodyOf, idParam, locationOf, queryFlag } from "../../../shared/api/request.ts";
 import { stepsBetween } from "../../core/deployments/dry-run.ts";
 import { changeGroup, createGroup, type Edit, patchGroup, remove } from "../../definitions/index.ts";
 import type { DesiredState } from "../../model.ts";
 import { type ApiContext, currentTimestamp } from "../context.ts";
+import { deploymentReply } from "../deployment-replies.ts";
 import { treeOf } from "../group-tree.ts";
 import { checkNamespaceRules } from "../guards/namespaces.ts";
 import { checkVolumesUnchanged } from "../guards/volumes.ts";
 import { appParts } from "../render/apps.ts";
 import { renderSteps } from "../render/deployments.ts";
 import { type GroupView, groupParts, renderGroup } from "../render/groups.ts";
-import { deploymentReply, errorReply, json, jsonPieces, type Reply } from "../reply.ts";
-import { type ApiRequest, bodyOf, idParam, locationOf, queryFlag } from "../request.ts";
 import { groupVersionsOf, versionHistoryOf } from "../version-history.ts";
 import { applyEdit, deleteOptions } from "./apply-edit.ts";
 import { appListReply, appRendererOf, unknownGroup } from "./apps.ts";

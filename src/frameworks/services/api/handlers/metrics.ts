@@ -2,8 +2,8 @@
 // dashboards work.
 import { PrometheusRenderer } from "../../../../contract/metrics/exposition.ts";
 import { counter, gauge, type MetricFamily } from "../../../../contract/metrics/metric.ts";
+import { json, type Reply } from "../../../shared/api/reply.ts";
 import type { ApiContext } from "../context.ts";
-import { json, type Reply } from "../reply.ts";
 
 const renderer = new PrometheusRenderer();
 

@@ -1,16 +1,7 @@
 // Handlers for `/v2/pods`.
 
 import { err, ok, type Result } from "../../../../kernel/result.ts";
-import { changePod, createPod, remove, renderPodDefinition } from "../../definitions/index.ts";
-import type { PodDefinition } from "../../definitions/types.ts";
-import type { DesiredState, Instance } from "../../model.ts";
-import { POD_ID } from "../auth/member-events.ts";
-import { type ApiContext, publish } from "../context.ts";
-import { renderInstance } from "../render/instances.ts";
-import { renderPodStatus } from "../render/pods.ts";
 import {
-  deploymentHeader,
-  deploymentIdOf,
   errorReply,
   invalidJson,
   json,
@@ -18,8 +9,16 @@ import {
   message,
   notValid,
   type Reply,
-} from "../reply.ts";
-import { type ApiRequest, bodyOf, idParam, locationOf, queryFlag } from "../request.ts";
+} from "../../../shared/api/reply.ts";
+import { type ApiRequest, bodyOf, idParam, locationOf, queryFlag } from "../../../shared/api/request.ts";
+import { changePod, createPod, remove, renderPodDefinition } from "../../definitions/index.ts";
+import type { PodDefinition } from "../../definitions/types.ts";
+import type { DesiredState, Instance } from "../../model.ts";
+import { POD_ID } from "../auth/member-events.ts";
+import { type ApiContext, publish } from "../context.ts";
+import { changeErrorReply, deploymentHeader, deploymentIdOf } from "../deployment-replies.ts";
+import { renderInstance } from "../render/instances.ts";
+import { renderPodStatus } from "../render/pods.ts";
 import { INSTANCE_ID_ERROR, isInstanceId } from "../task-ids.ts";
 import { type AppliedEdit, applyEdit, deleteOptions, podOf } from "./apply-edit.ts";
 import { unknownTask } from "./tasks.ts";
@@ -114,7 +113,7 @@ async function killInstancesOfPod(
   if (podOf(desired, id) === undefined) return err(message(404, `Path '${id}' does not exist`));
   const ofPod = ids.filter((each) => instances.get(each)?.specId === id);
   const killed = await services.kill(ofPod, { wipe: queryFlag(request, "wipe") });
-  return killed.ok ? ok(killed.value.instances) : err(errorReply(killed.error));
+  return killed.ok ? ok(killed.value.instances) : err(changeErrorReply(killed.error));
 }
 
 function changedPod(applied: AppliedEdit, status: 200 | 201, headers: Reply["headers"] = {}): Reply {

@@ -1,9 +1,10 @@
 // Handlers for `/v2/queue`: the launch queue and backoff resets.
+
+import { json, notFound, type Reply } from "../../../shared/api/reply.ts";
+import { type ApiRequest, idParam } from "../../../shared/api/request.ts";
 import type { ApiContext } from "../context.ts";
 import { isQueued, renderQueue } from "../render/queue.ts";
 import { instancesOf } from "../render/specs.ts";
-import { json, notFound, type Reply } from "../reply.ts";
-import { type ApiRequest, idParam } from "../request.ts";
 
 export function getQueue({ services }: ApiContext, { query }: ApiRequest): Reply {
   const withUnusedOffers = query.getAll("embed").includes("lastUnusedOffers");

@@ -1,10 +1,10 @@
 // /v2/secrets: sets, lists and removes the secrets that services and jobs use. A secret is authorized like the service path of
 // the same name. No route returns a value.
 import { FrameworkError, type KeyStore, type StoreChange, type StoreEntry } from "../../../sdk/index.ts";
-import { SECRET_PREFIX, secretNameOf } from "../../placement/secrets.ts";
+import { json, message, type Reply } from "../../../shared/api/reply.ts";
+import type { ApiRequest } from "../../../shared/api/request.ts";
+import { SECRET_PREFIX, secretNameOf } from "../../../shared/tasks/secrets.ts";
 import type { ApiContext } from "../context.ts";
-import { json, message, type Reply } from "../reply.ts";
-import type { ApiRequest } from "../request.ts";
 
 const NAME_RULE =
   "A secret's name is a path such as shop/db-password, without whitespace, control characters, or '.' and '..' as segments";

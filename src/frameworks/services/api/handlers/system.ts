@@ -1,7 +1,8 @@
 // Handlers for the server itself: info, leader, plugins and logging.
+
+import { errorReply, invalidJson, json, message, type Reply } from "../../../shared/api/reply.ts";
+import { type ApiRequest, bodyOf } from "../../../shared/api/request.ts";
 import type { ApiContext } from "../context.ts";
-import { errorReply, invalidJson, json, message, type Reply } from "../reply.ts";
-import { type ApiRequest, bodyOf } from "../request.ts";
 
 /** The Marathon release whose API is implemented. */
 const MARATHON_VERSION = "1.11.26";

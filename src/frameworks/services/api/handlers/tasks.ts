@@ -1,14 +1,6 @@
 // Handlers that list and kill the tasks of apps.
 import { err, ok, type Result } from "../../../../kernel/result.ts";
-import type { PathId } from "../../definitions/types.ts";
-import type { KillOptions } from "../../interfaces.ts";
-import type { Condition, Instance, ServicesState } from "../../model.ts";
-import { type ApiContext, currentTimestamp } from "../context.ts";
-import { treeOf } from "../group-tree.ts";
-import { instancesOf, servicePortsOf } from "../render/specs.ts";
-import { renderAppTasks, renderTasks } from "../render/tasks.ts";
 import {
-  deploymentReply,
   errorReply,
   invalidJson,
   json,
@@ -16,8 +8,16 @@ import {
   message,
   notFound,
   type Reply,
-} from "../reply.ts";
-import { type ApiRequest, bodyOf, idParam, queryFlag } from "../request.ts";
+} from "../../../shared/api/reply.ts";
+import { type ApiRequest, bodyOf, idParam, queryFlag } from "../../../shared/api/request.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
+import type { KillOptions } from "../../interfaces.ts";
+import type { Condition, Instance, ServicesState } from "../../model.ts";
+import { type ApiContext, currentTimestamp } from "../context.ts";
+import { changeErrorReply, deploymentReply } from "../deployment-replies.ts";
+import { treeOf } from "../group-tree.ts";
+import { instancesOf, servicePortsOf } from "../render/specs.ts";
+import { renderAppTasks, renderTasks } from "../render/tasks.ts";
 import { instanceOfTask } from "../task-ids.ts";
 import { appOf } from "./apply-edit.ts";
 import { unknownApp, unknownGroup, wildcardGroupOf } from "./apps.ts";
@@ -140,7 +140,7 @@ async function kill(
     instances.map(({ id }) => id),
     options,
   );
-  if (!killed.ok) return errorReply(killed.error);
+  if (!killed.ok) return changeErrorReply(killed.error);
   const { changed } = killed.value;
   if (options.scale === true) return deploymentReply(changed ?? { version: currentTimestamp({ clock }) });
   return respond(killed.value.instances.flatMap((instance) => renderTasks(state, instance)));

@@ -1,9 +1,10 @@
 // Handlers for the version history of apps and pods.
+
+import { json, message, notFound, type Reply } from "../../../shared/api/reply.ts";
+import { type ApiRequest, idParam, queryFlag } from "../../../shared/api/request.ts";
 import { renderAppDefinition, renderPodDefinition } from "../../definitions/index.ts";
 import type { RunSpec } from "../../model.ts";
 import type { ApiContext } from "../context.ts";
-import { json, message, notFound, type Reply } from "../reply.ts";
-import { type ApiRequest, idParam, queryFlag } from "../request.ts";
 import { appOf, podOf } from "./apply-edit.ts";
 import { unknownApp } from "./apps.ts";
 

@@ -1,12 +1,14 @@
 // `/v2/volumes`, which Marathon does not have: lists persistent volumes, and deletes those that no instance uses.
-import { isWithin } from "../../definitions/paths.ts";
-import type { PathId } from "../../definitions/types.ts";
+
+import { json, notFound, type Reply } from "../../../shared/api/reply.ts";
+import { type ApiRequest, idParam } from "../../../shared/api/request.ts";
+import { isWithin } from "../../../shared/definitions/paths.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Instance, ServicesState } from "../../model.ts";
 import { volumesOf } from "../../placement/resources/volumes.ts";
 import type { ApiContext } from "../context.ts";
+import { changeErrorReply } from "../deployment-replies.ts";
 import { specOf } from "../render/specs.ts";
-import { errorReply, json, notFound, type Reply } from "../reply.ts";
-import { type ApiRequest, idParam } from "../request.ts";
 
 export interface VolumeView {
   readonly service: PathId;
@@ -36,7 +38,7 @@ export async function deleteVolumes({ services }: ApiContext, request: ApiReques
   if (volumes.length === 0) return notFound(`'${id}' has no retained volumes`);
   const ids = retained.map((each) => each.id);
   const killed = await services.kill(ids, { wipe: true });
-  return killed.ok ? json({ volumes }) : errorReply(killed.error);
+  return killed.ok ? json({ volumes }) : changeErrorReply(killed.error);
 }
 
 function volumeViews(state: ServicesState, instance: Instance): readonly VolumeView[] {

@@ -1,10 +1,10 @@
 // `embed=apps.backends`, which Marathon does not have: the addresses to which a load balancer may send an app's traffic.
 
+import { hasClusterAddress } from "../../../shared/placement/networks.ts";
 import { isServing } from "../../core/instances/serving.ts";
 import type { AppDefinition } from "../../definitions/types.ts";
 import type { Instance, ServicesState } from "../../model.ts";
 import { agentAddressOf } from "../../placement/agent-address.ts";
-import { hasClusterAddress } from "../../placement/networks.ts";
 import { portsOfApp } from "../../placement/spec-ports.ts";
 import { instancesOf, servicePortsOf, specOf } from "./specs.ts";
 

@@ -1,5 +1,5 @@
 // Renders running deployments.
-import type { PathId } from "../../definitions/types.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Deployment, DeploymentAction, ServicesState } from "../../model.ts";
 import { instancesOf } from "./specs.ts";
 

@@ -1,10 +1,10 @@
 // Renders groups with the contents that `embed` selects.
 
-import { isTopLevel, ROOT } from "../../definitions/paths.ts";
-import type { PathId } from "../../definitions/types.ts";
+import { listPieces } from "../../../shared/api/reply.ts";
+import { isTopLevel, ROOT } from "../../../shared/definitions/paths.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
 import type { DesiredState } from "../../model.ts";
 import { treeOf } from "../group-tree.ts";
-import { listPieces } from "../reply.ts";
 import { type AppPart, type AppRenderer, appParts } from "./apps.ts";
 import { type PodView, renderPodStatus } from "./pods.ts";
 

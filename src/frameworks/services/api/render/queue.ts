@@ -3,6 +3,7 @@
 import type { Attribute, Resource } from "../../../../contract/types.ts";
 import { maxOf, minOf } from "../../../../kernel/lists.ts";
 import { toSteady } from "../../../runtime/steady-time.ts";
+import { roleOf as roleOfResource } from "../../../shared/placement/reservations.ts";
 import { REJECT_REASONS } from "../../core/offers/offer-tally.ts";
 import { renderAppDefinition, renderPodDefinition } from "../../definitions/index.ts";
 import type {
@@ -14,7 +15,6 @@ import type {
   ServicesState,
   UnusedOffer,
 } from "../../model.ts";
-import { roleOf as roleOfResource } from "../../placement/resources/reservations.ts";
 import { isLaunching, optionalTime, roleOf } from "./tasks.ts";
 import { toTimestamp } from "./timestamp.ts";
 

@@ -1,5 +1,7 @@
 // Lookups of run specs and instances that several renderers share.
-import type { AppDefinition, PathId } from "../../definitions/types.ts";
+
+import type { PathId } from "../../../shared/definitions/types.ts";
+import type { AppDefinition } from "../../definitions/types.ts";
 import type { Instance, RunSpec, ServicesState } from "../../model.ts";
 
 /** The digests that a version is pinned to, by image name; no field if there are none. */

@@ -8,10 +8,11 @@ import {
   splitCounter,
   variableOf,
 } from "../../../runtime/survivors.ts";
-import type { PathId } from "../../definitions/types.ts";
-import type { Instance, InstanceTask, LocalVolume, RunSpec } from "../../model.ts";
-import { placeOf } from "../../placement/place-of.ts";
-import { ownerOf, roleOf } from "../../placement/resources/reservations.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
+import type { LocalVolume } from "../../../shared/placement/place.ts";
+import { placeOf } from "../../../shared/placement/place-of.ts";
+import { ownerOf, roleOf } from "../../../shared/placement/reservations.ts";
+import type { Instance, InstanceTask, RunSpec } from "../../model.ts";
 import { portsOfApp, portsOfContainer, type SpecPort } from "../../placement/spec-ports.ts";
 import { toVariableName } from "../../placement/task-info/environment.ts";
 import { type Core, instancesOf } from "../core.ts";

@@ -2,13 +2,15 @@
 // mean that the definition has changed.
 import { labelValue } from "../../../../contract/image-labels.ts";
 import type { CommandInfo, TaskInfo } from "../../../../contract/types.ts";
+import { isDeepEqual } from "../../../../kernel/deep-equal.ts";
 import type { Survivor } from "../../../runtime/survivors.ts";
-import type { EnvVars, KVLabels } from "../../definitions/types.ts";
+import type { KVLabels } from "../../../shared/definitions/types.ts";
+import { commandInfoOf } from "../../../shared/tasks/command.ts";
+import type { EnvVars } from "../../definitions/types.ts";
 import type { RunSpec } from "../../model.ts";
 import { volumesOf } from "../../placement/resources/volumes.ts";
-import { commandOfApp, commandOfContainer } from "../../placement/task-info/command.ts";
+import { commandOfContainer } from "../../placement/task-info/command.ts";
 import { APP_CONTAINER } from "../../placement/task-info/task-id.ts";
-import { isDeepEqual } from "../deep-equal.ts";
 
 /** The variables that a launch adds. */
 const GENERATED_VARIABLE = /^(MESOS_|MARATHON_|PORT|ENDPOINT_|EP_|HOST$)/;
@@ -48,7 +50,7 @@ export function runsDefinition(spec: RunSpec, container: string, task: Survivor)
 function expectedOf({ kind, definition }: RunSpec, name: string): Expected | undefined {
   if (kind === "app") {
     const { container, env = {}, labels, cpus, mem } = definition;
-    const command = commandOfApp(definition, NO_ENVIRONMENT);
+    const command = commandInfoOf(definition, NO_ENVIRONMENT);
     const image = container?.docker?.image;
     return name === APP_CONTAINER ? { command, image, variables: env, labels, cpus, mem } : undefined;
   }

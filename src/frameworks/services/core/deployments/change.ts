@@ -1,11 +1,12 @@
 // Applies changes to the desired state. Each change gets a version and is compared with the previous state; the
 // difference becomes a deployment.
 
+import { isDeepEqual } from "../../../../kernel/deep-equal.ts";
 import { randomUuid } from "../../../../kernel/random.ts";
 import { err, ok, type Result } from "../../../../kernel/result.ts";
 import { withSkew } from "../../../runtime/steady-time.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
 import { changedKeys } from "../../definitions/edits/overlay-map.ts";
-import type { PathId } from "../../definitions/types.ts";
 import type {
   ChangeOptions,
   ChangeResult,
@@ -15,7 +16,6 @@ import type {
 } from "../../interfaces.ts";
 import type { DesiredState, Group, Instance, RunSpec } from "../../model.ts";
 import { type Core, emitEvent, instancesOf, newVersion, persist } from "../core.ts";
-import { isDeepEqual } from "../deep-equal.ts";
 import { hasVolumes, killInstance, retireInstance } from "../instances/instances.ts";
 import { configVersionOf, instanceCountOf, isSameConfig, versionOf, withInstanceCount } from "../run-spec.ts";
 import { rollbackTarget } from "../state/healthy-versions.ts";

@@ -1,6 +1,6 @@
 // Tracks running deployments: the current step of each, and the target of each run spec at that step.
 import { toSteady } from "../../../runtime/steady-time.ts";
-import type { PathId } from "../../definitions/types.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Deployment, DeploymentAction, RunSpec } from "../../model.ts";
 import { type Core, emitEvent, persist } from "../core.ts";
 import { healthChecksOf, rollbackMsOf, versionOf } from "../run-spec.ts";

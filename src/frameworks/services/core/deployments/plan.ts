@@ -1,6 +1,6 @@
 // Plans the steps of a deployment as Marathon does: stop deleted run specs, create new ones with no instances, then
 // scale and restart in dependency order.
-import type { PathId } from "../../definitions/types.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
 import type { DeploymentAction, DeploymentActionName, DesiredState, Group, RunSpec } from "../../model.ts";
 import { configVersionOf, dependenciesOf, instanceCountOf } from "../run-spec.ts";
 

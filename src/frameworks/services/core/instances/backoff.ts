@@ -2,7 +2,7 @@
 // time without failures.
 
 import { withSkew } from "../../../runtime/steady-time.ts";
-import type { PathId } from "../../definitions/types.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Instance, RunSpec } from "../../model.ts";
 import { type Core, delayedUntil, persist, specOf } from "../core.ts";
 import { type Target, targetOf } from "../deployments/deployments.ts";

@@ -1,7 +1,7 @@
 // Converges the instances of a run spec to its target: scales them, and performs rolling updates within the bounds of
 // the upgrade strategy. Decisions depend only on the current state, so they resume unchanged after a failover.
 import { partition } from "../../../../kernel/lists.ts";
-import type { PathId } from "../../definitions/types.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Instance, RunSpec } from "../../model.ts";
 import { type Core, delayedUntil, emitEvent, instancesOf } from "../core.ts";
 import {

@@ -1,7 +1,7 @@
 // Records the last failure of a run spec and counts consecutive failures. Recovery is persisted too, so that a crash
 // loop can be diagnosed from the store alone, without a clock.
 import { toSteady, withSkew } from "../../../runtime/steady-time.ts";
-import type { PathId } from "../../definitions/types.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Instance, TaskFailure } from "../../model.ts";
 import { type Core, instancesOf, persist, steadySince } from "../core.ts";
 import { STABLE_MS_MAX, STABLE_MS_MIN, STABLE_UPTIME_FACTOR } from "../limits.ts";

@@ -1,7 +1,8 @@
 // The order in which instances are killed when a run spec is scaled down or updated.
+
+import { fieldValueOf } from "../../../shared/placement/peer-counts.ts";
 import type { Instance, RunSpec } from "../../model.ts";
-import { fieldsWith } from "../../placement/constraints.ts";
-import { fieldValueOf } from "../../placement/peer-counts.ts";
+import { fieldsWith } from "../../placement/spec-constraints.ts";
 import type { Core } from "../core.ts";
 import { isOldestFirst } from "../run-spec.ts";
 import { isIdle, isReady, launchedAt } from "./instances.ts";

@@ -1,5 +1,5 @@
 // The order of the launch queue: by priority, and then oldest first.
-import type { PathId } from "../../definitions/types.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Instance, RunSpec } from "../../model.ts";
 import { addTo, type Core, specOf } from "../core.ts";
 import { configVersionOf, priorityOf } from "../run-spec.ts";

@@ -1,5 +1,5 @@
 // Offer statistics for the launch queue: why offers did not match a run spec.
-import type { PathId } from "../../definitions/types.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
 import type { OfferStatistics, Rejections, RejectReason, UnusedOffer } from "../../model.ts";
 import { UNUSED_OFFERS_MAX } from "../limits.ts";
 

@@ -3,10 +3,11 @@
 import type { VolumeListing } from "../../../../contract/named-volumes.ts";
 import type { Offer, OfferOperation } from "../../../../contract/types.ts";
 import { groupBy, partition, pushAll } from "../../../../kernel/lists.ts";
-import type { Placement, RemainingOffer } from "../../interfaces.ts";
+import type { RemainingOffer } from "../../../shared/placement/place.ts";
+import type { Placement } from "../../interfaces.ts";
 import type { Instance, RunSpec } from "../../model.ts";
-import { fieldsWith } from "../../placement/constraints.ts";
 import { release } from "../../placement/resources/release.ts";
+import { fieldsWith } from "../../placement/spec-constraints.ts";
 import {
   type Core,
   captureOutput,

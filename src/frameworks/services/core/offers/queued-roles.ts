@@ -1,6 +1,6 @@
 // Counts queued instances by role and run spec. A run spec whose role changes can be queued in both roles. The counts
 // are maintained incrementally because every core step reads them.
-import type { PathId } from "../../definitions/types.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
 
 export class QueuedRoles {
   readonly #counts = new Map<string, Map<PathId, number>>();

@@ -1,6 +1,6 @@
 // Revives and suppresses offers by role. A REVIVE costs the master an allocation run, so it is sent only when an
 // instance was newly queued and filters may be in place. Roles with an empty launch queue are suppressed.
-import type { PathId } from "../../definitions/types.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
 import type { RunSpec } from "../../model.ts";
 import { type Core, delayedUntil, sendCall } from "../core.ts";
 import { OFFER_TIMEOUT_MS, REVIVE_INTERVAL_MS_MIN } from "../limits.ts";

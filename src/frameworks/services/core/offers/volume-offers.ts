@@ -1,6 +1,6 @@
 // Restricts run specs with named volumes to the offers of their volumes' agent, during one batch of offers.
 import { type VolumeListing, VolumePlacement } from "../../../../contract/named-volumes.ts";
-import type { RemainingOffer } from "../../interfaces.ts";
+import type { RemainingOffer } from "../../../shared/placement/place.ts";
 import type { Instance, RunSpec } from "../../model.ts";
 import { type Core, instancesOf, specOf } from "../core.ts";
 import { isIdle } from "../instances/instances.ts";

@@ -1,6 +1,6 @@
 // The persisted state of the services, as one entry per store key. The core orders entries so that every prefix of them
 // is a state that it can recover from.
-import type { PathId } from "../../definitions/types.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Delay, Deployment, Group, Instance, RunSpec, TaskFailure } from "../../model.ts";
 
 /** An undefined `value` deletes the key. */

@@ -1,9 +1,10 @@
 // Decides how each version of a service uses its images, and records the digests that the version is pinned to. The
 // policy is stored beside the definition, so that services from older releases, which have none, behave as before.
-import type { PathId } from "../../definitions/types.ts";
+
+import { isDeepEqual } from "../../../../kernel/deep-equal.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
 import type { DesiredState, ImagePolicy, RunSpec } from "../../model.ts";
 import { type Core, persist } from "../core.ts";
-import { isDeepEqual } from "../deep-equal.ts";
 import { configVersionOf, imagesOf, isSameConfig, labelsOf, versionOf } from "../run-spec.ts";
 
 /** If "false", each agent uses the image that it has under that name. */

@@ -1,7 +1,7 @@
 // Restores the core from the store, at whichever point the previous leader stopped writing.
 
 import { formatTimestamp, parseTimestamp } from "../../../../kernel/timestamps.ts";
-import type { PathId } from "../../definitions/types.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Deployment, RunSpec } from "../../model.ts";
 import { type Core, persist } from "../core.ts";
 import { resumeDeployment } from "../deployments/deployments.ts";

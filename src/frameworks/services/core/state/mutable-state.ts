@@ -1,6 +1,6 @@
 // The mutable state behind `ServicesState` snapshots. Collections are copy-on-write, so a snapshot never changes and a
 // core step copies only the collections that it modifies.
-import type { PathId } from "../../definitions/types.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
 import type {
   Delay,
   Deployment,

@@ -1,7 +1,7 @@
 // Moves services into the role of a namespace that was created after them, and other services out of it. Every stored
 // version is rewritten without a deployment, so tasks keep running and no rollback restores the old role.
-import { confinedRole, type Namespaces } from "../../definitions/namespaces.ts";
-import type { PathId } from "../../definitions/types.ts";
+import { confinedRole, type Namespaces } from "../../../shared/definitions/namespaces.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Deployment, RunSpec } from "../../model.ts";
 import { type Core, instancesOf, persist } from "../core.ts";
 import { countQueued, queuedSpecId } from "../instances/instances.ts";

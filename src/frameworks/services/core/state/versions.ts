@@ -1,5 +1,5 @@
 // Assigns versions to run specs and maintains their version history.
-import type { PathId } from "../../definitions/types.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
 import type { RunSpec } from "../../model.ts";
 import { type Core, instancesOf, persist } from "../core.ts";
 import { DELETED_SPECS_MAX, VERSIONS_MAX } from "../limits.ts";

@@ -1,20 +1,21 @@
 // Turns create and update requests for apps into edits of the desired state.
 
+import { isDeepEqual } from "../../../../kernel/deep-equal.ts";
 import { isObject } from "../../../../kernel/is-object.ts";
 import { err, ok, type Result } from "../../../../kernel/result.ts";
-import { isDeepEqual } from "../../core/deep-equal.ts";
+import { type IgnoredField, list } from "../../../shared/definitions/combinators.ts";
+import { absolutePath, ROOT } from "../../../shared/definitions/paths.ts";
+import { createRejection, type Rejection } from "../../../shared/definitions/rejection.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
+import { toRejection, when } from "../../../shared/definitions/violations.ts";
 import type { DesiredState } from "../../model.ts";
 import { normalizeApp } from "../normalization/app.ts";
 import { withoutOutdatedDefaults } from "../normalization/defaults.ts";
 import { findLegacyConflict, migratePartialApp } from "../normalization/legacy-fields.ts";
-import { absolutePath, ROOT } from "../paths.ts";
-import { createRejection, type Rejection } from "../rejection.ts";
 import { appSchema, partialAppSchema } from "../schema/app.ts";
-import { type IgnoredField, list } from "../schema/combinators.ts";
 import { parseWithSchema } from "../schema/parse.ts";
 import type { DefinitionSettings } from "../settings.ts";
-import type { App, AppDefinition, PathId } from "../types.ts";
-import { toRejection, when } from "../validation/common.ts";
+import type { App, AppDefinition } from "../types.ts";
 import { ineffectiveFields } from "../validation/ineffective-fields.ts";
 import { rolesFor } from "../validation/roles.ts";
 import { type Draft, draftOf, finishDraft, putSpec, validateUniqueId } from "./draft.ts";

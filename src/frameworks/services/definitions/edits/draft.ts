@@ -1,11 +1,11 @@
 // Edits the group tree, which is stored as flat maps. Creates missing ancestor groups and checks that ids are unique.
 import { err, ok, type Result } from "../../../../kernel/result.ts";
+import { isTopLevel, isWithin, parentOf, parentsOf, ROOT } from "../../../shared/definitions/paths.ts";
+import type { Rejection } from "../../../shared/definitions/rejection.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
+import { toRejection, when } from "../../../shared/definitions/violations.ts";
 import type { DesiredState, Group, RunSpec } from "../../model.ts";
-import { isTopLevel, isWithin, parentOf, parentsOf, ROOT } from "../paths.ts";
-import type { Rejection } from "../rejection.ts";
 import type { DefinitionSettings } from "../settings.ts";
-import type { PathId } from "../types.ts";
-import { toRejection, when } from "../validation/common.ts";
 import { hasCycle } from "../validation/dependencies.ts";
 import { OverlayMap } from "./overlay-map.ts";
 

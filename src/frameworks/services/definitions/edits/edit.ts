@@ -1,9 +1,9 @@
 // A parsed request to change the desired state.
 import type { Result } from "../../../../kernel/result.ts";
+import type { IgnoredField } from "../../../shared/definitions/combinators.ts";
+import type { Rejection } from "../../../shared/definitions/rejection.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
 import type { DesiredState, RunSpec } from "../../model.ts";
-import type { Rejection } from "../rejection.ts";
-import type { IgnoredField } from "../schema/combinators.ts";
-import type { PathId } from "../types.ts";
 
 /**
  * A request that passed schema validation. Pass `change` to `Services.change`; it validates against the state at that

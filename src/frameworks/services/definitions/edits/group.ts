@@ -1,16 +1,26 @@
 // Turns group requests into edits of the desired state: replace a subtree, scale it or roll it back.
 import { err, ok, type Result } from "../../../../kernel/result.ts";
+import type { IgnoredField } from "../../../shared/definitions/combinators.ts";
+import {
+  absolutePath,
+  isTopLevel,
+  isWithin,
+  parentOf,
+  parentsOf,
+  ROOT,
+  topLevelNameOf,
+} from "../../../shared/definitions/paths.ts";
+import { createRejection, type Rejection } from "../../../shared/definitions/rejection.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
+import { each, toRejection, type Violations, when, within } from "../../../shared/definitions/violations.ts";
 import type { DesiredState } from "../../model.ts";
 import { normalizeApp } from "../normalization/app.ts";
 import { normalizePod } from "../normalization/pod.ts";
-import { absolutePath, isTopLevel, isWithin, parentOf, parentsOf, ROOT, topLevelNameOf } from "../paths.ts";
-import { createRejection, type Rejection } from "../rejection.ts";
-import type { IgnoredField } from "../schema/combinators.ts";
 import { type GroupRequest, groupPatchSchema, groupSchema } from "../schema/group.ts";
 import { parseWithSchema } from "../schema/parse.ts";
 import type { DefinitionSettings } from "../settings.ts";
-import type { App, PathId } from "../types.ts";
-import { each, toRejection, type Violations, validateId, when, within } from "../validation/common.ts";
+import type { App } from "../types.ts";
+import { validateId } from "../validation/common.ts";
 import { rolesFor } from "../validation/roles.ts";
 import {
   childGroups,

@@ -1,14 +1,15 @@
 // Turns create and update requests for pods into edits of the desired state.
 import { err, ok, type Result } from "../../../../kernel/result.ts";
+import type { IgnoredField } from "../../../shared/definitions/combinators.ts";
+import { absolutePath } from "../../../shared/definitions/paths.ts";
+import { createRejection, type Rejection } from "../../../shared/definitions/rejection.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
 import type { DesiredState } from "../../model.ts";
 import { normalizePod } from "../normalization/pod.ts";
-import { absolutePath } from "../paths.ts";
-import { createRejection, type Rejection } from "../rejection.ts";
-import type { IgnoredField } from "../schema/combinators.ts";
 import { parseWithSchema } from "../schema/parse.ts";
 import { podSchema } from "../schema/pod.ts";
 import type { DefinitionSettings } from "../settings.ts";
-import type { PathId, Pod } from "../types.ts";
+import type { Pod } from "../types.ts";
 import { rolesFor } from "../validation/roles.ts";
 import { draftOf, finishDraft, putSpec, validateUniqueId } from "./draft.ts";
 import type { Edit } from "./edit.ts";

@@ -1,10 +1,10 @@
 // Turns DELETE requests into edits of the desired state.
 import { err, type Result } from "../../../../kernel/result.ts";
+import { absolutePath, ROOT } from "../../../shared/definitions/paths.ts";
+import { createRejection, type Rejection } from "../../../shared/definitions/rejection.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
 import type { DesiredState } from "../../model.ts";
-import { absolutePath, ROOT } from "../paths.ts";
-import { createRejection, type Rejection } from "../rejection.ts";
 import { defaultSettings } from "../settings.ts";
-import type { PathId } from "../types.ts";
 import { draftOf, dropGroup, dropSpec, finishDraft } from "./draft.ts";
 import type { Edit } from "./edit.ts";
 

@@ -1,5 +1,5 @@
 // Turns Marathon's validation errors into messages for the CLI and the web UI.
-import type { Detail } from "../rejection.ts";
+import type { Detail } from "../../../shared/definitions/rejection.ts";
 import { withFeatureHint } from "./feature-hint.ts";
 
 export function describeErrors({ errors, path }: Detail): string {

@@ -1,34 +1,30 @@
 // Normalizes an app from a request into its stored form: validates it by Marathon's rules and fills in all defaults.
 
+import { isDeepEqual } from "../../../../kernel/deep-equal.ts";
 import { err, type Result } from "../../../../kernel/result.ts";
-import { isDeepEqual } from "../../core/deep-equal.ts";
-import { hasWritableVolume, namedVolumesOf } from "../named-volumes.ts";
-import { withNamespaceNetwork } from "../namespaces.ts";
-import { absolutePath } from "../paths.ts";
-import { createRejection, type Rejection } from "../rejection.ts";
-import { storedAppSchema } from "../schema/app.ts";
-import { parseWithSchema } from "../schema/parse.ts";
-import type { DefinitionSettings } from "../settings.ts";
+import { absolutePath } from "../../../shared/definitions/paths.ts";
+import { createRejection, type Rejection } from "../../../shared/definitions/rejection.ts";
 import type {
-  App,
   AppConstraint,
-  AppDefinition,
-  AppHealthCheck,
-  AppResidency,
   AppVolume,
   Container,
   ContainerPortMapping,
   DockerContainer,
   PathId,
-  UnreachableStrategy,
-} from "../types.ts";
+} from "../../../shared/definitions/types.ts";
+import { toRejection } from "../../../shared/definitions/violations.ts";
+import { hasWritableVolume, namedVolumesOf } from "../mounted-volumes.ts";
+import { withNamespaceNetwork } from "../namespaces.ts";
+import { storedAppSchema } from "../schema/app.ts";
+import { parseWithSchema } from "../schema/parse.ts";
+import type { DefinitionSettings } from "../settings.ts";
+import type { App, AppDefinition, AppHealthCheck, AppResidency, UnreachableStrategy } from "../types.ts";
 import {
   findMalformedCheck,
   validateApp,
   validateLegacyFields,
   validateNormalizedApp,
 } from "../validation/app.ts";
-import { toRejection } from "../validation/common.ts";
 import type { Roles } from "../validation/roles.ts";
 import { diskType } from "../validation/volumes.ts";
 import {

@@ -1,9 +1,10 @@
 // Defaults shared by apps and pods.
 
-import { isDeepEqual } from "../../core/deep-equal.ts";
-import { hasWritableVolume } from "../named-volumes.ts";
+import { isDeepEqual } from "../../../../kernel/deep-equal.ts";
+import type { Network } from "../../../shared/definitions/types.ts";
+import { hasWritableVolume } from "../mounted-volumes.ts";
 import type { DefinitionSettings } from "../settings.ts";
-import type { App, Network, UnreachableStrategy, UpgradeStrategy } from "../types.ts";
+import type { App, UnreachableStrategy, UpgradeStrategy } from "../types.ts";
 
 export const defaultUnreachableStrategy: UnreachableStrategy = {
   inactiveAfterSeconds: 0,

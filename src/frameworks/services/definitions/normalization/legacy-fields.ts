@@ -1,17 +1,14 @@
 // Migrates deprecated app fields (`ports`, `uris`, `ipAddress`, and the network and port mappings of
 // `container.docker`) to their replacements.
-import type { DefinitionSettings } from "../settings.ts";
+
 import type {
-  App,
-  AppHealthCheck,
-  AppResidency,
   Artifact,
   Container,
   ContainerPortMapping,
   Network,
-  PortDefinition,
-  ReadinessCheck,
-} from "../types.ts";
+} from "../../../shared/definitions/types.ts";
+import type { DefinitionSettings } from "../settings.ts";
+import type { App, AppHealthCheck, AppResidency, PortDefinition, ReadinessCheck } from "../types.ts";
 
 /** Returns an error message if deprecated fields conflict with their replacements. */
 export function findLegacyConflict({

@@ -1,15 +1,15 @@
 // Normalizes a pod from a request into its stored form: validates it and fills in all defaults.
 
 import { err, type Result } from "../../../../kernel/result.ts";
-import { hasWritableVolume, namedVolumesOf } from "../named-volumes.ts";
+import { absolutePath } from "../../../shared/definitions/paths.ts";
+import type { Rejection } from "../../../shared/definitions/rejection.ts";
+import { toRejection } from "../../../shared/definitions/violations.ts";
+import { hasWritableVolume, namedVolumesOf } from "../mounted-volumes.ts";
 import { withNamespacePodNetwork } from "../namespaces.ts";
-import { absolutePath } from "../paths.ts";
-import type { Rejection } from "../rejection.ts";
 import { parseWithSchema } from "../schema/parse.ts";
 import { storedPodSchema } from "../schema/pod.ts";
 import type { DefinitionSettings } from "../settings.ts";
 import type { Endpoint, Pod, PodContainer, PodDefinition, PodSchedulingPolicy } from "../types.ts";
-import { toRejection } from "../validation/common.ts";
 import { hasPersistentVolume, validateNormalizedPod, validatePod } from "../validation/pod.ts";
 import type { Roles } from "../validation/roles.ts";
 import {

@@ -1,40 +1,6 @@
 // The schema of apps.
 
 import { isObject } from "../../../../kernel/is-object.ts";
-import { configFiles } from "../config-files.ts";
-import { namedVolumeSchema } from "../named-volumes.ts";
-import type {
-  App,
-  AppCheck,
-  AppCommandCheck,
-  AppDefinition,
-  AppExternalVolume,
-  AppHealthCheck,
-  AppHostVolume,
-  AppHttpCheck,
-  AppPersistentVolume,
-  AppResidency,
-  AppSecretVolume,
-  AppTcpCheck,
-  AppVolume,
-  Container,
-  ContainerPortMapping,
-  CSICapability,
-  CSIExternalVolumeInfo,
-  CSIExternalVolumeInfoOptions,
-  DockerContainer,
-  DockerCredentials,
-  DockerParameter,
-  DVDIExternalVolumeInfo,
-  ExternalVolumeInfo,
-  IpAddress,
-  IpDiscovery,
-  IpDiscoveryPort,
-  PortDefinition,
-  ReadinessCheck,
-  UpgradeStrategy,
-  VersionInfo,
-} from "../types.ts";
 import {
   bool,
   dictionary,
@@ -52,29 +18,67 @@ import {
   timestamp,
   union,
   withDefault,
-} from "./combinators.ts";
+} from "../../../shared/definitions/combinators.ts";
+import { configFiles } from "../../../shared/definitions/config-files.ts";
+import {
+  environmentValue,
+  labels,
+  nonEmptyText,
+  readMode,
+  secrets,
+} from "../../../shared/definitions/fields.ts";
+import { namedVolumeSchema } from "../../../shared/definitions/named-volumes.ts";
+import type {
+  AppExternalVolume,
+  AppHostVolume,
+  AppPersistentVolume,
+  AppSecretVolume,
+  AppVolume,
+  Container,
+  ContainerPortMapping,
+  CSICapability,
+  CSIExternalVolumeInfo,
+  CSIExternalVolumeInfoOptions,
+  DockerContainer,
+  DockerCredentials,
+  DockerParameter,
+  DVDIExternalVolumeInfo,
+  ExternalVolumeInfo,
+} from "../../../shared/definitions/types.ts";
+import type {
+  App,
+  AppCheck,
+  AppCommandCheck,
+  AppDefinition,
+  AppHealthCheck,
+  AppHttpCheck,
+  AppResidency,
+  AppTcpCheck,
+  IpAddress,
+  IpDiscovery,
+  IpDiscoveryPort,
+  PortDefinition,
+  ReadinessCheck,
+  UpgradeStrategy,
+  VersionInfo,
+} from "../types.ts";
 import {
   anyPort,
   artifact,
   commandCheck,
   count,
-  environmentValue,
   executorResources,
   httpScheme,
   killSelection,
-  labels,
   legacyName,
   linuxInfo,
   network,
   networkProtocol,
-  nonEmptyText,
   path,
   pathId,
   persistentVolume,
   pullConfig,
-  readMode,
   resourceLimits,
-  secrets,
   unreachableStrategy,
 } from "./common.ts";
 

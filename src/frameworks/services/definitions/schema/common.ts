@@ -1,29 +1,7 @@
 // Schemas shared by apps and pods, with each field's limits and default. Fields are listed in output order.
-import { dnsLabel, isValidPath } from "../paths.ts";
-import type {
-  ArgvCommand,
-  Artifact,
-  CommandCheck,
-  DockerPullConfig,
-  EnvVarSecret,
-  EnvVarValueOrSecret,
-  ExecutorResources,
-  IPCInfo,
-  LinuxInfo,
-  MesosCommand,
-  Network,
-  PersistentVolumeInfo,
-  ResourceLimit,
-  ResourceLimits,
-  Seccomp,
-  SecretDef,
-  ShellCommand,
-  UnreachableEnabled,
-  UnreachableStrategy,
-} from "../types.ts";
+
 import {
   bool,
-  dictionary,
   double,
   integer,
   list,
@@ -36,7 +14,29 @@ import {
   text,
   union,
   withDefault,
-} from "./combinators.ts";
+} from "../../../shared/definitions/combinators.ts";
+import { labels, nonEmptyText } from "../../../shared/definitions/fields.ts";
+import { dnsLabel, isValidPath } from "../../../shared/definitions/paths.ts";
+import type {
+  Artifact,
+  DockerPullConfig,
+  IPCInfo,
+  LinuxInfo,
+  Network,
+  PersistentVolumeInfo,
+  Seccomp,
+} from "../../../shared/definitions/types.ts";
+import type {
+  ArgvCommand,
+  CommandCheck,
+  ExecutorResources,
+  MesosCommand,
+  ResourceLimit,
+  ResourceLimits,
+  ShellCommand,
+  UnreachableEnabled,
+  UnreachableStrategy,
+} from "../types.ts";
 
 const networkLabel = /^[a-z0-9]([-a-z0-9_]*[a-z0-9])?$/;
 
@@ -44,21 +44,13 @@ export const name = text({ minLength: 1, maxLength: 63, matches: (value) => dnsL
 /** Like `name`, but with no length limit. */
 export const legacyName = text({ minLength: 1, matches: (value) => dnsLabel.test(value) });
 export const pathId = text({ minLength: 1, matches: isValidPath });
-export const nonEmptyText = text({ minLength: 1 });
 export const path = text({ minLength: 1, maxLength: 1024 });
 
 export const port = integer({ min: 1, max: 65_535 });
 export const anyPort = integer({ min: 0, max: 65_535 });
 export const count = integer({ min: 0 });
-
-export const labels = dictionary(text());
 export const httpScheme = oneOf("HTTP", "HTTPS");
 export const networkProtocol = oneOf("tcp", "udp", "udp,tcp");
-export const readMode = oneOf("RO", "RW");
-
-const secretReference = object<EnvVarSecret>({ secret: required(text()) }, { terseErrors: true });
-export const environmentValue: Schema<EnvVarValueOrSecret> = union(text(), secretReference);
-export const secrets = dictionary(object<SecretDef>({ source: required(nonEmptyText) }));
 
 export const artifact = object<Artifact>({
   uri: required(path),

@@ -1,9 +1,18 @@
 // The schema of groups in requests.
 
 import { isObject } from "../../../../kernel/is-object.ts";
+import {
+  bool,
+  double,
+  list,
+  object,
+  optional,
+  type Schema,
+  text,
+  timestamp,
+} from "../../../shared/definitions/combinators.ts";
 import type { GroupUpdate, Pod } from "../types.ts";
 import { appSchema } from "./app.ts";
-import { bool, double, list, object, optional, type Schema, text, timestamp } from "./combinators.ts";
 import { pathId } from "./common.ts";
 import { podSchema } from "./pod.ts";
 

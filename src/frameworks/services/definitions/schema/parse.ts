@@ -2,8 +2,13 @@
 
 import { pushAll } from "../../../../kernel/lists.ts";
 import { err, ok, type Result } from "../../../../kernel/result.ts";
-import { createRejection, type Rejection } from "../rejection.ts";
-import { detailsOf, type IgnoredField, newIssues, type Schema } from "./combinators.ts";
+import {
+  detailsOf,
+  type IgnoredField,
+  newIssues,
+  type Schema,
+} from "../../../shared/definitions/combinators.ts";
+import { createRejection, type Rejection } from "../../../shared/definitions/rejection.ts";
 
 export function parseWithSchema<Value>(
   schema: Schema<Value>,

@@ -1,11 +1,30 @@
 // The schema of pods.
 
 import { isObject } from "../../../../kernel/is-object.ts";
-import { configFiles } from "../config-files.ts";
-import { namedVolumeSchema } from "../named-volumes.ts";
+import {
+  bool,
+  dictionary,
+  double,
+  type Fields,
+  integer,
+  list,
+  object,
+  omitIfEmpty,
+  oneOf,
+  optional,
+  required,
+  type Schema,
+  text,
+  timestamp,
+  union,
+  withDefault,
+} from "../../../shared/definitions/combinators.ts";
+import { configFiles } from "../../../shared/definitions/config-files.ts";
+import { environmentValue, labels, nonEmptyText, secrets } from "../../../shared/definitions/fields.ts";
+import { namedVolumeSchema } from "../../../shared/definitions/named-volumes.ts";
+import type { Constraint } from "../../../shared/definitions/types.ts";
 import type {
   Check,
-  Constraint,
   Endpoint,
   HealthCheck,
   HttpCheck,
@@ -30,45 +49,23 @@ import type {
   VolumeMount,
 } from "../types.ts";
 import {
-  bool,
-  dictionary,
-  double,
-  type Fields,
-  integer,
-  list,
-  object,
-  omitIfEmpty,
-  oneOf,
-  optional,
-  required,
-  type Schema,
-  text,
-  timestamp,
-  union,
-  withDefault,
-} from "./combinators.ts";
-import {
   anyPort,
   artifact,
   command,
   commandCheck,
   count,
-  environmentValue,
   executorResources,
   httpScheme,
   killSelection,
-  labels,
   linuxInfo,
   name,
   network,
-  nonEmptyText,
   path,
   pathId,
   persistentVolume,
   port,
   pullConfig,
   resourceLimits,
-  secrets,
   unreachableStrategy,
 } from "./common.ts";
 

@@ -1,30 +1,26 @@
 // Cross-field validation of apps, in Marathon's stages: a later stage runs only if the earlier ones pass.
 
 import { CLUSTER_NETWORK } from "../../../../contract/cluster-network.ts";
-import { hasEveryAgentLabel } from "../../core/run-spec.ts";
-import { validateConfigs } from "../config-files.ts";
-import { validateNamedVolumes } from "../named-volumes.ts";
-import { isNonEmpty } from "../normalization/legacy-fields.ts";
-import { ROOT } from "../paths.ts";
-import type { DefinitionSettings } from "../settings.ts";
+import { validateConfigs } from "../../../shared/definitions/config-files.ts";
+import { validateNamedVolumes } from "../../../shared/definitions/named-volumes.ts";
+import { ROOT } from "../../../shared/definitions/paths.ts";
 import type {
-  App,
   AppConstraint,
-  AppHealthCheck,
   AppVolume,
   Constraint,
   ContainerPortMapping,
   Network,
-  PortDefinition,
-} from "../types.ts";
+} from "../../../shared/definitions/types.ts";
+import { each, formatDouble, type Violations, when, within } from "../../../shared/definitions/violations.ts";
+import { hasEveryAgentLabel } from "../../core/run-spec.ts";
+import { isNonEmpty } from "../normalization/legacy-fields.ts";
+import type { DefinitionSettings } from "../settings.ts";
+import type { App, AppHealthCheck, PortDefinition } from "../types.ts";
 import {
   constraintError,
-  each,
-  formatDouble,
   hasDuplicates,
   isUri,
   requireFeature,
-  type Violations,
   validateAcceptedRoles,
   validateEnvironment,
   validateId,
@@ -34,8 +30,6 @@ import {
   validateResourceLimits,
   validateRole,
   validateUnreachableStrategy,
-  when,
-  within,
 } from "./common.ts";
 import type { Roles } from "./roles.ts";
 import { validateVolumes } from "./volumes.ts";

@@ -1,54 +1,15 @@
 // Validation rules shared by apps and pods. The messages are Marathon's, because scripts match on them.
 
-import { RE2JS } from "re2js";
 import { validateRole as validateRoleName } from "../../../../contract/role-names.ts";
-import { hasPathSegments, lastSegment } from "../paths.ts";
-import { createRejection, type Rejection } from "../rejection.ts";
-import { detailsOf, type Violation } from "../schema/combinators.ts";
+import { hasPathSegments, lastSegment } from "../../../shared/definitions/paths.ts";
+import type { Constraint, LinuxInfo, Network, PathId, Secrets } from "../../../shared/definitions/types.ts";
+import { formatDouble, isValidRegex, type Violations, when } from "../../../shared/definitions/violations.ts";
 import type { DefinitionSettings, Feature } from "../settings.ts";
-import type {
-  Constraint,
-  EnvVars,
-  LinuxInfo,
-  Network,
-  PathId,
-  ResourceLimit,
-  ResourceLimits,
-  Secrets,
-  UnreachableStrategy,
-} from "../types.ts";
+import type { EnvVars, ResourceLimit, ResourceLimits, UnreachableStrategy } from "../types.ts";
 import type { Roles } from "./roles.ts";
-
-export type Violations = Iterable<Violation>;
-
-export function toRejection(violations: Violations): Rejection | undefined {
-  const found = [...violations];
-  return found.length === 0 ? undefined : createRejection(422, "Object is not valid", detailsOf(found));
-}
-
-export function* when(isViolated: boolean, path: string, error: string): Violations {
-  if (isViolated) yield { path, error };
-}
-
-export function* within(path: string, violations: Violations): Violations {
-  for (const violation of violations) yield { path: `${path}${violation.path}`, error: violation.error };
-}
-
-/** Validates each item of a list, under the paths `(0)`, `(1)`, … */
-export function* each<Item>(
-  items: readonly Item[] | undefined,
-  rules: (item: Item, index: number) => Violations,
-): Violations {
-  for (const [index, item] of (items ?? []).entries()) yield* within(`(${index})`, rules(item, index));
-}
 
 export function hasDuplicates(values: readonly unknown[]): boolean {
   return new Set(values).size < values.length;
-}
-
-/** Formats a number like a Scala Double. */
-export function formatDouble(value: number): string {
-  return Number.isInteger(value) ? value.toFixed(1) : String(value);
 }
 
 export function* requireFeature(feature: Feature, path: string, settings: DefinitionSettings): Violations {
@@ -223,14 +184,6 @@ export function constraintError({ fieldName, operator, value }: Constraint): str
       return /^[a-zA-Z0-9_/.-]*$/.test(value ?? "")
         ? undefined
         : "IS only supports Mesos text and float values (see http://mesos.apache.org/documentation/latest/attributes-resources/)";
-  }
-}
-
-export function isValidRegex(text: string): boolean {
-  try {
-    return RE2JS.compile(text) !== null;
-  } catch {
-    return false;
   }
 }
 

@@ -1,8 +1,9 @@
 // Detects dependency cycles. An app can depend on apps and on whole groups, and inherits the dependencies of its
 // ancestor groups.
+
+import { isWithin, parentsOf } from "../../../shared/definitions/paths.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
 import type { DesiredState } from "../../model.ts";
-import { isWithin, parentsOf } from "../paths.ts";
-import type { PathId } from "../types.ts";
 
 /** @param changed ids of the new or modified run specs and groups; any new cycle passes through one of them */
 export function hasCycle(desired: DesiredState, changed: readonly PathId[]): boolean {

@@ -1,9 +1,9 @@
 // Finds known app fields that have no effect. Marathon accepts them silently, so they cause warnings instead of errors.
 import { CLUSTER_NETWORK } from "../../../../contract/cluster-network.ts";
+import type { IgnoredField } from "../../../shared/definitions/combinators.ts";
 import { undelegableChecks } from "../../checks/delegation.ts";
 import { withNamespaceNetwork } from "../namespaces.ts";
 import { isNonEmpty, migratePartialApp, usesHostNetwork } from "../normalization/legacy-fields.ts";
-import type { IgnoredField } from "../schema/combinators.ts";
 import type { DefinitionSettings } from "../settings.ts";
 import type { App } from "../types.ts";
 

@@ -1,18 +1,17 @@
 // Cross-field validation of pods.
 
+import { validateConfigs, validateConfigTotals } from "../../../shared/definitions/config-files.ts";
+import { validateNamedVolumes } from "../../../shared/definitions/named-volumes.ts";
+import { absolutePath, ROOT } from "../../../shared/definitions/paths.ts";
+import { each, formatDouble, type Violations, when, within } from "../../../shared/definitions/violations.ts";
 import { hasEveryAgentLabel } from "../../core/run-spec.ts";
-import { configsOfContainer, validateConfigs, validateConfigTotals } from "../config-files.ts";
-import { validateNamedVolumes } from "../named-volumes.ts";
-import { absolutePath, ROOT } from "../paths.ts";
+import { configsOfContainer } from "../pod-configs.ts";
 import type { DefinitionSettings } from "../settings.ts";
 import type { Endpoint, HealthCheck, Image, Pod, PodContainer, PodVolume, VolumeMount } from "../types.ts";
 import {
   constraintError,
-  each,
-  formatDouble,
   hasDuplicates,
   requireFeature,
-  type Violations,
   validateAcceptedRoles,
   validateEnvironment,
   validateId,
@@ -22,8 +21,6 @@ import {
   validateResourceLimits,
   validateRole,
   validateUnreachableStrategy,
-  when,
-  within,
 } from "./common.ts";
 import type { Roles } from "./roles.ts";
 import { validateDisk } from "./volumes.ts";

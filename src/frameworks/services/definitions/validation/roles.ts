@@ -1,11 +1,11 @@
 // Determines the Mesos roles that a run spec may use: the framework's default role, or the name of its top-level group.
 // In a namespace, these are the namespace's role and its child roles.
 
+import { confinedRole, namespaceOf } from "../../../shared/definitions/namespaces.ts";
+import { isTopLevel, topLevelNameOf } from "../../../shared/definitions/paths.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
 import type { DesiredState } from "../../model.ts";
-import { confinedRole, namespaceOf } from "../namespaces.ts";
-import { isTopLevel, topLevelNameOf } from "../paths.ts";
 import type { DefinitionSettings } from "../settings.ts";
-import type { PathId } from "../types.ts";
 
 export interface Roles {
   /** Used if the definition has no role. */

@@ -1,5 +1,5 @@
 // Marathon's rule for resident apps and pods: an update may not add, drop or alter a persistent volume.
-import { isDeepEqual } from "../../core/deep-equal.ts";
+import { isDeepEqual } from "../../../../kernel/deep-equal.ts";
 import type { RunSpec } from "../../model.ts";
 import { volumesOf } from "../../placement/resources/volumes.ts";
 import { diskType } from "./volumes.ts";

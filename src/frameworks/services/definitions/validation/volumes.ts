@@ -1,7 +1,6 @@
 // Validation of app volumes.
 
-import { driverOf } from "../named-volumes.ts";
-import type { DefinitionSettings } from "../settings.ts";
+import { driverOf } from "../../../shared/definitions/named-volumes.ts";
 import type {
   AppPersistentVolume,
   AppVolume,
@@ -9,16 +8,10 @@ import type {
   PersistentVolumeInfo,
   Secrets,
   VolumeConstraint,
-} from "../types.ts";
-import {
-  each,
-  hasDuplicates,
-  isValidRegex,
-  requireFeature,
-  type Violations,
-  when,
-  within,
-} from "./common.ts";
+} from "../../../shared/definitions/types.ts";
+import { each, isValidRegex, type Violations, when, within } from "../../../shared/definitions/violations.ts";
+import type { DefinitionSettings } from "../settings.ts";
+import { hasDuplicates, requireFeature } from "./common.ts";
 
 export function* validateVolumes(
   volumes: readonly AppVolume[],

@@ -1,14 +1,16 @@
 // Allocates an instance's resources from an offer. For an instance with persistent volumes, all of them are reserved
 // under its id.
 import type { Offer, OfferOperation, Resource } from "../../../../contract/types.ts";
+import type { Constraints } from "../../../shared/placement/constraints.ts";
+import type { LocalVolume } from "../../../shared/placement/place.ts";
+import { ownerOf, reservedFor, roleOf, UNRESERVED } from "../../../shared/placement/reservations.ts";
+import type { Preference, ResourcePool } from "../../../shared/placement/resource-pool.ts";
+import { takeScalars } from "../../../shared/placement/scalars.ts";
 import type { PlacementRequest } from "../../interfaces.ts";
-import type { LocalVolume, RejectReason } from "../../model.ts";
-import type { Constraints } from "../constraints.ts";
+import type { RejectReason } from "../../model.ts";
 import { portsOf } from "../spec-ports.ts";
 import type { Grant } from "../task-info/launch.ts";
-import { resourceRequestsOf, takeScalars } from "./requests.ts";
-import { ownerOf, reservedFor, roleOf, UNRESERVED } from "./reservations.ts";
-import type { Preference, ResourcePool } from "./resource-pool.ts";
+import { resourceRequestsOf } from "./requests.ts";
 import { createVolume, findVolumes, takeDisk, type VolumeRequest, volumesOf } from "./volumes.ts";
 
 export interface Allocation extends Pick<Grant, "resources" | "volumes" | "ports" | "hostPorts"> {

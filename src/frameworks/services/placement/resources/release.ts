@@ -1,7 +1,7 @@
 // Destroys the volumes and unreserves the resources of instances that will not be relaunched.
 import type { OfferOperation, Resource } from "../../../../contract/types.ts";
-import type { RemainingOffer } from "../../interfaces.ts";
-import { ownerOf } from "./reservations.ts";
+import type { RemainingOffer } from "../../../shared/placement/place.ts";
+import { ownerOf } from "../../../shared/placement/reservations.ts";
 
 export interface Release {
   /** Empty if the offer has nothing to release. */

@@ -1,10 +1,11 @@
 // Finds an instance's existing persistent volumes in an offer, and creates new ones on unreserved disks.
 import type { Resource } from "../../../../contract/types.ts";
-import type { PersistentVolumeInfo, ReadMode } from "../../definitions/types.ts";
-import type { Instance, LocalVolume, RunSpec } from "../../model.ts";
-import type { Constraints } from "../constraints.ts";
-import { roleOf, UNRESERVED } from "./reservations.ts";
-import type { ResourcePool } from "./resource-pool.ts";
+import type { PersistentVolumeInfo, ReadMode } from "../../../shared/definitions/types.ts";
+import type { Constraints } from "../../../shared/placement/constraints.ts";
+import type { LocalVolume } from "../../../shared/placement/place.ts";
+import { roleOf, UNRESERVED } from "../../../shared/placement/reservations.ts";
+import type { ResourcePool } from "../../../shared/placement/resource-pool.ts";
+import type { Instance, RunSpec } from "../../model.ts";
 
 export interface VolumeRequest {
   readonly containerPath: string;

@@ -1,22 +1,22 @@
 // Builds the TaskInfo of an app from the resources allocated to it.
 
 import type { CommandInfo, ExecutorInfo, Resource, TaskInfo } from "../../../../contract/types.ts";
+import { hostNameOf } from "../../../shared/definitions/paths.ts";
+import { identityOfService, withNetworkIdentity } from "../../../shared/placement/networks.ts";
+import { commandInfoOf } from "../../../shared/tasks/command.ts";
+import { containerInfoOf } from "../../../shared/tasks/container.ts";
+import { killPolicyOf } from "../../../shared/tasks/kill-policy.ts";
+import { omitUndefined } from "../../../shared/tasks/omit-undefined.ts";
 import type { AppDefinition, ResourceLimits } from "../../definitions/types.ts";
-import { identityOfService, withNetworkIdentity } from "../networks.ts";
 import { hasCustomExecutor } from "../resources/requests.ts";
 import { portsOfApp } from "../spec-ports.ts";
 import { checkOfApp, healthCheckOfApp } from "./checks.ts";
-import { commandOfApp } from "./command.ts";
-import { containerOfApp } from "./container.ts";
-import { discoveryOf, hostNameOf } from "./discovery.ts";
+import { discoveryOf } from "./discovery.ts";
 import { environmentOfApp } from "./environment.ts";
 import { applyImagePolicy } from "./image-policy.ts";
 import { taskLabelsOf } from "./labels.ts";
 import { type Grant, type Launch, launch } from "./launch.ts";
-import { omitUndefined } from "./omit-undefined.ts";
 import { APP_CONTAINER, taskIdOf } from "./task-id.ts";
-
-const NS_PER_SECOND = 1_000_000_000;
 
 export function launchApp(app: AppDefinition, grant: Grant): Launch {
   const { offer, request, hostPorts, secretOf } = grant;
@@ -24,12 +24,12 @@ export function launchApp(app: AppDefinition, grant: Grant): Launch {
   const id = taskIdOf(request.instance, APP_CONTAINER);
   const published = { ports, hostPorts };
   const container = withNetworkIdentity(
-    containerOfApp(app, id, published, secretOf),
+    containerInfoOf(app, id, published, secretOf),
     identityOfService(app.id),
     grant.place,
   );
   const context = { taskId: id, host: offer.hostname, ...published, random: request.random, secretOf };
-  const command = commandOfApp(app, environmentOfApp(app, context));
+  const command = commandInfoOf(app, environmentOfApp(app, context));
   const [taskResources = [], executorResources = []] = grant.resources;
   const task: TaskInfo = {
     name: hostNameOf(app.id),
@@ -72,11 +72,6 @@ function executorOf(
     ...omitUndefined({ container }),
     ...(resources.length === 0 ? {} : { resources }),
   };
-}
-
-export function killPolicyOf(seconds: number | undefined): Pick<TaskInfo, "kill_policy"> {
-  if (seconds === undefined) return {};
-  return { kill_policy: { grace_period: { nanoseconds: BigInt(Math.round(seconds * NS_PER_SECOND)) } } };
 }
 
 export function limitsOf({ cpus, mem }: ResourceLimits = {}): Pick<TaskInfo, "limits"> {

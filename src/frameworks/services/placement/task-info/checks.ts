@@ -1,6 +1,7 @@
 // Builds the checks that agents run: MESOS_* and COMMAND health checks, pod health checks, and general checks. The
 // scheduler runs Marathon's HTTP and TCP health checks itself.
 import type { CheckInfo, CommandInfo, HealthCheck } from "../../../../contract/types.ts";
+import { omitUndefined } from "../../../shared/tasks/omit-undefined.ts";
 import type {
   AppCheck,
   AppHealthCheck,
@@ -9,7 +10,6 @@ import type {
   HealthCheck as PodHealthCheck,
 } from "../../definitions/types.ts";
 import type { SpecPort } from "../spec-ports.ts";
-import { omitUndefined } from "./omit-undefined.ts";
 
 /** The task's ports. Agents probe them from inside the task's network namespace. */
 export interface TaskPorts {

@@ -1,18 +1,10 @@
 // Builds DiscoveryInfo for DNS and load balancers: the task's name, and its ports with their names, protocols and
 // labels.
 import type { DiscoveryInfo, Port } from "../../../../contract/types.ts";
-import type { KVLabels, Network, PathId } from "../../definitions/types.ts";
+import { hostNameOf } from "../../../shared/definitions/paths.ts";
+import type { KVLabels, Network, PathId } from "../../../shared/definitions/types.ts";
+import { labelsOf } from "../../../shared/tasks/labels.ts";
 import { isHostNetwork, type SpecPort } from "../spec-ports.ts";
-import { labelsOf } from "./labels.ts";
-
-/** Converts `/shop/web` to `web.shop`. */
-export function hostNameOf(id: PathId): string {
-  return id
-    .split("/")
-    .filter((part) => part !== "")
-    .reverse()
-    .join(".");
-}
 
 /** @param hostPorts parallel to `ports`, with 0 for a port that has no host port */
 export function discoveryOf(

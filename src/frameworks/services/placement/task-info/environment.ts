@@ -1,15 +1,15 @@
 // Builds a task's environment: Marathon's variables for the task and its ports, and the definition's own.
 import type { Environment, EnvironmentVariable } from "../../../../contract/types.ts";
+import type { KVLabels } from "../../../shared/definitions/types.ts";
+import { formatDouble } from "../../../shared/definitions/violations.ts";
+import type { SecretOf } from "../../../shared/tasks/secrets.ts";
 import type {
   AppDefinition,
   EnvVars,
-  KVLabels,
   PodContainer,
   PodDefinition,
   Resources,
 } from "../../definitions/types.ts";
-import { formatDouble } from "../../definitions/validation/common.ts";
-import type { SecretOf } from "../secrets.ts";
 import { isHostNetwork, type SpecPort } from "../spec-ports.ts";
 
 /** A later variable overrides an earlier one. Not an object: names such as `PORT_31000` make V8 create a class each. */

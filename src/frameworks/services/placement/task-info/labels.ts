@@ -2,18 +2,13 @@
 import { HANDOVER_LABEL } from "../../../../contract/handover-label.ts";
 import { PRIORITY_LABEL } from "../../../../contract/priority-label.ts";
 import type { Labels } from "../../../../contract/types.ts";
+import type { KVLabels } from "../../../shared/definitions/types.ts";
+import { labelsOf } from "../../../shared/tasks/labels.ts";
 import { isOnEveryAgent, isPinned, priorityOf } from "../../core/run-spec.ts";
-import type { KVLabels } from "../../definitions/types.ts";
 import type { RunSpec } from "../../model.ts";
 
 /** How long a task may stay on a draining agent. By then its replacement is ready or cannot be placed. */
 const HANDOVER_SECONDS = "600";
-
-/** Returns no field if there are no labels. */
-export function labelsOf(labels: KVLabels | undefined): { readonly labels?: Labels } {
-  const list = Object.entries(labels ?? {}).map(([key, value]) => ({ key, value }));
-  return list.length === 0 ? {} : { labels: { labels: list } };
-}
 
 /** Instances that are pinned to their agent get no handover time, because they cannot be replaced elsewhere. */
 export function taskLabelsOf(spec: RunSpec, own: KVLabels | undefined): { readonly labels?: Labels } {

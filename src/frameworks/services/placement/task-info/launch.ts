@@ -1,9 +1,9 @@
 // The resources allocated to an instance, and the operations that launch it.
 
 import type { ExecutorInfo, Offer, OfferOperation, Resource, TaskInfo } from "../../../../contract/types.ts";
+import type { Place } from "../../../shared/placement/place.ts";
+import type { SecretOf } from "../../../shared/tasks/secrets.ts";
 import type { PlacementRequest } from "../../interfaces.ts";
-import type { Place } from "../../model.ts";
-import type { SecretOf } from "../secrets.ts";
 
 export interface Grant {
   readonly offer: Offer;

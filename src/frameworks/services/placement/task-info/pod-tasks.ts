@@ -2,21 +2,23 @@
 
 import { namedVolume } from "../../../../contract/named-volumes.ts";
 import type { ContainerInfo, ExecutorInfo, Resource, TaskInfo, Volume } from "../../../../contract/types.ts";
-import { configsOfContainer } from "../../definitions/config-files.ts";
-import { scopedVolumes } from "../../definitions/named-volumes.ts";
+import { scopedVolumes } from "../../../shared/definitions/named-volumes.ts";
+import { identityOfService, withNetworkIdentity } from "../../../shared/placement/networks.ts";
+import { configVolumesOf } from "../../../shared/tasks/config-files.ts";
+import { imageOf, linuxInfoOf, networkInfosOf } from "../../../shared/tasks/container.ts";
+import { killPolicyOf } from "../../../shared/tasks/kill-policy.ts";
+import { labelsOf } from "../../../shared/tasks/labels.ts";
+import type { SecretOf } from "../../../shared/tasks/secrets.ts";
+import { configsOfContainer } from "../../definitions/pod-configs.ts";
 import type { PodContainer, PodDefinition, PodVolume, VolumeMount } from "../../definitions/types.ts";
-import { identityOfService, withNetworkIdentity } from "../networks.ts";
-import type { SecretOf } from "../secrets.ts";
 import { portsOfContainer, portsOfPod, type SpecPort } from "../spec-ports.ts";
-import { killPolicyOf, limitsOf } from "./app-task.ts";
+import { limitsOf } from "./app-task.ts";
 import { checkOfContainer, healthCheckOfContainer } from "./checks.ts";
 import { commandOfContainer } from "./command.ts";
-import { configVolumesOf } from "./config-files.ts";
-import { imageOf, linuxInfoOf, networkInfosOf } from "./container.ts";
 import { discoveryOf } from "./discovery.ts";
 import { environmentOfContainer } from "./environment.ts";
 import { applyImagePolicy } from "./image-policy.ts";
-import { labelsOf, taskLabelsOf } from "./labels.ts";
+import { taskLabelsOf } from "./labels.ts";
 import { type Grant, type Launch, launchGroup } from "./launch.ts";
 import { taskIdOf } from "./task-id.ts";
 

@@ -8,8 +8,8 @@ import { expect, test, vi } from "vitest";
 import { DOCKER_ROUTES } from "../../../../../src/frameworks/docker/hosting/certificate-route.ts";
 import { DOCKER_LEADER_WAIT_MS_MAX } from "../../../../../src/frameworks/docker/hosting/limits.ts";
 import type { ApiContext } from "../../../../../src/frameworks/services/api/context.ts";
-import { VERDICT_CACHE_MS } from "../../../../../src/frameworks/services/api/limits.ts";
-import type { ApiRequest } from "../../../../../src/frameworks/services/api/request.ts";
+import { VERDICT_CACHE_MS } from "../../../../../src/frameworks/shared/api/limits.ts";
+import type { ApiRequest } from "../../../../../src/frameworks/shared/api/request.ts";
 import { createCa, issueCertificate } from "../../../../../src/http/ca.ts";
 import { call, createCluster, readResponse, requestText } from "./harness.ts";
 

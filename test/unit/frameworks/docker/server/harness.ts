@@ -16,7 +16,7 @@ import {
   type Authorizer,
   type ClientCredential,
   Gate,
-} from "../../../../../src/frameworks/services/api/auth/gate.ts";
+} from "../../../../../src/frameworks/shared/auth/gate.ts";
 import { requestCertificate } from "../../../../../src/http/ca.ts";
 import { createHttpServer } from "../../../../../src/http/server.ts";
 import { asMillis } from "../../../../../src/kernel/ids.ts";

@@ -12,7 +12,7 @@ import {
   parseUpgradeRequest,
 } from "../../../../../src/frameworks/kubernetes/api/validate.ts";
 import type { ClusterSpec } from "../../../../../src/frameworks/kubernetes/model.ts";
-import { Rights } from "../../../../../src/frameworks/services/api/auth/rights.ts";
+import { Rights } from "../../../../../src/frameworks/shared/auth/rights.ts";
 
 const NETWORKS = { range: "10.240.0.0/12", virtualRange: "198.18.0.0/15" };
 const parse = (fields: object, others: readonly ClusterSpec[] = []) =>

@@ -1,10 +1,10 @@
 // Behavior common to all requests, over real sockets: routing, media types, limits, authorization and proxying to the
 // leader.
 import { afterEach, expect, it } from "vitest";
-import type { Authorizer } from "../../../../../src/frameworks/services/api/auth/gate.ts";
 import { createServicesApi, type ServicesApi } from "../../../../../src/frameworks/services/api/server.ts";
 import { defaultSettings } from "../../../../../src/frameworks/services/definitions/index.ts";
 import { DEFINITION_CHARACTERS_MAX } from "../../../../../src/frameworks/services/store/limits.ts";
+import type { Authorizer } from "../../../../../src/frameworks/shared/auth/gate.ts";
 import { nodeClock } from "../../../../../src/host/node/clock.ts";
 import { silentLogger } from "../../../../../src/kernel/ports.ts";
 import { sendRequest, type TestRequest } from "../../../api/support/client.ts";

@@ -1,8 +1,8 @@
 // A rollback may skip versions, and is authorized against the version that it restores.
 import { expect, test } from "vitest";
 import { RestrictedServices } from "../../../../../src/frameworks/services/api/auth/restricted-services.ts";
-import type { Rights } from "../../../../../src/frameworks/services/api/auth/rights.ts";
-import { createRejection } from "../../../../../src/frameworks/services/definitions/rejection.ts";
+import type { Rights } from "../../../../../src/frameworks/shared/auth/rights.ts";
+import { createRejection } from "../../../../../src/frameworks/shared/definitions/rejection.ts";
 import { app } from "../placement/samples.ts";
 import { World } from "./world.ts";
 

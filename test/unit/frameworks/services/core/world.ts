@@ -7,7 +7,6 @@ import { startServices } from "../../../../../src/frameworks/services/core/drive
 import type { RunningServices } from "../../../../../src/frameworks/services/core/ports.ts";
 import type { StateEntry } from "../../../../../src/frameworks/services/core/state/entries.ts";
 import { keyOf } from "../../../../../src/frameworks/services/core/state/entries.ts";
-import type { PathId } from "../../../../../src/frameworks/services/definitions/types.ts";
 import type {
   ChangeOptions,
   ChangeResult,
@@ -16,6 +15,7 @@ import type {
 } from "../../../../../src/frameworks/services/interfaces.ts";
 import type { DesiredState, RunSpec } from "../../../../../src/frameworks/services/model.ts";
 import { newPlacement } from "../../../../../src/frameworks/services/placement/place-instance.ts";
+import type { PathId } from "../../../../../src/frameworks/shared/definitions/types.ts";
 import { asMillis } from "../../../../../src/kernel/ids.ts";
 import { seededRandom } from "../../../../../src/kernel/random.ts";
 import { ok, type Result } from "../../../../../src/kernel/result.ts";

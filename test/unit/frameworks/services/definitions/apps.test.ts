@@ -1,10 +1,7 @@
 // Normalization of submitted apps, and partial updates.
 import { describe, expect, test } from "vitest";
-import {
-  createApp,
-  defaultSettings,
-  toFieldWarnings,
-} from "../../../../../src/frameworks/services/definitions/index.ts";
+import { createApp, defaultSettings } from "../../../../../src/frameworks/services/definitions/index.ts";
+import { toFieldWarnings } from "../../../../../src/frameworks/shared/definitions/field-warnings.ts";
 import { noHistory, Requests, sleep } from "./samples.ts";
 
 describe("deprecated fields are equivalent to their replacements", () => {

@@ -1,16 +1,14 @@
 // Config files and named volumes in definitions: validation, defaults, scoping and authorization.
 import { expect, test } from "vitest";
 import { volumeRequests } from "../../../../../src/contract/named-volumes.ts";
+import { requirementsOfJob } from "../../../../../src/frameworks/jobs/api/authorization.ts";
 import { parseJob } from "../../../../../src/frameworks/jobs/definitions/parse.ts";
-import {
-  requirementsOfJob,
-  requirementsOfSpec,
-} from "../../../../../src/frameworks/services/api/auth/launch-requirements.ts";
-import { type Grant, Rights } from "../../../../../src/frameworks/services/api/auth/rights.ts";
+import { requirementsOfSpec } from "../../../../../src/frameworks/services/api/auth/launch-requirements.ts";
+import { type Grant, Rights } from "../../../../../src/frameworks/shared/auth/rights.ts";
 import {
   CONFIG_BYTES_MAX,
   CONFIG_FILES_MAX,
-} from "../../../../../src/frameworks/services/definitions/limits.ts";
+} from "../../../../../src/frameworks/shared/definitions/limits.ts";
 import { job } from "../../jobs/world.ts";
 import { app, pod, taskOf } from "../placement/samples.ts";
 import { Requests } from "./samples.ts";

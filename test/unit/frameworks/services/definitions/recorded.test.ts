@@ -6,12 +6,12 @@ import {
   createApp,
   createPod,
   type Edit,
-  parseBody,
-  type Rejection,
   remove,
   renderAppDefinition,
   renderPodDefinition,
 } from "../../../../../src/frameworks/services/definitions/index.ts";
+import { parseBody } from "../../../../../src/frameworks/shared/definitions/parse-body.ts";
+import type { Rejection } from "../../../../../src/frameworks/shared/definitions/rejection.ts";
 import { err, ok, type Result } from "../../../../../src/kernel/result.ts";
 import { type Exchange, exchangesOf } from "../../../../conformance/marathon/recordings.ts";
 import { noHistory, Requests } from "./samples.ts";

@@ -8,11 +8,11 @@ import {
   type DefinitionSettings,
   defaultSettings,
   type Edit,
-  type Rejection,
   type VersionHistory,
 } from "../../../../../src/frameworks/services/definitions/index.ts";
 import type { AppDefinition } from "../../../../../src/frameworks/services/definitions/types.ts";
 import type { DesiredState } from "../../../../../src/frameworks/services/model.ts";
+import type { Rejection } from "../../../../../src/frameworks/shared/definitions/rejection.ts";
 import type { Result } from "../../../../../src/kernel/result.ts";
 
 export const EMPTY: DesiredState = {

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import type {
   Constraint,
   ConstraintOperator,
-} from "../../../../../src/frameworks/services/definitions/types.ts";
+} from "../../../../../src/frameworks/shared/definitions/types.ts";
 import { app, instance, offered, PLAIN, place, placeAt, pod, text, VERSION } from "./samples.ts";
 
 const domain = { fault_domain: { region: { name: "eu" }, zone: { name: "eu-1" } } };

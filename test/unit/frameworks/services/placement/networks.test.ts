@@ -9,7 +9,7 @@ import { explainNoFit, place as placeTasks } from "../../../../../src/frameworks
 import { OfferedPorts } from "../../../../../src/frameworks/sdk/tasks/ports.ts";
 import { healthProbes, readinessProbes } from "../../../../../src/frameworks/services/checks/probes.ts";
 import type { AppDefinition } from "../../../../../src/frameworks/services/definitions/types.ts";
-import { placeOf } from "../../../../../src/frameworks/services/placement/place-of.ts";
+import { placeOf } from "../../../../../src/frameworks/shared/placement/place-of.ts";
 import {
   agentResources,
   configuredResources,

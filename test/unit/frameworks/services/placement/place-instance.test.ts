@@ -1,7 +1,7 @@
 // Offer matching: the order of reject reasons, and the resources that remain.
 import { expect, test } from "vitest";
-import type { RemainingOffer } from "../../../../../src/frameworks/services/interfaces.ts";
 import type { RejectReason } from "../../../../../src/frameworks/services/model.ts";
+import type { RemainingOffer } from "../../../../../src/frameworks/shared/placement/place.ts";
 import {
   app,
   instance,

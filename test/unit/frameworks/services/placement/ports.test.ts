@@ -1,10 +1,10 @@
 // Port allocation, port environment variables and DiscoveryInfo.
 import { expect, test } from "vitest";
+import type { App } from "../../../../../src/frameworks/services/definitions/types.ts";
 import type {
-  App,
   ContainerPortMapping,
   Network,
-} from "../../../../../src/frameworks/services/definitions/types.ts";
+} from "../../../../../src/frameworks/shared/definitions/types.ts";
 import { app, offered, PLAIN, placed, pod, ports, taskOf, tasksOf, variablesOf } from "./samples.ts";
 
 const bridge: readonly Network[] = [{ mode: "container/bridge" }];

@@ -4,13 +4,10 @@ import type {
   AppDefinition,
   PodDefinition,
 } from "../../../../../src/frameworks/services/definitions/types.ts";
-import type {
-  Placement,
-  PlacementRequest,
-  RemainingOffer,
-} from "../../../../../src/frameworks/services/interfaces.ts";
-import type { Instance, Place, RunSpec } from "../../../../../src/frameworks/services/model.ts";
+import type { Placement, PlacementRequest } from "../../../../../src/frameworks/services/interfaces.ts";
+import type { Instance, RunSpec } from "../../../../../src/frameworks/services/model.ts";
 import { newPlacement } from "../../../../../src/frameworks/services/placement/place-instance.ts";
+import type { Place, RemainingOffer } from "../../../../../src/frameworks/shared/placement/place.ts";
 
 export const VERSION = "2026-12-21T10:00:00.000Z";
 const UUID = "af604032-fcef-11f1-88ce-02fc00000001";

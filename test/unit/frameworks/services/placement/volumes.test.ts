@@ -1,8 +1,8 @@
 // Persistent volumes are created on the first launch, reused on relaunch, and released at the end.
 import { expect, test } from "vitest";
 import type { Resource } from "../../../../../src/contract/types.ts";
-import type { AppVolume } from "../../../../../src/frameworks/services/definitions/types.ts";
 import { release } from "../../../../../src/frameworks/services/placement/resources/release.ts";
+import type { AppVolume } from "../../../../../src/frameworks/shared/definitions/types.ts";
 import { app, instance, offered, PLAIN, place, placed, pod, ports, scalar, tasksOf } from "./samples.ts";
 
 const toDb = { allocation_info: { role: "db" } };

@@ -1,0 +1,17 @@
+// The named volumes that an app or a pod mounts.
+import type { VolumeRequest } from "../../../contract/named-volumes.ts";
+import { scopedVolumes } from "../../shared/definitions/named-volumes.ts";
+import type { Container } from "../../shared/definitions/types.ts";
+import type { App, Pod, PodContainer } from "./types.ts";
+
+type Definition = Pick<App, "id" | "container"> | Pick<Pod, "id" | "containers">;
+
+export function namedVolumesOf(definition: Definition): readonly VolumeRequest[] {
+  const containers: readonly (Container | PodContainer | undefined)[] =
+    "containers" in definition ? definition.containers : [definition.container];
+  return containers.flatMap((container) => scopedVolumes(definition.id, container));
+}
+
+export function hasWritableVolume(definition: Definition): boolean {
+  return namedVolumesOf(definition).some(({ readOnly }) => readOnly !== true);
+}

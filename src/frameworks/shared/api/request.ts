@@ -1,0 +1,52 @@
+// The request type of handlers, and accessors for its path parameters, query and body.
+import type { IncomingMessage } from "node:http";
+import { decodeText } from "../../../contract/decode-text.ts";
+import type { Result } from "../../../kernel/result.ts";
+import type { ClientCredential } from "../auth/gate.ts";
+import { parseBody } from "../definitions/parse-body.ts";
+import { absolutePath } from "../definitions/paths.ts";
+import type { Rejection } from "../definitions/rejection.ts";
+import type { PathId } from "../definitions/types.ts";
+
+export interface ApiRequest {
+  readonly method: string;
+  /** The raw path, without the query. */
+  readonly path: string;
+  /** Path parameters captured by the route's pattern. */
+  readonly params: Readonly<Record<string, string>>;
+  readonly query: URLSearchParams;
+  /** Empty if the request has no body. */
+  readonly body: Uint8Array;
+  readonly clientIp: string;
+  readonly credential?: ClientCredential;
+  /** The origin that the client used: `http://host:port`. */
+  readonly origin: string;
+}
+
+/** Parses a boolean query parameter. Case is ignored, because Python clients send `True`. Any other value is false. */
+export function queryFlag({ query }: ApiRequest, name: string, defaultValue = false): boolean {
+  const value = query.get(name);
+  return value === null ? defaultValue : value.trim().toLowerCase() === "true";
+}
+
+/** Ids in URLs are always absolute, so `/v2/apps/id` equals `/v2/apps//id`. */
+export function idParam({ params }: ApiRequest): PathId {
+  return absolutePath(`/${params.id ?? ""}`);
+}
+
+export function bodyOf({ body }: ApiRequest): Result<unknown, Rejection> {
+  return parseBody(decodeText(body));
+}
+
+export function clientIpOf({ socket }: IncomingMessage): string {
+  return (socket.remoteAddress ?? "").replace(/^::ffff:/, "");
+}
+
+/** Like Marathon, appends the id directly to the request's origin. */
+export function locationOf({ origin }: ApiRequest, id: string): Readonly<Record<string, string>> {
+  return { Location: `${origin}/${id.replace(/^\//, "")}` };
+}
+
+export function schemeOf({ socket }: IncomingMessage): "http" | "https" {
+  return "encrypted" in socket && socket.encrypted === true ? "https" : "http";
+}

@@ -1,0 +1,169 @@
+// Authenticates and authorizes API requests by delegating to the masters. If the cluster has no authentication, every
+// request is allowed.
+
+import type { IncomingMessage } from "node:http";
+import type { Membership } from "../../../contract/auth/namespaces.ts";
+import { requestCredential } from "../../../contract/auth/request-credential.ts";
+import type { ServiceRule } from "../../../contract/auth/service-rules.ts";
+import type { PlatformClock } from "../../sdk/platform.ts";
+import { VERDICT_CACHE_MS, VERDICTS_MAX } from "../api/limits.ts";
+import { message, type Reply } from "../api/reply.ts";
+import { createRejection, type Rejection } from "../definitions/rejection.ts";
+import { type Grant, type Permission, Rights } from "./rights.ts";
+
+/** The client's credential: its Authorization header, or else its TLS client certificate. */
+export interface ClientCredential {
+  readonly authorization?: string;
+  readonly certificate?: {
+    readonly name: string;
+    readonly role: string;
+    readonly id: string;
+    readonly expiresAt?: number;
+  };
+}
+
+/** Asks the masters whether the client may perform an action. */
+export type Authorizer = (credential: ClientCredential, action: readonly string[]) => Promise<MastersVerdict>;
+
+interface MastersVerdict {
+  readonly status: number;
+  /** The principal; absent on a cluster without authentication. */
+  readonly name?: string;
+  readonly isAllowed: boolean;
+  readonly reason: string;
+  /** Per-path rules, for `view_services` and `change_services`. Older masters do not send them. */
+  readonly services?: readonly ServiceRule[];
+  readonly memberships?: readonly Membership[];
+}
+
+/**
+ * The Mesos ACL actions that each permission requires. Changing a service both launches tasks and kills the framework's
+ * tasks.
+ */
+const REQUIRED_ACTIONS: Readonly<Record<Permission, readonly (readonly string[])[]>> = {
+  view: [["view_frameworks", "marathon"]],
+  change: [["run_tasks"], ["teardown_frameworks", "marathon"]],
+};
+/** Actions with per-path rules, which take precedence over the actions above. */
+const PATH_ACTIONS: Readonly<Record<Permission, string>> = {
+  view: "view_services",
+  change: "change_services",
+};
+
+interface Verdict extends Grant {
+  readonly memberships?: readonly Membership[];
+  readonly principal: string | null;
+  /** The error response for routes that are not authorized by path. Null if the request is allowed. */
+  readonly rejection: Reply | null;
+}
+
+export type Admission =
+  | { readonly kind: "rejected"; readonly reply: Reply }
+  | { readonly kind: "admitted"; readonly rights: Rights };
+
+/** Used when a read request is allowed without consulting the `change_services` rules. */
+const NO_CHANGES: Grant = { rules: [], denial: "the request is read-only" };
+
+export class Gate {
+  readonly #authorizer: Authorizer;
+  readonly #clock: PlatformClock;
+  readonly #cache = new Map<string, { readonly verdict: MastersVerdict; readonly until: number }>();
+
+  constructor(authorizer: Authorizer, clock: PlatformClock) {
+    this.#authorizer = authorizer;
+    this.#clock = clock;
+  }
+
+  /**
+   * @param isByPath the route addresses individual services, jobs or secrets, so access to any path admits the request
+   */
+  admit(request: IncomingMessage, permission: Permission, isByPath: boolean): Promise<Admission> {
+    return this.admitCredential(credentialOf(request), permission, isByPath);
+  }
+
+  async admitCredential(
+    credential: ClientCredential,
+    permission: Permission,
+    isByPath: boolean,
+  ): Promise<Admission> {
+    const primary = await this.#verdict(credential, permission);
+    const { rejection: reply, principal, memberships = [] } = primary;
+    if (reply !== null && (!isByPath || reply.status !== 403)) return { kind: "rejected", reply };
+    const needsOther = isByPath && (permission === "change" || reply !== null);
+    const other = needsOther
+      ? await this.#verdict(credential, permission === "view" ? "change" : "view")
+      : undefined;
+    const failure = other?.rejection ?? null;
+    if (failure !== null && failure.status !== 403) return { kind: "rejected", reply: failure };
+    const [view, change] =
+      permission === "view" ? [primary, other ?? NO_CHANGES] : [other ?? primary, primary];
+    const allowsSome = [...primary.rules, ...change.rules].some(({ isAllowed }) => isAllowed);
+    if (reply !== null && !allowsSome) return { kind: "rejected", reply };
+    const runAs = (user: string) => this.#checkRunAs(credential, user);
+    return { kind: "admitted", rights: new Rights({ principal, memberships, view, change, runAs }) };
+  }
+
+  async #verdict(credential: ClientCredential, permission: Permission): Promise<Verdict> {
+    const failed = (reply: Reply): Verdict => ({ principal: null, rejection: reply, denial: "", rules: [] });
+    let principal: string | null = null;
+    let denied: Pick<Verdict, "rejection" | "denial"> = { rejection: null, denial: null };
+    for (const action of REQUIRED_ACTIONS[permission]) {
+      const { status, name = null, isAllowed, reason } = await this.#cachedVerdict(credential, action);
+      if (status === 401)
+        return failed({ ...message(401, reason), headers: { "WWW-Authenticate": 'Basic realm="tepui"' } });
+      if (status !== 200) return failed(authorizerUnavailable(reason));
+      principal = name;
+      if (isAllowed) continue;
+      denied = {
+        rejection: message(403, `Permission denied (${action.join(" ")}): ${reason}`),
+        denial: reason,
+      };
+      break;
+    }
+    const {
+      status,
+      reason,
+      services: rules = [],
+      memberships = [],
+    } = await this.#cachedVerdict(credential, [PATH_ACTIONS[permission]]);
+    // An older master has no per-path rules and responds with 400.
+    return status === 200 || status === 400
+      ? { principal, rules, memberships, ...denied }
+      : failed(authorizerUnavailable(reason));
+  }
+
+  async #checkRunAs(credential: ClientCredential, user: string): Promise<Rejection | undefined> {
+    const { status, isAllowed, reason } = await this.#cachedVerdict(credential, ["run_tasks", user]);
+    if (status !== 200)
+      return createRejection(503, `Cannot check the run_tasks permission with the masters: ${reason}`);
+    const hint = user === "root" ? '. A definition without "user" runs as root' : "";
+    return isAllowed
+      ? undefined
+      : createRejection(403, `Permission denied (run_tasks ${user}): ${reason}${hint}`);
+  }
+
+  async #cachedVerdict(credential: ClientCredential, action: readonly string[]): Promise<MastersVerdict> {
+    const key = JSON.stringify([credential, action]);
+    const now = this.#clock.monotonicMs();
+    const cached = this.#cache.get(key);
+    if (cached !== undefined && cached.until > now) return cached.verdict;
+    const verdict = await this.#authorizer(credential, action);
+    if (![200, 400, 401].includes(verdict.status)) return verdict;
+    if (this.#cache.size >= VERDICTS_MAX) this.#cache.clear();
+    this.#cache.set(key, { verdict, until: now + VERDICT_CACHE_MS });
+    return verdict;
+  }
+}
+
+function authorizerUnavailable(reason: string): Reply {
+  return message(503, `Cannot authorize the request with the masters: ${reason}`);
+}
+
+export function credentialOf(request: IncomingMessage): ClientCredential {
+  const { authorization } = request.headers;
+  if (authorization !== undefined) return { authorization };
+  const presented = requestCredential(request);
+  if (typeof presented === "string" || presented.kind !== "certificate") return {};
+  const { kind: _, ...certificate } = presented;
+  return { certificate };
+}

@@ -1,0 +1,83 @@
+// Sends authorization requests to the leading master, with the client's credential. During a failover, a request waits
+// for the new leader.
+import type { Membership } from "../../../contract/auth/namespaces.ts";
+import type { ServiceRule } from "../../../contract/auth/service-rules.ts";
+import { withoutCertificate } from "../../../http/client.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
+import { type Identity, identityHeaders, identityTrust } from "../../sdk/identity.ts";
+import type { Platform } from "../../sdk/platform.ts";
+import { LeaderClient } from "../../sdk/transport/leader-client.ts";
+import { VERDICT_TIMEOUT_MS } from "../api/limits.ts";
+import type { Authorizer } from "./gate.ts";
+
+const PATH = "/tepui/v1/can-i";
+
+/**
+ * @param masters `host:port` of each master
+ * @param identity this process's own credential
+ */
+export function createMasterAuthorizer(
+  platform: Platform,
+  masters: readonly string[],
+  identity: Identity = {},
+): Authorizer {
+  const trust = identityTrust(identity);
+  // No client certificate: a request with the client's header must not be authenticated as this process.
+  const anonymous = platform.connect(trust && withoutCertificate(trust));
+  const authenticated = platform.connect(trust);
+  const route = { next: 0 };
+  return async ({ authorization, certificate }, words) => {
+    const headers: Readonly<Record<string, string>> =
+      certificate !== undefined
+        ? identityHeaders(identity)
+        : authorization === undefined
+          ? {}
+          : { Authorization: authorization };
+    const transport = certificate === undefined ? anonymous : authenticated;
+    const client = new LeaderClient({
+      masters,
+      headers,
+      transport,
+      platform,
+      timeoutMs: VERDICT_TIMEOUT_MS,
+      route,
+    });
+    try {
+      const body = JSON.stringify({ words, as: certificate });
+      const { status, text } = await client.requestText({ method: "POST", path: PATH, body });
+      return parseVerdict(status, text, certificate?.name);
+    } catch (error) {
+      const reason = errorMessage(error);
+      return { status: 503, isAllowed: false, reason };
+    }
+  };
+}
+
+/**
+ * @param expectedName the principal that the verdict must be about; an older master ignores `as` and reports on the
+ * sender
+ */
+function parseVerdict(
+  status: number,
+  text: string,
+  expectedName: string | undefined,
+): Awaited<ReturnType<Authorizer>> {
+  if (status !== 200) return { status, isAllowed: false, reason: text };
+  const { name, isAllowed, reason, services, memberships } = JSON.parse(text) as {
+    readonly name: unknown;
+    readonly isAllowed: unknown;
+    readonly reason: unknown;
+    readonly services?: readonly ServiceRule[];
+    readonly memberships?: readonly Membership[];
+  };
+  if (expectedName !== undefined && name !== expectedName && name !== null)
+    return {
+      status,
+      isAllowed: false,
+      reason: "the masters are too old to authorize a forwarded client certificate",
+    };
+  const rules = services === undefined ? {} : { services };
+  const principal = typeof name === "string" ? { name } : {};
+  const member = memberships === undefined ? {} : { memberships };
+  return { status, isAllowed: isAllowed === true, reason: String(reason), ...principal, ...rules, ...member };
+}

@@ -1,0 +1,43 @@
+// Hides environment values and config file contents from the viewers of a namespace.
+
+import { isDeepEqual } from "../../../kernel/deep-equal.ts";
+import { isObject } from "../../../kernel/is-object.ts";
+
+const REDACTED = "(redacted)";
+
+/** Accepts any value that contains definitions of apps, pods or jobs. */
+export function redacted<Value>(value: Value): Value {
+  return mapConfidential(value, () => REDACTED) as Value;
+}
+
+/** Whether a definition was copied from a viewer's response. Storing it would overwrite the real values. */
+export function isRedacted(definition: unknown): boolean {
+  return !isDeepEqual(
+    definition,
+    mapConfidential(definition, (text) => (text.endsWith(REDACTED) ? "" : text)),
+  );
+}
+
+export const REDACTED_ERROR = `a value is "${REDACTED}": the definition was read by a viewer of the namespace; use the real values`;
+
+type Replace = (text: string) => string;
+
+function mapConfidential(value: unknown, replace: Replace): unknown {
+  if (Array.isArray(value)) return value.map((each) => mapConfidential(each, replace));
+  if (!isObject(value)) return value;
+  return mapValues(value, (field, name) => {
+    if ((name === "env" || name === "environment") && isObject(field))
+      return mapValues(field, (each) => (typeof each === "string" ? replace(each) : each));
+    if (name === "configs" && Array.isArray(field))
+      return field.map((file) => ({ ...file, content: replace(file.content) }));
+    if (name === "parameters" && Array.isArray(field))
+      return field.map((each) =>
+        /^\s*-*(e|env)\s*$/i.test(each.key) ? { ...each, value: replace(each.value) } : each,
+      );
+    return mapConfidential(field, replace);
+  });
+}
+
+function mapValues(object: object, map: (value: unknown, name: string) => unknown): object {
+  return Object.fromEntries(Object.entries(object).map(([name, value]) => [name, map(value, name)]));
+}

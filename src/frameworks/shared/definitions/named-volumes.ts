@@ -1,0 +1,86 @@
+// Named volumes of apps, pods and jobs: which ones a definition mounts, and under which names. A name is scoped by the
+// top-level group, so `pgdata` of `/shop/db` is the volume `shop/pgdata`.
+import { parameterVolume, type VolumeRequest, validateVolumeName } from "../../../contract/named-volumes.ts";
+import { bool, integer, object, optional, required, text, withDefault } from "./combinators.ts";
+import { nonEmptyText, readMode } from "./fields.ts";
+import type { AppVolume, Container, NamedVolume, PathId } from "./types.ts";
+import { type Violations, when } from "./violations.ts";
+
+const MB_PER_GB = 1024;
+
+export const volumeSize = optional(integer({ min: 1, max: 2 ** 30 }));
+
+export const namedVolumeSchema = object<NamedVolume>({
+  containerPath: required(nonEmptyText),
+  name: required(text()),
+  mode: withDefault(readMode, "RW"),
+  size: volumeSize,
+  noCopy: optional(bool),
+});
+
+/** Returns the request with the name as it is written, or none if the volume is of another kind. */
+export function toVolumeRequest(volume: AppVolume): readonly VolumeRequest[] {
+  const { containerPath } = volume;
+  const readOnly = "mode" in volume && volume.mode === "RO";
+  if ("name" in volume) {
+    const { name, size, noCopy = false } = volume;
+    return [{ name, containerPath, readOnly, noCopy, ...(size === undefined ? {} : { sizeMb: size }) }];
+  }
+  if (!("external" in volume) || driverOf(volume) !== "local") return [];
+  const { name = "", ...external } = volume.external;
+  const size = "size" in external && external.size ? { sizeMb: external.size * MB_PER_GB } : {};
+  return [{ name, containerPath, readOnly, ...size }];
+}
+
+/** The Docker volume driver of an external volume. */
+export function driverOf({
+  external: { options = {} },
+}: Extract<AppVolume, { external: unknown }>): string | undefined {
+  return "dvdi/driver" in options ? options["dvdi/driver"]?.trim() : undefined;
+}
+
+/** Includes the volumes in Docker parameters. */
+function requestsOf({ volumes = [], docker }: Partial<Container> = {}): readonly VolumeRequest[] {
+  const parameters = (docker?.parameters ?? []).flatMap((parameter) => parameterVolume(parameter) ?? []);
+  return [...volumes.flatMap(toVolumeRequest), ...parameters];
+}
+
+/** Returns the container's named volumes under their full names. */
+export function scopedVolumes(
+  id: PathId,
+  container: Partial<Container> | undefined,
+): readonly VolumeRequest[] {
+  if (container === undefined) return [];
+  const [, group, child] = id.split("/");
+  const scope = child === undefined ? "" : group;
+  // A stored definition may have a name with a slash. That name must stay invalid instead of selecting another scope.
+  return requestsOf(container).map(({ name, ...request }) => ({
+    ...request,
+    name: scope === "" && !name.includes("/") ? name : `${scope}/${name}`,
+  }));
+}
+
+/** Validates the named volumes of one container. */
+export function* validateNamedVolumes(
+  id: PathId,
+  container: Partial<Container> | undefined,
+  { hasImage, isOnEveryAgent = false }: { readonly hasImage: boolean; readonly isOnEveryAgent?: boolean },
+): Violations {
+  const scoped = scopedVolumes(id, container);
+  for (const [index, { name, containerPath, readOnly }] of requestsOf(container).entries()) {
+    const error = name.includes("/")
+      ? `the volume name "${name}" must not contain "/": a volume belongs to the top-level group of its service or job`
+      : (validateVolumeName(name) ?? validateVolumeName(scoped[index]?.name ?? ""));
+    if (error !== null) yield { path: "", error };
+    yield* when(
+      !hasImage && (containerPath.startsWith("/") || readOnly === true),
+      "",
+      `volume ${name} must be writable and have a containerPath relative to the sandbox, because a task without an image runs as a plain process`,
+    );
+    yield* when(
+      isOnEveryAgent,
+      "",
+      `volume ${name} lives on one agent, so the service cannot run on every agent`,
+    );
+  }
+}

@@ -1,0 +1,102 @@
+// Allocates ports from an offer's ranges. Dynamic ports are consecutive, to limit fragmentation. They start at a random
+// position, so that a port is not reused while load balancers still route to its previous owner.
+import { WEB_PORTS } from "../../../contract/host-ports.ts";
+import { pushAll } from "../../../kernel/lists.ts";
+
+/** Both bounds are inclusive. */
+export interface PortRange {
+  readonly begin: number;
+  readonly end: number;
+}
+
+/** Beyond this many ranges, allocation starts at the beginning of a range instead of splitting one. */
+const SPLITTABLE_RANGES_MAX = 16;
+
+/**
+ * @param requested for each port: a fixed number, 0 for a dynamic port, or undefined for no host port
+ * @param groups the offered ranges, in order of preference
+ * @param position returns a number in [0, 1) that selects where the search in a group starts
+ * @returns the ports, with 0 for no host port, or null if a port is unavailable
+ */
+export function choosePorts(
+  requested: readonly (number | undefined)[],
+  groups: readonly (readonly PortRange[])[],
+  position: () => number,
+): readonly number[] | null {
+  const fixed = new Set(requested.filter((port = 0) => port !== 0));
+  for (const port of fixed) {
+    if (port !== undefined && !groups.some((ranges) => containsPort(ranges, port))) return null;
+  }
+  const free = requested.includes(0)
+    ? freePorts(groups, new Set([...fixed, ...WEB_PORTS]), position())
+    : undefined;
+  const chosen = requested.map((port) => (port === 0 ? free?.next().value : (port ?? 0)));
+  return chosen.every((port) => port !== undefined) ? chosen : null;
+}
+
+export function containsPort(ranges: readonly PortRange[], port: number): boolean {
+  return ranges.some(({ begin, end }) => port >= begin && port <= end);
+}
+
+/** Merges consecutive ports into ranges. */
+export function rangesOf(ports: readonly number[]): readonly PortRange[] {
+  const ranges: PortRange[] = [];
+  for (const port of [...ports].sort((a, b) => a - b)) {
+    const last = ranges.at(-1);
+    if (last?.end === port - 1) ranges[ranges.length - 1] = { begin: last.begin, end: port };
+    else ranges.push({ begin: port, end: port });
+  }
+  return ranges;
+}
+
+export function withoutPorts(ranges: readonly PortRange[], ports: readonly number[]): readonly PortRange[] {
+  let remaining = ranges;
+  for (const port of ports) {
+    const next: PortRange[] = [];
+    for (const range of remaining) pushAll(next, without(range, port));
+    remaining = next;
+  }
+  return remaining;
+}
+
+function without(range: PortRange, port: number): readonly PortRange[] {
+  const { begin, end } = range;
+  if (port < begin || port > end) return [range];
+  const parts = [
+    { begin, end: port - 1 },
+    { begin: port + 1, end },
+  ];
+  return parts.filter((part) => part.begin <= part.end);
+}
+
+function* freePorts(
+  groups: readonly (readonly PortRange[])[],
+  taken: ReadonlySet<number | undefined>,
+  position: number,
+): Generator<number, undefined> {
+  for (const ranges of groups) {
+    for (const { begin, end } of rotate(ranges, position))
+      for (let port = begin; port <= end; port++) if (!taken.has(port)) yield port;
+  }
+}
+
+/** Rotates the ranges so that they start at the given relative position. */
+function rotate(ranges: readonly PortRange[], position: number): readonly PortRange[] {
+  // Already fragmented: start at a range boundary to avoid another split.
+  if (ranges.length > SPLITTABLE_RANGES_MAX) return rotateAt(ranges, Math.floor(position * ranges.length), 0);
+  let before = Math.floor(position * ranges.reduce((sum, { begin, end }) => sum + end - begin + 1, 0));
+  for (const [at, { begin, end }] of ranges.entries()) {
+    const size = end - begin + 1;
+    if (before < size) return rotateAt(ranges, at, before);
+    before -= size;
+  }
+  return ranges;
+}
+
+function rotateAt(ranges: readonly PortRange[], at: number, ports: number): readonly PortRange[] {
+  const first = ranges[at];
+  if (first === undefined) return ranges;
+  const begin = first.begin + ports;
+  const last = { begin: first.begin, end: begin - 1 };
+  return [{ begin, end: first.end }, ...ranges.slice(at + 1), ...ranges.slice(0, at), last];
+}

@@ -1,0 +1,21 @@
+// Builds the volumes of config files. Each refers to the file in the framework's store, which the masters read at launch.
+import { configFileVolume } from "../../../contract/config-file.ts";
+import type { Volume } from "../../../contract/types.ts";
+import { configKeyOf } from "../../runtime/config-store.ts";
+import type { ConfigFile } from "../definitions/types.ts";
+import { SERVICES_STORE } from "./secrets.ts";
+
+/** Avoids hashing a file again for every instance. */
+const keys = new WeakMap<ConfigFile, string>();
+
+export function configVolumesOf(
+  configs: readonly ConfigFile[] = [],
+  store = SERVICES_STORE,
+): readonly Volume[] {
+  return configs.map((file) => {
+    const key = keys.get(file) ?? configKeyOf(file);
+    keys.set(file, key);
+    const reference = { name: `${store}/${key}` };
+    return configFileVolume({ ...file, encoding: "base64" }, { type: "REFERENCE", reference });
+  });
+}
