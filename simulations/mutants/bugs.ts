@@ -37,6 +37,9 @@ export const BUGS = {
   33: "a Kubernetes pod is bound to a node that does not have its task",
   34: "a Kubernetes pod waits although it fits",
   35: "an idle Kubernetes node keeps its resources",
+  50: "the etcd adapter loses an acknowledged write, or serves a stale read",
+  51: "the etcd adapter uses a revision again",
+  52: "an etcd watch misses events",
 } as const;
 
 export type BugNumber = keyof typeof BUGS;

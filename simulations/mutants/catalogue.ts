@@ -1,6 +1,7 @@
 // All mutants, sorted by bug number, and the bug variants that this design rules out.
 import { DISK_MUTANTS } from "./catalogue/disk.ts";
 import { ELECTION_MUTANTS } from "./catalogue/elections.ts";
+import { ETCD_MUTANTS } from "./catalogue/etcd.ts";
 import { KUBERNETES_MUTANTS } from "./catalogue/kubernetes.ts";
 import { MEMBERSHIP_MUTANTS } from "./catalogue/membership.ts";
 import { PREEMPTION_MUTANTS } from "./catalogue/preemption.ts";
@@ -16,6 +17,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...STATE_MUTANTS,
   ...PREEMPTION_MUTANTS,
   ...KUBERNETES_MUTANTS,
+  ...ETCD_MUTANTS,
 ].sort((a, b) => bugOf(a) - bugOf(b));
 
 export const IMPOSSIBLE: readonly ImpossibleBug[] = [

@@ -1,11 +1,11 @@
 // Bugs of the Kubernetes framework.
 import type { Edit, Mutant } from "../mutant.ts";
 
-function edit(file: string, old: string, replacement: string): Edit {
+export function edit(file: string, old: string, replacement: string): Edit {
   return { file: `src/frameworks/kubernetes/${file}.ts`, old, new: replacement };
 }
 
-function mutant(id: string, seed: number, why: string, ...edits: readonly Edit[]): Mutant {
+export function mutant(id: string, seed: number, why: string, ...edits: readonly Edit[]): Mutant {
   return { id, why, edits, world: "kubernetes", seed, ticks: 2_000 };
 }
 

@@ -9,5 +9,7 @@ test.each(["10", "101"])("seed %s runs pods across leader changes and passes", a
   const { failure, counts } = await new KubernetesWorld(kubernetesSwarm(seed, TICKS)).run();
   expect(failure, `npm run sim -- --world kubernetes --seed ${seed} --ticks ${TICKS}`).toBeNull();
   expect(counts.launched).toBeGreaterThan(0);
+  expect(counts.etcdWrites).toBeGreaterThan(0);
+  expect(counts.etcdEvents).toBeGreaterThan(0);
   expect(counts.terms).toBeGreaterThan(1);
 });

@@ -1,4 +1,4 @@
-// A machine that runs the Kubernetes framework's core on the production runtime. `SimDriver` replaces driver/.
+// A machine that runs the Kubernetes framework's core and etcd adapter on the production runtime. `SimDriver` replaces driver/.
 import type { Pod } from "../../../src/frameworks/kubernetes/client/types.ts";
 import { KubernetesCore } from "../../../src/frameworks/kubernetes/core/core.ts";
 import { BUDGETS } from "../../../src/frameworks/kubernetes/core/demand.ts";
@@ -14,6 +14,7 @@ import { type ClusterEnvironment, Machine } from "../../../src/testkit/machines/
 import { membersOf } from "../../../src/testkit/machines/master-machine.ts";
 import { SimTransport } from "../../../src/testkit/machines/sdk-transport.ts";
 import type { Incarnation } from "../../../src/testkit/virtual/event-loop.ts";
+import { EtcdServer } from "../../actors/etcd/server.ts";
 import type { ApiServer } from "../../actors/kubernetes/api-server.ts";
 import type { Extender } from "../../actors/kubernetes/kube-scheduler.ts";
 import { probe } from "../services/machine.ts";
@@ -45,11 +46,14 @@ export class KubernetesMachine extends Machine {
       onFrame: (frame) => connection.send(frame),
       onClose: () => undefined,
     }));
+    const data = new Store({ masters, name: `${name}.data`, platform });
+    const etcd = new EtcdServer({ host: this.name, network, store: data });
     const framework: BuiltInFramework<Entry, SimDriver> = {
       store: new Store({ masters, name, platform }),
       scheduler: { masters, name, platform, user: "root" },
       encode: (entry) => entry,
-      recover: async (stored, ports) => {
+      recover: async (stored, ports, term) => {
+        const adapter = await etcd.startTerm(ports.clock, term);
         const spec = this.#spec();
         const driver = new SimDriver({ spec, stored, ports, api: this.#api, life: this.thread() });
         return {
@@ -57,7 +61,10 @@ export class KubernetesMachine extends Machine {
           handle: (input) => driver.core.handle(input),
           handleExecutor: (input) => driver.input(input),
           demand: () => driver.core.demand(),
-          stop: (cause) => driver.stop(cause),
+          stop(cause) {
+            driver.stop(cause);
+            adapter.stop();
+          },
         };
       },
     };

@@ -8,6 +8,7 @@ import { roleCommands } from "../../../src/testkit/roles.ts";
 import type { Incarnation } from "../../../src/testkit/virtual/event-loop.ts";
 import type { SimContainer } from "../../../src/testkit/virtual/sim-runtime.ts";
 import { Drainer } from "../../actors/drainer.ts";
+import { EtcdWorkload } from "../../actors/etcd/workload.ts";
 import { ApiServer } from "../../actors/kubernetes/api-server.ts";
 import { Controllers } from "../../actors/kubernetes/controllers.ts";
 import { SimExecutor } from "../../actors/kubernetes/executor.ts";
@@ -45,6 +46,7 @@ export class KubernetesWorld extends FrameworkWorld {
   readonly #machines: readonly KubernetesMachine[];
   readonly #competitor: TeamMachine;
   readonly #drainer: Drainer;
+  readonly #etcd: EtcdWorkload;
   readonly #actions: Incarnation = { name: "actions", alive: true };
   readonly #counts = new Map<Action, number>();
   readonly #executors: SimExecutor[] = [];
@@ -69,6 +71,13 @@ export class KubernetesWorld extends FrameworkWorld {
     this.#machines = named("k", 2, (name) => new KubernetesMachine(name, environment, api, () => this.#spec));
     this.#competitor = new TeamMachine(new Team(COMPETITOR_ROLE, [GROUP]), environment);
     this.#drainer = new Drainer({ loop, trace, masters, random, everyMs: options.drainEveryMs ?? 0 });
+    this.#etcd = new EtcdWorkload({
+      loop,
+      network: environment.network,
+      seed: options.seed,
+      hosts: this.#machines.map(({ name }) => name),
+      guard: (check) => this.verdict.guard(check),
+    });
     for (const machine of [...this.#machines, this.#competitor]) this.frameworks.push(machine);
     new KubeScheduler({ loop, random, api, extender: createGateway(loop, api, () => this.#driver()) });
   }
@@ -87,6 +96,8 @@ export class KubernetesWorld extends FrameworkWorld {
     const { state } = this.#ledger;
     const whyNotHealed = () => this.operator.whyNotDone() ?? this.#drainer.whyNotDone(state);
     await this.#settle("convergence", "the cluster did not heal", whyNotHealed);
+    await this.#settle("etcd", "the etcd adapter did not recover", () => this.#etcd.whyNotDone());
+    this.verdict.guard(() => this.#etcd.check());
     await this.#settle("control-plane", "the control plane lacks its replicas", () =>
       this.#whyNoControlPlane(),
     );
@@ -95,7 +106,7 @@ export class KubernetesWorld extends FrameworkWorld {
     await this.#settle("idle-nodes-go", "an idle cluster keeps resources", () =>
       whyNodesRemain(state, this.#api, this.#running()),
     );
-    return this.result({ ...this.#ledger.counts, ...Object.fromEntries(this.#counts) });
+    return this.result({ ...this.#ledger.counts, ...this.#etcd.counts, ...Object.fromEntries(this.#counts) });
   }
 
   protected committed(entry: HistoryEntry): void {
@@ -173,6 +184,7 @@ export class KubernetesWorld extends FrameworkWorld {
     );
     this.#api.faultProbability = apiFaultProbability;
     if (drainEveryMs !== null) this.#drainer.start();
+    this.#etcd.start();
     this.startFaults();
   }
 
@@ -180,6 +192,7 @@ export class KubernetesWorld extends FrameworkWorld {
     this.#actions.alive = false;
     this.#api.faultProbability = 0;
     this.#drainer.stop();
+    this.#etcd.stop();
     this.heal();
     this.#scaleCompetitor(this.#options.guaranteedCpus);
   }

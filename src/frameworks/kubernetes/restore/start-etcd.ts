@@ -1,7 +1,8 @@
 // Starts a cluster's etcd adapter: at once, or after a restore when the current objects have been adopted.
 import type { Duplex } from "node:stream";
 import type { ExecutorRef } from "../../runtime/core.ts";
-import { type EtcdAdapter, type EtcdAdapterOptions, startEtcdAdapter } from "../etcd/adapter.ts";
+import { type EtcdAdapter, startEtcdAdapter } from "../etcd/adapter.ts";
+import type { EtcdAdapterOptions } from "../etcd/service.ts";
 import { needsAdoption, ObjectAdoption, type ObjectAdoptionOptions } from "./object-adoption.ts";
 
 export interface Etcd extends EtcdAdapter {

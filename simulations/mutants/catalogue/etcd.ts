@@ -1,0 +1,28 @@
+// Bugs of the etcd adapter.
+import type { Mutant } from "../mutant.ts";
+import { edit, mutant } from "./kubernetes.ts";
+
+export const ETCD_MUTANTS: readonly Mutant[] = [
+  mutant(
+    "50a",
+    1,
+    "A transaction is acknowledged before it is committed.",
+    edit("etcd/calls", "await database.commit();", "database.commit().catch(() => undefined);"),
+  ),
+  mutant(
+    "51a",
+    1,
+    "A new term continues after the newest stored object, although a deletion had a later revision.",
+    edit(
+      "etcd/database",
+      "Number(reserved.value) + 2;",
+      "Math.max(1, ...kvs.map(({ modRevision }) => modRevision));",
+    ),
+  ),
+  mutant(
+    "52a",
+    1,
+    "A watch that resumes at a compacted revision skips the lost history.",
+    edit("etcd/watch-stream", "if (watch.next < keyspace.compacted) {", "if (false) {"),
+  ),
+];

@@ -1,0 +1,105 @@
+// The methods of etcd's API that kube-apiserver uses, on a store of the masters. The transport is in adapter.ts.
+
+import type { Timer } from "../../../kernel/ports.ts";
+import type { SteadyClock } from "../../runtime/steady-time.ts";
+import type { KeyStore } from "../../sdk/index.ts";
+import { unaryMethods } from "./calls.ts";
+import { Database } from "./database.ts";
+import type { ResponseStream, StreamHandler, StreamMethod, UnaryMethod } from "./grpc.ts";
+import { CONFIRMATION_TIMEOUT_MS, TICK_INTERVAL_MS, WATCH_PROGRESS_INTERVAL_MS } from "./limits.ts";
+import { WatchStream } from "./watch-stream.ts";
+
+export interface EtcdAdapterOptions {
+  /** `kubernetes-NAME.data`. Nothing else may write to it. */
+  readonly store: KeyStore;
+  /** The version of the services lease. It fences the adapters of earlier terms. */
+  readonly leaseVersion: number;
+  readonly clock: SteadyClock;
+  /** Called at most once, when the adapter has stopped itself: with `LeaseLost`, or with an error of the store. */
+  readonly onFailure: (error: unknown) => void;
+}
+
+/** The methods are keyed by their gRPC path. */
+export interface EtcdService {
+  readonly unary: ReadonlyMap<string, UnaryMethod>;
+  readonly streaming: ReadonlyMap<string, StreamMethod>;
+  /** The transport must then refuse connections. */
+  isStopped(): boolean;
+  stop(): void;
+}
+
+/**
+ * Resolves when the data is loaded.
+ * @param closeConnections makes the clients look for the leader again; not called before the result resolves
+ * @throws LeaseLost if a later term has started
+ * @throws FrameworkError if the masters have no store key, because Secrets are never stored unencrypted
+ */
+export async function startEtcdService(
+  { onFailure, ...options }: EtcdAdapterOptions,
+  closeConnections: () => void,
+): Promise<EtcdService> {
+  const { clock } = options;
+  const streams = new Set<WatchStream>();
+  const stopping = new AbortController();
+  const database = await Database.open({
+    ...options,
+    onCommit() {
+      for (const stream of streams) stream.flush();
+    },
+    onFailure(error) {
+      stop();
+      onFailure(error);
+    },
+  });
+
+  function watch(responses: ResponseStream): StreamHandler {
+    const stream = new WatchStream(database, responses);
+    streams.add(stream);
+    return {
+      onMessage: (message) => stream.receive(message),
+      onDrain: () => stream.flush(),
+      onClose: () => streams.delete(stream),
+    };
+  }
+
+  /** Without this check, a deposed adapter that serves only watches would keep them open and silent. */
+  async function checkTerm(): Promise<void> {
+    const timeout = clock.after(CONFIRMATION_TIMEOUT_MS, closeConnections);
+    await database.confirm().finally(() => timeout.cancel());
+  }
+
+  function stop(): void {
+    stopping.abort();
+    database.close();
+    closeConnections();
+  }
+
+  repeat(clock, TICK_INTERVAL_MS, stopping.signal, async () => {
+    await checkTerm();
+    await database.deleteExpired();
+  });
+  repeat(clock, WATCH_PROGRESS_INTERVAL_MS, stopping.signal, async () => {
+    for (const stream of streams) stream.notifyProgress();
+  });
+  return {
+    unary: unaryMethods(database, clock),
+    streaming: new Map([["/etcdserverpb.Watch/Watch", watch]]),
+    isStopped: () => stopping.signal.aborted,
+    stop,
+  };
+}
+
+/** Ends when the action rejects, which it does only after the database has reported its failure or was closed. */
+function repeat(
+  clock: SteadyClock,
+  intervalMs: number,
+  signal: AbortSignal,
+  action: () => Promise<void>,
+): void {
+  let timer: Timer | undefined;
+  const schedule = (): void => {
+    if (!signal.aborted) timer = clock.after(intervalMs, () => void action().then(schedule, () => undefined));
+  };
+  signal.addEventListener("abort", () => timer?.cancel());
+  schedule();
+}
