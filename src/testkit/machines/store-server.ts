@@ -7,6 +7,7 @@ import type { BaseContext } from "../../api/base-context.ts";
 import { createVolume, listVolumes, removeVolume } from "../../api/endpoints/tepui/volumes.ts";
 import { HEARTBEAT_INTERVAL_MS } from "../../api/limits.ts";
 import { parseStoreChange, parseStoreName } from "../../api/store/request.ts";
+import type { SecretBox } from "../../api/store/secrets.ts";
 import { entryJson, listingHead, matchingEntries, type StoreReader } from "../../api/store/views.ts";
 import { changeLine, heartbeatLine } from "../../api/store/watchers.ts";
 import type { MemberId } from "../../kernel/ids.ts";
@@ -19,6 +20,14 @@ export type StoreFrame = readonly [method: string, path: string, body: string];
 
 export const STORES_PATH = "/tepui/v1/stores";
 export const VOLUMES_PATH = "/tepui/v1/volumes";
+
+/** Simulated masters store secret values unencrypted. */
+const PLAINTEXT: SecretBox = {
+  keyIds: () => [],
+  seal: (value) => value,
+  sealDeterministically: (value) => value,
+  open: (value) => value,
+};
 
 type StoreResponse = readonly [status: number, text: string];
 
@@ -107,11 +116,12 @@ export class StoreServer {
       return;
     }
     const { stores, eventCount } = master.state();
-    const reader = { storeName: store.name, prefix: query.get("prefix") ?? "", secrets: null };
-    const entries = matchingEntries(findStore(stores, store)?.entries, reader).map((each) =>
-      entryJson(each, reader),
-    );
-    const listing = `${listingHead(master.state())}${entries.join(",")}]}`;
+    const reader = { storeName: store.name, prefix: query.get("prefix") ?? "", secrets: PLAINTEXT };
+    const [stored, keys] = [findStore(stores, store)?.entries, query.getAll("key")];
+    const entries =
+      keys.length === 0 ? matchingEntries(stored, reader) : keys.flatMap((key) => stored?.get(key) ?? []);
+    const time = query.has("time") ? `"clusterTimeMs":${master.now()},` : "";
+    const listing = `${listingHead(master.state(), time)}${entries.map((each) => entryJson(each, reader)).join(",")}]}`;
     if (!query.has("watch")) {
       reply(connection, [200, `{${listing}`]);
       return;
