@@ -5,10 +5,9 @@ import type { NamespaceInfo } from "../../contract/namespace-listing.ts";
 import type { NetworkListing } from "../../contract/network-listing.ts";
 import { FrameworkError } from "../sdk/errors.ts";
 import { type Identity, identityHeaders, identityTrust } from "../sdk/identity.ts";
-import { STORE_TIMEOUT_MS } from "../sdk/limits.ts";
 import type { Platform } from "../sdk/platform.ts";
-import { LeaderClient } from "../sdk/transport/leader-client.ts";
 import { type Namespaces, NO_NAMESPACES } from "../shared/definitions/namespaces.ts";
+import { connectToLeader, LeaderClient } from "../sdk/transport/leader-client.ts";
 import { NAMESPACES_TIMEOUT_MS } from "./limits.ts";
 
 const CAN_I = { method: "POST", path: "/tepui/v1/can-i", body: '{"words":["run_tasks"]}' } as const;
@@ -146,12 +145,6 @@ async function query(
   identity: Identity,
   request: Parameters<LeaderClient["requestText"]>[0],
 ): ReturnType<LeaderClient["requestText"]> {
-  const transport = platform.connect(identityTrust(identity));
-  try {
-    const headers = identityHeaders(identity);
-    const client = new LeaderClient({ masters, headers, transport, platform, timeoutMs: STORE_TIMEOUT_MS });
-    return await client.requestText(request);
-  } finally {
-    transport.close();
-  }
+  const client = connectToLeader({ ...identity, masters, platform });
+  return await client.requestText(request).finally(() => client.close());
 }

@@ -10,14 +10,11 @@ import type {
   TicketResponse,
 } from "../../contract/images/api.ts";
 import type { Trust } from "../../http/client.ts";
-import { resolvePlatform } from "./default-platform.ts";
 import { FrameworkError } from "./errors.ts";
-import { type Identity, identityHeaders, identityTrust } from "./identity.ts";
-import { STORE_TIMEOUT_MS } from "./limits.ts";
-import type { Platform, Transport } from "./platform.ts";
+import { type Identity, identityTrust } from "./identity.ts";
+import type { Platform } from "./platform.ts";
 import { readResult, startTransfer } from "./transport/image-transfer.ts";
-import { LeaderClient } from "./transport/leader-client.ts";
-import { parseMasters } from "./transport/master-addresses.ts";
+import { connectToLeader, type LeaderClient } from "./transport/leader-client.ts";
 
 /** Options of an `Images` client. */
 export interface ImagesOptions extends Identity {
@@ -62,22 +59,12 @@ export interface ImageLoadOptions extends ImageScope {
  */
 export class Images {
   readonly #trust: Trust | null;
-  readonly #transport: Transport;
   readonly #client: LeaderClient;
 
   /** @throws Error if `masters` is empty or contains an invalid address */
   constructor(options: ImagesOptions) {
-    const platform = resolvePlatform(options.platform);
-    const masters = parseMasters(options.masters);
     this.#trust = identityTrust(options);
-    this.#transport = platform.connect(this.#trust);
-    this.#client = new LeaderClient({
-      masters,
-      headers: identityHeaders(options),
-      transport: this.#transport,
-      platform,
-      timeoutMs: options.timeoutMs ?? STORE_TIMEOUT_MS,
-    });
+    this.#client = connectToLeader(options);
   }
 
   /** Lists the images, without their configurations. */
@@ -157,7 +144,7 @@ export class Images {
 
   /** Aborts the requests to the masters. Optional: an idle client does not keep the process alive. */
   close(): void {
-    this.#transport.close();
+    this.#client.close();
   }
 
   async #askRegistry(request: TicketRequest, options: ImagePullOptions) {

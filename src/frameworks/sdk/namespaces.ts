@@ -5,12 +5,9 @@ import type {
   NamespaceInfo,
   NewNamespace,
 } from "../../contract/namespace-listing.ts";
-import { resolvePlatform } from "./default-platform.ts";
-import { type Identity, identityHeaders, identityTrust } from "./identity.ts";
-import { STORE_TIMEOUT_MS } from "./limits.ts";
-import type { Platform, Transport } from "./platform.ts";
-import { LeaderClient } from "./transport/leader-client.ts";
-import { parseMasters } from "./transport/master-addresses.ts";
+import type { Identity } from "./identity.ts";
+import type { Platform } from "./platform.ts";
+import { connectToLeader, type LeaderClient } from "./transport/leader-client.ts";
 import { type ResourceRequest, requestResource } from "./transport/resource-request.ts";
 
 /** Options of a `Namespaces` client. */
@@ -28,21 +25,11 @@ export interface NamespacesOptions extends Identity {
  * leader responds. Masters of older versions respond with status 404.
  */
 export class Namespaces {
-  readonly #transport: Transport;
   readonly #client: LeaderClient;
 
   /** @throws Error if `masters` is empty or contains an invalid address */
   constructor(options: NamespacesOptions) {
-    const platform = resolvePlatform(options.platform);
-    const masters = parseMasters(options.masters);
-    this.#transport = platform.connect(identityTrust(options));
-    this.#client = new LeaderClient({
-      masters,
-      headers: identityHeaders(options),
-      transport: this.#transport,
-      platform,
-      timeoutMs: options.timeoutMs ?? STORE_TIMEOUT_MS,
-    });
+    this.#client = connectToLeader(options);
   }
 
   /** Lists the namespaces that the client may view. */
@@ -86,7 +73,7 @@ export class Namespaces {
 
   /** Aborts the requests in flight. Optional: an idle client does not keep the process alive. */
   close(): void {
-    this.#transport.close();
+    this.#client.close();
   }
 
   #request(method: ResourceRequest["method"], segments: readonly string[], json?: object): Promise<string> {

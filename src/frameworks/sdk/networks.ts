@@ -1,12 +1,9 @@
 // The client of the masters' named networks and virtual addresses. It does not need a subscribed framework.
 import type { NetworkMembership, VirtualPort } from "../../contract/cluster-network.ts";
 import type { NetworkListing, VirtualAddressInfo } from "../../contract/network-listing.ts";
-import { resolvePlatform } from "./default-platform.ts";
-import { type Identity, identityHeaders, identityTrust } from "./identity.ts";
-import { STORE_TIMEOUT_MS } from "./limits.ts";
-import type { Platform, Transport } from "./platform.ts";
-import { LeaderClient } from "./transport/leader-client.ts";
-import { parseMasters } from "./transport/master-addresses.ts";
+import type { Identity } from "./identity.ts";
+import type { Platform } from "./platform.ts";
+import { connectToLeader, type LeaderClient } from "./transport/leader-client.ts";
 import { requestResource } from "./transport/resource-request.ts";
 
 /** Options of a `Networks` client. */
@@ -24,21 +21,11 @@ export interface NetworksOptions extends Identity {
  * no leader responds.
  */
 export class Networks {
-  readonly #transport: Transport;
   readonly #client: LeaderClient;
 
   /** @throws Error if `masters` is empty or contains an invalid address */
   constructor(options: NetworksOptions) {
-    const platform = resolvePlatform(options.platform);
-    const masters = parseMasters(options.masters);
-    this.#transport = platform.connect(identityTrust(options));
-    this.#client = new LeaderClient({
-      masters,
-      headers: identityHeaders(options),
-      transport: this.#transport,
-      platform,
-      timeoutMs: options.timeoutMs ?? STORE_TIMEOUT_MS,
-    });
+    this.#client = connectToLeader(options);
   }
 
   /** Returns the ranges, the named networks and each agent's status. */
@@ -97,7 +84,7 @@ export class Networks {
 
   /** Aborts the requests in flight. Optional: an idle client does not keep the process alive. */
   close(): void {
-    this.#transport.close();
+    this.#client.close();
   }
 
   #request(

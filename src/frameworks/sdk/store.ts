@@ -5,9 +5,9 @@ import { err, ok, type Result } from "../../kernel/result.ts";
 import { USER_REQUEST_PATHS_MAX, USER_REQUESTS_MAX } from "../../kernel/user-request.ts";
 import { resolvePlatform } from "./default-platform.ts";
 import { FrameworkError } from "./errors.ts";
-import { type Identity, identityHeaders, identityTrust } from "./identity.ts";
-import { STORE_IDLE_TIMEOUT_MS, STORE_TIMEOUT_MS } from "./limits.ts";
-import type { Platform, Transport } from "./platform.ts";
+import type { Identity } from "./identity.ts";
+import { STORE_IDLE_TIMEOUT_MS } from "./limits.ts";
+import type { Platform } from "./platform.ts";
 import type {
   KeyStore,
   StoreChange,
@@ -18,8 +18,7 @@ import type {
   StoreWatchEvent,
 } from "./store-types.ts";
 import { LineReader } from "./transport/body.ts";
-import { LeaderClient } from "./transport/leader-client.ts";
-import { parseMasters } from "./transport/master-addresses.ts";
+import { connectToLeader, type LeaderClient } from "./transport/leader-client.ts";
 import { readResponseText } from "./transport/responses.ts";
 
 /** Options of a `Store`. */
@@ -73,7 +72,6 @@ export class Store implements KeyStore {
   readonly #ownerQuery: Readonly<Record<string, string>>;
   readonly #frameworkId: string | undefined;
   readonly #platform: Platform;
-  readonly #transport: Transport;
   readonly #client: LeaderClient;
 
   /** @throws Error if `masters` is empty or contains an invalid address */
@@ -83,14 +81,8 @@ export class Store implements KeyStore {
     this.#path = `/tepui/v1/stores/${encodeURIComponent(name)}`;
     this.#frameworkId = frameworkId;
     this.#platform = resolvePlatform({ ...options.outside, ...options.platform });
-    this.#transport = this.#platform.connect(identityTrust(options));
-    this.#client = new LeaderClient({
-      masters: parseMasters(options.masters),
-      headers: identityHeaders(options),
-      transport: this.#transport,
-      platform: this.#platform,
-      timeoutMs: options.timeoutMs ?? options.patienceMs ?? STORE_TIMEOUT_MS,
-    });
+    const timeoutMs = options.timeoutMs ?? options.patienceMs;
+    this.#client = connectToLeader({ ...options, platform: this.#platform, timeoutMs });
   }
 
   /** Returns the key's entry, or undefined if the key does not exist. */
@@ -170,7 +162,7 @@ export class Store implements KeyStore {
 
   /** Aborts the requests in flight. Optional: an idle store does not keep the process alive. */
   close(): void {
-    this.#transport.close();
+    this.#client.close();
   }
 
   async #read(query: Readonly<Record<string, string>>): Promise<StoreListing> {

@@ -1,11 +1,8 @@
 // The client of the masters' named volumes. It does not need a subscribed framework.
 import type { VolumeInfo, VolumeListing } from "../../contract/named-volumes.ts";
-import { resolvePlatform } from "./default-platform.ts";
-import { type Identity, identityHeaders, identityTrust } from "./identity.ts";
-import { STORE_TIMEOUT_MS } from "./limits.ts";
-import type { Platform, Transport } from "./platform.ts";
-import { LeaderClient } from "./transport/leader-client.ts";
-import { parseMasters } from "./transport/master-addresses.ts";
+import type { Identity } from "./identity.ts";
+import type { Platform } from "./platform.ts";
+import { connectToLeader, type LeaderClient } from "./transport/leader-client.ts";
 import { requestResource } from "./transport/resource-request.ts";
 
 /** Options of a `Volumes` client. */
@@ -23,22 +20,12 @@ export interface VolumesOptions extends Identity {
 /** Manages named volumes. Its methods throw a FrameworkError if the masters reject the request or no leader responds. */
 export class Volumes {
   readonly #owner: Readonly<Record<string, string>>;
-  readonly #transport: Transport;
   readonly #client: LeaderClient;
 
   /** @throws Error if `masters` is empty or contains an invalid address */
   constructor(options: VolumesOptions) {
-    const platform = resolvePlatform(options.platform);
-    const masters = parseMasters(options.masters);
     this.#owner = options.owner === undefined ? {} : { owner: options.owner };
-    this.#transport = platform.connect(identityTrust(options));
-    this.#client = new LeaderClient({
-      masters,
-      headers: identityHeaders(options),
-      transport: this.#transport,
-      platform,
-      timeoutMs: options.timeoutMs ?? STORE_TIMEOUT_MS,
-    });
+    this.#client = connectToLeader(options);
   }
 
   /** @param frameworkId lists only the volumes that this framework can mount */
@@ -66,7 +53,7 @@ export class Volumes {
 
   /** Aborts the requests in flight. Optional: an idle client does not keep the process alive. */
   close(): void {
-    this.#transport.close();
+    this.#client.close();
   }
 
   #request(method: "GET" | "POST" | "DELETE", query: Record<string, string>, body?: string): Promise<string> {

@@ -116,12 +116,13 @@ class Renewal {
   /** The CAs that the agent already trusts verify the response. */
   async #followAuthority({ ca }: TlsFiles): Promise<Buffer> {
     if (performance.now() < this.#nextPollAt) return ca;
-    const onHeaders = ({ "cache-control": control = "" }) => {
+    const onHeaders = ({ header }: { header(name: string): string | undefined }) => {
+      const control = header("cache-control") ?? "";
       const seconds = Number(/max-age=(\d+)/.exec(control)?.[1] ?? AUTHORITY_POLL_SECONDS_DEFAULT);
       this.#nextPollAt = performance.now() + seconds * 1_000;
     };
     const bundle = await tryEachMaster(this.#options.masters, (master) =>
-      fetchText(`http://${master}${AUTHORITY_PATH}`, { trust: { ca }, onHeaders }),
+      fetchText(master, AUTHORITY_PATH, { trust: { ca }, onHeaders }),
     );
     if (parseBundle(bundle).length === 0 || bundle === String(ca)) return ca;
     await replaceFiles({ [this.#paths.ca]: bundle });

@@ -1,12 +1,14 @@
 // An agent's requests to the masters for its certificate and the CAs.
 import { rename, writeFile } from "node:fs/promises";
-import type { IncomingHttpHeaders } from "node:http";
-import { requestCluster, type Trust } from "../../http/client.ts";
-import { setConnectTimeout } from "../../http/connect-timeout.ts";
+import { resolvePlatform } from "../../frameworks/sdk/default-platform.ts";
+import type { TransportResponse } from "../../frameworks/sdk/platform.ts";
+import { readWholeBody } from "../../frameworks/sdk/transport/body.ts";
+import { openTransport } from "../../frameworks/sdk/transport/http.ts";
+import { LeaderClient } from "../../frameworks/sdk/transport/leader-client.ts";
+import type { Trust } from "../../http/client.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 
 export const AUTHORITY_PATH = "/tepui/v1/authority";
-const CONNECT_TIMEOUT_MS = 10_000;
 const RESPONSE_TIMEOUT_MS = 60_000;
 
 /** No master is available yet, so another attempt may succeed. */
@@ -26,7 +28,7 @@ export async function obtainCertificate(masters: readonly string[], self: Member
   const { request, key } = await requestCertificate(self.name);
   const body = JSON.stringify({ request, ...self });
   const cert = await tryEachMaster(masters, (master) =>
-    fetchText(`http://${master}/tepui/v1/certificates`, { ...spec, body }),
+    fetchText(master, "/tepui/v1/certificates", { ...spec, body }),
   );
   return { cert, key };
 }
@@ -64,47 +66,29 @@ interface RequestSpec {
   readonly skipsVerification?: true;
   /** The address to connect from. */
   readonly localAddress?: string | undefined;
-  readonly onHeaders?: (headers: IncomingHttpHeaders) => void;
+  readonly onHeaders?: (response: Pick<TransportResponse, "header">) => void;
 }
 
-/** Followers redirect to the leader. */
-const REDIRECTS_MAX = 3;
-
-export function fetchText(url: string, spec: RequestSpec, redirects = 0): Promise<string> {
+/** Follows redirects to the leader, and does not retry. @throws MastersUnavailable, or Error */
+export async function fetchText(master: string, path: string, spec: RequestSpec): Promise<string> {
   const { trust, headers = {}, body, skipsVerification, localAddress } = spec;
-  return new Promise((resolve, reject) => {
-    const unavailable = ({ message }: Pick<Error, "message">) =>
-      reject(new MastersUnavailable(`${url}: ${message}`));
-    const method = body === undefined ? "GET" : "POST";
-    const options = {
-      method,
-      headers,
-      agent: false,
-      localAddress,
-      timeout: RESPONSE_TIMEOUT_MS,
-      rejectUnauthorized: skipsVerification !== true,
-    };
-    const clientRequest = requestCluster(
-      url,
-      options,
-      (response) => {
-        response.toArray().then((parts: readonly Buffer[]) => {
-          const text = Buffer.concat(parts).toString("utf8");
-          spec.onHeaders?.(response.headers);
-          const { location } = response.headers;
-          if (response.statusCode === 200) resolve(text);
-          else if (response.statusCode === 307 && location !== undefined && redirects < REDIRECTS_MAX)
-            resolve(fetchText(new URL(location, url).href, spec, redirects + 1));
-          else if (response.statusCode === 307 || response.statusCode === 503)
-            unavailable({ message: `${response.statusCode} ${text}` });
-          else reject(new Error(`${url}: ${response.statusCode} ${text}`));
-        }, unavailable);
-      },
-      trust,
-    );
-    clientRequest.once("socket", (socket) => setConnectTimeout(socket, CONNECT_TIMEOUT_MS));
-    clientRequest.once("timeout", () => clientRequest.destroy(new Error("request timed out")));
-    clientRequest.once("error", unavailable);
-    clientRequest.end(body);
+  const connection = { localAddress, rejectUnauthorized: skipsVerification !== true };
+  const [transport, platform] = [openTransport(trust, connection), resolvePlatform()];
+  const client = new LeaderClient({ masters: [master], headers, transport, platform });
+  const request = body === undefined ? ({ method: "GET" } as const) : ({ method: "POST", body } as const);
+  const attempt = await client.attempt({
+    ...request,
+    path,
+    isStream: true,
+    isSlow: true,
+    mayBeMissing: true,
   });
+  if (attempt.response === undefined) throw new MastersUnavailable(attempt.problem);
+  const { response } = attempt;
+  const url = `http://${attempt.master}${path}`;
+  const text = await readWholeBody(response, platform.clock, RESPONSE_TIMEOUT_MS);
+  if (text === null) throw new MastersUnavailable(`${url}: the response is truncated`);
+  spec.onHeaders?.(response);
+  if (response.status !== 200) throw new Error(`${url}: ${response.status} ${text}`);
+  return text;
 }

@@ -50,8 +50,7 @@ export function hostsOf(machine: DetectedMachine, { hostname, ip }: MachineOverr
 /** Asks the agent on this machine for its id, and the masters whether it is connected. */
 export async function isAgentRegistered({ tls, masters }: Joined, port: number): Promise<boolean> {
   const [cert, key, ca] = await Promise.all([readFile(tls.cert), readFile(tls.key), readFile(tls.ca)]);
-  const get = (address: string, path: string) =>
-    fetchText(`http://${address}${path}`, { trust: { ca, cert, key } });
+  const get = (address: string, path: string) => fetchText(address, path, { trust: { ca, cert, key } });
   try {
     const { id } = JSON.parse(await get(`127.0.0.1:${port}`, "/state"));
     if (id === "") return false;
@@ -142,12 +141,11 @@ async function hasJoined(tls: TlsPaths, caDigest: string | null): Promise<boolea
  * the others.
  */
 async function fetchCa(master: string, { authority: caDigest }: Invitation): Promise<string> {
-  const url = `http://${master}${AUTHORITY_PATH}`;
-  const bundle = await fetchText(url, { trust: {}, skipsVerification: true });
+  const bundle = await fetchText(master, AUTHORITY_PATH, { trust: {}, skipsVerification: true });
   const ca = String(parseBundle(bundle)[0] ?? "");
   if (findByDigest(ca, caDigest) === undefined)
     throw new Error(
       `${master} does not belong to the cluster that issued the invitation, or that cluster's CA has been replaced since`,
     );
-  return await fetchText(url, { trust: { ca } });
+  return await fetchText(master, AUTHORITY_PATH, { trust: { ca } });
 }

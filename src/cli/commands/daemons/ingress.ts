@@ -82,7 +82,7 @@ async function run(flags: IngressFlags): Promise<void> {
 async function followCa(masters: readonly string[]): Promise<void> {
   for (;;) {
     const ca = process.env.TEPUI_CA ?? "";
-    const fetchCa = (master: string) => fetchText(`http://${master}${AUTHORITY_PATH}`, { trust: { ca } });
+    const fetchCa = (master: string) => fetchText(master, AUTHORITY_PATH, { trust: { ca } });
     process.env.TEPUI_CA = await tryEachMaster(masters, fetchCa).catch(() => ca);
     await sleep(INGRESS_CA_POLL_MS);
   }

@@ -10,19 +10,13 @@ import type {
   SchedulerCallSubscribe,
   SchedulerEvent,
 } from "../../../contract/types.ts";
-import { errorMessage } from "../../../kernel/errors.ts";
 import { FrameworkError } from "../errors.ts";
 import {
   ACKNOWLEDGEMENTS_AT_ONCE_MAX,
-  BACKOFF_FACTOR,
-  BACKOFF_MS_MAX,
-  BACKOFF_MS_MIN,
   CALL_TIMEOUT_MS,
   CALLS_AT_ONCE_MAX,
   EVENT_BYTES_MAX,
   HEARTBEATS_MISSED_MAX,
-  REDIRECTS_MAX,
-  REQUEST_TIMEOUT_MS,
 } from "../limits.ts";
 import {
   type Platform,
@@ -32,7 +26,8 @@ import {
   timeoutFields,
 } from "../platform.ts";
 import { Semaphore } from "../semaphore.ts";
-import { readResponseText, redirectTarget } from "../transport/responses.ts";
+import { LeaderClient, type Route } from "../transport/leader-client.ts";
+import { readResponseText } from "../transport/responses.ts";
 
 /** The contents of a SUBSCRIBE call. */
 export interface SubscribeParams {
@@ -74,19 +69,21 @@ export class Subscription {
   private readonly callPermits = new Semaphore(CALLS_AT_ONCE_MAX);
   private readonly acknowledgePermits = new Semaphore(ACKNOWLEDGEMENTS_AT_ONCE_MAX);
   private readonly subscribing = new AbortController();
+  private readonly route: Route = { next: 0 };
+  private readonly client: LeaderClient;
   private frameworkId: string | undefined;
   private stream: Stream | null = null;
   private subscribed = false;
-  private nextMaster = 0;
   /** Failed attempts since the last successful subscription. */
   private failures = 0;
-  private retry: PlatformTimer | undefined;
   private heartbeatTimer: PlatformTimer | undefined;
   private heartbeatTimeoutMs = 45_000;
   private stopped = false;
 
   constructor(options: SubscriptionOptions) {
     this.options = options;
+    const headers = { ...JSON_HEADERS, ...options.headers };
+    this.client = new LeaderClient({ ...options, headers, route: this.route });
   }
 
   /** `host:port` of the leader, while a stream is open. */
@@ -97,13 +94,12 @@ export class Subscription {
   /** @param frameworkId the id of an earlier run, if any */
   start(frameworkId: string | undefined): void {
     this.frameworkId = frameworkId;
-    void this.attempt(undefined, 0);
+    void this.attempt();
   }
 
   stop(): void {
     this.stopped = true;
     this.subscribing.abort();
-    this.retry?.cancel();
     this.heartbeatTimer?.cancel();
     this.stream?.response.close();
     this.stream = null;
@@ -154,29 +150,32 @@ export class Subscription {
     }
   }
 
-  private async attempt(leader: string | undefined, redirects: number): Promise<void> {
+  private async attempt(): Promise<void> {
     if (this.stopped) return;
-    const master =
-      leader ?? this.options.masters[this.nextMaster++ % this.options.masters.length] ?? "127.0.0.1:5050";
-    try {
-      const response = await this.options.transport.request({
-        ...{ master, method: "POST", path: SCHEDULER_PATH, body: this.subscribeBody() },
-        headers: { ...JSON_HEADERS, ...this.options.headers },
-        isStream: true,
-        ...timeoutFields(REQUEST_TIMEOUT_MS),
-        signal: this.subscribing.signal,
-      });
-      const streamId = response.header("mesos-stream-id");
-      if (response.status === 200 && streamId !== undefined) {
-        const headers = { ...JSON_HEADERS, ...this.options.headers, "Mesos-Stream-Id": streamId };
-        this.readStream({ master, headers, response });
-      } else if (response.status === 200) {
-        response.close();
-        this.onAttemptFailed(master, "the response has no Mesos-Stream-Id header; is this address a master?");
-      } else await this.onErrorResponse(master, response, redirects);
-    } catch (error) {
-      this.onAttemptFailed(master, errorMessage(error));
+    // The leader of a broken stream is the master that is most likely to be down.
+    this.route.leader = undefined;
+    const attempt = await this.client.attempt({
+      method: "POST",
+      path: SCHEDULER_PATH,
+      body: this.subscribeBody(),
+      isStream: true,
+      mayBeMissing: true,
+      signal: this.subscribing.signal,
+    });
+    const { master } = attempt;
+    if (attempt.response === undefined) return this.onAttemptFailed(master, attempt.problem);
+    const { response } = attempt;
+    if (response.status !== 200) return await this.onErrorResponse(master, response);
+    const streamId = response.header("mesos-stream-id");
+    if (streamId === undefined) {
+      response.close();
+      return this.onAttemptFailed(
+        master,
+        "the response has no Mesos-Stream-Id header; is this address a master?",
+      );
     }
+    const headers = { ...JSON_HEADERS, ...this.options.headers, "Mesos-Stream-Id": streamId };
+    this.readStream({ master, headers, response });
   }
 
   private onAttemptFailed(master: string, reason: string): void {
@@ -184,18 +183,11 @@ export class Subscription {
     this.scheduleRetry();
   }
 
-  private async onErrorResponse(
-    master: string,
-    response: TransportResponse,
-    redirects: number,
-  ): Promise<void> {
+  private async onErrorResponse(master: string, response: TransportResponse): Promise<void> {
     const { status } = response;
-    const leader = redirectTarget(response);
     const text = await readResponseText(response, this.options.platform.clock);
     if (this.stopped) return;
-    if (status === 307 && leader !== undefined && redirects < REDIRECTS_MAX)
-      await this.attempt(leader, redirects + 1);
-    else if (status >= 400 && status < 500) {
+    if (status >= 400 && status < 500) {
       this.stop();
       this.options.onFatal(new FrameworkError("refused", text, status));
     } else this.onAttemptFailed(master, `it responded with ${status} ${text}`.trim());
@@ -279,14 +271,9 @@ export class Subscription {
     this.scheduleRetry();
   }
 
-  /** The backoff grows once per round of all masters, not per attempt, so that a new leader is found quickly. */
   private scheduleRetry(): void {
-    if (this.stopped) return;
-    const round = Math.floor(this.failures++ / Math.max(1, this.options.masters.length));
-    const maxDelayMs = Math.min(BACKOFF_MS_MIN * BACKOFF_FACTOR ** round, BACKOFF_MS_MAX);
-    const { clock, random } = this.options.platform;
-    const delayMs = maxDelayMs * (0.5 + random.uint32() / 2 ** 33);
-    this.retry = clock.after(delayMs, () => void this.attempt(undefined, 0));
+    if (!this.stopped)
+      void this.client.backOff(this.failures++, this.subscribing.signal).then(() => this.attempt());
   }
 }
 

@@ -1,5 +1,5 @@
 // The HTTP transport to the masters: keep-alive connections for calls, and a dedicated connection for each stream.
-import type { IncomingMessage } from "node:http";
+import type { IncomingMessage, RequestOptions } from "node:http";
 import { https, requestCluster, type Trust } from "../../../http/client.ts";
 import { setConnectTimeout } from "../../../http/connect-timeout.ts";
 import { Agent } from "../../../http/node-http.ts";
@@ -15,7 +15,8 @@ import {
 } from "../platform.ts";
 import { Pipeline } from "./pipeline.ts";
 
-export function openTransport(trust: Trust | null): Transport {
+/** @param streamOptions for the connections of streams */
+export function openTransport(trust: Trust | null, streamOptions: RequestOptions = {}): Transport {
   const options = { keepAlive: true, maxSockets: CALLS_AT_ONCE_MAX };
   const agent = trust === null ? new Agent(options) : new (https().Agent)(options);
   let pipeline: Pipeline | undefined;
@@ -25,12 +26,12 @@ export function openTransport(trust: Trust | null): Transport {
       pipeline = new Pipeline(request.master, trust);
     }
     // Falls back to a plain request: a proxy may close a pipelined connection or use chunked encoding.
-    return pipeline.send(request).catch(() => send(request, agent, trust));
+    return pipeline.send(request).catch(() => send(request, { agent }, trust));
   };
   return {
     request(request) {
       if (request.isRepeatable === true) return sendPipelined(request);
-      return send(request, request.isStream === true ? false : agent, trust);
+      return send(request, request.isStream === true ? { ...streamOptions, agent: false } : { agent }, trust);
     },
     close() {
       pipeline?.close();
@@ -41,7 +42,7 @@ export function openTransport(trust: Trust | null): Transport {
 
 function send(
   request: TransportRequest,
-  agent: Agent | false,
+  connection: RequestOptions,
   trust: Trust | null,
 ): Promise<TransportResponse> {
   return new Promise((resolve, reject) => {
@@ -52,7 +53,7 @@ function send(
       return;
     }
     const { method, headers, signal } = request;
-    const options = { method, headers, agent, ...(signal === undefined ? {} : { signal }) };
+    const options = { ...connection, method, headers, ...(signal === undefined ? {} : { signal }) };
     const outgoing = requestCluster(
       `http://${formatAddress(address.value)}${path}`,
       options,

@@ -2,7 +2,9 @@
 // masters deduplicate store changes by id.
 
 import { errorMessage } from "../../../kernel/errors.ts";
+import { resolvePlatform } from "../default-platform.ts";
 import { FrameworkError } from "../errors.ts";
+import { type Identity, identityHeaders, identityTrust } from "../identity.ts";
 import {
   BACKOFF_FACTOR,
   BACKOFF_MS_MAX,
@@ -11,6 +13,7 @@ import {
   REDIRECTS_MAX,
   REQUEST_TIMEOUT_MS,
   STORE_IDLE_TIMEOUT_MS,
+  STORE_TIMEOUT_MS,
 } from "../limits.ts";
 import {
   type Platform,
@@ -20,16 +23,17 @@ import {
   timeoutFields,
 } from "../platform.ts";
 import { readWholeBody } from "./body.ts";
-import { readResponseText, redirectTarget } from "./responses.ts";
+import { parseMasters } from "./master-addresses.ts";
+import { readResponseText } from "./responses.ts";
 
 export interface LeaderClientOptions {
   /** `host:port` of one or more masters. */
   readonly masters: readonly string[];
   readonly headers: Readonly<Record<string, string>>;
   readonly transport: Transport;
-  readonly platform: Platform;
+  readonly platform: Pick<Platform, "clock" | "random">;
   /** How long a request is retried until a leader responds. Milliseconds. */
-  readonly timeoutMs: number;
+  readonly timeoutMs?: number | undefined;
   /** Clients that share a route find the leader only once, which is slow while some masters are down. */
   readonly route?: Route;
 }
@@ -48,16 +52,28 @@ export interface LeaderRequest
   readonly mayBeMissing?: boolean;
 }
 
-interface Attempt {
-  readonly response?: TransportResponse;
-  readonly problem?: string;
-  /** The response redirected to the leader. */
-  readonly isRedirect?: boolean;
-}
+/** The response of the last master that was asked, or why there is none. A problem may be gone at the next attempt. */
+export type Attempt = { readonly master: string } & (
+  | { readonly response: TransportResponse }
+  | { readonly response?: undefined; readonly problem: string }
+);
 
 const TOO_MANY_REQUESTS = 429;
 /** Retryable statuses. A master of an older release responds with 404. */
 const RETRYABLE_STATUSES: ReadonlySet<number> = new Set([307, 404, TOO_MANY_REQUESTS, 503]);
+
+interface ConnectOptions extends Identity {
+  readonly masters: string | readonly string[];
+  readonly platform?: Partial<Platform>;
+  readonly timeoutMs?: number | undefined;
+}
+
+/** Returns a client with connections of its own. @throws Error if `masters` is empty or contains an invalid address */
+export function connectToLeader(options: ConnectOptions): LeaderClient {
+  const [masters, platform] = [parseMasters(options.masters), resolvePlatform(options.platform)];
+  const [headers, transport] = [identityHeaders(options), platform.connect(identityTrust(options))];
+  return new LeaderClient({ masters, headers, transport, platform, timeoutMs: options.timeoutMs });
+}
 
 export class LeaderClient {
   readonly #options: LeaderClientOptions;
@@ -74,13 +90,13 @@ export class LeaderClient {
    */
   async request(request: LeaderRequest): Promise<TransportResponse> {
     const { clock } = this.#options.platform;
-    const deadline = clock.monotonicMs() + this.#options.timeoutMs;
+    const deadline = clock.monotonicMs() + (this.#options.timeoutMs ?? STORE_TIMEOUT_MS);
     for (let failures = 0; ; failures++) {
-      const { response, problem = "", isRedirect } = await this.#attempt(request);
-      if (response !== undefined) return response;
+      const attempt = await this.attempt(request);
+      if (attempt.response !== undefined) return attempt.response;
       if (request.signal?.aborted === true) throw new FrameworkError("stopped", "the request was aborted");
-      if (clock.monotonicMs() >= deadline) throw new FrameworkError("connection-lost", problem);
-      if (isRedirect !== true || failures >= REDIRECTS_MAX) await this.backOff(failures, request.signal);
+      if (clock.monotonicMs() >= deadline) throw new FrameworkError("connection-lost", attempt.problem);
+      await this.backOff(failures, request.signal);
     }
   }
 
@@ -94,7 +110,7 @@ export class LeaderClient {
     }
   }
 
-  /** Exponential backoff with jitter. */
+  /** Exponential backoff with jitter. It grows once per round of all masters, so that a new leader is found quickly. */
   backOff(failures: number, signal?: AbortSignal): Promise<void> {
     const { clock, random } = this.#options.platform;
     const round = Math.floor(failures / this.#options.masters.length);
@@ -110,9 +126,27 @@ export class LeaderClient {
     });
   }
 
-  async #attempt({ isSlow = false, mayBeMissing = false, ...request }: LeaderRequest): Promise<Attempt> {
-    const { masters, headers, transport, platform } = this.#options;
-    const master = this.#route.leader ?? masters[this.#route.next++ % masters.length] ?? "";
+  /** Asks the last known leader, or else the next master, and follows its redirects. Never rejects. */
+  async attempt(request: LeaderRequest): Promise<Attempt> {
+    const { masters } = this.#options;
+    let master = this.#route.leader ?? masters[this.#route.next++ % masters.length] ?? "";
+    // During an election, masters may redirect to each other.
+    for (let redirects = 0; ; redirects++) {
+      const attempt = await this.#ask(master, request);
+      if (attempt.leader === undefined || redirects === REDIRECTS_MAX) return attempt;
+      master = attempt.leader;
+    }
+  }
+
+  close(): void {
+    this.#options.transport.close();
+  }
+
+  async #ask(
+    master: string,
+    { isSlow = false, mayBeMissing = false, ...request }: LeaderRequest,
+  ): Promise<Attempt & { readonly leader?: string | undefined }> {
+    const { headers, transport, platform } = this.#options;
     const type = request.body === undefined ? {} : { "Content-Type": "application/json" };
     try {
       const response = await transport.request({
@@ -123,7 +157,7 @@ export class LeaderClient {
       });
       if (!RETRYABLE_STATUSES.has(response.status) || (mayBeMissing && response.status === 404)) {
         this.#route.leader = master;
-        return { response };
+        return { master, response };
       }
       const leader = redirectTarget(response);
       if (response.status !== TOO_MANY_REQUESTS) this.#replaceLeader(master, leader);
@@ -132,10 +166,10 @@ export class LeaderClient {
         response.status === 404
           ? "runs an older release that has no key-value store"
           : `responded with ${response.status} ${text}`;
-      return { problem: `${master} ${detail}`.trimEnd(), isRedirect: leader !== undefined };
+      return { master, problem: `${master} ${detail}`.trimEnd(), leader };
     } catch (error) {
       this.#replaceLeader(master, undefined);
-      return { problem: errorMessage(error) };
+      return { master, problem: errorMessage(error) };
     }
   }
 
@@ -143,4 +177,10 @@ export class LeaderClient {
   #replaceLeader(master: string, next: string | undefined): void {
     if (this.#route.leader === undefined || this.#route.leader === master) this.#route.leader = next;
   }
+}
+
+/** Returns `host:port` from the Location header, which is `//host:port/path` (Mesos) or a full URL. */
+function redirectTarget(response: TransportResponse): string | undefined {
+  const match = /^(?:https?:)?\/\/([^/]+)/.exec(response.header("location") ?? "");
+  return match?.[1];
 }

@@ -1,4 +1,4 @@
-// Reads the body and the redirect target of a master's response.
+// Reads the body of a master's response.
 import { RESPONSE_BODY_TIMEOUT_MS, RESPONSE_BYTES_MAX } from "../limits.ts";
 import type { PlatformClock, PlatformTimer, TransportResponse } from "../platform.ts";
 
@@ -24,10 +24,4 @@ export function readResponseText(response: TransportResponse, clock: PlatformClo
     // A pipelined response is already complete.
     if (!hasEnded) timer = clock.after(RESPONSE_BODY_TIMEOUT_MS, () => response.close());
   });
-}
-
-/** Returns `host:port` from the Location header, which is `//host:port/path` (Mesos) or a full URL. */
-export function redirectTarget(response: TransportResponse): string | undefined {
-  const match = /^(?:https?:)?\/\/([^/]+)/.exec(response.header("location") ?? "");
-  return match?.[1];
 }

@@ -77,6 +77,16 @@ test("backs off when two masters redirect to each other", async () => {
   expect(framework.leader()).toBe(one.address);
 });
 
+test("retries a subscription that exceeded the principal's rate limit", async () => {
+  const master = await newMaster();
+  master.rejectWith = { status: 429, text: "rate limit" };
+  const framework = createFramework(master.address).on("attempt", () => {
+    master.rejectWith = null;
+  });
+  await framework.start();
+  expect(master.ofType("SUBSCRIBE")).toHaveLength(2);
+});
+
 test("reports a broken stream and resubscribes with the same framework id", async () => {
   const { master, framework } = await subscribed();
   const broken: string[] = [];

@@ -1,0 +1,49 @@
+// When the leader-following client waits, and when it does not.
+import { expect, test } from "vitest";
+import { REDIRECTS_MAX } from "../../../../src/frameworks/sdk/limits.ts";
+import type { PlatformClock, Transport } from "../../../../src/frameworks/sdk/platform.ts";
+import { LeaderClient } from "../../../../src/frameworks/sdk/transport/leader-client.ts";
+
+/** @param script a status, or the target of a redirect @returns the masters that were asked, and the backoffs */
+async function run(script: (number | string)[]): Promise<readonly string[]> {
+  const steps: string[] = [];
+  const transport: Transport = {
+    async request({ master }) {
+      steps.push(master);
+      const next = script.shift() ?? 200;
+      const [status, location] = typeof next === "number" ? [next, undefined] : [307, `//${next}/`];
+      return {
+        status,
+        header: () => location,
+        read: ({ onEnd }) => onEnd(undefined),
+        close: () => undefined,
+      };
+    },
+    close: () => undefined,
+  };
+  const clock: PlatformClock = {
+    wallMs: () => 0,
+    monotonicMs: () => 0,
+    after(_, action) {
+      steps.push("wait");
+      queueMicrotask(action);
+      return { cancel: () => undefined };
+    },
+  };
+  const platform = { clock, random: { uint32: () => 0 } };
+  await new LeaderClient({ masters: ["a"], headers: {}, transport, platform }).request({
+    method: "GET",
+    path: "/",
+  });
+  return steps;
+}
+
+test("follows a redirect at once, however long the election took", async () => {
+  const steps = await run([...Array.from({ length: 2 * REDIRECTS_MAX }, () => 503), "b"]);
+  expect(steps.slice(-3)).toEqual(["wait", "a", "b"]);
+});
+
+test("backs off from masters that redirect to each other", async () => {
+  const steps = await run(Array.from({ length: REDIRECTS_MAX + 1 }, (_, i) => (i % 2 === 0 ? "b" : "a")));
+  expect(steps.indexOf("wait")).toBe(REDIRECTS_MAX + 1);
+});
