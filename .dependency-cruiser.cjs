@@ -71,6 +71,8 @@ const pure = [
   "frameworks/shared/placement",
 ];
 
+const frameworks = "services|jobs|docker|kubernetes|custom";
+
 module.exports = {
   forbidden: [
     { name: "no-circular", severity: "error", from: {}, to: { circular: true } },
@@ -85,6 +87,37 @@ module.exports = {
         to: { path: `^src/(${forbidden.join("|")})/` },
       };
     }),
+    {
+      name: "frameworks-are-independent",
+      severity: "error",
+      comment: "Move what two frameworks need to src/frameworks/shared or src/frameworks/runtime.",
+      from: { path: `^src/frameworks/(${frameworks})/` },
+      to: {
+        path: `^src/frameworks/(${frameworks})/`,
+        pathNot: ["^src/frameworks/$1/", "^src/frameworks/services/public\\.ts$"],
+      },
+    },
+    {
+      name: "only-swarm-uses-the-services",
+      severity: "error",
+      from: {
+        path: "^src/frameworks/",
+        pathNot: "^src/frameworks/docker/(swarm/|engine\\.ts$|framework\\.ts$)",
+      },
+      to: { path: "^src/frameworks/services/public\\.ts$" },
+    },
+    {
+      name: "lower-layers-know-no-framework",
+      severity: "error",
+      from: { path: "^src/frameworks/(sdk|runtime|shared)/" },
+      to: { path: `^src/frameworks/(${frameworks}|diagnosis)/` },
+    },
+    {
+      name: "sdk-is-the-lowest-layer",
+      severity: "error",
+      from: { path: "^src/frameworks/sdk/" },
+      to: { path: "^src/frameworks/(runtime|shared)/" },
+    },
     {
       name: "core-without-node",
       severity: "error",

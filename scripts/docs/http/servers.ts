@@ -9,8 +9,6 @@ import {
 import type { CallSpec } from "../../../src/contract/calls/call-spec.ts";
 import { MASTER_CALLS, MASTER_PATHS, SCHEDULER_CALLS } from "../../../src/contract/calls/master-calls.ts";
 import { DNS_HTTP_PATHS } from "../../../src/dns/http-api.ts";
-import { JOB_ROUTES } from "../../../src/frameworks/jobs/api/routes.ts";
-import { ROUTES } from "../../../src/frameworks/services/api/routes.ts";
 import { HISTORY_PATHS } from "../../../src/history/handler.ts";
 import { DEFAULT_PORTS } from "../../../src/kernel/address.ts";
 import { code, row, table } from "../markdown.ts";
@@ -41,6 +39,7 @@ import {
   typed,
 } from "./operation.ts";
 import { SERVICES_DOCS } from "./services-docs.ts";
+import { SERVICES_ROUTES } from "./services-routes.ts";
 
 export interface Server {
   readonly name: string;
@@ -236,7 +235,7 @@ function mesosRoute(permissions: readonly string[], isPublic: boolean, isLeaderO
 
 function servicesRoutes(): Routes {
   const unversioned = ({ path }: { readonly path: string }): boolean => path.startsWith("/scheduler/");
-  const routes = [...ROUTES, ...JOB_ROUTES].filter((each) => !unversioned(each));
+  const routes = SERVICES_ROUTES.filter((each) => !unversioned(each));
   // The server handles /ping and /v2/events before it consults the table.
   const events = { method: "GET", path: "/v2/events", permission: "view" };
   return new Map<string, Route>(

@@ -9,7 +9,7 @@ import type { Survivor } from "../runtime/survivors.ts";
 import type { AgentClient } from "../sdk/agent/client.ts";
 import type { Images as ClusterImages } from "../sdk/images.ts";
 import type { Platform } from "../sdk/platform.ts";
-import type { LocalServicesApi } from "../services/api/server.ts";
+import type { LocalServicesApi } from "../services/public.ts";
 import type { NamespaceCache } from "../shared/caches/namespace-cache.ts";
 import type { ContainerConfig } from "./containers/api-types.ts";
 import type { Caller } from "./http/caller.ts";

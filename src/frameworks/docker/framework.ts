@@ -12,7 +12,7 @@ import type { AgentClient } from "../sdk/agent/client.ts";
 import { connectToAgents } from "../sdk/agent/connect.ts";
 import type { KeyStore, StoreEntry } from "../sdk/index.ts";
 import type { Platform } from "../sdk/platform.ts";
-import type { LocalServicesApi } from "../services/api/server.ts";
+import type { LocalServicesApi } from "../services/public.ts";
 import type { NamespaceCache } from "../shared/caches/namespace-cache.ts";
 import { assemble } from "./assemble.ts";
 import { DockerCore } from "./core/driver.ts";

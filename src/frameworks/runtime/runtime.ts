@@ -42,6 +42,10 @@ export class FrameworkRuntime<Entry, Core> {
     return this.#primary.core;
   }
 
+  get isLeader(): boolean {
+    return this.#leaseVersion !== undefined;
+  }
+
   /** `host:port` of the leader's API. Undefined while there is no leader. */
   get leader(): string | undefined {
     return this.#lease.leader;

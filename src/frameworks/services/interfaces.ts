@@ -137,7 +137,9 @@ export interface Leadership {
 }
 
 export interface Leader {
-  /** Set only if this process is the leader. */
+  /** This process holds the lease, even if its services are still recovering. */
+  readonly isLeader?: boolean;
+  /** Set while the services are active in this process. */
   readonly services?: Services | undefined;
   /** `host:port` of the leader's API. Absent while there is no leader. */
   readonly address?: string | undefined;

@@ -4,11 +4,14 @@
 import { randomUUID } from "node:crypto";
 import { hostname } from "node:os";
 import { namespaceNameOf } from "../../access/namespaces.ts";
+import { mountDockerRoutes } from "../../frameworks/docker/hosting/certificate-route.ts";
 import type { DockerListeners } from "../../frameworks/docker/hosting/docker-api.ts";
 import type { PortRange } from "../../frameworks/docker/ports/ranges.ts";
+import { mountJobRoutes } from "../../frameworks/jobs/api/routes.ts";
 import type { RunningJobs } from "../../frameworks/jobs/core/ports.ts";
 import { jobsFramework } from "../../frameworks/jobs/framework.ts";
 import { JOBS_STORE } from "../../frameworks/jobs/place-task.ts";
+import { mountKubernetesRoutes } from "../../frameworks/kubernetes/api/routes.ts";
 import { Clusters } from "../../frameworks/kubernetes/hosting/clusters.ts";
 import { withGateway } from "../../frameworks/kubernetes/hosting/gateway.ts";
 import {
@@ -109,8 +112,11 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
       tlsFiles: tls?.files,
     });
   const api: ServicesApi = createServicesApi({
-    kubernetes,
-    docker: docker?.api,
+    otherRoutes: [
+      ...mountJobRoutes(() => jobs?.core),
+      ...mountKubernetesRoutes(() => (kubernetes.isStarted ? kubernetes : undefined), nodeClock),
+      ...mountDockerRoutes(docker?.api),
+    ],
     namespaces,
     secretStore: store,
     leadership: { now: () => leadership.now(), abdicate: () => leadership.abdicate() },
@@ -124,7 +130,6 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     tls: withGateway(docker?.api.sharePort(tls?.port) ?? tls?.port, kubernetes),
     allowedHosts: config.allowedHosts,
     verbosity: config.verbosity,
-    jobs: () => jobs?.core,
   });
   const address: string = formatAddress({ host: advertisedHost, port: await listen(api, config) });
   const scheme = tls === null ? "http" : "https";
@@ -163,7 +168,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     jobsFramework({ store: new Store({ masters, name: JOBS_STORE }), scheduler, secrets, namespaces }),
   );
   leadership = {
-    now: () => ({ services: runtime.core, address: runtime.leader }),
+    now: () => ({ isLeader: runtime.isLeader, services: runtime.core, address: runtime.leader }),
     abdicate: () => runtime.abdicate(),
   };
   runtime.addLeaderTask(kubernetes);

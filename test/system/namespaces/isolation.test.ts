@@ -1,8 +1,8 @@
 // Calls every route of masters, agents and services as a member of another namespace, as a viewer and as a developer.
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { SERVICES_ROUTES } from "../../../scripts/docs/http/services-routes.ts";
 import { AGENT_CALLS, AGENT_PATHS } from "../../../src/contract/calls/agent-calls.ts";
 import { MASTER_CALLS, MASTER_PATHS, SCHEDULER_CALLS } from "../../../src/contract/calls/master-calls.ts";
-import { ROUTES } from "../../../src/frameworks/services/api/routes.ts";
 import { eventually } from "../../support/cluster.ts";
 import {
   ENV_VALUE,
@@ -58,7 +58,7 @@ function pathRequests(server: string, probes: ReturnType<typeof masterPaths>): r
 }
 
 function servicesRequests(): readonly Request[] {
-  return ROUTES.filter(({ path }) => path !== "/v2/events").map(({ method, path }) => {
+  return SERVICES_ROUTES.filter(({ path }) => path !== "/v2/events").map(({ method, path }) => {
     const filled = path.replace("{id+}", "hush/web").replaceAll(/\{\w+\}/g, "hush.report");
     const hasBody = method !== "GET" && method !== "HEAD";
     const rest = { url: teams.services + filled, ...(hasBody ? { body: {} } : {}) };

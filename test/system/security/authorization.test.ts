@@ -4,9 +4,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { chromium } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { SERVICES_ROUTES } from "../../../scripts/docs/http/services-routes.ts";
 import { AGENT_CALLS, AGENT_PATHS } from "../../../src/contract/calls/agent-calls.ts";
 import { MASTER_CALLS, MASTER_PATHS } from "../../../src/contract/calls/master-calls.ts";
-import { ROUTES } from "../../../src/frameworks/services/api/routes.ts";
 import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { tepui } from "../../support/tepui.ts";
 
@@ -216,7 +216,7 @@ function reads(): readonly (readonly [url: string, call?: object])[] {
       `${master}/tepui/v1/pass/leader/tasks`,
       ...AGENT_PATHS.map(({ path }) => agent + path),
       `${agent}/files/read?offset=0&path=${sandbox}/stdout`,
-      ...ROUTES.filter(({ method }) => method === "GET").map(
+      ...SERVICES_ROUTES.filter(({ method }) => method === "GET").map(
         ({ path }) => services + path.replace("{id+}", "bank").replaceAll(/\{\w+\}/g, "x"),
       ),
     ].map((url) => [url] as const),

@@ -1,10 +1,11 @@
 // POST /v2/docker/certificates of the services API, which issues client certificates for the Engine API.
 import { isObject } from "../../../kernel/is-object.ts";
-import type { ApiContext } from "../../services/api/context.ts";
 import { errorReply, json, message, type Reply } from "../../shared/api/reply.ts";
 import { type ApiRequest, bodyOf } from "../../shared/api/request.ts";
+import { type MountedRoute, mount } from "../../shared/api/route.ts";
 import type { Rights } from "../../shared/auth/rights.ts";
 import { EngineError } from "../http/errors.ts";
+import type { CertificateIssuer } from "./issuer.ts";
 
 const DISABLED =
   'The Docker API is not enabled. Add "docker-port": 2376 to /etc/tepui/services.json on every machine that runs ' +
@@ -15,7 +16,22 @@ export const DOCKER_ROUTES = [
   { method: "POST", path: "/v2/docker/certificates", permission: "view", handle: issue, body: "json" },
 ] as const;
 
-async function issue({ docker, rights }: ApiContext, apiRequest: ApiRequest): Promise<Reply> {
+interface Context {
+  /** Undefined if the Engine API is disabled. */
+  readonly docker: CertificateIssuer | undefined;
+  readonly rights?: Rights | undefined;
+}
+
+export function mountDockerRoutes(docker: Context["docker"]): readonly MountedRoute[] {
+  return mount(
+    "Docker",
+    () => ({ docker }),
+    DOCKER_ROUTES,
+    (context, route, request, { rights }) => route.handle({ ...context, rights }, request),
+  );
+}
+
+async function issue({ docker, rights }: Context, apiRequest: ApiRequest): Promise<Reply> {
   if (docker?.port === undefined) return message(501, DISABLED);
   const body = bodyOf(apiRequest);
   if (!body.ok) return errorReply(body.error);

@@ -1,9 +1,9 @@
 // The Engine API in one services process. The leader serves connections, and a standby passes them to the leader.
 import type { AddressInfo, Server, Socket } from "node:net";
 import type { TlsPort } from "../../../http/server.ts";
+import { peekServerName } from "../../../http/server-name.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Logger } from "../../../kernel/ports.ts";
-import { peekServerName } from "../../kubernetes/hosting/server-name.ts";
 import type { KeyStore } from "../../sdk/index.ts";
 import type { Engine } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";

@@ -1,8 +1,13 @@
 // Reads the state of a service from its app.
 import { toSteady } from "../../runtime/steady-time.ts";
-import { instancesOf, specOf } from "../../services/api/render/specs.ts";
-import { isServing } from "../../services/core/instances/serving.ts";
-import type { Instance, ServicesState, TaskFailure } from "../../services/model.ts";
+import {
+  type Instance,
+  instancesOf,
+  isServing,
+  type ServicesState,
+  specOf,
+  type TaskFailure,
+} from "../../services/public.ts";
 import { SERVICE_ID_LABEL, type Service, type ServiceRecord } from "./model.ts";
 
 /** Docker's default for `UpdateConfig.Monitor`. */

@@ -1,5 +1,5 @@
 // Sends a service's app to the services' API.
-import type { AppDefinition } from "../../services/definitions/types.ts";
+import type { AppDefinition } from "../../services/public.ts";
 import type { Engine } from "../engine.ts";
 import type { Caller } from "../http/caller.ts";
 import { hasStatus } from "../images/catalog.ts";

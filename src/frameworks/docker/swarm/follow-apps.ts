@@ -4,6 +4,7 @@ import { SERVICE_SYNC_INTERVAL_MS } from "./limits.ts";
 
 export function followApps({ servicesApi, services, clock, signal }: Engine): void {
   let unsubscribe: (() => void) | undefined;
+  let followed: ReturnType<typeof servicesApi.services>;
   let isRunning = false;
   let isStale = false;
   async function synchronize(): Promise<void> {
@@ -18,9 +19,13 @@ export function followApps({ servicesApi, services, clock, signal }: Engine): vo
     }
     isRunning = false;
   }
-  // The scheduler may become active later than this framework, and not every change has an event.
+  // The scheduler starts and restarts independently of this framework, and not every change has an event.
   function tick(): void {
-    unsubscribe ??= servicesApi.services()?.listen(() => void synchronize());
+    if (servicesApi.services() !== followed) {
+      unsubscribe?.();
+      followed = servicesApi.services();
+      unsubscribe = followed?.listen(() => void synchronize());
+    }
     void synchronize();
     timer = clock.after(SERVICE_SYNC_INTERVAL_MS, tick);
   }

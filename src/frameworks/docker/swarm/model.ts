@@ -1,7 +1,6 @@
 // Docker's services. Each is an app of Tepui's services, and a record of what the client requested.
 import type { Skewed } from "../../runtime/steady-time.ts";
-import type { AppDefinition } from "../../services/definitions/types.ts";
-import type { ServicesState } from "../../services/model.ts";
+import type { AppDefinition, ServicesState } from "../../services/public.ts";
 import type { Warn } from "../containers/request/decode.ts";
 import type { Caller } from "../http/caller.ts";
 import type { PublishedPort } from "../model.ts";

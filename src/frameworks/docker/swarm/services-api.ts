@@ -1,5 +1,5 @@
 // Calls the services' REST API as a Docker client's user.
-import type { LocalRequest } from "../../services/api/dispatch.ts";
+import type { LocalRequest } from "../../shared/api/dispatch.ts";
 import type { RejectionBody } from "../../shared/definitions/rejection.ts";
 import type { EngineBase } from "../engine.ts";
 import type { Caller } from "../http/caller.ts";

@@ -4,7 +4,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { toSteady, toWall, withSkew } from "../../runtime/steady-time.ts";
-import type { ServicesState } from "../../services/model.ts";
+import type { ServicesState } from "../../services/public.ts";
 import { invalid } from "../containers/request/decode.ts";
 import type { Engine, Table } from "../engine.ts";
 import type { Caller } from "../http/caller.ts";

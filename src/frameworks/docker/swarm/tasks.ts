@@ -1,6 +1,5 @@
 // Swarm's tasks: the instances of a service's app, and its latest failed task.
-import { instancesOf } from "../../services/api/render/specs.ts";
-import type { Condition, Instance, TaskFailure } from "../../services/model.ts";
+import { type Condition, type Instance, instancesOf, type TaskFailure } from "../../services/public.ts";
 import { isReady, isUpToDate } from "./app-state.ts";
 import { swarmIdOf } from "./find.ts";
 import { REVISION_LABEL, type Service } from "./model.ts";

@@ -8,7 +8,7 @@ import type { Rights } from "../../shared/auth/rights.ts";
 import type { Rejection } from "../../shared/definitions/rejection.ts";
 import type { JobsState } from "../core/model.ts";
 import type { JobRejection, RunningJobs } from "../core/ports.ts";
-import type { RunSpec as JobRunSpec, RunSpec } from "../definitions/types.ts";
+import type { RunSpec } from "../definitions/types.ts";
 import { volumeRequestsOfJob } from "../definitions/volumes.ts";
 
 /** An exception, so that it bypasses the handlers, which build Metronome's and Chronos' own error responses. */
@@ -104,7 +104,7 @@ function visibleJobs(state: JobsState, rights: Rights): JobsState {
   };
 }
 
-export function requirementsOfJob(id: string, runSpec: JobRunSpec): LaunchRequirements {
+export function requirementsOfJob(id: string, runSpec: RunSpec): LaunchRequirements {
   const { user, docker, secrets, env, volumes } = runSpec;
   return {
     volumes: volumeRequestsOfJob(id, runSpec).map(({ name }) => name),

@@ -2,13 +2,14 @@
 // another user has changed the job since.
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
 import { err, type Result } from "../../../kernel/result.ts";
-import type { ApiContext } from "../../services/api/context.ts";
-import { errorReply, json, message, notFound, type Reply } from "../../shared/api/reply.ts";
+import { errorReply, json, notFound, type Reply } from "../../shared/api/reply.ts";
 import { type ApiRequest, bodyOf, queryFlag } from "../../shared/api/request.ts";
 import { checkRevision, revisionOf } from "../../shared/api/revision.ts";
+import type { RequestScope } from "../../shared/api/route.ts";
 import { omitDefaults } from "../../shared/definitions/omit-defaults.ts";
 import type { Rejection } from "../../shared/definitions/rejection.ts";
 import { validateDependencies } from "../core/operations.ts";
+import type { RunningJobs } from "../core/ports.ts";
 import { confinedRunSpec } from "../definitions/namespaces.ts";
 import { parseJob } from "../definitions/parse.ts";
 import type { JobDefinition } from "../definitions/types.ts";
@@ -17,26 +18,29 @@ import { rejectionReply } from "./metronome.ts";
 import { admitJob } from "./namespaces.ts";
 import { renderDefinition } from "./render.ts";
 
-const NOT_STARTED = message(503, "The jobs framework has not started on the leader yet");
-
-export function getJobDefinition({ jobs, settings }: ApiContext, { params: { id = "" } }: ApiRequest): Reply {
-  if (jobs === undefined) return NOT_STARTED;
+export function getJobDefinition(
+  jobs: RunningJobs,
+  { params: { id = "" } }: ApiRequest,
+  { namespaces }: RequestScope,
+): Reply {
   const job = jobs.state().jobs.get(id);
   if (job === undefined) return notFound(`Job '${id}' does not exist`);
   const fields = renderDefinition(job.definition);
   const definition = omitDefaults(fields, (candidate) => {
     const parsed = parseJob(candidate);
     return parsed.ok
-      ? { ...parsed.value, run: confinedRunSpec(id, parsed.value.run, settings.namespaces) }
+      ? { ...parsed.value, run: confinedRunSpec(id, parsed.value.run, namespaces()) }
       : undefined;
   });
   return json({ revision: revisionOf(fields), definition });
 }
 
-export async function postJobDefinition(context: ApiContext, request: ApiRequest): Promise<Reply> {
-  const { jobs } = context;
-  if (jobs === undefined) return NOT_STARTED;
-  const admitted = await admit(context, request);
+export async function postJobDefinition(
+  jobs: RunningJobs,
+  request: ApiRequest,
+  scope: RequestScope,
+): Promise<Reply> {
+  const admitted = await admit(scope, request);
   if (!admitted.ok) return errorReply(admitted.error);
   // The user's verdicts are loaded, so no other request runs between this check and the change.
   const { id } = admitted.value;
@@ -60,7 +64,7 @@ export async function postJobDefinition(context: ApiContext, request: ApiRequest
 }
 
 async function admit(
-  { rights, settings }: ApiContext,
+  { rights, namespaces }: RequestScope,
   request: ApiRequest,
 ): Promise<Result<JobDefinition, Rejection>> {
   const body = bodyOf(request);
@@ -72,5 +76,5 @@ async function admit(
   const requirements = requirementsOfJob(id, run);
   await rights?.loadUserVerdicts(requirements);
   const launchDenial = rights?.checkLaunch(requirements);
-  return launchDenial === undefined ? admitJob(parsed.value, settings.namespaces) : err(launchDenial);
+  return launchDenial === undefined ? admitJob(parsed.value, namespaces()) : err(launchDenial);
 }

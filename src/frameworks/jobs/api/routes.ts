@@ -1,8 +1,18 @@
 // The route table for jobs: Metronome's routes, and Chronos' with and without the `/v1` prefix.
-import { message } from "../../shared/api/reply.ts";
+
+import { pathOfJob } from "../../../contract/auth/service-rules.ts";
+import { errorReply } from "../../shared/api/reply.ts";
+import type { ApiRequest } from "../../shared/api/request.ts";
+import { type MountedRoute, mount } from "../../shared/api/route.ts";
+import type { Rights } from "../../shared/auth/rights.ts";
+import type { Rejection } from "../../shared/definitions/rejection.ts";
+import type { RunningJobs } from "../core/ports.ts";
+import { JobForbidden, restrictedJobs } from "./authorization.ts";
 import * as chronos from "./chronos.ts";
 import type { JobsHandler, JobsRoute } from "./context.ts";
+import { getJobDefinition, postJobDefinition } from "./definitions.ts";
 import * as metronome from "./metronome.ts";
+import { namespacedJobs } from "./namespaces.ts";
 
 type Row = readonly [method: JobsRoute["method"], path: string, handle: JobsHandler];
 
@@ -41,22 +51,43 @@ const CHRONOS: readonly Row[] = [
   ["GET", "/graph/dot", chronos.getGraph],
 ];
 
+const DEFINITIONS = "/v2/definitions/jobs";
+
 export const JOB_ROUTES: readonly JobsRoute[] = [
+  { method: "GET", path: `${DEFINITIONS}/{id}`, permission: "view", handle: getJobDefinition },
+  { method: "POST", path: DEFINITIONS, permission: "change", handle: postJobDefinition, body: "json" },
   ...METRONOME.map(routeOf),
   ...["/v1/scheduler", "/scheduler"].flatMap((base) =>
     CHRONOS.map(([method, path, handle]) => routeOf([method, base + path, handle])),
   ),
 ];
 
+/** @param current returns the jobs while they are active in this process */
+export function mountJobRoutes(current: () => RunningJobs | undefined): readonly MountedRoute[] {
+  return mount("jobs", current, JOB_ROUTES, async (core, route, request, scope) => {
+    const { rights, namespaces } = scope;
+    const rejection = rights && checkTarget(rights, route, request);
+    if (rejection !== undefined) return errorReply(rejection);
+    const jobs = namespacedJobs(core, namespaces);
+    try {
+      return await route.handle(rights === undefined ? jobs : restrictedJobs(jobs, rights), request, scope);
+    } catch (error) {
+      if (error instanceof JobForbidden) return errorReply(error.rejection);
+      throw error;
+    }
+  });
+}
+
+/** Rejects a request for a forbidden job whether or not it exists, so that the response can name the rule. */
+function checkTarget(
+  rights: Rights,
+  route: JobsRoute,
+  { params: { id } }: ApiRequest,
+): Rejection | undefined {
+  if (id === undefined || route.path.startsWith(DEFINITIONS)) return undefined;
+  return route.permission === "change" ? rights.checkChange(pathOfJob(id)) : rights.checkView(pathOfJob(id));
+}
+
 function routeOf([method, path, handle]: Row): JobsRoute {
-  return {
-    method,
-    path,
-    permission: method === "GET" ? "view" : "change",
-    body: "any",
-    handle: ({ jobs }, request) =>
-      jobs === undefined
-        ? message(503, "The jobs framework has not started on the leader yet")
-        : handle(jobs, request),
-  };
+  return { method, path, permission: method === "GET" ? "view" : "change", body: "any", handle };
 }

@@ -1,28 +1,46 @@
 // /v2/kubernetes: creates, lists, upgrades and deletes Kubernetes clusters, and issues kubeconfigs.
 import type { UserRequest } from "../../../kernel/user-request.ts";
-import { FrameworkError } from "../../sdk/index.ts";
-import type { ApiContext } from "../../services/api/context.ts";
+import { FrameworkError, type PlatformClock } from "../../sdk/index.ts";
 import { errorReply, json, message, type Reply } from "../../shared/api/reply.ts";
 import { type ApiRequest, bodyOf, queryFlag } from "../../shared/api/request.ts";
+import { type MountedRoute, mount, type RequestScope } from "../../shared/api/route.ts";
 import type { ClusterSpec } from "../model.ts";
 import { checkAdministration, mayView, namespaceOfCluster, pathOfCluster } from "./authorization.ts";
 import type { ApiFailure, ClusterView, KubernetesClusters } from "./types.ts";
 import { InvalidField, parseCreateRequest, parseUpgradeRequest } from "./validate.ts";
 
-type Context = ApiContext & { readonly kubernetes: KubernetesClusters };
-type Handler = (context: Context, request: ApiRequest) => Promise<Reply>;
+interface Context extends RequestScope {
+  readonly kubernetes: KubernetesClusters;
+  readonly clock: PlatformClock;
+}
 
 const ALL = "/v2/kubernetes";
 const ONE = "/v2/kubernetes/{name}";
 
 export const KUBERNETES_ROUTES = [
-  { method: "GET", path: ALL, permission: "view", handle: guarded(list) },
-  { method: "POST", path: ALL, permission: "change", handle: guarded(create), body: "json" },
+  { method: "GET", path: ALL, permission: "view", handle: list },
+  { method: "POST", path: ALL, permission: "change", handle: create, body: "json" },
   { method: "GET", path: ONE, permission: "view", handle: withCluster(show) },
   { method: "PUT", path: ONE, permission: "change", handle: withCluster(upgrade), body: "json" },
   { method: "DELETE", path: ONE, permission: "change", handle: withCluster(remove) },
   { method: "POST", path: `${ONE}/kubeconfig`, permission: "change", handle: withCluster(kubeconfig) },
 ] as const;
+
+/** @param current returns the clusters while this process runs them */
+export function mountKubernetesRoutes(
+  current: () => KubernetesClusters | undefined,
+  clock: PlatformClock,
+): readonly MountedRoute[] {
+  return mount("Kubernetes", current, KUBERNETES_ROUTES, async (kubernetes, route, request, scope) => {
+    try {
+      return await route.handle({ ...scope, kubernetes, clock }, request);
+    } catch (error) {
+      if (error instanceof InvalidField) return message(422, error.message);
+      if (!(error instanceof FrameworkError)) throw error;
+      return message(error.code === "refused" ? 409 : 503, error.message);
+    }
+  });
+}
 
 async function list(context: Context): Promise<Reply> {
   const visible = (await context.kubernetes.specs()).filter((spec) => mayView(spec, context.rights));
@@ -33,7 +51,7 @@ async function create(context: Context, request: ApiRequest): Promise<Reply> {
   const body = bodyOf(request);
   if (!body.ok) return errorReply(body.error);
   const spec = parseCreateRequest(body.value, await context.kubernetes.specs(), context.clock.wallMs());
-  const denied = await checkAdministration(spec, context.rights, context.settings.namespaces);
+  const denied = await checkAdministration(spec, context.rights, context.namespaces());
   if (denied !== undefined) return errorReply(denied);
   const failure = await context.kubernetes.create(spec, audit(context, "created Kubernetes", spec));
   return toReply(failure) ?? json(toView(context, spec), 201);
@@ -44,7 +62,7 @@ function show(context: Context, _request: ApiRequest, spec: ClusterSpec): Reply 
 }
 
 async function upgrade(context: Context, request: ApiRequest, current: ClusterSpec): Promise<Reply> {
-  const denied = await checkAdministration(current, context.rights, context.settings.namespaces);
+  const denied = await checkAdministration(current, context.rights, context.namespaces());
   if (denied !== undefined) return errorReply(denied);
   const body = bodyOf(request);
   if (!body.ok) return errorReply(body.error);
@@ -62,7 +80,7 @@ async function remove(context: Context, request: ApiRequest, spec: ClusterSpec):
 }
 
 async function kubeconfig(context: Context, request: ApiRequest, spec: ClusterSpec): Promise<Reply> {
-  const denied = await checkAdministration(spec, context.rights, context.settings.namespaces);
+  const denied = await checkAdministration(spec, context.rights, context.namespaces());
   if (denied !== undefined) return errorReply(denied);
   const issued = await context.kubernetes.kubeconfig(
     spec.name,
@@ -77,26 +95,12 @@ async function kubeconfig(context: Context, request: ApiRequest, spec: ClusterSp
 function withCluster(
   handle: (context: Context, request: ApiRequest, spec: ClusterSpec) => Reply | Promise<Reply>,
 ) {
-  return guarded(async (context, request) => {
+  return async (context: Context, request: ApiRequest): Promise<Reply> => {
     const name = (request.params.name ?? "").trim().toLowerCase();
     const spec = (await context.kubernetes.specs()).find((each) => each.name === name);
     return spec === undefined || !mayView(spec, context.rights)
       ? message(404, `Kubernetes '${name}' does not exist`)
       : await handle(context, request, spec);
-  });
-}
-
-function guarded(handle: Handler) {
-  return async (context: ApiContext, request: ApiRequest): Promise<Reply> => {
-    const { kubernetes } = context;
-    if (kubernetes === undefined) return message(501, "This process does not host Kubernetes");
-    try {
-      return await handle({ ...context, kubernetes }, request);
-    } catch (error) {
-      if (error instanceof InvalidField) return message(422, error.message);
-      if (!(error instanceof FrameworkError)) throw error;
-      return message(error.code === "refused" ? 409 : 503, error.message);
-    }
   };
 }
 

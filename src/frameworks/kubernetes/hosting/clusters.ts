@@ -46,6 +46,10 @@ export class Clusters implements KubernetesClusters, GatewayRoutes, LeaderTask {
     this.#registry.stop();
   }
 
+  get isStarted(): boolean {
+    return this.#leaseVersion !== undefined;
+  }
+
   start(leaseVersion: number): Promise<void> {
     this.#leaseVersion = leaseVersion;
     return this.#reconcile();

@@ -2,10 +2,10 @@
 // to an API server. The leader terminates the cluster's other names. Everything else reaches the services API.
 import type { Socket } from "node:net";
 import type { TlsPort } from "../../../http/server.ts";
+import { peekServerName } from "../../../http/server-name.ts";
 import { connectToFirst, dial, inTurn, splice, withoutHalfClose } from "../../../http/tcp-proxy.ts";
 import { parseAddress } from "../../../kernel/address.ts";
 import { GATEWAY_CONNECT_TIMEOUT_MS } from "./limits.ts";
-import { peekServerName } from "./server-name.ts";
 
 export type InternalEndpoint = "etcd" | "extender";
 

@@ -2,27 +2,20 @@
 
 import type { Verbosity } from "../../../http/verbosity.ts";
 import type { Logger } from "../../../kernel/ports.ts";
-import type { CertificateIssuer } from "../../docker/hosting/issuer.ts";
-import type { JobsApiContext } from "../../jobs/api/context.ts";
-import type { KubernetesClusters } from "../../kubernetes/api/types.ts";
 import type { KeyStore } from "../../sdk/index.ts";
 import type { PlatformClock } from "../../sdk/platform.ts";
 import type { RequestCounter } from "../../shared/api/request-counter.ts";
 import type { Rights } from "../../shared/auth/rights.ts";
-import type { NamespaceCache } from "../../shared/caches/namespace-cache.ts";
 import type { DefinitionSettings } from "../definitions/index.ts";
 import type { HandlerServices } from "./auth/restricted-services.ts";
 import type { EventHub } from "./event-hub.ts";
 import { toTimestamp } from "./render/timestamp.ts";
 
-export interface ApiContext extends JobsApiContext {
+export interface ApiContext {
   readonly services: HandlerServices;
   /** The client's rights, on routes that are authorized by path. */
-  readonly rights?: Rights;
-  readonly kubernetes?: KubernetesClusters;
-  readonly docker?: CertificateIssuer;
-  readonly secretStore?: KeyStore;
-  readonly namespaces?: Pick<NamespaceCache, "current" | "refresh">;
+  readonly rights?: Rights | undefined;
+  readonly secretStore?: KeyStore | undefined;
   readonly settings: DefinitionSettings;
   readonly clock: PlatformClock;
   readonly logger: Logger;

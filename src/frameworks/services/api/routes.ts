@@ -1,9 +1,5 @@
-// The API's route table: method, path, required permission and handler.
+// The services' route table: method, path, required permission and handler.
 
-import { DOCKER_ROUTES } from "../../docker/hosting/certificate-route.ts";
-import { getJobDefinition, postJobDefinition } from "../../jobs/api/definitions.ts";
-import { JOB_ROUTES } from "../../jobs/api/routes.ts";
-import { KUBERNETES_ROUTES } from "../../kubernetes/api/routes.ts";
 import type { Reply } from "../../shared/api/reply.ts";
 import type { ApiRequest } from "../../shared/api/request.ts";
 import type { RouteSpec } from "../../shared/api/route.ts";
@@ -58,21 +54,30 @@ export interface Route extends RouteSpec {
 }
 
 export const ROUTES: readonly Route[] = [
-  { method: "GET", path: "/", permission: "view", handle: welcome, type: "text" },
-  { method: "GET", path: "/metrics", permission: "view", handle: getMetrics },
+  { method: "GET", path: "/", permission: "view", isGlobal: true, handle: welcome, type: "text" },
+  { method: "GET", path: "/metrics", permission: "view", isGlobal: true, handle: getMetrics },
   {
     method: "GET",
     path: "/metrics/prometheus",
     permission: "view",
+    isGlobal: true,
     handle: getPrometheusMetrics,
     type: "text",
   },
-  { method: "GET", path: "/logging", permission: "view", handle: listLoggers },
-  { method: "POST", path: "/logging", permission: "change", handle: setLogLevel, body: "json" },
-  { method: "GET", path: "/v2/info", permission: "view", handle: getInfo },
-  { method: "GET", path: "/v2/leader", permission: "view", handle: getLeader },
-  { method: "DELETE", path: "/v2/leader", permission: "change", handle: deleteLeader },
-  { method: "GET", path: "/v2/plugins", permission: "view", handle: listPlugins },
+  { method: "GET", path: "/logging", permission: "view", isGlobal: true, handle: listLoggers },
+  {
+    method: "POST",
+    path: "/logging",
+    permission: "change",
+    isGlobal: true,
+    handle: setLogLevel,
+    body: "json",
+  },
+  // Clients read it before they deploy, and the CLI validates definitions with its namespaces.
+  { method: "GET", path: "/v2/info", permission: "view", handle: getInfo, refreshesNamespaces: true },
+  { method: "GET", path: "/v2/leader", permission: "view", isGlobal: true, handle: getLeader },
+  { method: "DELETE", path: "/v2/leader", permission: "change", isGlobal: true, handle: deleteLeader },
+  { method: "GET", path: "/v2/plugins", permission: "view", isGlobal: true, handle: listPlugins },
 
   { method: "GET", path: "/v2/apps", permission: "view", handle: listApps },
   { method: "POST", path: "/v2/apps", permission: "change", handle: postApp, body: "json" },
@@ -137,14 +142,6 @@ export const ROUTES: readonly Route[] = [
     handle: postServiceDefinition,
     body: "json",
   },
-  { method: "GET", path: "/v2/definitions/jobs/{id}", permission: "view", handle: getJobDefinition },
-  {
-    method: "POST",
-    path: "/v2/definitions/jobs",
-    permission: "change",
-    handle: postJobDefinition,
-    body: "json",
-  },
 
   { method: "GET", path: "/v2/deployments", permission: "view", handle: listDeployments },
   { method: "DELETE", path: "/v2/deployments/{id}", permission: "change", handle: cancelDeployment },
@@ -160,7 +157,4 @@ export const ROUTES: readonly Route[] = [
   { method: "GET", path: "/v2/discovery/traefik", permission: "view", handle: getTraefikConfiguration },
   { method: "GET", path: "/v2/discovery/prometheus", permission: "view", handle: listPrometheusTargets },
   { method: "GET", path: "/v2/discovery/errors", permission: "view", handle: listLabelErrors },
-  ...JOB_ROUTES,
-  ...KUBERNETES_ROUTES,
-  ...DOCKER_ROUTES,
 ];

@@ -1,6 +1,7 @@
 // Metronome's and Chronos' REST APIs, called as their clients call them.
 import { beforeEach, expect, it } from "vitest";
 import { JOB_ROUTES } from "../../../../src/frameworks/jobs/api/routes.ts";
+import { NO_NAMESPACES } from "../../../../src/frameworks/shared/definitions/namespaces.ts";
 import { JobsWorld } from "./world.ts";
 
 let world: JobsWorld;
@@ -42,7 +43,7 @@ async function call(method: string, url: string, body?: unknown) {
     clientIp: "",
     origin: "http://",
   };
-  const reply = match.route.handle({ jobs }, request);
+  const reply = match.route.handle(jobs, request, { rights: undefined, namespaces: () => NO_NAMESPACES });
   await world.advance(1);
   const { status, content } = await reply;
   if (content?.kind === "text") return { status, body: content.text };

@@ -1,7 +1,7 @@
 // Builds the definition of a service's app, without the fields whose change must not replace its tasks.
 import { posix } from "node:path";
 import { IMAGE_HEALTHCHECK_LABEL } from "../../../../contract/image-labels.ts";
-import { EVERY_AGENT_LABEL } from "../../../services/core/run-spec.ts";
+import { EVERY_AGENT_LABEL } from "../../../services/public.ts";
 import type { Warn } from "../../containers/request/decode.ts";
 import { validateFieldParameters } from "../../containers/request/host-config.ts";
 import type { Engine } from "../../engine.ts";

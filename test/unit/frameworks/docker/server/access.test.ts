@@ -6,8 +6,8 @@ import { text } from "node:stream/consumers";
 import { connect as connectTls } from "node:tls";
 import { expect, test, vi } from "vitest";
 import { DOCKER_ROUTES } from "../../../../../src/frameworks/docker/hosting/certificate-route.ts";
+import type { CertificateIssuer } from "../../../../../src/frameworks/docker/hosting/issuer.ts";
 import { DOCKER_LEADER_WAIT_MS_MAX } from "../../../../../src/frameworks/docker/hosting/limits.ts";
-import type { ApiContext } from "../../../../../src/frameworks/services/api/context.ts";
 import { VERDICT_CACHE_MS } from "../../../../../src/frameworks/shared/api/limits.ts";
 import type { ApiRequest } from "../../../../../src/frameworks/shared/api/request.ts";
 import { createCa, issueCertificate } from "../../../../../src/http/ca.ts";
@@ -115,9 +115,9 @@ test("a standby passes on its client's identity, which a client cannot claim its
 
 test("the services API names the missing setting, and validates certificate requests", async () => {
   const { leader } = await createCluster();
-  const post = async (docker: ApiContext["docker"], body: unknown) => {
+  const post = async (docker: CertificateIssuer | undefined, body: unknown) => {
     const request = { body: Buffer.from(JSON.stringify(body)), credential: KIM } as unknown as ApiRequest;
-    const { status, content } = await DOCKER_ROUTES[0].handle({ docker } as ApiContext, request);
+    const { status, content } = await DOCKER_ROUTES[0].handle({ docker }, request);
     return { status, body: content?.kind === "json" ? content.value : undefined };
   };
   expect(await post(undefined, {})).toEqual(refusal(501, '"docker-port": 2376'));

@@ -1,7 +1,8 @@
 // Reads the server name (SNI) of a TLS connection without consuming its bytes (RFC 8446, 4.1.2; RFC 6066, 3).
 import type { Socket } from "node:net";
-import { GATEWAY_HANDSHAKE_TIMEOUT_MS } from "./limits.ts";
 
+/** From the first byte of a TLS connection to the end of its ClientHello. */
+const CLIENT_HELLO_TIMEOUT_MS = 30_000;
 const HANDSHAKE_RECORD = 0x16;
 const RECORD_HEADER_BYTES = 5;
 /** The record header, the handshake header, the version and the random value. */
@@ -19,7 +20,7 @@ export function peekServerName(socket: Socket, onName: (name: string | null) => 
     bytes = Buffer.concat([bytes, chunk]);
     const isTls = bytes[0] === HANDSHAKE_RECORD;
     if (isTls && !hasWholeRecord(bytes)) {
-      timer ??= setTimeout(destroy, GATEWAY_HANDSHAKE_TIMEOUT_MS).unref();
+      timer ??= setTimeout(destroy, CLIENT_HELLO_TIMEOUT_MS).unref();
       return;
     }
     clearTimeout(timer);

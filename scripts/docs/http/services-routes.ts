@@ -1,0 +1,13 @@
+// Every route on the port of the services process, except /ping and /v2/events.
+import { DOCKER_ROUTES } from "../../../src/frameworks/docker/hosting/certificate-route.ts";
+import { JOB_ROUTES } from "../../../src/frameworks/jobs/api/routes.ts";
+import { KUBERNETES_ROUTES } from "../../../src/frameworks/kubernetes/api/routes.ts";
+import { ROUTES } from "../../../src/frameworks/services/api/routes.ts";
+import type { RouteSpec } from "../../../src/frameworks/shared/api/route.ts";
+
+export const SERVICES_ROUTES: readonly RouteSpec[] = [
+  ...ROUTES,
+  ...JOB_ROUTES,
+  ...KUBERNETES_ROUTES,
+  ...DOCKER_ROUTES,
+];

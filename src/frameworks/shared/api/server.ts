@@ -1,0 +1,226 @@
+// The HTTP server for the frameworks' APIs. The leader handles requests, and standbys proxy them to it.
+
+import type { IncomingMessage, Server, ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
+import type { Trust } from "../../../http/client.ts";
+import { type AllowedHost, createOriginGuard, type OriginGuard } from "../../../http/origin-guard.ts";
+import { readBody } from "../../../http/request-body.ts";
+import { createHttpServer, type TlsPort } from "../../../http/server.ts";
+import type { Logger } from "../../../kernel/ports.ts";
+import type { PlatformClock } from "../../sdk/platform.ts";
+import { type Authorizer, Gate } from "../auth/gate.ts";
+import {
+  type DispatchOptions,
+  dispatch,
+  dispatchLocal,
+  type LocalRequest,
+  notActive,
+  otherMethodReply,
+  type Target,
+  targetOf,
+} from "./dispatch.ts";
+import * as limits from "./limits.ts";
+import { accepts } from "./media-types.ts";
+import { proxyRequest, VIA_HEADER } from "./proxy.ts";
+import { json, message, type Reply } from "./reply.ts";
+import { schemeOf } from "./request.ts";
+import { RequestCounter } from "./request-counter.ts";
+import type { MountedRoute } from "./route.ts";
+import { createRouter, type Router } from "./routing.ts";
+import { send } from "./send.ts";
+
+export interface ApiServerOptions {
+  readonly routes: readonly MountedRoute[];
+  readonly stream?: StreamRoute;
+  /** The response for a path that has no route. Defaults to HTTP 404. */
+  readonly unknownPath?: Reply;
+  /** `address` is `host:port` of the leader's API, and is absent while there is no leader. */
+  readonly leader: () => { readonly isLeader: boolean; readonly address?: string | undefined };
+  readonly clock: PlatformClock;
+  readonly logger: Logger;
+  readonly namespaces?: DispatchOptions["namespaces"];
+  /** If absent, every request is allowed. */
+  readonly authorizer?: Authorizer;
+  /** TLS settings for proxying to the leader. Null for plain HTTP. */
+  readonly trust?: Trust | null;
+  readonly tls?: TlsPort;
+  readonly allowedHosts?: readonly AllowedHost[];
+}
+
+/** A path whose responses stay open. Its handler authorizes the request, and returns null once it has responded. */
+export interface StreamRoute {
+  readonly framework: string;
+  readonly path: string;
+  /** Open streams do not count as concurrent requests. */
+  openCount(): number;
+  /** Returns undefined while the framework is not active in this process. */
+  handler(): StreamHandler | undefined;
+}
+
+export type StreamHandler = (
+  request: IncomingMessage,
+  response: ServerResponse,
+  query: URLSearchParams,
+  gate: Gate | null,
+) => Promise<Reply | null>;
+
+/** Does not accept connections until `listen` is called. */
+export class ApiServer {
+  readonly traffic: RequestCounter = new RequestCounter();
+  readonly #options: ApiServerOptions;
+  readonly #server: Server;
+  readonly #guard: OriginGuard;
+  readonly #gate: Gate | null;
+  readonly #router: Router;
+
+  constructor(options: ApiServerOptions) {
+    const { leader, clock, authorizer, allowedHosts = [], tls } = options;
+    this.#options = options;
+    this.#router = createRouter(options.routes);
+    this.#gate = authorizer === undefined ? null : new Gate(authorizer, clock);
+    this.#guard = createOriginGuard({ own: () => [leader().address ?? ""], allowed: allowedHosts });
+    this.#server = createHttpServer(
+      { connections: { name: "SERVICES_CONNECTIONS_MAX", max: limits.SERVICES_CONNECTIONS_MAX }, tls },
+      (request, response) => void this.#handle(request, response),
+    );
+  }
+
+  /** Rejects if the port is in use. */
+  listen(host: string, port: number): Promise<{ readonly host: string; readonly port: number }> {
+    return new Promise((resolve, reject) => {
+      this.#server.once("error", reject);
+      this.#server.listen(port, host, () => {
+        this.#server.off("error", reject);
+        this.#server.on("error", (error) =>
+          this.#options.logger.error("http server", { error: error.message }),
+        );
+        resolve({ host, port: (this.#server.address() as AddressInfo).port });
+      });
+    });
+  }
+
+  async close(): Promise<void> {
+    if (!this.#server.listening) return;
+    const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
+    this.#server.closeAllConnections();
+    await closed;
+  }
+
+  /** Validates, authorizes and audits the request like one over HTTP. */
+  async request(request: LocalRequest): Promise<Reply> {
+    const match = this.#router(request.method, request.path);
+    return match.kind === "found"
+      ? await dispatchLocal(request, match, this.#options.namespaces)
+      : this.#unknownPath();
+  }
+
+  /** An unexpected exception is logged and fails only this request, with HTTP 500. */
+  async #handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    response.on("error", () => response.destroy());
+    const finish = this.traffic.enter();
+    response.once("close", () => finish(response.statusCode));
+    try {
+      const reply = await this.#respond(request, response);
+      if (reply !== null) await send(response, reply);
+    } catch (error) {
+      this.#options.logger.error("request failed", { path: request.url, error: String(error) });
+      if (response.headersSent) response.destroy();
+      else await send(response, message(500, "Internal error")).catch(() => response.destroy());
+    }
+  }
+
+  /** Returns null if the response was already started or the client is gone. */
+  async #respond(request: IncomingMessage, response: ServerResponse): Promise<Reply | null> {
+    const originError = this.#guard(request.headers);
+    if (originError !== null) return message(403, originError);
+    const target = targetOf(request);
+    if (target === null) return message(400, "The path has invalid percent-encoding");
+    if (target.path === "/ping") return pong(request);
+    if (this.traffic.active - (this.#options.stream?.openCount() ?? 0) > limits.SERVICES_REQUESTS_MAX)
+      return message(
+        503,
+        `Too many concurrent requests: the limit is ${limits.SERVICES_REQUESTS_MAX} (SERVICES_REQUESTS_MAX)`,
+      );
+    const body = await readBody(request, limits.SERVICES_BODY_BYTES_MAX);
+    if (body.kind === "aborted") return null;
+    if (body.kind === "too-large")
+      return message(
+        413,
+        `The body is longer than ${limits.SERVICES_BODY_BYTES_MAX} bytes (SERVICES_BODY_BYTES_MAX)`,
+      );
+    return await this.#serveOrProxy(request, response, target, body.bytes);
+  }
+
+  /** Waits for a leader and, if that is this process, for the framework of the route. */
+  async #serveOrProxy(
+    request: IncomingMessage,
+    response: ServerResponse,
+    target: Target,
+    body: Uint8Array,
+  ): Promise<Reply | null> {
+    const { leader, clock, trust = null } = this.#options;
+    const until = clock.monotonicMs() + limits.LEADER_WAIT_MS_MAX;
+    const wasProxied = request.headers[VIA_HEADER] !== undefined;
+    let failure = message(502, "Could not determine the current leader");
+    while (!response.destroyed) {
+      const { isLeader, address } = leader();
+      if (isLeader) {
+        const respond = this.#responderOf(request, response, target, body);
+        if (typeof respond !== "string") {
+          setLeaderHeaders(request, response, address);
+          return await respond();
+        }
+        failure = notActive(respond);
+      } else if (address !== undefined && !wasProxied) {
+        const proxied = await proxyRequest(request, response, { to: address, trust, body });
+        if (proxied.kind === "responded") return null;
+        failure = message(502, `The leader at ${address} did not respond: ${proxied.reason}`);
+        if (proxied.kind === "connection-lost") return failure;
+      }
+      if (clock.monotonicMs() >= until) return failure;
+      await new Promise<void>((resolve) => clock.after(limits.LEADER_POLL_MS, resolve));
+    }
+    return null;
+  }
+
+  /** Returns the function that responds, or the name of the framework for which the request must wait. */
+  #responderOf(
+    request: IncomingMessage,
+    response: ServerResponse,
+    { path, query }: Target,
+    body: Uint8Array,
+  ): (() => Reply | Promise<Reply | null>) | string {
+    const { stream, namespaces, leader } = this.#options;
+    const { method = "GET" } = request;
+    const gate = this.#gate;
+    if (path === stream?.path) {
+      const handle = stream.handler();
+      return handle === undefined ? stream.framework : () => handle(request, response, query, gate);
+    }
+    const match = this.#router(method, path);
+    if (match.kind === "unknown") return () => this.#unknownPath();
+    if (match.kind === "other-methods") return () => otherMethodReply(method, match.methods);
+    const handle = match.route.handler();
+    if (handle === undefined) return match.route.framework;
+    const options = { gate, namespaces, address: leader().address ?? "" };
+    return () => dispatch(request, match, handle, { query, body }, options);
+  }
+
+  #unknownPath(): Reply {
+    return this.#options.unknownPath ?? message(404, "URI not found");
+  }
+}
+
+function setLeaderHeaders(request: IncomingMessage, response: ServerResponse, address = ""): void {
+  response.setHeader("X-Marathon-Leader", `${schemeOf(request)}://${address}`);
+  response.setHeader("X-Frame-Options", "DENY");
+  response.setHeader("X-XSS-Protection", "1; mode=block");
+}
+
+/** Never proxied, because load balancers use it as this process's liveness check. */
+function pong({ headers, method = "GET" }: IncomingMessage): Reply {
+  if (method !== "GET" && method !== "HEAD") return message(405, "Method Not Allowed");
+  if (accepts(headers.accept, "text/plain"))
+    return { status: 200, content: { kind: "text", type: "text/plain", text: "pong" } };
+  return accepts(headers.accept, "application/json") ? json("pong") : { status: 204 };
+}
