@@ -1,4 +1,5 @@
 // The actions that can be authorized, named as in Mesos' ACLs, and the objects that they apply to.
+import type { Workloads } from "../kernel/legacy/frameworks.ts";
 
 /** Maps each action to the ACL field that lists its objects. */
 export const ACTIONS = {
@@ -122,7 +123,7 @@ export interface AclObject {
    * Set on the frameworks, stores and tasks of the built-in services and jobs. ACL rules by path apply to these
    * objects.
    */
-  readonly workloads?: "services" | "jobs";
+  readonly workloads?: Workloads;
 }
 
 /**

@@ -2,6 +2,7 @@
 // agents and on the JSON of the legacy endpoints, which use the same field names.
 
 import { isMessageObject } from "../kernel/is-object.ts";
+import { pathInId } from "../kernel/legacy/frameworks.ts";
 import type { AclObject, Permission } from "./actions.ts";
 import {
   anonymousResource,
@@ -10,7 +11,7 @@ import {
   type MemberLookups,
   withoutEnvironment,
 } from "./member-filter.ts";
-import { executorAclObject, inRole, pathInId, taskAclObject } from "./workloads.ts";
+import { executorAclObject, inRole, taskAclObject } from "./workloads.ts";
 
 /** The lists to filter, by field name, with the permission that their items require. */
 const FILTERED_LISTS: ReadonlyMap<string, Permission> = new Map<string, Permission>([

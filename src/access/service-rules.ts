@@ -34,11 +34,6 @@ export function findViewRule({ view, change }: ServiceRules, path: string): Serv
   return changeRule?.isAllowed === true ? changeRule : undefined;
 }
 
-/** The job `shop.report` has the path `/shop/report`. */
-export function pathOfJob(id: string): string {
-  return `/${id.replaceAll(".", "/")}`;
-}
-
 /** The secret `shop/db/password` has the path `/shop/db/password`. */
 export function pathOfSecret(source: string): string {
   return `/${source.replace(/^\/+/, "")}`;

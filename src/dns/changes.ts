@@ -20,16 +20,15 @@ export type ZoneChange =
       readonly task: RunningTask | null;
     };
 
-/** The stored state of a service instance that has checks and is not known to be healthy. */
+/** The tasks that a store entry declares as not ready. Both lists are empty once it declares none or is deleted. */
 export interface HealthChange {
   readonly kind: "health";
   /** The store's principal and name. A store is named after its framework. */
   readonly owner: string;
   readonly framework: string;
-  /** Identifies the instance across all stores. */
-  readonly instanceKey: string;
-  /** The stored JSON; null once the instance is healthy or gone. */
-  readonly instance: string | null;
+  readonly key: string;
+  readonly pendingTasks: readonly string[];
+  readonly unreadyTasks: readonly string[];
 }
 
 export interface HostPort {

@@ -1,9 +1,9 @@
 // The history omits Kubernetes' objects. No view reads them, and their writes would fill the event list and make
 // segments slow to load. The log itself has them all.
+import { holdsKubernetesObjects } from "../kernel/legacy/frameworks.ts";
 import type { Entry } from "../state/codec.ts";
 import type { Event, EventOf } from "../state/events.ts";
 import type { ClusterState } from "../state/model.ts";
-import { holdsKubernetesObjects } from "../state/stores.ts";
 
 export function writesKubernetesObjects(event: Event): event is EventOf<"StoreChanged"> {
   return event.kind === "StoreChanged" && holdsKubernetesObjects(event.store);

@@ -46,3 +46,6 @@ export const LAUNCH_BACKOFF_SINCE = 11;
 
 /** The first format with the event TokensAged. */
 export const TOKENS_AGED_SINCE = 11;
+
+/** The first format in which store entries have declarations. */
+export const DECLARATIONS_SINCE = 11;

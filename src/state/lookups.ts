@@ -42,7 +42,3 @@ export function after(now: Millis, durationMs: number): Millis {
   assert(durationMs >= 0, "a duration is negative", { durationMs });
   return Math.min(now + durationMs, Number.MAX_SAFE_INTEGER) as Millis;
 }
-
-export function isKubernetes(frameworkName: string): boolean {
-  return frameworkName.startsWith("kubernetes-");
-}

@@ -1,26 +1,21 @@
 // Filters the state, events and history marks down to what one user may read. Views and `why` run on the filtered
 // state, so they need no checks of their own.
+
 import type { Acls, Rule } from "../access/acls.ts";
 import type { AclObject, Action, Permission } from "../access/actions.ts";
 import { authorize, isAllowedForAll, isVisible } from "../access/authorizer.ts";
 import { canViewFramework } from "../access/member-filter.ts";
 import type { Principal } from "../access/principal.ts";
-import { pathOfJob } from "../access/service-rules.ts";
-import {
-  DOCKER_FRAMEWORK,
-  inRole,
-  isMember,
-  pathInId,
-  taskAclObject,
-  workloadsOf,
-} from "../access/workloads.ts";
+import { inRole, isMember, taskAclObject } from "../access/workloads.ts";
 import { traitsOf } from "../allocator/resources/metadata.ts";
+import { legacyPaths } from "../kernel/legacy/entries.ts";
+import { isBuiltInName, isKubernetes, pathOfDemand, workloadsOf } from "../kernel/legacy/frameworks.ts";
 import { namespacesOfOwner } from "../kernel/namespaced-names.ts";
 import type { Event } from "./events.ts";
 import { auditSubjects } from "./evolve/audit-log.ts";
 import type { ClusterState, Framework, OperatorAction, Task } from "./model.ts";
 import { servicesOwnersOf } from "./named-volumes/namespaces.ts";
-import type { Store } from "./stores.ts";
+import type { Store, StoredEntry } from "./stores.ts";
 import { findAnyFramework, frameworkAclObject, roleOfTask } from "./visibility/acl-objects.ts";
 import type { MarkAccess } from "./visibility/mark-access.ts";
 import { toMemberState } from "./visibility/member-state.ts";
@@ -182,13 +177,12 @@ export class ReadFilter {
     return !roles.every((role) => this.#canViewRole(role));
   }
 
-  /** The services and jobs name their demand after the service's path or the job's id. */
   #canViewWork(state: ClusterState, { frameworkId, role, name }: NamedWork): boolean {
     const framework = findAnyFramework(state, frameworkId);
     if (framework === undefined) return false;
     const owner = inRole(frameworkAclObject(framework), role);
     if (owner.workloads === undefined) return this.#canView("view_tasks", owner);
-    return this.#canView("view_services", { path: owner.workloads === "jobs" ? pathOfJob(name) : name });
+    return this.#canView("view_services", { path: pathOfDemand(owner.workloads, name) });
   }
 
   #canViewRole(role: string): boolean {
@@ -258,42 +252,17 @@ export class ReadFilter {
 
   #store(store: Store): readonly Store[] {
     if (this.#canViewWholeStore(store)) return [store];
-    const { workloads } = workloadsOf(store.name);
-    if (workloads === undefined && store.name !== DOCKER_FRAMEWORK) return [];
-    if (workloads !== undefined && this.#canViewAllWorkloads) return [store];
+    if (this.#canViewAllWorkloads && workloadsOf(store.name).workloads !== undefined) return [store];
     const canViewPath = (path: string): boolean => this.#canView("view_services", { path });
-    const pathsOf = workloads === undefined ? containerPathsIn : pathsIn;
     const entries = [...store.entries].filter(
-      ([key, { value }]) => pathsOf(key, value)?.every(canViewPath) === true,
+      ([, entry]) => pathsOf(store, entry)?.every(canViewPath) === true,
     );
-    return [{ ...store, entries: new Map(entries) }];
+    // Even an empty store of a built-in framework keeps the views from reading another principal's store of that name.
+    const isListed = entries.length > 0 || (isBuiltInName(store.name) && !isKubernetes(store.name));
+    return isListed ? [{ ...store, entries: new Map(entries) }] : [];
   }
 }
 
-/** Of the Docker framework's store, only the states of containers are visible by path. Their diagnoses need them. */
-function containerPathsIn(key: string, value: string): readonly string[] | null {
-  const [, namespace, name] = /"namespace":"([^"\\]*)","name":"([^"\\]+)"/.exec(value) ?? [];
-  // The views show such an entry only with its task.
-  if (key.startsWith("survivor/")) return [];
-  if (!key.startsWith("container-state/") || name === undefined) return null;
-  return [namespace === "" ? `/${name}` : `/${namespace}/${name}`];
-}
-
-/**
- * Returns the paths that guard an entry of the services or jobs store. Entries without paths are reached only through
- * other entries.
- */
-function pathsIn(key: string, value: string): readonly string[] | null {
-  const [kind = ""] = key.split("/", 1);
-  const id = key.slice(kind.length + 1);
-  if (kind === "wanted" || kind === "failure" || kind === "delay") return [id];
-  if (kind === "spec") return [id.slice(0, id.lastIndexOf("@"))];
-  if (kind === "instance") return [pathInId("services", id) ?? "/"];
-  if (kind === "job") return [pathOfJob(id)];
-  // A config file can belong to any service.
-  if (kind === "config") return null;
-  if (kind !== "deployment") return [];
-  const ids = [...value.matchAll(/"specId":"([^"\\]+)"/g)].map(([, each = "/"]) => each);
-  // A compressed deployment does not reveal its paths, so it stays hidden.
-  return ids.length === 0 ? null : ids;
+function pathsOf(store: Store, entry: StoredEntry): readonly string[] | undefined {
+  return entry.declares === undefined ? legacyPaths(store.name, entry) : entry.declares.paths;
 }

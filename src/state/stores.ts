@@ -1,6 +1,7 @@
 // Frameworks' key-value stores. A store has an owner, a name and versioned keys. A revision is the cluster's event
 // count at the time of a change, so revisions are unique and increase across all stores.
 
+import { DECLARATION_FIELDS, type Declaration, declarationSize } from "../kernel/declarations/entry.ts";
 import { detachString } from "../kernel/detach-string.ts";
 import type { FrameworkId } from "../kernel/ids.ts";
 import { STORE_ENTRY_CHARACTERS } from "./limits.ts";
@@ -39,6 +40,8 @@ export interface StoreValue {
   /** Ciphertext if the value is a secret. */
   readonly value: string;
   readonly secret?: true;
+  /** Since format 11. */
+  readonly declares?: Declaration;
 }
 
 /** Immutable. */
@@ -73,24 +76,33 @@ export function findStore({ all }: Stores, { owner, name }: StoreName): Store | 
   return all.get(storeIdOf({ owner, name })) ?? all.get(storeIdOf({ owner: "", name }));
 }
 
-/** Whether this is the store behind a Kubernetes cluster's etcd API. Its values are encoded and change often. */
-export function holdsKubernetesObjects({ name }: StoreName): boolean {
-  return name.startsWith("kubernetes-") && name.endsWith(".data");
+/** Returns the entry's size in characters, including a fixed overhead. */
+export function entrySize({ key, value, declares }: StoreValue): number {
+  return STORE_ENTRY_CHARACTERS + key.length + value.length + declarationSize(declares);
 }
 
-/** Returns the entry's size in characters, including a fixed overhead. */
-export function entrySize({ key, value }: StoreValue): number {
-  return STORE_ENTRY_CHARACTERS + key.length + value.length;
+export function withoutDeclaration({ declares: _declares, ...entry }: StoreValue): StoreValue {
+  return entry;
 }
 
 /** Copies the entry's strings, so that a long-lived entry does not retain the buffer it was decoded from. */
 export function detachEntry(entry: StoredEntry): StoredEntry {
-  const { key, value } = entry;
-  return {
+  const { key, value, declares } = entry;
+  const detached = {
     ...entry,
     key: detachString(key),
     value: value.length > SLICED_STRING_CHARACTERS_MAX ? value : detachString(value),
   };
+  return declares === undefined ? detached : { ...detached, declares: detachDeclaration(declares) };
+}
+
+function detachDeclaration(declaration: Declaration): Declaration {
+  const copy: Partial<Record<keyof Declaration, readonly string[]>> = {};
+  for (const field of DECLARATION_FIELDS) {
+    const items = declaration[field];
+    if (items !== undefined) copy[field] = items.map(detachString);
+  }
+  return copy;
 }
 
 export function changeSize({ put, deleted }: Pick<RecentChange, "put" | "deleted">): number {

@@ -2,7 +2,6 @@
 // cycle with cluster state: which frameworks hold each agent and since when, and what a task is waiting for. The report
 // is plain data; the CLI and the web UI render it.
 
-import { taskAclObject, workloadsOf } from "../access/workloads.ts";
 import {
   type AgentVerdict,
   type Explanation,
@@ -12,8 +11,12 @@ import {
   type Resources,
   sum,
 } from "../allocator/index.ts";
+import type { Workload } from "../kernel/declarations/workload.ts";
 import type { AgentId, FrameworkId, Millis, OfferId, RoleName, TaskId } from "../kernel/ids.ts";
+import { isBuiltInName } from "../kernel/legacy/frameworks.ts";
 import { pushAll } from "../kernel/lists.ts";
+import { declaredReadiness } from "./declarations/readiness.ts";
+import { workloadOf } from "./declarations/workloads.ts";
 import { executorsOn } from "./evolve/executors.ts";
 import { after, findExecutor } from "./lookups.ts";
 import { findMaintenance, machineText } from "./machines.ts";
@@ -96,6 +99,9 @@ export interface TaskView {
   readonly resources: Resources;
   readonly group?: GroupView;
   readonly preempted?: VictimReport;
+  readonly workload?: Workload;
+  /** Set while the task runs and its framework declares that it must get no traffic. */
+  readonly readiness?: "pending" | "unready";
 }
 
 export interface GroupView {
@@ -146,7 +152,7 @@ const RUN_PREFIX = "run ";
 
 /**
  * Resolves a search text to frameworks and tasks. Id matches and framework name matches come first, then tasks and runs
- * with that name, live ones before completed ones. The frameworks that have stated a waiting task of that name take
+ * with that name or workload, live ones before completed ones. The frameworks that have stated a waiting task of that name take
  * the place of completed tasks. If nothing matches, returns the frameworks in the role of that name.
  * @param hasName returns true if the text is the task's name
  */
@@ -157,13 +163,19 @@ export function findSubjects(
 ): readonly WhySubject[] {
   const exact: WhySubject[] = [];
   const byName: WhySubject[] = [];
+  const path = text.startsWith("/") ? text : `/${text}`;
   for (const framework of [...state.frameworks.values(), ...state.completedFrameworks.values()]) {
     const { id, spec } = framework;
     if (id === text || spec.name === text) exact.push({ frameworkId: id });
     const tasks = tasksOf(framework);
     const task = tasks.find((each) => each.id === text);
     if (task !== undefined) exact.push({ frameworkId: id, taskId: task.id });
-    const matching = tasks.filter((each) => each !== task && hasName(each));
+    const isInWorkload = (each: Task) => workloadOf(state, framework, each)?.path === path;
+    // The workloads of the built-in frameworks have diagnoses of their own.
+    const hasWorkloads = !isBuiltInName(spec.name);
+    const matching = tasks.filter(
+      (each) => each !== task && (hasName(each) || (hasWorkloads && isInWorkload(each))),
+    );
     pushAll(
       byName,
       matching.map((each) => ({ frameworkId: id, taskId: each.id })),
@@ -173,7 +185,7 @@ export function findSubjects(
   const found = [...exact, ...byName];
   // A waiting task may have the name of a completed one, as a StatefulSet's pod does.
   const haveAllEnded = found.every((each) => "taskId" in each && !isLiveTask(state, each));
-  const waiting = haveAllEnded && exact.length === 0 ? waitingFor(state, text) : [];
+  const waiting = haveAllEnded && exact.length === 0 ? waitingFor(state, text, path) : [];
   return [waiting, found, inRole(state, text)].find((each) => each.length > 0) ?? [];
 }
 
@@ -184,10 +196,12 @@ function isLiveTask(
   return state.frameworks.get(frameworkId)?.tasks.has(taskId) === true;
 }
 
-function waitingFor(state: ClusterState, demandName: string): readonly WhySubject[] {
-  return [...state.frameworks.keys()]
-    .filter((frameworkId) => visibleDemands(state, frameworkId).some(({ name }) => name === demandName))
-    .map((frameworkId) => ({ frameworkId, demandName }));
+function waitingFor(state: ClusterState, text: string, path: string): readonly WhySubject[] {
+  return [...state.frameworks.values()].flatMap(({ id: frameworkId, spec }) => {
+    const names = isBuiltInName(spec.name) ? [text] : [text, path];
+    const demand = visibleDemands(state, frameworkId).find(({ name }) => names.includes(name));
+    return demand === undefined ? [] : { frameworkId, demandName: demand.name };
+  });
 }
 
 function inRole(state: ClusterState, role: string): readonly WhySubject[] {
@@ -230,9 +244,7 @@ export function why(
     framework.id,
     ...framework.spec.roles,
     ...excludedAgentIds,
-    ...(task === undefined
-      ? []
-      : [task.agentId, taskAclObject(workloadsOf(framework.spec.name), task.id).path ?? ""]),
+    ...(task === undefined ? [] : [task.agentId, workloadOf(state, framework, task)?.path ?? ""]),
   ]);
   return withoutHiddenNames<WhyReport>(state, {
     at: toWallTime(state, now),
@@ -242,7 +254,10 @@ export function why(
       connection: connectionOf(state, framework),
       offers: offersOf(state, framework),
     },
-    task: task === undefined ? null : { ...taskView(state, task), ...(group === undefined ? {} : { group }) },
+    task:
+      task === undefined
+        ? null
+        : { ...taskView(state, framework, task), ...(group === undefined ? {} : { group }) },
     wanted: needs,
     ...preemption,
     roles: explanation?.roles ?? null,
@@ -294,7 +309,11 @@ function tasksOf(framework: Framework): readonly Task[] {
   return [...framework.tasks.values(), ...framework.unreachableTasks.values(), ...framework.completedTasks];
 }
 
-function taskView(state: ClusterState, task: Task): TaskView {
+function taskView(state: ClusterState, framework: Framework, task: Task): TaskView {
+  const [workload, readiness] = [
+    workloadOf(state, framework, task),
+    declaredReadiness(state, framework, task),
+  ];
   const agent = state.agents.get(task.agentId);
   const preempted = reportVictim(state, task);
   return {
@@ -308,6 +327,8 @@ function taskView(state: ClusterState, task: Task): TaskView {
     unacknowledged: task.unacknowledged?.state ?? null,
     resources: task.resources,
     ...(preempted === null ? {} : { preempted }),
+    ...(workload === undefined ? {} : { workload }),
+    ...(readiness === undefined ? {} : { readiness }),
   };
 }
 

@@ -1,8 +1,9 @@
 // Names the workload that a task belongs to.
+
 import { namespaceNameOf } from "../../access/namespaces.ts";
-import { DOCKER_FRAMEWORK, pathInId, workloadsOf } from "../../access/workloads.ts";
 import type { FrameworkInfo } from "../../contract/types.ts";
 import type { Workload } from "../../contract/usage/frames.ts";
+import { DOCKER_FRAMEWORK, pathInId, workloadsOf } from "../../kernel/legacy/frameworks.ts";
 import type { TaskRecord } from "../checkpoints/records.ts";
 import { sumScalar } from "../views/resources.ts";
 import type { SampledTask } from "./sample-log.ts";

@@ -2,12 +2,13 @@
 // runs the endpoint's handler or the equivalent operator call.
 
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { isMember, workloadsOf } from "../../access/workloads.ts";
+import { isMember } from "../../access/workloads.ts";
 import type { Principal } from "../../contract/auth/permissions.ts";
 import { MASTER_PATHS, type PathName, type PathSpec } from "../../contract/calls/master-calls.ts";
 import { decodeText } from "../../contract/decode-text.ts";
 import { readBody } from "../../http/request-body.ts";
 import type { RouteMatch } from "../../http/routes.ts";
+import { workloadsOf } from "../../kernel/legacy/frameworks.ts";
 import { findStore } from "../../state/stores.ts";
 import { requestsFor, requestsForAll } from "../auth/gate.ts";
 import { withPrincipal } from "../auth/with-principal.ts";

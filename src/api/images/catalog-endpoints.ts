@@ -89,10 +89,10 @@ export async function pruneImages(context: ApiContext, request: PathRequest): Pr
     return badRequest('"all" must be a boolean, and "only" a list of image ids');
   const state = context.master.state();
   const running = runningImages(state, scope.owner);
-  const pinned = pinnedDigests(state, scope.owner, context.secrets);
+  const pinned = pinnedDigests(state, scope.owner);
   const unused = imagesOf(state, scope.owner)
     .filter(({ id, tags }) => (all || tags.length === 0) && (only?.includes(id) ?? true) && !running.has(id))
-    .filter((image) => !digestsOf(image).some((digest) => pinned.has(digest)));
+    .filter((image) => ![image.id, ...digestsOf(image)].some((digest) => pinned.has(digest)));
   return await remove(
     context,
     request,

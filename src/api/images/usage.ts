@@ -1,12 +1,15 @@
 // Finds the images that removal and pruning must leave alone.
-import { workloadsOf } from "../../access/workloads.ts";
+
+import { namespaceNameOf } from "../../access/namespaces.ts";
 import { taskInfoOf } from "../../contract/codec/encoded.ts";
+import { legacyImages } from "../../kernel/legacy/entries.ts";
 import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
+import { findStoreByName } from "../../state/health/built-in-frameworks.ts";
 import { imagesOf } from "../../state/images/catalog.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { namespaceOfTask } from "../../state/network/task-namespace.ts";
-import { type SecretBox, secretLocation } from "../store/secrets.ts";
+import { inflateValue } from "../store/inflate.ts";
 import { findImage, imageRequests, ownerOfTask } from "./lookup.ts";
 
 /** Maps the ids of the owner's images that tasks run to one such task each. */
@@ -32,21 +35,20 @@ export function runningImages(state: ClusterState, owner: string): ReadonlyMap<s
   );
 }
 
-/** Every digest that the stored services and jobs of the owner mention, including their old versions. */
-export function pinnedDigests(
-  state: ClusterState,
-  owner: string,
-  box: SecretBox | null,
-): ReadonlySet<string> {
+/** The digests and ids that store entries pin for the owner, which is a namespace or a principal. */
+export function pinnedDigests(state: ClusterState, owner: string): ReadonlySet<string> {
   const [namespace] = namespacesOfOwner(owner);
   const digests = new Set<string>();
   for (const store of state.stores.all.values()) {
-    if (workloadsOf(store.name).workloads === undefined || (namespace === undefined && store.owner !== owner))
-      continue;
-    for (const [key, { value, secret }] of store.entries) {
-      if (!key.includes(namespace ?? "")) continue;
-      const text = secret === true ? (box?.open(value, secretLocation(store.name, key)) ?? "") : value;
-      for (const [digest] of text.matchAll(/sha256:[0-9a-f]{64}/g)) digests.add(digest);
+    if (namespace === undefined && store.owner !== owner) continue;
+    // Any principal can have a store of a built-in name, and no master has authorized the paths in its values.
+    const isTrusted = namespace === undefined || store === findStoreByName(state, store.name);
+    for (const entry of store.entries.values()) {
+      const declared =
+        entry.declares ?? (isTrusted ? legacyImages(store.name, entry, inflateValue) : undefined);
+      const { paths = [], images = [] } = declared ?? {};
+      if (namespace === undefined || paths.some((path) => namespaceNameOf(path) === namespace))
+        for (const digest of images) digests.add(digest);
     }
   }
   return digests;

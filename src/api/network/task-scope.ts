@@ -1,8 +1,9 @@
 // Tells an agent the namespace of the tasks that it launches.
+
 import { namespaceNameOf } from "../../access/namespaces.ts";
-import { workloadsOf } from "../../access/workloads.ts";
 import type { RunGroup, RunTask } from "../../contract/agent-protocol.ts";
 import { asId, type FrameworkId, type RoleName, type TaskId } from "../../kernel/ids.ts";
+import { workloadsOf } from "../../kernel/legacy/frameworks.ts";
 import type { AgentMessage } from "../../state/effects.ts";
 import { findTask } from "../../state/lookups.ts";
 import type { ClusterState } from "../../state/model.ts";

@@ -4,20 +4,13 @@ import type { FrameworkInfo } from "../../contract/types.ts";
 import type { Trust } from "../../http/client.ts";
 import { formatAddress } from "../../kernel/address.ts";
 import { type AgentId, asId } from "../../kernel/ids.ts";
+import { BUILT_IN_PRINCIPAL, SERVICES_FRAMEWORK } from "../../kernel/legacy/frameworks.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import type { ClusterState } from "../../state/model.ts";
 import type { BaseContext } from "../base-context.ts";
 import { type Reply, text } from "../http/reply.ts";
 import type { UpstreamKind } from "./allowlist.ts";
 import type { Upstream } from "./relay.ts";
-
-/** The framework name of the services. */
-const SERVICES_FRAMEWORK = "marathon";
-/**
- * In a secured cluster the services must run as this principal. Any framework could claim their name and would then
- * receive users' credentials.
- */
-const SERVICES_PRINCIPAL = "services";
 
 export interface UpstreamContext extends Pick<BaseContext, "master" | "memberApiAddress"> {
   /** The TLS settings for upstream requests, or null for plain HTTP. */
@@ -70,13 +63,16 @@ export function resolveUpstream(
 }
 
 const NO_SERVICES = "No services run in this cluster; start them with tepui services";
-const NO_TRUSTED_SERVICES = `No services run in this cluster as the principal '${SERVICES_PRINCIPAL}', and credentials are not forwarded to other frameworks`;
+const NO_TRUSTED_SERVICES = `No services run in this cluster as the principal '${BUILT_IN_PRINCIPAL}', and credentials are not forwarded to other frameworks`;
 
-/** Returns the `webui_url` that the services subscribed with, preferring a connected framework. */
+/**
+ * Returns the `webui_url` that the services subscribed with, preferring a connected framework. On a secured cluster the
+ * principal must match too: any framework could claim the name and would then receive users' credentials.
+ */
 function servicesUrl({ frameworks }: ClusterState, isAuthenticated: boolean): URL | null {
   const all = [...frameworks.values()].filter(
     ({ spec }) =>
-      spec.name === SERVICES_FRAMEWORK && (!isAuthenticated || spec.principal === SERVICES_PRINCIPAL),
+      spec.name === SERVICES_FRAMEWORK && (!isAuthenticated || spec.principal === BUILT_IN_PRINCIPAL),
   );
   const found = all.find(({ connection }) => connection.kind === "connected") ?? all[0];
   const { webui_url: url = "" } = (found?.spec.wire ?? {}) as Partial<FrameworkInfo>;

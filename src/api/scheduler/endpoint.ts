@@ -2,7 +2,7 @@
 // the outcome.
 
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { isMember, workloadsOf } from "../../access/workloads.ts";
+import { isMember } from "../../access/workloads.ts";
 import type { Principal } from "../../contract/auth/permissions.ts";
 import { SCHEDULER_CALLS } from "../../contract/calls/master-calls.ts";
 import type { EncodedBytesCollector } from "../../contract/codec/codec.ts";
@@ -10,6 +10,7 @@ import { messageTypes } from "../../contract/message-types.ts";
 import type { FrameworkInfo, SchedulerCall } from "../../contract/types.ts";
 import { type Body, collectBody } from "../../http/request-body.ts";
 import { asId, type FrameworkId } from "../../kernel/ids.ts";
+import { workloadsOf } from "../../kernel/legacy/frameworks.ts";
 import type { Outcome } from "../../master/types.ts";
 import { maxPackedBytes } from "../../state/codec/packed-size.ts";
 import { packValue } from "../../state/codec/packing.ts";

@@ -1,5 +1,6 @@
 // /tepui/v1/stores/NAME: the HTTP API of the key-value store for frameworks. GET lists entries or, with `watch`,
 // streams changes. POST changes several keys atomically. DELETE removes a store.
+
 import type { Chunks } from "../../contract/codec/composer.ts";
 import type { Outcome } from "../../master/types.ts";
 import { TASK_SECRETS_SINCE } from "../../state/format.ts";
@@ -8,6 +9,7 @@ import { type ApiContext, confirmReply, replyToOutcome, unconfirmedReply } from 
 import type { EndpointHandler, PathRequest } from "../endpoints/request.ts";
 import { badRequest, legacyJson, longLegacyJson, type Reply, text } from "../http/reply.ts";
 import { createTimeSlicer } from "../metrics/time-slicer.ts";
+import { authorizeClaims } from "./claims.ts";
 import { parseStoreChange, parseStoreName, resolveOwner, type StoreChangeRequest } from "./request.ts";
 import { keyIdOf, type SecretBox, secretLocation } from "./secrets.ts";
 import { encodeEntries, listingHead, matchingEntries, type StoreReader } from "./views.ts";
@@ -39,7 +41,10 @@ export function changeStore(context: ApiContext, request: PathRequest): Reply | 
     const { kind, message } = change.error;
     return kind === "malformed" ? badRequest(message) : errorJson(413, { kind, message });
   }
-  const sealed = sealSecrets(change.value, name.value, context.secrets);
+  const claims = { store: name.value, put: change.value.put };
+  const put = authorizeClaims(context.gate, context.master.state(), principal, claims);
+  if ("status" in put) return put;
+  const sealed = sealSecrets({ ...change.value, put }, name.value, context.secrets);
   if (sealed === null) return badRequest(NO_KEY);
   return context.master
     .submit({ kind: "change-store", store: name.value, adopts: context.gate.isSecured, ...sealed })

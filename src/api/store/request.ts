@@ -1,6 +1,12 @@
 // Parses and validates store requests. Checks that need the cluster's state are left to `decide`.
 
 import type { Principal } from "../../contract/auth/permissions.ts";
+import {
+  DECLARATION_FIELDS,
+  DECLARATION_ITEMS_MAX,
+  type Declaration,
+  declarationSize,
+} from "../../kernel/declarations/entry.ts";
 import { isObject } from "../../kernel/is-object.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { tryDecodeUri } from "../../kernel/uri.ts";
@@ -106,7 +112,7 @@ function parseValues(
 ): Result<readonly StoreValue[], StoreRequestError> {
   const values: StoreValue[] = [];
   for (const [key, input] of Object.entries(put)) {
-    const { value, secret = false } = isObject(input) ? input : { value: input };
+    const { value, secret = false, declares } = isObject(input) ? input : { value: input };
     if (!isString(value) || typeof secret !== "boolean" || !isWellFormed(value))
       return malformed(
         `The value of "${key}" must be a string or {"value": a string, "secret": true}. Serialize JSON values as strings`,
@@ -115,9 +121,31 @@ function parseValues(
       return tooLarge(
         `The value of "${key}" has ${value.length} characters, more than ${STORE_VALUE_CHARACTERS_MAX} (STORE_VALUE_CHARACTERS_MAX)`,
       );
-    values.push(secret ? { key, value, secret } : { key, value });
+    const entry = secret ? { key, value, secret } : { key, value };
+    if (declares !== undefined && !isDeclaration(declares)) return malformed(invalidDeclaration(key));
+    values.push(declares === undefined ? entry : { ...entry, declares });
   }
   return ok(values);
+}
+
+function isDeclaration(value: unknown): value is Declaration {
+  const isValid = ([field, items]: [string, unknown]): boolean =>
+    DECLARATION_FIELDS.some((each) => each === field) &&
+    Array.isArray(items) &&
+    items.length <= DECLARATION_ITEMS_MAX &&
+    items.every(
+      (item) => isShort(item, STORE_KEY_CHARACTERS_MAX) && item.startsWith(ITEM_PREFIXES[field] ?? ""),
+    );
+  return isObject(value) && Object.entries(value).every(isValid);
+}
+
+const ITEM_PREFIXES: Readonly<Record<string, string>> = { paths: "/", images: "sha256:" };
+
+function invalidDeclaration(key: string): string {
+  return (
+    `"declares" of "${key}" must be an object with any of ${DECLARATION_FIELDS.join(", ")}, each a list of at most ` +
+    `${DECLARATION_ITEMS_MAX} strings (DECLARATION_ITEMS_MAX). A path starts with "/", and an image with "sha256:"`
+  );
 }
 
 function validateKeys({ expect, put, deleted }: StoreChangeRequest): StoreRequestError | null {
@@ -140,7 +168,8 @@ function validateKeys({ expect, put, deleted }: StoreChangeRequest): StoreReques
 
 function validateSize({ put, deleted }: StoreChangeRequest): StoreRequestError | null {
   let characters = 0;
-  for (const { key, value } of put) characters += key.length + value.length;
+  for (const { key, value, declares } of put)
+    characters += key.length + value.length + declarationSize(declares);
   for (const key of deleted) characters += key.length;
   if (characters <= STORE_CHANGE_CHARACTERS_MAX) return null;
   const message = `The change has ${characters} characters, more than ${STORE_CHANGE_CHARACTERS_MAX} (STORE_CHANGE_CHARACTERS_MAX): split it into several`;

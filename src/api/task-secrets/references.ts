@@ -1,11 +1,12 @@
 // Resolves a secret reference to a store entry. A framework can reach only the stores of its own principal,
 // and the secrets of a namespace, which are in the services' store.
+
 import { NAMESPACE_SECRET_PREFIX, namespaceNameOf } from "../../contract/auth/namespaces.ts";
 import type { SecretReference } from "../../contract/types.ts";
+import { SECRET_KEY_PREFIX } from "../../kernel/legacy/entries.ts";
+import { BUILT_IN_PRINCIPAL, SERVICES_FRAMEWORK } from "../../kernel/legacy/frameworks.ts";
 import type { ClusterState, FrameworkSpec } from "../../state/model.ts";
 import { findStore, type Store } from "../../state/stores.ts";
-
-const SERVICES = { principal: "services", store: "marathon", keyPrefix: "secret/" } as const;
 
 export interface SecretLocation {
   readonly storeName: string;
@@ -22,8 +23,8 @@ export function locateSecret(
   const { stores, namespaces } = state;
   const name = namespaceSecretOf(reference);
   if (name !== undefined && namespaces.has(namespaceNameOf(name))) {
-    const store = findStore(stores, { owner: servicesPrincipalOf(state), name: SERVICES.store });
-    return { storeName: SERVICES.store, key: SERVICES.keyPrefix + name, store };
+    const store = findStore(stores, { owner: servicesPrincipalOf(state), name: SERVICES_FRAMEWORK });
+    return { storeName: SERVICES_FRAMEWORK, key: SECRET_KEY_PREFIX + name, store };
   }
   const [storeName = "", ...rest] = formatReference(reference).replace(/^\//, "").split("/");
   const store = findStore(stores, { owner: principal ?? "", name: storeName });
@@ -41,9 +42,9 @@ export function namespaceSecretOf(reference: SecretReference): string | undefine
 /** Anyone can name a store like that of the services, but no member can register a framework of that name. */
 function servicesPrincipalOf({ frameworks }: ClusterState): string {
   const principals = [...frameworks.values()].flatMap(({ spec }) =>
-    spec.name === SERVICES.store ? (spec.principal ?? "") : [],
+    spec.name === SERVICES_FRAMEWORK ? (spec.principal ?? "") : [],
   );
-  return principals.includes(SERVICES.principal) ? SERVICES.principal : (principals[0] ?? SERVICES.principal);
+  return principals.includes(BUILT_IN_PRINCIPAL) ? BUILT_IN_PRINCIPAL : (principals[0] ?? BUILT_IN_PRINCIPAL);
 }
 
 export function formatReference({ name, key }: SecretReference): string {

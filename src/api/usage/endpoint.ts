@@ -1,10 +1,12 @@
 // GET /tepui/v1/usage: allocated and used CPU and memory over time. Only the leader is connected to the agents, so
 // followers forward the request.
+
 import type { AclObject } from "../../access/actions.ts";
-import { inRole, isMember, workloadsOf } from "../../access/workloads.ts";
+import { inRole, isMember } from "../../access/workloads.ts";
 import type { Principal } from "../../contract/auth/permissions.ts";
 import type { Workload } from "../../contract/usage/frames.ts";
 import { type AgentId, asId } from "../../kernel/ids.ts";
+import { workloadsOf } from "../../kernel/legacy/frameworks.ts";
 import { readerOf } from "../../state/read-filter.ts";
 import type { ApiContext } from "../context.ts";
 import type { EndpointHandler } from "../endpoints/request.ts";

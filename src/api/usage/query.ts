@@ -1,5 +1,5 @@
 // Parses the parameters of a usage query, and aligns its window with the agents' samples.
-import { pathOfJob } from "../../access/service-rules.ts";
+
 import type { UsageScope, UsageWindow } from "../../contract/usage/frames.ts";
 import {
   USAGE_COARSE_STEP_MS,
@@ -7,6 +7,7 @@ import {
   USAGE_FINE_STEP_MS,
   USAGE_POINTS_MAX,
 } from "../../contract/usage/limits.ts";
+import { pathOfJob } from "../../kernel/legacy/frameworks.ts";
 import { parseDurationMs } from "../../kernel/parse-duration.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { USAGE_WINDOW_MS_MAX, USAGE_WINDOW_MS_MIN } from "./limits.ts";

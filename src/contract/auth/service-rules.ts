@@ -2,8 +2,8 @@
 export {
   findRule,
   findViewRule,
-  pathOfJob,
   pathOfSecret,
   type ServiceRule,
 } from "../../access/service-rules.ts";
 export { taskUser } from "../../access/task-user.ts";
+export { pathOfJob } from "../../kernel/legacy/frameworks.ts";

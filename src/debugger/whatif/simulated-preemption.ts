@@ -2,12 +2,12 @@
 // selects the victims, as often as a master would.
 
 import type { FrameworkId, Millis, TaskId } from "../../kernel/ids.ts";
+import { SERVICES_FRAMEWORK } from "../../kernel/legacy/frameworks.ts";
 import type { Command } from "../../state/commands.ts";
 import type { EventOf } from "../../state/events.ts";
 import { evolve } from "../../state/evolve.ts";
 import { PREEMPTION_SINCE } from "../../state/format.ts";
 import type { ClusterState } from "../../state/model.ts";
-import { PROTECTED_FRAMEWORK_NAME } from "../../state/preemption/lending.ts";
 import type { Request } from "../../state/preemption/model.ts";
 import { hasPreemptionWork } from "../../state/preemption/start.ts";
 import { PREEMPTION_IDLE_AFTER_MS, PREEMPTION_PASS_MS } from "./limits.ts";
@@ -68,7 +68,7 @@ export class SimulatedPreemption {
     for (const frameworkId of this.#changed) {
       const spec = state.frameworks.get(frameworkId)?.spec;
       if (spec === undefined || !this.#statingFrameworks.has(frameworkId)) continue;
-      const isServices = spec.name === PROTECTED_FRAMEWORK_NAME;
+      const isServices = spec.name === SERVICES_FRAMEWORK;
       const { budgets = [], protectsOtherTasks = isServices } = this.#budgets.get(frameworkId) ?? {};
       const demands = this.#pending.demandsOf(frameworkId, spec.roles);
       this.#submit({ kind: "request", frameworkId, demands, budgets, protectsOtherTasks });

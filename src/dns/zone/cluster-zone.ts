@@ -1,12 +1,12 @@
 // The DNS view of the cluster, maintained by applying changes.
 import type { FrameworkAddress, HealthChange, HostPort, MasterAddress, ZoneChange } from "../changes.ts";
 import type { IpSource } from "../ip-sources.ts";
+import { DeclaredHealth } from "./declared-health.ts";
 import { HostCache, type Lookup } from "./host-cache.ts";
 import { agentRecords, frameworkRecords, masterRecords } from "./host-records.ts";
 import { toLabel, toLabels } from "./labels.ts";
 import { readTask } from "./read-task.ts";
 import type { RecordSource, ZoneRecord } from "./records.ts";
-import { ServicesHealth } from "./services-health.ts";
 import { type DnsTaskInfo, type TaskContext, TaskRecords } from "./task-records.ts";
 import { VirtualAddressRecords } from "./virtual-addresses.ts";
 import { type LookupResult, Zone } from "./zone.ts";
@@ -113,7 +113,7 @@ class ZoneGeneration {
   readonly #sources: readonly IpSource[];
   readonly #agents = new Map<string, AgentEntry>();
   readonly #frameworks = new Map<string, FrameworkEntry>();
-  readonly #health = new ServicesHealth();
+  readonly #health = new DeclaredHealth();
   #masters: readonly HostEntry[] = [];
 
   /** @param hosts shared with the previous zone, so that resolved addresses are available immediately */
@@ -155,8 +155,8 @@ class ZoneGeneration {
     this.zone.add(source);
   }
 
-  #applyHealth({ instanceKey, instance, ...reporter }: HealthChange): void {
-    for (const id of this.#health.update(instanceKey, reporter, instance)) {
+  #applyHealth(change: HealthChange): void {
+    for (const id of this.#health.update(change)) {
       for (const { tasks } of this.#frameworks.values()) {
         const task = tasks.get(id);
         if (task !== undefined) this.zone.refresh(task);

@@ -56,7 +56,9 @@ export class ConfigStore {
     let mayHaveUnused = false;
     const writes = group.map(([key, value]): StoreWrite => {
       if (this.#references.delete(key)) mayHaveUnused = true;
-      return [key, typeof value === "string" && hasConfigs(value) ? this.#extract(key, value, added) : value];
+      const extract = (json: string) => (hasConfigs(json) ? this.#extract(key, json, added) : json);
+      if (typeof value === "string") return [key, extract(value)];
+      return [key, value === undefined || value.secret ? value : { ...value, value: extract(value.value) }];
     });
     for (const write of added) yield [write];
     yield writes;

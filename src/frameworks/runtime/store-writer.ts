@@ -1,5 +1,6 @@
 // Fenced writes to a framework's store. Every write is conditional on the version of a fencing key, so a former leader cannot
 // write after a new leader has started.
+import { declarationSize } from "../../kernel/declarations/entry.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
 import type { KeyStore, StoreValue } from "../sdk/index.ts";
 import { LEASE_KEY } from "./lease.ts";
@@ -10,7 +11,7 @@ const TERM_KEY = "turn";
 
 /** An undefined value deletes the key. */
 export type KeyWrite = readonly [key: string, value: string | undefined];
-/** Like `KeyWrite`, but the value may be secret. */
+/** Like `KeyWrite`, but the value may be secret or have a declaration. */
 export type StoreWrite = readonly [key: string, value: StoreValue | undefined];
 
 export class LeaseLost extends Error {
@@ -73,7 +74,7 @@ function* packGroups(groups: Iterable<readonly StoreWrite[]>): Iterable<readonly
   const writes = new Map<string, StoreValue | undefined>();
   let characters = 0;
   for (const group of groups) {
-    const length = group.reduce((sum, [key, value = ""]) => sum + key.length + textOf(value).length, 0);
+    const length = group.reduce((sum, [key, value = ""]) => sum + key.length + sizeOf(value), 0);
     const isFull =
       writes.size + group.length > CHANGE_KEYS_MAX || characters + length > CHANGE_CHARACTERS_MAX;
     if (isFull && writes.size > 0) {
@@ -98,6 +99,6 @@ function toChange(writes: readonly StoreWrite[]) {
   return { put, delete: deleted };
 }
 
-function textOf(value: StoreValue): string {
-  return typeof value === "string" ? value : value.value;
+function sizeOf(value: StoreValue): number {
+  return typeof value === "string" ? value.length : value.value.length + declarationSize(value.declares);
 }

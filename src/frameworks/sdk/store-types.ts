@@ -1,5 +1,6 @@
 // Types of the key-value store that the masters provide to frameworks.
 
+import type { Declaration } from "../../kernel/declarations/entry.ts";
 import type { Result } from "../../kernel/result.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
 
@@ -37,8 +38,10 @@ export interface StoreEntry {
   readonly secret?: true;
 }
 
-/** A value to write. With `secret`, it is encrypted before it enters the masters' log. */
-export type StoreValue = string | { readonly value: string; readonly secret: true };
+/** A value to write. With `secret`, it is encrypted before it enters the masters' log. `declares` is never encrypted. */
+export type StoreValue =
+  | string
+  | { readonly value: string; readonly secret?: true; readonly declares?: Declaration };
 
 /** A consistent snapshot of a range of keys. */
 export interface StoreListing {

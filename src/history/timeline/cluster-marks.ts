@@ -1,11 +1,12 @@
 // The marks of masters, agents, frameworks and operators' actions.
+
 import { formatMember, type MemberRef } from "../../access/namespaces.ts";
 import { describeEvent } from "../../debugger/index.ts";
 import { familiarName, shortId } from "../../kernel/images/short-names.ts";
+import { BUILT_IN_PRINCIPAL } from "../../kernel/legacy/frameworks.ts";
 import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
 import type { Event, EventOf, RoleQuota } from "../../state/events.ts";
 import { auditSubjects } from "../../state/evolve/audit-log.ts";
-import { BUILT_IN_PRINCIPAL } from "../../state/health/built-in-frameworks.ts";
 import { CONDITION_PREDICATES } from "../../state/health/conditions.ts";
 import type { ClusterState, MachineId } from "../../state/model.ts";
 import type { MarkContent, Subject } from "./model.ts";

@@ -1,8 +1,8 @@
 // The marks of services, jobs, containers and Kubernetes clusters, which their schedulers record in their stores.
-import { DOCKER_FRAMEWORK } from "../../access/workloads.ts";
+import { BUILT_IN_PRINCIPAL, DOCKER_FRAMEWORK } from "../../kernel/legacy/frameworks.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
 import type { StoreChanged } from "../../state/events.ts";
-import { BUILT_IN_PRINCIPAL, findStoreByName } from "../../state/health/built-in-frameworks.ts";
+import { findStoreByName } from "../../state/health/built-in-frameworks.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { storeIdOf } from "../../state/stores.ts";
 import type { MarkContent, Subject } from "./model.ts";

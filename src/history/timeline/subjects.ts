@@ -1,7 +1,8 @@
 // Names the objects that marks are about, and says who may view them.
-import { pathOfJob } from "../../access/service-rules.ts";
-import { DOCKER_FRAMEWORK, pathInId, taskAclObject, workloadsOf } from "../../access/workloads.ts";
+
+import { taskAclObject } from "../../access/workloads.ts";
 import { asId } from "../../kernel/ids.ts";
+import { DOCKER_FRAMEWORK, pathInId, pathOfJob, workloadsOf } from "../../kernel/legacy/frameworks.ts";
 import { findStoreByName } from "../../state/health/built-in-frameworks.ts";
 import type { ClusterState, Framework, Task } from "../../state/model.ts";
 import { frameworkAclObject } from "../../state/visibility/acl-objects.ts";

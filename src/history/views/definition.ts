@@ -1,9 +1,10 @@
 // The definition of a job, or of one version of a service.
-import { pathOfJob } from "../../access/service-rules.ts";
+
 import { renderDefinition } from "../../frameworks/jobs/api/render.ts";
 import type { JobDefinition } from "../../frameworks/jobs/definitions/types.ts";
 import { createCalendar } from "../../frameworks/jobs/schedule/calendar.ts";
 import { redacted } from "../../frameworks/shared/auth/redaction.ts";
+import { pathOfJob } from "../../kernel/legacy/frameworks.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { type Inflate, readRecords } from "./store-records.ts";
 

@@ -3,11 +3,8 @@
 
 import { causeLine, type DiagnosisReport } from "../../frameworks/diagnosis/format.ts";
 import type { Deployment } from "../../frameworks/services/model.ts";
-import {
-  type BuiltInFramework,
-  builtInFrameworks,
-  PRIMARY_FRAMEWORK,
-} from "../../state/health/built-in-frameworks.ts";
+import { SERVICES_FRAMEWORK } from "../../kernel/legacy/frameworks.ts";
+import { type BuiltInFramework, builtInFrameworks } from "../../state/health/built-in-frameworks.ts";
 import { describeCondition } from "../../state/health/conditions.ts";
 import { imagesOf } from "../../state/images/catalog.ts";
 import type { Agent, ClusterState } from "../../state/model.ts";
@@ -114,7 +111,7 @@ function fold(problems: readonly Problem[]): readonly Problem[] {
 
 /** @param down while the primary framework is among them, so is the process that runs them all, which is one problem */
 function schedulerProblems(down: readonly BuiltInFramework[]): readonly Problem[] {
-  const primary = down.find(({ framework }) => framework.spec.name === PRIMARY_FRAMEWORK);
+  const primary = down.find(({ framework }) => framework.spec.name === SERVICES_FRAMEWORK);
   return (primary === undefined ? down : [primary]).map(({ framework: { id, spec }, downSince }) => ({
     ...({ kind: "scheduler-down", severity: "critical", view: "frameworks" } as const),
     text:

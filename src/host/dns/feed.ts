@@ -4,10 +4,10 @@
 
 import { setImmediate } from "node:timers/promises";
 import { namespaceNameOf } from "../../access/namespaces.ts";
-import { workloadsOf } from "../../access/workloads.ts";
 import type { FrameworkAddress, MasterAddress, RunningTask, ZoneChange } from "../../dns/changes.ts";
 import { type EncodedMessage, toEncodedMessage } from "../../kernel/encoded-message.ts";
 import type { AgentId, FrameworkId, TaskId } from "../../kernel/ids.ts";
+import { workloadsOf } from "../../kernel/legacy/frameworks.ts";
 import type { Master } from "../../master/types.ts";
 import type { Event } from "../../state/events.ts";
 import type { ClusterState, Framework, Task, TaskStatus } from "../../state/model.ts";

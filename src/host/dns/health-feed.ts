@@ -1,43 +1,37 @@
-// Derives instance health for DNS from the services framework's store. That framework runs its own checks, which Mesos
-// does not see, and saves the results in a store that every master has. An instance is reported only while it is
-// unhealthy or not ready, and once more when that ends.
-import type { ZoneChange } from "../../dns/changes.ts";
+// Follows the readiness that frameworks declare in their stores, for DNS and the cluster network. An entry is reported
+// only while it lists tasks, and once more when that ends.
+
+import { inflateValue } from "../../api/store/inflate.ts";
+import type { HealthChange, ZoneChange } from "../../dns/changes.ts";
+import { legacyReadiness } from "../../kernel/legacy/entries.ts";
 import type { StoreEvent } from "../../state/events.ts";
 import type { ClusterState } from "../../state/model.ts";
-import { type Store, type StoreName, type Stores, storeIdOf } from "../../state/stores.ts";
-
-/** The key prefix of instances in the store, and substrings that identify their states. */
-const INSTANCES = "instance/";
-/** The combined result. With several checks, it is absent until all have passed or one has failed. */
-const HAS_RESULT = '"health":{';
-const UNHEALTHY = '"isHealthy":false';
-const NOT_READY = '"isReady":false';
-const SCHEDULED = '"condition":"Scheduled"';
-/** Occurs in a service definition that has health checks. */
-const HAS_HEALTH_CHECKS = '"healthChecks":[{';
-/** Occurs in an instance whose agent runs the image's HEALTHCHECK. */
-const HAS_IMAGE_CHECK = '"hasImageCheck":true';
+import { type Store, type StoreName, type StoreValue, storeIdOf } from "../../state/stores.ts";
 
 export class HealthFeed {
-  /** The instances that were reported as unhealthy, by store and key. */
-  readonly #reported = new Set<string>();
+  /** The keys of the entries that list tasks, by store id. */
+  readonly #reported = new Map<string, Set<string>>();
   #changes: ZoneChange[] = [];
 
-  /** Yields every unhealthy instance, and null for each other entry, so that the consumer can pause. */
+  /** Yields a change for every entry that lists tasks, and null for each other entry, so that the consumer can pause. */
   *fullSync({ stores }: ClusterState): Generator<ZoneChange | null> {
     for (const store of stores.all.values())
-      for (const { key, value } of store.entries.values()) yield this.#changeOf(store, store, key, value);
+      for (const entry of store.entries.values()) yield this.#changeOf(store, entry, store);
   }
 
-  /** @returns whether there are pending changes */
+  /** Call it before the event is applied. @returns whether there are pending changes */
   apply(event: StoreEvent, { stores }: ClusterState): boolean {
     const { store } = event;
-    if (event.kind === "StoreRemoved") this.#onStoreGone(store, null, stores);
-    else if (event.kind === "StoreAdopted") this.#onStoreGone({ ...store, owner: "" }, store, stores);
-    else {
-      const storeState = stores.all.get(storeIdOf(store));
-      for (const { key, value } of event.put) this.#record(this.#changeOf(store, storeState, key, value));
-      for (const key of event.deleted) this.#record(this.#changeOf(store, storeState, key, ""));
+    if (event.kind === "StoreRemoved") this.#clear(store);
+    else if (event.kind === "StoreAdopted") {
+      const unowned = { ...store, owner: "" };
+      const adopted = stores.all.get(storeIdOf(unowned));
+      for (const key of this.#clear(unowned))
+        this.#record(this.#changeOf(store, adopted?.entries.get(key) ?? { key, value: "" }, adopted));
+    } else {
+      const current = stores.all.get(storeIdOf(store));
+      for (const entry of event.put) this.#record(this.#changeOf(store, entry, current, event.put));
+      for (const key of event.deleted) this.#record(this.#report(store, key));
     }
     return this.hasChanges();
   }
@@ -53,43 +47,40 @@ export class HealthFeed {
     return changes;
   }
 
-  /** @param successor the store that now holds the same instances, if any */
-  #onStoreGone(store: StoreName, successor: StoreName | null, { all }: Stores): void {
-    const storeState = all.get(storeIdOf(store));
-    const start = `${storeIdOf(store)}/`;
-    for (const instanceKey of [...this.#reported].filter((each) => each.startsWith(start))) {
-      const key = instanceKey.slice(start.length);
-      this.#record(this.#changeOf(store, storeState, key, ""));
-      if (successor !== null)
-        this.#record(this.#changeOf(successor, storeState, key, storeState?.entries.get(key)?.value ?? ""));
-    }
+  /** @returns the keys that had been reported */
+  #clear(store: StoreName): readonly string[] {
+    const keys = [...(this.#reported.get(storeIdOf(store)) ?? [])];
+    for (const key of keys) this.#record(this.#report(store, key));
+    return keys;
   }
 
   #record(change: ZoneChange | null): void {
     if (change !== null) this.#changes.push(change);
   }
 
-  #changeOf(store: StoreName, storeState: Store | undefined, key: string, value: string): ZoneChange | null {
-    if (!key.startsWith(INSTANCES)) return null;
-    const instanceKey = `${storeIdOf(store)}/${key}`;
-    const isUnhealthy =
-      value.includes(UNHEALTHY) || value.includes(NOT_READY) || awaitsFirstCheck(value, storeState);
-    if (!isUnhealthy && !this.#reported.delete(instanceKey)) return null;
-    if (isUnhealthy) this.#reported.add(instanceKey);
-    const { owner, name } = store;
-    return { kind: "health", owner, framework: name, instanceKey, instance: isUnhealthy ? value : null };
+  /** @param written the other entries of the same change, which `store` does not have yet */
+  #changeOf(
+    name: StoreName,
+    entry: StoreValue,
+    store: Store | undefined,
+    written: readonly StoreValue[] = [],
+  ): HealthChange | null {
+    const find = (key: string) => store?.entries.get(key) ?? written.find((each) => each.key === key);
+    const declared = entry.declares ?? legacyReadiness(name.name, entry, find, inflateValue);
+    return this.#report(name, entry.key, declared?.pendingTasks, declared?.unreadyTasks);
   }
-}
 
-/**
- * Whether the instance has health checks but no result yet. True from its launch on, because DNS sees the task running
- * before the services framework does.
- */
-function awaitsFirstCheck(value: string, storeState: Store | undefined): boolean {
-  if (value === "" || value.includes(SCHEDULED) || value.includes(HAS_RESULT)) return false;
-  if (value.includes(HAS_IMAGE_CHECK)) return true;
-  const [id, version] = [/"specId":"([^"]+)"/, /"specVersion":"([^"]+)"/].map(
-    (field) => field.exec(value)?.[1],
-  );
-  return storeState?.entries.get(`spec/${id}@${version}`)?.value.includes(HAS_HEALTH_CHECKS) === true;
+  #report(
+    store: StoreName,
+    key: string,
+    pendingTasks: readonly string[] = [],
+    unreadyTasks: readonly string[] = [],
+  ): HealthChange | null {
+    const id = storeIdOf(store);
+    const keys = this.#reported.get(id);
+    if (pendingTasks.length + unreadyTasks.length > 0) this.#reported.set(id, (keys ?? new Set()).add(key));
+    else if (!keys?.delete(key)) return null;
+    else if (keys.size === 0) this.#reported.delete(id);
+    return { kind: "health", owner: store.owner, framework: store.name, key, pendingTasks, unreadyTasks };
+  }
 }

@@ -2,8 +2,8 @@
 
 import { parseResources } from "../../allocator/resources/text.ts";
 import { noAgentOffersPort } from "../../contract/host-ports.ts";
+import { isKubernetes } from "../../kernel/legacy/frameworks.ts";
 import { minOf } from "../../kernel/lists.ts";
-import { isKubernetes } from "../../state/lookups.ts";
 import type { Readable, WhyReport } from "../../state/why.ts";
 import { agentName, quotaBoundText, rejectionText } from "./why-report.ts";
 

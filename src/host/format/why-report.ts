@@ -60,6 +60,10 @@ function describeTask({ task, at }: Report): string[] {
   const lines = [
     `Task ${task.id} is ${task.state} on ${where}, launched ${formatSpan(at - task.launchedAt)} ago: ${task.resources}.`,
   ];
+  if (task.workload !== undefined)
+    lines.push(`  it belongs to the ${task.workload.kind} ${task.workload.path}`);
+  if (task.readiness !== undefined)
+    lines.push(`  its framework reports that it is not ready${task.readiness === "pending" ? " yet" : ""}`);
   if (task.group !== undefined) lines.push(groupText(task.group));
   if (task.agentConnection !== "connected") lines.push(`  its agent is ${task.agentConnection}`);
   if (task.preempted !== undefined) lines.push(`  it ${victimText(task.preempted)}`);

@@ -3,8 +3,8 @@
 import { decodeStored } from "../../contract/codec/encoded.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import type { TaskStatus } from "../../contract/types.ts";
+import type { DeclaredHealth } from "../../dns/zone/declared-health.ts";
 import { checkedHealth } from "../../dns/zone/read-task.ts";
-import type { ServicesHealth } from "../../dns/zone/services-health.ts";
 import { ipVersionOf } from "../../kernel/address.ts";
 import { overlaps } from "../../kernel/cidr.ts";
 import type { AgentId, FrameworkId, TaskId } from "../../kernel/ids.ts";
@@ -41,7 +41,7 @@ export function taskKey(frameworkId: FrameworkId, taskId: TaskId): string {
 /** Returns null if the task has ended or does not use the network. */
 export function readEndpoint(
   state: ClusterState,
-  health: ServicesHealth,
+  health: DeclaredHealth,
   frameworkId: FrameworkId,
   taskId: TaskId,
 ): Endpoint | null {

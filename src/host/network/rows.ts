@@ -3,7 +3,7 @@
 
 import type { Member, NetworkChange, VirtualAddress, VirtualPort } from "../../contract/cluster-network.ts";
 import type { HealthChange } from "../../dns/changes.ts";
-import { ServicesHealth } from "../../dns/zone/services-health.ts";
+import { DeclaredHealth } from "../../dns/zone/declared-health.ts";
 import type { AgentId, FrameworkId, TaskId } from "../../kernel/ids.ts";
 import { qualifiedName } from "../../kernel/namespaced-names.ts";
 import type { ClusterState } from "../../state/model.ts";
@@ -20,7 +20,7 @@ type Index = Map<string, Map<string, Endpoint>>;
 
 export class NetworkRows {
   readonly #state: ClusterState;
-  readonly #health = new ServicesHealth();
+  readonly #health = new DeclaredHealth();
   readonly #endpoints = new Map<string, Endpoint>();
   readonly #byFramework: Index = new Map();
   readonly #byAgent: Index = new Map();
@@ -74,8 +74,8 @@ export class NetworkRows {
     this.#changedAddresses.add(name);
   }
 
-  applyHealth({ instanceKey, instance, ...reporter }: HealthChange): void {
-    for (const taskId of this.#health.update(instanceKey, reporter, instance))
+  applyHealth(change: HealthChange): void {
+    for (const taskId of this.#health.update(change))
       for (const frameworkId of [...this.#byFramework.keys()]) {
         const endpoint = this.#endpoints.get(taskKey(frameworkId as FrameworkId, taskId as TaskId));
         if (endpoint !== undefined) this.refreshTask(endpoint.frameworkId, endpoint.taskId);

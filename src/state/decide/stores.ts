@@ -1,9 +1,19 @@
 // Changes to frameworks' key-value stores. A change is atomic and applies only if its keys have the expected versions.
+
 import type { ChangeStore } from "../commands.ts";
 import type { Event } from "../events.ts";
+import { DECLARATIONS_SINCE } from "../format.ts";
 import { STORE_OWNER_CHARACTERS_MAX, STORES_MAX } from "../limits.ts";
 import type { ClusterState, Framework } from "../model.ts";
-import { changeIdOf, entrySize, findStore, type Store, type StoreName, storeIdOf } from "../stores.ts";
+import {
+  changeIdOf,
+  entrySize,
+  findStore,
+  type Store,
+  type StoreName,
+  storeIdOf,
+  withoutDeclaration,
+} from "../stores.ts";
 import { accepted, type Decision, rejected } from "./decision.ts";
 
 /** The first format in which StoreChanged has `onBehalfOf`. */
@@ -27,7 +37,7 @@ export function decideChangeStore(state: ClusterState, command: ChangeStore): De
     {
       kind: "StoreChanged",
       store: store === undefined || adoption.length > 0 ? name : { owner: store.owner, name: store.name },
-      put: command.put,
+      put: state.format < DECLARATIONS_SINCE ? command.put.map(withoutDeclaration) : command.put,
       deleted,
       ...(onBehalfOf === undefined || state.format < ON_BEHALF_SINCE ? {} : { onBehalfOf }),
       ...(changeId === undefined ? {} : { changeId }),

@@ -1,11 +1,12 @@
 // Key-value store events.
+import { holdsKubernetesObjects } from "../../kernel/legacy/frameworks.ts";
 import { formatUserRequest } from "../../kernel/user-request.ts";
 import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
 import type { Effect } from "../effects.ts";
 import type { StoreChanged } from "../events.ts";
 import { storeAdopted, storeChanged, storeRemoved } from "../evolve/stores.ts";
 import type { ClusterState } from "../model.ts";
-import { changeIdOf, holdsKubernetesObjects, type StoreName, type StoreValue, storeIdOf } from "../stores.ts";
+import { changeIdOf, type StoreName, type StoreValue, storeIdOf } from "../stores.ts";
 import type { EventKinds } from "./event-kind.ts";
 
 /** The maximum number of keys listed in a description; the rest are counted. */

@@ -1,16 +1,14 @@
 // Whether the frameworks of `tepui services` are connected, for the problem list and the metrics. No decision uses it.
+import { isStoredWork } from "../../kernel/legacy/entries.ts";
+import {
+  BUILT_IN_PRINCIPAL,
+  DOCKER_FRAMEWORK,
+  isBuiltInName,
+  JOBS_FRAMEWORK,
+  SERVICES_FRAMEWORK,
+} from "../../kernel/legacy/frameworks.ts";
 import type { ClusterState, Framework } from "../model.ts";
 import { findStore, type Store } from "../stores.ts";
-
-/**
- * The principal of the built-in frameworks on a secured cluster. Its stores take precedence over other stores with the
- * same name.
- */
-export const BUILT_IN_PRINCIPAL = "services";
-/** The framework that runs whenever a services process is the leader. Its store has the same name. */
-export const PRIMARY_FRAMEWORK = "marathon";
-
-const BUILT_IN_NAME = /^(marathon|jobs|docker|kubernetes-.+)$/;
 
 export interface BuiltInFramework {
   readonly framework: Framework;
@@ -27,13 +25,13 @@ export function findStoreByName({ stores }: ClusterState, name: string): Store |
 
 /** Returns one framework per name, and none if the cluster has never run `tepui services`. */
 export function builtInFrameworks(state: ClusterState): readonly BuiltInFramework[] {
-  const owner = findStoreByName(state, PRIMARY_FRAMEWORK)?.owner;
+  const owner = findStoreByName(state, SERVICES_FRAMEWORK)?.owner;
   if (owner === undefined) return [];
   const byName = new Map<string, Framework>();
   // A framework that outlasted its failover timeout is completed, and its work is still undone.
   for (const framework of [...state.completedFrameworks.values(), ...state.frameworks.values()]) {
     const { name, principal } = framework.spec;
-    const isOwn = BUILT_IN_NAME.test(name) && (owner === "" || (principal ?? owner) === owner);
+    const isOwn = isBuiltInName(name) && (owner === "" || (principal ?? owner) === owner);
     if (isOwn && byName.get(name)?.connection.kind !== "connected") byName.set(name, framework);
   }
   return [...byName.values()].flatMap((framework): readonly BuiltInFramework[] => {
@@ -42,7 +40,8 @@ export function builtInFrameworks(state: ClusterState): readonly BuiltInFramewor
     if (connection.kind === "completed")
       return hasStoredWork(state, spec.name) ? [{ framework, downSince: connection.at }] : [];
     // Docker's API may have been disabled, which matters only if it has containers.
-    const isNeeded = spec.name === "docker" || spec.name === "jobs" ? hasWork(state, framework) : true;
+    const isOptional = spec.name === DOCKER_FRAMEWORK || spec.name === JOBS_FRAMEWORK;
+    const isNeeded = !isOptional || hasWork(state, framework);
     return [{ framework, downSince: isNeeded ? connection.since : null }];
   });
 }
@@ -53,9 +52,7 @@ function hasWork(state: ClusterState, { spec, tasks, unreachableTasks }: Framewo
 
 /** Services, jobs and Kubernetes clusters need their framework even while they have no task. */
 function hasStoredWork(state: ClusterState, name: string): boolean {
-  if (name === "docker") return false;
-  const prefix = name === PRIMARY_FRAMEWORK ? "spec/" : name === "jobs" ? "job/" : "";
   for (const key of findStoreByName(state, name)?.entries.keys() ?? [])
-    if (key.startsWith(prefix)) return true;
+    if (isStoredWork(name, key)) return true;
   return false;
 }

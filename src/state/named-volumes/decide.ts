@@ -1,8 +1,8 @@
 // Creates and removes named volumes on request.
 
-import { workloadsOf } from "../../access/workloads.ts";
 import { availableOn } from "../../allocator/index.ts";
 import type { AgentId } from "../../kernel/ids.ts";
+import { workloadsOf } from "../../kernel/legacy/frameworks.ts";
 import { namespacesOfOwner, prefixOf } from "../../kernel/namespaced-names.ts";
 import { agentTotal } from "../agent-resources.ts";
 import type { Context } from "../commands.ts";

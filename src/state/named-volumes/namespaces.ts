@@ -1,7 +1,8 @@
 // The named volumes of namespaces. `shop/data` has the owner `namespace:shop`, except that a volume which the services
 // created before the namespace keeps its owner until a task of the namespace mounts it.
-import { workloadsOf } from "../../access/workloads.ts";
+
 import { asId, type RoleName } from "../../kernel/ids.ts";
+import { workloadsOf } from "../../kernel/legacy/frameworks.ts";
 import { namespaceOwner, namespacesOfOwner, prefixOf, qualifiedName } from "../../kernel/namespaced-names.ts";
 import type { ClusterState } from "../model.ts";
 import { NAMESPACE_VOLUMES_MAX } from "./limits.ts";

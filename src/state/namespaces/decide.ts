@@ -2,8 +2,8 @@
 
 import { namespaceNameOf } from "../../access/namespaces.ts";
 import { DEFAULT_WORKLOAD_POLICY } from "../../access/workload-policy.ts";
-import { DOCKER_FRAMEWORK, pathInId, workloadsOf } from "../../access/workloads.ts";
 import { asId, type RoleName } from "../../kernel/ids.ts";
+import { DOCKER_FRAMEWORK, pathInId, workloadsOf } from "../../kernel/legacy/frameworks.ts";
 import { namespaceOwner } from "../../kernel/namespaced-names.ts";
 import { accepted, type Decision, rejected } from "../decide/decision.ts";
 import { mastersTooOld } from "../decide/format.ts";

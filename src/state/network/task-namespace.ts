@@ -1,6 +1,8 @@
 // The namespace that scopes a task's networks, names and named volumes.
+
 import { namespaceNameOf } from "../../access/namespaces.ts";
-import { taskAclObject, workloadsOf } from "../../access/workloads.ts";
+import { taskAclObject } from "../../access/workloads.ts";
+import { workloadsOf } from "../../kernel/legacy/frameworks.ts";
 import { groupOfAddress, type TaskScope } from "../../kernel/namespaced-names.ts";
 import { CLUSTER_NETWORK } from "../../kernel/network-names.ts";
 import type { Agent, ClusterState, Task } from "../model.ts";

@@ -1,14 +1,14 @@
 // Tells the allocator which resources are held, and who may borrow unused guarantees.
+
 import { type Hold, type Lending, withAncestors } from "../../allocator/index.ts";
 import type { FrameworkId, RoleName } from "../../kernel/ids.ts";
+import { SERVICES_FRAMEWORK } from "../../kernel/legacy/frameworks.ts";
 import type { ClusterState, Framework } from "../model.ts";
 import type { Preemption } from "./model.ts";
 
 /** Marathon and older versions of `tepui services` state no budgets, but their tasks must keep running. */
-export const PROTECTED_FRAMEWORK_NAME = "marathon";
-
 export function protectsOtherTasks({ preemption }: ClusterState, { id, spec }: Framework): boolean {
-  return preemption.statements.get(id)?.protectsOtherTasks ?? spec.name === PROTECTED_FRAMEWORK_NAME;
+  return preemption.statements.get(id)?.protectsOtherTasks ?? spec.name === SERVICES_FRAMEWORK;
 }
 
 export function isOffered({ offers }: ClusterState, { offer }: Preemption): boolean {

@@ -1,10 +1,9 @@
 // Both sides of preemption as `tepui why` reports them: what the master does for a demand, and why a task is a victim.
 // The functions take a state that may be filtered, and name only what its user may view.
 
-import { pathOfJob } from "../../access/service-rules.ts";
-import { pathInId, type Workloads, workloadsOf } from "../../access/workloads.ts";
 import { sum } from "../../allocator/index.ts";
 import type { AgentId, FrameworkId, Millis } from "../../kernel/ids.ts";
+import { pathInId, pathOfJob, type Workloads, workloadsOf } from "../../kernel/legacy/frameworks.ts";
 import { groupBy } from "../../kernel/lists.ts";
 import { findTask } from "../lookups.ts";
 import type { ClusterState, Task } from "../model.ts";

@@ -9,7 +9,7 @@ import type { StoredEntry } from "../../../src/state/stores.ts";
 test("a restricted user sees the volumes of their groups, and no stored config file", () => {
   const state = createClusterState();
   const entries = new Map(
-    ["config/abc", "wanted//shop/db"].map((key) => [key, { value: '""' } as StoredEntry]),
+    ["config/abc", "wanted//shop/db"].map((key) => [key, { key, value: '""' } as StoredEntry]),
   );
   state.stores.all.set("s", { owner: "services", name: "marathon", entries, characters: 0 });
   for (const [owner, name] of [

@@ -1,11 +1,13 @@
 // How view_services and change_services rules apply to the tasks, sandboxes and stores of services and jobs.
+
 import { expect, test } from "vitest";
 import { type Acls, parseAcls } from "../../../src/access/acls.ts";
 import type { AclObject, Permission } from "../../../src/access/actions.ts";
 import { authorize, isAllowedForAll, isVisible } from "../../../src/access/authorizer.ts";
 import type { Principal } from "../../../src/access/principal.ts";
 import { pathOfSecret } from "../../../src/access/service-rules.ts";
-import { executorAclObject, taskAclObject, workloadsOf } from "../../../src/access/workloads.ts";
+import { executorAclObject, taskAclObject } from "../../../src/access/workloads.ts";
+import { workloadsOf } from "../../../src/kernel/legacy/frameworks.ts";
 
 function parse(json: unknown): Acls {
   const parsed = parseAcls(json);

@@ -174,21 +174,29 @@ test("a full sync replaces the zone only when it is complete", () => {
   expect([lookUp(zone, "web.marathon"), lookUp(zone, "api.marathon")]).toEqual([null, ["10.0.1.1"]]);
 });
 
-test("applies the services framework's checks to its own tasks only", () => {
+test("applies a store's declarations to the tasks of its own framework only", () => {
   const zone = zoneOf(clusterOf(taskChange("a"), taskChange("b", { agent: "c0ffee-S2" })));
-  const health = { isHealthy: false, consecutiveFailures: 1 };
-  const stored = { id: "i", tasks: { _app: { id: "a", hostPorts: [], ipAddresses: [], health } } };
-  const change = {
+  const ready = {
     kind: "health",
     owner: "",
     framework: "marathon",
-    instanceKey: "/marathon/instance/i",
+    key: "i",
+    pendingTasks: [],
+    unreadyTasks: [],
   } as const;
-  zone.apply({ ...change, framework: "other", instance: JSON.stringify(stored) });
+  const unready = { ...ready, unreadyTasks: ["a"] };
+  zone.apply({ ...unready, framework: "other" });
+  zone.apply({ ...unready, owner: "other" });
   expect(lookUp(zone, "web.marathon")).toEqual(["10.0.1.1", "10.0.1.2"]);
-  zone.apply({ ...change, instance: JSON.stringify(stored) });
+  zone.apply(unready);
   expect(lookUp(zone, "web.marathon")).toEqual(["10.0.1.2"]);
-  zone.apply({ ...change, instance: "no JSON" });
+  // Neither another store nor another entry withdraws the declaration.
+  for (const other of [{ framework: "other" }, { key: "j" }]) {
+    zone.apply({ ...unready, ...other });
+    zone.apply({ ...ready, ...other });
+  }
+  expect(lookUp(zone, "web.marathon")).toEqual(["10.0.1.2"]);
+  zone.apply(ready);
   expect(lookUp(zone, "web.marathon")).toEqual(["10.0.1.1", "10.0.1.2"]);
 });
 

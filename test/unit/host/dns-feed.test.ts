@@ -119,27 +119,21 @@ test("yields to the event loop while it scans a store without unhealthy instance
   feed.stop();
 });
 
-test("instance health follows its store when the store is adopted or removed", () => {
-  const value = '{"isHealthy":false}';
-  const store = {
-    owner: "",
-    name: "marathon",
-    entries: new Map([["instance/i", { key: "instance/i", value }]]),
-  };
-  const all = new Map([["/marathon", store]]);
+test("readiness follows its store when the store is adopted or removed", () => {
+  const entry = { key: "i", value: "", declares: { unreadyTasks: ["a"] } };
+  const store = { owner: "", name: "gang", entries: new Map([["i", entry]]) };
+  const all = new Map([["/gang", store]]);
   const state = { stores: { all } } as unknown as ClusterState;
   const health = new HealthFeed();
-  expect([...health.fullSync(state)]).toMatchObject([{ owner: "", instance: value }]);
-  const web = { owner: "web", name: "marathon" };
+  expect([...health.fullSync(state)]).toMatchObject([{ owner: "", unreadyTasks: ["a"] }]);
+  const web = { owner: "web", name: "gang" };
   expect(health.apply({ kind: "StoreAdopted", store: web }, state)).toBe(true);
   expect(health.takeChanges()).toMatchObject([
-    { owner: "", instanceKey: "/marathon/instance/i", instance: null },
-    { owner: "web", instanceKey: "web/marathon/instance/i", instance: value },
+    { owner: "", key: "i", unreadyTasks: [] },
+    { owner: "web", key: "i", unreadyTasks: ["a"] },
   ]);
-  all.delete("/marathon");
-  all.set("web/marathon", { ...store, ...web });
+  all.delete("/gang");
+  all.set("web/gang", { ...store, ...web });
   expect(health.apply({ kind: "StoreRemoved", store: web }, state)).toBe(true);
-  expect(health.takeChanges()).toMatchObject([
-    { owner: "web", instanceKey: "web/marathon/instance/i", instance: null },
-  ]);
+  expect(health.takeChanges()).toMatchObject([{ owner: "web", key: "i", unreadyTasks: [] }]);
 });

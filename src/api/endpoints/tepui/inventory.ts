@@ -1,6 +1,6 @@
 // /tepui/v1/inventory: a framework's tasks and persistent volumes. Tasks include their environment, so the client needs
 // the same permission as for the framework's store.
-import { workloadsOf } from "../../../access/workloads.ts";
+
 import {
   type AgentInventory,
   INVENTORY_AGENTS_MAX,
@@ -12,6 +12,7 @@ import { messageTypes } from "../../../contract/message-types.ts";
 import { withoutSecrets } from "../../../contract/redact-secrets.ts";
 import type { ExecutorInfo } from "../../../contract/types.ts";
 import { type AgentId, asId, type FrameworkId, type OfferId } from "../../../kernel/ids.ts";
+import { workloadsOf } from "../../../kernel/legacy/frameworks.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
 import { agentTotal } from "../../../state/agent-resources.ts";
 import type { Agent, ClusterState, Framework, Offer, Task } from "../../../state/model.ts";

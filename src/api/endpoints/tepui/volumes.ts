@@ -3,7 +3,6 @@
 
 import { firstDenial, serviceRulesOf } from "../../../access/authorizer.ts";
 import { namespaceNameOf } from "../../../access/namespaces.ts";
-import { workloadsOf } from "../../../access/workloads.ts";
 import type { Principal, RequiredPermission } from "../../../contract/auth/permissions.ts";
 import {
   parseVolumeSize,
@@ -14,6 +13,7 @@ import {
   volumePath,
 } from "../../../contract/named-volumes.ts";
 import { type AgentId, asId, type FrameworkId } from "../../../kernel/ids.ts";
+import { workloadsOf } from "../../../kernel/legacy/frameworks.ts";
 import { namespaceOwner, namespacesOfOwner, prefixOf } from "../../../kernel/namespaced-names.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import {

@@ -1,4 +1,5 @@
 // A task description for framework authors, and its conversion to a Mesos TaskInfo.
+
 import { namedVolume, type VolumeRequest, volumeRequests } from "../../../contract/named-volumes.ts";
 import { PRIORITY_LABEL } from "../../../contract/priority-label.ts";
 import type {
@@ -11,6 +12,7 @@ import type {
   TaskInfo,
 } from "../../../contract/types.ts";
 import { formatAddress } from "../../../kernel/address.ts";
+import { type Workload, workloadLabel } from "../../../kernel/declarations/workload.ts";
 import { type TaskHealthCheck, toCommandInfo, toHealthCheck } from "./health-check.ts";
 import { networkInfos } from "./networks.ts";
 import { OfferedPorts, type PublishedPort, portsResource } from "./ports.ts";
@@ -73,6 +75,8 @@ export interface TaskRequest {
   readonly healthCheck?: TaskHealthCheck;
   /** An integer. Higher priorities are launched first, are preempted last, and may preempt lower ones in their role. Default: 0. */
   readonly priority?: number;
+  /** What the task belongs to. `tepui why`, the web UI and the history name the task after it. */
+  readonly workload?: Workload;
 }
 
 /** The location of a task's sandbox. */
@@ -115,9 +119,7 @@ export function taskInfo(
     ],
     command: commandInfo(request),
     ...containerFields(request, hostPorts),
-    ...((request.priority ?? 0) === 0
-      ? {}
-      : { labels: { labels: [{ key: PRIORITY_LABEL, value: String(request.priority) }] } }),
+    ...labelFields(request),
     ...(request.limits === undefined ? {} : { limits: request.limits }),
     ...(request.killGraceSeconds === undefined
       ? {}
@@ -136,6 +138,14 @@ export function volumesOf({ namedVolumes = [], container }: TaskRequest): readon
 /** @param graceSeconds time from SIGTERM to SIGKILL */
 export function killPolicyWithGrace(graceSeconds: number): KillPolicy {
   return { grace_period: { nanoseconds: BigInt(Math.round(graceSeconds * 1_000_000_000)) } };
+}
+
+function labelFields({ priority = 0, workload }: TaskRequest): Pick<TaskInfo, "labels"> {
+  const labels = [
+    ...(priority === 0 ? [] : [{ key: PRIORITY_LABEL, value: String(priority) }]),
+    ...(workload === undefined ? [] : [workloadLabel(workload)]),
+  ];
+  return labels.length === 0 ? {} : { labels: { labels } };
 }
 
 function containerFields(request: TaskRequest, hostPorts: readonly number[]): Pick<TaskInfo, "container"> {

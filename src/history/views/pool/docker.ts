@@ -1,6 +1,7 @@
 // The lists of Docker containers, Compose projects and images.
-import { DOCKER_FRAMEWORK } from "../../../access/workloads.ts";
+
 import { familiarName, shortId } from "../../../kernel/images/short-names.ts";
+import { DOCKER_FRAMEWORK } from "../../../kernel/legacy/frameworks.ts";
 import { groupBy } from "../../../kernel/lists.ts";
 import { namespacesOfOwner } from "../../../kernel/namespaced-names.ts";
 import type { ClusterState, Task } from "../../../state/model.ts";

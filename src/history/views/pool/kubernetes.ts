@@ -1,6 +1,6 @@
 // The lists of Kubernetes clusters and pods. They come from tasks and stated demand, because the history omits
 // Kubernetes' objects.
-import { isKubernetes } from "../../../state/lookups.ts";
+import { isKubernetes } from "../../../kernel/legacy/frameworks.ts";
 import type { ClusterState, Framework, Task } from "../../../state/model.ts";
 import { visibleDemands } from "../../../state/preemption/report.ts";
 import { amountsOf } from "../amounts.ts";

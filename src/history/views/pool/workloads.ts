@@ -1,9 +1,9 @@
 // Names tasks and their workloads as users know them: by service, job, Docker project, Kubernetes cluster or Spark application.
+
 import { namespaceNameOf } from "../../../access/namespaces.ts";
-import { DOCKER_FRAMEWORK, workloadsOf } from "../../../access/workloads.ts";
 import { frameworkNameOf } from "../../../frameworks/kubernetes/model.ts";
 import { shortId } from "../../../kernel/images/short-names.ts";
-import { isKubernetes } from "../../../state/lookups.ts";
+import { DOCKER_FRAMEWORK, isKubernetes, workloadsOf } from "../../../kernel/legacy/frameworks.ts";
 import type { ClusterState, Framework, Task } from "../../../state/model.ts";
 import type { Inflate } from "../store-records.ts";
 import { ownerOf } from "../task-status/outcome.ts";

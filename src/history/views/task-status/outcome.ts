@@ -1,8 +1,9 @@
 // A task's owner, health and termination. The services framework runs some health checks itself, so its store is read
 // too.
-import { pathInId, workloadsOf } from "../../../access/workloads.ts";
+
 import { instanceIdOf } from "../../../frameworks/services/core/tasks/find-task.ts";
 import type { Instance, TaskFailure } from "../../../frameworks/services/model.ts";
+import { pathInId, workloadsOf } from "../../../kernel/legacy/frameworks.ts";
 import type { ClusterState, Framework, Task } from "../../../state/model.ts";
 import { type Inflate, readRecord } from "../store-records.ts";
 import { type DecodeStatus, describeTermination, type Termination, terminationOf } from "./termination.ts";

@@ -1,4 +1,5 @@
 // Validates one task of a LAUNCH against the remaining offered resources.
+
 import {
   add,
   containsWhole,
@@ -13,6 +14,7 @@ import {
 } from "../../../allocator/index.ts";
 import type { ExecutorId, Millis, RoleName, TaskId, WallMillis } from "../../../kernel/ids.ts";
 import type { TaskSpec } from "../../commands.ts";
+import { validateWorkload } from "../../declarations/workloads.ts";
 import type { StartedExecutor, TaskLaunched } from "../../events.ts";
 import { PREEMPTION_SINCE } from "../../format.ts";
 import { MESSAGE_CHARACTERS_MAX, TASKS_PER_ACCEPT_MAX, TASKS_PER_FRAMEWORK_MAX } from "../../limits.ts";
@@ -111,8 +113,8 @@ function validateTask(launch: LaunchContext, task: TaskSpec): string | null {
 
 /** Validates the task against the current state, apart from resource availability and its executor. */
 export function validateTaskInState(
-  { framework, agentId, taskIds }: LaunchContext,
-  task: Pick<TaskSpec, "taskId" | "agentId" | "resources">,
+  { state, framework, agentId, role, taskIds }: LaunchContext,
+  task: Pick<TaskSpec, "taskId" | "agentId" | "resources" | "wire">,
 ): string | null {
   const { tasks, unreachableTasks } = framework;
   if (tasks.has(task.taskId) || unreachableTasks.has(task.taskId) || taskIds.has(task.taskId)) {
@@ -126,7 +128,7 @@ export function validateTaskInState(
     return `More than ${TASKS_PER_ACCEPT_MAX} tasks in one call (TASKS_PER_ACCEPT_MAX)`;
   const count = tasks.size + taskIds.size;
   return count < TASKS_PER_FRAMEWORK_MAX
-    ? null
+    ? validateWorkload(state, framework, role, task.wire)
     : `The framework has reached the limit of ${TASKS_PER_FRAMEWORK_MAX} tasks (TASKS_PER_FRAMEWORK_MAX)`;
 }
 

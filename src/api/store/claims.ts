@@ -1,0 +1,49 @@
+// Authorizes the namespaces in the paths that store entries declare. A path shows its entry to the namespace's members and
+// pins the namespace's images.
+import { namespaceNameOf } from "../../contract/auth/namespaces.ts";
+import type { Principal } from "../../contract/auth/permissions.ts";
+import { isBuiltInName } from "../../kernel/legacy/frameworks.ts";
+import type { ClusterState } from "../../state/model.ts";
+import { type StoreName, type StoreValue, withoutDeclaration } from "../../state/stores.ts";
+import type { Gate } from "../auth/gate.ts";
+import type { Reply } from "../http/reply.ts";
+
+/**
+ * A principal may declare paths in the namespaces in which it may run frameworks. The built-in frameworks also keep work
+ * that is older than its namespace, so their writes lose the declaration instead of failing.
+ * @returns the values to store, or the error response
+ */
+export function authorizeClaims(
+  gate: Pick<Gate, "authorize">,
+  state: ClusterState,
+  principal: Principal | null,
+  { store, put }: { readonly store: StoreName; readonly put: readonly StoreValue[] },
+): readonly StoreValue[] | Reply {
+  if (state.namespaces.size === 0) return put;
+  const denied = new Set<string>();
+  for (const role of new Set(put.flatMap(claimsOf))) {
+    if (!state.namespaces.has(role)) continue;
+    const denial = gate.authorize(principal, [{ permission: "register_frameworks", object: { role } }]);
+    if (denial === null || hasRoleIn(state, principal, role)) continue;
+    if (!isBuiltInName(store.name)) return denial;
+    denied.add(role);
+  }
+  if (denied.size === 0) return put;
+  return put.map((each) =>
+    claimsOf(each).some((name) => denied.has(name)) ? withoutDeclaration(each) : each,
+  );
+}
+
+function claimsOf({ declares }: StoreValue): readonly string[] {
+  return declares?.paths?.map(namespaceNameOf) ?? [];
+}
+
+/** An ACL may allow only a child role, such as `shop/batch`. */
+function hasRoleIn({ frameworks }: ClusterState, principal: Principal | null, namespace: string): boolean {
+  return [...frameworks.values()].some(
+    ({ spec }) =>
+      principal !== null &&
+      spec.principal === principal.name &&
+      spec.roles.some((role) => namespaceNameOf(role) === namespace),
+  );
+}

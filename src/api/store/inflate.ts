@@ -1,0 +1,10 @@
+// Decompresses a store value of an earlier release, which has no declaration.
+import { inflateRawSync } from "node:zlib";
+import type { Inflate } from "../../kernel/legacy/entries.ts";
+import { INFLATED_VALUE_BYTES_MAX } from "../limits.ts";
+
+/** @throws Error if the value is corrupt or too large */
+export const inflateValue: Inflate = (packed) =>
+  inflateRawSync(Buffer.from(packed, "base64"), { maxOutputLength: INFLATED_VALUE_BYTES_MAX }).toString(
+    "utf8",
+  );

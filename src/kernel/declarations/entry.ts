@@ -1,0 +1,40 @@
+// What a framework tells the masters about a store entry, so that they never have to read its value.
+
+/** Facts that hold as long as the entry has this value. Masters record them since log format 11. */
+export interface Declaration {
+  /**
+   * The paths of the workloads that own the entry. The masters' views use it for users who may view all of these paths.
+   * Without this field, they use it only for users who may read the whole store.
+   */
+  readonly paths?: readonly string[];
+  /**
+   * Tasks that have not passed their first check. No virtual address leads to them, and DNS returns them only while no
+   * task of the same name is ready. They must belong to the framework that has the store's name and principal.
+   */
+  readonly pendingTasks?: readonly string[];
+  /** Tasks of the same framework that must get no traffic. DNS resolves only their instance names. */
+  readonly unreadyTasks?: readonly string[];
+  /** The digests or ids (`sha256:…`) of images that pruning must keep, for the principal and in the namespaces of `paths`. */
+  readonly images?: readonly string[];
+}
+
+export const DECLARATION_FIELDS = ["paths", "pendingTasks", "unreadyTasks", "images"] as const;
+
+/** Per field. */
+export const DECLARATION_ITEMS_MAX = 1_000;
+
+/** In characters. Counts toward the limits of a change and of a store. */
+export function declarationSize(declaration: Declaration | undefined): number {
+  if (declaration === undefined) return 0;
+  let characters = 0;
+  for (const field of DECLARATION_FIELDS)
+    for (const item of declaration[field] ?? []) characters += item.length;
+  return characters;
+}
+
+/** Returns the digests in image references such as `nginx@sha256:…` or `sha256:…`, without duplicates. */
+export function digestsIn(references: readonly unknown[]): readonly string[] {
+  const texts = references.filter((each) => typeof each === "string");
+  const digests = texts.flatMap((each) => /(?:^|@)(sha256:[0-9a-f]{64})$/.exec(each)?.[1] ?? []);
+  return [...new Set(digests)];
+}
