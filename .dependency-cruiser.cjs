@@ -122,7 +122,7 @@ module.exports = {
       name: "core-without-node",
       severity: "error",
       comment: "Pure modules receive time, randomness, disk and network as injected interfaces.",
-      from: { path: [`^src/(${pure.join("|")})/`, "^src/frameworks/runtime/(core|outbox)\\.ts$"] },
+      from: { path: [`^src/(${pure.join("|")})/`, "^src/frameworks/runtime/(core|driver|outbox)\\.ts$"] },
       to: { dependencyTypes: ["core"] },
     },
     {

@@ -71,6 +71,7 @@ export class KubernetesMachine extends Machine {
     this.#process = new FrameworkRuntime(framework, {
       ...{ clock, random, address, logger: this.logger() },
       newId: () => `${this.name}-${random.uint32()}`,
+      onException: (error) => void Promise.reject(error),
       probe: (other) => probe(network, clock, other),
     });
     this.#process.start();

@@ -52,6 +52,7 @@ export class ServicesMachine extends Machine {
     this.#process = new FrameworkRuntime(services, {
       ...{ clock, random, address, logger },
       newId: () => `${this.name}-${random.uint32()}`,
+      onException: (error) => void Promise.reject(error),
       probe: (other) => probe(network, clock, other),
     });
     this.#process.start();

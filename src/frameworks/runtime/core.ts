@@ -23,7 +23,25 @@ export interface RuntimePorts<Entry> {
   refreshDemand?(): void;
   /** Set if the masters have ever been restored from a backup. */
   readonly restore?: Restore;
+  /** For the step driver. Absent in unit tests. */
+  readonly supervisor?: Supervisor;
 }
+
+/** What the step driver needs from the runner, which outlives the terms. */
+export interface Supervisor {
+  /** Ends the term. @param name the input or object to blame */
+  onException(error: unknown, name?: string): void;
+  /** Whether the core has thrown recently, or anything is set aside. */
+  isWary(): boolean;
+  isSetAside(name: string): boolean;
+  isStoreFull(): boolean;
+}
+
+/**
+ * Runs a step's work on one object, such as `service /shop`. An exception is blamed on that object instead of the step's
+ * input. Once the object is set aside, the work is skipped and the result is undefined.
+ */
+export type Guard = <Value>(name: () => string, work: () => Value) => Value | undefined;
 
 /** A core during one leadership term. */
 export interface RunningCore {

@@ -20,6 +20,22 @@ export const STORE_RETRY_MS = 500;
 export const ABDICATION_PAUSE_MS = 1_000;
 /** Before a failed framework is restarted under the same lease. Milliseconds. */
 export const RESTART_DELAY_MS = 1_000;
+/** The same, for a framework that keeps failing. */
+export const RESTART_DELAY_MS_MAX = 10_000;
+/** An input or object is set aside after this many exceptions within FAILURE_MEMORY_MS. */
+export const FAILURES_BEFORE_SET_ASIDE = 3;
+/** Also how long the problem list shows a failure. Milliseconds. */
+export const FAILURE_MEMORY_MS = 600_000;
+/** Names that one framework sets aside. Further ones keep failing. */
+export const SET_ASIDE_MAX = 100;
+/** The stored part of a failure's name and message. */
+export const FAULT_CHARACTERS_MAX = 500;
+/** The filter for offers that are set aside. */
+export const SET_ASIDE_REFUSE_SECONDS = 60;
+/** The average cost of checking a core's invariants. */
+export const CHECKED_RECORDS_PER_STEP = 4;
+/** A core's timer fires at least this often, because setTimeout cannot wait for a month. Milliseconds. */
+export const TIMER_MS_MAX = 86_400_000;
 /** For releasing the lease at shutdown. Milliseconds. */
 export const RELEASE_TIMEOUT_MS = 3_000;
 /** For stopping the frameworks at shutdown. Milliseconds. */

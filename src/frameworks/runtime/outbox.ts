@@ -3,6 +3,7 @@
 import { type Deferred, deferred } from "../../kernel/deferred.ts";
 import { toError } from "../../kernel/errors.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
+import { termEnded } from "./errors.ts";
 
 export interface StepOutput<Entry, Action> {
   readonly entries: readonly Entry[];
@@ -15,7 +16,7 @@ export interface OutboxOptions<Entry, Action> {
   /** Receives the actions of one batch, in order. */
   send(actions: readonly Action[]): void;
   /** Limits a batch, so that its actions do not wait for a long backlog. A larger output is a batch by itself. */
-  readonly batchEntriesMax?: number;
+  readonly batchEntriesMax?: number | undefined;
 }
 
 interface Queued<Entry, Action> extends StepOutput<Entry, Action> {
@@ -26,7 +27,6 @@ export class Outbox<Entry, Action> {
   readonly #options: OutboxOptions<Entry, Action>;
   readonly #queue: Queued<Entry, Action>[] = [];
   readonly #auditRequests: UserRequest[] = [];
-  #currentRequest: UserRequest | undefined;
   #isFlushing = false;
   #error: Error | undefined;
 
@@ -48,24 +48,14 @@ export class Outbox<Entry, Action> {
     return sent.promise;
   }
 
-  /** Makes `request` the current user request while `act` runs. */
-  onBehalfOf<Value>(request: UserRequest, act: () => Value): Value {
-    this.#currentRequest = request;
-    try {
-      return act();
-    } finally {
-      this.#currentRequest = undefined;
-    }
-  }
-
-  /** Adds the current user request, if any, to the audit log with the next write. */
-  auditCurrentRequest(): void {
-    if (this.#currentRequest !== undefined) this.#auditRequests.push(this.#currentRequest);
+  /** Adds the request to the audit log with the next write. */
+  audit(request: UserRequest): void {
+    this.#auditRequests.push(request);
   }
 
   /** Rejects all pending steps, including those whose write is in progress. No action is sent afterwards. */
-  close(error: Error = new Error("the framework is no longer active in this process")): void {
-    this.#error ??= error;
+  close(cause?: Error): void {
+    this.#error ??= termEnded(cause);
     for (const { sent } of this.#queue.splice(0)) sent.reject(this.#error);
   }
 

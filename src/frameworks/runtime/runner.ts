@@ -1,6 +1,7 @@
 // Runs one framework while this process is the leader: recovers the core from the store, then connects it to the masters.
+// An exception or a failed write ends the term, and the next one recovers in the same way.
 
-import { errorMessage } from "../../kernel/errors.ts";
+import { errorMessage, errorStack, toError } from "../../kernel/errors.ts";
 import type { Clock, Logger, Random, Timer } from "../../kernel/ports.ts";
 import { resolvePlatform } from "../sdk/default-platform.ts";
 import {
@@ -11,10 +12,11 @@ import {
   type StoreListing,
 } from "../sdk/index.ts";
 import { parseMasters } from "../sdk/transport/master-addresses.ts";
-import { Adoption } from "./adoption.ts";
+import { Adoption, type AdoptionOptions } from "./adoption.ts";
 import { ConfigStore } from "./config-store.ts";
-import type { RunningCore, RuntimePorts } from "./core.ts";
-import { RESTART_DELAY_MS } from "./limits.ts";
+import type { RunningCore, RuntimePorts, Supervisor } from "./core.ts";
+import { RequestError } from "./errors.ts";
+import { FAULTS_KEY, Faults } from "./faults.ts";
 import { fetchInventory } from "./master-queries.ts";
 import { Scheduler, type SchedulerSettings } from "./scheduler.ts";
 import { LeaseLost, type StoreWrite, StoreWriter } from "./store-writer.ts";
@@ -56,16 +58,27 @@ export interface RunnerOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** Set if the framework's store holds the lease. A failure then gives up the lease instead of restarting the framework. */
-  readonly abdicate?: () => void;
+  /** Set if the framework's store holds the lease. Called when a write shows that another process has taken it. */
+  readonly onLeaseLost?: () => void;
+  /** Receives every exception of a core, so that a simulation can fail instead of recovering. */
+  readonly onException?: (error: unknown) => void;
+}
+
+/** One attempt to run the framework, from its recovery on. */
+interface Attempt {
+  readonly leaseVersion: number;
+  /** Set when the attempt has failed or is being stopped. Its later failures are only consequences. */
+  isOver: boolean;
+  writeError?: Error;
 }
 
 export class FrameworkRunner<Entry, Core> {
   readonly #framework: BuiltInFramework<Entry, Core>;
   readonly #options: RunnerOptions;
   /** Undefined while this process is not the leader. */
-  #leaseVersion: number | undefined;
+  #attempt: Attempt | undefined;
   #term: { readonly core: Core; stop(): Promise<void> } | undefined;
+  #faults: Faults;
   #error: string | undefined;
   #restart: Timer | undefined;
   /** Serializes the starts and stops of terms. */
@@ -74,6 +87,7 @@ export class FrameworkRunner<Entry, Core> {
   constructor(framework: BuiltInFramework<Entry, Core>, options: RunnerOptions) {
     this.#framework = framework;
     this.#options = options;
+    this.#faults = new Faults(options.clock);
   }
 
   /** Undefined unless this process is the leader and recovery has finished. */
@@ -88,83 +102,87 @@ export class FrameworkRunner<Entry, Core> {
 
   /** Resolves when the first attempt to start has succeeded or failed. */
   start(leaseVersion: number): Promise<void> {
-    this.#leaseVersion = leaseVersion;
-    return this.#enqueue(() => this.#startTerm(leaseVersion), leaseVersion);
+    const attempt: Attempt = { leaseVersion, isOver: false };
+    this.#attempt = attempt;
+    return this.#enqueue(() => this.#startTerm(attempt).catch((error) => this.#fail(attempt, error)));
   }
 
   stop(): Promise<void> {
-    this.#leaseVersion = undefined;
+    if (this.#attempt !== undefined) this.#attempt.isOver = true;
+    this.#attempt = undefined;
+    this.#faults = new Faults(this.#options.clock);
     this.#restart?.cancel();
-    return this.#enqueue(() => this.#stopTerm(), undefined);
+    return this.#enqueue(() => this.#stopTerm());
   }
 
-  #enqueue(transition: () => Promise<void>, leaseVersion: number | undefined): Promise<void> {
-    this.#transitions = this.#transitions.then(transition).catch((error) => this.#fail(error, leaseVersion));
+  #enqueue(transition: () => Promise<void>): Promise<void> {
+    this.#transitions = this.#transitions.then(transition);
     return this.#transitions;
   }
 
-  async #startTerm(leaseVersion: number): Promise<void> {
-    if (leaseVersion !== this.#leaseVersion) return;
+  async #startTerm(attempt: Attempt): Promise<void> {
+    if (attempt.isOver) return;
+    const { leaseVersion } = attempt;
     const { store, scheduler: settings } = this.#framework;
-    const { random, logger, abdicate } = this.#options;
-    const writer =
-      abdicate === undefined
-        ? await StoreWriter.claim(store, leaseVersion)
-        : StoreWriter.forLeaseStore(store, leaseVersion);
-    const { clock, saveOffset } = await openTermClock(this.#options.clock, store, writer);
+    const { random, logger, onLeaseLost } = this.#options;
+    const writer = await StoreWriter.claim(store, leaseVersion, { holdsLease: onLeaseLost !== undefined });
+    const supervisor = this.#supervisorOf(attempt);
+    const localClock = guardedClock(this.#options.clock, supervisor.onException);
+    const { clock, saveOffset } = await openTermClock(localClock, store, writer);
     const listing = await store.list();
-    const configs = new ConfigStore(listing.entries);
+    await this.#saveFaults(listing, writer);
+    const configs = new ConfigStore(listing.entries.filter(({ key }) => key !== FAULTS_KEY));
     const { entries } = configs;
-    let isStopped = false;
-    const fail = (error: unknown): void => (isStopped ? undefined : this.#fail(error, leaseVersion));
-    const adoption = this.#adoptionOf(listing, writer, fail);
-    const frameworkId = await this.#frameworkIdOf(entries, adoption, leaseVersion);
-    if (leaseVersion !== this.#leaseVersion) return;
+    const fail = (error: unknown): void => this.#fail(attempt, error);
+    const write: StoreWriter["write"] = (groups, onBehalfOf) =>
+      writer.write(groups, onBehalfOf).catch((error: unknown) => {
+        attempt.writeError ??= toError(error);
+        fail(error);
+        throw error;
+      });
+    const adoption = this.#adoptionOf(listing, { clock: localClock, write, fail });
+    const frameworkId = await this.#frameworkIdOf(entries, adoption, attempt);
+    if (attempt.isOver) return;
     let scheduler: Scheduler | undefined;
-    let writeError: Error | undefined;
     const ports: RuntimePorts<Entry> = {
       clock,
       random,
-      persist: (groups, onBehalfOf) =>
-        writer.write(this.#encode(groups, configs), onBehalfOf).catch((error: unknown) => {
-          if (error instanceof Error) writeError = error;
-          this.#fail(error, leaseVersion);
-          throw error;
-        }),
+      supervisor,
+      persist: (groups, onBehalfOf) => write(this.#encode(groups, configs), onBehalfOf),
       send: (action) => scheduler?.send(action),
       refreshDemand: () => scheduler?.refreshDemand(),
       ...(adoption && { restore: adoption.restore }),
     };
-    const recovered = await this.#framework.recover(entries, ports, {
-      leaseVersion,
-      fail,
-      orphans: () => adoption?.orphans ?? [],
-    });
+    const orphans = () => adoption?.orphans ?? [];
+    const recovered = await this.#framework.recover(entries, ports, { leaseVersion, fail, orphans });
     const stop = (): void => {
-      isStopped = true;
       adoption?.stop();
-      recovered.stop(writeError);
+      recovered.stop(attempt.writeError);
     };
     const core = await (adoption?.start(recovered) ?? Promise.resolve(recovered)).catch((error: unknown) => {
       stop();
       throw error;
     });
-    const onFatal = (error: FrameworkError): void => void this.#onFatal(error, writer, leaseVersion);
+    if (attempt.isOver) return stop();
     scheduler = new Scheduler({
       settings,
       frameworkId,
       roles: recovered.roles,
       core,
       logger,
-      onFatal,
+      onFatal: (error) => void forgetRemovedId(error, writer).then(() => fail(error)),
+      onException: supervisor.onException,
       // A failure leaves the offset to the next subscription, or ends the term at its next write.
       onSubscribed: () => void saveOffset().catch(() => undefined),
     });
     this.#term = {
       core: recovered.core,
       async stop() {
-        stop();
-        await scheduler.stop();
+        try {
+          stop();
+        } finally {
+          await scheduler.stop();
+        }
       },
     };
     this.#error = undefined;
@@ -172,24 +190,48 @@ export class FrameworkRunner<Entry, Core> {
     logger.info("framework active", { framework: settings.name, keys: entries.length });
   }
 
-  #adoptionOf({ restore, entries }: StoreListing, writer: StoreWriter, fail: Term["fail"]) {
+  #supervisorOf(attempt: Attempt): Supervisor {
+    const faults = this.#faults;
+    return {
+      onException: (error, name) => this.#onException(attempt, error, name),
+      isWary: () => faults.isWary,
+      isSetAside: (name) => faults.isSetAside(name),
+      isStoreFull: () => false,
+    };
+  }
+
+  /** Precedes the recovery, which may fail too. The record only informs, so the term starts even without it. */
+  async #saveFaults({ entries }: StoreListing, writer: StoreWriter): Promise<void> {
+    const record = this.#faults.recordOf(this.#framework.scheduler.name);
+    const json = record && JSON.stringify(record);
+    if (json !== entries.find(({ key }) => key === FAULTS_KEY)?.value)
+      await writer.write([[[FAULTS_KEY, json]]]).catch(() => undefined);
+  }
+
+  #adoptionOf(
+    { restore, entries }: StoreListing,
+    { clock, write, fail }: Pick<AdoptionOptions, "clock" | "fail"> & Pick<StoreWriter, "write">,
+  ) {
     if (restore === undefined) return undefined;
     const { masters, platform } = this.#framework.scheduler;
     return new Adoption({
-      ...this.#options,
-      ...{ restore, stored: entries, fail },
+      clock,
+      logger: this.#options.logger,
+      restore,
+      stored: entries,
+      fail,
       fetchInventory: (request) => fetchInventory(parseMasters(masters), resolvePlatform(platform), request),
-      write: (writes) => writer.write(writes.map((write) => [write])),
+      write: (writes) => write(writes.map((each) => [each])),
     });
   }
 
-  async #frameworkIdOf(entries: readonly StoreEntry[], adoption: Adoption | undefined, leaseVersion: number) {
+  async #frameworkIdOf(entries: readonly StoreEntry[], adoption: Adoption | undefined, attempt: Attempt) {
     const { scheduler, isTiedToStore } = this.#framework;
     const stored = entries.find(({ key }) => key === FRAMEWORK_ID_KEY);
     const frameworkId = stored === undefined ? undefined : (JSON.parse(stored.value) as string);
     if (adoption === undefined || (frameworkId === undefined && isTiedToStore)) return frameworkId;
     const framework = frameworkId === undefined ? { name: scheduler.name } : { frameworkId };
-    return await adoption.awaitAgents(framework, () => leaseVersion !== this.#leaseVersion);
+    return await adoption.awaitAgents(framework, () => attempt.isOver);
   }
 
   /** Lazy, so that a large write does not block the event loop for all of its store changes at once. */
@@ -201,34 +243,68 @@ export class FrameworkRunner<Entry, Core> {
     const term = this.#term;
     if (term === undefined) return;
     this.#term = undefined;
-    await term.stop();
-    this.#options.logger.info("framework stopped", { framework: this.#framework.scheduler.name });
-  }
-
-  /** A removed framework cannot subscribe with its id again, so the next term registers a new framework. */
-  async #onFatal(error: FrameworkError, writer: StoreWriter, leaseVersion: number): Promise<void> {
-    if (error.reason === "framework-removed")
-      await writer.write([[[FRAMEWORK_ID_KEY, undefined]]]).catch(() => undefined);
-    this.#fail(error, leaseVersion);
-  }
-
-  #fail(error: unknown, leaseVersion: number | undefined): void {
-    if (leaseVersion !== this.#leaseVersion) return;
-    const { clock, logger, abdicate } = this.#options;
+    const { logger } = this.#options;
     const framework = this.#framework.scheduler.name;
-    this.#error = errorMessage(error);
-    if (error instanceof LeaseLost) logger.info(error.message, { framework });
-    else logger.error("framework failed", { framework, error: errorMessage(error) });
-    if (leaseVersion === undefined) return;
-    if (abdicate !== undefined) {
-      abdicate();
-      return;
-    }
-    void this.#enqueue(() => this.#stopTerm(), undefined);
-    this.#restart?.cancel();
-    if (!(error instanceof LeaseLost))
-      this.#restart = clock.after(RESTART_DELAY_MS, () => void this.start(leaseVersion));
+    await term
+      .stop()
+      .catch((error) => logger.error("framework failed", { framework, error: errorStack(error) }));
+    logger.info("framework stopped", { framework });
   }
+
+  #onException(attempt: Attempt, error: unknown, name: string | undefined): void {
+    // A `RequestError` is the consequence of a failure that has been handled.
+    if (attempt.isOver || error instanceof RequestError) return;
+    const { logger, onException } = this.#options;
+    const framework = this.#framework.scheduler.name;
+    this.#faults.addException(errorMessage(error), name);
+    logger.error("framework failed", { framework, input: name, error: errorStack(error) });
+    if (name !== undefined && this.#faults.isSetAside(name))
+      logger.error("set aside after repeated failures", { framework, input: name });
+    this.#endAndRestart(attempt, error);
+    onException?.(error);
+  }
+
+  #fail(attempt: Attempt, error: unknown): void {
+    if (attempt.isOver) return;
+    const { logger, onLeaseLost } = this.#options;
+    const framework = this.#framework.scheduler.name;
+    if (error instanceof LeaseLost) {
+      logger.info(error.message, { framework });
+      this.#end(attempt, error);
+      onLeaseLost?.();
+    } else {
+      this.#faults.addFailure(errorMessage(error));
+      logger.error("framework failed", { framework, error: errorMessage(error) });
+      this.#endAndRestart(attempt, error);
+    }
+  }
+
+  #end(attempt: Attempt, error: unknown): void {
+    attempt.isOver = true;
+    this.#error = errorMessage(error);
+    void this.#enqueue(() => this.#stopTerm());
+  }
+
+  #endAndRestart(attempt: Attempt, error: unknown): void {
+    this.#end(attempt, error);
+    const restart = (): void => void this.start(attempt.leaseVersion);
+    this.#restart = this.#options.clock.after(this.#faults.restartDelayMs, restart);
+  }
+}
+
+/** A removed framework cannot subscribe with its id again, so the next term registers a new framework. */
+async function forgetRemovedId({ reason }: FrameworkError, writer: StoreWriter): Promise<void> {
+  if (reason === "framework-removed")
+    await writer.write([[[FRAMEWORK_ID_KEY, undefined]]]).catch(() => undefined);
+}
+
+/** Keeps an exception in one of a framework's timers from ending the process. */
+function guardedClock(clock: Clock, onException: (error: unknown) => void): Clock {
+  return {
+    wallMs: () => clock.wallMs(),
+    monotonicMs: () => clock.monotonicMs(),
+    after: (delayMs, action) => clock.after(delayMs, () => void (async () => action())().catch(onException)),
+  };
 }
 
 /**

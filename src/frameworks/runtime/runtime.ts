@@ -1,12 +1,12 @@
 // The runtime of the built-in frameworks. Several processes may run it; the holder of the lease is the leader and runs all frameworks.
-// The lease is in the primary framework's store. If the primary fails, the process abdicates; any other framework restarts alone.
+// The lease is in the primary framework's store. A framework that fails restarts alone, under the same lease.
 
 import { errorMessage } from "../../kernel/errors.ts";
 import { Lease, type LeaseOptions } from "./lease.ts";
 import { ABDICATION_PAUSE_MS, STOP_TIMEOUT_MS } from "./limits.ts";
 import { type BuiltInFramework, FrameworkRunner, type RunnerOptions } from "./runner.ts";
 
-export type RuntimeOptions = Omit<RunnerOptions, "abdicate"> &
+export type RuntimeOptions = Omit<RunnerOptions, "onLeaseLost"> &
   Pick<LeaseOptions, "address" | "newId" | "probe">;
 
 /** Runs while this process is the leader. */
@@ -27,7 +27,7 @@ export class FrameworkRuntime<Entry, Core> {
 
   constructor(primary: BuiltInFramework<Entry, Core>, options: RuntimeOptions) {
     this.#options = options;
-    this.#primary = new FrameworkRunner(primary, { ...options, abdicate: () => this.abdicate() });
+    this.#primary = new FrameworkRunner(primary, { ...options, onLeaseLost: () => this.abdicate() });
     this.#lease = new Lease({
       ...options,
       store: primary.store,

@@ -6,6 +6,7 @@ import type { Logger } from "../../kernel/ports.ts";
 import { Framework, FrameworkError, type FrameworkOptions } from "../sdk/index.ts";
 import { killPolicyWithGrace } from "../sdk/tasks/task-request.ts";
 import type { ExecutorInput, ExecutorRef, RunningCore, SchedulerAction, TaskRef } from "./core.ts";
+import { RequestError } from "./errors.ts";
 
 export type SchedulerSettings = Omit<FrameworkOptions, "frameworkId" | "idFile" | "roles">;
 
@@ -18,6 +19,8 @@ interface SchedulerOptions {
   readonly logger: Logger;
   /** The master has rejected the subscription or ended it permanently. */
   readonly onFatal: (error: FrameworkError) => void;
+  /** The core has thrown outside a step, for example while it computed its demand. */
+  readonly onException: (error: unknown) => void;
   readonly onSubscribed?: () => void;
 }
 
@@ -40,7 +43,7 @@ export class Scheduler {
   }
 
   start(): void {
-    const { core, logger, onFatal } = this.#options;
+    const { core, logger, onFatal, onException } = this.#options;
     this.#framework
       .on("subscribed", ({ framework_id, master_info }) => {
         this.#options.onSubscribed?.();
@@ -75,7 +78,10 @@ export class Scheduler {
       )
       .on("failure", (failure) => core.handleExecutor?.(toExecutorInput(failure)))
       .on("fatal", onFatal)
-      .on("error", (error) => logger.debug("failed to handle a scheduler event", { error: error.message }));
+      .on("error", (error) => {
+        // The runner has logged why a term ended or an input was set aside, and `fatal` reports a fatal error.
+        if (!(error instanceof RequestError || error instanceof FrameworkError)) onException(error);
+      });
     this.refreshDemand();
     // The `fatal` event reports the same error.
     this.#framework.start().catch(() => undefined);

@@ -2,11 +2,11 @@
 // write after a new leader has started.
 import { declarationSize } from "../../kernel/declarations/entry.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
-import type { KeyStore, StoreValue } from "../sdk/index.ts";
+import type { KeyStore, StoreRejection, StoreValue } from "../sdk/index.ts";
 import { LEASE_KEY } from "./lease.ts";
 import { CHANGE_CHARACTERS_MAX, CHANGE_KEYS_MAX } from "./limits.ts";
 
-/** Holds the lease version of the current term, in stores other than the lease's. The name is part of the stored format. */
+/** Holds the lease version of the current term. The name is part of the stored format. */
 const TERM_KEY = "turn";
 
 /** An undefined value deletes the key. */
@@ -24,24 +24,26 @@ export class StoreWriter {
   readonly #store: KeyStore;
   readonly #fence: Readonly<Record<string, number>>;
 
-  /** For the store that holds the lease: the lease itself is the fencing key. */
-  static forLeaseStore(store: KeyStore, leaseVersion: number): StoreWriter {
-    return new StoreWriter(store, { [LEASE_KEY]: leaseVersion });
-  }
-
   /**
-   * For any other store. A condition cannot span stores, so the term first writes its own fencing key there.
+   * A condition cannot span stores, so a term first writes its own fencing key. That also fences the writes in flight of
+   * a failed term under the same lease.
+   * @param holdsLease the lease is in this store, and is a second fencing key
    * @throws LeaseLost if a later term has started
    */
-  static async claim(store: KeyStore, leaseVersion: number): Promise<StoreWriter> {
+  static async claim(
+    store: KeyStore,
+    leaseVersion: number,
+    { holdsLease = false } = {},
+  ): Promise<StoreWriter> {
     const term = await store.get(TERM_KEY);
     if (term !== undefined && Number(term.value) > leaseVersion) throw new LeaseLost();
+    const lease = holdsLease ? { [LEASE_KEY]: leaseVersion } : {};
     const claimed = await store.change({
-      expect: { [TERM_KEY]: term?.version ?? 0 },
+      expect: { ...lease, [TERM_KEY]: term?.version ?? 0 },
       put: { [TERM_KEY]: String(leaseVersion) },
     });
-    if (!claimed.ok) throw new LeaseLost();
-    return new StoreWriter(store, { [TERM_KEY]: claimed.value.revision });
+    if (!claimed.ok) throw errorOf(claimed.error);
+    return new StoreWriter(store, { ...lease, [TERM_KEY]: claimed.value.revision });
   }
 
   private constructor(store: KeyStore, fence: Readonly<Record<string, number>>) {
@@ -63,11 +65,14 @@ export class StoreWriter {
     let audit = onBehalfOf.length === 0 ? {} : { onBehalfOf };
     for (const writes of packGroups(groups)) {
       const result = await this.#store.change({ expect: this.#fence, ...toChange(writes), ...audit });
-      if (!result.ok)
-        throw result.error.kind === "conflict" ? new LeaseLost() : new Error(result.error.message);
+      if (!result.ok) throw errorOf(result.error);
       audit = {};
     }
   }
+}
+
+function errorOf(rejection: StoreRejection): Error {
+  return rejection.kind === "conflict" ? new LeaseLost() : new Error(rejection.message);
 }
 
 function* packGroups(groups: Iterable<readonly StoreWrite[]>): Iterable<readonly StoreWrite[]> {

@@ -1,16 +1,17 @@
-// Runs the core: processes scheduler events, requests and timers one step at a time, and applies each step's effects
-// once its writes are persisted.
+// Puts the Docker core on the step driver, and lets requests wait for the outcomes of later steps.
 
 import { type Deferred, deferred } from "../../../kernel/deferred.ts";
-import { minOf } from "../../../kernel/lists.ts";
-import type { Timer } from "../../../kernel/ports.ts";
+import { minOf, partition } from "../../../kernel/lists.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
-import type { RunningCore, RuntimePorts, SchedulerInput } from "../../runtime/core.ts";
-import { Outbox } from "../../runtime/outbox.ts";
+import type { Guard, RunningCore, RuntimePorts, SchedulerInput } from "../../runtime/core.ts";
+import { StepDriver } from "../../runtime/driver.ts";
+import type { StepOutput } from "../../runtime/outbox.ts";
+import type { Now } from "../../runtime/steady-time.ts";
 import type { Adopter } from "../../runtime/survivors.ts";
 import type { Demand, DisruptionBudgets } from "../../sdk/scheduler/demand.ts";
 import { adjustToRestore, adopt, classify } from "./adoption.ts";
 import { ContainerIndex } from "./container-index.ts";
+import { checkInvariants } from "./invariants.ts";
 import type { CoreState, Effect, Notification, Outcome, TaskBuilder, Tracked } from "./model.ts";
 import { controlOffers, demandOf, handleOffers, needsVolumes } from "./offers.ts";
 import type { Progress } from "./operations.ts";
@@ -41,6 +42,12 @@ interface Waiter {
   readonly outcome: Deferred<Outcome>;
 }
 
+interface Settlement {
+  readonly kind: "settled";
+  readonly waiter: Waiter;
+  readonly result: Outcome;
+}
+
 export class DockerCore implements RunningCore {
   /** Includes changes that are not persisted yet. */
   readonly state: CoreState;
@@ -49,45 +56,46 @@ export class DockerCore implements RunningCore {
     adopt: (survivors) => this.run((step) => adopt(step, survivors, this.#ports.restore?.counterBase ?? 0)),
   };
   readonly #ports: CorePorts;
-  readonly #outbox: Outbox<Entry, Effect>;
+  readonly #driver: StepDriver<Step, SchedulerInput, Entry, Effect | Settlement>;
+  /** By container id. */
   readonly #waiters = new Map<string, readonly Waiter[]>();
-  #timer: { readonly at: number; readonly timer: Timer } | undefined;
+  /** The waiters whose outcome is known, but not persisted yet. */
+  readonly #settling = new Set<Waiter>();
 
   constructor(ports: CorePorts, stored: Stored) {
+    const state = newState(stored);
     this.#ports = ports;
-    this.state = newState(stored);
-    this.#outbox = new Outbox({
-      persist: (groups, onBehalfOf) => ports.persist(groups, onBehalfOf),
-      send: (effects) => this.#apply(effects),
-    });
-    void this.run((step) => {
+    this.state = state;
+    this.#driver = new StepDriver<Step, SchedulerInput, Entry, Effect | Settlement>(
+      {
+        begin: (now, guard) => newStep(state, ports.builder, now, guard),
+        handle: handleInput,
+        // Checks are suspended while the framework is disconnected.
+        onTimer: (step) => (state.isSubscribed ? runChecks(step) : undefined),
+        wakeInMs: ({ nowMs }) =>
+          state.isSubscribed ? minOf(state.checks.values()) - nowMs : Number.POSITIVE_INFINITY,
+        finish: (step) => [this.#finish(step)],
+        check: () => checkInvariants(state),
+        perform: (effects) => this.#perform(effects),
+      },
+      ports,
+    );
+    this.#driver.post((step) => {
       for (const container of stored.containers) track(step, container);
       if (ports.restore?.isNew) adjustToRestore(step, ports.restore.counterBase);
       // Restoring a container is not a change.
       step.effects.length = 0;
       for (const leftover of stored.leftovers) trackLeftover(step, leftover);
-    }).catch(() => undefined);
+    });
+  }
+
+  get isStoreFull(): boolean {
+    return this.#driver.isStoreFull;
   }
 
   /** Runs one step. Resolves when its writes are persisted and its effects have been applied. */
-  async run<Value>(apply: (step: Step) => Value, audit?: UserRequest): Promise<Value> {
-    const outbox = this.#outbox;
-    if (outbox.error !== undefined) throw outbox.error;
-    const { clock, builder } = this.#ports;
-    const step: Step = {
-      ...{ state: this.state, builder, ...clock.now(), revive: new Set() },
-      ...{ writes: [], effects: [], offerCalls: [], outcomes: [] },
-    };
-    const value = apply(step);
-    controlOffers(step);
-    for (const action of step.offerCalls) this.#ports.send(action);
-    if (audit !== undefined && step.writes.length > 0)
-      outbox.onBehalfOf(audit, () => outbox.auditCurrentRequest());
-    const applied = outbox.add({ entries: step.writes, actions: step.effects });
-    for (const [id, outcome] of step.outcomes) this.#settle(id, outcome, applied);
-    this.#resetTimer();
-    await applied;
-    return value;
+  run<Value>(apply: (step: Step) => Value, audit?: UserRequest): Promise<Value> {
+    return this.#driver.run(apply, { audit });
   }
 
   /** Applies an operation to a container, or refuses it with 404. */
@@ -108,12 +116,7 @@ export class DockerCore implements RunningCore {
   }
 
   handle(input: SchedulerInput): Promise<void> {
-    return this.run((step) => {
-      if (input.kind === "subscribed") onSubscribed(step, input.frameworkId);
-      else if (input.kind === "disconnected") step.state.isSubscribed = false;
-      else if (input.kind === "offers") handleOffers(step, input);
-      else if (input.kind === "status") handleStatusUpdate(step, input.status);
-    });
+    return this.#driver.handle(input);
   }
 
   needsVolumes(): boolean {
@@ -130,45 +133,57 @@ export class DockerCore implements RunningCore {
   }
 
   stop(cause?: Error): void {
-    this.#timer?.timer.cancel();
-    this.#outbox.close(cause);
-    for (const { outcome } of [...this.#waiters.values()].flat()) outcome.reject(this.#outbox.error);
+    this.#driver.stop(cause);
+    for (const { outcome } of [...[...this.#waiters.values()].flat(), ...this.#settling])
+      outcome.reject(this.#driver.error);
   }
 
-  #settle(id: string, result: Outcome, applied: Promise<void>): void {
-    const waiters = this.#waiters.get(id) ?? [];
+  #finish(step: Step): StepOutput<Entry, Effect | Settlement> {
+    controlOffers(step);
+    for (const action of step.offerCalls) this.#ports.send(action);
+    const settlements = step.outcomes.flatMap(([id, result]) => this.#settle(id, result));
+    return { entries: step.writes, actions: [...step.effects, ...settlements] };
+  }
+
+  #settle(id: string, result: Outcome): readonly Settlement[] {
     const isEnded = ({ until }: Waiter): boolean => result.kind === "removed" || until.includes(result.kind);
-    for (const { outcome } of waiters.filter(isEnded))
-      applied.then(() => outcome.resolve(result), outcome.reject);
-    const others = waiters.filter((waiter) => !isEnded(waiter));
+    const [ended, others] = partition(this.#waiters.get(id) ?? [], isEnded);
     if (others.length > 0) this.#waiters.set(id, others);
     else this.#waiters.delete(id);
+    for (const waiter of ended) this.#settling.add(waiter);
+    return ended.map((waiter) => ({ kind: "settled", waiter, result }));
   }
 
-  #apply(effects: readonly Effect[]): void {
+  #perform(effects: readonly (Effect | Settlement)[]): void {
     const ports = this.#ports;
     for (const effect of effects) {
       if (effect.kind === "call") ports.send(effect.action);
       else if (effect.kind === "launch-sent") effect.launch.sentAt = ports.clock.now().nowMs;
-      else ports.notify(effect);
+      else if (effect.kind !== "settled") ports.notify(effect);
+      else if (this.#settling.delete(effect.waiter)) effect.waiter.outcome.resolve(effect.result);
     }
-    if (effects.length > 0) ports.refreshDemand?.();
   }
+}
 
-  /** Checks are suspended while the framework is disconnected. */
-  #resetTimer(): void {
-    const { clock } = this.#ports;
-    const at = this.state.isSubscribed ? minOf(this.state.checks.values()) : Number.POSITIVE_INFINITY;
-    if (at === this.#timer?.at) return;
-    this.#timer?.timer.cancel();
-    this.#timer = undefined;
-    if (at === Number.POSITIVE_INFINITY) return;
-    const timer = clock.after(Math.max(0, at - clock.now().nowMs), () => {
-      this.#timer = undefined;
-      this.run(runChecks).catch(() => undefined);
-    });
-    this.#timer = { at, timer };
-  }
+function handleInput(step: Step, input: SchedulerInput): void {
+  if (input.kind === "subscribed") onSubscribed(step, input.frameworkId);
+  else if (input.kind === "disconnected") step.state.isSubscribed = false;
+  else if (input.kind === "offers") handleOffers(step, input);
+  else if (input.kind === "status") handleStatusUpdate(step, input.status);
+}
+
+function newStep(state: CoreState, builder: TaskBuilder, now: Now, guard: Guard): Step {
+  return {
+    state,
+    builder,
+    ...now,
+    guard,
+    revive: new Set(),
+    writes: [],
+    effects: [],
+    offerCalls: [],
+    outcomes: [],
+  };
 }
 
 function newState({ frameworkId, containers }: Stored): CoreState {

@@ -3,6 +3,7 @@
 import { type VolumeInfo, VolumePlacement } from "../../../contract/named-volumes.ts";
 import type { Offer, Resource, TaskInfo } from "../../../contract/types.ts";
 import { formatAddress } from "../../../kernel/address.ts";
+import { assert } from "../../../kernel/assert.ts";
 import type { Demand } from "../../sdk/scheduler/demand.ts";
 import { eligibleAgents } from "./affinity.ts";
 import {
@@ -73,8 +74,9 @@ function launchWaiting(step: Step, batch: Batch): void {
     const container = state.containers.get(id);
     const plans = batch.plans.filter(({ role }) => role === wait.role);
     if (container === undefined || plans.length === 0) continue;
+    const launch = () => launchOnBestOffer(step, container, wait, { ...batch, plans });
     if (launches === LAUNCHES_PER_STEP_MAX) step.revive.add(wait.role);
-    else if (launchOnBestOffer(step, container, wait, { ...batch, plans })) {
+    else if (step.guard(() => `container ${container.name} (${id})`, launch)) {
       launches++;
       if (wait.wasRejected) state.progressAt = step.nowMs;
     } else wait.wasRejected = true;
@@ -120,6 +122,7 @@ function launchOnBestOffer(step: Step, container: Tracked, wait: Wait, batch: Ba
 }
 
 function recordLaunch(step: Step, container: Tracked, offer: Offer, taskId: string): void {
+  assert(container.task === undefined, "a container that has a task is launched again", { taskId });
   const home = homeOf(offer);
   const isLayerOnly = container.goal === "layer";
   const run = { taskId, agentId: home.agentId, agentAddress: home.address };

@@ -1,7 +1,7 @@
 // One step of the core: the state that it modifies, the entries to persist, and the effects that follow.
 
 import { pushAll } from "../../../kernel/lists.ts";
-import type { SchedulerAction } from "../../runtime/core.ts";
+import type { Guard, SchedulerAction } from "../../runtime/core.ts";
 import type { Now } from "../../runtime/steady-time.ts";
 import type { Container } from "../model.ts";
 import { containerEvent } from "./events.ts";
@@ -12,6 +12,7 @@ import { containerEntries, type Entry, leftoverEntry, removalEntries } from "./s
 export interface Step extends Now {
   readonly state: CoreState;
   readonly builder: TaskBuilder;
+  readonly guard: Guard;
   readonly writes: Entry[];
   readonly effects: Effect[];
   /** Calls that only control offers, and therefore do not wait for the writes. */

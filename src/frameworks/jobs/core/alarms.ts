@@ -16,7 +16,11 @@ export function handleAlarms(step: Step): void {
     const { alarms, inMs } = nextAlarms(step.state, step);
     if (inMs > 0) return;
     const alarm = heapPop(alarms, isEarlier);
-    if (alarm !== undefined) handleAlarm(step, alarm);
+    if (alarm !== undefined)
+      step.guard(
+        () => nameOf(alarm),
+        () => handleAlarm(step, alarm),
+      );
   }
 }
 
@@ -28,6 +32,11 @@ export function nextAlarms(
   const timeoutMs = (alarms[0]?.at ?? Number.POSITIVE_INFINITY) - now.nowMs;
   const scheduleMs = (scheduleAlarms[0]?.at ?? Number.POSITIVE_INFINITY) - now.wallMs;
   return scheduleMs < timeoutMs ? { alarms: scheduleAlarms, inMs: scheduleMs } : { alarms, inMs: timeoutMs };
+}
+
+function nameOf(alarm: Alarm): string {
+  if (alarm.kind === "schedule") return `schedule ${alarm.scheduleId} of job ${alarm.jobId}`;
+  return "runId" in alarm ? `the timeouts of run ${alarm.runId}` : `the ${alarm.kind} timer`;
 }
 
 function handleAlarm(step: Step, alarm: Alarm): void {

@@ -3,6 +3,7 @@
 
 import { type VolumeListing, VolumePlacement } from "../../../contract/named-volumes.ts";
 import type { Offer, OfferOperation } from "../../../contract/types.ts";
+import { assert } from "../../../kernel/assert.ts";
 import { pushAll } from "../../../kernel/lists.ts";
 import { withSkew } from "../../runtime/steady-time.ts";
 import type { RemainingOffer } from "../../shared/placement/place.ts";
@@ -51,7 +52,8 @@ export function handleOffers(step: Step, offers: readonly Offer[], listing?: Vol
 /** @returns true if the launch limit per step was reached, so the offers may still fit more tasks */
 function launchAll(step: Step, available: readonly OfferPlan[], volumes: VolumePlacement): boolean {
   let launches = 0;
-  for (const runState of sortedWaitingRuns(step.state)) {
+  /** @returns true if the limit was reached */
+  function launchRun(runState: RunState): boolean {
     let next = 0;
     followLaunches(runState, volumes);
     while (canLaunch(step.state, runState)) {
@@ -62,8 +64,14 @@ function launchAll(step: Step, available: readonly OfferPlan[], volumes: VolumeP
       launches++;
     }
     refreshWaiting(step, runState);
+    return false;
   }
-  return false;
+  return sortedWaitingRuns(step.state).some((runState) =>
+    step.guard(
+      () => `the launches of job ${runState.run.jobId}`,
+      () => launchRun(runState),
+    ),
+  );
 }
 
 /** The listing may lack a volume that a launch in progress creates. The run's other tasks follow that launch. */
@@ -93,6 +101,10 @@ function launchNext(
 ): number | undefined {
   const [index = runState.tasks.size] = runState.ready;
   const previous = runState.tasks.get(index);
+  assert((previous?.phase ?? "waiting") === "waiting", "a task is launched twice", {
+    run: runState.run.id,
+    index,
+  });
   const request = requestOf(step, runState.run, index, (previous?.attempt ?? 0) + 1);
   const role = roleOf(runState.run.work);
   const requests = volumeRequestsOfJob(request.jobId, request.work);

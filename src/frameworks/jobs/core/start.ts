@@ -1,11 +1,11 @@
-// Starts the jobs core, which processes scheduler events, API requests and alarms one step at a time.
+// Puts the jobs core on the step driver, and offers its operations to the API.
 
-import type { Timer } from "../../../kernel/ports.ts";
 import type { SchedulerAction } from "../../runtime/core.ts";
-import { Outbox } from "../../runtime/outbox.ts";
+import { StepDriver } from "../../runtime/driver.ts";
 import { adjustToRestore, adopt, classify } from "./adoption.ts";
 import { handleAlarms, nextAlarms } from "./alarms.ts";
 import { demandOf } from "./demand.ts";
+import { checkInvariants } from "./invariants.ts";
 import { SLEEP_MS_MAX } from "./limits.ts";
 import { confineRoles } from "./namespace-roles.ts";
 import { handleOffers, needsVolumes } from "./offers.ts";
@@ -22,61 +22,50 @@ import type { JobsStoreEntry } from "./store-entries.ts";
 export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): RunningJobs {
   const { clock } = ports;
   const state = restoreJobsState(entries, clock.now().nowMs, ports);
-  const outbox = new Outbox<JobsStoreEntry, SchedulerAction>({
-    persist: (groups, onBehalfOf) => ports.persist(groups, onBehalfOf),
-    send: (actions) => {
-      for (const action of coalesce(actions)) ports.send(action);
-      ports.refreshDemand?.();
-    },
-  });
-  let timer: Timer | undefined;
   /** Starts at infinity, so that the first step checks for checkpoints left in the future by a wrong clock. */
   let lastMs = Number.POSITIVE_INFINITY;
-
-  function runStep<Value>(apply: (step: Step) => Value): Promise<Value> {
-    if (outbox.error !== undefined) return Promise.reject(outbox.error);
-    const step: Step = { state, ports, ...clock.now(), writes: [], actions: [] };
-    if (step.wallMs < lastMs) resetFutureCheckpoints(step);
-    lastMs = step.wallMs;
-    const result = apply(step);
-    resetTimer();
-    if (step.writes.length > 0) outbox.auditCurrentRequest();
-    return outbox.add({ entries: step.writes, actions: step.actions }).then(() => result);
-  }
-
-  function resetTimer(): void {
-    timer?.cancel();
-    const delay = Math.min(Math.max(nextAlarms(state, clock.now()).inMs, 0), SLEEP_MS_MAX);
-    timer = clock.after(delay, () => void runStep(handleAlarms).catch(() => undefined));
-  }
-
+  const driver = new StepDriver<Step, JobsInput, JobsStoreEntry, SchedulerAction>(
+    {
+      begin(now, guard) {
+        const step: Step = { state, ports, ...now, guard, writes: [], actions: [] };
+        if (step.wallMs < lastMs) resetFutureCheckpoints(step);
+        lastMs = step.wallMs;
+        return step;
+      },
+      handle: handleInput,
+      onTimer: handleAlarms,
+      finish: ({ writes, actions }) => [{ entries: writes, actions }],
+      wakeInMs: (now) => Math.min(nextAlarms(state, now).inMs, SLEEP_MS_MAX),
+      check: () => checkInvariants(state),
+      perform(actions) {
+        for (const action of coalesce(actions)) ports.send(action);
+      },
+    },
+    ports,
+  );
   const { counterBase = 0, isNew = false } = ports.restore ?? {};
-  if (isNew) runStep((step) => adjustToRestore(step, counterBase)).catch(() => undefined);
-  resetTimer();
+  driver.post((step) => (isNew ? adjustToRestore(step, counterBase) : undefined));
   return {
     state: () => state,
     adopter: {
       classify: (task) => classify(state, task),
-      adopt: (survivors) => runStep((step) => adopt(step, survivors, counterBase)),
+      adopt: (survivors) => driver.run((step) => adopt(step, survivors, counterBase)),
     },
-    handle: (input) => runStep((step) => handleInput(step, input)),
+    handle: (input) => driver.handle(input),
     needsVolumes: () => needsVolumes(state),
     demand: () => demandOf(state, ports),
-    define: (definition, mode) => runStep((step) => defineJob(step, definition, mode)),
-    remove: (id, { stopRuns = false } = {}) => runStep((step) => removeJob(step, id, stopRuns)),
-    start: (id, args) => runStep((step) => startJob(step, id, args)),
-    markSucceeded: (id) => runStep((step) => markSucceeded(step, id)),
-    stopRun: (jobId, runId) => runStep((step) => stopJobRun(step, jobId, runId)),
-    onBehalfOf: (request, act) => outbox.onBehalfOf(request, act),
+    define: (definition, mode) => driver.run((step) => defineJob(step, definition, mode), { addsData: true }),
+    remove: (id, { stopRuns = false } = {}) => driver.run((step) => removeJob(step, id, stopRuns)),
+    start: (id, args) => driver.run((step) => startJob(step, id, args), { addsData: true }),
+    markSucceeded: (id) => driver.run((step) => markSucceeded(step, id)),
+    stopRun: (jobId, runId) => driver.run((step) => stopJobRun(step, jobId, runId)),
+    onBehalfOf: (request, act) => driver.onBehalfOf(request, act),
     next: ({ progress }, schedule) => {
       const checkpoint = progress.schedules[schedule.id];
       if (!schedule.enabled || checkpoint === undefined) return undefined;
       return ports.calendar.next(schedule, Math.max(checkpoint, clock.wallMs()));
     },
-    stop: (cause) => {
-      timer?.cancel();
-      outbox.close(cause);
-    },
+    stop: (cause) => driver.stop(cause),
   };
 }
 

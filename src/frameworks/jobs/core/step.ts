@@ -2,7 +2,7 @@
 // afterwards.
 
 import { heapPush } from "../../../kernel/heap.ts";
-import type { SchedulerAction } from "../../runtime/core.ts";
+import type { Guard, SchedulerAction } from "../../runtime/core.ts";
 import { type Now, toSteady } from "../../runtime/steady-time.ts";
 import { splitCounter } from "../../runtime/survivors.ts";
 import type { RunSpec } from "../definitions/types.ts";
@@ -13,6 +13,7 @@ import type { JobsStoreEntry } from "./store-entries.ts";
 export interface Step extends Now {
   readonly state: JobsState;
   readonly ports: Pick<JobsPorts, "calendar" | "place" | "random">;
+  readonly guard: Guard;
   readonly writes: JobsStoreEntry[];
   readonly actions: SchedulerAction[];
 }

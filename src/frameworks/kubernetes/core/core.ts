@@ -1,13 +1,13 @@
-// Runs the core of one Kubernetes cluster for one leadership term.
+// Puts the core of one Kubernetes cluster on the step driver.
 
-import type { Timer } from "../../../kernel/ports.ts";
-import type { SchedulerAction } from "../../runtime/core.ts";
-import { Outbox } from "../../runtime/outbox.ts";
+import { StepDriver } from "../../runtime/driver.ts";
 import type { Demand } from "../../sdk/scheduler/demand.ts";
 import type { ClusterSpec } from "../model.ts";
 import { demandOf } from "./demand.ts";
 import { addExecutor, EXECUTOR_KEY_PREFIX } from "./executors.ts";
+import { checkInvariants } from "./invariants.ts";
 import { NODE_UNREACHABLE_MS } from "./limits.ts";
+import { nameOfPod } from "./lookups.ts";
 import type { CorePorts, Entry, Input, State, Step } from "./model.ts";
 import { FRAMEWORK_KEY, nextTimerAt, runStep } from "./step.ts";
 
@@ -17,35 +17,39 @@ export class KubernetesCore {
   /** Only the core may change it. */
   readonly state: State;
   readonly #ports: CorePorts;
-  readonly #outbox: Outbox<Entry, () => void>;
-  #timer: { readonly at: number; readonly timer: Timer } | undefined;
+  readonly #driver: StepDriver<Step, Input, Entry, () => void>;
 
   /** @param stored may include keys that are not the core's */
   constructor(spec: ClusterSpec, stored: Stored, ports: CorePorts) {
-    this.state = restore(spec, stored, ports);
+    const state = restore(spec, stored, ports);
+    this.state = state;
     this.#ports = ports;
-    this.#outbox = new Outbox({
-      persist: (groups) => ports.persist(groups),
-      send: (effects) => {
-        for (const effect of effects) effect();
+    this.#driver = new StepDriver<Step, Input, Entry, () => void>(
+      {
+        begin: ({ wallMs }, guard) => {
+          const now = ports.clock.monotonicMs();
+          return { state, ports, now, wallMs, guard, entries: [], calls: [], actions: [] };
+        },
+        handle: runStep,
+        onTimer: (step) => runStep(step, { kind: "timer" }),
+        finish: ({ entries, calls, actions }) => {
+          const sends = calls.map((call) => () => ports.send(call));
+          return [{ entries, actions: [...sends, ...actions.map((action) => () => ports.act(action))] }];
+        },
+        wakeInMs: () => Math.max(1, Math.ceil(nextTimerAt(state) - ports.clock.monotonicMs())),
+        perform(effects) {
+          for (const effect of effects) effect();
+        },
+        check: () => checkInvariants(state),
+        nameOf: nameOfInput,
       },
-    });
+      ports,
+    );
   }
 
   /** Resolves when the resulting changes are persisted. Rejects after `stop`. */
   handle(input: Input): Promise<void> {
-    if (this.#outbox.error !== undefined) return Promise.reject(this.#outbox.error);
-    const ports = this.#ports;
-    const times = { now: ports.clock.monotonicMs(), wallMs: ports.clock.wallMs() };
-    const step: Step = { state: this.state, ports, ...times, entries: [], calls: [], actions: [] };
-    runStep(step, input);
-    this.#setTimer(step.now);
-    ports.refreshDemand?.();
-    const actions = [
-      ...step.calls.map((call: SchedulerAction) => () => ports.send(call)),
-      ...step.actions.map((action) => () => ports.act(action)),
-    ];
-    return this.#outbox.add({ entries: step.entries, actions });
+    return this.#driver.handle(input);
   }
 
   demand(): readonly Demand[] {
@@ -53,21 +57,13 @@ export class KubernetesCore {
   }
 
   stop(cause?: Error): void {
-    this.#timer?.timer.cancel();
-    this.#outbox.close(cause);
+    this.#driver.stop(cause);
   }
+}
 
-  #setTimer(now: number): void {
-    const at = nextTimerAt(this.state);
-    if (this.#timer !== undefined && this.#timer.at <= at) return;
-    this.#timer?.timer.cancel();
-    const timer = this.#ports.clock.after(Math.max(1, Math.ceil(at - now)), () => {
-      this.#timer = undefined;
-      // A failed write ends the term.
-      this.handle({ kind: "timer" }).catch(() => undefined);
-    });
-    this.#timer = { at, timer };
-  }
+function nameOfInput(input: Input): string | undefined {
+  if (input.kind === "node" || input.kind === "node-deleted") return `node ${input.node.metadata.name}`;
+  return "pod" in input ? nameOfPod(input.pod) : undefined;
 }
 
 function restore(spec: ClusterSpec, stored: Stored, ports: CorePorts): State {

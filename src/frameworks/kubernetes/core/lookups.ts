@@ -14,6 +14,10 @@ export function nameOf({ record }: Executor): string {
   return nodeNameOf(record.hostname);
 }
 
+export function nameOfPod({ metadata }: Pod): string {
+  return `pod ${metadata.namespace}/${metadata.name}`;
+}
+
 export function nodesByName(state: State): ReadonlyMap<string, Executor> {
   return new Map(executorsOf(state, "node").map((node) => [nameOf(node), node]));
 }

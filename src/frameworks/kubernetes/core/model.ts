@@ -2,7 +2,13 @@
 // tasks from reconciliation. Times are monotonic.
 
 import type { ExecutorInfo, Resource, TaskInfo } from "../../../contract/types.ts";
-import type { ExecutorInput, RuntimePorts, SchedulerAction, SchedulerInput } from "../../runtime/core.ts";
+import type {
+  ExecutorInput,
+  Guard,
+  RuntimePorts,
+  SchedulerAction,
+  SchedulerInput,
+} from "../../runtime/core.ts";
 import type { Survivors } from "../../runtime/survivors.ts";
 import type { Place } from "../../shared/placement/place.ts";
 import type { Node, Pod } from "../client/types.ts";
@@ -199,6 +205,7 @@ export interface Step {
   readonly ports: Pick<CorePorts, "random" | "volumesOf" | "foreignAgents">;
   readonly now: number;
   readonly wallMs: number;
+  readonly guard: Guard;
   readonly entries: Entry[];
   readonly calls: SchedulerAction[];
   readonly actions: KubernetesAction[];

@@ -12,7 +12,16 @@ import {
   POD_RETRY_MS_MAX,
   POD_RETRY_MS_MIN,
 } from "./limits.ts";
-import { executorsOf, isActive, isDaemon, nameOf, suitsAgent, suitsNode, waitingPods } from "./lookups.ts";
+import {
+  executorsOf,
+  isActive,
+  isDaemon,
+  nameOf,
+  nameOfPod,
+  suitsAgent,
+  suitsNode,
+  waitingPods,
+} from "./lookups.ts";
 import type { AgentOffers, Executor, PendingPod, Step } from "./model.ts";
 import { nodeNamesInUse } from "./nodes.ts";
 import { sumOf } from "./pod-size.ts";
@@ -37,17 +46,22 @@ export function placeWaitingPods(step: Step): void {
     .filter(isActive)
     .map((node) => roomOf(step, node));
   let vacant = vacantAgents(step);
-  for (const pending of waiting) {
+  function findRoom(pending: PendingPod): void {
     const fitting = rooms.filter((room) => fits(step, pending, room));
     const room = retryOn(step, pending, fitting) ?? fitting.find(({ node }) => isUntried(step, node));
     if (room !== undefined) claim(room, pending);
     else if (mayStartNode(step.now, pending)) {
       const node = startNode(step, pending, vacant);
-      if (node === undefined) continue;
+      if (node === undefined) return;
       vacant = vacant.filter(({ place }) => nodeNameOf(place.host) !== nameOf(node));
       rooms.push(claim(roomOf(step, node), pending));
     }
   }
+  for (const pending of waiting)
+    step.guard(
+      () => nameOfPod(pending.pod),
+      () => findRoom(pending),
+    );
 }
 
 export function mayStartNode(now: number, { pod, nextNodeAt }: PendingPod): boolean {

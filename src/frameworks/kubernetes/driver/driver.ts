@@ -153,7 +153,7 @@ export class Driver implements RunningCore {
     for (const socket of this.#sockets) socket.destroy();
   }
 
-  /** The core rejects input only when the term is ending. */
+  /** The core rejects input only when the term is ending, or if the input is set aside. */
   #input(input: Input): void {
     this.#core.handle(input).catch(() => undefined);
   }
@@ -161,7 +161,7 @@ export class Driver implements RunningCore {
   #ask(inputOf: (requestId: number) => Input): Promise<readonly string[]> {
     const [requestId, response] = [this.#nextRequestId++, deferred<readonly string[]>()];
     this.#requests.set(requestId, response);
-    this.#input(inputOf(requestId));
+    this.#core.handle(inputOf(requestId)).catch(response.reject);
     return response.promise.finally(() => this.#requests.delete(requestId));
   }
 

@@ -3,7 +3,7 @@
 
 import type { Random } from "../../../kernel/ports.ts";
 import { formatTimestamp } from "../../../kernel/timestamps.ts";
-import type { SchedulerAction, TaskRef } from "../../runtime/core.ts";
+import type { Guard, SchedulerAction, TaskRef } from "../../runtime/core.ts";
 import { toSteady } from "../../runtime/steady-time.ts";
 import type { Restore } from "../../runtime/survivors.ts";
 import type { PathId } from "../../shared/definitions/types.ts";
@@ -26,6 +26,9 @@ export interface Core {
   /** The time of the current core step: see `Now`. */
   nowMs: number;
   wallMs: number;
+  guard: Guard;
+  /** The instances that have had a status update since the step last converged. */
+  readonly updatedInstances: Set<string | undefined>;
   /** Output of the current core step. */
   entries: StateEntry[];
   actions: Action[];
@@ -127,6 +130,8 @@ export function newCore(random: Random, placement: Core["placement"]): Core {
     placement,
     nowMs: 0,
     wallMs: 0,
+    guard: (_name, work) => work(),
+    updatedInstances: new Set(),
     entries: [],
     actions: [],
     parts: [],
@@ -153,6 +158,15 @@ export function newCore(random: Random, placement: Core["placement"]): Core {
     reconcileAt: 0,
     versionMs: 0,
   };
+}
+
+/** The name has the version, so that a new definition or a deletion is not set aside with the old one. */
+export function guardSpec<Value>(core: Core, specId: PathId, work: () => Value): Value | undefined {
+  const version = core.state.specs.get(specId)?.definition.version;
+  return core.guard(
+    () => `service ${specId} (${version === undefined ? "deleted" : `version ${version}`})`,
+    work,
+  );
 }
 
 export function persist(core: Core, entry: StateEntry): void {

@@ -26,3 +26,9 @@ export type Input =
   | { readonly kind: "agent-addresses"; readonly addresses: ReadonlyMap<string, string> }
   /** The core's timer fired. */
   | { readonly kind: "time" };
+
+export function nameOfInput(input: Input): string | undefined {
+  if (input.kind === "health" || input.kind === "readiness")
+    return `the check results of task ${input.taskId}`;
+  return input.kind === "agent-addresses" ? "the addresses of the agents" : undefined;
+}

@@ -70,9 +70,6 @@ export const ENTRIES_PER_WRITE_MAX = 1_000;
  */
 export const ORPHANED_VOLUMES_MS_MAX = 300_000;
 
-/** Maximum timer delay. Node's timers fire immediately beyond 2^31 ms, and waking early is harmless. */
-export const TIMER_MS_MAX = 86_400_000;
-
 /** A crash loop is over when the restarted instance has run this many times as long as the crashed one, within these bounds. */
 export const STABLE_UPTIME_FACTOR = 3;
 export const STABLE_MS_MIN = 30_000;

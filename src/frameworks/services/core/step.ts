@@ -1,7 +1,8 @@
-// One core step: applies inputs to the state, converges, and leaves its output in `entries` and `actions`.
+// One core step: applies inputs to the state, converges, and returns its entries and actions.
 
+import type { TaskStatus } from "../../../contract/types.ts";
 import { assertNever } from "../../../kernel/assert.ts";
-import { type Core, persist, snapshotOf } from "./core.ts";
+import { type Core, endPart, persist, type StepOutput, snapshotOf } from "./core.ts";
 import { cancelDeployment } from "./deployments/change.ts";
 import { rollbackAt } from "./deployments/deployments.ts";
 import { diagnoseDeployment } from "./deployments/diagnose.ts";
@@ -23,35 +24,18 @@ import { handleHealthResult, handleReadinessResult } from "./tasks/health.ts";
 import { flushReconciliation, reconcileAll } from "./tasks/reconcile.ts";
 import { handleStatusUpdate } from "./tasks/status-updates.ts";
 
-/**
- * Handles a batch of inputs. Converges between two updates of the same instance, so that a short-lived state still
- * takes effect.
- */
-export function handleInputs(core: Core, inputs: readonly Input[]): void {
-  const updatedInstances = new Set<string | undefined>();
-  for (const input of inputs) {
-    if (input.kind === "status") {
-      const id = instanceIdOf(input.status.task_id.value);
-      if (updatedInstances.has(id)) {
-        convergeAll(core);
-        updatedInstances.clear();
-      }
-      updatedInstances.add(id);
-    }
-    handleInput(core, input);
-  }
-  finishStep(core);
-}
-
 /** Runs after every input batch and user request. */
-export function finishStep(core: Core): void {
+export function finishStep(core: Core): readonly StepOutput[] {
+  core.updatedInstances.clear();
   convergeAll(core);
   flushReconciliation(core);
   releaseVacatedAgents(core);
   reviveOrSuppress(core);
+  endPart(core);
+  return core.parts.splice(0);
 }
 
-function handleInput(core: Core, input: Input): void {
+export function handleInput(core: Core, input: Input): void {
   switch (input.kind) {
     case "subscribed":
       core.homeRegion = input.homeRegion;
@@ -76,7 +60,7 @@ function handleInput(core: Core, input: Input): void {
       handlePreemptionNotice(core, input.notice);
       break;
     case "status":
-      handleStatusUpdate(core, input.status);
+      onStatus(core, input.status);
       break;
     case "health":
       handleHealthResult(core, input);
@@ -96,6 +80,17 @@ function handleInput(core: Core, input: Input): void {
     default:
       assertNever(input);
   }
+}
+
+/** Converges between two updates of the same instance, so that a short-lived state still takes effect. */
+function onStatus(core: Core, status: TaskStatus): void {
+  const id = instanceIdOf(status.task_id.value);
+  if (core.updatedInstances.has(id)) {
+    convergeAll(core);
+    core.updatedInstances.clear();
+  }
+  core.updatedInstances.add(id);
+  handleStatusUpdate(core, status);
 }
 
 function onSubscribed(core: Core, frameworkId: string): void {

@@ -145,13 +145,17 @@ test("after a release the other processes get a head start, and the lease does n
 
 test("a former leader's writes are rejected once another process holds the lease", async () => {
   const { group, one } = await groupOfTwo();
-  const oldWriter = StoreWriter.forLeaseStore(group.store, group.active.get("one:1") ?? 0);
+  const oldWriter = await StoreWriter.claim(group.store, group.active.get("one:1") ?? 0, {
+    holdsLease: true,
+  });
   await oldWriter.write([[["wanted//web", '"v"']]]);
   one.kill();
   await group.clock.advance(2_000);
   await expect(oldWriter.write([[["wanted//web", '"late"']]])).rejects.toThrow(LeaseLost);
   expect((await group.store.get("wanted//web"))?.value).toBe('"v"');
-  const newWriter = StoreWriter.forLeaseStore(group.store, group.active.get("two:1") ?? 0);
+  const newWriter = await StoreWriter.claim(group.store, group.active.get("two:1") ?? 0, {
+    holdsLease: true,
+  });
   await newWriter.write([[["wanted//web", undefined]]]);
   expect(await group.store.get("wanted//web")).toBeUndefined();
 });

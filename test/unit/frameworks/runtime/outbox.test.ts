@@ -91,9 +91,7 @@ it("sends nothing after it is closed, even if the write in progress succeeds", a
 it("passes audited user requests to the next write, once", async () => {
   const { outbox, writes, add } = setUp();
   const request = { principal: "ann", action: "changed job", about: ["a"] };
-  outbox.onBehalfOf(request, () => outbox.auditCurrentRequest());
-  outbox.onBehalfOf({ ...request, principal: "rejected" }, () => undefined);
-  outbox.auditCurrentRequest();
+  outbox.audit(request);
   void add("a");
   await tick();
   void add("b");

@@ -90,7 +90,7 @@ it("writes the lease and the term key in the format of earlier releases", async 
   const { primary, second } = await setUpLeader();
   const lease = await primary.store.get("lease");
   expect(lease?.value).toBe('{"id":"id-1","address":"one:1"}');
-  expect(await primary.store.get("turn")).toBeUndefined();
+  expect((await primary.store.get("turn"))?.value).toBe(String(lease?.version));
   expect((await second.store.get("turn"))?.value).toBe(String(lease?.version));
 });
 
@@ -115,15 +115,25 @@ it("recovers every framework's state and id in the standby after a failover", as
   }
 });
 
-it("abdicates when a write of the primary framework fails, and recovers from the store", async () => {
+it("restarts only the primary framework when its write fails, and recovers from the store", async () => {
   const { clock, primary, runtime, added } = await setUpLeader();
+  const secondCore = added.core;
   vi.spyOn(primary.store, "change").mockRejectedValueOnce(new Error("no quorum"));
   await expect(runtime.core?.kill("t")).rejects.toThrow("no quorum");
   await clock.advance(0);
-  expect([runtime.core, added.core, runtime.leader]).toEqual([undefined, undefined, undefined]);
+  expect([runtime.core, runtime.leader]).toEqual([undefined, "one:1"]);
   await clock.advance(1_000);
-  expect([runtime.core?.count(), added.core?.count()]).toEqual([0, 0]);
+  expect(runtime.core?.count()).toBe(0);
+  expect(added.core).toBe(secondCore);
   expect(primary.master.ofType("KILL")).toEqual([]);
+});
+
+it("fences a failed write of the primary framework that arrives after the restart", async () => {
+  const { clock, primary, runtime } = await setUpLeader();
+  const change = vi.spyOn(primary.store, "change").mockRejectedValueOnce(new Error("timeout"));
+  await expect(runtime.core?.kill("t")).rejects.toThrow("timeout");
+  await clock.advance(1_000);
+  expect(await primary.store.change(change.mock.calls[0]?.[0] ?? {})).toMatchObject({ ok: false });
 });
 
 it("restarts only the failed framework if it is not the primary", async () => {
@@ -147,11 +157,11 @@ it("does not restart a framework whose store a later term has claimed", async ()
   expect([added.core, get.mock.calls, logger.error.mock.calls]).toEqual([undefined, [], []]);
 });
 
-it("starts no other framework until the primary has recovered", async () => {
-  const { clock, primary, second, startProcess } = await setUp();
+it("starts the other frameworks although the primary cannot recover", async () => {
+  const { clock, primary, startProcess } = await setUp();
   vi.spyOn(primary.framework, "recover").mockRejectedValueOnce(new Error("corrupt"));
   const { runtime, added } = await startProcess("one:1");
-  expect([runtime.core, await second.store.get("turn")]).toEqual([undefined, undefined]);
+  expect([runtime.core, added.core?.count()]).toEqual([undefined, 0]);
   await clock.advance(1_000);
   expect([runtime.core?.count(), added.core?.count()]).toEqual([0, 0]);
 });

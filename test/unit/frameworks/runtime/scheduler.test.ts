@@ -17,6 +17,7 @@ async function subscribed() {
     core: { handle: async (input) => void inputs.push(input), stop: () => undefined },
     logger,
     onFatal: () => undefined,
+    onException: (error) => void Promise.reject(error),
   });
   onTestFinished(async () => {
     await scheduler.stop();

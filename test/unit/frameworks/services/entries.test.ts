@@ -8,9 +8,13 @@ import { decodeEntries, encodeValue } from "../../../../src/frameworks/services/
 import { STORE_VALUE_CHARACTERS_MAX } from "../../../../src/state/limits.ts";
 import { MemoryStore } from "../../../support/memory-store.ts";
 
-function write(store: MemoryStore, leaseVersion: number, entries: readonly StateEntry[]): Promise<void> {
+async function write(
+  store: MemoryStore,
+  leaseVersion: number,
+  entries: readonly StateEntry[],
+): Promise<void> {
   const groups = entries.map((entry) => [[keyOf(entry), encodeValue(entry)] as const]);
-  return StoreWriter.forLeaseStore(store, leaseVersion).write(groups);
+  await (await StoreWriter.claim(store, leaseVersion, { holdsLease: true })).write(groups);
 }
 
 function specOf(version: string): RunSpec {
@@ -101,6 +105,6 @@ test("splits many entries into several changes, in order", async () => {
     return { kind: "wanted", id: `/${i}`, value: "v" };
   });
   await write(store, 1, entries);
-  expect((await store.get(`wanted//${CHANGE_KEYS_MAX - 1}`))?.version).toBe(2);
-  expect((await store.get(`wanted//${CHANGE_KEYS_MAX}`))?.version).toBe(3);
+  expect((await store.get(`wanted//${CHANGE_KEYS_MAX - 1}`))?.version).toBe(3);
+  expect((await store.get(`wanted//${CHANGE_KEYS_MAX}`))?.version).toBe(4);
 });

@@ -3,7 +3,7 @@
 import { partition } from "../../../../kernel/lists.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Instance, RunSpec } from "../../model.ts";
-import { type Core, delayedUntil, emitEvent, instancesOf } from "../core.ts";
+import { type Core, delayedUntil, emitEvent, guardSpec, instancesOf } from "../core.ts";
 import {
   completeAction,
   isAwaited,
@@ -35,7 +35,7 @@ export function convergeAll(core: Core): void {
   // Run specs that become dirty during the loop are visited again.
   for (const specId of core.dirty) {
     core.dirty.delete(specId);
-    converge(core, specId);
+    guardSpec(core, specId, () => converge(core, specId));
   }
 }
 

@@ -245,7 +245,7 @@ export function queuedSpecId(instance: Instance | undefined): string | undefined
 }
 
 /** Returns the agent on which the instance has active tasks. */
-function agentOf(instance: Instance | undefined): string | undefined {
+export function agentOf(instance: Instance | undefined): string | undefined {
   return instance === undefined || isIdle(instance) ? undefined : instance.place?.agentId;
 }
 

@@ -2,6 +2,7 @@
 // persisted before the offer is accepted, so the next leader knows every launched task.
 import type { VolumeListing } from "../../../../contract/named-volumes.ts";
 import type { Offer, OfferOperation } from "../../../../contract/types.ts";
+import { assert } from "../../../../kernel/assert.ts";
 import { groupBy, partition, pushAll } from "../../../../kernel/lists.ts";
 import type { RemainingOffer } from "../../../shared/placement/place.ts";
 import type { Placement } from "../../interfaces.ts";
@@ -12,6 +13,7 @@ import {
   type Core,
   captureOutput,
   endPart,
+  guardSpec,
   instancesOf,
   type StepOutput,
   sendCall,
@@ -101,10 +103,10 @@ function placeAll(core: Core, batch: Batch): boolean {
   let budget = Math.max(LAUNCHES_PER_BATCH, LAUNCHES_PER_OFFER * batch.plans.length);
   for (const [spec, instances] of inLaunchOrder(core)) {
     if (budget <= 0) return false;
-    budget -= placeQueued(core, spec, instances, batch);
+    budget -= guardSpec(core, spec.definition.id, () => placeQueued(core, spec, instances, batch)) ?? 0;
   }
   for (const [specId, spec] of core.everyAgentSpecs) {
-    if (!isDelayed(core, specId)) placeOnEveryAgent(core, spec, batch.staying);
+    if (!isDelayed(core, specId)) guardSpec(core, specId, () => placeOnEveryAgent(core, spec, batch.staying));
   }
   return true;
 }
@@ -325,6 +327,8 @@ function launch(
   placement: Placement & { kind: "placed" },
   plan: OfferPlan,
 ): Instance {
+  const current = core.state.instances.get(instance.id) ?? instance;
+  assert(isIdle(current), "an instance that has tasks is launched again", { id: instance.id });
   const { place, remaining, operations } = placement;
   const tasks = Object.fromEntries(
     Object.entries(placement.tasks).map(([name, task]) => [

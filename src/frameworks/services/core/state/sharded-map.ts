@@ -1,7 +1,7 @@
 // A copy-on-write map for many entries. It is sharded, so the first write after a snapshot copies only one shard.
 // Iteration order is unspecified.
 
-const SHARD_COUNT = 256;
+export const SHARD_COUNT = 256;
 
 export class ShardedMap<Value> {
   private shards: Map<string, Value>[] = Array.from({ length: SHARD_COUNT }, () => new Map());

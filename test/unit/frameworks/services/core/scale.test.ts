@@ -9,7 +9,7 @@ import {
   REFUSE_WAITING_SECONDS,
 } from "../../../../../src/frameworks/services/core/limits.ts";
 import { load } from "../../../../../src/frameworks/services/core/state/load.ts";
-import { finishStep, handleInputs } from "../../../../../src/frameworks/services/core/step.ts";
+import { finishStep, handleInput } from "../../../../../src/frameworks/services/core/step.ts";
 import type { AppDefinition } from "../../../../../src/frameworks/services/definitions/types.ts";
 import { newPlacement } from "../../../../../src/frameworks/services/placement/place-instance.ts";
 import { seededRandom } from "../../../../../src/kernel/random.ts";
@@ -29,6 +29,11 @@ function offersOf(agents: number) {
     },
     resources: [scalar("cpus", 4), scalar("mem", 100_000), scalar("disk", 100_000), ports(31_000, 32_000)],
   }));
+}
+
+function handleInputs(core: Core, inputs: readonly Input[]) {
+  for (const input of inputs) handleInput(core, input);
+  return finishStep(core).flatMap(({ actions }) => actions);
 }
 
 /** Reports in one batch that launched tasks run and killed tasks have ended. */
@@ -96,8 +101,7 @@ function coreWithQueue(instances: number, place = newPlacement()): Core {
 test("a long launch queue is placed in batches, between which only used-up offers are filtered", () => {
   const core = coreWithQueue(LAUNCHES_PER_BATCH + 10);
   const respond = () => {
-    handleInputs(core, [{ kind: "offers", offers: offersOf(50) }]);
-    const actions = [...core.parts.splice(0).flatMap((part) => part.actions), ...core.actions.splice(0)];
+    const actions = handleInputs(core, [{ kind: "offers", offers: offersOf(50) }]);
     return {
       launches: actions.flatMap((each) => (each.kind === "accept" ? each.operations : [])).length,
       calls: [

@@ -1,0 +1,82 @@
+// The failures of one framework under one leader, and what it has set aside because of them. A new leader starts
+// afresh, because it may run a version without the bug.
+import type { Clock } from "../../kernel/ports.ts";
+import {
+  FAILURE_MEMORY_MS,
+  FAILURES_BEFORE_SET_ASIDE,
+  FAULT_CHARACTERS_MAX,
+  RESTART_DELAY_MS,
+  RESTART_DELAY_MS_MAX,
+  SET_ASIDE_MAX,
+} from "./limits.ts";
+
+/** Holds a `FaultRecord` as JSON, for the problem list. The name is part of the stored format. */
+export const FAULTS_KEY = "runtime/faults";
+
+export interface FaultRecord {
+  readonly framework: string;
+  readonly last: Fault;
+  readonly setAside: readonly Required<Fault>[];
+}
+
+export interface Fault {
+  /** In wall time. */
+  readonly at: number;
+  readonly error: string;
+  /** The input or object that the core was working on, such as `service /shop`. */
+  readonly name?: string;
+}
+
+export class Faults {
+  readonly #clock: Clock;
+  readonly #setAside = new Map<string, Required<Fault>>();
+  #exceptions: readonly { readonly at: number; readonly name: string | undefined }[] = [];
+  #last: Fault | undefined;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Whether inputs must be handled one by one, so that the next exception can be blamed on one of them. */
+  get isWary(): boolean {
+    return this.#setAside.size > 0 || (this.#exceptions.length > 0 && this.#recent().length > 0);
+  }
+
+  /** Grows if setting aside does not help, because each recovery takes CPU time from the other frameworks. */
+  get restartDelayMs(): number {
+    const excess = this.#recent().length - FAILURES_BEFORE_SET_ASIDE;
+    return Math.min(RESTART_DELAY_MS * Math.max(1, excess), RESTART_DELAY_MS_MAX);
+  }
+
+  isSetAside(name: string): boolean {
+    return this.#setAside.has(name);
+  }
+
+  /** For a failure that is not the core's, such as a failed write. */
+  addFailure(error: string): void {
+    this.#last = { at: this.#clock.wallMs(), error: error.slice(0, FAULT_CHARACTERS_MAX) };
+  }
+
+  addException(error: string, name: string | undefined): void {
+    this.addFailure(error);
+    this.#exceptions = [...this.#recent(), { at: this.#clock.monotonicMs(), name }];
+    if (name === undefined || this.#last === undefined) return;
+    const fault = { ...this.#last, name: name.slice(0, FAULT_CHARACTERS_MAX) };
+    this.#last = fault;
+    const count = this.#exceptions.filter((each) => each.name === name).length;
+    if (count < FAILURES_BEFORE_SET_ASIDE || this.#setAside.size >= SET_ASIDE_MAX) return;
+    this.#setAside.set(name, fault);
+    this.#exceptions = this.#exceptions.filter((each) => each.name !== name);
+  }
+
+  /** Undefined if nothing has failed. */
+  recordOf(framework: string): FaultRecord | undefined {
+    return this.#last && { framework, last: this.#last, setAside: [...this.#setAside.values()] };
+  }
+
+  #recent() {
+    const since = this.#clock.monotonicMs() - FAILURE_MEMORY_MS;
+    this.#exceptions = this.#exceptions.filter(({ at }) => at > since);
+    return this.#exceptions;
+  }
+}
