@@ -1,12 +1,13 @@
 // A client of the simulated etcd adapter. It stays with one process until a call fails, so it may use a deposed leader.
 import { codecOf, type KeyValue } from "../../../src/frameworks/kubernetes/etcd/messages.ts";
 import type { Clock, Connection, Network, Random } from "../../../src/kernel/ports.ts";
-import { pick } from "../../../src/kernel/random.ts";
+import { chance, pick } from "../../../src/kernel/random.ts";
 import { ETCD_PORT } from "./server.ts";
 
 const CALL_TIMEOUT_MS = 3_000;
 /** More than two progress intervals. */
 const WATCH_TIMEOUT_MS = 12_000;
+const DISCONNECT_PROBABILITY = 0.1;
 
 export interface Response {
   readonly header: { readonly revision: number };
@@ -46,7 +47,7 @@ export class EtcdClient {
     return this.#exchange<Result>(method, request, CALL_TIMEOUT_MS, () => true);
   }
 
-  /** Resolves when the connection is lost, or with true when the server cancels the watch. */
+  /** Resolves with true if the server cancels the watch. The client sometimes disconnects, so that it falls behind. */
   async watch(create: object, onResponse: (response: WatchResponse) => void): Promise<boolean> {
     const last = await this.#exchange<WatchResponse>(
       "Watch/Watch",
@@ -54,10 +55,10 @@ export class EtcdClient {
       WATCH_TIMEOUT_MS,
       (response) => {
         if (!response.canceled) onResponse(response);
-        return response.canceled;
+        return response.canceled || chance(this.#ports.random, DISCONNECT_PROBABILITY);
       },
     );
-    return last !== undefined;
+    return last?.canceled === true;
   }
 
   #exchange<Result>(

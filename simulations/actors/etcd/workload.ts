@@ -13,7 +13,8 @@ const EVENTS = ["a", "b"].map((name) => `/registry/events/${name}`);
 const KEYS = [...EVENTS, ...PODS];
 const ALL_KEYS = { key: Buffer.from("/registry/"), rangeEnd: Buffer.from("/registry0") };
 const [WRITERS, WATCHERS] = [3, 2];
-const THINK_MS_MAX = 1_000;
+/** The longest pause between two calls. */
+const [WRITER_PAUSE_MS, WATCHER_PAUSE_MS] = [1_000, 5_000];
 /** How early a lease may end because of clock drift, and because steady time follows small steps of the wall clock. */
 const LEASE_TOLERANCE_MS = 3_000;
 const MOD_REVISION = 2;
@@ -54,8 +55,8 @@ export class EtcdWorkload {
   }
 
   start(): void {
-    for (let i = 0; i < WRITERS; i++) void this.#repeat((client) => this.#act(client));
-    for (let i = 0; i < WATCHERS; i++) void this.#repeat((client) => this.#watch(client));
+    for (let i = 0; i < WRITERS; i++) void this.#repeat(WRITER_PAUSE_MS, (client) => this.#act(client));
+    for (let i = 0; i < WATCHERS; i++) void this.#repeat(WATCHER_PAUSE_MS, (client) => this.#watch(client));
   }
 
   /** Must be called before a backup is copied. The backup has to contain the writes that are acknowledged by now. */
@@ -88,11 +89,11 @@ export class EtcdWorkload {
     this.#history.checkWatches();
   }
 
-  async #repeat(action: (client: EtcdClient) => Promise<void>): Promise<void> {
+  async #repeat(pauseMsMax: number, action: (client: EtcdClient) => Promise<void>): Promise<void> {
     const { clock, random } = this.#ports;
     const client = new EtcdClient(this.#ports);
     while (this.#life.alive) {
-      await new Promise<void>((resolve) => clock.after(between(random, 0, THINK_MS_MAX), resolve));
+      await new Promise<void>((resolve) => clock.after(between(random, 0, pauseMsMax), resolve));
       await action(client);
     }
   }
@@ -103,8 +104,8 @@ export class EtcdWorkload {
     if (listing === undefined) return;
     const key = pick(random, this.#isStopping ? PODS : KEYS);
     const current = listing.kvs.find((kv) => String(kv.key) === key);
-    const past = Math.max(1, listing.header.revision - between(random, 0, 5));
-    if (chance(random, 0.05)) await client.call("KV/Compact", { revision: past });
+    const past = Math.max(1, listing.header.revision - between(random, 0, 3));
+    if (chance(random, 0.1)) await client.call("KV/Compact", { revision: past });
     else if (chance(random, 0.1)) await this.#listAt(client, past);
     else if (PODS.includes(key)) await this.#changePod(client, key, current);
     else if (current === undefined) await this.#createEvent(client, key);

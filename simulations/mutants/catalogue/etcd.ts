@@ -10,6 +10,12 @@ export const ETCD_MUTANTS: readonly Mutant[] = [
     edit("etcd/calls", "await database.commit();", "database.commit().catch(() => undefined);"),
   ),
   mutant(
+    "50b",
+    1,
+    "A deletion is not stored, so the object returns after a failover.",
+    edit("etcd/database", "this.#apply(name, undefined, true);", "this.#apply(name, undefined, false);"),
+  ),
+  mutant(
     "51a",
     1,
     "A new term continues after the newest stored object, although a deletion had a later revision.",
