@@ -106,7 +106,7 @@ export class EtcdWorkload {
     const current = listing.kvs.find((kv) => String(kv.key) === key);
     const past = Math.max(1, listing.header.revision - between(random, 0, 3));
     if (chance(random, 0.1)) await client.call("KV/Compact", { revision: past });
-    else if (chance(random, 0.1)) await this.#listAt(client, past);
+    else if (chance(random, 0.15)) await this.#listAt(client, past);
     else if (PODS.includes(key)) await this.#changePod(client, key, current);
     else if (current === undefined) await this.#createEvent(client, key);
   }
