@@ -177,7 +177,11 @@ function authorize(
   return gate.authorize(principal, owner === (principal?.name ?? "") ? [create] : [create, destroy]);
 }
 
-function volumeInfo(state: ClusterState, volume: NamedVolume, namespace: string | undefined): VolumeInfo {
+export function volumeInfo(
+  state: ClusterState,
+  volume: NamedVolume,
+  namespace: string | undefined,
+): VolumeInfo {
   const { name, owner, sizeMb, agentId, createdAt } = volume;
   const hostname = state.agents.get(agentId)?.spec.hostname ?? volume.hostname;
   const users = liveUsers(state, volume).map(({ frameworkId, taskId }) => ({ frameworkId, taskId }));

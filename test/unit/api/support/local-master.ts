@@ -71,6 +71,7 @@ export class LocalMaster implements Master {
   domain: FaultDomain | undefined = DOMAIN;
   /** The ranges of the cluster network, which is off by default. */
   network: NetworkRanges | undefined;
+  agentReconnectMs = 75_000;
   private readonly clock: Clock;
   private readonly cluster: ClusterState = createClusterState();
   private readonly counted = new ClusterCounts(asIndex(0));
@@ -223,7 +224,8 @@ export class LocalMaster implements Master {
     return asMillis(Math.max(this.cluster.time, this.clock.wallMs()));
   }
 
-  private execute(command: Command): Outcome {
+  /** Decides and applies a command without recording it or starting an allocation. */
+  execute(command: Command): Outcome {
     const decision = decide(this.cluster, command, this.context());
     if (decision.kind === "rejected" || decision.next === undefined) {
       this.counted.commands.recordDecision(command, decision);
@@ -253,7 +255,7 @@ export class LocalMaster implements Master {
       newClusterId: CLUSTER,
       settings: {
         frameworkReconnectMs: 60_000,
-        agentReconnectMs: 75_000,
+        agentReconnectMs: this.agentReconnectMs,
         ...(this.network === undefined ? {} : { network: this.network }),
         ...(this.domain === undefined ? {} : { domain: this.domain }),
       },

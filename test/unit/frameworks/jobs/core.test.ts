@@ -61,7 +61,6 @@ describe("a run", () => {
     void world.jobs?.start("b");
     await world.advance(0.5);
     world.crash();
-    world.roles = ["*"];
     world.start();
     await world.advance(60);
     const used = [...world.tasks.values()].map(({ request, role }) => `${request.jobId} ${role}`);

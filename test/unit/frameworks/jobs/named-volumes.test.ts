@@ -3,21 +3,14 @@ import { JobsWorld, job } from "./world.ts";
 
 it("a run waits for the list of volumes, and then runs all tasks on its volume's agent", async () => {
   const world = new JobsWorld();
+  world.cluster.volumeListing = "missing";
   const run = { instances: 6, volumes: [{ name: "data", containerPath: "data" }] };
   void world.jobs?.define(job("shop.dump", { run }), "create");
   void world.jobs?.start("shop.dump");
   await world.advance(10);
   expect([world.tasks.size, world.jobs?.needsVolumes()]).toEqual([0, true]);
-  const volume = {
-    name: "shop/data",
-    agentId: "a2",
-    hostname: "a2",
-    owner: "",
-    path: "",
-    sizeMb: 1,
-    createdAt: 0,
-  };
-  world.volumes = { volumes: [{ ...volume, status: "available", users: [] }], unsupportedAgents: [] };
+  world.cluster.createVolume("shop/data", "a2");
+  world.cluster.volumeListing = "current";
   await world.advance(30);
   expect([...world.tasks.values()].map(({ agent }) => agent)).toEqual(Array(6).fill("a2"));
 });
