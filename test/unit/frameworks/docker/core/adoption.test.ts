@@ -14,7 +14,7 @@ async function withBackup(): Promise<readonly [DockerWorld, ReadonlyMap<string, 
 /** @param name the name of the running container */
 async function restore(world: DockerWorld, backup: ReadonlyMap<string, string>, name: string) {
   replaceAll(world.store, backup);
-  world.calls.length = 0;
+  world.cluster.calls.length = 0;
   const { adopter } = world.failOverFramework(RESTORE);
   const tasks = [...world.tasks].map(([value, { agentId }]) =>
     survivorOf({ name, task_id: { value }, agent_id: { value: agentId } }),
@@ -26,8 +26,8 @@ async function restore(world: DockerWorld, backup: ReadonlyMap<string, string>, 
   return states;
 }
 
-function changesOf({ calls }: DockerWorld) {
-  return calls.filter(({ kind }) => kind === "kill" || kind === "accept");
+function changesOf({ cluster }: DockerWorld) {
+  return cluster.calls.filter(({ kind }) => kind === "kill" || kind === "accept");
 }
 
 test("a restarted container keeps its task, and its next task gets a new id", async () => {

@@ -1,7 +1,6 @@
 // Random requests under failovers, lost calls and failing agents.
 import { expect, test } from "vitest";
 import { below, chance, pick, seededRandom } from "../../../../../src/kernel/random.ts";
-import { isTerminal } from "../../../../../src/kernel/task-states.ts";
 import { DockerWorld, type Spec } from "./world.ts";
 
 const SEEDS = 25;
@@ -55,7 +54,7 @@ async function simulate(seed: number) {
   world.lossRate = 0;
   for (const agent of AGENTS) world.setAgent(agent, "up");
   // Frees the offers whose DECLINE was lost. The SDK resubscribes after a lost call, which has the same effect.
-  world.offers.clear();
+  world.cluster.returnOffers();
   await world.advance(70_000);
   return { world, specs, requested, confirmed };
 }
@@ -71,15 +70,17 @@ test("no start runs twice, and containers, tasks and layers agree once the fault
       if (restart === "no" && count > (requested.get(id) ?? 0)) problems.push(`${id} ran too often`);
       if (count < (confirmed.get(id) ?? 0)) problems.push(`${id} was reported as started but did not run`);
     }
-    const hasLostVolume = (id: string) =>
-      specs.get(id)?.volumes?.some((name) => world.agents.get(world.volumes.get(name) ?? "") === "gone");
+    const lostVolumes = [...world.cluster.state.namedVolumes.values()]
+      .filter(({ agentId }) => world.cluster.agents.get(agentId)?.status === "gone")
+      .map(({ name }) => name);
+    const hasLostVolume = (id: string) => specs.get(id)?.volumes?.some((name) => lostVolumes.includes(name));
     for (const { id, goal, task, status } of containers) {
       if (goal !== undefined && !hasLostVolume(id)) problems.push(`${id} still waits for ${goal}`);
       if (task?.stop !== undefined || task?.isUnreachable) problems.push(`${id} is still in transition`);
       if (status === "exited" && goal === undefined && specs.get(id)?.autoRemove)
         problems.push(`${id} was not removed`);
     }
-    const live = [...world.tasks].filter(([, { status }]) => !isTerminal(status.state)).map(([id]) => id);
+    const live = world.cluster.alive().map(({ id }) => id);
     const running = containers.flatMap(({ status, task }) =>
       status === "running" ? (task?.id ?? "none") : [],
     );

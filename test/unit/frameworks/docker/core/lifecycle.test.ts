@@ -16,7 +16,7 @@ describe("placement", () => {
     const world = await newWorld();
     for (const id of names(51)) void world.run(id);
     await world.advance(200);
-    const accepts = world.calls.filter((call) => call.kind === "accept");
+    const accepts = world.cluster.calls.filter((call) => call.kind === "accept");
     expect(accepts.map(({ operations }) => operations[0]?.launch?.task_infos?.length)).toEqual([17, 17, 17]);
     expect(world.ran).toHaveLength(51);
   });
@@ -28,7 +28,7 @@ describe("placement", () => {
       await world.advance(130);
       expect(world.get(id)?.status).toBe("running");
     }
-    expect([world.offers.size, world.revived.size]).toEqual([0, 0]);
+    expect([world.cluster.state.offers.size, world.cluster.revivedRoles.length]).toEqual([0, 0]);
   });
 
   test("a container that fits nowhere does not delay one in another namespace, and becomes overdue", async () => {
@@ -43,7 +43,7 @@ describe("placement", () => {
     await world.advance(100);
     expect(await (await big).outcome).toEqual({ kind: "failed", status: 500, message: "too large" });
     expect(world.get("big")).toMatchObject({ status: "created", exitCode: 128, error: "too large" });
-    expect(world.revived.size).toBe(0);
+    expect(world.cluster.revivedRoles.length).toBe(0);
   });
 
   test("a layer draws every later start to its agent", async () => {
@@ -52,7 +52,8 @@ describe("placement", () => {
     void world.createLayer("web");
     await world.advance(200);
     expect([world.get("web")?.status, world.ran, [...world.layers]]).toEqual(["created", [], ["a1/web"]]);
-    void world.run("other");
+    world.cluster.createVolume("data", "a1");
+    void world.run("other", { volumes: ["data"] });
     await world.advance(200);
     void world.start("web");
     await world.advance(200);
@@ -61,7 +62,7 @@ describe("placement", () => {
 
   test("a new volume goes to the agent that a container which shares it will need", async () => {
     const world = await newWorld();
-    world.volumes.set("data", "a3");
+    world.cluster.createVolume("data", "a3");
     void world.create("db", { volumes: ["data", "socket"] });
     void world.create("web", { volumes: ["socket", "static"] });
     void world.run("proxy", { volumes: ["static"] });
@@ -76,7 +77,7 @@ describe("placement", () => {
     world.failOverFramework();
     await world.advance(200);
     expect([world.core.state.checks.size, world.core.demand()]).toEqual([0, []]);
-    expect(world.calls.flatMap((call) => (call.kind === "reconcile" ? call.tasks : []))).toEqual([]);
+    expect(world.cluster.calls.flatMap((call) => (call.kind === "reconcile" ? call.tasks : []))).toEqual([]);
   });
 
   test("a namespace has at most DOCKER_CONTAINERS_MAX containers", async () => {
@@ -180,7 +181,7 @@ describe("failures of agents", () => {
     void world.run("stateful", { restart: "always", volumes: ["data"] });
     void world.run("plain");
     await world.advance(200);
-    world.agents.set("a2", "up");
+    world.addAgent("a2");
     world.setAgent("a1", "gone");
     await world.advance(1_000);
     const start = world.start("plain");
