@@ -18,12 +18,13 @@ async function withPod(cpus: Record<string, number>): Promise<Rig> {
 }
 
 const nodeOf = (rig: Rig, pod: string) => rig.pods.get(pod)?.spec.nodeName;
-const launchesOf = (rig: Rig, name: string) => rig.launched.filter(({ info }) => info.name === name).length;
+const launchesOf = (rig: Rig, name: string) =>
+  [...rig.cluster.tasks.values()].filter(({ info }) => info.name === name).length;
 const on = (hostname: string) => ({ nodeSelector: { "kubernetes.io/hostname": hostname } });
 
 function expectOneTaskPerPod(rig: Rig): void {
-  const tasks = [...rig.tasks.values()].filter(({ id }) => id.startsWith("pod."));
-  expect(tasks.map(({ info, agent }) => `${info.name} ${agent}`).sort()).toEqual(
+  const tasks = rig.cluster.alive().filter(({ id }) => id.startsWith("pod."));
+  expect(tasks.map(({ info, agentId }) => `${info.name} ${agentId}`).sort()).toEqual(
     [...rig.pods.values()].map(({ metadata, spec }) => `default/${metadata.name} ${spec.nodeName}`).sort(),
   );
 }
@@ -33,9 +34,9 @@ describe("the control plane", () => {
     const rig = await started({ a: 16, b: 2, c: 2 }, { replicas: 3 });
     expect(rig.agentsOf("control-plane")).toEqual(["a", "b", "c"]);
     expect(rig.status.isUpToDate).toBe(true);
-    const calls = rig.calls.length;
+    const calls = rig.cluster.calls.length;
     await rig.run(30_000);
-    expect([rig.calls.length, rig.offers.size]).toEqual([calls, 0]);
+    expect([rig.cluster.calls.length, rig.cluster.state.offers.size]).toEqual([calls, 0]);
   });
 
   test("shares an agent if there are too few", async () => {
@@ -49,7 +50,7 @@ describe("the control plane", () => {
     expect(rig.status.failures).toMatchObject([
       { hostname: "a", message: "kube-apiserver is not on the PATH" },
     ]);
-    expect(rig.launched.length).toBeLessThanOrEqual(7);
+    expect(rig.cluster.tasks.size).toBeLessThanOrEqual(7);
     rig.failureOf = () => undefined;
     await rig.run(70_000);
     expect(rig.status).toMatchObject({ failures: [], isUpToDate: true });
@@ -57,11 +58,10 @@ describe("the control plane", () => {
 
   test("replaces an unreachable replica, and keeps one when it returns", async () => {
     const rig = await started({ a: 8, b: 4 });
-    rig.cpus.a = 0;
-    rig.reportAgent("a", "TASK_UNREACHABLE");
+    rig.cluster.disconnectAgent("a");
     await rig.run(3000);
     expect(rig.agentsOf("control-plane")).toEqual(["a", "b"]);
-    rig.reportAgent("a", "TASK_RUNNING");
+    rig.cluster.reconnectAgent("a");
     await rig.run(3000);
     expect(rig.agentsOf("control-plane")).toHaveLength(1);
   });
@@ -177,46 +177,36 @@ describe("nodes", () => {
 
   test("lose their pods and their Node at once when the executor ends", async () => {
     const rig = await withPod({ a: 4 });
-    rig.reportAgent("a", "TASK_FAILED");
+    rig.failTasks("a");
     await rig.run(200);
     expect([rig.pods.size, rig.nodes.size]).toEqual([0, 0]);
   });
 
   test("keep their pods for a while on an unreachable agent, and are shut down if it returns later", async () => {
     const rig = await withPod({ a: 4 });
-    rig.cpus.a = 0;
-    rig.reportAgent("a", "TASK_UNREACHABLE");
+    rig.cluster.deactivate("a");
+    rig.cluster.disconnectAgent("a");
     await rig.run(55_000);
     expect(rig.pods.size).toBe(1);
     await rig.run(10_000);
     expect([rig.pods.size, rig.nodes.size]).toEqual([0, 0]);
-    rig.reportAgent("a", "TASK_RUNNING");
+    rig.cluster.reconnectAgent("a");
     await rig.run(200);
-    expect(rig.tasks.size).toBe(0);
+    expect(rig.cluster.alive().length).toBe(0);
   });
 
   test.each(["a drain", "maintenance"])("leave their agent for %s, as do replicas", async (cause) => {
     const rig = await withPod({ a: 8, b: 4 });
-    if (cause === "a drain") rig.reportAgent("a", "TASK_RUNNING", { reason: "REASON_AGENT_DRAINING" });
-    else {
-      const ids = {
-        id: { value: "inverse" },
-        framework_id: { value: "framework" },
-        agent_id: { value: "a" },
-      };
-      rig.input({
-        kind: "inverse-offers",
-        offers: [{ ...ids, unavailability: { start: { nanoseconds: 0n } } }],
-      });
-    }
-    rig.cpus.a = 0;
+    if (cause === "a drain") rig.cluster.drain("a");
+    else rig.cluster.scheduleMaintenance(["a"]);
     await rig.run(10_000, () => expect(rig.status.replicas.map(({ state }) => state)).toContain("ready"));
     expect([rig.agentsOf("control-plane"), rig.agentsOf("node"), nodeOf(rig, "first-next")]).toEqual([
       ["b"],
       ["b"],
       "b",
     ]);
-    expect(rig.count("accept-inverse-offers")).toBe(cause === "maintenance" ? 1 : 0);
+    const { size } = rig.cluster.inverseOffers;
+    expect([size > 0, rig.count("accept-inverse-offers")]).toEqual([cause === "maintenance", size]);
   });
 });
 
@@ -226,11 +216,11 @@ describe("pods", () => {
     rig.createPod("web", "250m", { priority: 7 });
     await rig.run(300);
     expect(nodeOf(rig, "web")).toBe("a");
-    expect(rig.launched.at(-1)?.info).toMatchObject({
+    expect(rig.cluster.alive().at(-1)?.info).toMatchObject({
       name: "default/web",
       resources: [{ scalar: { value: 0.25 } }, { scalar: { value: 128 } }],
       labels: { labels: expect.arrayContaining([{ key: "TEPUI_PRIORITY", value: "7" }]) },
-      executor: rig.launched.find(({ info }) => info.name === "node")?.info.executor,
+      executor: rig.cluster.alive().find(({ info }) => info.name === "node")?.info.executor,
     });
   });
 
@@ -251,11 +241,11 @@ describe("pods", () => {
     expect(rig.core.demand().filter(({ count }) => count !== 0)).toMatchObject([
       { name: "default/web", resources: { cpus: 1 }, priority: 5, preemptible: true },
     ]);
-    const calls = rig.calls.length;
+    const calls = rig.cluster.calls.length;
     await rig.run(60_000, () => expect(rig.core.state.offers.get("a")?.heldIds ?? []).toEqual([]));
-    expect(rig.calls.length - calls).toBeLessThanOrEqual(13);
+    expect(rig.cluster.calls.length - calls).toBeLessThanOrEqual(13);
     expect(rig.count("retry-pod")).toBe(0);
-    rig.cpus.a = 3;
+    rig.cluster.reconfigure("a", { cpus: 3 });
     await rig.run(500);
     expect([nodeOf(rig, "web"), rig.count("retry-pod")]).toEqual(["a", 1]);
   });
@@ -296,7 +286,8 @@ describe("pods", () => {
       for (let i = 0; i < 30; i++) {
         rig.createPod(`pod-${i}`, pick(random, ["100m", "250m", "0.5"]));
         await rig.run(between(random, 0, 400), () => {
-          for (const agent of Object.keys(rig.cpus)) expect(rig.freeCpus(agent)).toBeGreaterThanOrEqual(0);
+          for (const agent of rig.cluster.agents.keys())
+            expect(rig.freeCpus(agent)).toBeGreaterThanOrEqual(0);
         });
         if (i % 3 === 0) rig.failOver();
       }

@@ -1,6 +1,6 @@
-// Runs the Kubernetes core against small models of the master, the executors and kube-scheduler, on a manual clock.
+// Runs the Kubernetes core in a test cluster, with small models of its executors and kube-scheduler, on a manual clock.
 
-import type { Resource, TaskInfo, TaskStatus } from "../../../../../src/contract/types.ts";
+import type { TaskStatus } from "../../../../../src/contract/types.ts";
 import type { Node, Pod } from "../../../../../src/frameworks/kubernetes/client/types.ts";
 import { KubernetesCore } from "../../../../../src/frameworks/kubernetes/core/core.ts";
 import type {
@@ -15,6 +15,8 @@ import type { SchedulerAction } from "../../../../../src/frameworks/runtime/core
 import { steadyClock } from "../../../../../src/frameworks/runtime/steady-time.ts";
 import { seededRandom } from "../../../../../src/kernel/random.ts";
 import { ManualClock } from "../../../api/support/manual-clock.ts";
+import { TestCluster } from "../../support/cluster.ts";
+import type { AgentTask } from "../../support/scripted-agent.ts";
 
 const ROUND_MS = 50;
 const UNSCHEDULABLE = { conditions: [{ type: "PodScheduled", status: "False", reason: "Unschedulable" }] };
@@ -29,26 +31,13 @@ const SPEC: ClusterSpec = {
   },
 };
 
-interface Task {
-  readonly id: string;
-  readonly agent: string;
-  readonly info: TaskInfo;
-  state: TaskStatus["state"];
-}
-
 export class Rig {
   readonly clock = new ManualClock();
   readonly store = new Map<string, string>();
-  readonly calls: SchedulerAction[] = [];
+  readonly cluster = new TestCluster(this.clock);
   readonly actions: KubernetesAction[] = [];
-  readonly tasks = new Map<string, Task>();
-  readonly launched: Task[] = [];
   readonly pods = new Map<string, Pod>();
   readonly nodes = new Map<string, Node>();
-  /** The CPUs that other frameworks leave on each agent. */
-  readonly cpus: Record<string, number>;
-  /** Outstanding offers, by id. */
-  readonly offers = new Map<string, { readonly agent: string; readonly cpus: number }>();
   /** The message with which an executor fails on an agent. */
   failureOf: (kind: string, agent: string) => string | undefined = () => undefined;
   /** kube-scheduler's own verdict. */
@@ -64,15 +53,17 @@ export class Rig {
   spec: ClusterSpec;
   core: KubernetesCore;
   readonly #random = seededRandom(1);
-  readonly #filters = new Map<string, { readonly until: number; readonly cpus: number }>();
   readonly #requests = new Map<number, { readonly uid: string; readonly node?: string }>();
   readonly #queue = new Set<string>();
   readonly #inbox: (() => void)[] = [];
-  #isSuppressed = true;
   #nextId = 0;
 
   constructor(cpus: Record<string, number>, spec: Partial<ClusterSpec> = {}) {
-    this.cpus = cpus;
+    this.cluster.delayMs = () => ROUND_MS;
+    this.cluster.onLaunch = (task) => this.#launch(task);
+    this.cluster.onKill = (task) => this.#kill(task);
+    for (const [at, [id, count]] of Object.entries(cpus).entries())
+      this.cluster.addAgent(id, { cpus: count, networkAddress: `192.0.2.${at + 1}` });
     this.spec = { ...SPEC, ...spec };
     this.core = new KubernetesCore(this.spec, [], this.#ports());
     this.#connect();
@@ -84,14 +75,15 @@ export class Rig {
 
   /** The agents of the live tasks with this name. */
   agentsOf(name: string): readonly string[] {
-    return [...this.tasks.values()]
+    return this.cluster
+      .alive()
       .filter(({ info }) => info.name === name)
-      .map(({ agent }) => agent)
+      .map(({ agentId }) => agentId)
       .sort();
   }
 
   count(kind: SchedulerAction["kind"] | KubernetesAction["kind"]): number {
-    return [...this.calls, ...this.actions].filter((each) => each.kind === kind).length;
+    return [...this.cluster.calls, ...this.actions].filter((each) => each.kind === kind).length;
   }
 
   input(input: Input): void {
@@ -106,9 +98,9 @@ export class Rig {
   /** @param first an input that precedes the subscription */
   failOver(first?: Input): void {
     this.core.stop();
-    for (const each of [this.offers, this.#filters, this.#requests]) each.clear();
+    this.cluster.unsubscribe();
+    this.#requests.clear();
     this.#inbox.length = 0;
-    this.#isSuppressed = true;
     const stored = [...this.store].map(([key, value]) => ({ key, value }));
     this.core = new KubernetesCore(this.spec, stored, this.#ports());
     if (first !== undefined) this.input(first);
@@ -129,20 +121,13 @@ export class Rig {
     const pod = this.pods.get(uid);
     this.pods.delete(uid);
     if (pod !== undefined) this.input({ kind: "pod-deleted", pod });
-    for (const task of this.tasks.values())
-      if (task.info.name === `default/${uid}`) this.report(task, "TASK_KILLED");
+    for (const task of this.cluster.alive())
+      if (task.info.name === `default/${uid}`) this.#report(task, "TASK_KILLED");
   }
 
-  report(task: Task, state: TaskStatus["state"], fields: Partial<TaskStatus> = {}): void {
-    task.state = state;
-    if (state !== "TASK_RUNNING" && state !== "TASK_UNREACHABLE") this.tasks.delete(task.id);
-    const { task_id, agent_id, executor } = task.info;
-    const ids = { task_id, agent_id, ...(executor && { executor_id: executor.executor_id }) };
-    this.input({ kind: "status", status: { ...ids, state, healthy: state === "TASK_RUNNING", ...fields } });
-  }
-
-  reportAgent(agent: string, state: TaskStatus["state"], fields: Partial<TaskStatus> = {}): void {
-    for (const task of [...this.tasks.values()]) if (task.agent === agent) this.report(task, state, fields);
+  /** The agent's executors fail. */
+  failTasks(agentId: string): void {
+    for (const task of this.cluster.alive(agentId)) this.#report(task, "TASK_FAILED");
   }
 
   /** Every message takes one round. @param check runs after every round */
@@ -150,7 +135,6 @@ export class Rig {
     for (let elapsed = 0; elapsed < ms; elapsed += ROUND_MS) {
       for (const deliver of this.#inbox.splice(0)) deliver();
       this.#schedule();
-      this.#offer();
       this.clock.advance(ROUND_MS);
       await new Promise(setImmediate);
       check();
@@ -169,13 +153,20 @@ export class Rig {
           else this.store.set(key, value);
         }
       },
-      send: (call) => this.calls.push(call) && this.#inbox.push(() => this.#onCall(call)),
+      // Without its operations, an ACCEPT only returns the offers.
+      send: (call) =>
+        this.cluster.send(call.kind === "accept" && this.losesAccepts ? { ...call, operations: [] } : call),
       act: (action) => this.actions.push(action) && this.#inbox.push(() => this.#onAction(action)),
     };
   }
 
   #connect(): void {
-    this.input({ kind: "subscribed", frameworkId: "framework" });
+    const { core } = this;
+    this.cluster.subscribe({
+      roles: [this.spec.role],
+      handle: (input) => core.handle(input),
+      handleExecutor: (input) => this.input(input),
+    });
     for (const node of this.nodes.values()) this.input({ kind: "node", node });
     for (const pod of this.pods.values()) {
       this.input({ kind: "pod", pod });
@@ -189,86 +180,35 @@ export class Rig {
     this.input({ kind: "pod", pod });
   }
 
-  freeCpus(agent: string): number {
-    const used = [...this.tasks.values()]
-      .filter((task) => task.agent === agent)
+  freeCpus(agentId: string): number {
+    const used = this.cluster
+      .alive(agentId)
       .flatMap(({ id, info }) => [
         ...(info.resources ?? []),
         ...(id.startsWith("pod.") ? [] : (info.executor?.resources ?? [])),
       ])
       .reduce((sum, { name, scalar }) => sum + (name === "cpus" ? (scalar?.value ?? 0) : 0), 0);
-    return Math.round(((this.cpus[agent] ?? 0) - used) * 1000) / 1000;
+    return Math.round(((this.cluster.agents.get(agentId)?.options.cpus ?? 0) - used) * 1000) / 1000;
   }
 
-  #offer(): void {
-    if (this.#isSuppressed) return;
-    const offers = Object.keys(this.cpus).flatMap((agent) => {
-      const [cpus, filter] = [this.freeCpus(agent), this.#filters.get(agent)];
-      const isFiltered =
-        filter !== undefined && this.clock.monotonicMs() < filter.until && cpus <= filter.cpus;
-      if (cpus <= 0 || isFiltered || [...this.offers.values()].some((offer) => offer.agent === agent))
-        return [];
-      const id = `offer-${this.#nextId++}`;
-      this.offers.set(id, { agent, cpus });
-      const resources: Resource[] = [
-        { name: "cpus", type: "SCALAR", scalar: { value: cpus } },
-        { name: "mem", type: "SCALAR", scalar: { value: 100_000 } },
-        { name: "ports", type: "RANGES", ranges: { range: [{ begin: 31_000, end: 32_000 }] } },
-      ];
-      const attributes = [{ name: "tepui.network", type: "TEXT", text: { value: "cluster" } } as const];
-      const ids = { id: { value: id }, framework_id: { value: "framework" }, agent_id: { value: agent } };
-      return [{ ...ids, hostname: agent, resources, attributes }];
-    });
-    if (offers.length > 0) this.input({ kind: "offers", offers });
+  #report({ id }: AgentTask, state: TaskStatus["state"], fields: Partial<TaskStatus> = {}): void {
+    this.cluster.setTaskState(id, state, { healthy: state === "TASK_RUNNING", ...fields });
   }
 
-  #onCall(call: SchedulerAction): void {
-    if (call.kind === "suppress" || call.kind === "revive") this.#isSuppressed = call.kind === "suppress";
-    if (call.kind === "revive") this.#filters.clear();
-    if (call.kind === "accept" && !this.losesAccepts)
-      for (const info of call.operations.flatMap(({ launch }) => launch?.task_infos ?? []))
-        this.#launch(info);
-    if (call.kind === "accept" || call.kind === "decline")
-      this.#returnOffers(call.offerIds, call.refuseSeconds);
-    if (call.kind === "kill") this.#kill(call.taskId);
-    if (call.kind === "shutdown") this.#kill(call.executorId);
-    if (call.kind === "reconcile") this.#reconcile(call.tasks.map(({ taskId }) => taskId));
-  }
-
-  #returnOffers(ids: readonly string[], refuseSeconds: number): void {
-    for (const id of ids) {
-      const { agent = "", cpus = 0 } = this.offers.get(id) ?? {};
-      this.offers.delete(id);
-      this.#filters.set(agent, { until: this.clock.monotonicMs() + refuseSeconds * 1000, cpus });
-    }
-  }
-
-  #reconcile(ids: readonly string[]): void {
-    for (const id of ids.length > 0 ? ids : [...this.tasks.keys()]) {
-      const task = this.tasks.get(id);
-      if (task === undefined)
-        this.input({ kind: "status", status: { task_id: { value: id }, state: "TASK_GONE" } });
-      else if (task.state !== "TASK_STAGING") this.report(task, task.state);
-    }
-  }
-
-  #launch(info: TaskInfo): void {
-    const task: Task = { id: info.task_id.value, agent: info.agent_id.value, info, state: "TASK_STAGING" };
-    this.tasks.set(task.id, task);
-    this.launched.push(task);
-    const failure = this.failureOf(info.name, task.agent);
-    if (failure !== undefined) this.report(task, "TASK_FAILED", { message: failure });
-    else if (task.id.startsWith("pod.")) this.report(task, "TASK_RUNNING");
+  #launch(task: AgentTask): void {
+    const failure = this.failureOf(task.info.name, task.agentId);
+    if (failure !== undefined) this.#report(task, "TASK_FAILED", { message: failure });
+    else if (task.id.startsWith("pod.")) this.#report(task, "TASK_RUNNING");
     else this.clock.after(this.executorStartMs, () => this.#becomeReady(task));
   }
 
-  #becomeReady(task: Task): void {
-    if (!this.tasks.has(task.id)) return;
-    this.report(task, "TASK_RUNNING");
+  #becomeReady(task: AgentTask): void {
+    if (task.state !== "TASK_STAGING") return;
+    this.#report(task, "TASK_RUNNING");
     if (task.info.name !== "node") return;
-    const metadata = { name: task.agent, uid: task.id, resourceVersion: "1" };
+    const metadata = { name: task.agentId, uid: task.id, resourceVersion: "1" };
     const node = { metadata, status: { conditions: [{ type: "Ready", status: "True" }] } };
-    this.nodes.set(task.agent, node);
+    this.nodes.set(task.agentId, node);
     this.input({ kind: "node", node });
     this.clock.after(this.nodeNoticeMs, () => {
       for (const uid of this.pods.keys()) this.#queue.add(uid);
@@ -276,17 +216,14 @@ export class Rig {
   }
 
   /** A controller replaces the pods that a node evicts. */
-  #kill(id: string): void {
-    const task = this.tasks.get(id);
-    if (task === undefined || task.state === "TASK_UNREACHABLE") return;
+  #kill(task: AgentTask): void {
     for (const { metadata, spec } of [...this.pods.values()]) {
-      if (task.info.name !== "node" || spec.nodeName !== task.agent) continue;
+      if (task.info.name !== "node" || spec.nodeName !== task.agentId) continue;
       this.deletePod(metadata.uid);
       if (metadata.ownerReferences?.[0]?.kind === "ReplicaSet")
         this.createPod(`${metadata.uid}-next`, "", { containers: spec.containers });
     }
-    this.report(task, "TASK_KILLED");
-    this.input({ kind: "executor-terminated", agentId: task.agent, executorId: id });
+    this.#report(task, "TASK_KILLED");
   }
 
   #schedule(): void {
