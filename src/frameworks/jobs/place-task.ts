@@ -8,7 +8,7 @@ import type { Namespaces } from "../shared/definitions/namespaces.ts";
 import type { AppConstraint, TaskDefinition } from "../shared/definitions/types.ts";
 import { formatDouble } from "../shared/definitions/violations.ts";
 import { Constraints } from "../shared/placement/constraints.ts";
-import { canJoinNetworks, identityOfJob, withNetworkIdentity } from "../shared/placement/networks.ts";
+import { identityOfJob, withNetworkIdentity } from "../shared/placement/networks.ts";
 import { agentConstraintsOf } from "../shared/placement/offer-constraints.ts";
 import type { Place } from "../shared/placement/place.ts";
 import { placeOf } from "../shared/placement/place-of.ts";
@@ -41,7 +41,6 @@ export function newTaskPlacement(secret: FindSecret): PlaceTask {
   return ({ offer, resources = [] }, request) => {
     const { jobId, work: runSpec } = request;
     const place = placeOf(offer);
-    if (!canJoinNetworks(runSpec.networks, place)) return { kind: "rejected" };
     if (!constraints.areMet(placementConstraintsOf(runSpec), place, NO_PEERS)) return { kind: "rejected" };
     const pool = new ResourcePool(resources, preferPlainResources);
     const taken = takeScalars(pool, [runSpec]);

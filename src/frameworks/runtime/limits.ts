@@ -53,3 +53,14 @@ export const ORPHAN_RETRY_MS = 1_000;
 /** Between two requests for the agents' addresses. The response grows with the cluster, and so does the interval. */
 export const AGENT_ADDRESSES_POLL_MS_MIN = 5_000;
 export const AGENT_ADDRESSES_POLL_MS_PER_AGENT = 20;
+
+/** After this time, a call that controls offers and has had no effect counts as lost. Milliseconds. */
+export const CALL_EFFECT_MS = 1_000;
+/** The longest offer filter for an agent with scheduled maintenance, while work waits. Seconds. */
+export const REFUSE_MAINTENANCE_SECONDS = 10;
+/** The filter for an offer whose ACCEPT the master has refused. Seconds. */
+export const REFUSED_ACCEPT_SECONDS = 1;
+/** Interval at which all tasks are reconciled. Milliseconds. */
+export const RECONCILE_ALL_INTERVAL_MS = 600_000;
+/** Tasks in one RECONCILE call. */
+export const RECONCILE_TASKS_MAX = 1_000;

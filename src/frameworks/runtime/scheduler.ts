@@ -1,4 +1,5 @@
 // Adapts the SDK to a core: scheduler events become the core's inputs, and the core's actions become scheduler calls.
+import { launchedTasks } from "../../contract/calls/accept.ts";
 import type { Offer, SchedulerEventFailure } from "../../contract/types.ts";
 import { assertNever } from "../../kernel/assert.ts";
 import { errorMessage } from "../../kernel/errors.ts";
@@ -7,6 +8,9 @@ import { Framework, FrameworkError, type FrameworkOptions } from "../sdk/index.t
 import { killPolicyWithGrace } from "../sdk/tasks/task-request.ts";
 import type { ExecutorInput, ExecutorRef, RunningCore, SchedulerAction, TaskRef } from "./core.ts";
 import { RequestError } from "./errors.ts";
+import { REFUSED_ACCEPT_SECONDS } from "./limits.ts";
+
+const TOO_LARGE = 413;
 
 export type SchedulerSettings = Omit<FrameworkOptions, "frameworkId" | "idFile" | "roles">;
 
@@ -100,6 +104,7 @@ export class Scheduler {
       const fields = { call: action.kind, error: errorMessage(error) };
       if (isTransient) this.#options.logger.debug("scheduler call lost", fields);
       else this.#options.logger.warn("scheduler call rejected", fields);
+      if (!isTransient && action.kind === "accept") this.#onAcceptRefused(action, error);
     });
   }
 
@@ -118,6 +123,22 @@ export class Scheduler {
     const offers = received.filter(({ id }) => this.#waitingOffers.delete(id.value));
     if (offers.length > 0)
       await core.handle({ kind: "offers", offers, ...(volumes === undefined ? {} : { volumes }) });
+  }
+
+  /** The offers would stay outstanding forever. Reconciliation reports the tasks as gone, unless they can never launch. */
+  #onAcceptRefused(
+    { offerIds, operations }: Extract<SchedulerAction, { kind: "accept" }>,
+    error: unknown,
+  ): void {
+    this.send({ kind: "decline", offerIds, refuseSeconds: REFUSED_ACCEPT_SECONDS });
+    if (!(error instanceof FrameworkError && error.status === TOO_LARGE)) return;
+    const failure = { state: "TASK_ERROR", reason: "REASON_TASK_INVALID", message: error.message } as const;
+    for (const { task_id, agent_id } of launchedTasks(operations)) {
+      // A rejection has ended the term.
+      this.#options.core
+        .handle({ kind: "status", status: { task_id, agent_id, ...failure } })
+        .catch(() => undefined);
+    }
   }
 
   #call(action: SchedulerAction): Promise<void> {

@@ -1,5 +1,6 @@
 // Matches offers to waiting containers, oldest first, and controls the flow of offers. No offer is held: each one is
 // accepted or declined in the step that receives it.
+import { AcceptBudget } from "../../../contract/calls/accept.ts";
 import { type VolumeInfo, VolumePlacement } from "../../../contract/named-volumes.ts";
 import type { Offer, Resource, TaskInfo } from "../../../contract/types.ts";
 import { formatAddress } from "../../../kernel/address.ts";
@@ -21,6 +22,7 @@ interface Plan {
   readonly role: string;
   resources: readonly Resource[];
   readonly tasks: TaskInfo[];
+  readonly budget: AcceptBudget;
 }
 
 interface Batch {
@@ -36,6 +38,7 @@ export function handleOffers(step: Step, { offers, volumes }: OfferBatch): void 
       role: offer.allocation_info?.role ?? "*",
       resources: offer.resources ?? [],
       tasks: [],
+      budget: new AcceptBudget(),
     }),
   );
   const byName = new Map(volumes?.volumes.map((volume) => [volume.name, volume]));
@@ -112,6 +115,7 @@ function launchOnBestOffer(step: Step, container: Tracked, wait: Wait, batch: Ba
       wait.reason ??= placement.reason;
       continue;
     }
+    if (!plan.budget.add([placement.task])) continue;
     batch.volumePlacement.claim(requests, offer);
     plan.resources = placement.remaining;
     plan.tasks.push(placement.task);

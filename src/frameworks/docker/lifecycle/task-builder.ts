@@ -1,13 +1,12 @@
 // Fits a container's task into an offer, with the services' placement helpers.
 import { noAgentCanJoin } from "../../../contract/offered-networks.ts";
+import { ineligibilityOf } from "../../runtime/eligibility.ts";
 import { clusterNetworkConstraints } from "../../sdk/scheduler/offer-preferences.ts";
-import { isInMaintenance, placeOf } from "../../shared/placement/place-of.ts";
 import { preferPlainResources } from "../../shared/placement/reservations.ts";
 import { ResourcePool } from "../../shared/placement/resource-pool.ts";
 import { takeScalars } from "../../shared/placement/scalars.ts";
 import { requestsOf, taskOf, volumeRequestsOf } from "../containers/task.ts";
 import type { TaskBuilder } from "../core/model.ts";
-import { unavailableNetwork } from "../networks/task-networks.ts";
 
 export const taskBuilder: TaskBuilder = {
   volumesOf: volumeRequestsOf,
@@ -16,9 +15,17 @@ export const taskBuilder: TaskBuilder = {
     constraints: [clusterNetworkConstraints(container.endpoints.map(({ taskNetwork }) => taskNetwork))],
   }),
   place(container, { offer, resources, taskId, isLayerOnly, nowMs }) {
-    const network = unavailableNetwork(container, placeOf(offer).attributes);
-    if (network !== undefined) return { kind: "rejected", reason: noAgentCanJoin(network) };
-    if (isInMaintenance(offer, nowMs))
+    const { endpoints } = container;
+    const obstacle = ineligibilityOf(
+      offer,
+      { networks: endpoints.map(({ taskNetwork }) => taskNetwork) },
+      nowMs,
+    );
+    if (obstacle?.kind === "network") {
+      const endpoint = endpoints.find(({ taskNetwork }) => taskNetwork === obstacle.network);
+      return { kind: "rejected", reason: noAgentCanJoin(endpoint?.name ?? obstacle.network) };
+    }
+    if (obstacle !== undefined)
       return { kind: "rejected", reason: `agent ${offer.hostname} is scheduled for maintenance` };
     const pool = new ResourcePool(resources, preferPlainResources);
     const taken = takeScalars(pool, [requestsOf(container)]);

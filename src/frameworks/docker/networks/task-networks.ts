@@ -7,7 +7,6 @@ import {
   LINK_LABEL,
   type NetworkMembership,
 } from "../../../contract/cluster-network.ts";
-import { canJoinNetwork } from "../../../contract/offered-networks.ts";
 import type { NetworkInfo } from "../../../contract/types.ts";
 import type { Container, Endpoint } from "../model.ts";
 import { isBuiltIn } from "./model.ts";
@@ -58,12 +57,4 @@ function networkInfoOf({ name, aliases, links = [], isInternal }: NetworkMembers
     ...(isInternal ? [{ key: INTERNAL_LABEL, value: "true" }] : []),
   ];
   return { name, labels: { labels } };
-}
-
-/** The first of the container's networks that an offer's agent cannot join. */
-export function unavailableNetwork(
-  { endpoints }: Pick<Container, "endpoints">,
-  attributes: readonly { readonly name: string; readonly text: string }[],
-): string | undefined {
-  return endpoints.find(({ taskNetwork }) => !canJoinNetwork(taskNetwork, attributes))?.name;
 }

@@ -1,11 +1,14 @@
 // Matches offers to waiting runs, by priority and then by age, and spreads each run's tasks across the offers. A task
 // is persisted before it is launched, so that the next leader can reconcile it.
 
+import { AcceptBudget } from "../../../contract/calls/accept.ts";
 import { type VolumeListing, VolumePlacement } from "../../../contract/named-volumes.ts";
 import type { Offer, OfferOperation } from "../../../contract/types.ts";
 import { assert } from "../../../kernel/assert.ts";
-import { pushAll } from "../../../kernel/lists.ts";
+import { groupBy, pushAll } from "../../../kernel/lists.ts";
+import { ineligibilityOf, refuseSecondsFor } from "../../runtime/eligibility.ts";
 import { withSkew } from "../../runtime/steady-time.ts";
+import { networkNamesOf } from "../../shared/placement/networks.ts";
 import type { RemainingOffer } from "../../shared/placement/place.ts";
 import { volumeRequestsOfJob } from "../definitions/volumes.ts";
 import { DECLINE_SECONDS, DECLINE_VOLUME_SECONDS, LAUNCHES_PER_STEP_MAX } from "./limits.ts";
@@ -19,6 +22,7 @@ interface OfferPlan {
   readonly offer: Offer;
   remaining: RemainingOffer;
   readonly operations: OfferOperation[];
+  readonly budget: AcceptBudget;
 }
 
 /** Whether a waiting run has a named volume. */
@@ -31,7 +35,12 @@ export function needsVolumes({ waiting, runs }: JobsState): boolean {
 
 export function handleOffers(step: Step, offers: readonly Offer[], listing?: VolumeListing): void {
   const available = offers.map((offer): OfferPlan => {
-    return { offer, remaining: { offer, resources: offer.resources }, operations: [] };
+    return {
+      offer,
+      remaining: { offer, resources: offer.resources },
+      operations: [],
+      budget: new AcceptBudget(),
+    };
   });
   const hitLaunchLimit = launchAll(step, available, new VolumePlacement(listing));
   const refuseSeconds = hitLaunchLimit
@@ -39,13 +48,25 @@ export function handleOffers(step: Step, offers: readonly Offer[], listing?: Vol
     : needsVolumes(step.state)
       ? DECLINE_VOLUME_SECONDS
       : DECLINE_SECONDS;
-  for (const { offer, operations } of available) {
+  const secondsOf = ({ offer, budget }: OfferPlan) =>
+    budget.isFull ? 0 : refuseSecondsFor(offer, refuseSeconds);
+  for (const plan of available) {
+    const { offer, operations } = plan;
     if (operations.length > 0)
-      step.actions.push({ kind: "accept", offerIds: [offer.id.value], operations, refuseSeconds });
+      step.actions.push({
+        kind: "accept",
+        offerIds: [offer.id.value],
+        operations,
+        refuseSeconds: secondsOf(plan),
+      });
   }
   const unused = available.filter(({ operations }) => operations.length === 0);
-  const offerIds = unused.map(({ offer }) => offer.id.value);
-  if (offerIds.length > 0) step.actions.push({ kind: "decline", offerIds, refuseSeconds });
+  for (const [seconds, plans] of groupBy(unused, secondsOf))
+    step.actions.push({
+      kind: "decline",
+      offerIds: plans.map(({ offer }) => offer.id.value),
+      refuseSeconds: seconds,
+    });
   if (step.state.waiting.size === 0) step.actions.push({ kind: "suppress", roles: [] });
 }
 
@@ -106,16 +127,17 @@ function launchNext(
     index,
   });
   const request = requestOf(step, runState.run, index, (previous?.attempt ?? 0) + 1);
-  const role = roleOf(runState.run.work);
+  const needs = { role: roleOf(request.work), networks: networkNamesOf(request.work.networks) };
   const requests = volumeRequestsOfJob(request.jobId, request.work);
   for (let tried = 0; tried < available.length; tried++) {
     const offerIndex = (first + tried) % available.length;
     const candidate = available[offerIndex];
     if (candidate === undefined) return undefined;
-    if ((candidate.offer.allocation_info?.role ?? role) !== role) continue;
+    if (candidate.budget.isFull || ineligibilityOf(candidate.offer, needs, step.wallMs) !== undefined)
+      continue;
     if (volumes.check(requests, candidate.offer) !== null) continue;
     const placement = step.ports.place(candidate.remaining, request);
-    if (placement.kind === "rejected") continue;
+    if (placement.kind === "rejected" || !candidate.budget.add(placement.operations)) continue;
     volumes.claim(requests, candidate.offer);
     candidate.remaining = placement.remaining;
     pushAll(candidate.operations, placement.operations);

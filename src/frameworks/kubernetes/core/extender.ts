@@ -128,9 +128,9 @@ function taskFor(step: Step, { uid }: Bind, { record }: Executor): PodTask | und
   if (taken === undefined) return undefined;
   const id = newId(POD_TASK_PREFIX + uid, ports.random);
   const { volumes } = ports.volumesOf(pod);
+  const task = podTaskOf(record, { id, pod, limits: size.limits, resources: taken.resources, volumes });
+  if (!offers.budget.add([task])) return undefined;
   offers.free = taken.remaining;
-  offers.launches.push(
-    podTaskOf(record, { id, pod, limits: size.limits, resources: taken.resources, volumes }),
-  );
+  offers.launches.push(task);
   return addPodTask(step, { id, uid, agentId: record.agentId });
 }

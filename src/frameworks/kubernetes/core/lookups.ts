@@ -1,4 +1,5 @@
 // Questions about the core's state.
+import { isInMaintenance } from "../../runtime/eligibility.ts";
 import type { Pod } from "../client/types.ts";
 import { nodeNameOf } from "../model.ts";
 import type { ExecutorKind } from "../protocol.ts";
@@ -32,9 +33,7 @@ export function heldOffers(state: State): readonly AgentOffers[] {
 }
 
 export function isMaintenanceNear({ state, wallMs }: Step, agentId: string): boolean {
-  return (
-    wallMs + MAINTENANCE_LEAD_MS >= (state.maintenance.get(agentId)?.startsAt ?? Number.POSITIVE_INFINITY)
-  );
+  return isInMaintenance(state.maintenance.get(agentId)?.window, wallMs, MAINTENANCE_LEAD_MS);
 }
 
 export function podNameOf({ metadata }: Pod): string {

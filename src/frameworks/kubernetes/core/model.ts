@@ -1,7 +1,8 @@
 // The state, inputs and actions of the core. Only executors are stored. Pods come from the API server's list, and their
 // tasks from reconciliation. Times are monotonic.
 
-import type { ExecutorInfo, Resource, TaskInfo } from "../../../contract/types.ts";
+import type { AcceptBudget } from "../../../contract/calls/accept.ts";
+import type { ExecutorInfo, Resource, TaskInfo, Unavailability } from "../../../contract/types.ts";
 import type {
   ExecutorInput,
   Guard,
@@ -147,6 +148,7 @@ export interface AgentOffers {
   /** What launches have left of them. */
   free: readonly Resource[];
   launches: TaskInfo[];
+  readonly budget: AcceptBudget;
   /** Whether a DECLINE's filter keeps the master from offering `free` again. */
   isFiltered: boolean;
 }
@@ -181,8 +183,8 @@ export interface State {
   readonly failures: Map<string, Failure>;
   /** By agent id: node executors whose task has ended, but which may still be cleaning up. */
   readonly terminating: Map<string, { readonly executorId: string; readonly until: number }>;
-  /** By agent id. `startsAt` is a wall-clock time. */
-  readonly maintenance: Map<string, { readonly startsAt: number; readonly inverseOfferIds: string[] }>;
+  /** By agent id. */
+  readonly maintenance: Map<string, { readonly window: Unavailability; readonly inverseOfferIds: string[] }>;
   readonly offers: Map<string, AgentOffers>;
   readonly listed: Set<"pods" | "nodes">;
   /** By name. */

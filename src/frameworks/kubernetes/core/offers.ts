@@ -1,4 +1,5 @@
 // Receives, holds and returns offers. Offers are suppressed unless a pod or a replica needs one.
+import { AcceptBudget } from "../../../contract/calls/accept.ts";
 import type { InverseOffer, Offer, Unavailability } from "../../../contract/types.ts";
 import { placeOf } from "../../shared/placement/place-of.ts";
 import {
@@ -28,6 +29,7 @@ export function onOffers({ state, now }: Step, offers: readonly Offer[]): void {
       offeredAt: now,
       free: [...(held?.free ?? []), ...(offer.resources ?? [])],
       launches: [],
+      budget: new AcceptBudget(),
       isFiltered: false,
     });
     if (offer.unavailability === undefined) state.maintenance.delete(place.agentId);
@@ -121,9 +123,9 @@ function agentsOfNodes(state: State): ReadonlySet<string> {
 function scheduleMaintenance(
   state: State,
   agentId: string,
-  { start }: Unavailability,
+  window: Unavailability,
   ids: readonly string[],
 ): void {
   const inverseOfferIds = [...(state.maintenance.get(agentId)?.inverseOfferIds ?? []), ...ids];
-  state.maintenance.set(agentId, { startsAt: Number(start.nanoseconds / 1_000_000n), inverseOfferIds });
+  state.maintenance.set(agentId, { window, inverseOfferIds });
 }

@@ -1,14 +1,20 @@
-// Orders the calls that control offers. Calls use several connections, so a busy master may read a later call first. A
-// REVIVE that overtook an earlier SUPPRESS or DECLINE would be undone by it, and the framework would get no offers.
+// Orders calls. They use several connections, so a busy master may read a later call first. A REVIVE that overtook an
+// earlier SUPPRESS or DECLINE would be undone by it, and the framework would get no offers. A RECONCILE or KILL that
+// overtook its task's ACCEPT would report the task as gone, and the framework would run it twice.
+import { launchedTasks } from "../../../contract/calls/accept.ts";
+import type { MessageInit } from "../../../contract/message-init.ts";
+import type { SchedulerCall } from "../../../contract/types.ts";
 import { FrameworkError } from "../errors.ts";
 import { Semaphore } from "../semaphore.ts";
+
+type Call = MessageInit<Omit<SchedulerCall, "framework_id">>;
 
 /** The calls of one subscription. */
 export class CallOrder {
   /** Serializes SUPPRESS, REVIVE, REQUEST and UPDATE_FRAMEWORK. */
   readonly #mutex = new Semaphore(1);
-  /** In-flight calls that install offer filters. */
-  readonly #filterCalls = new Set<Promise<void>>();
+  /** The ACCEPT and DECLINE calls in flight, which install offer filters. The ids of their tasks are collected on demand. */
+  readonly #filterCalls = new Map<Promise<void>, { readonly call: Call; taskIds?: ReadonlySet<string> }>();
   #isClosed = false;
 
   /** Rejects the calls that still wait. They would otherwise undo later calls of the next subscription. */
@@ -16,12 +22,16 @@ export class CallOrder {
     this.#isClosed = true;
   }
 
-  /** Tracks an ACCEPT or DECLINE. These calls never wait for others. */
-  trackFilterCall(call: Promise<void>): Promise<void> {
-    const untrack = (): void => void this.#filterCalls.delete(call);
-    this.#filterCalls.add(call);
-    call.then(untrack, untrack);
-    return call;
+  /** Only a RECONCILE or KILL waits, and only for the ACCEPT calls of its own tasks. */
+  send(call: Call, sendNow: () => Promise<void>): Promise<void> {
+    const launches = this.#launchesOf(call.kill === undefined ? call.reconcile?.tasks : [call.kill]);
+    if (launches.length > 0) return Promise.allSettled(launches).then(() => this.#unlessClosed(sendNow));
+    const sent = sendNow();
+    if (call.accept === undefined && call.decline === undefined) return sent;
+    const untrack = (): void => void this.#filterCalls.delete(sent);
+    this.#filterCalls.set(sent, { call });
+    sent.then(untrack, untrack);
+    return sent;
   }
 
   serialize(call: () => Promise<void>): Promise<void> {
@@ -34,8 +44,20 @@ export class CallOrder {
    */
   afterFilterCalls(call: () => Promise<void>): Promise<void> {
     return this.#mutex.run(async () => {
-      await Promise.allSettled(this.#filterCalls);
+      await Promise.allSettled(this.#filterCalls.keys());
       await this.#unlessClosed(call);
+    });
+  }
+
+  #launchesOf(
+    tasks: readonly { readonly task_id: { readonly value: string } }[] = [],
+  ): readonly Promise<void>[] {
+    if (tasks.length === 0) return [];
+    return [...this.#filterCalls].flatMap(([sent, entry]) => {
+      entry.taskIds ??= new Set(
+        launchedTasks(entry.call.accept?.operations).map(({ task_id }) => task_id.value),
+      );
+      return tasks.some(({ task_id }) => entry.taskIds?.has(task_id.value)) ? [sent] : [];
     });
   }
 

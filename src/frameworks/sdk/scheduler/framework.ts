@@ -282,10 +282,7 @@ export class Framework {
   call(call: MessageInit<Omit<SchedulerCall, "framework_id">>): Promise<void> {
     this.heldOffers.onCall(call);
     if (call.accept !== undefined) this.demandReporter.onAccept();
-    const sent = this.subscription.call(call);
-    return call.accept === undefined && call.decline === undefined
-      ? sent
-      : this.callOrder.trackFilterCall(sent);
+    return this.callOrder.send(call, () => this.subscription.call(call));
   }
 
   /**

@@ -1,4 +1,5 @@
 // Assigns pending tasks to offers: first fit, round-robin over the offers to spread the tasks across agents.
+import { AcceptBudget } from "../../../contract/calls/accept.ts";
 import { VolumePlacement } from "../../../contract/named-volumes.ts";
 import { canJoinNetwork, noAgentCanJoin } from "../../../contract/offered-networks.ts";
 import type { Offer } from "../../../contract/types.ts";
@@ -12,7 +13,7 @@ export interface Placement<Task> {
   readonly offer: Offer;
   /** Never empty. */
   readonly tasks: readonly Task[];
-  /** More tasks would fit, but one ACCEPT is limited to TASKS_PER_ACCEPT_MAX. */
+  /** More tasks would fit, but one ACCEPT is limited in size, and to TASKS_PER_ACCEPT_MAX tasks. */
   readonly isTruncated: boolean;
 }
 
@@ -43,13 +44,21 @@ interface Plan<Task> {
   readonly offer: Offer;
   readonly remaining: Capacity;
   readonly tasks: Task[];
+  readonly budget: AcceptBudget;
   isTruncated: boolean;
   /** Index into the pending tasks. Earlier tasks are placed or do not fit, and the remaining capacity only shrinks. */
   next: number;
 }
 
 function newPlan<Task>(offer: Offer): Plan<Task> {
-  return { offer, remaining: capacity(offer), tasks: [], isTruncated: false, next: 0 };
+  return {
+    offer,
+    remaining: capacity(offer),
+    tasks: [],
+    budget: new AcceptBudget(),
+    isTruncated: false,
+    next: 0,
+  };
 }
 
 /** Returns false if no further task fits or the plan is full. */
@@ -65,7 +74,7 @@ function placeNext<Task extends { readonly request: TaskRequest }>(
     if (!canJoin(task.request, plan.offer)) continue;
     const requests = volumesOf(task.request);
     if (volumes.check(requests, plan.offer) !== null) continue;
-    plan.isTruncated = plan.tasks.length === TASKS_PER_ACCEPT_MAX;
+    plan.isTruncated = plan.tasks.length === TASKS_PER_ACCEPT_MAX || !plan.budget.add([task.request]);
     if (plan.isTruncated) return false;
     const { cpus, mem, ports } = task.request;
     plan.remaining.cpus -= toThousandths(cpus);

@@ -13,12 +13,6 @@ export const SERVICE_PORT_MAX = 65_535;
 /** Offer filter duration while the launch queue is not empty. */
 export const REFUSE_WAITING_SECONDS = 120;
 
-/**
- * Offer filter duration for agents with scheduled maintenance. Short, because the master does not announce a
- * cancellation.
- */
-export const REFUSE_LEAVING_SECONDS = 10;
-
 /** After this many launches from one batch of offers, the remaining run specs wait for the next batch. */
 export const LAUNCHES_PER_BATCH = 1_000;
 /** The same for each offer of a large batch, whose unused offers are expensive to make again. */

@@ -2,10 +2,11 @@
 // order.
 
 import type { Offer } from "../../../contract/types.ts";
+import { ineligibilityOf } from "../../runtime/eligibility.ts";
 import { Constraints } from "../../shared/placement/constraints.ts";
-import { canJoinNetworks } from "../../shared/placement/networks.ts";
+import { networkNamesOf } from "../../shared/placement/networks.ts";
 import type { Place, RemainingOffer } from "../../shared/placement/place.ts";
-import { isInMaintenance, placeOf } from "../../shared/placement/place-of.ts";
+import { placeOf } from "../../shared/placement/place-of.ts";
 import { roleOf, UNRESERVED } from "../../shared/placement/reservations.ts";
 import { ResourcePool } from "../../shared/placement/resource-pool.ts";
 import { secretsOf } from "../../shared/tasks/secrets.ts";
@@ -44,22 +45,25 @@ function findRejectReason(
   place: Place,
   constraints: Constraints,
 ): RejectReason | undefined {
-  if (!isForRole(offer, spec)) return "UnfulfilledRole";
-  const { region = homeRegion } = place;
-  const isRemoteRegion = homeRegion !== undefined && region !== homeRegion && !hasRegionConstraint(spec);
+  const { role, networks } = spec.definition;
+  const region = homeRegion === undefined || hasRegionConstraint(spec) ? undefined : homeRegion;
+  const obstacle = ineligibilityOf(offer, { role, networks: networkNamesOf(networks), region }, nowMs)?.kind;
+  if (obstacle === "role" || !hasAcceptedResources(offer, spec)) return "UnfulfilledRole";
   const others = { instances: peers, since: configVersionOf(spec) };
-  if (isRemoteRegion || !constraints.areMet(constraintsOf(spec), place, others))
+  if (
+    obstacle === "region" ||
+    obstacle === "network" ||
+    !constraints.areMet(constraintsOf(spec), place, others)
+  )
     return "UnfulfilledConstraint";
-  if (!canJoinNetworks(spec.definition.networks, place)) return "UnfulfilledConstraint";
   if (findVolumes(instance.place?.volumes ?? [], unused ?? []) === null)
     return "NoCorrespondingReservationFound";
-  return isInMaintenance(offer, nowMs) ? "AgentMaintenance" : undefined;
+  return obstacle === "maintenance" ? "AgentMaintenance" : undefined;
 }
 
-function isForRole({ allocation_info, resources = [] }: Offer, spec: RunSpec): boolean {
-  const { role } = spec.definition;
+function hasAcceptedResources({ resources = [] }: Offer, spec: RunSpec): boolean {
   const accepted = acceptedRolesOf(spec);
-  return (allocation_info?.role ?? role) === role && resources.some((each) => accepted.has(roleOf(each)));
+  return resources.some((each) => accepted.has(roleOf(each)));
 }
 
 function acceptedRolesOf({ kind, definition }: RunSpec): ReadonlySet<string> {

@@ -1,6 +1,6 @@
 // Apps, pods and jobs on the cluster network: the agents that can run them, and the labels that name them.
 import { ALIAS_LABEL, isDnsName, SCOPE_LABEL, SERVICE_LABEL } from "../../../contract/cluster-network.ts";
-import { canJoinNetwork, isOnClusterNetwork } from "../../../contract/offered-networks.ts";
+import { isOnClusterNetwork } from "../../../contract/offered-networks.ts";
 import type { ContainerInfo, Label, NetworkInfo } from "../../../contract/types.ts";
 import { hostNameOf } from "../definitions/paths.ts";
 import type { Network, PathId } from "../definitions/types.ts";
@@ -17,10 +17,6 @@ export interface NetworkIdentity {
 
 export function networkNamesOf(networks: readonly Network[] = []): readonly string[] {
   return networks.flatMap(({ name }) => name ?? []);
-}
-
-export function canJoinNetworks(networks: readonly Network[] | undefined, { attributes }: Agent): boolean {
-  return networkNamesOf(networks).every((name) => canJoinNetwork(name, attributes));
 }
 
 /** Whether a task on this agent has an address on the cluster network, which named networks share. */

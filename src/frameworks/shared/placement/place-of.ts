@@ -2,8 +2,6 @@
 import type { Attribute, Offer } from "../../../contract/types.ts";
 import type { AgentAttribute, Place } from "./place.ts";
 
-const NS_PER_MS = 1_000_000n;
-
 export function placeOf(offer: Offer): Place {
   const { region, zone } = offer.domain?.fault_domain ?? {};
   const address = offer.url?.address.ip;
@@ -16,15 +14,6 @@ export function placeOf(offer: Offer): Place {
     ...(zone === undefined ? {} : { zone: zone.name }),
     volumes: [],
   };
-}
-
-export function isInMaintenance({ unavailability }: Offer, nowMs: number): boolean {
-  if (unavailability === undefined) return false;
-  const startMs = Number(unavailability.start.nanoseconds / NS_PER_MS);
-  const { duration } = unavailability;
-  const lengthMs =
-    duration === undefined ? Number.POSITIVE_INFINITY : Number(duration.nanoseconds / NS_PER_MS);
-  return nowMs >= startMs && nowMs < startMs + lengthMs;
 }
 
 function attributeOf(attribute: Attribute): AgentAttribute {

@@ -1,7 +1,7 @@
 // The jobs core, driven by single inputs: retries, kills, reconciliation, run history and changes to definitions.
 
 import { describe, expect, it } from "vitest";
-import type { TaskState, TaskStatus } from "../../../../src/contract/types.ts";
+import type { Offer, TaskState, TaskStatus } from "../../../../src/contract/types.ts";
 import {
   DECLINE_SECONDS,
   FINISHED_RUNS_MAX,
@@ -18,6 +18,7 @@ import { type JobsStoreEntry, storeKeyOf } from "../../../../src/frameworks/jobs
 import type { JobDefinition, RunSpec, Schedule } from "../../../../src/frameworks/jobs/definitions/types.ts";
 import { createCalendar } from "../../../../src/frameworks/jobs/schedule/calendar.ts";
 import type { SchedulerAction } from "../../../../src/frameworks/runtime/core.ts";
+import { REFUSE_MAINTENANCE_SECONDS } from "../../../../src/frameworks/runtime/limits.ts";
 import { steadyClock } from "../../../../src/frameworks/runtime/steady-time.ts";
 import { seededRandom } from "../../../../src/kernel/random.ts";
 import { VirtualClock } from "../../raft/support/virtual-clock.ts";
@@ -41,12 +42,16 @@ class Harness {
   }
 
   /** Sends one offer per agent. @returns the tasks that were launched */
-  async offer(agents: readonly string[] = ["a0"]): Promise<readonly TaskToPlace[]> {
+  async offer(
+    agents: readonly string[] = ["a0"],
+    fields: Partial<Offer> = {},
+  ): Promise<readonly TaskToPlace[]> {
     const offers = agents.map((value) => ({
       id: { value },
       framework_id: { value: "F" },
       agent_id: { value },
       hostname: value,
+      ...fields,
     }));
     await this.jobs.handle({ kind: "offers", offers });
     return this.placed.splice(0);
@@ -82,7 +87,16 @@ class Harness {
         constraintsOf: () => [],
         place: (rest, request) => {
           this.placed.push(request);
-          return { kind: "placed", operations: [{ type: "LAUNCH" }], remaining: rest };
+          const task = {
+            name: request.work.cmd ?? "",
+            task_id: { value: request.taskId },
+            agent_id: rest.offer.agent_id,
+          };
+          return {
+            kind: "placed",
+            operations: [{ type: "LAUNCH", launch: { task_infos: [task] } }],
+            remaining: rest,
+          };
         },
         persist: async (groups) => {
           for (const entry of groups.flat()) {
@@ -312,6 +326,35 @@ describe("offers", () => {
     await core.jobs.start("a");
     expect(await core.launch()).toHaveLength(LAUNCHES_PER_STEP_MAX);
     expect(core.calls).toMatchObject([{ kind: "revive" }, { kind: "accept", refuseSeconds: 0 }]);
+  });
+
+  it("are not used during their agent's maintenance window, and are soon wanted again", async () => {
+    const core = await harnessWith(job("a"));
+    await core.jobs.start("a");
+    const nanoseconds = (ms: number) => ({ nanoseconds: BigInt(ms) * 1_000_000n });
+    const unavailability = { start: nanoseconds(core.clock.wallMs()), duration: nanoseconds(MINUTE) };
+    expect(await core.offer(["a0"], { unavailability })).toEqual([]);
+    expect(core.sent("decline")).toMatchObject([{ refuseSeconds: REFUSE_MAINTENANCE_SECONDS }]);
+    await core.clock.advance(MINUTE);
+    expect(await core.offer(["a0"], { unavailability })).toHaveLength(1);
+  });
+
+  it("are not used if their agent cannot join the run's network", async () => {
+    const core = await harnessWith(job("a", { run: { networks: [{ mode: "container", name: "cluster" }] } }));
+    await core.jobs.start("a");
+    expect(await core.offer()).toEqual([]);
+  });
+
+  it("take only as many tasks as fit into an ACCEPT, and leave the rest to the next offer", async () => {
+    const core = await harnessWith(job("a", { run: { instances: 10, cmd: "x".repeat(100_000) } }));
+    await core.jobs.start("a");
+    await core.offer();
+    await core.offer();
+    const accepts = core.calls.flatMap((call) => (call.kind === "accept" ? [call] : []));
+    expect(accepts.map(({ operations, refuseSeconds }) => [operations.length, refuseSeconds])).toEqual([
+      [7, 0],
+      [3, DECLINE_SECONDS],
+    ]);
   });
 
   it("are revived periodically while a run waits", async () => {

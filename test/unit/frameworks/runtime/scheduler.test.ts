@@ -98,3 +98,16 @@ it.each([
   await until(() => logger.warn.mock.calls.length + logger.debug.mock.calls.length > 0);
   expect(logger[level]).toHaveBeenCalledWith(message, { call: "kill", error: expect.any(String) });
 });
+
+it.each([
+  [429, []],
+  [413, [{ kind: "status", status: { ...taskOnAgent, state: "TASK_ERROR", message: "refused" } }]],
+])("declines the offers of an ACCEPT that gets a %i", async (status, reported) => {
+  const { master, scheduler, inputs } = await subscribed();
+  master.respond = ({ type }) => (type === "ACCEPT" ? { status, text: "refused" } : { status: 202 });
+  const operations = [{ type: "LAUNCH", launch: { task_infos: [{ name: "t", ...taskOnAgent }] } } as const];
+  scheduler.send({ kind: "accept", offerIds, operations, refuseSeconds: 0 });
+  await master.until(() => master.ofType("DECLINE").length === 1);
+  expect(master.ofType("DECLINE")[0]?.decline?.offer_ids).toEqual(ids);
+  expect(inputs.slice(1)).toMatchObject(reported);
+});

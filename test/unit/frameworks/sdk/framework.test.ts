@@ -292,6 +292,24 @@ test.each([
   },
 );
 
+test.each([
+  ["RECONCILE", (framework: Framework, taskId: string) => framework.reconcile([taskId])],
+  ["KILL", (framework: Framework, taskId: string) => framework.kill(taskId)],
+])("a %s waits for the ACCEPT of its task, and for no other", async (type, call) => {
+  const { master, framework } = await subscribed();
+  master.respond = (received) => (received.type === "ACCEPT" ? "hang" : { status: 202 });
+  const task = { name: "t", task_id: { value: "t" }, agent_id: { value: "a" } };
+  const launch = { type: "LAUNCH", launch: { task_infos: [task] } } as const;
+  const accepted = framework.accept([{ id: { value: "o" } } as Offer], [launch]);
+  const held = call(framework, "t");
+  await master.until(() => master.ofType("ACCEPT").length === 1);
+  await call(framework, "other");
+  expect(master.ofType(type)).toHaveLength(1);
+  master.acceptHangingCalls();
+  await Promise.all([accepted, held]);
+  expect(master.ofType(type)).toHaveLength(2);
+});
+
 test("a REVIVE that waited through a resubscription does not undo a later SUPPRESS", async () => {
   const { master, framework } = await subscribed();
   master.respond = ({ type }) => (type === "DECLINE" ? "hang" : { status: 202 });

@@ -38,3 +38,12 @@ test("limits the tasks per call, and leaves the rest of the offer for the remain
   expect(waiting).toHaveLength(5);
   expect(place(waiting, [offer("x", 100)])).toMatchObject([{ isTruncated: false }]);
 });
+
+test("limits the size of a call", () => {
+  const command = "x".repeat(100_000);
+  const waiting = Array.from({ length: 10 }, (_, i) => ({
+    request: { ...task(`t${i}`, 1).request, command },
+  }));
+  expect(place(waiting, [offer("x", 100)])).toMatchObject([{ isTruncated: true, tasks: { length: 7 } }]);
+  expect(waiting).toHaveLength(3);
+});

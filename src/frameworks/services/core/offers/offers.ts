@@ -1,9 +1,11 @@
 // Matches queued instances to offers, by priority and then oldest first, and spreads each run spec over the available offers. A placement is
 // persisted before the offer is accepted, so the next leader knows every launched task.
+import { AcceptBudget } from "../../../../contract/calls/accept.ts";
 import type { VolumeListing } from "../../../../contract/named-volumes.ts";
 import type { Offer, OfferOperation } from "../../../../contract/types.ts";
 import { assert } from "../../../../kernel/assert.ts";
 import { groupBy, partition, pushAll } from "../../../../kernel/lists.ts";
+import { refuseSecondsFor } from "../../../runtime/eligibility.ts";
 import type { RemainingOffer } from "../../../shared/placement/place.ts";
 import type { Placement } from "../../interfaces.ts";
 import type { Instance, RunSpec } from "../../model.ts";
@@ -27,7 +29,6 @@ import {
   LAUNCHES_PER_BATCH,
   LAUNCHES_PER_OFFER,
   REFUSE_IDLE_SECONDS,
-  REFUSE_LEAVING_SECONDS,
   REFUSE_WAITING_SECONDS,
 } from "../limits.ts";
 import { configVersionOf, hasConstraints, isResident, roleOf } from "../run-spec.ts";
@@ -41,6 +42,7 @@ interface OfferPlan {
   remaining: RemainingOffer;
   room: Room;
   readonly operations: OfferOperation[];
+  readonly budget: AcceptBudget;
   /** Output of the instances placed on this offer. */
   readonly launched: StepOutput[];
   /**
@@ -71,6 +73,7 @@ export function handleOffers(core: Core, offers: readonly Offer[], listing?: Vol
       remaining: { offer, resources: offer.resources },
       room: roomOf(offer.resources),
       operations: [],
+      budget: new AcceptBudget(),
       launched: [],
       tooManyCpus: new Map(),
       volumes,
@@ -81,7 +84,7 @@ export function handleOffers(core: Core, offers: readonly Offer[], listing?: Vol
   const staying = plans.filter((offer) => !isFromLeavingAgent(offer));
   const batch = { plans, staying, leaving: plans.filter(isFromLeavingAgent), volumes };
   const isComplete = placeAll(core, batch);
-  for (const offer of plans) releaseOrphans(core, offer);
+  for (const offer of plans) if (!offer.budget.isFull) releaseOrphans(core, offer);
   acceptOrDecline(core, plans, volumes.refuseSecondsMax, isComplete ? new Set() : stillWanted(core, plans));
 }
 
@@ -133,13 +136,12 @@ function acceptOrDecline(
 ): void {
   const isWaiting = core.launchQueue.size > 0;
   const usualSeconds = isWaiting ? Math.min(REFUSE_WAITING_SECONDS, refuseSecondsMax) : REFUSE_IDLE_SECONDS;
-  const secondsOf = (plan: OfferPlan): number => (wanted.has(plan) ? 0 : usualSeconds);
+  const secondsOf = (plan: OfferPlan): number => (wanted.has(plan) || plan.budget.isFull ? 0 : usualSeconds);
   for (const { remaining } of plans) core.revival.filtered.add(remaining.offer.allocation_info?.role ?? "*");
   const [used, unused] = partition(plans, ({ operations }) => operations.length > 0);
-  const declined = groupBy(unused, (plan) => {
-    const isUnavailable = isWaiting && plan.remaining.offer.unavailability !== undefined;
-    return isUnavailable ? Math.min(REFUSE_LEAVING_SECONDS, secondsOf(plan)) : secondsOf(plan);
-  });
+  const declined = groupBy(unused, (plan) =>
+    isWaiting ? refuseSecondsFor(plan.remaining.offer, secondsOf(plan)) : secondsOf(plan),
+  );
   // Declines go first, so that an allocation that follows an ACCEPT includes their resources.
   for (const [refuseSeconds, group] of declined)
     sendCall(core, { kind: "decline", offerIds: group.map(offerIdOf), refuseSeconds });
@@ -270,6 +272,7 @@ export function peersOf(core: Core, spec: RunSpec): Instance[] {
 function tryPlace(core: Core, instance: Instance, peers: Instance[], plan: OfferPlan): "placed" | string {
   const spec = specOf(core, instance);
   if (spec === undefined) return "gone";
+  if (plan.budget.isFull) return "full";
   const tally = core.offerTallies.of(spec.definition.id);
   const cpus = plainCpusOf(spec);
   const role = roleOf(spec);
@@ -298,6 +301,7 @@ function tryPlace(core: Core, instance: Instance, peers: Instance[], plan: Offer
     tally.recordRejected({ offer: plan.remaining.offer, reason: placement.reason, at: core.wallMs });
     return placement.reason;
   }
+  if (!plan.budget.add(placement.operations)) return "full";
   tally.recordUsed(core.wallMs);
   const launched = launch(core, next, placement, plan);
   plan.volumes.claim(spec, launched);

@@ -5,6 +5,7 @@ import type { Attribute, ContainerInfo } from "../../../../../src/contract/types
 import { describeDiagnosis } from "../../../../../src/frameworks/diagnosis/format.ts";
 import { placementCauses, type Requirements } from "../../../../../src/frameworks/diagnosis/placement.ts";
 import { newTaskPlacement } from "../../../../../src/frameworks/jobs/place-task.ts";
+import { ineligibilityOf } from "../../../../../src/frameworks/runtime/eligibility.ts";
 import { explainNoFit, place as placeTasks } from "../../../../../src/frameworks/sdk/tasks/placement.ts";
 import { OfferedPorts } from "../../../../../src/frameworks/sdk/tasks/ports.ts";
 import { healthProbes, readinessProbes } from "../../../../../src/frameworks/services/checks/probes.ts";
@@ -87,7 +88,10 @@ test.each([
   const service = place(app(on(name)), offer);
   const work = job("shop.migrate", { run: on(name) }).run;
   const run = { taskId: "t", jobId: "shop.migrate", runId: "r", index: 0, attempt: 1, work };
-  for (const placement of [service, newTaskPlacement(() => undefined)(offer, run)]) {
+  // The jobs core checks the offer before it places a task.
+  const isEligible = ineligibilityOf(offer.offer, { networks: [name] }, 0) === undefined;
+  const ofJob = isEligible ? newTaskPlacement(() => undefined)(offer, run) : ({ kind: "rejected" } as const);
+  for (const placement of [service, ofJob]) {
     const [operation] = placement.kind === "placed" ? placement.operations : [];
     expect(outcomeOf(operation?.launch?.task_infos?.[0]?.container)).toBe(expected);
   }

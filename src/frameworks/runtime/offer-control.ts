@@ -1,0 +1,157 @@
+// Decides when a core revives and suppresses offers, role by role. A REVIVE costs the master an allocation run, so it is
+// sent only for new work while filters may be in place. Any call can be lost, so both calls are repeated if they have no effect.
+import type { Offer } from "../../contract/types.ts";
+import type { SchedulerAction } from "./core.ts";
+import { CALL_EFFECT_MS } from "./limits.ts";
+
+export interface OfferControlOptions {
+  /** REVIVE is repeated after this long without an offer. */
+  readonly repeatMs: number;
+  /** The least time between two REVIVE calls. */
+  readonly intervalMsMin?: number;
+  /** A suppressed role does not wait for that interval. */
+  readonly resumesAtOnce?: boolean;
+}
+
+interface Role {
+  /** `revived`: no offer has arrived since the last REVIVE, so the role has no filters. */
+  phase: "suppressed" | "revived" | "offered";
+  /** When the phase began, or the last offer arrived. */
+  since: number;
+  /** `new-work` needs a REVIVE only if there are filters. */
+  request: "new-work" | "always" | undefined;
+  /** Proves that the master knows the role. */
+  wasOffered: boolean;
+}
+
+const NEVER = Number.NEGATIVE_INFINITY;
+
+export class OfferControl {
+  readonly #options: OfferControlOptions;
+  /** A role is never removed, because other work may need it soon. */
+  readonly #roles = new Map<string, Role>();
+  #isSubscribed = false;
+  /** Undefined if the master may not know all roles. */
+  #rolesSentAt: number | undefined;
+  #revivedAt = NEVER;
+  #dueAt = Number.POSITIVE_INFINITY;
+
+  constructor(roles: Iterable<string>, options: OfferControlOptions) {
+    this.#options = options;
+    for (const role of roles) this.addRole(role);
+  }
+
+  /** The roles to subscribe with. */
+  get roles(): readonly string[] {
+    return [...this.#roles.keys()];
+  }
+
+  get revivedAt(): number {
+    return this.#revivedAt;
+  }
+
+  /** When `flush` must be called again, or infinity. */
+  get dueAt(): number {
+    return this.#dueAt;
+  }
+
+  isSuppressed(role: string): boolean {
+    return (this.#roles.get(role)?.phase ?? "suppressed") === "suppressed";
+  }
+
+  /** Whether a request for offers waits for its REVIVE. */
+  isRequested(role: string): boolean {
+    return this.#roles.get(role)?.request !== undefined;
+  }
+
+  addRole(name: string): void {
+    if (this.#roles.has(name)) return;
+    this.#roles.set(name, { phase: "suppressed", since: NEVER, request: undefined, wasOffered: false });
+    this.#rolesSentAt = undefined;
+  }
+
+  /** The role has new work, which may fit offers that were declined. */
+  request(name: string): void {
+    const role = this.#roles.get(name);
+    if (role !== undefined) role.request ??= "new-work";
+  }
+
+  /** Like `request`, even if the last REVIVE has had no offer yet. */
+  requestAgain(name: string): void {
+    const role = this.#roles.get(name);
+    if (role !== undefined) role.request = "always";
+  }
+
+  /** Earlier calls may have been lost, so the master's roles, filters and suppressed roles are unknown. */
+  onSubscribed(): void {
+    this.#isSubscribed = true;
+    this.#rolesSentAt = undefined;
+    this.#revivedAt = NEVER;
+    for (const role of this.#roles.values()) Object.assign(role, { phase: "offered", request: "always" });
+  }
+
+  onDisconnected(): void {
+    this.#isSubscribed = false;
+  }
+
+  onOffers(offers: readonly Offer[], nowMs: number): void {
+    for (const { allocation_info } of offers) {
+      const role = this.#roles.get(allocation_info?.role ?? "*");
+      if (role === undefined) continue;
+      role.wasOffered = true;
+      if (role.phase === "suppressed") {
+        if (nowMs < role.since + CALL_EFFECT_MS) continue;
+        // The SUPPRESS was lost, or a delayed REVIVE arrived after it. `flush` repeats one of the two.
+        role.request = "always";
+      }
+      role.phase = "offered";
+      role.since = nowMs;
+    }
+  }
+
+  /**
+   * Returns the calls that are due. Call it at the end of every step.
+   * @param needed the roles that have work for an offer
+   * @param repeats false if that work is only a standing wish, such as one task for every new agent
+   */
+  flush(needed: ReadonlySet<string>, nowMs: number, repeats = true): readonly SchedulerAction[] {
+    this.#dueAt = Number.POSITIVE_INFINITY;
+    if (!this.#isSubscribed) return [];
+    for (const name of needed) this.addRole(name);
+    const [idle, revived]: [string[], string[]] = [[], []];
+    for (const [name, role] of this.#roles) {
+      if (!needed.has(name)) {
+        if (role.phase !== "suppressed") idle.push(name);
+        if (role.phase !== "suppressed") Object.assign(role, { phase: "suppressed", since: nowMs });
+        role.request = undefined;
+      } else if (this.#reviveAt(role, repeats) <= nowMs) {
+        revived.push(name);
+        this.#markRevived(role, nowMs);
+      }
+    }
+    if (revived.length > 0) this.#revivedAt = nowMs;
+    for (const [name, role] of this.#roles)
+      if (needed.has(name)) this.#dueAt = Math.min(this.#dueAt, this.#reviveAt(role, repeats));
+    const calls: SchedulerAction[] = [];
+    if (this.#rolesSentAt === undefined) calls.push({ kind: "roles", roles: this.roles });
+    this.#rolesSentAt ??= nowMs;
+    if (idle.length > 0) calls.push({ kind: "suppress", roles: idle });
+    if (revived.length > 0) calls.push({ kind: "revive", roles: revived });
+    return calls;
+  }
+
+  #reviveAt({ phase, since, request }: Role, repeats: boolean): number {
+    const { repeatMs, intervalMsMin = 0, resumesAtOnce = false } = this.#options;
+    const earliest = this.#revivedAt + intervalMsMin;
+    if (phase === "suppressed") return resumesAtOnce ? NEVER : earliest;
+    if (request === "always" || (request === "new-work" && phase === "offered")) return earliest;
+    return repeats ? Math.max(earliest, since + repeatMs) : Number.POSITIVE_INFINITY;
+  }
+
+  #markRevived(role: Role, nowMs: number): void {
+    // The master ignores a REVIVE for a role that it does not know.
+    const mayBeUnknown = role.phase === "revived" && !role.wasOffered;
+    if (mayBeUnknown && nowMs >= (this.#rolesSentAt ?? nowMs) + CALL_EFFECT_MS) this.#rolesSentAt = undefined;
+    Object.assign(role, { phase: "revived", since: nowMs, request: undefined });
+  }
+}

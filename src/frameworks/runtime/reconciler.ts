@@ -1,0 +1,93 @@
+// Decides when a core reconciles its tasks: after each subscription, periodically, and for a launch without a status update.
+// It asks again until the master responds, because a call can be lost and a master that is being restored stays silent.
+// The SDK keeps a reconciliation from overtaking the task's ACCEPT.
+import type { SchedulerAction, TaskRef } from "./core.ts";
+import { RECONCILE_ALL_INTERVAL_MS, RECONCILE_TASKS_MAX } from "./limits.ts";
+
+export class Reconciler {
+  readonly #retryMs: number;
+  /** The tasks that wait for a status update, in the order of their deadlines. */
+  readonly #unconfirmed = new Map<string, { readonly task: TaskRef; readonly at: number }>();
+  /** No deadline in `#unconfirmed` is earlier. */
+  #retryAt = Number.POSITIVE_INFINITY;
+  #requested: TaskRef[] = [];
+  /** Undefined while the framework is not subscribed. */
+  #reconcileAllAt: number | undefined;
+
+  /** @param retryMs how long a task may be without the status update that the core expects */
+  constructor(retryMs: number) {
+    this.#retryMs = retryMs;
+  }
+
+  /** When `flush` must be called again, or infinity. */
+  get dueAt(): number {
+    const at = this.#reconcileAllAt;
+    return at === undefined ? Number.POSITIVE_INFINITY : Math.min(at, this.#retryAt);
+  }
+
+  onSubscribed(): void {
+    this.#reconcileAllAt = Number.NEGATIVE_INFINITY;
+  }
+
+  onDisconnected(): void {
+    this.#reconcileAllAt = undefined;
+  }
+
+  /** Call it for every launch. */
+  expect(task: TaskRef, nowMs: number): void {
+    const at = nowMs + this.#retryMs;
+    this.#unconfirmed.delete(task.taskId);
+    this.#unconfirmed.set(task.taskId, { task, at });
+    this.#retryAt = Math.min(this.#retryAt, at);
+  }
+
+  /** Call it for every status update, and for a task that the core gives up. */
+  confirm(taskId: string): void {
+    this.#unconfirmed.delete(taskId);
+  }
+
+  /** Reconciles the task once, at the end of the step. */
+  request(task: TaskRef): void {
+    this.#requested.push(task);
+  }
+
+  /**
+   * Returns the calls that are due. Call it at the end of every step.
+   * @param liveTasks lists every task that has not ended
+   */
+  flush(liveTasks: () => readonly TaskRef[], nowMs: number): readonly SchedulerAction[] {
+    const requested = this.#requested;
+    if (requested.length > 0) this.#requested = [];
+    if (this.#reconcileAllAt === undefined) return [];
+    if (nowMs < this.#reconcileAllAt) return explicitCalls([...requested, ...this.#overdue(nowMs)]);
+    this.#reconcileAllAt = nowMs + RECONCILE_ALL_INTERVAL_MS;
+    this.#unconfirmed.clear();
+    this.#retryAt = Number.POSITIVE_INFINITY;
+    const tasks = liveTasks();
+    for (const task of tasks) this.expect(task, nowMs);
+    // Implicit reconciliation finds the tasks that the core does not know.
+    return [...explicitCalls([...tasks, ...requested]), { kind: "reconcile", tasks: [] }];
+  }
+
+  #overdue(nowMs: number): readonly TaskRef[] {
+    if (nowMs < this.#retryAt) return [];
+    this.#retryAt = Number.POSITIVE_INFINITY;
+    const tasks: TaskRef[] = [];
+    for (const { task, at } of this.#unconfirmed.values()) {
+      if (at <= nowMs) tasks.push(task);
+      else {
+        this.#retryAt = at;
+        break;
+      }
+    }
+    for (const task of tasks) this.expect(task, nowMs);
+    return tasks;
+  }
+}
+
+function explicitCalls(tasks: readonly TaskRef[]): readonly SchedulerAction[] {
+  const calls: SchedulerAction[] = [];
+  for (let from = 0; from < tasks.length; from += RECONCILE_TASKS_MAX)
+    calls.push({ kind: "reconcile", tasks: tasks.slice(from, from + RECONCILE_TASKS_MAX) });
+  return calls;
+}
