@@ -10,6 +10,7 @@ import {
 } from "../../../../src/frameworks/services/definitions/index.ts";
 import type { DesiredState } from "../../../../src/frameworks/services/model.ts";
 import { isRedacted, redacted } from "../../../../src/frameworks/shared/auth/redaction.ts";
+import { asId, type RoleName } from "../../../../src/kernel/ids.ts";
 import { JobsWorld, job } from "../jobs/world.ts";
 import { definitionOf, deployed, failOver, sendStatus, taskIdsOf } from "./core/scenario.ts";
 
@@ -150,10 +151,14 @@ test("an older service keeps its tasks, and launches in the namespace's role, al
   await world.clock.advance(5_000);
   expect(taskIdsOf(world, "/shop/web")).toEqual([task]);
   expect(definitionOf(world, "/shop/web").role).toBe("shop");
+  // Only the role * gets offers.
+  const role = asId<RoleName>("shop");
+  const quota = { guarantees: [], limits: [["cpus", 0]] } as const;
+  world.cluster.submit({ kind: "update-quotas", quotas: [{ role, quota }], force: true });
   await sendStatus(world, task, "TASK_FAILED");
   await world.clock.advance(10_000);
   expect(taskIdsOf(world, "/shop/web")).toEqual([task]);
-  world.cluster.role = "shop";
+  world.cluster.submit({ kind: "remove-quota", role });
   await world.clock.advance(130_000);
   expect(taskIdsOf(world, "/shop/web").filter((id) => id !== task)).toHaveLength(1);
 });

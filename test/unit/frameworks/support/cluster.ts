@@ -10,7 +10,13 @@ import type {
   SchedulerAction,
   SchedulerInput,
 } from "../../../../src/frameworks/runtime/core.ts";
-import { asId, type FrameworkId, type RoleName, type StreamId } from "../../../../src/kernel/ids.ts";
+import {
+  asId,
+  asMillis,
+  type FrameworkId,
+  type RoleName,
+  type StreamId,
+} from "../../../../src/kernel/ids.ts";
 import type { Clock, Timer } from "../../../../src/kernel/ports.ts";
 import { isTerminal } from "../../../../src/kernel/task-states.ts";
 import { triggersAllocation } from "../../../../src/master/leader/allocation-triggers.ts";
@@ -67,7 +73,13 @@ export class TestCluster {
 
   constructor(clock: Clock) {
     this.#clock = clock;
-    this.#master = new LocalMaster(clock);
+    // Timers may fire between two milliseconds, but the cluster clock has no fractions.
+    const wallMs = () => asMillis(Math.floor(clock.wallMs()));
+    this.#master = new LocalMaster({
+      wallMs,
+      monotonicMs: wallMs,
+      after: (ms, action) => clock.after(ms, action),
+    });
     this.#master.domain = undefined;
     this.#master.network = { range: "10.240.0.0/12", virtualRange: "198.18.0.0/15" };
     this.#master.agentReconnectMs = 0;
@@ -95,7 +107,6 @@ export class TestCluster {
     this.#subscription = { ...subscriber, streamId };
     const suppressedRoles = roles.map((role) => asId<RoleName>(role));
     this.submit({ kind: "subscribe", frameworkId, streamId, spec: specOf(roles), suppressedRoles });
-    for (const agent of this.agents.values()) agent.resend();
   }
 
   unsubscribe(): void {
@@ -198,7 +209,6 @@ export class TestCluster {
     this.submit({ kind: "deactivate-agent", agentId: asId(agentId) });
   }
 
-  /** Also cancels a drain. */
   reactivate(agentId: string): void {
     this.submit({ kind: "reactivate-agent", agentId: asId(agentId) });
   }
@@ -223,10 +233,10 @@ export class TestCluster {
     });
   }
 
-  /** The agent's reserved resources, whether or not tasks use them. */
-  reservedOn(agentId: string): readonly Resource[] {
-    const agent = this.state.agents.get(asId(agentId));
-    const resources = agent === undefined ? [] : resourcesToWire(agentTotal(agent), "refined", null);
+  /** The reserved resources of one agent or of all, whether or not tasks use them. */
+  reserved(agentId?: string): readonly Resource[] {
+    const agents = [...this.state.agents.values()].filter(({ id }) => id === (agentId ?? id));
+    const resources = agents.flatMap((agent) => resourcesToWire(agentTotal(agent), "refined", null));
     return resources.filter(({ reservations = [] }) => reservations.length > 0);
   }
 

@@ -102,7 +102,7 @@ export class ScriptedAgent {
     if (!command.ok) throw new Error(command.error);
     this.status = "up";
     this.#ports.submit(command.value);
-    this.resend();
+    for (const stream of [...this.#streams.values()]) this.#sendOldest(stream);
   }
 
   /** Its tasks keep running. */
@@ -119,10 +119,6 @@ export class ScriptedAgent {
     this.status = "gone";
     for (const task of this.tasks) if (!isTerminal(task.state)) task.state = "TASK_GONE_BY_OPERATOR";
     this.#streams.clear();
-  }
-
-  resend(): void {
-    for (const stream of [...this.#streams.values()]) this.#sendOldest(stream);
   }
 
   /** Does nothing once the task is terminal. */

@@ -1,5 +1,6 @@
 // The services core after its store was restored from a backup.
 import { expect, test } from "vitest";
+import type { Resource } from "../../../../../src/contract/types.ts";
 import type { Survivor } from "../../../../../src/frameworks/runtime/survivors.ts";
 import type { StateEntry } from "../../../../../src/frameworks/services/core/state/entries.ts";
 import { agentOf, RESTORE, replaceAll, survivorOf } from "../../runtime/survivors.ts";
@@ -12,19 +13,13 @@ const RESIDENT = {
   upgradeStrategy: { minimumHealthCapacity: 0, maximumOverCapacity: 0 },
 } as const;
 
-function residentWorld(): World {
-  const world = new World();
-  world.cluster.role = "db";
-  return world;
-}
-
 /** @returns the states of the findings */
 async function inspect(world: World, fields: Partial<Survivor> = {}): Promise<readonly string[]> {
   const { cluster, services } = world;
   const tasks = cluster.alive().map(({ info }) => survivorOf(info, fields));
   const live = new Set(tasks.map(({ info }) => info.task_id.value));
   const states = tasks.map((task) => services.adopter.classify(task, live).state);
-  const agents = [...cluster.agents].map(([id, { reserved }]) => agentOf(id, reserved));
+  const agents = [...cluster.agents.keys()].map((id) => agentOf(id, cluster.reserved(id)));
   void services.adopter.adopt({ tasks: tasks.filter((_, at) => states[at] !== "orphan"), agents, live });
   await world.clock.advance(60 * SECOND);
   return states;
@@ -90,7 +85,7 @@ test("a relaunch gets a task id that no task has had", async () => {
 });
 
 test("an instance stays on its volume, and an adopted task is still killed as a stray later", async () => {
-  const world = await running(RESIDENT, residentWorld());
+  const world = await running(RESIDENT, new World());
   const backup = new Map(world.store);
   await restart(world);
   const [before] = instancesOf(world);
@@ -113,15 +108,15 @@ test("an instance stays on its volume, and an adopted task is still killed as a 
 test.each(["used again", "deleted"])(
   "the volume of an unknown service is retained until it is %s",
   async (end) => {
-    const world = residentWorld();
+    const world = new World();
     await world.clock.advance(SECOND);
     const backup = new Map(world.store);
     await running(RESIDENT, world);
     await deployed(web({ ...RESIDENT, instances: 0 }), world);
-    const volumes = () =>
-      [...world.cluster.agents.values()].flatMap(({ reserved }) =>
-        reserved.filter(({ disk }) => disk?.persistence),
-      );
+    const idsOf = (resources: readonly Resource[]) =>
+      resources.flatMap(({ disk }) => disk?.persistence?.id ?? []);
+    const used = () => world.cluster.alive().flatMap(({ info }) => idsOf(info.resources ?? []));
+    const volumes = () => idsOf(world.cluster.reserved()).filter((id) => !used().includes(id));
     const [before] = instancesOf(world);
     await restore(world, backup);
     // The offers for another service contain the volume.
@@ -148,6 +143,8 @@ test.each([
   async (cmd, isKept) => {
     const world = await running();
     const [taskId] = taskIdsOf(world);
+    // The master would resend an unacknowledged update.
+    await world.clock.advance(SECOND);
     world.kill();
     world.store.clear();
     // The runtime hides an orphan's status updates.

@@ -3,7 +3,6 @@
 import { expect, test } from "vitest";
 import { backendsOf } from "../../../../../src/frameworks/services/api/render/backends.ts";
 import type { AppDefinition } from "../../../../../src/frameworks/services/definitions/types.ts";
-import { text } from "../placement/samples.ts";
 import { definitionOf, instancesOf, SECOND, taskIdsOf, web } from "./scenario.ts";
 import { World } from "./world.ts";
 
@@ -26,7 +25,7 @@ async function report(world: World, taskId: string, status_code: number): Promis
 
 async function serving() {
   const world = new World();
-  world.cluster.attributes = [text("tepui.network", "cluster")];
+  for (const at of [0, 1, 2]) world.cluster.reconfigure(`a${at}`, { networkAddress: `192.0.2.${at + 1}` });
   await world.change(web(WEB));
   await world.clock.advance(SECOND);
   const [taskId = ""] = taskIdsOf(world);

@@ -101,7 +101,7 @@ describe("an instance", () => {
       if (scenario === "was cancelled")
         await world.runUntilSettled(world.services.cancelDeployment(idOf(stuck), { force: true }));
       const launched = world.cluster.tasks.size;
-      world.cluster.behave = () => ["TASK_RUNNING", "TASK_FAILED"];
+      world.behave = () => ["TASK_RUNNING", "TASK_FAILED"];
       world.cluster.setTaskState(world.tasksOf("/web")[0]?.info.task_id.value ?? "", "TASK_FAILED");
       await world.clock.advance(60 * SECOND);
       expect(world.cluster.tasks.size - launched).toBe(2);
@@ -246,25 +246,14 @@ describe("an instance on an unreachable agent", () => {
 });
 
 describe("an instance on a leaving agent", () => {
-  function announceMaintenance(world: World, agentIds: readonly string[]): void {
-    const offers = agentIds.map((value) => ({
-      id: { value },
-      framework_id: { value: "f" },
-      agent_id: { value },
-      unavailability: { start: { nanoseconds: 1n } },
-    }));
-    for (const agentId of agentIds) world.cluster.unavailable.add(agentId);
-    void world.services.handle({ kind: "inverse-offers", offers });
-  }
-
   test("stays while it cannot be placed elsewhere", async () => {
     const world = await running({ instances: 3 });
     const tasks = world.tasksOf("/web");
-    announceMaintenance(world, [...world.cluster.agents.keys()]);
+    world.cluster.scheduleMaintenance([...world.cluster.agents.keys()]);
     await world.clock.advance(200 * SECOND);
     expect(world.tasksOf("/web")).toEqual(tasks);
     // The maintenance is cancelled.
-    world.cluster.unavailable.clear();
+    world.cluster.scheduleMaintenance([]);
     await world.clock.advance(200 * SECOND);
     expect(world.tasksOf("/web")).toEqual(tasks);
     expect(instancesOf(world)).toHaveLength(3);
@@ -272,12 +261,12 @@ describe("an instance on a leaving agent", () => {
 
   test("reports AgentMaintenance, and launches soon after the maintenance is cancelled", async () => {
     const world = new World({ agents: 1 });
-    announceMaintenance(world, ["a0"]);
+    world.cluster.scheduleMaintenance(["a0"]);
     await world.change(web());
     await world.clock.advance(5 * SECOND);
     const { lastOffers } = world.services.state().offers.get("/web") ?? {};
     expect(lastOffers?.get("AgentMaintenance")?.declined).toBe(1);
-    world.cluster.unavailable.clear();
+    world.cluster.scheduleMaintenance([]);
     await world.clock.advance(12 * SECOND);
     expect(world.tasksOf("/web")).toHaveLength(1);
   });
@@ -285,7 +274,7 @@ describe("an instance on a leaving agent", () => {
   test("is killed once its replacement is ready, and then the inverse offer is accepted", async () => {
     const world = await running({ instances: 2 });
     const leaving = world.tasksOf("/web")[0]?.agentId ?? "";
-    announceMaintenance(world, [leaving]);
+    world.cluster.scheduleMaintenance([leaving]);
     await world.clock.advance(1);
     while (world.cluster.alive(leaving).length > 0) {
       const working = world.tasksOf("/web").filter(({ state }) => state === "TASK_RUNNING");
@@ -294,7 +283,9 @@ describe("an instance on a leaving agent", () => {
     }
     await world.clock.advance(SECOND);
     expect(world.tasksOf("/web")).toHaveLength(2);
-    expect(world.cluster.calls).toContainEqual({ kind: "accept-inverse-offers", offerIds: [leaving] });
+    const { calls, inverseOffers } = world.cluster;
+    const accepted = calls.flatMap((call) => (call.kind === "accept-inverse-offers" ? call.offerIds : []));
+    expect(accepted.map((id) => inverseOffers.get(id))).toContain(leaving);
   });
 
   test.each([
@@ -326,9 +317,12 @@ describe("an instance on a leaving agent", () => {
     const world = await running({ instances: 2 }, new World({ agents: 2 }));
     const agents = [...world.cluster.agents.keys()];
     const tasks = world.tasksOf("/web");
-    for (const agentId of agents) world.cluster.drain(agentId);
+    // A drain ends early only if the masters are restored from a backup that lacks it.
+    for (const agentId of agents) world.cluster.deactivate(agentId);
+    for (const { id } of tasks)
+      world.cluster.setTaskState(id, "TASK_RUNNING", { reason: "REASON_AGENT_DRAINING" });
     await world.clock.advance(5 * SECOND);
-    for (const agentId of agents) world.cluster.undrain(agentId);
+    for (const agentId of agents) world.cluster.reactivate(agentId);
     await world.clock.advance(200 * SECOND);
     world.kill();
     world.start();
@@ -421,7 +415,7 @@ describe("a deployment", () => {
     await world.clock.advance(5 * SECOND);
     const [old] = world.tasksOf("/web");
     world.cluster.setTaskState(old?.info.task_id.value ?? "", "TASK_FAILED");
-    world.cluster.agents.delete(old?.agentId ?? "");
+    world.cluster.deactivate(old?.agentId ?? "");
     await world.clock.advance(5 * SECOND);
     expect(world.tasksOf("/web")).toHaveLength(1);
     await world.change(web({ ...next, instances: 4 }));
@@ -574,7 +568,7 @@ describe("one instance on every agent", () => {
         .map(({ agentId }) => agentId)
         .sort();
     expect(agents()).toEqual(["a0", "a1", "a2"]);
-    world.cluster.addAgent("a3");
+    world.addAgent("a3");
     world.cluster.setTaskState(world.tasksOf("/web")[0]?.info.task_id.value ?? "", "TASK_FAILED");
     await world.clock.advance(10 * SECOND);
     expect(agents()).toEqual(["a0", "a1", "a2", "a3"]);
@@ -588,7 +582,7 @@ describe("one instance on every agent", () => {
 test("a cancelled deployment returns to the last healthy version, also after a failover", async () => {
   const world = await running({ cmd: "good" });
   await world.clock.advance(5 * SECOND);
-  world.cluster.behave = ({ command }) =>
+  world.behave = ({ command }) =>
     command?.value === "good" ? ["TASK_RUNNING"] : ["TASK_RUNNING", "TASK_FAILED"];
   await world.change(web({ cmd: "broken 1" }));
   await world.clock.advance(20 * SECOND);
@@ -656,11 +650,7 @@ describe("an app with persistent volumes", () => {
     container,
     upgradeStrategy: { minimumHealthCapacity: 0.5, maximumOverCapacity: 0 },
   };
-  const start = (overrides: Partial<AppDefinition>): Promise<World> => {
-    const world = new World();
-    world.cluster.role = "db";
-    return running({ ...resident, ...overrides }, world);
-  };
+  const start = (overrides: Partial<AppDefinition>) => running({ ...resident, ...overrides });
   const placesOf = (world: World) =>
     instancesOf(world).map(({ id, place }) => [id, place?.agentId, place?.volumes[0]?.persistenceId]);
 
@@ -690,7 +680,7 @@ describe("an app with persistent volumes", () => {
     const world = await start({ residency });
     const [task] = world.tasksOf("/web");
     world.cluster.setTaskState(task?.info.task_id.value ?? "", "TASK_FAILED");
-    world.cluster.agents.delete(task?.agentId ?? "");
+    world.cluster.deactivate(task?.agentId ?? "");
     await world.clock.advance(50 * SECOND);
     expect(world.tasksOf("/web")).toEqual([]);
     await world.clock.advance(60 * SECOND);
@@ -717,9 +707,7 @@ describe("an app with persistent volumes", () => {
   );
 
   const volumesOn = ({ cluster }: World) =>
-    [...cluster.agents.values()].flatMap(({ reserved }) =>
-      reserved.flatMap(({ disk }) => disk?.persistence?.id ?? []),
-    );
+    cluster.reserved().flatMap(({ disk }) => disk?.persistence?.id ?? []);
 
   test.each(["reachable", "unreachable"])(
     "gets its volume back after a deletion and a failover: agent %s",
@@ -770,6 +758,6 @@ describe("an app with persistent volumes", () => {
     await world.change({ "/web": undefined }, { deleteVolumes: true });
     await world.settle();
     await world.clock.advance(5 * SECOND);
-    expect([...world.cluster.agents.values()].flatMap(({ reserved }) => reserved)).toEqual([]);
+    expect(world.cluster.reserved()).toEqual([]);
   });
 });

@@ -174,7 +174,7 @@ describe("an automatic rollback", () => {
   test("applies neither to a new app nor to a rollback", async () => {
     const world = await running({ cmd: "old", ...rollbackAfter("3") });
     await world.change({ "/new": app({ id: "/new", cpus: 900, ...rollbackAfter("3") }) });
-    world.cluster.behave = () => ["TASK_STARTING"];
+    world.behave = () => ["TASK_STARTING"];
     const upgradeStrategy = { minimumHealthCapacity: 0, maximumOverCapacity: 0 };
     await world.change(web({ cmd: "new", upgradeStrategy, ...rollbackAfter("3") }));
     await world.clock.advance(12 * SECOND);

@@ -19,7 +19,7 @@ test.each(Array.from({ length: Number(SEEDS) }, (_, seed) => Number(FIRST) + see
     const world = new World({ agents: 4, seed });
     world.writeMs = () => 1 + below(random, 30);
     world.cluster.delayMs = () => 1 + below(random, 200);
-    world.cluster.behave = () =>
+    world.behave = () =>
       chance(random, 0.1)
         ? ["TASK_STARTING", "TASK_RUNNING", "TASK_FAILED"]
         : ["TASK_STARTING", "TASK_RUNNING"];
@@ -28,7 +28,7 @@ test.each(Array.from({ length: Number(SEEDS) }, (_, seed) => Number(FIRST) + see
       injectFault(world, random);
       await world.clock.advance(below(random, 3 * SECOND));
     }
-    world.cluster.behave = () => ["TASK_STARTING", "TASK_RUNNING"];
+    world.behave = () => ["TASK_STARTING", "TASK_RUNNING"];
     world.isHealthy = () => true;
     for (const id of world.cluster.agents.keys()) world.cluster.reconnectAgent(id);
     if (!world.isUp) world.start();
@@ -81,6 +81,7 @@ function injectFault(world: World, random: Random): void {
 
 /** One of the apps has persistent volumes. */
 const DATA = {
+  role: "db",
   container: { type: "MESOS", volumes: [{ containerPath: "data", mode: "RW", persistent: { size: 10 } }] },
 } as const;
 

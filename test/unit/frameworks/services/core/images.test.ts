@@ -27,7 +27,7 @@ function imageWorld(cached: Record<string, string> = {}) {
     if (pinned === undefined && (isForced || cached[agent] === undefined)) cached[agent] = registry.digest;
     return pinned ?? cached[agent] ?? "";
   };
-  world.cluster.behave = (info) => {
+  world.behave = (info) => {
     const value = resolve(info);
     started.set(info.task_id.value, value);
     const isChecked = registry.hasCheck && labelValue(info, IMAGE_HEALTHCHECK_LABEL) === "true";
@@ -54,7 +54,7 @@ test("all instances run one digest: on agents with another copy, and after a fai
   expect(await digests()).toEqual(["old", "old", "old"]);
   registry.digest = "two";
   failOver(world);
-  world.cluster.addAgent("a3");
+  world.addAgent("a3");
   world.cluster.setTaskState(taskIdsOf(world)[1] ?? "", "TASK_FAILED");
   await world.change(service({ instances: 4 }));
   expect(await digests()).toEqual(Array(4).fill("old"));
@@ -64,7 +64,7 @@ test("all instances run one digest: on agents with another copy, and after a fai
 
 test("no launch waits for the first digest", async () => {
   const world = new World();
-  world.cluster.behave = () => [];
+  world.behave = () => [];
   await world.change(service({ instances: 30 }));
   await world.clock.advance(SECOND);
   expect(taskIdsOf(world)).toHaveLength(30);
@@ -151,7 +151,7 @@ test("a service that an older release stored gets no new defaults, and is pinned
   await world.change({}, PULL);
   await world.settle();
   registry.digest = "two";
-  world.cluster.addAgent("a3");
+  world.addAgent("a3");
   await world.change(service({ cmd: "third", instances: 4 }));
   expect(await digests()).toEqual(Array(4).fill("one"));
   const settings = infos().flatMap(

@@ -1,8 +1,8 @@
 // Instances follow their named volumes, and a service never has more writers on a volume than it asked for.
 import { expect, test } from "vitest";
+import { volumeRequests } from "../../../../../src/contract/named-volumes.ts";
 import { Requests } from "../definitions/samples.ts";
 import { deployed, instancesOf, SECOND, taskIdsOf } from "./scenario.ts";
-import { volumeNamesOf } from "./virtual-cluster.ts";
 import { World } from "./world.ts";
 
 const DB = "/shop/db";
@@ -21,7 +21,7 @@ function watched() {
   const world = new World();
   const seen = { most: 0 };
   world.cluster.delayMs = () => 1_500;
-  world.cluster.behave = () => {
+  world.behave = () => {
     seen.most = Math.max(seen.most, world.cluster.alive().length);
     return ["TASK_RUNNING"];
   };
@@ -32,29 +32,31 @@ const agentsOf = (world: World) => world.tasksOf(DB).map(({ agentId }) => agentI
 
 test("a volume draws all instances to its agent, under its scoped name", async () => {
   const world = new World();
-  world.cluster.volumes.set("shop/pgdata", "a2");
+  world.cluster.createVolume("shop/pgdata", "a2");
   await deployed(db({ instances: 3 }, [volume("wal"), volume("pgdata")]), world);
   expect(agentsOf(world)).toEqual(["a2", "a2", "a2"]);
-  expect(world.tasksOf(DB).map(({ info }) => volumeNamesOf(info))[0]).toEqual(["shop/wal", "shop/pgdata"]);
+  const requests = volumeRequests(world.tasksOf(DB)[0]?.info.container);
+  expect(requests.ok && requests.value.map(({ name }) => name)).toEqual(["shop/wal", "shop/pgdata"]);
 });
 
 test("instances follow the first launch before the volume is listed", async () => {
   const world = new World();
-  world.cluster.isListingStale = true;
+  world.cluster.volumeListing = "stale";
   world.cluster.drain("a0");
   await deployed(db({ instances: 2 }), world);
-  world.cluster.undrain("a0");
+  world.cluster.reactivate("a0");
   await deployed(db({ instances: 4 }), world);
   expect(agentsOf(world)).toEqual(["a1", "a1", "a1", "a1"]);
 });
 
 test("volumes on different agents launch nothing", async () => {
   const world = new World();
-  world.cluster.volumes.set("shop/a", "a0").set("shop/b", "a1");
+  world.cluster.createVolume("shop/a", "a0");
+  world.cluster.createVolume("shop/b", "a1");
   await world.change(db({}, [volume("a"), volume("b")]));
   await world.clock.advance(30 * SECOND);
   expect(world.cluster.tasks.size).toBe(0);
-  world.cluster.volumes.delete("shop/b");
+  world.cluster.submit({ kind: "remove-volume", owner: "", name: "shop/b" });
   await world.clock.advance(10 * SECOND);
   expect(agentsOf(world)).toEqual(["a0"]);
 });
@@ -119,7 +121,7 @@ test("a drain does not move the instance, which returns with its agent", async (
   });
   await world.clock.advance(60 * SECOND);
   expect(agentsOf(world)).toEqual([]);
-  world.cluster.undrain(agent);
+  world.cluster.reactivate(agent);
   await world.clock.advance(10 * SECOND);
   expect(agentsOf(world)).toEqual([agent]);
 });

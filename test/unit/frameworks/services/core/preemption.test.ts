@@ -64,7 +64,9 @@ describe("demand", () => {
 
   test("excludes an agent whose offer failed a constraint that the master cannot evaluate", async () => {
     const world = new World({ agents: 1 });
-    world.cluster.attributes = [text("os", "linux"), { name: "level", type: "SCALAR", scalar: { value: 1 } }];
+    world.cluster.reconfigure("a0", {
+      attributes: [text("os", "linux"), { name: "level", type: "SCALAR", scalar: { value: 1 } }],
+    });
     await waiting(web({ constraints: [["level", "IS", "2"]] }), world);
     expect(world.services.demand()).toMatchObject([{ excludedAgentIds: ["a0"] }]);
   });
@@ -73,7 +75,7 @@ describe("demand", () => {
 test("an offer goes to the higher priority, which the task carries as a label", async () => {
   const world = await waiting({ "/low": app({ id: "/low", cpus: 3 }) });
   await waiting(web({ cpus: 3, priority: 1 }), world);
-  world.cluster.addAgent("a0");
+  world.addAgent("a0");
   await world.clock.advance(5 * SECOND);
   expect(world.tasksOf("/low")).toEqual([]);
   expect(world.tasksOf("/web")[0]?.info.labels?.labels).toContainEqual({ key: PRIORITY_LABEL, value: "1" });

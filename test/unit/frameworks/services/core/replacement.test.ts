@@ -27,12 +27,6 @@ const volume = (size: number) =>
   }) as const;
 const fixed = (instances: number) => ({ scaling: { kind: "fixed", instances } }) as const;
 
-function worldWithRole(): World {
-  const world = new World();
-  world.cluster.role = "db";
-  return world;
-}
-
 test.each([
   // Columns: a label, the app's fields, its two bounds, and the old and new instance counts while no new instance is
   // healthy.
@@ -50,7 +44,7 @@ test.each([
       instances: 3,
       upgradeStrategy: { minimumHealthCapacity, maximumOverCapacity },
     };
-    const world = await running({ ...base, cmd: "old" }, worldWithRole());
+    const world = await running({ ...base, cmd: "old" });
     await world.change(web({ ...base, cmd: "new", healthChecks }));
     await world.clock.advance(5 * SECOND);
     expect(["old", "new"].map((cmd) => commandsOf(world).filter((each) => each === cmd).length)).toEqual(
@@ -65,7 +59,7 @@ test("an app on every agent shares agents with other apps, and stops when it is 
   await world.clock.advance(2 * SECOND);
   expect(taskIdsOf(world)).toHaveLength(3);
   await world.change({ "/web": undefined });
-  world.cluster.addAgent("a3");
+  world.addAgent("a3");
   await world.clock.advance(3 * SECOND);
   expect([taskIdsOf(world).length, world.cluster.tasks.size]).toEqual([0, 6]);
 });
@@ -74,7 +68,7 @@ test("an update of a pod follows the pod's upgrade strategy", async () => {
   const scheduling = { upgrade: { minimumHealthCapacity: 0.5, maximumOverCapacity: 0 } };
   const world = await deployed(webPod({ ...fixed(3), scheduling }));
   const old = taskIdsOf(world);
-  world.cluster.behave = () => ["TASK_STARTING"];
+  world.behave = () => ["TASK_STARTING"];
   await world.change(webPod({ ...fixed(3), scheduling, labels: { v: "2" } }));
   await world.clock.advance(3 * SECOND);
   expect(taskIdsOf(world).map((id) => old.includes(id))).toEqual([true, true, false]);
@@ -115,7 +109,7 @@ test.each([
 });
 
 test.each([false, true])("a kill replaces the volume only with `wipe`: %s", async (wipe) => {
-  const world = await running(volume(10), worldWithRole());
+  const world = await running(volume(10));
   const volumes = () => instancesOf(world).map(({ place }) => place?.volumes[0]?.persistenceId);
   const [before] = volumes();
   await world.runUntilSettled(
@@ -129,7 +123,7 @@ test.each([false, true])("a kill replaces the volume only with `wipe`: %s", asyn
 });
 
 test("an instance whose first launch was lost creates its volume again", async () => {
-  const world = worldWithRole();
+  const world = new World();
   world.cluster.isLost = ({ kind }) => kind === "accept";
   await world.change(web(volume(10)));
   await world.clock.advance(SECOND);
@@ -159,7 +153,7 @@ test.each<[string, Partial<AppDefinition>, number, number]>([
   async (_, overrides, ...expected) => {
     const base = { labels, upgradeStrategy: { minimumHealthCapacity: 0.5, maximumOverCapacity: 0 } };
     const world = await running({ ...base, cmd: "old" }, new World({ agents: 6 }));
-    world.cluster.behave = ({ command }) => [command?.value === "crash" ? "TASK_FAILED" : "TASK_RUNNING"];
+    world.behave = ({ command }) => [command?.value === "crash" ? "TASK_FAILED" : "TASK_RUNNING"];
     await world.change(web({ ...base, cmd: "new", ...overrides }));
     await world.clock.advance(20 * SECOND);
     expect(["old", "new"].map((cmd) => commandsOf(world).filter((each) => each === cmd).length)).toEqual(

@@ -17,7 +17,7 @@ test("a user who may not run as root cannot roll back to a healthy version that 
   const world = new World();
   await world.change({ "/web": app({ id: "/web", user: "root" }) });
   await world.clock.advance(5_000);
-  world.cluster.behave = () => ["TASK_FAILED"];
+  world.behave = () => ["TASK_FAILED"];
   for (const cmd of ["broken 1", "broken 2"]) {
     await world.change({ "/web": app({ id: "/web", user: "web", cmd }) }, { force: true });
   }

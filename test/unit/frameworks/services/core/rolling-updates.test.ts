@@ -86,7 +86,7 @@ test.each(PLACEMENTS)(
     await world.change({ "/web": app({ id: "/web", ...placement, cmd: "old" }) });
     await world.settle();
     await world.clock.advance(10_000);
-    world.cluster.behave = () => ["TASK_STARTING", "TASK_RUNNING", "TASK_FAILED"];
+    world.behave = () => ["TASK_STARTING", "TASK_RUNNING", "TASK_FAILED"];
     await world.change({ "/web": app({ id: "/web", ...placement, cmd: "new" }) });
     const launched = world.cluster.tasks.size;
     await world.clock.advance(60_000);

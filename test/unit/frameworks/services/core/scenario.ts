@@ -64,7 +64,7 @@ export function eventsOf(world: World, type: string): readonly MarathonEvent[] {
   return world.events.filter(({ eventType }) => eventType === type);
 }
 
-/** Delivers a status update without changing the task in the virtual cluster. */
+/** Delivers a status update without changing the task in the cluster. */
 export function sendStatus(
   world: World,
   taskId: string,

@@ -58,7 +58,7 @@ test.each([
 
 test("records a task's start time, message and addresses, and ignores duplicate and outdated updates", async () => {
   const world = new World();
-  world.cluster.behave = () => [];
+  world.behave = () => [];
   await world.change(web({ portDefinitions: [{ port: 0 }] }));
   await world.clock.advance(SECOND);
   const taskId = firstTask(world);
@@ -196,7 +196,8 @@ describe("an unreachable instance", () => {
 test("periodic reconciliation finds a task whose terminal update was lost", async () => {
   const world = await running();
   const taskId = firstTask(world);
-  world.cluster.tasks.delete(taskId);
+  world.cluster.isUpdateLost = ({ state }) => state === "TASK_FAILED";
+  world.cluster.setTaskState(taskId, "TASK_FAILED");
   await world.clock.advance(RECONCILE_INTERVAL_MS - 5 * SECOND);
   expect(taskIdsOf(world)).toEqual([]);
   await world.clock.advance(10 * SECOND);

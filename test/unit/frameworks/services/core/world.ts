@@ -1,6 +1,7 @@
-// A test harness for the services core: a virtual cluster, an in-memory store, and a process that can crash and restart
+// A test harness for the services core: a test cluster, an in-memory store, and a process that can crash and restart
 // at any time.
 
+import type { TaskInfo, TaskState } from "../../../../../src/contract/types.ts";
 import { steadyClock } from "../../../../../src/frameworks/runtime/steady-time.ts";
 import type { Restore } from "../../../../../src/frameworks/runtime/survivors.ts";
 import { startServices } from "../../../../../src/frameworks/services/core/driver.ts";
@@ -20,8 +21,8 @@ import { asMillis } from "../../../../../src/kernel/ids.ts";
 import { seededRandom } from "../../../../../src/kernel/random.ts";
 import { ok, type Result } from "../../../../../src/kernel/result.ts";
 import { VirtualClock } from "../../../raft/support/virtual-clock.ts";
-import type { HandleInput, VirtualTask } from "./virtual-cluster.ts";
-import { VirtualCluster } from "./virtual-cluster.ts";
+import { TestCluster } from "../../support/cluster.ts";
+import type { AgentTask } from "../../support/scripted-agent.ts";
 
 export interface WorldOptions {
   readonly agents?: number;
@@ -30,11 +31,13 @@ export interface WorldOptions {
 
 export class World {
   readonly clock = new VirtualClock();
-  readonly cluster: VirtualCluster;
+  readonly cluster = new TestCluster(this.clock);
   readonly store = new Map<string, StateEntry>();
   readonly events: MarathonEvent[] = [];
   /** How far the wall clock of the process is ahead. */
   wallOffsetMs = 0;
+  /** The states that a launched task goes through, each after `cluster.delayMs`. */
+  behave: (info: TaskInfo) => readonly TaskState[] = () => ["TASK_STARTING", "TASK_RUNNING"];
   /** Latency of a store write. */
   writeMs: () => number = () => 1;
   /** The result of the scheduler's health checks, which run once per second. Undefined disables them. */
@@ -45,7 +48,9 @@ export class World {
   private die: () => void = () => undefined;
 
   constructor({ agents = 3, seed = 1 }: WorldOptions = {}) {
-    this.cluster = new VirtualCluster(this.clock, agents);
+    this.cluster.onLaunch = ({ id, info }) => this.goThrough(id, this.behave(info));
+    this.cluster.onKill = ({ id }) => this.goThrough(id, ["TASK_KILLED"]);
+    for (let index = 0; index < agents; index++) this.addAgent(`a${index}`);
     this.seed = seed;
     this.start();
   }
@@ -59,11 +64,14 @@ export class World {
     return this.running !== undefined;
   }
 
+  addAgent(id: string): void {
+    this.cluster.addAgent(id, { cpus: 4, hostname: `host-${id}` });
+  }
+
   /** Starts a process that recovers from the store. */
   start(restore?: Restore): void {
     const { clock, die } = this.clock.ofProcess();
     let isDead = false;
-    const handle: HandleInput = (input) => services.handle(input);
     const services = startServices(
       {
         clock: steadyClock(
@@ -83,7 +91,7 @@ export class World {
               this.clock.after(this.writeMs(), () => void (isDead || resolve()));
             });
           }),
-        send: (action) => this.cluster.send(handle, action),
+        send: (action) => (isDead ? undefined : this.cluster.send(action)),
       },
       [...this.store.values()],
     );
@@ -103,13 +111,17 @@ export class World {
       die();
       services.stop();
     };
-    this.cluster.subscribe(handle);
+    const roles = [...services.state().desired.specs.values()].map(({ definition }) => definition.role);
+    this.cluster.subscribe({
+      roles: [...new Set(["*", ...roles])],
+      handle: (input) => services.handle(input),
+    });
   }
 
   /** Like SIGKILL: writes and calls that have not arrived are lost. */
   kill(): void {
     this.die();
-    this.cluster.disconnect();
+    this.cluster.unsubscribe();
     this.running = undefined;
   }
 
@@ -168,9 +180,17 @@ export class World {
   }
 
   /** The run spec's tasks that actually run in the cluster. */
-  tasksOf(specId: PathId): readonly VirtualTask[] {
+  tasksOf(specId: PathId): readonly AgentTask[] {
     const prefix = `${specId.slice(1).replaceAll("/", "_")}.instance-`;
     return this.cluster.alive().filter(({ info }) => info.task_id.value.startsWith(prefix));
+  }
+
+  private goThrough(taskId: string, [state, ...rest]: readonly TaskState[]): void {
+    if (state === undefined) return;
+    this.clock.after(this.cluster.delayMs(), () => {
+      this.cluster.setTaskState(taskId, state);
+      this.goThrough(taskId, rest);
+    });
   }
 
   private write(entries: readonly StateEntry[]): void {
