@@ -98,6 +98,27 @@ module.exports = {
       },
     },
     {
+      name: "diagnosis-links-no-frameworks",
+      severity: "error",
+      comment:
+        "The services explain a stalled deployment with the diagnosis, but must not reach jobs or Docker through it.",
+      from: { path: "^src/frameworks/", pathNot: "^src/frameworks/diagnosis/(job|container)\\.ts$" },
+      to: { path: "^src/frameworks/diagnosis/(job|container)\\.ts$" },
+    },
+    {
+      name: "only-services-use-the-diagnosis",
+      severity: "error",
+      from: { path: "^src/frameworks/(jobs|docker|kubernetes|custom)/" },
+      to: { path: "^src/frameworks/diagnosis/" },
+    },
+    {
+      name: "frameworks-use-the-public-sdk",
+      severity: "error",
+      comment: "Export what is missing, because a third party would need it too.",
+      from: { path: `^src/frameworks/(${frameworks}|diagnosis|examples)/` },
+      to: { path: "^src/frameworks/sdk/", pathNot: "^src/frameworks/sdk/(index|pure|agent/index)\\.ts$" },
+    },
+    {
       name: "only-swarm-uses-the-services",
       severity: "error",
       from: {

@@ -9,15 +9,20 @@ const PACKAGE_EXPORTS: Readonly<Record<string, { readonly default: string }>> = 
   ts.sys.readFile,
 ).config.exports;
 
-export const ENTRY_POINTS = { "tepui/sdk": sourceOf("./sdk"), "tepui/simulation": sourceOf("./simulation") };
+export const ENTRY_POINTS = {
+  "tepui/sdk": sourceOf("./sdk"),
+  "tepui/sdk/agent": sourceOf("./sdk/agent"),
+  "tepui/simulation": sourceOf("./simulation"),
+};
 
 const KINDS = [
   ["Classes", ts.SymbolFlags.Class],
-  ["Functions", ts.SymbolFlags.Value],
+  ["Functions and constants", ts.SymbolFlags.Value],
   ["Types", ts.SymbolFlags.Type],
 ] as const;
 
-const INTRO = `The \`tepui\` package has two entry points: \`tepui/sdk\` for [writing a framework](../guides/writing-a-framework.md), and
+const INTRO = `The \`tepui\` package has these entry points: \`tepui/sdk\` for [writing a framework](../guides/writing-a-framework.md),
+\`tepui/sdk/agent\` for the files, streams and processes of its running containers, and
 \`tepui/simulation\` for [testing it against a simulated cluster](../guides/testing-a-framework.md).
 A \`?\` marks an optional property. The \`readonly\` modifier is omitted.`;
 

@@ -1,6 +1,6 @@
 // Builds the parts of the engine for one leadership term.
 
-import { Volumes as NamedVolumes } from "../sdk/volumes.ts";
+import { Volumes as NamedVolumes } from "../sdk/index.ts";
 import { removeAbandonedBuilders } from "./build/builder.ts";
 import type { Containers, Engine, EngineBase } from "./engine.ts";
 import { monitorHealth } from "./health/monitor.ts";

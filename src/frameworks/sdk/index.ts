@@ -73,14 +73,9 @@ export type {
   TransportRequest,
   TransportResponse,
 } from "./platform.ts";
-export type { Demand, DisruptionBudget, DisruptionBudgets, PreemptionNotice } from "./scheduler/demand.ts";
+export * from "./pure.ts";
 export { Framework, type FrameworkEvents, type FrameworkOptions } from "./scheduler/framework.ts";
-export type {
-  OfferConstraint,
-  OfferConstraintSubject,
-  OfferConstraintTest,
-  OfferPreferences,
-} from "./scheduler/offer-preferences.ts";
+export { Semaphore } from "./semaphore.ts";
 export { Store, type StoreOptions } from "./store.ts";
 export type {
   KeyStore,
@@ -98,7 +93,12 @@ export { launchGroup, type PodOptions } from "./tasks/pod.ts";
 export type { PublishedPort } from "./tasks/ports.ts";
 export { hasEnded, type RunTasksOptions, runTasks, type TaskOutcome } from "./tasks/run-tasks.ts";
 export { readSandboxFile } from "./tasks/sandbox.ts";
-export { type SandboxAddress, type TaskRequest, taskInfo } from "./tasks/task-request.ts";
+export {
+  killPolicyWithGrace,
+  type SandboxAddress,
+  type TaskRequest,
+  taskInfo,
+} from "./tasks/task-request.ts";
 export { Volumes, type VolumesOptions } from "./volumes.ts";
 
 // Deprecated names from earlier releases.

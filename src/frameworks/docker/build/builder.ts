@@ -5,7 +5,7 @@ import type { ReadEntry } from "tar";
 import { USER_NAMESPACES_PROFILE } from "../../../contract/container-options/types.ts";
 import type { PathStat } from "../../../contract/layers/api.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
-import { readArchive, statPath, writeArchive } from "../../sdk/agent/files.ts";
+import { readArchive, statPath, writeArchive } from "../../sdk/agent/index.ts";
 import { createContainer } from "../containers/create.ts";
 import type { Engine } from "../engine.ts";
 import type { Caller } from "../http/caller.ts";

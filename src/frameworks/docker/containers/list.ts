@@ -1,5 +1,5 @@
 // `GET /containers/json` and its filters.
-import { listLayers } from "../../sdk/agent/layers.ts";
+import { listLayers } from "../../sdk/agent/index.ts";
 import type { Engine } from "../engine.ts";
 import { booleanParam, type Filters, filtersParam, integerParam } from "../http/query.ts";
 import type { Call, Reply } from "../http/route.ts";

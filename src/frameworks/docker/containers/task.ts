@@ -4,7 +4,7 @@ import { layerParameters } from "../../../contract/layers/request.ts";
 import { namedVolume, type VolumeRequest } from "../../../contract/named-volumes.ts";
 import type { CommandInfo, ContainerInfo, Labels, TaskInfo } from "../../../contract/types.ts";
 import { checkTaskPolicy } from "../../../contract/workload-policy/check-task.ts";
-import { killPolicyWithGrace } from "../../sdk/tasks/task-request.ts";
+import { killPolicyWithGrace } from "../../sdk/index.ts";
 import type { EngineBase } from "../engine.ts";
 import type { Caller } from "../http/caller.ts";
 import { EngineError } from "../http/errors.ts";

@@ -1,5 +1,5 @@
 // `POST /containers/ID/update`: changes a container's limits and restart policy.
-import { resizeContainer } from "../../sdk/agent/control.ts";
+import { resizeContainer } from "../../sdk/agent/index.ts";
 import { containerEvent } from "../core/events.ts";
 import type { Engine } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";

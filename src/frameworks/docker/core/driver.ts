@@ -8,7 +8,7 @@ import { StepDriver } from "../../runtime/driver.ts";
 import type { StepOutput } from "../../runtime/outbox.ts";
 import type { Now } from "../../runtime/steady-time.ts";
 import type { Adopter } from "../../runtime/survivors.ts";
-import type { Demand, DisruptionBudgets } from "../../sdk/scheduler/demand.ts";
+import type { Demand, DisruptionBudgets } from "../../sdk/pure.ts";
 import { adjustToRestore, adopt, classify } from "./adoption.ts";
 import { ContainerIndex } from "./container-index.ts";
 import { checkInvariants } from "./invariants.ts";

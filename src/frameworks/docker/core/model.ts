@@ -2,7 +2,7 @@
 import type { VolumeListing, VolumeRequest } from "../../../contract/named-volumes.ts";
 import type { Offer, Resource, TaskInfo } from "../../../contract/types.ts";
 import type { SchedulerAction } from "../../runtime/core.ts";
-import type { Demand } from "../../sdk/scheduler/demand.ts";
+import type { Demand } from "../../sdk/pure.ts";
 import type { Container, EngineEvent } from "../model.ts";
 import type { ContainerIndex } from "./container-index.ts";
 

@@ -5,7 +5,7 @@ import { type VolumeInfo, VolumePlacement } from "../../../contract/named-volume
 import type { Offer, Resource, TaskInfo } from "../../../contract/types.ts";
 import { formatAddress } from "../../../kernel/address.ts";
 import { assert } from "../../../kernel/assert.ts";
-import type { Demand } from "../../sdk/scheduler/demand.ts";
+import type { Demand } from "../../sdk/pure.ts";
 import { eligibleAgents } from "./affinity.ts";
 import {
   DECLINE_RESTART_SECONDS,

@@ -4,9 +4,14 @@ import type { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import type { FileChange } from "../../../contract/layers/api.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
-import { AgentError } from "../../sdk/agent/client.ts";
-import { exportFiles, readArchive, statPath, writeArchive } from "../../sdk/agent/files.ts";
-import { listChanges } from "../../sdk/agent/layers.ts";
+import {
+  AgentError,
+  exportFiles,
+  listChanges,
+  readArchive,
+  statPath,
+  writeArchive,
+} from "../../sdk/agent/index.ts";
 import { containerEvent } from "../core/events.ts";
 import { EngineError } from "../http/errors.ts";
 import { booleanParam } from "../http/query.ts";

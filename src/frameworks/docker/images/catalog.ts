@@ -1,8 +1,7 @@
 // The engine's view of the cluster's images. A namespace's images are those of its catalog on the masters.
 import type { ImageDetails, ImageInfo } from "../../../contract/images/api.ts";
-import { AgentError } from "../../sdk/agent/client.ts";
-import { FrameworkError } from "../../sdk/errors.ts";
-import { Images as ClusterImages, type ImageScope } from "../../sdk/images.ts";
+import { AgentError } from "../../sdk/agent/index.ts";
+import { Images as ClusterImages, FrameworkError, type ImageScope } from "../../sdk/index.ts";
 import type { Engine, EngineBase, Images, ResolvedImage } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Call } from "../http/route.ts";

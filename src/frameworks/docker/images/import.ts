@@ -1,7 +1,7 @@
 // Makes an image of one layer from a client's archive (docker import) or from a container's files (docker commit).
 import type { Readable } from "node:stream";
 import type { ImageInfo } from "../../../contract/images/api.ts";
-import { exportFiles } from "../../sdk/agent/files.ts";
+import { exportFiles } from "../../sdk/agent/index.ts";
 import { containerEvent } from "../core/events.ts";
 import { EngineError } from "../http/errors.ts";
 import { booleanParam, textParam } from "../http/query.ts";

@@ -2,8 +2,7 @@
 // anonymous volumes and the agents in step with it.
 import { parseSignal } from "../../../contract/container-options/signals.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
-import { AgentError } from "../../sdk/agent/client.ts";
-import { pauseContainer, resumeContainer, signalContainer } from "../../sdk/agent/control.ts";
+import { AgentError, pauseContainer, resumeContainer, signalContainer } from "../../sdk/agent/index.ts";
 import { STOP_SECONDS_DEFAULT, STOP_SECONDS_FOREVER } from "../containers/limits.ts";
 import { authorizeLaunch } from "../containers/task.ts";
 import type { Accepted, DockerCore, RequestOptions } from "../core/driver.ts";

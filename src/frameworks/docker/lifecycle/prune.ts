@@ -1,6 +1,6 @@
 // POST /containers/prune: removes the stopped containers that match the filters.
 import { groupBy } from "../../../kernel/lists.ts";
-import { listLayers } from "../../sdk/agent/layers.ts";
+import { listLayers } from "../../sdk/agent/index.ts";
 import { isRunning } from "../containers/status.ts";
 import type { Engine } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";

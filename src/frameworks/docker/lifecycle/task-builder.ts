@@ -1,7 +1,7 @@
-// Fits a container's task into an offer, with the services' placement helpers.
+// Fits a container's task into an offer, with the shared placement helpers.
 import { noAgentCanJoin } from "../../../contract/offered-networks.ts";
 import { ineligibilityOf } from "../../runtime/eligibility.ts";
-import { clusterNetworkConstraints } from "../../sdk/scheduler/offer-preferences.ts";
+import { clusterNetworkConstraints } from "../../sdk/pure.ts";
 import { preferPlainResources } from "../../shared/placement/reservations.ts";
 import { ResourcePool } from "../../shared/placement/resource-pool.ts";
 import { takeScalars } from "../../shared/placement/scalars.ts";

@@ -1,6 +1,6 @@
 // Sends a request about a container's current run to its agent.
 import { errorMessage } from "../../../kernel/errors.ts";
-import { type AgentClient, AgentError } from "../../sdk/agent/client.ts";
+import { type AgentClient, AgentError } from "../../sdk/agent/index.ts";
 import type { Engine } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Container } from "../model.ts";

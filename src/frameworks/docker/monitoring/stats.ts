@@ -1,6 +1,6 @@
 // GET /containers/:id/stats: one sample of a container's resource usage, or one per second.
 import type { ContainerStatistics, InterfaceCounters } from "../../../contract/container-control.ts";
-import { readStatistics } from "../../sdk/agent/control.ts";
+import { readStatistics } from "../../sdk/agent/index.ts";
 import { EngineError } from "../http/errors.ts";
 import { booleanParam } from "../http/query.ts";
 import type { Call, Reply } from "../http/route.ts";

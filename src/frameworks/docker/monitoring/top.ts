@@ -1,6 +1,6 @@
 // GET /containers/:id/top. Docker runs ps(1) with the client's arguments; this supports its common formats.
 import type { ContainerProcess } from "../../../contract/container-control.ts";
-import { listProcesses } from "../../sdk/agent/control.ts";
+import { listProcesses } from "../../sdk/agent/index.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Call, Reply } from "../http/route.ts";
 import { askAgent } from "./ask-agent.ts";

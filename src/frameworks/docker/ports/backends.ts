@@ -3,7 +3,7 @@
 import { EventEmitter, once } from "node:events";
 import type { Duplex } from "node:stream";
 import { connectToFirst, inTurn } from "../../../http/tcp-proxy.ts";
-import type { PlatformClock } from "../../sdk/platform.ts";
+import type { PlatformClock } from "../../sdk/index.ts";
 import type { PortBackend } from "../engine.ts";
 import type { PublishedPort } from "../model.ts";
 import type { Dial } from "./dialer.ts";

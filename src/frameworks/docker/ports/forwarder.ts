@@ -2,8 +2,7 @@
 // ahead of the store. The listeners outlive a leadership term.
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Logger } from "../../../kernel/ports.ts";
-import type { KeyStore, StoreWatchEvent } from "../../sdk/index.ts";
-import type { PlatformClock } from "../../sdk/platform.ts";
+import type { KeyStore, PlatformClock, StoreWatchEvent } from "../../sdk/index.ts";
 import type { PublishedPort } from "../model.ts";
 import { Backends } from "./backends.ts";
 import type { Dial } from "./dialer.ts";

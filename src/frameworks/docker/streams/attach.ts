@@ -1,8 +1,7 @@
 // POST /containers/{id}/attach and /resize.
 import type { LogStream } from "../../../contract/task-logs.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
-import { EOF, type TerminalWindow } from "../../sdk/agent/process-io.ts";
-import { type InputResult, sendInput } from "../../sdk/agent/task-input.ts";
+import { EOF, type InputResult, sendInput, type TerminalWindow } from "../../sdk/agent/index.ts";
 import { containerEvent } from "../core/events.ts";
 import type { Engine } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";

@@ -1,15 +1,16 @@
 // Runs the process of an exec on the container's agent.
 import type { CommandInfo, ContainerInfo } from "../../../contract/types.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
-import { agentCall, openAgentCall } from "../../sdk/agent/calls.ts";
-import { AgentError } from "../../sdk/agent/client.ts";
 import {
+  AgentError,
+  agentCall,
   ContainerInput,
   containerId,
   EOF,
+  openAgentCall,
   readProcessOutput,
   waitForExitStatus,
-} from "../../sdk/agent/process-io.ts";
+} from "../../sdk/agent/index.ts";
 import type { EngineBase } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";
 import type { ExecProcess, ProcessConfig } from "./model.ts";

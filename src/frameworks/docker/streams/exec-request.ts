@@ -1,5 +1,5 @@
 // Parses the bodies of the requests that create and start an exec.
-import type { TerminalWindow } from "../../sdk/agent/process-io.ts";
+import type { TerminalWindow } from "../../sdk/agent/index.ts";
 import { flag, honored, objectOf, opaque, text, texts, words } from "../containers/request/decode.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Container } from "../model.ts";

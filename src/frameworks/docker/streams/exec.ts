@@ -1,6 +1,6 @@
 // The handlers that create, start, resize and inspect execs.
 import { errorMessage } from "../../../kernel/errors.ts";
-import { type ContainerInput, EOF } from "../../sdk/agent/process-io.ts";
+import { type ContainerInput, EOF } from "../../sdk/agent/index.ts";
 import { authorizeLaunch } from "../containers/task.ts";
 import type { Engine } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";

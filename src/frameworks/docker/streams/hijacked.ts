@@ -1,7 +1,7 @@
 // A client's hijacked connection: its stdin in one direction, and a process's output in the other.
 import { type Duplex, PassThrough } from "node:stream";
 import type { LogStream } from "../../../contract/task-logs.ts";
-import { DetachKeyDetector, parseDetachKeys } from "../../sdk/agent/detach-keys.ts";
+import { DetachKeyDetector, parseDetachKeys } from "../../sdk/agent/index.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Call } from "../http/route.ts";
 import { encodeOutput, RAW_STREAM, send, streamContentType } from "./frames.ts";

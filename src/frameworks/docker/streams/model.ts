@@ -2,7 +2,7 @@
 import type { LogStream } from "../../../contract/task-logs.ts";
 import type { Deferred } from "../../../kernel/deferred.ts";
 import type { Timer } from "../../../kernel/ports.ts";
-import type { ContainerInput, TerminalWindow } from "../../sdk/agent/process-io.ts";
+import type { ContainerInput, TerminalWindow } from "../../sdk/agent/index.ts";
 import type { Container } from "../model.ts";
 
 export interface ProcessConfig {

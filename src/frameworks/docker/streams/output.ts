@@ -1,8 +1,7 @@
 // Reads a task's output from its agent, and continues at the same byte after the agent has restarted.
 import { LOGS_PATH, type LogOffsets, type LogStream } from "../../../contract/task-logs.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
-import { AgentError } from "../../sdk/agent/client.ts";
-import { readLogMessages } from "../../sdk/agent/logs.ts";
+import { AgentError, readLogMessages } from "../../sdk/agent/index.ts";
 import type { Engine, EngineBase } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Run } from "../model.ts";

@@ -1,8 +1,7 @@
 // A namespace's volumes: the records of those that Docker's clients created, and the masters' named volumes. A record's
 // named volume appears at the first launch, on the agent of that container.
 import { type VolumeInfo, volumePath } from "../../../contract/named-volumes.ts";
-import { FrameworkError } from "../../sdk/errors.ts";
-import type { Volumes as NamedVolumes } from "../../sdk/volumes.ts";
+import { FrameworkError, type Volumes as NamedVolumes } from "../../sdk/index.ts";
 import type { Engine, Table, Volumes } from "../engine.ts";
 import type { Caller } from "../http/caller.ts";
 import { EngineError } from "../http/errors.ts";

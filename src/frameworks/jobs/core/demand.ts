@@ -1,5 +1,5 @@
 // States the waiting runs as demand, for which the master may preempt other tasks.
-import type { Demand } from "../../sdk/scheduler/demand.ts";
+import type { Demand } from "../../sdk/pure.ts";
 import { volumeRequestsOfJob } from "../definitions/volumes.ts";
 import type { JobsState } from "./model.ts";
 import { sortedWaitingRuns } from "./offers.ts";

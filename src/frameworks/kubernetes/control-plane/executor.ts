@@ -1,7 +1,7 @@
 // The executor of a control plane replica: kube-apiserver, kube-controller-manager and kube-scheduler.
 import type { TaskInfo } from "../../../contract/types.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
-import type { PlatformTimer } from "../../sdk/platform.ts";
+import type { PlatformTimer } from "../../sdk/index.ts";
 import { KubernetesClient } from "../client/client.ts";
 import { writePrivateFiles } from "../executors/configuration.ts";
 import { type Forwarder, forward } from "../executors/forward.ts";

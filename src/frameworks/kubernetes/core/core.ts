@@ -1,7 +1,7 @@
 // Puts the core of one Kubernetes cluster on the step driver.
 
 import { StepDriver } from "../../runtime/driver.ts";
-import type { Demand } from "../../sdk/scheduler/demand.ts";
+import type { Demand } from "../../sdk/pure.ts";
 import type { ClusterSpec } from "../model.ts";
 import { demandOf } from "./demand.ts";
 import { addExecutor, EXECUTOR_KEY_PREFIX } from "./executors.ts";

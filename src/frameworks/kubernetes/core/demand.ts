@@ -1,7 +1,6 @@
 // States waiting pods and replicas as demand. Each pod is stated by its name, so that `tepui why` finds it.
 import { CLUSTER_NETWORK, NETWORK_ATTRIBUTE } from "../../../contract/cluster-network.ts";
-import { DEMANDS_MAX } from "../../sdk/limits.ts";
-import type { Demand, DisruptionBudgets } from "../../sdk/scheduler/demand.ts";
+import { DEMANDS_MAX, type Demand, type DisruptionBudgets } from "../../sdk/pure.ts";
 import { frameworkNameOf } from "../model.ts";
 import { POD_NEW_NODE_DEMAND_MS } from "./limits.ts";
 import { executorsOf, isActive, nameOf, podNameOf, suitsNode, waitingPods } from "./lookups.ts";

@@ -1,5 +1,5 @@
 // The labels of an agent's node, and whether a pod's node selector and required node affinity allow that node.
-import type { OfferConstraint } from "../../sdk/scheduler/offer-preferences.ts";
+import type { OfferConstraint } from "../../sdk/pure.ts";
 import type { Place } from "../../shared/placement/place.ts";
 import type { NodeSelectorRequirement, Pod } from "../client/types.ts";
 import { nodeNameOf } from "../model.ts";

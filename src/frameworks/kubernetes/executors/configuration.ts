@@ -2,9 +2,7 @@
 import { mkdir, rename, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import type { Executor } from "../../sdk/executor/executor.ts";
-import type { PlatformTimer } from "../../sdk/platform.ts";
-import { Semaphore } from "../../sdk/semaphore.ts";
+import { type Executor, type PlatformTimer, Semaphore } from "../../sdk/index.ts";
 import type { Addresses, Configure, Hello } from "../protocol.ts";
 import { HELLO_INTERVAL_MS, HELLO_RETRY_MS } from "./limits.ts";
 

@@ -5,7 +5,7 @@ import { PRIVATE_DIR_VARIABLE } from "../../../contract/executor-labels.ts";
 import type { ExecutorEventSubscribed, TaskInfo, TaskState } from "../../../contract/types.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Logger } from "../../../kernel/ports.ts";
-import { Executor, type ExecutorOptions, type StatusDetails } from "../../sdk/executor/executor.ts";
+import { Executor, type ExecutorOptions, type StatusDetails } from "../../sdk/index.ts";
 import type { ProgramName } from "../model.ts";
 import type { Addresses, Configure, ExecutorData, Hello, ListPods, TaskData } from "../protocol.ts";
 import { ConfigurationExchange } from "./configuration.ts";

@@ -3,8 +3,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { Logger } from "../../../kernel/ports.ts";
-import type { PlatformClock, PlatformTimer } from "../../sdk/platform.ts";
-import { Semaphore } from "../../sdk/semaphore.ts";
+import { type PlatformClock, type PlatformTimer, Semaphore } from "../../sdk/index.ts";
 import {
   PROGRAM_GRACE_MS_DEFAULT,
   PROGRAM_OUTPUT_BYTES_MAX,

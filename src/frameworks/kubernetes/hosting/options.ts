@@ -1,6 +1,6 @@
 // What the services process gives to the Kubernetes clusters that it hosts.
 import type { Clock, Logger, Random } from "../../../kernel/ports.ts";
-import type { Platform } from "../../sdk/platform.ts";
+import type { Platform } from "../../sdk/index.ts";
 import type { Registry } from "./registry.ts";
 
 export interface HostingOptions {

@@ -1,5 +1,5 @@
 // The requests that a node makes about its own pods, with the rights of `system:node:NAME`.
-import type { PlatformClock } from "../../sdk/platform.ts";
+import type { PlatformClock } from "../../sdk/index.ts";
 import { hasStatus, type KubernetesClient, podPath, withQuery } from "../client/client.ts";
 import type { Pod } from "../client/types.ts";
 import type { PodApi, PodId } from "./pod-tasks.ts";

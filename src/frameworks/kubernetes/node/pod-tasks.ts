@@ -3,7 +3,7 @@
 import { type Deferred, deferred } from "../../../kernel/deferred.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Logger } from "../../../kernel/ports.ts";
-import type { PlatformClock, PlatformTimer } from "../../sdk/platform.ts";
+import type { PlatformClock, PlatformTimer } from "../../sdk/index.ts";
 import type { Pod } from "../client/types.ts";
 import { isDaemon } from "../core/lookups.ts";
 import { BIND_TIMEOUT_MS, KUBELET_REPORT_MS, POD_GRACE_MS_DEFAULT, POD_RETRY_MS } from "./limits.ts";

@@ -2,8 +2,7 @@
 
 import type { Verbosity } from "../../../http/verbosity.ts";
 import type { Logger } from "../../../kernel/ports.ts";
-import type { KeyStore } from "../../sdk/index.ts";
-import type { PlatformClock } from "../../sdk/platform.ts";
+import type { KeyStore, PlatformClock } from "../../sdk/index.ts";
 import type { RequestCounter } from "../../shared/api/request-counter.ts";
 import type { Rights } from "../../shared/auth/rights.ts";
 import type { DefinitionSettings } from "../definitions/index.ts";

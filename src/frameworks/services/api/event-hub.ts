@@ -1,7 +1,7 @@
 // Broadcasts server-sent events on `/v2/events`. A subscriber that falls too far behind is disconnected, which bounds
 // memory and never delays others. All streams end when this process loses leadership.
 import type { ServerResponse } from "node:http";
-import type { PlatformClock, PlatformTimer } from "../../sdk/platform.ts";
+import type { PlatformClock, PlatformTimer } from "../../sdk/index.ts";
 import { EVENTS_HEARTBEAT_MS, EVENTS_TICK_MS, EVENTS_UNSENT_BYTES_MAX } from "../../shared/api/limits.ts";
 import type { Leadership, MarathonEvent, Services } from "../interfaces.ts";
 import { toTimestamp } from "./render/timestamp.ts";

@@ -1,6 +1,6 @@
 // `/v2/events`: authorizes a subscriber and attaches it to the event hub.
 import type { ServerResponse } from "node:http";
-import type { PlatformClock } from "../../sdk/platform.ts";
+import type { PlatformClock } from "../../sdk/index.ts";
 import { EVENT_STREAMS_MAX, VERDICT_CACHE_MS } from "../../shared/api/limits.ts";
 import { accepts } from "../../shared/api/media-types.ts";
 import { message } from "../../shared/api/reply.ts";

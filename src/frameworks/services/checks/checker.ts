@@ -5,7 +5,7 @@ import { formatAddress } from "../../../kernel/address.ts";
 import { minOf } from "../../../kernel/lists.ts";
 import type { Logger, Random, Timer } from "../../../kernel/ports.ts";
 import type { SteadyClock } from "../../runtime/steady-time.ts";
-import { Semaphore } from "../../sdk/semaphore.ts";
+import { Semaphore } from "../../sdk/index.ts";
 import { steadySince } from "../core/core.ts";
 import type { Input } from "../core/inputs.ts";
 import type { LiveState, RunningServices } from "../core/ports.ts";

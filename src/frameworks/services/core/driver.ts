@@ -6,7 +6,7 @@ import type { UserRequest } from "../../../kernel/user-request.ts";
 import { StepDriver } from "../../runtime/driver.ts";
 import type { Now } from "../../runtime/steady-time.ts";
 import type { Adopter } from "../../runtime/survivors.ts";
-import type { Demand, DisruptionBudgets } from "../../sdk/scheduler/demand.ts";
+import type { Demand, DisruptionBudgets } from "../../sdk/pure.ts";
 import type { PathId } from "../../shared/definitions/types.ts";
 import type {
   ChangeOptions,

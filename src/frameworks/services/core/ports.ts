@@ -2,7 +2,7 @@
 
 import type { RuntimePorts } from "../../runtime/core.ts";
 import type { Adopter } from "../../runtime/survivors.ts";
-import type { Demand, DisruptionBudgets } from "../../sdk/scheduler/demand.ts";
+import type { Demand, DisruptionBudgets } from "../../sdk/pure.ts";
 import type { FindSecret } from "../../shared/tasks/secrets.ts";
 import type { PlaceInstance, Services } from "../interfaces.ts";
 import type { ServicesState } from "../model.ts";

@@ -1,6 +1,5 @@
 // Translates what an instance needs from an agent into demand, so that the master preempts only where it would fit.
-import type { Demand } from "../../sdk/scheduler/demand.ts";
-import type { OfferConstraint } from "../../sdk/scheduler/offer-preferences.ts";
+import type { Demand, OfferConstraint } from "../../sdk/pure.ts";
 import { Constraints, partsOf } from "../../shared/placement/constraints.ts";
 import { agentConstraintsOf, PSEUDOATTRIBUTES, subjectOf } from "../../shared/placement/offer-constraints.ts";
 import { fieldValueOf } from "../../shared/placement/peer-counts.ts";

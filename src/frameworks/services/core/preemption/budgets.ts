@@ -1,5 +1,5 @@
 // Disruption budgets: how many instances of each service preemption must leave. Services without one are never preempted.
-import type { DisruptionBudget, DisruptionBudgets } from "../../../sdk/scheduler/demand.ts";
+import type { DisruptionBudget, DisruptionBudgets } from "../../../sdk/pure.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Instance, RunSpec } from "../../model.ts";
 import { isRunByAgent } from "../../placement/task-info/checks.ts";

@@ -1,7 +1,6 @@
 // States the launch queue as demand, for which the master may preempt other tasks.
 import { pushAll } from "../../../../kernel/lists.ts";
-import { DEMANDS_MAX } from "../../../sdk/limits.ts";
-import type { Demand } from "../../../sdk/scheduler/demand.ts";
+import { DEMANDS_MAX, type Demand } from "../../../sdk/pure.ts";
 import type { RejectReason, RunSpec } from "../../model.ts";
 import { placementDemandOf, scalarsOf } from "../../placement/demand.ts";
 import { volumesOf } from "../../placement/resources/volumes.ts";

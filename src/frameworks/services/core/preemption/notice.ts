@@ -1,5 +1,5 @@
 // Takes preempted instances out of load balancing during their notice. The master sends the kill.
-import type { PreemptionNotice } from "../../../sdk/scheduler/demand.ts";
+import type { PreemptionNotice } from "../../../sdk/pure.ts";
 import type { Core } from "../core.ts";
 import { isIdle, putInstance } from "../instances/instances.ts";
 import { findTask } from "../tasks/find-task.ts";
