@@ -11,8 +11,9 @@ import type {
 import type { Clock, Connection, Network } from "../../kernel/ports.ts";
 import { AGENT_PORT, SDK_PORT, STORE_PORT } from "./ports.ts";
 import type { CallFrame, ResponseFrame } from "./scheduler-server.ts";
-import { STORES_PATH, type StoreFrame, VOLUMES_PATH } from "./store-server.ts";
+import type { StoreFrame } from "./store-server.ts";
 
+const SCHEDULER_PATH = "/api/v1/scheduler";
 const STREAM_ID = "Mesos-Stream-Id";
 
 export class SimTransport implements Transport {
@@ -80,7 +81,7 @@ class Exchange {
     callbacks: ExchangeCallbacks,
   ) {
     this.#callbacks = callbacks;
-    this.#isStoreRequest = path.startsWith(STORES_PATH) || path.startsWith(VOLUMES_PATH);
+    this.#isStoreRequest = !path.startsWith(SCHEDULER_PATH);
     const [host] = master.split(":");
     this.#connection = network.dial(`${host}:${this.#isStoreRequest ? STORE_PORT : SDK_PORT}`, {
       onFrame: (frame) => this.#onFrame(unpack(frame) as ResponseFrame),

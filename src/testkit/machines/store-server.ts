@@ -1,10 +1,9 @@
-// The key-value store and volume APIs of a simulated master, over frames instead of HTTP. Parsing, applying and
+// The key-value store and the other endpoints of a simulated master, over frames instead of HTTP. Parsing, applying and
 // rendering changes is shared with src/api; only requests and streams are replaced.
 
 import { pack, unpack } from "msgpackr";
 import { ALLOW_ALL_GATE } from "../../api/auth/gate.ts";
 import type { BaseContext } from "../../api/base-context.ts";
-import { createVolume, listVolumes, removeVolume } from "../../api/endpoints/tepui/volumes.ts";
 import { HEARTBEAT_INTERVAL_MS } from "../../api/limits.ts";
 import { parseStoreChange, parseStoreName } from "../../api/store/request.ts";
 import type { SecretBox } from "../../api/store/secrets.ts";
@@ -13,13 +12,13 @@ import { changeLine, heartbeatLine } from "../../api/store/watchers.ts";
 import type { MemberId } from "../../kernel/ids.ts";
 import type { Connection, ConnectionHandler } from "../../kernel/ports.ts";
 import { findStore, type RecentChange, type StoreName, storeIdOf } from "../../state/stores.ts";
+import { ENDPOINTS } from "./endpoints.ts";
 import type { ResponseFrame } from "./scheduler-server.ts";
 
 /** One request per connection. Responses use the scheduler's frames; a watch receives changes as events. */
 export type StoreFrame = readonly [method: string, path: string, body: string];
 
-export const STORES_PATH = "/tepui/v1/stores";
-export const VOLUMES_PATH = "/tepui/v1/volumes";
+const STORES_PATH = "/tepui/v1/stores";
 
 /** Simulated masters store secret values unencrypted. */
 const PLAINTEXT: SecretBox = {
@@ -72,8 +71,8 @@ export class StoreServer {
 
   async #receive(connection: Connection, [method, path, body]: StoreFrame): Promise<void> {
     const { pathname, searchParams } = new URL(path, "http://master");
-    if (pathname === VOLUMES_PATH) {
-      reply(connection, await this.#volumes([method, path, body], searchParams));
+    if (!pathname.startsWith(STORES_PATH)) {
+      reply(connection, await this.#serve([method, path, body], pathname, searchParams));
       return;
     }
     const name = parseStoreName(pathname.slice(STORES_PATH.length), "");
@@ -83,9 +82,14 @@ export class StoreServer {
     else await this.#read(connection, name.value, searchParams);
   }
 
-  async #volumes([method, target, body]: StoreFrame, query: URLSearchParams): Promise<StoreResponse> {
+  async #serve(
+    [method, target, body]: StoreFrame,
+    path: string,
+    query: URLSearchParams,
+  ): Promise<StoreResponse> {
     if (!this.#context.isLeading()) return this.#redirect();
-    const handler = method === "GET" ? listVolumes : method === "POST" ? createVolume : removeVolume;
+    const handler = ENDPOINTS[`${method} ${path}`];
+    if (handler === undefined) return [404, `A simulated master does not serve ${method} ${path}`];
     const request = { method, target, query, body, jsonp: null, principal: null, rest: "" };
     const response = await handler({ ...this.#context, gate: ALLOW_ALL_GATE }, request);
     return response.status === 307 ? this.#redirect() : [response.status, String(response.body)];

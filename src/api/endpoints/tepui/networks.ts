@@ -28,6 +28,7 @@ import {
 } from "../../../state/network/subnets.ts";
 import { namespaceOfAddress } from "../../../state/network/task-namespace.ts";
 import { attachedTasks } from "../../../state/network/usage.ts";
+import type { BaseContext } from "../../base-context.ts";
 import { type ApiContext, confirmReply, replyToOutcome } from "../../context.ts";
 import { badRequest, empty, legacyJson, type Reply, text } from "../../http/reply.ts";
 import { ID_CHARACTERS_MAX } from "../../limits.ts";
@@ -42,7 +43,9 @@ import type { PathRequest } from "../request.ts";
 /** Docker's rule for network names, after an optional namespace. */
 const NETWORK_NAME = /^(?:[a-z0-9-]{1,63}\/)?[A-Za-z0-9][A-Za-z0-9_.-]{0,127}$/;
 
-export function listNetworks(context: ApiContext, request: PathRequest): Promise<Reply> {
+type ListingContext = BaseContext & Pick<ApiContext, "agentLinks">;
+
+export function listNetworks(context: ListingContext, request: PathRequest): Promise<Reply> {
   const state = context.master.state();
   const flags = context.advertised().network ?? null;
   const ranges = activeRanges(state.network, flags);
@@ -63,14 +66,14 @@ function exhausted({ range }: NetworkRanges): string {
   return `all ${subnetCount(range)} subnets of ${range} are assigned: mark lost agents as gone, or enlarge --cluster-network`;
 }
 
-function agentInfo(context: ApiContext, agent: Agent, ranges: NetworkRanges | null): AgentNetworkInfo {
+function agentInfo(context: ListingContext, agent: Agent, ranges: NetworkRanges | null): AgentNetworkInfo {
   const record = context.master.state().network.agents.get(agent.id);
   const problem = record === undefined ? whyNoSubnet(context, agent, ranges) : record.problem;
   return { id: agent.id, hostname: agent.spec.hostname, subnet: record?.subnet ?? null, problem };
 }
 
 function whyNoSubnet(
-  { master, agentLinks }: ApiContext,
+  { master, agentLinks }: ListingContext,
   { id, connection }: Agent,
   ranges: NetworkRanges | null,
 ): string {

@@ -29,9 +29,7 @@ import {
   servicesOwnersOf,
 } from "../../../state/named-volumes/namespaces.ts";
 import type { NamedVolume, VolumeName } from "../../../state/named-volumes/types.ts";
-import type { Gate } from "../../auth/gate.ts";
-import type { BaseContext } from "../../base-context.ts";
-import { confirmReply, replyToOutcome } from "../../context.ts";
+import { confirmReply, type GatedContext, replyToOutcome } from "../../context.ts";
 import { badRequest, empty, forbidden, legacyJson, type Reply, text } from "../../http/reply.ts";
 import { ID_CHARACTERS_MAX } from "../../limits.ts";
 import { withDefaultNamespace } from "../../network/default-namespace.ts";
@@ -41,10 +39,9 @@ import { isString, parseJsonFields } from "../json-body.ts";
 import type { PathRequest } from "../request.ts";
 
 /** The simulator serves these endpoints too. */
-type VolumesContext = BaseContext & { readonly gate: Gate };
 
 export function listVolumes(
-  context: VolumesContext,
+  context: GatedContext,
   { query, principal, target }: PathRequest,
 ): Promise<Reply> {
   const state = context.master.state();
@@ -82,7 +79,7 @@ export function listVolumes(
   return confirmReply(context, legacyJson(JSON.stringify(listing), null), target);
 }
 
-export async function createVolume(context: VolumesContext, request: PathRequest): Promise<Reply> {
+export async function createVolume(context: GatedContext, request: PathRequest): Promise<Reply> {
   const { name, size, agent } = parseJsonFields(request.body);
   if (!isString(name)) return badRequest('"name" must be a string');
   const volume = parseName(context.master.state(), name, request);
@@ -111,7 +108,7 @@ export async function createVolume(context: VolumesContext, request: PathRequest
   return await replyToOutcome(context, outcome, done, request.target);
 }
 
-export async function removeVolume(context: VolumesContext, request: PathRequest): Promise<Reply> {
+export async function removeVolume(context: GatedContext, request: PathRequest): Promise<Reply> {
   const volume = parseName(context.master.state(), request.query.get("name") ?? "", request);
   if ("status" in volume) return volume;
   const denial = authorize(context, request.principal, volume, "remove");
@@ -153,7 +150,7 @@ function findAgent({ agents }: ClusterState, given: unknown): AgentId | Reply {
 
 /** Returns the error response, or null. Creating a volume for another principal needs the right to remove its volumes. */
 function authorize(
-  { gate, master }: VolumesContext,
+  { gate, master }: GatedContext,
   principal: Principal | null,
   { owner, name }: VolumeName,
   action: "create" | "remove",

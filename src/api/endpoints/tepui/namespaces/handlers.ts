@@ -7,7 +7,7 @@ import { tryDecodeUri } from "../../../../kernel/uri.ts";
 import { isSameMember } from "../../../../state/namespaces/evolve.ts";
 import type { NamespaceCommand } from "../../../../state/namespaces/types.ts";
 import { localNetworkNames } from "../../../../state/network/task-namespace.ts";
-import { type ApiContext, confirmReply, replyToOutcome } from "../../../context.ts";
+import { type ApiContext, confirmReply, type GatedContext, replyToOutcome } from "../../../context.ts";
 import { badRequest, empty, legacyJson, type Reply, text } from "../../../http/reply.ts";
 import type { PathRequest } from "../../request.ts";
 import {
@@ -27,7 +27,7 @@ const UNKNOWN_PATH = text(
 );
 
 export async function getNamespaces(
-  context: ApiContext,
+  context: GatedContext,
   { principal, rest, target }: PathRequest,
 ): Promise<Reply> {
   const { namespaces } = context.master.state();

@@ -7,13 +7,13 @@ import { asId, type RoleName } from "../../../../kernel/ids.ts";
 import { sortedAmounts } from "../../../../kernel/sorted-amounts.ts";
 import { offeredAmounts } from "../../../../state/decide/quota-rescinds.ts";
 import type { ClusterState } from "../../../../state/model.ts";
-import type { ApiContext } from "../../../context.ts";
+import type { GatedContext } from "../../../context.ts";
 
 type Millis = ReadonlyMap<string, number>;
 
 /** Omits the namespaces that the client may not view. */
 export function viewNamespaces(
-  { master, gate }: ApiContext,
+  { master, gate }: GatedContext,
   principal: Principal | null,
   namespaces: readonly Namespace[],
 ): readonly NamespaceInfo[] {

@@ -1,0 +1,32 @@
+// The endpoints that a simulated master serves beside the scheduler API and the stores, with the handlers of src/api.
+import { confirmReply, type GatedContext } from "../../api/context.ts";
+import { agentJson } from "../../api/endpoints/legacy/views.ts";
+import type { PathRequest } from "../../api/endpoints/request.ts";
+import { getInventory } from "../../api/endpoints/tepui/inventory.ts";
+import { getNamespaces } from "../../api/endpoints/tepui/namespaces/handlers.ts";
+import { listNetworks } from "../../api/endpoints/tepui/networks.ts";
+import { createVolume, listVolumes, removeVolume } from "../../api/endpoints/tepui/volumes.ts";
+import { legacyJson, type Reply } from "../../api/http/reply.ts";
+import { AgentLinks } from "../../api/network/agent-links.ts";
+
+type Handler = (context: GatedContext, request: PathRequest) => Promise<Reply>;
+
+/** By method and path. */
+export const ENDPOINTS: Readonly<Record<string, Handler>> = {
+  "GET /slaves": listAgents,
+  "GET /tepui/v1/namespaces": getNamespaces,
+  "GET /tepui/v1/networks": (context, request) =>
+    listNetworks({ ...context, agentLinks: new AgentLinks() }, request),
+  "POST /tepui/v1/inventory": getInventory,
+  "GET /tepui/v1/volumes": listVolumes,
+  "POST /tepui/v1/volumes": createVolume,
+  "DELETE /tepui/v1/volumes": removeVolume,
+};
+
+/** Omits the agents' usage. */
+function listAgents(context: GatedContext, { target }: PathRequest): Promise<Reply> {
+  const slaves = [...context.master.state().agents.values()]
+    .filter(({ connection }) => connection.kind !== "unreachable")
+    .map((agent) => agentJson(agent, { allocated: new Map(), offered: new Map() }));
+  return confirmReply(context, legacyJson(JSON.stringify({ slaves }), null), target);
+}
