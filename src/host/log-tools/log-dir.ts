@@ -9,11 +9,10 @@ import {
   type LogEntry,
   type LogPoint,
   type LogRecord,
-  openSnapshot,
   type ReadOptions,
   readLog,
 } from "../../log/index.ts";
-import { decodeMembership } from "../../master/storage/membership-header.ts";
+import { readSnapshot } from "../../master/storage/read-snapshot.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { compressors } from "../node/compression.ts";
 import { createReadOnlyNodeDisk } from "../node/disk.ts";
@@ -160,17 +159,6 @@ async function newestStateBefore(dataDirectory: string, index: number) {
  * Returns the encoded state in a snapshot of the log or its archive.
  * @throws LogCorruptionError
  */
-export async function snapshotContent(
-  dataDirectory: string,
-  point: LogPoint,
-  directory = LOG_DIR,
-): Promise<Uint8Array> {
-  const reader = await openSnapshot({ ...readOptions(dataDirectory), directory }, point);
-  if (reader === undefined) throw new Error(`the snapshot at entry ${point.index} was deleted; try again`);
-  try {
-    const bytes = await reader.read(0, reader.meta.bytes);
-    return bytes.subarray(decodeMembership(bytes).end);
-  } finally {
-    await reader.close();
-  }
+export function snapshotContent(dataDirectory: string, point: LogPoint): Promise<Uint8Array> {
+  return readSnapshot(readOptions(dataDirectory), point);
 }

@@ -7,8 +7,10 @@ import { asIndex, asTerm, type GroupId, type LogIndex, type MemberId, type Term 
 import type { Random } from "../../kernel/ports.ts";
 import { LogCorruptionError, type LogPoint, openSnapshot } from "../../log/index.ts";
 import { decodeMembership, MEMBERSHIP_BYTES_MAX } from "../../master/storage/membership-header.ts";
+import { bootstrapGroup } from "../../master/storage/new-group.ts";
 import { type Contact, decodeMembershipEntry, generateGroupId, type Membership } from "../../raft/index.ts";
 import { isTerminal } from "../../state/statuses.ts";
+import { createNodeDisk } from "../node/disk.ts";
 import { copyTree } from "./copy-tree.ts";
 import {
   decodeLogEntry,
@@ -18,7 +20,6 @@ import {
   readOptions,
   stateBefore,
 } from "./log-dir.ts";
-import { bootstrapGroup } from "./new-group.ts";
 
 /** A summary of a surviving data directory. */
 export interface Survivor {
@@ -159,7 +160,7 @@ export async function recoverAsSoleVoter(
   const backup = await backUp(dataDirectory);
   const groupId = generateGroupId(random);
   const group = { voters: [self], contacts: { [self]: contact }, groupId, revokesTokens };
-  return { ...(await bootstrapGroup(dataDirectory, LOG_DIR, group)), groupId, backup };
+  return { ...(await bootstrapGroup(createNodeDisk(dataDirectory), LOG_DIR, group)), groupId, backup };
 }
 
 /** Copies the log directory and returns the copy's path. */

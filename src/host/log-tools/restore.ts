@@ -3,9 +3,10 @@ import { basename, dirname } from "node:path";
 import type { GroupId, MemberId } from "../../kernel/ids.ts";
 import { seededRandom } from "../../kernel/random.ts";
 import type { MasterMember } from "../../master/master.ts";
+import { bootstrapGroup, type NewGroup } from "../../master/storage/new-group.ts";
 import { generateGroupId } from "../../raft/index.ts";
+import { createNodeDisk } from "../node/disk.ts";
 import { importLog, type LogExportSummary } from "./export-import.ts";
-import { bootstrapGroup, type NewGroup } from "./new-group.ts";
 
 export interface Restored extends NewGroup, LogExportSummary {
   readonly groupId: GroupId;
@@ -32,7 +33,12 @@ export async function restoreLog(
     // Masters whose logs differ get different ids, and so reject each other.
     const groupId = generateGroupId(seededRandom(JSON.stringify([id, bytes, sorted, revokesTokens])));
     group = {
-      ...(await bootstrapGroup(dirname(dir), basename(dir), { voters, contacts, groupId, revokesTokens })),
+      ...(await bootstrapGroup(createNodeDisk(dirname(dir)), basename(dir), {
+        voters,
+        contacts,
+        groupId,
+        revokesTokens,
+      })),
       groupId,
     };
   });

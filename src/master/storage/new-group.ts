@@ -1,13 +1,14 @@
 // Turns an existing log into the log of a new Raft group, by appending two entries in a higher term: one that records the
 // restore, and the membership.
-import { decodeLogEntry, stateFromSnapshot } from "../../debugger/index.ts";
 import { asIndex, asTerm, type GroupId, type LogIndex, type Term } from "../../kernel/ids.ts";
-import { type OpenedLog, openLog } from "../../log/index.ts";
-import { encodeMembershipEntry, type Membership } from "../../raft/index.ts";
-import { type Entry, encodeEntry } from "../../state/codec.ts";
+import type { Disk } from "../../kernel/ports.ts";
+import { ok } from "../../kernel/result.ts";
+import { type OpenedLog, openLog, type ReadOptions } from "../../log/index.ts";
+import { encodeMembershipEntry, isInternalEntry, type Membership } from "../../raft/index.ts";
+import { decodeEntry, type Entry, encodeEntry } from "../../state/codec.ts";
 import { RESTORE_SINCE } from "../../state/restore/model.ts";
-import { createNodeDisk } from "../node/disk.ts";
-import { snapshotContent } from "./log-dir.ts";
+import { createClusterState, decodeSnapshot } from "../../state/snapshot.ts";
+import { readSnapshot } from "./read-snapshot.ts";
 
 export interface NewGroup {
   /** The index of the new cluster's first entry. */
@@ -22,18 +23,17 @@ export interface NewGroupOptions extends Pick<Membership, "voters" | "contacts">
 
 /**
  * Deterministic, so that all members start with identical logs.
- * @param dir the parent of the log directory
  * @throws LogCorruptionError or LogIoError
  */
 export async function bootstrapGroup(
-  dir: string,
-  logDirName: string,
+  disk: Disk,
+  directory: string,
   { voters, contacts, groupId, revokesTokens }: NewGroupOptions,
 ): Promise<NewGroup> {
-  const opened = await openLog({ disk: createNodeDisk(dir), directory: logDirName, repair: "salvage" });
+  const opened = await openLog({ disk, directory, repair: "salvage" });
   const { log, hardState } = opened;
   const term = asTerm(Math.max(hardState.term, log.termAt(log.lastIndex) ?? 0) + 1);
-  const { time, wall } = await lastTimes(dir, logDirName, opened);
+  const { time, wall } = await lastTimes({ disk, directory }, opened);
   const index = asIndex(log.lastIndex + 1);
   const payloads = [
     encodeEntry({ time, wall, events: [{ kind: "ClusterRestored", index, revokesTokens }] }, RESTORE_SINCE),
@@ -47,15 +47,15 @@ export async function bootstrapGroup(
 }
 
 async function lastTimes(
-  dir: string,
-  logDirName: string,
+  location: ReadOptions,
   { entries, snapshot }: OpenedLog,
 ): Promise<Pick<Entry, "time" | "wall">> {
-  for (const entry of entries.toReversed()) {
-    const content = entry.index > (snapshot?.index ?? 0) ? decodeLogEntry(entry) : null;
-    if (content !== null) return content;
-  }
-  const state = stateFromSnapshot(snapshot && (await snapshotContent(dir, snapshot, logDirName)));
-  if (!state.ok) throw new Error(state.error.message);
-  return state.value;
+  const last = entries.findLast((entry) => entry.index > (snapshot?.index ?? 0) && !isInternalEntry(entry));
+  const fromSnapshot = async () =>
+    snapshot === undefined
+      ? ok(createClusterState())
+      : decodeSnapshot(await readSnapshot(location, snapshot));
+  const decoded = last === undefined ? await fromSnapshot() : decodeEntry(last.payload);
+  if (!decoded.ok) throw new Error(decoded.error.message);
+  return decoded.value;
 }
