@@ -6,6 +6,8 @@ import { formatOptions, swarmOptions, TICK_MS } from "./worlds/cluster/options.t
 import { type Printer, type RunResult, World } from "./worlds/cluster/world.ts";
 import { KUBERNETES_TICKS, kubernetesSwarm } from "./worlds/kubernetes/options.ts";
 import { KubernetesWorld } from "./worlds/kubernetes/world.ts";
+import { MIXED_TICKS, mixedSwarm } from "./worlds/mixed/options.ts";
+import { MixedWorld } from "./worlds/mixed/world.ts";
 import { PREEMPTION_TICKS, preemptionSwarm } from "./worlds/preemption/options.ts";
 import { PreemptionWorld } from "./worlds/preemption/world.ts";
 import { DEFAULT_TICKS, raftSwarm } from "./worlds/raft/options.ts";
@@ -19,7 +21,8 @@ const HELP = `Usage: npm run sim -- [options]
   --runs N      number of consecutive seeds: S, S+1, … (default: 1)
   --world W     cluster: a whole cluster; raft: Raft members with register clients; services: a cluster
                 that runs the services framework; preemption: roles that compete for a full cluster;
-                kubernetes: the Kubernetes framework with a model of Kubernetes (default: cluster)
+                kubernetes: the Kubernetes framework with a model of Kubernetes; mixed: all four
+                frameworks, with namespaces, volumes and a restore (default: cluster)
   --verbose     print every line of the trace
   --bench       run the fixed speed benchmark (default: ${BENCH_TICKS} ticks, one hour)
   --idle        with --bench: almost no load
@@ -35,9 +38,9 @@ interface Arguments {
   readonly world: WorldName;
 }
 
-const WORLDS = ["cluster", "raft", "services", "preemption", "kubernetes"] as const;
+const WORLDS = ["cluster", "raft", "services", "preemption", "kubernetes", "mixed"] as const;
 type WorldName = (typeof WORLDS)[number];
-type AnyWorld = World | RaftWorld | ServicesWorld | PreemptionWorld | KubernetesWorld;
+type AnyWorld = World | RaftWorld | ServicesWorld | PreemptionWorld | KubernetesWorld | MixedWorld;
 
 interface Totals {
   runs: number;
@@ -85,6 +88,7 @@ function createWorld(seed: string, { ticks, bench, world, verbose }: Arguments):
     return new PreemptionWorld(preemptionSwarm(seed, ticks ?? PREEMPTION_TICKS), printer);
   if (world === "kubernetes")
     return new KubernetesWorld(kubernetesSwarm(seed, ticks ?? KUBERNETES_TICKS), printer);
+  if (world === "mixed") return new MixedWorld(mixedSwarm(seed, ticks ?? MIXED_TICKS), printer);
   const options = bench === null ? swarmOptions(seed, ticks) : benchOptions(ticks ?? BENCH_TICKS, bench);
   return new World(options, printer);
 }
@@ -163,6 +167,7 @@ function flagOf(world: AnyWorld): string {
   if (world instanceof World) return "";
   if (world instanceof PreemptionWorld) return " --world preemption";
   if (world instanceof KubernetesWorld) return " --world kubernetes";
+  if (world instanceof MixedWorld) return " --world mixed";
   return world instanceof RaftWorld ? " --world raft" : " --world services";
 }
 

@@ -42,7 +42,7 @@ export class Faults {
   /** Number of injections by kind. */
   readonly counts = new Map<FaultKind, number>();
   readonly #deps: FaultContext;
-  readonly #life: Incarnation = { name: "faults", alive: true };
+  #life: Incarnation = { name: "faults", alive: true };
   /** The current wall clock error of each machine. */
   readonly #clockErrorMs = new Map<Machine, number>();
   /** A separate generator, so that clock faults do not change the other choices of recorded seeds. */
@@ -103,13 +103,14 @@ export class Faults {
   start(): void {
     const { loop, options, random } = this.#deps;
     const { counts } = this;
+    if (!this.#life.alive) this.#life = { name: "faults", alive: true };
     const schedule = { loop, random, counts, everyMs: options.faultEveryMs, life: this.#life };
     scheduleFaults({ ...schedule, inject: this.#inject }, FAULT_KINDS);
     if (options.faultEveryMs["master-disk-rolled-back"] !== undefined)
       this.#rollback.start(this.#life, () => this.#rollBackDisk());
   }
 
-  /** Stops injecting faults. Active faults remain. */
+  /** Stops injecting faults. Active faults remain. `start` resumes. */
   stop(): void {
     this.#life.alive = false;
   }

@@ -17,8 +17,8 @@ export interface Mutant {
   /** A description of the injected bug. */
   readonly why: string;
   readonly edits: readonly Edit[];
-  /** The simulation that detects it: Raft only, a whole cluster, a full cluster with preemption, or Kubernetes. */
-  readonly world: "raft" | "cluster" | "preemption" | "kubernetes";
+  /** The simulation that detects it. */
+  readonly world: "raft" | "cluster" | "preemption" | "kubernetes" | "mixed";
   /** Skips seeds whose options are unlikely to expose the bug. */
   readonly likely?: (options: RaftWorldOptions) => boolean;
   /** The first seed to try. It detected the mutant when last updated. */

@@ -75,6 +75,11 @@ async function loadWorld(world: string, likely: Mutant["likely"]): Promise<Run> 
     const { KubernetesWorld } = await import("../worlds/kubernetes/world.ts");
     return (seed, ticks) => new KubernetesWorld(kubernetesSwarm(seed, ticks)).run();
   }
+  if (world === "mixed") {
+    const { mixedSwarm } = await import("../worlds/mixed/options.ts");
+    const { MixedWorld } = await import("../worlds/mixed/world.ts");
+    return (seed, ticks) => new MixedWorld(mixedSwarm(seed, ticks)).run();
+  }
   const { swarmOptions } = await import("../worlds/cluster/options.ts");
   const { World } = await import("../worlds/cluster/world.ts");
   return (seed, ticks) => new World(swarmOptions(seed, ticks)).run();

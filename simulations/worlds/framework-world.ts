@@ -38,7 +38,7 @@ export abstract class FrameworkWorld {
   protected readonly verdict: Verdict = new Verdict(this.loop);
   /** The subclass adds its machines before `boot`. */
   protected readonly frameworks: Machine[] = [];
-  readonly #log: CommittedLog;
+  protected readonly log: CommittedLog;
   readonly #faultContext: FaultContext;
   readonly #faults: Faults;
 
@@ -59,7 +59,7 @@ export abstract class FrameworkWorld {
     this.options = options;
     this.trace = trace;
     this.environment = environment;
-    this.#log = new CommittedLog((entry) => {
+    this.log = new CommittedLog((entry) => {
       for (const event of entry.events)
         trace.line("log", `${entry.index} ${event.kind}`, () => describeEvent(event));
       this.committed(entry);
@@ -95,7 +95,7 @@ export abstract class FrameworkWorld {
 
   protected async boot(): Promise<void> {
     for (const machine of [...this.masters, ...this.agents, ...this.frameworks]) machine.start();
-    const whyNot = (): string | null => (this.#log.highest > 0 ? null : "nothing is committed");
+    const whyNot = (): string | null => (this.log.highest > 0 ? null : "nothing is committed");
     await this.until(
       "convergence",
       whyNot,
@@ -141,7 +141,7 @@ export abstract class FrameworkWorld {
 
   #observe(name: string): void {
     const { life, master } = this.masters.find((machine) => machine.name === name) ?? {};
-    if (life != null && master != null) this.#log.observe(name, life, master.raft);
+    if (life != null && master != null) this.log.observe(name, life, master.raft);
   }
 
   #observer(): ContainerObserver {
@@ -170,7 +170,7 @@ export abstract class FrameworkWorld {
       events: this.loop.events,
       interrupted: this.verdict.interrupted,
       counts: {
-        committed: this.#log.highest,
+        committed: this.log.highest,
         terms: Math.max(0, ...this.masters.map(({ master }) => master?.status().term ?? 0)),
         ...counts,
         ...Object.fromEntries(this.#faults.counts),

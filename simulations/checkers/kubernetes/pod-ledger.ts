@@ -2,16 +2,14 @@
 import type { Pod } from "../../../src/frameworks/kubernetes/client/types.ts";
 import { hasEnded, isDaemon } from "../../../src/frameworks/kubernetes/core/lookups.ts";
 import { podUidOf } from "../../../src/frameworks/kubernetes/core/task-info.ts";
-import type { HistoryEntry } from "../../../src/master/types.ts";
 import type { Event } from "../../../src/state/events.ts";
-import { evolve } from "../../../src/state/evolve.ts";
 import { findMaintenance } from "../../../src/state/machines.ts";
 import type { ClusterState, Task } from "../../../src/state/model.ts";
-import { createClusterState } from "../../../src/state/snapshot.ts";
 import type { ApiServer } from "../../actors/kubernetes/api-server.ts";
 import type { SimExecutor } from "../../actors/kubernetes/executor.ts";
 import { KUBERNETES_ROLE } from "../../worlds/kubernetes/options.ts";
 import { type Check, createCheck } from "../check.ts";
+import type { LogReplica } from "../log-replica.ts";
 import { liveTasks } from "../preemption/usage.ts";
 
 const checkHasTask: Check = createCheck("pod-has-task");
@@ -31,8 +29,8 @@ interface Launch {
 }
 
 export class PodLedger {
-  readonly state: ClusterState = createClusterState();
   readonly counts = { launched: 0, preempted: 0, disrupted: 0 };
+  readonly #replica: LogReplica;
   readonly #api: ApiServer;
   readonly #executors: readonly SimExecutor[];
   /** By pod UID. */
@@ -43,17 +41,20 @@ export class PodLedger {
   readonly #agesMs = new Map<string, number>();
 
   /** @param executors a live list of all executors that have started */
-  constructor(api: ApiServer, executors: readonly SimExecutor[]) {
+  constructor(replica: LogReplica, api: ApiServer, executors: readonly SimExecutor[]) {
+    this.#replica = replica;
     this.#api = api;
     this.#executors = executors;
   }
 
-  committed({ events, time, wall }: HistoryEntry): void {
-    for (const event of events) {
-      this.#observe(event);
-      evolve(this.state, event, time, wall);
-      for (const { executorId } of this.#tasksOnLeavingAgents()) this.#excused.add(executorId ?? "");
-    }
+  get state(): ClusterState {
+    return this.#replica.state;
+  }
+
+  /** Must be called after the replica has applied the event. */
+  observe(event: Event): void {
+    this.#record(event);
+    for (const { executorId } of this.#tasksOnLeavingAgents()) this.#excused.add(executorId ?? "");
   }
 
   /** An upgrade replaces every node that exists or that a deposed leader still launches. */
@@ -105,7 +106,7 @@ export class PodLedger {
     return null;
   }
 
-  #observe(event: Event): void {
+  #record(event: Event): void {
     if (event.kind === "TaskLaunched") {
       const { taskId, agentId, executor } = event;
       const uid = podUidOf(taskId);

@@ -36,6 +36,11 @@ export class CommittedLog {
     this.highest = Math.max(this.highest, seen.commitIndex);
   }
 
+  /** A restore has replaced the entries after `index`. No member may be running. */
+  rollBack(index: number): void {
+    for (; this.highest > index; this.highest--) this.#entries.delete(this.highest);
+  }
+
   /** Undefined if no member has reported the index as committed. */
   at(index: number): { readonly term: number; readonly payload: Uint8Array } | undefined {
     return this.#entries.get(index);

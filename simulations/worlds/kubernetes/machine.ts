@@ -1,5 +1,6 @@
 // A machine that runs the Kubernetes framework's core and etcd adapter on the production runtime. `SimDriver` replaces driver/.
 import type { Pod } from "../../../src/frameworks/kubernetes/client/types.ts";
+import { classify } from "../../../src/frameworks/kubernetes/core/adoption.ts";
 import { KubernetesCore } from "../../../src/frameworks/kubernetes/core/core.ts";
 import { BUDGETS } from "../../../src/frameworks/kubernetes/core/demand.ts";
 import type { Entry, Input, KubernetesAction } from "../../../src/frameworks/kubernetes/core/model.ts";
@@ -8,8 +9,9 @@ import type { RuntimePorts } from "../../../src/frameworks/runtime/core.ts";
 import type { BuiltInFramework } from "../../../src/frameworks/runtime/runner.ts";
 import { FrameworkRuntime } from "../../../src/frameworks/runtime/runtime.ts";
 import { Store, type StoreEntry } from "../../../src/frameworks/sdk/index.ts";
+import type { Platform } from "../../../src/frameworks/sdk/platform.ts";
 import { type Deferred, deferred } from "../../../src/kernel/deferred.ts";
-import type { Clock, Random } from "../../../src/kernel/ports.ts";
+import type { Clock, Network, Random } from "../../../src/kernel/ports.ts";
 import { type ClusterEnvironment, Machine } from "../../../src/testkit/machines/machine.ts";
 import { membersOf } from "../../../src/testkit/machines/master-machine.ts";
 import { SimTransport } from "../../../src/testkit/machines/sdk-transport.ts";
@@ -41,33 +43,20 @@ export class KubernetesMachine extends Machine {
     const network = this.world.network.port(this.name, life);
     const platform = { clock, random, connect: () => new SimTransport(network, clock) };
     const masters = membersOf(this.world.options).map(({ apiAddress }) => apiAddress);
-    const [address, name] = [`${this.name}:${API_PORT}`, frameworkNameOf(this.#spec().name)];
+    const address = `${this.name}:${API_PORT}`;
     void network.listen(address, (connection) => ({
       onFrame: (frame) => connection.send(frame),
       onClose: () => undefined,
     }));
-    const data = new Store({ masters, name: `${name}.data`, platform });
-    const etcd = new EtcdServer({ host: this.name, network, store: data });
-    const framework: BuiltInFramework<Entry, SimDriver> = {
-      store: new Store({ masters, name, platform }),
-      scheduler: { masters, name, platform, user: "root" },
-      encode: (entry) => entry,
-      recover: async (stored, ports, term) => {
-        const adapter = await etcd.startTerm(ports.clock, term);
-        const spec = this.#spec();
-        const driver = new SimDriver({ spec, stored, ports, api: this.#api, life: this.thread() });
-        return {
-          ...{ core: driver, roles: [spec.role], budgets: () => BUDGETS },
-          handle: (input) => driver.core.handle(input),
-          handleExecutor: (input) => driver.input(input),
-          demand: () => driver.core.demand(),
-          stop(cause) {
-            driver.stop(cause);
-            adapter.stop();
-          },
-        };
-      },
-    };
+    const framework = simulatedKubernetes({
+      masters,
+      platform,
+      network,
+      host: this.name,
+      api: this.#api,
+      spec: this.#spec,
+      newThread: () => this.thread(),
+    });
     this.#process = new FrameworkRuntime(framework, {
       ...{ clock, random, address, logger: this.logger() },
       newId: () => `${this.name}-${random.uint32()}`,
@@ -84,6 +73,53 @@ export class KubernetesMachine extends Machine {
   protected releaseProcess(): void {
     this.#process = null;
   }
+}
+
+interface FrameworkOptions {
+  readonly masters: readonly string[];
+  readonly platform: Partial<Platform>;
+  readonly network: Network;
+  readonly host: string;
+  readonly api: ApiServer;
+  spec(): ClusterSpec;
+  newThread(): Incarnation;
+}
+
+export function simulatedKubernetes(options: FrameworkOptions): BuiltInFramework<Entry, SimDriver> {
+  const { masters, platform, network, host, api } = options;
+  const name = frameworkNameOf(options.spec().name);
+  const etcd = new EtcdServer({
+    host,
+    network,
+    store: new Store({ masters, name: `${name}.data`, platform }),
+  });
+  return {
+    store: new Store({ masters, name, platform }),
+    scheduler: { masters, name, platform, user: "root" },
+    isTiedToStore: true,
+    encode: (entry) => entry,
+    async recover(stored, ports, term) {
+      const adapter = await etcd.startTerm(ports.clock, term);
+      const spec = options.spec();
+      const driver = new SimDriver({ spec, stored, ports, api, life: options.newThread() });
+      return {
+        core: driver,
+        roles: [spec.role],
+        adopter: {
+          classify: (task) => classify(driver.core.state, task),
+          adopt: (survivors) => driver.core.handle({ kind: "survivors", survivors }),
+        },
+        handle: (input) => driver.core.handle(input),
+        handleExecutor: (input) => driver.input(input),
+        demand: () => driver.core.demand(),
+        budgets: () => BUDGETS,
+        stop(cause) {
+          driver.stop(cause);
+          adapter.stop();
+        },
+      };
+    },
+  };
 }
 
 interface DriverOptions {

@@ -1,4 +1,5 @@
 // Derives a Kubernetes run from its seed: the cluster world's faults, the workload, and agents that can run executors.
+import type { ContainerSpec } from "../../../src/agents/runtime.ts";
 import type { ClusterSpec } from "../../../src/frameworks/kubernetes/model.ts";
 import { between, chance, pick, seededRandom } from "../../../src/kernel/random.ts";
 import type { AgentMachineOptions } from "../../../src/testkit/machines/agent-machine.ts";
@@ -103,10 +104,6 @@ export function agentOptions(
   };
 }
 
-export function isExecutor({
-  environment,
-}: {
-  readonly environment: Readonly<Record<string, string>>;
-}): boolean {
-  return environment.MESOS_TASK_ID === undefined;
+export function isExecutor({ executor }: ContainerSpec): boolean {
+  return executor !== undefined;
 }

@@ -3,25 +3,42 @@
 
 import type { ProbeResult } from "../../../src/frameworks/runtime/lease.ts";
 import { FrameworkRuntime } from "../../../src/frameworks/runtime/runtime.ts";
+import { resolvePlatform } from "../../../src/frameworks/sdk/default-platform.ts";
 import { Store } from "../../../src/frameworks/sdk/index.ts";
+import type { Platform } from "../../../src/frameworks/sdk/platform.ts";
 import type { StateEntry } from "../../../src/frameworks/services/core/state/entries.ts";
-import { servicesFramework } from "../../../src/frameworks/services/framework.ts";
+import {
+  type ServicesFrameworkOptions,
+  servicesFramework,
+} from "../../../src/frameworks/services/framework.ts";
 import type { Services } from "../../../src/frameworks/services/interfaces.ts";
 import { newPlacement } from "../../../src/frameworks/services/placement/place-instance.ts";
 import { NO_NAMESPACES } from "../../../src/frameworks/shared/definitions/namespaces.ts";
-import type { Clock, Network, Random } from "../../../src/kernel/ports.ts";
+import type { Clock, Logger, Network, Random } from "../../../src/kernel/ports.ts";
 import { Machine } from "../../../src/testkit/machines/machine.ts";
 import { membersOf } from "../../../src/testkit/machines/master-machine.ts";
 import { SimTransport } from "../../../src/testkit/machines/sdk-transport.ts";
 import type { Incarnation } from "../../../src/testkit/virtual/event-loop.ts";
 
 export const STORE_NAME = "marathon";
+export const NO_SECRETS = { find: () => undefined, ready: Promise.resolve() };
 const API_PORT = 8080;
 /** Timeout for probing the other process. */
 const PROBE_MS = 2_000;
 
+export type Runtime = FrameworkRuntime<StateEntry, Services>;
+
+/** What a process gives to its frameworks. */
+export interface ProcessPorts {
+  readonly masters: readonly string[];
+  readonly platform: Platform;
+  readonly clock: Clock;
+  readonly network: Network;
+  readonly logger: Logger;
+}
+
 export class ServicesMachine extends Machine {
-  #process: FrameworkRuntime<StateEntry, Services> | null = null;
+  #process: Runtime | null = null;
 
   /** Undefined unless this process is the active one. */
   get services(): Services | undefined {
@@ -30,7 +47,7 @@ export class ServicesMachine extends Machine {
 
   protected run(life: Incarnation, clock: Clock, random: Random): void {
     const network = this.world.network.port(this.name, life);
-    const outside = { clock, random, connect: () => new SimTransport(network, clock) };
+    const platform = resolvePlatform({ clock, random, connect: () => new SimTransport(network, clock) });
     const masters = membersOf(this.world.options).map(({ apiAddress }) => apiAddress);
     const address = `${this.name}:${API_PORT}`;
     void network.listen(address, (connection) => ({
@@ -38,13 +55,14 @@ export class ServicesMachine extends Machine {
       onClose: () => undefined,
     }));
     const logger = this.logger();
+    const ports = { masters, platform, clock, network, logger };
     const services = servicesFramework({
       logger,
-      store: new Store({ masters, name: STORE_NAME, outside }),
-      scheduler: { masters, outside },
+      store: new Store({ masters, name: STORE_NAME, platform }),
+      scheduler: { masters, platform },
       place: newPlacement(),
-      secrets: { find: () => undefined, ready: Promise.resolve() },
-      namespaces: { ready: Promise.resolve(), current: NO_NAMESPACES, watch: () => () => undefined },
+      secrets: NO_SECRETS,
+      namespaces: this.openNamespaces(ports),
       probeTask: async () => ({ kind: "failed", error: "the simulation has no probes" }),
       fetchAgents: async () => [],
       fetchPrincipal: async () => undefined,
@@ -55,8 +73,16 @@ export class ServicesMachine extends Machine {
       onException: (error) => void Promise.reject(error),
       probe: (other) => probe(network, clock, other),
     });
+    this.addFrameworks(this.#process, ports);
     this.#process.start();
   }
+
+  protected openNamespaces(_ports: ProcessPorts): ServicesFrameworkOptions["namespaces"] {
+    return { ready: Promise.resolve(), current: NO_NAMESPACES, watch: () => () => undefined };
+  }
+
+  /** A subclass runs more frameworks in the same process. */
+  protected addFrameworks(_runtime: Runtime, _ports: ProcessPorts): void {}
 
   protected async close(): Promise<void> {
     await this.#process?.stop();

@@ -42,10 +42,12 @@ export interface DockerFrameworkOptions {
   readonly publishing: Publishing;
   readonly servicesApi: LocalServicesApi;
   readonly diagnoseDemand: DiagnoseDemand;
+  /** Default: a client that uses HTTP. */
+  readonly agentClient?: AgentClient;
 }
 
 export function dockerFramework(options: DockerFrameworkOptions): BuiltInFramework<Entry, Engine> {
-  const agentClient = connectToAgents({ masters: options.masters, platform: options.platform });
+  const { masters, platform, agentClient = connectToAgents({ masters, platform }) } = options;
   return {
     store: options.store,
     scheduler: { ...options.scheduler, name: DOCKER_FRAMEWORK },

@@ -52,6 +52,14 @@ export interface SimContainer {
   signalled: boolean;
 }
 
+/** Docker's containers have no Mesos variables, but the path of a sandbox has the ids too. */
+function idsOf({ environment, sandbox }: ContainerSpec): Pick<SimContainer, "frameworkId" | "taskId"> {
+  const { MESOS_FRAMEWORK_ID: frameworkId, MESOS_TASK_ID: taskId = "" } = environment;
+  if (frameworkId !== undefined) return { frameworkId, taskId };
+  const [, framework = "", executor = ""] = /\/frameworks\/([^/]+)\/executors\/([^/]+)/.exec(sandbox) ?? [];
+  return { frameworkId: framework, taskId: executor };
+}
+
 export interface RuntimeFaults {
   readonly launchMs: { readonly low: number; readonly high: number };
   /** Probability, from 0 to 1. */
@@ -168,8 +176,7 @@ export class SimRuntime {
     const container: SimContainer = {
       id: spec.id,
       machine,
-      frameworkId: spec.environment.MESOS_FRAMEWORK_ID ?? "",
-      taskId: spec.environment.MESOS_TASK_ID ?? "",
+      ...idsOf(spec),
       spec,
       pid: this.#nextPid++,
       behavior,
