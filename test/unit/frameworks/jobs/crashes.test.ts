@@ -1,10 +1,11 @@
 // With random process and agent crashes and lost calls, no run is lost or duplicated.
 import { expect, it } from "vitest";
 import { between, chance, seededRandom } from "../../../../src/kernel/random.ts";
+import { someOf } from "../../../support/thorough.ts";
 import { JobsWorld, job, RESTART_ON_FAILURE, START_MS, schedule } from "./world.ts";
 
 const MINUTES = 30;
-const SEEDS = 6;
+const SEEDS = someOf(8);
 
 it.each(Array.from({ length: SEEDS }, (_, seed) => seed))("seed %i", async (seed) => {
   const random = seededRandom(`deaths ${seed}`);

@@ -28,6 +28,7 @@ import type { Effect } from "../../../../src/state/effects.ts";
 import type { Event } from "../../../../src/state/events.ts";
 import type { ClusterState } from "../../../../src/state/model.ts";
 import { LocalMaster } from "../../api/support/local-master.ts";
+import { CallArrivals } from "./call-arrivals.ts";
 import { commandOf, inputOf, specOf } from "./scheduler-protocol.ts";
 import { type AgentOptions, type AgentTask, FRAMEWORK_ID, ScriptedAgent } from "./scripted-agent.ts";
 
@@ -68,8 +69,7 @@ export class TestCluster {
   #streams = 0;
   #conversions = 0;
   #allocation: Timer | undefined;
-  /** When the calls in flight arrive: those that install filters, and those that `CallOrder` serializes. */
-  #arrivals = { filters: 0, serial: 0 };
+  #arrivals = new CallArrivals();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -112,7 +112,7 @@ export class TestCluster {
   unsubscribe(): void {
     const streamId = this.#subscription?.streamId;
     this.#subscription = undefined;
-    this.#arrivals = { filters: 0, serial: 0 };
+    this.#arrivals = new CallArrivals();
     if (streamId !== undefined) this.submit({ kind: "disconnect-framework", frameworkId, streamId });
   }
 
@@ -123,18 +123,11 @@ export class TestCluster {
     for (const agent of this.agents.values()) if (agent.status === "up") agent.register();
   }
 
-  /** Calls can overtake each other, except where the SDK orders them. */
   send(action: SchedulerAction): void {
-    const [subscription, now, arrivals] = [this.#subscription, this.#clock.monotonicMs(), this.#arrivals];
+    const [subscription, now] = [this.#subscription, this.#clock.monotonicMs()];
     this.calls.push(action);
     if (subscription === undefined) return;
-    let at = now + this.delayMs();
-    if (action.kind === "accept" || action.kind === "decline")
-      arrivals.filters = Math.max(at, arrivals.filters);
-    if (action.kind === "revive" || action.kind === "suppress" || action.kind === "roles") {
-      at = Math.max(at, arrivals.serial, action.kind === "revive" ? arrivals.filters : 0);
-      arrivals.serial = at;
-    }
+    const at = this.#arrivals.add(action, now + this.delayMs());
     this.#clock.after(at - now, () => {
       if (this.#subscription === subscription && !this.isLost(action)) this.#onCall(action);
     });

@@ -19,7 +19,7 @@ import type { Command } from "../../../../src/state/commands.ts";
 import type { AgentMessage } from "../../../../src/state/effects.ts";
 
 export const FRAMEWORK_ID = "f";
-const RETRY_MS = 2_000;
+const RETRY_MS = 10_000;
 
 export interface AgentOptions {
   readonly cpus: number;

@@ -1,9 +1,10 @@
 // Random requests under failovers, lost calls and failing agents.
 import { expect, test } from "vitest";
 import { below, chance, pick, seededRandom } from "../../../../../src/kernel/random.ts";
+import { someOf } from "../../../../support/thorough.ts";
 import { DockerWorld, type Spec } from "./world.ts";
 
-const SEEDS = 25;
+const SEEDS = someOf(40);
 const AGENTS = ["a1", "a2", "a3"];
 
 async function simulate(seed: number) {

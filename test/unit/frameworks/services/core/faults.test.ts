@@ -4,13 +4,14 @@ import { expect, test } from "vitest";
 import type { RunSpec } from "../../../../../src/frameworks/services/model.ts";
 import type { Random } from "../../../../../src/kernel/ports.ts";
 import { below, chance, pick, seededRandom } from "../../../../../src/kernel/random.ts";
+import { someOf } from "../../../../support/thorough.ts";
 import { app } from "../placement/samples.ts";
 import { World } from "./world.ts";
 
 const IDS = ["/a", "/b", "/c/d"];
 const SECOND = 1_000;
 /** Set SEEDS=1000 FIRST=500 to run other seeds. */
-const { SEEDS = "20", FIRST = "0" } = process.env;
+const { SEEDS = someOf(20), FIRST = "0" } = process.env;
 
 test.each(Array.from({ length: Number(SEEDS) }, (_, seed) => Number(FIRST) + seed))(
   "converges after random faults, seed %i",
