@@ -20,7 +20,8 @@ export async function checkLimits(
   onResult: (result: LimitResult) => void = () => undefined,
 ): Promise<LimitResult[]> {
   const cluster = await startTestCluster({
-    ...{ masters: 1, agents: 1 },
+    masters: 1,
+    agents: 1,
     masterFlags: ["--allocation-interval", "0.1"],
   });
   try {

@@ -29,26 +29,34 @@ type Command = NonNullable<TaskInfo["command"]>;
 const JSON_TYPE = { "Content-Type": "application/json" };
 const VERSION_CALL = '{"type":"GET_VERSION"}';
 const NO_OFFER = {
-  ...{ id: { value: "none" }, agent_id: { value: "none" }, framework_id: { value: "none" } },
+  id: { value: "none" },
+  agent_id: { value: "none" },
+  framework_id: { value: "none" },
   hostname: "none",
 };
 const SMALL_TASK: TaskRequest = { id: "", cpus: 0.1, mem: 32, command: "true" };
 
 export const probes: readonly Probe[] = [
   {
-    ...{ module: "api", name: "REQUEST_BODY_BYTES_MAX" },
+    module: "api",
+    name: "REQUEST_BODY_BYTES_MAX",
     send: ({ master }, bytes) => post(master, "/api/v1", VERSION_CALL.padEnd(bytes)),
   },
   {
-    ...{ module: "contract", name: "REQUEST_HEAD_BYTES_MAX", margin: 1_024 },
+    module: "contract",
+    name: "REQUEST_HEAD_BYTES_MAX",
+    margin: 1_024,
     send: ({ master }, bytes) => send(master, "/version", { "X-Fill": "x".repeat(bytes) }, null),
   },
   {
-    ...{ module: "api", name: "MEMBERS_BODY_BYTES_MAX" },
+    module: "api",
+    name: "MEMBERS_BODY_BYTES_MAX",
     send: ({ master }, bytes) => post(master, "/tepui/v1/members", "{}".padEnd(bytes)),
   },
   {
-    ...{ module: "api", name: "COMMAND_BYTES_MAX", margin: 4_096 },
+    module: "api",
+    name: "COMMAND_BYTES_MAX",
+    margin: 4_096,
     send: ({ scheduler }, bytes) => acceptUnknownOffer(scheduler, { value: "x".repeat(bytes) }),
   },
   {
@@ -57,7 +65,8 @@ export const probes: readonly Probe[] = [
     send: (target, count) => updateWeights(target, ["r".repeat(count)]),
   },
   {
-    ...{ module: "contract", name: "ROLE_LEVELS_MAX" },
+    module: "contract",
+    name: "ROLE_LEVELS_MAX",
     send: (target, count) => updateWeights(target, [Array(count).fill("r").join("/")]),
   },
   {
@@ -76,7 +85,8 @@ export const probes: readonly Probe[] = [
     send: (target, count) => updateQuotas(target, ["r0"], roles(count)),
   },
   {
-    ...{ module: "state", name: "MACHINES_MAX" },
+    module: "state",
+    name: "MACHINES_MAX",
     send: ({ master }, count) => {
       const machine_ids = roles(count).map((hostname) => ({ hostname }));
       const windows = [{ machine_ids, unavailability: { start: { nanoseconds: 4e18 } } }];
@@ -84,11 +94,13 @@ export const probes: readonly Probe[] = [
     },
   },
   {
-    ...{ module: "state", name: "STORE_VALUE_CHARACTERS_MAX" },
+    module: "state",
+    name: "STORE_VALUE_CHARACTERS_MAX",
     send: (target, characters) => putKeys(target, { k: "x".repeat(characters) }),
   },
   {
-    ...{ module: "state", name: "STORE_CHANGE_CHARACTERS_MAX" },
+    module: "state",
+    name: "STORE_CHANGE_CHARACTERS_MAX",
     // Three bytes per character, which must still fit in a log entry.
     send: (target, characters) => {
       const half = "あ".repeat(characters / 2 - 1);
@@ -96,39 +108,48 @@ export const probes: readonly Probe[] = [
     },
   },
   {
-    ...{ module: "state", name: "STORE_KEYS_PER_CHANGE_MAX" },
+    module: "state",
+    name: "STORE_KEYS_PER_CHANGE_MAX",
     send: (target, count) => putKeys(target, Object.fromEntries(roles(count).map((key) => [key, ""]))),
   },
   {
-    ...{ module: "contract", name: "JSON_DEPTH_MAX" },
+    module: "contract",
+    name: "JSON_DEPTH_MAX",
     send: ({ master }, depth) => post(master, "/api/v1", `${"[".repeat(depth)}${"]".repeat(depth)}`),
   },
   {
-    ...{ module: "api", name: "ID_BYTES_MAX", rejectionText: "ID must not be greater than" },
+    module: "api",
+    name: "ID_BYTES_MAX",
+    rejectionText: "ID must not be greater than",
     send: ({ scheduler }, bytes) =>
       launch(scheduler, `${"é".repeat(bytes / 2)}${"x".repeat(bytes % 2)}`, { command: { value: "true" } }),
   },
   {
-    ...{ module: "agents/runtimes", name: "MAX_ARGUMENT_BYTES" },
+    module: "agents/runtimes",
+    name: "MAX_ARGUMENT_BYTES",
     send: ({ scheduler }, bytes) => {
       const command = { shell: false, value: "/bin/true", arguments: ["true", "x".repeat(bytes)] };
       return launch(scheduler, `argument-${bytes}`, { command });
     },
   },
   {
-    ...{ module: "agents/runtimes", name: "MAX_COMMAND_BYTES", margin: 4_096 },
+    module: "agents/runtimes",
+    name: "MAX_COMMAND_BYTES",
+    margin: 4_096,
     send: ({ scheduler }, bytes) =>
       launch(scheduler, `command-${bytes}`, { command: { value: "true".padEnd(bytes) } }),
   },
   {
-    ...{ module: "allocator", name: "RESOURCES_COUNT_MAX" },
+    module: "allocator",
+    name: "RESOURCES_COUNT_MAX",
     send: ({ scheduler }, count) => {
       const resources = roles(count).map((name) => ({ name, type: "SCALAR", scalar: { value: 1 } }) as const);
       return launch(scheduler, `resources-${count}`, { resources });
     },
   },
   {
-    ...{ module: "allocator", name: "RANGES_COUNT_MAX" },
+    module: "allocator",
+    name: "RANGES_COUNT_MAX",
     send: ({ scheduler }, count) => {
       const range = Array.from({ length: count }, (_, i) => ({ begin: 2 * i, end: 2 * i }));
       const resources = [{ name: "ports", type: "RANGES", ranges: { range } }] as const;
@@ -136,7 +157,8 @@ export const probes: readonly Probe[] = [
     },
   },
   {
-    ...{ module: "state", name: "OFFERS_PER_CALL_MAX" },
+    module: "state",
+    name: "OFFERS_PER_CALL_MAX",
     send: async ({ scheduler }, count) => {
       const offers = roles(count).map((id) => ({ ...NO_OFFER, id: { value: id } }));
       const task = taskInfo(`offers-${count}`, SMALL_TASK, NO_OFFER);
@@ -145,7 +167,8 @@ export const probes: readonly Probe[] = [
     },
   },
   {
-    ...{ module: "state", name: "QUOTAS_MAX" },
+    module: "state",
+    name: "QUOTAS_MAX",
     send: async (target, count) => {
       const names = roles(count);
       const first = await updateQuotas(target, names.slice(0, 1_000), ["cpus"]);
@@ -153,7 +176,8 @@ export const probes: readonly Probe[] = [
     },
   },
   {
-    ...{ module: "agents", name: "REQUEST_BYTES_MAX" },
+    module: "agents",
+    name: "REQUEST_BYTES_MAX",
     send: ({ agent }, bytes) => post(agent, "/api/v1", VERSION_CALL.padEnd(bytes)),
   },
 ];

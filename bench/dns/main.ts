@@ -150,8 +150,15 @@ const megabytes = (): number => Math.round(process.memoryUsage.rss() / 1024 ** 2
 
 const { master, tasks, emit } = fakeMaster();
 const settings = {
-  ...{ hosts: ["127.0.0.1"], port: PORT, httpPort: null, domain: "mesos", ttl: 5, forwarders: [] },
-  ...{ ipSources: ["netinfo", "host"] as const, version: "bench", allowedHosts: [] },
+  hosts: ["127.0.0.1"],
+  port: PORT,
+  httpPort: null,
+  domain: "mesos",
+  ttl: 5,
+  forwarders: [],
+  ipSources: ["netinfo", "host"] as const,
+  version: "bench",
+  allowedHosts: [],
 };
 const before = megabytes();
 const last = `service-${Math.floor((tasks.length - 1) / INSTANCES)}.marathon.mesos`;

@@ -27,16 +27,16 @@ const ETCD = "/etc/etcd-bench";
 const CONTROL_PLANE = "/etc/control-plane";
 const NODE = "/etc/node";
 export const SPEC: ClusterSpec = {
-  ...{
-    name: "dev",
-    role: "*",
-    replicas: 1,
-    programs: { downloads: {} },
-    createdAt: 0,
-    generation: 1,
-    nodeIdleTimeoutMs: 0,
-  },
-  ...{ serviceRange: "10.96.0.0/16", nodePortRange: "30000-30999", pauseImage: PAUSE_IMAGE },
+  name: "dev",
+  role: "*",
+  replicas: 1,
+  programs: { downloads: {} },
+  createdAt: 0,
+  generation: 1,
+  nodeIdleTimeoutMs: 0,
+  serviceRange: "10.96.0.0/16",
+  nodePortRange: "30000-30999",
+  pauseImage: PAUSE_IMAGE,
 };
 
 /** @param site its machines must have Kubernetes' programs on their PATH */
@@ -55,7 +55,10 @@ export async function startEtcdSide(site: Site): Promise<Side> {
   }
   await runClient(site, endpoint, { kind: "occupy-node" });
   return {
-    ...{ name: "etcd", site, endpoint, direct: endpoint },
+    name: "etcd",
+    site,
+    endpoint,
+    direct: endpoint,
     firstPodSeconds: (performance.now() - start) / 1_000,
     async logBytes() {
       const text = await first.run(`${curlAs(ETCD, "member")} https://${first.address}:2379/metrics`);

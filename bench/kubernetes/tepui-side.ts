@@ -15,7 +15,10 @@ export async function startTepuiSide(site: KubernetesSite): Promise<Side> {
   await runClient(site, endpoint, { kind: "occupy-node" });
   const firstPodSeconds = (performance.now() - start) / 1_000;
   return {
-    ...{ name: "Tepui", site, endpoint, firstPodSeconds },
+    name: "Tepui",
+    site,
+    endpoint,
+    firstPodSeconds,
     direct: { ...endpoint, server: await site.run(API_ADDRESS) },
     async logBytes() {
       const text = await workstation.run(`${METRICS} https://${servers[0]?.address}:5050/metrics`, {

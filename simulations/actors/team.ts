@@ -49,7 +49,10 @@ export class Team {
   start(connection: Pick<FrameworkOptions, "masters" | "platform">): void {
     const frameworkId = this.#framework?.id();
     const framework = new Framework({
-      ...{ ...connection, name: this.role, user: "nobody", roles: [this.role] },
+      ...connection,
+      name: this.role,
+      user: "nobody",
+      roles: [this.role],
       ...(frameworkId === undefined ? {} : { frameworkId }),
     });
     this.#framework = framework;

@@ -32,7 +32,8 @@ export class ServiceInstances {
     check(this.#persisted.has(id), "an instance runs that was never persisted", () => ({ taskId, machine }));
     const other = this.#containers.get(id);
     check(other === undefined || !isRunning(other), "an instance runs twice", () => ({
-      ...{ taskId, machine },
+      taskId,
+      machine,
       other: other?.machine,
     }));
     this.#containers.set(id, container);

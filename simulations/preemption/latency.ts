@@ -15,7 +15,10 @@ const TIMEOUT_MS = 60_000;
  */
 export async function timeToRunning(seed: number, graceSeconds: number): Promise<number> {
   const options: SimulationOptions = {
-    ...{ seed, shrinkFor: 0, preemption: true, agents: [{ count: AGENTS, cpus: AGENT_CPUS }] },
+    seed,
+    shrinkFor: 0,
+    preemption: true,
+    agents: [{ count: AGENTS, cpus: AGENT_CPUS }],
     roles: { web: { guarantees: { cpus: FRONT.cpus } } },
     tasks: () => ({ stopsAfter: "1 hour" }),
   };

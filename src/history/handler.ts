@@ -383,7 +383,11 @@ async function events(
   const { state } = historyReader.now();
   const matches = nameMatcher(query.search ?? "");
   const result = await historyReader.events({
-    ...{ from: start, to, about, without, limit },
+    from: start,
+    to,
+    about,
+    without,
+    limit,
     isVisible: (event) => matches === null || matches(eventSearchText(event, state)),
     summarize: (event) => summarizeEvent(withDecodedStatus(event, decodeStatus), state),
   });

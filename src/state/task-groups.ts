@@ -12,7 +12,10 @@ export function launchesOf(event: TaskLaunched | TaskGroupLaunched): readonly Ta
   const started = starts === null ? null : { ...starts, wire: executorWire };
   return tasks.map((task, at) => ({
     kind: "TaskLaunched",
-    ...{ frameworkId, agentId, role, ...task },
+    frameworkId,
+    agentId,
+    role,
+    ...task,
     executor: { executorId, starts: at === 0 ? started : null },
   }));
 }

@@ -65,7 +65,10 @@ export async function attempt({ seed, options, test, shouldInject }: AttemptOpti
   for (const each of world.processes.values()) each.detach();
   return {
     report: { seed, hash: world.trace.hash(), virtualMs: cluster.now() },
-    ...{ failure, world, faults: cluster.faults, realIo: [...world.realIo.used] },
+    failure,
+    world,
+    faults: cluster.faults,
+    realIo: [...world.realIo.used],
   };
 }
 

@@ -88,7 +88,9 @@ class FailureAnalysis {
   async #try(faults: readonly InjectedFault[]): Promise<Attempt> {
     const selected = new Set(faults.map(({ run, number }) => `${run} ${number}`));
     const result = await attempt({
-      ...{ seed: this.#seed, options: this.#options, test: this.#test },
+      seed: this.#seed,
+      options: this.#options,
+      test: this.#test,
       shouldInject: (run, number) => selected.has(`${run} ${number}`),
     });
     if (result.failure !== undefined) this.#failing = result;

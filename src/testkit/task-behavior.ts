@@ -23,7 +23,9 @@ export function commandBehavior(
   const behavior = provider({
     id: environment.MESOS_TASK_ID ?? "",
     framework: environment.MESOS_FRAMEWORK_ID ?? "",
-    ...{ agent, command, environment },
+    agent,
+    command,
+    environment,
   });
   if (behavior !== undefined) return fromTaskBehavior(behavior);
   if (COMMAND_VARIABLES.runMs in environment) return behaviorFromEnvironment(spec);

@@ -58,7 +58,10 @@ export class ClusterWorld {
     const random = seededRandom(`${seed} network`);
     this.network = new SimNetwork({ loop, trace, random, options: NETWORK });
     const environment: ClusterEnvironment = {
-      ...{ loop, trace, network: this.network, options: clusterOptions(options) },
+      loop,
+      trace,
+      network: this.network,
+      options: clusterOptions(options),
       ...(listeners === undefined ? {} : { listeners }),
       onUnexpectedExit: (machine, reason) => this.#restart(machine, reason),
     };
@@ -134,7 +137,10 @@ export class ClusterWorld {
   #agentOptions(name: string, number: number, { info, gpus = [], slowness }: Hardware): AgentMachineOptions {
     return {
       ...createAgentFakes(number),
-      ...{ name: "containerd", info, gpus, port: CLOSED_PORT },
+      name: "containerd",
+      info,
+      gpus,
+      port: CLOSED_PORT,
       observer: {
         started: ({ taskId }) => this.trace.line(name, `started ${taskId}`),
         signalled: () => undefined,
@@ -157,7 +163,8 @@ function times({ low, high }: Range, factor: number): Range {
  */
 function clusterOptions({ seed, masters, preemption = false }: WorldOptions): ClusterOptions {
   return {
-    ...{ seed, masters },
+    seed,
+    masters,
     clockDriftPpmMax: 100,
     clockOffsetMsMax: 50,
     disk: {

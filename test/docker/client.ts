@@ -35,8 +35,14 @@ export async function createClient(
   await mkdir(join(home, ".docker/cli-plugins"), { recursive: true });
   await symlink(compose, join(home, ".docker/cli-plugins/docker-compose"));
   const env = {
-    ...{ HOME: home, API_HOST: apiHost, PYTHON: python, NODE: process.execPath, NODE_PATH: nodeModules },
-    ...{ DOCKER_BUILDKIT: "0", DOCKER_CLI_HINTS: "false", TESTCONTAINERS_RYUK_DISABLED: "true" },
+    HOME: home,
+    API_HOST: apiHost,
+    PYTHON: python,
+    NODE: process.execPath,
+    NODE_PATH: nodeModules,
+    DOCKER_BUILDKIT: "0",
+    DOCKER_CLI_HINTS: "false",
+    TESTCONTAINERS_RYUK_DISABLED: "true",
     ...variables,
   };
   const inNewDirectory = (script: string) => `cd "$(mktemp -d -p "$HOME")"\n${script}`;

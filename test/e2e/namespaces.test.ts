@@ -54,7 +54,8 @@ test("an administrator creates a namespace, and a member's token works only ther
     run("namespace create huge --guarantee cpus:100"),
   ]);
   expect(JSON.parse(updated.stdout)).toMatchObject({
-    ...{ guarantees: { cpus: 2 }, limits: { cpus: 3 } },
+    guarantees: { cpus: 2 },
+    limits: { cpus: 3 },
     policy: { hostMounts: ["/logs"], registries: ["quay.io"] },
   });
   expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining("use --force") });

@@ -220,7 +220,9 @@ test("a guaranteed service of another namespace preempts a pod", async () => {
   const replicas = (await tasks("control-plane")).filter(({ agent }) => agent.hostname === host);
   // Of the agent's 4 CPUs, the node and the other pod hold 0.35, and each replica holds 0.5.
   const service = {
-    ...{ id: "/shop/front", cpus: 3 - 0.5 * replicas.length, mem: 32 },
+    id: "/shop/front",
+    cpus: 3 - 0.5 * replicas.length,
+    mem: 32,
     container: { docker: { image: "nginx" } },
     constraints: [["hostname", "IS", host]],
   };

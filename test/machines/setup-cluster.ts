@@ -69,7 +69,9 @@ export async function startSetupCluster(options: SetupClusterOptions = {}): Prom
   };
   const cluster: SetupCluster = {
     ...site,
-    ...{ production, admin, units },
+    production,
+    admin,
+    units,
     stop: ({ hostname }, daemon, signal) =>
       assertDefined(units.get(`${hostname}/tepui-${daemon}`), `${hostname}'s ${daemon}`).stop(signal),
     async start(machine, daemon) {

@@ -163,8 +163,13 @@ function subscription(id: string | undefined, name: string, value: string): obje
     { key: "padding", value: PADDING },
   ];
   const framework_info = {
-    ...{ user: "root", name, roles: ["lab"], failover_timeout: 100_000, labels: { labels } },
-    ...{ capabilities: [{ type: "MULTI_ROLE" }], ...named },
+    user: "root",
+    name,
+    roles: ["lab"],
+    failover_timeout: 100_000,
+    labels: { labels },
+    capabilities: [{ type: "MULTI_ROLE" }],
+    ...named,
   };
   return {
     type: "SUBSCRIBE",

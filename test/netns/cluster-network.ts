@@ -78,7 +78,9 @@ export class NetworkLab {
     const hosts = names.map((name, i) => {
       const inside = network.inside(name);
       const host = {
-        ...{ inside, address: network.address(name), subnet: `10.240.${i + 1}.0/24` },
+        inside,
+        address: network.address(name),
+        subnet: `10.240.${i + 1}.0/24`,
         directory: join(tmpdir(), labName(), name),
         peer: new Remote<PeerRequests>(inside, "./network-peer.ts"),
       };

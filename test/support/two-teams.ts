@@ -86,7 +86,11 @@ export async function startTwoTeams(masters = 1) {
   });
   const scheduler = await startFramework(cluster.apis);
   return {
-    ...{ cluster, master, agent, services, scheduler },
+    cluster,
+    master,
+    agent,
+    services,
+    scheduler,
     async destroy() {
       await scheduler.framework.stop();
       await cluster.destroy();

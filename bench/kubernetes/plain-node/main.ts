@@ -38,10 +38,19 @@ const cniConfigDir = join(DIRECTORY, "cni");
 for (const path of [cniConfigDir, ...MOUNT_POINTS]) await mkdir(path, { recursive: true });
 await prepareMounts(DIRECTORY, DIRECTORY);
 const settings: NodeSettings = {
-  ...{ spec: { pauseImage: PAUSE_IMAGE }, nodeName: name, address, pkiDir, apiPort: 0 },
+  spec: { pauseImage: PAUSE_IMAGE },
+  nodeName: name,
+  address,
+  pkiDir,
+  apiPort: 0,
   network: {
-    ...{ cniConfigDir, cniPluginDir: "/usr/lib/cni", range: RANGE, addresses: [], device: "" },
-    ...{ hostAddress: address, nameServer: address },
+    cniConfigDir,
+    cniPluginDir: "/usr/lib/cni",
+    range: RANGE,
+    addresses: [],
+    device: "",
+    hostAddress: address,
+    nameServer: address,
   },
   cgroupRoot: (await prepareCgroup(cgroup)).root,
   oomScoreAdj: Number(await readFile("/proc/self/oom_score_adj", "utf8")),

@@ -81,7 +81,10 @@ export class SimExecutor {
 
   #startNode(name: string): void {
     this.node = new SimNode({
-      ...{ ...this.#options, name, clock: this.#clock, life: this.container.life },
+      ...this.#options,
+      name,
+      clock: this.#clock,
+      life: this.container.life,
       report: (taskId, { state, message }) => void this.#executor.update(taskId, state, { message }),
       onReady: () => this.#reportHealthy(),
     });

@@ -37,7 +37,9 @@ export class SimNode {
     const { name, api, life, clock, report } = options;
     this.#options = options;
     this.tasks = new PodTasks({
-      ...{ clock, report, logger: { debug: ignore, info: ignore, warn: ignore, error: ignore } },
+      clock,
+      report,
+      logger: { debug: ignore, info: ignore, warn: ignore, error: ignore },
       killProcesses: async (uid) => this.#end(uid, "killed"),
       api: {
         isBound: ({ uid }) => api.request(life, () => api.pods.get(uid)?.spec.nodeName === name),

@@ -19,7 +19,9 @@ export function agentMachineOptions(options: SimOptions, observer: ContainerObse
   ];
   return {
     ...agentStubs,
-    ...{ name: "process", observer, behavior: behaviorFromEnvironment },
+    name: "process",
+    observer,
+    behavior: behaviorFromEnvironment,
     faults: { launchMs: { low: 1, high: 200 }, launchFailure: workload.launchFailure },
     info: {
       resources: [scalar("cpus", agentCpus), scalar("mem", agentMem), ...(hasOperations ? disks : [])],

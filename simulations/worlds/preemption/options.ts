@@ -37,7 +37,10 @@ export function preemptionSwarm(seed: string, ticks: number): PreemptionOptions 
   const names = [SERVICES_ROLE, "ads", "search", BATCH_ROLE];
   const guaranteeMax = Math.floor((agents * agentCpus) / 3);
   return {
-    ...{ ...options, agents, agentCpus, frameworks: 1 },
+    ...options,
+    agents,
+    agentCpus,
+    frameworks: 1,
     faultEveryMs: { ...Object.fromEntries(faults), "leader-transferred": pick(random, [4_000, 15_000]) },
     policy: { ...options.policy, preemption: true, preemptionNoticeMs: pick(random, [0, 1_000, 3_000]) },
     // Raft timers would dominate the CPU time.

@@ -64,7 +64,10 @@ function taskItem(
   const root = own?.parent === undefined ? own : core.containers.get(own.parent);
   const paths = [task, own, root].flatMap((each) => each?.volumes ?? []);
   return {
-    ...{ type: "task", frameworkId, info, state },
+    type: "task",
+    frameworkId,
+    info,
+    state,
     group: group ?? own?.group,
     executor: root?.executor ?? undefined,
     status: task.settled?.at(-1),

@@ -211,7 +211,10 @@ function toTask(item: InventoryTask): ReportedTask {
   const { executor: _executor, ...bare } = info;
   check(isStrings(item.volumeIds) && /^TASK_[A-Z_]+$/.test(item.state), "task");
   return {
-    ...{ frameworkId: asId<FrameworkId>(item.frameworkId), taskId, role, state: item.state },
+    frameworkId: asId<FrameworkId>(item.frameworkId),
+    taskId,
+    role,
+    state: item.state,
     executorId: executor === undefined ? null : asId<ExecutorId>(executor.executor_id.value),
     resources: toResources(info.resources),
     wire: filledTask(wire, null, role),
@@ -232,7 +235,8 @@ function toMember({ namespace, networks, isChanged }: InventoryMember): NonNulla
     namespace: namespace ?? undefined,
     isChanged: isChanged === true,
     networks: networks.map(({ name, aliases, links, isInternal }) => ({
-      ...{ name, aliases: [...aliases] },
+      name,
+      aliases: [...aliases],
       ...(links === undefined ? {} : { links: [...links] }),
       ...(isInternal === true ? { isInternal } : {}),
     })),

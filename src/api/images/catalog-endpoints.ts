@@ -144,7 +144,13 @@ export function imageDescriber({ master, imageHolders }: ApiContext, owner: stri
     const { id, digest, created, updatedAt } = image;
     const tags = image.tags.map(({ name }) => name);
     return {
-      ...{ id, owner, tags, repoDigests: image.origins, digest, created, updatedAt },
+      id,
+      owner,
+      tags,
+      repoDigests: image.origins,
+      digest,
+      created,
+      updatedAt,
       reference: familiarName(allowedOrigin(image, policy) ?? `${tags[0] ?? "localhost/untagged"}@${digest}`),
       sizeBytes: image.layerBytes.reduce((sum, bytes) => sum + bytes, 0),
       labels: Object.fromEntries(image.labels),

@@ -57,7 +57,9 @@ export class TerminalSessions {
     const authHeaders = authorization === undefined ? {} : { authorization };
     const headers = {
       ...authHeaders,
-      ...{ accept: RECORDS_TYPE, "message-accept": JSON_TYPE, "content-type": JSON_TYPE },
+      accept: RECORDS_TYPE,
+      "message-accept": JSON_TYPE,
+      "content-type": JSON_TYPE,
     };
     const upstreamRequest = { method: "POST", path: CALLS_PATH, body: call, headers };
     const output = await sendUpstream(agent, upstreamRequest, new AbortController().signal);

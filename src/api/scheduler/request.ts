@@ -83,7 +83,12 @@ function demandOf(request: Request, framework: Framework): Result<Omit<Demand, "
   const role = resources.value.length === 0 ? ok(asId<RoleName>("*")) : roleOf(request, framework);
   if (!role.ok) return role;
   return ok({
-    ...{ name, role: role.value, resources: resources.value, count, priority, preemptible },
+    name,
+    role: role.value,
+    resources: resources.value,
+    count,
+    priority,
+    preemptible,
     onePerAgent: request.one_per_agent ?? false,
     agentId: agent_id === undefined ? null : asId<AgentId>(agent_id.value),
     excludedAgentIds: excluded_agent_ids.map(({ value }) => asId<AgentId>(value)),

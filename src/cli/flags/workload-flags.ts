@@ -26,7 +26,8 @@ export function toWorkloadFields(argv: readonly string[], flags: WorkloadFlags):
   const isLine = others.length === 0 && entrypoint === undefined;
   return {
     ...(line === undefined ? {} : isLine ? { cmd: line } : { args: argv }),
-    ...{ cpus, mem },
+    cpus,
+    mem,
     ...(environment === undefined ? {} : { env: environment }),
     ...(user === undefined ? {} : { user }),
     ...(flags.configFile === undefined ? {} : { configs: flags.configFile }),

@@ -41,9 +41,15 @@ export function findTable(name: string): Table | undefined {
 const DEPTH_MAX = 50;
 const COMPARISON = 3;
 const PRECEDENCE: Readonly<Record<string, number>> = {
-  ...{ "||": 1, or: 1, "&&": 2, and: 2 },
+  "||": 1,
+  or: 1,
+  "&&": 2,
+  and: 2,
   ...Object.fromEntries("== = != < <= > >= ~".split(" ").map((operator) => [operator, COMPARISON])),
-  ...{ "+": 4, "-": 4, "*": 5, "/": 5 },
+  "+": 4,
+  "-": 4,
+  "*": 5,
+  "/": 5,
 };
 const KEYWORDS = ["and", "or", "not", "true", "false", "null", "none"];
 

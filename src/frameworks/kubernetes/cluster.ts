@@ -78,7 +78,11 @@ async function recover(context: TermContext): Promise<Recovered<ActiveCluster>> 
   const storage = new Storage({ spec: spec(), client, volumes, logger, agentOf, restore: ports.restore });
   const names = new ServiceNames({ spec: spec(), client, networks, logger });
   const configurator = new Configurator({
-    ...{ pki, clock, logger, spec, send: ports.send },
+    pki,
+    clock,
+    logger,
+    spec,
+    send: ports.send,
     addresses: () => ({ gateway: context.gateway(), apiServers: servers }),
     members: () => membersOf(driver.status()),
   });
@@ -147,7 +151,12 @@ async function etcdOf(context: TermContext, credentials: ClientCredentials, memb
   const { clock, send, restore } = ports;
   if (spec().etcd !== undefined) return undefined;
   return await startEtcd({
-    ...{ clock, logger, send, members, leaseVersion: term.leaseVersion, onFailure: term.fail },
+    clock,
+    logger,
+    send,
+    members,
+    leaseVersion: term.leaseVersion,
+    onFailure: term.fail,
     store: new Store({ masters, name: dataStoreOf(spec().name) }),
     restore: restore !== undefined && spec().createdAt < restore.at ? restore : undefined,
     readCache(apiServer, signal) {

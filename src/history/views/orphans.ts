@@ -39,7 +39,11 @@ function tasksOf(state: ClusterState, { spec, tasks }: Framework, inflate: Infla
     if (task === undefined || finding.state === "adopted") return [];
     const { kind, owner } = finding;
     return {
-      ...{ type: "task", id, state: finding.state, kind, owner },
+      type: "task",
+      id,
+      state: finding.state,
+      kind,
+      owner,
       hostname: state.agents.get(task.agentId)?.spec.hostname ?? "",
       adopt: `${finding.state === "orphan" ? "create" : "update"} the ${kind} again`,
       remove: `tepui stop ${id}`,
@@ -52,7 +56,11 @@ function volumesOf(state: ClusterState, inflate: Inflate): readonly Orphan[] {
   return [...instances].flatMap(([, { specId, volumeRole, goal, tasks, place }]) => {
     const isUnused = volumeRole !== undefined && goal === "Stopped" && Object.keys(tasks).length === 0;
     return (isUnused ? (place?.volumes ?? []) : []).map(({ persistenceId: id }) => ({
-      ...{ type: "volume", id, state: "orphan", kind: "service", owner: specId },
+      type: "volume",
+      id,
+      state: "orphan",
+      kind: "service",
+      owner: specId,
       hostname: place?.host ?? "",
       adopt: "create the service again, or scale it up",
       remove: `tepui service volumes --rm ${specId}`,

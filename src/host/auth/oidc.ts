@@ -67,12 +67,10 @@ async function loadVerifier({ issuer, clientId }: OidcSettings, fetch: Fetch): P
     [customFetch]: fetch,
   });
   const checks = {
-    ...{
-      issuer,
-      audience: clientId,
-      algorithms: ASYMMETRIC_ALGORITHMS,
-      clockTolerance: CLOCK_TOLERANCE_SECONDS,
-    },
+    issuer,
+    audience: clientId,
+    algorithms: ASYMMETRIC_ALGORITHMS,
+    clockTolerance: CLOCK_TOLERANCE_SECONDS,
     requiredClaims: ["exp", "sub"],
   };
   return async (token) => (await jwtVerify(token, keys, checks)).payload;

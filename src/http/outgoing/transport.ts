@@ -105,7 +105,9 @@ async function createRequest(
   const hostname = hostnameOf(proxy.url);
   const forwarded = {
     ...options,
-    ...{ protocol: proxy.url.protocol, hostname, port: proxy.url.port },
+    protocol: proxy.url.protocol,
+    hostname,
+    port: proxy.url.port,
     path: `${url.origin}${url.pathname}${url.search}`,
     headers: { ...headers, ...proxy.headers, host: url.host },
   };

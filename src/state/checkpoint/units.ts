@@ -69,7 +69,12 @@ function headOf(state: ClusterState): unknown {
   const { nextClient, lastGiven } = allocator;
   const live = liveValue(allocator.live);
   return {
-    ...{ clusterId, time, eventCount, leader, minted, digests },
+    clusterId,
+    time,
+    eventCount,
+    leader,
+    minted,
+    digests,
     ...operatorsHead(state),
     ...(state.rateLimitedRemovalAt === undefined ? {} : { rateLimitedRemovalAt: state.rateLimitedRemovalAt }),
     ...(state.restore === undefined ? {} : { restore: state.restore }),

@@ -162,7 +162,9 @@ function launchEvents(adoption: Adoption, tasks: readonly ReportedTask[]): reado
   if (executor === undefined && tasks.some((task) => !isTerminal(task.state))) return [];
   const common = { frameworkId, agentId: agent.id, role };
   const launches = tasks.map(({ taskId, priority, wire }, at) => ({
-    ...{ taskId, resources: resources[at] ?? [], wire },
+    taskId,
+    resources: resources[at] ?? [],
+    wire,
     ...(priority === undefined ? {} : { priority }),
   }));
   const members = launches.flatMap((launch, at) => {

@@ -11,7 +11,9 @@ export function createAgentFakes(number: number): Pick<AgentOptions, "fetcher" |
   const joined = new Map<ContainerId, JoinedNetwork>();
   let addresses = 0;
   const join = (owner: ContainerId, { networks, hostname = owner }: NetworkSpec): JoinedNetwork => ({
-    ...{ namespace: `/run/netns/${owner}`, hostname, files: [] },
+    namespace: `/run/netns/${owner}`,
+    hostname,
+    files: [],
     networks: networks.map(({ info, name }) => {
       const ip_address = `10.${64 + (number >> 8)}.${number & 255}.${(addresses++ % 250) + 2}`;
       return { ...info, name, ip_addresses: [{ protocol: "IPv4", ip_address }] };

@@ -44,7 +44,10 @@ export class AgentMachine extends Machine {
       machine: name,
       loop,
       random: seededRandom(`${options.seed} runtime ${name}`),
-      ...{ name: deps.name, observer: deps.observer, faults: deps.faults, behavior: deps.behavior },
+      name: deps.name,
+      observer: deps.observer,
+      faults: deps.faults,
+      behavior: deps.behavior,
     });
   }
 
@@ -69,7 +72,9 @@ export class AgentMachine extends Machine {
         remove: async () => undefined,
       },
       volumes: this.volumes.mount(life),
-      ...{ fetcher, networks, probes },
+      fetcher,
+      networks,
+      probes,
       ...(clusterNetwork === undefined ? {} : { clusterNetwork }),
       logger: this.logger(),
       masters: membersOf(options).map(({ apiAddress }) => apiAddress),

@@ -50,8 +50,11 @@ fi
 exec postgres -c 'listen_addresses=*' -c jit=off`,
   },
   config: {
-    ...{ Cmd: ["entrypoint"], User: "postgres", StopSignal: "SIGINT" },
-    ...{ Env: [PATH, `PGDATA=${PGDATA}`], Volumes: { [PGDATA]: {} } },
+    Cmd: ["entrypoint"],
+    User: "postgres",
+    StopSignal: "SIGINT",
+    Env: [PATH, `PGDATA=${PGDATA}`],
+    Volumes: { [PGDATA]: {} },
   },
 };
 
@@ -87,7 +90,8 @@ function webApp(version: string): Recipe {
     scripts: { "www/cgi-bin/index.cgi": PAGE, "www/health": "ok" },
     config: {
       Cmd: ["sh", "-c", "trap exit TERM; httpd -f -p 8000 -h /www & wait"],
-      ...{ Env: [PATH, `VERSION=${version}`], User: "nobody" },
+      Env: [PATH, `VERSION=${version}`],
+      User: "nobody",
       Healthcheck: { Test: ["CMD", "wget", "-qO-", "http://127.0.0.1:8000/health"], Interval: 1e9 },
     },
   };

@@ -115,7 +115,10 @@ test("tasks that start together share one volume, and an interrupted copy is dis
   const dir = dirname(await dataOf("shared"));
   await mkdir(join(dir, "staging-crashed/data/partial"), { recursive: true });
   const task = (id: string, other: string) => ({
-    ...{ id, cpus: 0.1, mem: 32, image: runtime.image ?? "" },
+    id,
+    cpus: 0.1,
+    mem: 32,
+    image: runtime.image ?? "",
     command: `touch /usr/${id}; until test -e /usr/${other}; do sleep 0.1; done`,
     namedVolumes: [{ name: "shared", containerPath: "/usr" }],
   });

@@ -58,7 +58,8 @@ beforeAll(async () => {
   await Promise.all(started);
   const containers = [...hosts.values()].map(({ container }) => container);
   const ports = (["tcp", "udp"] as const).map((protocol) => ({
-    ...{ protocol, port: 53 },
+    protocol,
+    port: 53,
     backends: containers.map(({ address }) => ({ address, port: 80 })),
   }));
   await lab.send([

@@ -96,7 +96,8 @@ beforeAll(async () => {
   );
   registry = await startRegistry(join(dir, "registry"));
   site = await startImageCluster(dir, registry.address, {
-    ...{ agents: 3, hasServices: true },
+    agents: 3,
+    hasServices: true,
     masterFlags: ["--credentials", join(dir, "credentials")],
     agentFlags: ["--credential", join(dir, "agent")],
   });

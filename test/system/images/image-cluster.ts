@@ -78,7 +78,10 @@ async function startAgent(dataDirectory: string, name: string, port: number, fla
   };
   const blobs = join(directory, "root/io.containerd.content.v1.content/blobs/sha256");
   return {
-    ...{ name, workDirectory, stop, address: `127.0.0.1:${port}` },
+    name,
+    workDirectory,
+    stop,
+    address: `127.0.0.1:${port}`,
     blobPath: (digest: string) => join(blobs, digest.replace("sha256:", "")),
     blobs: async () => (await readdir(blobs).catch(() => [])).map((hex) => `sha256:${hex}`),
     restart() {

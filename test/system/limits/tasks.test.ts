@@ -28,7 +28,9 @@ async function launch(cluster: LargeCluster, agentId: AgentId, ids: readonly Tas
   await cluster.until(() => offered().length > 0);
   const tasks = ids.map((id) => taskSpec(id, agentId, { wire: {} }));
   return {
-    ...{ kind: "accept", refuseMs: 0, operations: [{ kind: "launch", operationId: null, tasks }] },
+    kind: "accept",
+    refuseMs: 0,
+    operations: [{ kind: "launch", operationId: null, tasks }],
     frameworkId: offered()[0]?.frameworkId ?? asId(""),
     offerIds: offered().map(({ id }) => id),
   };

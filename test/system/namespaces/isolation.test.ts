@@ -42,7 +42,10 @@ interface Request {
 
 function callRequests(server: string, probes: ReturnType<typeof masterCalls>): readonly Request[] {
   return Object.entries(probes).map(([type, { access, body }]) => ({
-    ...{ name: type, access, method: "POST", url: `${server}/api/v1` },
+    name: type,
+    access,
+    method: "POST",
+    url: `${server}/api/v1`,
     body: { type, [type.toLowerCase()]: body },
   }));
 }
@@ -51,7 +54,10 @@ function pathRequests(server: string, probes: ReturnType<typeof masterPaths>): r
   return Object.entries(probes).flatMap(([name, { access, body, suffixes = [""] }]) => {
     const [, method = "GET", path] = /^(?:ANY |(\w+) )?(.*)/.exec(name) ?? [];
     return suffixes.map((suffix) => ({
-      ...{ name: name + suffix, access, method, url: server + path + suffix },
+      name: name + suffix,
+      access,
+      method,
+      url: server + path + suffix,
       ...(method === "GET" ? {} : { body }),
     }));
   });

@@ -136,14 +136,19 @@ test("the team's other frameworks share its network and its volume, which has ke
 test("a service on the isolated network passes its HTTP health checks and is served by the ingress", async () => {
   const check = { path: "/hostname", intervalSeconds: 1, timeoutSeconds: 1 };
   const front = {
-    ...{ id: "/bank/front", cpus: 0.1, mem: 32, labels: { TEPUI_INGRESS: "true" } },
+    id: "/bank/front",
+    cpus: 0.1,
+    mem: 32,
+    labels: { TEPUI_INGRESS: "true" },
     cmd: "mkdir /www; echo front > /www/hostname; trap exit TERM; httpd -f -p 80 -h /www & wait",
     container: { docker: { image: "busybox" }, portMappings: [{ containerPort: 80, servicePort: 9080 }] },
     healthChecks: ["HTTP", "MESOS_HTTP"].map((protocol) => ({ protocol, ...check })),
   };
   // The first service's port is published, and the ingress reaches the second at its container's address.
   const unpublished = {
-    ...{ ...front, id: "/bank/back", networks: [{ name: "cluster" }] },
+    ...front,
+    id: "/bank/back",
+    networks: [{ name: "cluster" }],
     container: { ...front.container, portMappings: [{ containerPort: 80, servicePort: 9081 }] },
     healthChecks: [{ protocol: "MESOS_HTTP", ...check }],
   };

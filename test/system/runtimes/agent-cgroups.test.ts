@@ -60,7 +60,8 @@ const readProc = (pid: number | string, file: string) => readFile(`/proc/${pid}/
 async function startAgent(directory: string) {
   const runtime = {
     ...({ kind: "containerd", address: daemon.address, namespace: "tepui", snapshotter: null } as const),
-    ...{ registryHosts: join(directory, "hosts"), dockerConfig: "{}" },
+    registryHosts: join(directory, "hosts"),
+    dockerConfig: "{}",
   };
   const built = await buildRuntime({ runtime, logger: silentLogger, switchUser: true }, directory);
   const watched = await startWatched(built);
@@ -153,7 +154,9 @@ test("the containerd runtime leaves the cgroups of process tasks and pods alone"
   const member = await runtime.launch(await workspace.spec({ argv: SLEEP, group: pod.id }));
   const { runtime: other } = await startWatched(
     createContainerdRuntime({
-      ...{ address: daemon.address, logger: silentLogger, clock: realClock },
+      address: daemon.address,
+      logger: silentLogger,
+      clock: realClock,
       directory: join(directory, "other"),
       cgroups: new AgentCgroups(join(directory, "process"), silentLogger),
     }),

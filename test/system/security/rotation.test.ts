@@ -15,7 +15,11 @@ import { eventually } from "../../support/cluster.ts";
 
 const WAIT_MS = 60_000;
 const WEB = {
-  ...{ id: "/web", instances: 3, cpus: 0.1, mem: 32, constraints: [["hostname", "UNIQUE"]] },
+  id: "/web",
+  instances: 3,
+  cpus: 0.1,
+  mem: 32,
+  constraints: [["hostname", "UNIQUE"]],
   portDefinitions: [{ port: 0 }],
   cmd: "echo $PASSWORD | tee /password; exec sleep 3600",
   container: { type: "MESOS", docker: { image: "busybox" } },

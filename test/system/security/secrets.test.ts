@@ -82,8 +82,12 @@ test("a user manages the secrets of their own paths, and a service gets them by 
 
   const seen = join(directory, "seen");
   const app = {
-    ...{ id: "/shop/web", cpus: 0.1, mem: 32, cmd: `printf %s "$PASSWORD" > ${seen}; sleep 600` },
-    ...{ secrets: { password: { source: "shop/password" } }, env: { PASSWORD: { secret: "password" } } },
+    id: "/shop/web",
+    cpus: 0.1,
+    mem: 32,
+    cmd: `printf %s "$PASSWORD" > ${seen}; sleep 600`,
+    secrets: { password: { source: "shop/password" } },
+    env: { PASSWORD: { secret: "password" } },
   };
   expect(await as("root", "service", "apply", await file("app.json", JSON.stringify(app)))).toMatchObject({
     code: 0,
@@ -163,8 +167,12 @@ test("sets a secret from stdin and removes it", async () => {
 test("a job gets its secret by reference", async () => {
   const seen = join(directory, "seen-by-job");
   const run = {
-    ...{ cpus: 0.1, mem: 32, disk: 0, cmd: `printf %s "$PASSWORD" > ${seen}` },
-    ...{ secrets: { password: { source: "/shop/password" } }, env: { PASSWORD: { secret: "password" } } },
+    cpus: 0.1,
+    mem: 32,
+    disk: 0,
+    cmd: `printf %s "$PASSWORD" > ${seen}`,
+    secrets: { password: { source: "/shop/password" } },
+    env: { PASSWORD: { secret: "password" } },
   };
   const definition = await file("job.json", JSON.stringify({ id: "report", run }));
   expect(await as("root", "job", "apply", definition)).toMatchObject({ code: 0 });

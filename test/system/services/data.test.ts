@@ -77,7 +77,9 @@ test("rejects updates that would drop or alter a volume, and update keeps unspec
 
 test("a pod's volume cannot be altered", async () => {
   const pod = (size: number) => ({
-    ...{ id: "/pods/db", role: "pods", scaling: { kind: "fixed", instances: 0 } },
+    id: "/pods/db",
+    role: "pods",
+    scaling: { kind: "fixed", instances: 0 },
     containers: [
       {
         name: "db",

@@ -20,7 +20,11 @@ beforeAll(async () => {
   const port = await freePorts();
   const dnsPorts = await findDnsPorts(1, port);
   cluster = await startTestCluster({
-    ...{ masters: 1, agents: 1, hasServices: true, port, dnsPorts },
+    masters: 1,
+    agents: 1,
+    hasServices: true,
+    port,
+    dnsPorts,
     masterFlags: ["--dns-forwarders", "none"],
     agentFlags: ["--hostname", AGENT_HOSTNAME, "--ip", "127.0.0.1"],
   });
@@ -49,7 +53,9 @@ const readyFile = (version: string): string => join(cluster.dataDirectory, `read
 async function deploy(version: string, more: object = {}): Promise<void> {
   const body = JSON.stringify({
     args: [process.execPath, "-e", SERVER],
-    ...{ cpus: 0.1, mem: 128, env: { VERSION: version, READY_FILE: readyFile(version) } },
+    cpus: 0.1,
+    mem: 128,
+    env: { VERSION: version, READY_FILE: readyFile(version) },
     labels: { TEPUI_INGRESS: "true" },
     portDefinitions: [{ port: servicePort, name: "http" }],
     readinessChecks: [{ portName: "http", path: "/ready", intervalSeconds: 2, timeoutSeconds: 1 }],

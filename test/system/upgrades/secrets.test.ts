@@ -65,8 +65,12 @@ async function runWithSecret(name: string): Promise<string> {
     return true;
   });
   const app = {
-    ...{ id: name, cpus: 0.1, mem: 32, cmd: `printf %s "$PASSWORD" > ${seen}; sleep 600` },
-    ...{ secrets: { password: { source: name } }, env: { PASSWORD: { secret: "password" } } },
+    id: name,
+    cpus: 0.1,
+    mem: 32,
+    cmd: `printf %s "$PASSWORD" > ${seen}; sleep 600`,
+    secrets: { password: { source: name } },
+    env: { PASSWORD: { secret: "password" } },
   };
   await writeFile(definition, JSON.stringify(app));
   expect(await tepui(["service", "apply", definition], { env })).toMatchObject({ code: 0 });

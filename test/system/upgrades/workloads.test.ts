@@ -20,7 +20,10 @@ const UNIT_FILES = {
   "tepui-agent": "/etc/tepui-agent/tepui-agent.service",
 };
 const DATABASE = {
-  ...{ id: "/data/db", role: "data", cpus: 0.1, mem: 32 },
+  id: "/data/db",
+  role: "data",
+  cpus: 0.1,
+  mem: 32,
   cmd: 'echo "started with $PASSWORD" >> data/rows; cat data/rows; exec sleep 900',
   container: { type: "MESOS", volumes: [{ containerPath: "data", mode: "RW", persistent: { size: 10 } }] },
   secrets: { password: { source: "data/password" } },

@@ -65,7 +65,10 @@ export async function startErrandSite(options: SetupClusterOptions = {}): Promis
   async function newContext(user: User, contextOptions: BrowserContextOptions = {}): Promise<BrowserContext> {
     const httpCredentials = { username: user, password: users[user].TEPUI_TOKEN ?? "" };
     const context = await browser.newContext({
-      ...{ httpCredentials, baseURL, ignoreHTTPSErrors: true, reducedMotion: "reduce" },
+      httpCredentials,
+      baseURL,
+      ignoreHTTPSErrors: true,
+      reducedMotion: "reduce",
       ...contextOptions,
     });
     context.setDefaultTimeout(STEP_TIMEOUT_MS);

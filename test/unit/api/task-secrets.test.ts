@@ -16,14 +16,17 @@ const BOX = createSecretBox([OLD_KEY]);
 const ID = asId<FrameworkId>("f1");
 const secret: Secret = { type: "VALUE", value: { data: Buffer.from("sesame") } };
 const EXECUTOR: ExecutorInfo = {
-  ...{ type: "DEFAULT", executor_id: { value: "e" } },
+  type: "DEFAULT",
+  executor_id: { value: "e" },
   container: {
     type: "MESOS",
     volumes: [{ container_path: "key", mode: "RO", source: { type: "SECRET", secret } }],
   },
 };
 const TASK: TaskInfo = {
-  ...{ name: "t", task_id: { value: "t" }, agent_id: { value: "a" } },
+  name: "t",
+  task_id: { value: "t" },
+  agent_id: { value: "a" },
   command: { environment: { variables: [{ name: "A", type: "SECRET", secret }] } },
   container: {
     type: "MESOS",

@@ -372,7 +372,13 @@ test("adopted tasks keep their subnet, namespace, networks and virtual addresses
   ];
   const { taskId, resources, wire } = taskSpec("web", agentId);
   const task = {
-    ...{ frameworkId, taskId, resources, wire, role: asId<never>("shop"), executorId: null, volumeIds: [] },
+    frameworkId,
+    taskId,
+    resources,
+    wire,
+    role: asId<never>("shop"),
+    executorId: null,
+    volumeIds: [],
     state: "TASK_RUNNING",
     status: null,
     isUnhealthy: false,
@@ -380,12 +386,10 @@ test("adopted tasks keep their subnet, namespace, networks and virtual addresses
     member: { namespace: "shop", networks: [{ name: "shared", aliases: [] }], isChanged: false },
   } as const;
   const inventory: Inventory = {
-    ...{
-      ...EMPTY_INVENTORY,
-      subnet,
-      addresses: new Map([["web.shop.svc", "198.18.0.1"]]),
-      launches: [[task]],
-    },
+    ...EMPTY_INVENTORY,
+    subnet,
+    addresses: new Map([["web.shop.svc", "198.18.0.1"]]),
+    launches: [[task]],
     namespaces: [{ name: "shop", policy: DEFAULT_WORKLOAD_POLICY }],
     frameworks: [{ id: frameworkId, spec: frameworkSpec({ roles: [asId("shop")] }) }],
   };

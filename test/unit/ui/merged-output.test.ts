@@ -4,7 +4,9 @@ import { LINE_BYTES_MAX } from "../../../web/src/logs/limits.ts";
 import { appendChunks, type Chunk, NO_OUTPUT } from "../../../web/src/logs/task-output.ts";
 
 const chunk = (stream: Chunk["stream"], offset: number, time: number, data: string | Buffer): Chunk => ({
-  ...{ stream, offset, time },
+  stream,
+  offset,
+  time,
   bytes: Buffer.from(data),
 });
 

@@ -128,7 +128,10 @@ function liveMaster(
   const state = isUp ? (isLagging ? "lagging" : "healthy") : "down";
   const voterRole = status?.role.endsWith("candidate") ? "candidate" : "follower";
   return {
-    ...{ id, apiAddress, state, status },
+    id,
+    apiAddress,
+    state,
+    status,
     role: id === own.leader?.id ? "leader" : kind === "learner" ? "learner" : voterRole,
     since: state === recorded.state ? recorded.since : undefined,
     lag: isUp ? lag : undefined,

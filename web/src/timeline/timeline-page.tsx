@@ -19,7 +19,10 @@ export function TimelinePage() {
   const uiLocation = useUiLocation();
   const { search = "", problems = "", before = "" } = uiLocation.query;
   const { data, error } = useView<TimelineView>("timeline", {
-    ...{ search, problems, before, limit: String(LINES_PER_PAGE) },
+    search,
+    problems,
+    before,
+    limit: String(LINES_PER_PAGE),
     later: before === "" ? String(LATER_LINES) : "",
   });
   const change = (params: Record<string, string>, at = uiLocation.at): void =>

@@ -84,8 +84,12 @@ async function signInWithBrowser(provider: Configuration, redirectPort: number):
   const { port } = server.address() as AddressInfo;
   try {
     const authorizationUrl = client.buildAuthorizationUrl(provider, {
-      ...{ redirect_uri: `http://127.0.0.1:${port}/`, scope: SCOPE, state, nonce },
-      ...{ code_challenge: await client.calculatePKCECodeChallenge(verifier), code_challenge_method: "S256" },
+      redirect_uri: `http://127.0.0.1:${port}/`,
+      scope: SCOPE,
+      state,
+      nonce,
+      code_challenge: await client.calculatePKCECodeChallenge(verifier),
+      code_challenge_method: "S256",
     });
     printNotice(`sign in at ${authorizationUrl.href}`);
     openBrowser(authorizationUrl.href);

@@ -30,8 +30,14 @@ async function orphanedLayers({ containers }: OrphansView, flags: OperatorFlags)
       ({ id, frameworkName, status }) => frameworkName === "docker" && status !== "in use" && !known.has(id),
     )
     .map(({ id, hostname }) => ({
-      ...{ type: "layer", id, state: "orphan", kind: "container", owner: id.slice(0, 12), hostname },
-      ...{ adopt: null, remove: `tepui layer rm ${id}` },
+      type: "layer",
+      id,
+      state: "orphan",
+      kind: "container",
+      owner: id.slice(0, 12),
+      hostname,
+      adopt: null,
+      remove: `tepui layer rm ${id}`,
     }));
 }
 

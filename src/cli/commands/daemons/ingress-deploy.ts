@@ -39,7 +39,8 @@ export async function deployIngress(flags: EverywhereFlags): Promise<void> {
   const body = {
     id: ID,
     args: [...launcherCommand(), "ingress", "--listen", listen, ...addressArgs],
-    ...{ cpus: 0.1, mem: 128 },
+    cpus: 0.1,
+    mem: 128,
     labels: { [EVERY_AGENT_LABEL]: "true", ...(tokenId === undefined ? {} : { [TOKEN_LABEL]: tokenId }) },
     env: {
       ...(ca === undefined ? {} : { TEPUI_CA: isCaSecret ? { secret: "ca" } : String(ca) }),

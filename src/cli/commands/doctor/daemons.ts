@@ -72,7 +72,9 @@ export async function readDaemons(
   if (files.length > 0) return { daemons, findings };
   const assumed = KINDS.map((kind) => ({
     ...toDaemon(kind, null, ASSUMED[kind]),
-    ...{ advertisedHost: null, masterApis: [], raftPeers: [] },
+    advertisedHost: null,
+    masterApis: [],
+    raftPeers: [],
   }));
   const message =
     "no settings files were found, so the host is checked for a master and an agent with default settings";

@@ -246,7 +246,8 @@ function toRunSpec(args: readonly string[], flags: RunFlags): Partial<RunSpec> {
   const volumes = toMounts(flags);
   return {
     ...toWorkloadFields(args, flags),
-    ...{ instances, priority },
+    instances,
+    priority,
     ...(parallel === undefined ? {} : { parallel }),
     ...(role === undefined ? {} : { role }),
     ...(network === undefined ? {} : { networks: [toNetwork(network)] }),

@@ -42,7 +42,11 @@ export async function withBuilder<Result>(
 ): Promise<Result> {
   const { engine, caller } = call;
   const body = {
-    ...{ Image: image, User: "0", Entrypoint: ["/bin/sh"], Cmd: [SCRIPT_PATH], StopTimeout: 0 },
+    Image: image,
+    User: "0",
+    Entrypoint: ["/bin/sh"],
+    Cmd: [SCRIPT_PATH],
+    StopTimeout: 0,
     Volumes: { [BUILD_DIRECTORY]: {} },
     HostConfig: { ...hostConfig, SecurityOpt: [`seccomp=${USER_NAMESPACES_PROFILE}`] },
   };

@@ -24,12 +24,19 @@ export interface BuildOptions {
 }
 
 const NUMBER_FIELDS = {
-  ...{ memory: "Memory", memswap: "MemorySwap", shmsize: "ShmSize" },
-  ...{ cpushares: "CpuShares", cpuperiod: "CpuPeriod", cpuquota: "CpuQuota" },
+  memory: "Memory",
+  memswap: "MemorySwap",
+  shmsize: "ShmSize",
+  cpushares: "CpuShares",
+  cpuperiod: "CpuPeriod",
+  cpuquota: "CpuQuota",
 };
 const TEXT_FIELDS = {
-  ...{ cpusetcpus: "CpusetCpus", cpusetmems: "CpusetMems", cgroupparent: "CgroupParent" },
-  ...{ isolation: "Isolation", networkmode: "NetworkMode" },
+  cpusetcpus: "CpusetCpus",
+  cpusetmems: "CpusetMems",
+  cgroupparent: "CgroupParent",
+  isolation: "Isolation",
+  networkmode: "NetworkMode",
 };
 const REFUSED = {
   remote: "download the context and send it as an archive",

@@ -66,7 +66,12 @@ function adoptTask(step: Step, owner: Tracked, task: Survivor, idBase: number): 
   if (isReplaced || definition !== owner.definition) drop(step, owner);
   const run = { taskId, agentId: home.agentId, agentAddress: home.address };
   save(step, owner, {
-    ...{ id, definition, home, layerAgentId: home.agentId, goal: "start", restartAt: undefined },
+    id,
+    definition,
+    home,
+    layerAgentId: home.agentId,
+    goal: "start",
+    restartAt: undefined,
     launches: Math.max(owner.launches, idBase),
     task: { id: taskId, phase: "launching" },
     runs: [...(isReplaced ? [] : owner.runs), run].slice(-RUNS_RETAINED_MAX),

@@ -33,8 +33,15 @@ export function createContainer(step: Step, record: NewRecord): Progress {
   }
   const container: Tracked = {
     ...record,
-    ...{ createdAt: step.wallMs, status: "created", exitCode: 0, error: "", isOomKilled: false },
-    ...{ restartCount: 0, ports: [], runs: [], launches: 0 },
+    createdAt: step.wallMs,
+    status: "created",
+    exitCode: 0,
+    error: "",
+    isOomKilled: false,
+    restartCount: 0,
+    ports: [],
+    runs: [],
+    launches: 0,
   };
   emit(step, save(step, container, {}), "create");
   return "done";

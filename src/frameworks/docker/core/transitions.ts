@@ -29,7 +29,12 @@ export function markRunning(step: Step, container: Tracked, task: Task, runs: Tr
   const [test = "NONE"] = container.definition.config.Healthcheck?.Test ?? [];
   const log = container.health?.log ?? [];
   const running = save(step, container, {
-    ...{ status: "running", exitCode: 0, error: "", isOomKilled: false, startedAt: step.wallMs, runs },
+    status: "running",
+    exitCode: 0,
+    error: "",
+    isOomKilled: false,
+    startedAt: step.wallMs,
+    runs,
     skewMs: withSkew({}, step).skewMs,
     health: test === "NONE" ? undefined : { status: "starting", failingStreak: 0, log },
     task: changed(task, { phase: "running", isUnreachable: undefined, isFirst: undefined }),
@@ -51,7 +56,11 @@ export function markExited(step: Step, container: Tracked, task: Task, exit: Exi
     emit(step, container, "kill", { signal: String(SIGKILL) });
   const restart = task.isStoppedByUser ? undefined : policyRestart(step, container, exitCode, ranMs);
   const exited = save(step, container, {
-    ...{ status: "exited", exitCode, isOomKilled, error, task: undefined },
+    status: "exited",
+    exitCode,
+    isOomKilled,
+    error,
+    task: undefined,
     // Every exit has its own time, by which `wait` recognizes it.
     finishedAt: Math.max(step.wallMs, (container.finishedAt ?? 0) + 1),
     health: container.health && { ...container.health, status: "unhealthy" },

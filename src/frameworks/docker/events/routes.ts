@@ -91,7 +91,11 @@ function viewOf(event: RecordedEvent, isRedacted: boolean): object {
   };
   return {
     ...(type === "container" || type === "image" ? legacy[type] : {}),
-    ...{ Type: type, Action: action, Actor: { ID: id, Attributes: attributes }, scope: scopeOf(event) },
-    ...{ time: Math.floor(time / 1_000), timeNano: Math.round(time * 1_000_000) },
+    Type: type,
+    Action: action,
+    Actor: { ID: id, Attributes: attributes },
+    scope: scopeOf(event),
+    time: Math.floor(time / 1_000),
+    timeNano: Math.round(time * 1_000_000),
   };
 }

@@ -34,9 +34,17 @@ const isText = (value: unknown) => typeof value === "string";
 const isList = (value: unknown) => Array.isArray(value) && value.every(isText);
 
 const IMAGE_FIELDS: Readonly<Record<string, (value: unknown) => boolean>> = {
-  ...{ User: isText, WorkingDir: isText, StopSignal: isText },
-  ...{ Env: isList, Cmd: isList, Entrypoint: isList, Shell: isList, OnBuild: isList },
-  ...{ ExposedPorts: isObject, Volumes: isObject, Healthcheck: isObject },
+  User: isText,
+  WorkingDir: isText,
+  StopSignal: isText,
+  Env: isList,
+  Cmd: isList,
+  Entrypoint: isList,
+  Shell: isList,
+  OnBuild: isList,
+  ExposedPorts: isObject,
+  Volumes: isObject,
+  Healthcheck: isObject,
   Labels: (value) => isObject(value) && Object.values(value).every(isText),
 };
 

@@ -11,9 +11,23 @@ interface HistoryEntry {
 }
 
 const EMPTY_CONFIG = {
-  ...{ Hostname: "", Domainname: "", User: "", AttachStdin: false, AttachStdout: false, AttachStderr: false },
-  ...{ Tty: false, OpenStdin: false, StdinOnce: false, Env: null, Cmd: null, Image: "", Volumes: null },
-  ...{ WorkingDir: "", Entrypoint: null, OnBuild: null, Labels: null },
+  Hostname: "",
+  Domainname: "",
+  User: "",
+  AttachStdin: false,
+  AttachStdout: false,
+  AttachStderr: false,
+  Tty: false,
+  OpenStdin: false,
+  StdinOnce: false,
+  Env: null,
+  Cmd: null,
+  Image: "",
+  Volumes: null,
+  WorkingDir: "",
+  Entrypoint: null,
+  OnBuild: null,
+  Labels: null,
 };
 
 /** The last version in which images have `VirtualSize`. */
@@ -58,7 +72,9 @@ export function imageInspection(image: ImageDetails, version: number, isRedacted
     DockerVersion: docker_version ?? "",
     Author: author ?? "",
     Config: { ...EMPTY_CONFIG, ...Object.fromEntries(fields), ...(isRedacted ? { Env: null } : {}) },
-    ...{ Architecture: architecture, Variant: variant, Os: os },
+    Architecture: architecture,
+    Variant: variant,
+    Os: os,
     GraphDriver: { Data: null, Name: "overlayfs" },
     RootFS: { Type: "layers", Layers: (rootfs as { diff_ids?: unknown } | undefined)?.diff_ids },
     Metadata: { LastTagTime: new Date(image.updatedAt).toISOString() },

@@ -167,7 +167,12 @@ export class DockerServices implements SwarmServices {
     const previous = { spec: before.spec, image: before.image, digest: before.digest };
     const { replaced = [] } = before;
     const record: ServiceRecord = {
-      ...{ ...before, spec, image, digest, index: before.index + 1, updatedAt: now.wallMs },
+      ...before,
+      spec,
+      image,
+      digest,
+      index: before.index + 1,
+      updatedAt: now.wallMs,
       previous,
       replaced:
         digest === before.digest ? replaced : [previous, ...replaced].slice(0, SERVICE_REVISIONS_KEPT),

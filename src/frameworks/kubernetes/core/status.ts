@@ -60,7 +60,12 @@ function executorStatusOf(executor: Executor, pods = 0): ExecutorStatus {
   const { record, message } = executor;
   const { id: executorId, agentId, hostname, generation, apiServer } = record;
   return {
-    ...{ executorId, agentId, hostname, generation, pods, state: stateOf(executor) },
+    executorId,
+    agentId,
+    hostname,
+    generation,
+    pods,
+    state: stateOf(executor),
     ...(apiServer === undefined ? {} : { apiServer }),
     ...(message === undefined ? {} : { message }),
   };

@@ -46,8 +46,13 @@ export class WaitingEvents {
       kind: "Event",
       metadata: { namespace, name: `tepui.${uid}` },
       involvedObject: { apiVersion: "v1", kind: "Pod", namespace, name, uid },
-      ...{ type: "Warning", reason: "WaitingForResources", message, source: { component: "tepui" } },
-      ...{ firstTimestamp: time, lastTimestamp: time, count: 1 },
+      type: "Warning",
+      reason: "WaitingForResources",
+      message,
+      source: { component: "tepui" },
+      firstTimestamp: time,
+      lastTimestamp: time,
+      count: 1,
     });
   }
 }

@@ -160,7 +160,13 @@ class ExecutorRun<Name extends ProgramName> {
     const pkiDir = join(privateDir, "pki");
     const executor = this.#executor;
     const handlers = await this.#definition.start({
-      ...{ executor, spec, task, agent, privateDir, pkiDir, programs },
+      executor,
+      spec,
+      task,
+      agent,
+      privateDir,
+      pkiDir,
+      programs,
       address: environment.LIBPROCESS_IP ?? hostname,
       sandbox: this.#sandbox,
       supervisor: this.#supervisor,

@@ -38,7 +38,10 @@ async function start(context: NodeContext): Promise<ExecutorHandlers> {
   const { address } = await lookup(context.address, 4);
   const { nodeName, labels = {} } = parseData<NodeTaskData>(context.task.data);
   const settings = {
-    ...{ spec, nodeName, network, pkiDir },
+    spec,
+    nodeName,
+    network,
+    pkiDir,
     // The kubelet refuses a loopback address.
     address: address.startsWith("127.") ? network.hostAddress : address,
     cgroupRoot: cgroup.root,

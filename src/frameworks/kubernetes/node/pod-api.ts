@@ -34,7 +34,12 @@ export function createPodApi(client: KubernetesClient, nodeName: string, clock: 
         metadata: { generateName: `${uid}.` },
         involvedObject: { apiVersion: "v1", kind: "Pod", namespace, name, uid },
         source: { component: "tepui", host: nodeName },
-        ...{ type: "Warning", reason, message, count: 1, firstTimestamp: now, lastTimestamp: now },
+        type: "Warning",
+        reason,
+        message,
+        count: 1,
+        firstTimestamp: now,
+        lastTimestamp: now,
       });
     },
   };

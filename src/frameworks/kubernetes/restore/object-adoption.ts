@@ -102,11 +102,9 @@ export class ObjectAdoption {
     await writer.write([[[ADOPTED_KEY, String(restore.counterBase)]]]);
     this.#reports.clear();
     logger.info("adopted Kubernetes objects after a restore", {
-      ...{
-        source: cache ? "API server" : "nodes",
-        written: changes.put.length,
-        removed: changes.remove.length,
-      },
+      source: cache ? "API server" : "nodes",
+      written: changes.put.length,
+      removed: changes.remove.length,
     });
   }
 
@@ -173,8 +171,11 @@ export class ObjectAdoption {
       ...[...put, ...events].flatMap((object, index) => {
         const revision = highestRevision + 1 + index;
         return records.writesFor(keyOf(object), {
-          ...{ key: Buffer.from(keyOf(object)), value: encodeObject(object) },
-          ...{ createRevision: revision, modRevision: revision, version: 1 },
+          key: Buffer.from(keyOf(object)),
+          value: encodeObject(object),
+          createRevision: revision,
+          modRevision: revision,
+          version: 1,
           lease: object.kind === "Event" ? Math.ceil(nowMs) + EVENT_TTL_MS : 0,
         });
       }),
@@ -203,14 +204,16 @@ function orphanEventOf({ apiVersion, kind, metadata }: Manifest, wallMs: number)
   if (labels?.[ORPHAN_LABEL] === undefined || namespace === undefined) return undefined;
   const time = new Date(wallMs).toISOString();
   return {
-    ...{
-      apiVersion: "v1",
-      kind: "Event",
-      metadata: { namespace, name: `${uid}.orphan`, uid: `orphan-${uid}` },
-    },
+    apiVersion: "v1",
+    kind: "Event",
+    metadata: { namespace, name: `${uid}.orphan`, uid: `orphan-${uid}` },
     involvedObject: { apiVersion, kind, namespace, name, uid },
     source: { component: "tepui" },
-    ...{ type: "Warning", reason: "Orphaned", count: 1, firstTimestamp: time, lastTimestamp: time },
+    type: "Warning",
+    reason: "Orphaned",
+    count: 1,
+    firstTimestamp: time,
+    lastTimestamp: time,
     message:
       "The restored backup has no owner for this object. Create its owner again, or delete the object.",
   };

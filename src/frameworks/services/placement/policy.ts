@@ -69,8 +69,14 @@ function sampleLaunch(spec: RunSpec): SampleLaunch {
 function sampleGrant(spec: RunSpec): Grant {
   const { id: specId, version: specVersion, secrets } = spec.definition;
   const instance: Instance = {
-    ...{ id: "sample", specId, specVersion, incarnation: 1 },
-    ...{ condition: "Scheduled", goal: "Running", since: 0, tasks: {} },
+    id: "sample",
+    specId,
+    specVersion,
+    incarnation: 1,
+    condition: "Scheduled",
+    goal: "Running",
+    since: 0,
+    tasks: {},
   };
   const secret = () => undefined;
   return {

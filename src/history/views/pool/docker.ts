@@ -31,9 +31,18 @@ function containerRow(container: ContainerRecord, task: Task | undefined) {
     container;
   const { cpus, mem } = amountsOf(task?.holdsResources === true ? task.resources : []);
   return {
-    ...{ id: shortId(id), name, namespace: namespace || null },
-    ...{ project, projectId: projectOf(container)?.id ?? null, service },
-    ...{ image, imageId: shortId(imageId), volumes, networks, cpus, mem },
+    id: shortId(id),
+    name,
+    namespace: namespace || null,
+    project,
+    projectId: projectOf(container)?.id ?? null,
+    service,
+    image,
+    imageId: shortId(imageId),
+    volumes,
+    networks,
+    cpus,
+    mem,
     state: status,
     health: container.health?.status ?? null,
     exitCode: container.exitCode,
@@ -84,7 +93,9 @@ export function imageRows(state: ClusterState, inflate: Inflate) {
     return images.map(({ id, tags, layerBytes, updatedAt }) => ({
       id: shortId(id),
       name: tags.map(({ name }) => familiarName(name)).join(", ") || shortId(id),
-      ...{ owner, namespace, updatedAt },
+      owner,
+      namespace,
+      updatedAt,
       bytes: layerBytes.reduce((sum, each) => sum + each, 0),
       containers: users.get(`${namespace ?? ""} ${id}`)?.length ?? 0,
     }));

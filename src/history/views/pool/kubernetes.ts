@@ -23,7 +23,11 @@ export function clusterRows(state: ClusterState) {
       frameworkId: framework.id,
       namespace: namespaceOf(state, framework.spec.roles[0]),
       state: connection !== "connected" ? connection : controlPlane > 0 ? "running" : "waiting",
-      ...{ controlPlane, nodes: count("node"), pods: count("pod"), cpus, mem },
+      controlPlane,
+      nodes: count("node"),
+      pods: count("pod"),
+      cpus,
+      mem,
       pending: pendingPods(state, framework).size,
     };
   });
@@ -47,8 +51,13 @@ export function podRows(state: ClusterState, inflate: Inflate) {
         return { name: link.title, state: task.state, task: link, agentId, agent, launchedAt, resources };
       });
     const pending = [...pendingPods(state, framework)].map(([name, resources]) => ({
-      ...{ name, state: "pending", resources },
-      ...{ task: null, agentId: null, agent: null, launchedAt: null },
+      name,
+      state: "pending",
+      resources,
+      task: null,
+      agentId: null,
+      agent: null,
+      launchedAt: null,
     }));
     const latest = new Map([...launched, ...pending].map((pod) => [pod.name, pod]));
     return [...latest.values()].map(({ resources, ...pod }) => {

@@ -35,7 +35,10 @@ function preemptionRow(context: TaskContext) {
   const scheduler = demand && findAnyFramework(unfilteredState(state), demand.frameworkId);
   const claimant = demand && scheduler ? workloadOfDemand(scheduler, demand.name) : null;
   return {
-    ...{ at, killAt, victim, claimant },
+    at,
+    killAt,
+    victim,
+    claimant,
     id: `${task.preempted.preemptionId} ${isVisible ? task.id : task.launchedAt}`,
     state: task.holdsResources ? (killAt === null ? "killing" : "notified") : "killed",
     /** The names as text, for sorting and searching. */

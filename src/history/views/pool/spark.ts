@@ -15,7 +15,12 @@ export function sparkRows(state: ClusterState) {
       const { webui_url: page } = spec.wire;
       const activity = tasks.size > 0 ? "running" : "waiting";
       return {
-        ...{ id, name: spec.name, user: spec.principal ?? spec.user, cpus, mem, registeredAt },
+        id,
+        name: spec.name,
+        user: spec.principal ?? spec.user,
+        cpus,
+        mem,
+        registeredAt,
         namespace: namespaceOf(state, spec.roles[0]),
         state: connection.kind === "connected" ? activity : connection.kind,
         executors: tasks.size,

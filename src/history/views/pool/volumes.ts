@@ -20,7 +20,13 @@ export function volumeRows(state: ClusterState, inflate: Inflate) {
       return { task: taskLink(context), workload: workloadOfTask(context) };
     });
     return {
-      ...{ id, name, agentId, agent: hostname, sizeMb, createdAt, users },
+      id,
+      name,
+      agentId,
+      agent: hostname,
+      sizeMb,
+      createdAt,
+      users,
       namespace: namespaceOf(state, prefixOf(name)),
       state: status.status,
       reason: status.status === "available" ? null : status.reason,

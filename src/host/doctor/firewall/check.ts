@@ -112,14 +112,20 @@ async function expectedTraffic(daemon: Daemon): Promise<readonly Traffic[]> {
     .filter(({ host }) => !isLoopback(host))
     .filter(({ clients }) => clients !== "masters" || remote.length > 0 || daemon.file === null)
     .map(({ name, protocol, port, clients }) => ({
-      ...{ ...base, name, protocol, port },
+      ...base,
+      name,
+      protocol,
+      port,
       peers: clients === "users" ? [] : remote,
       sources: clients === "masters" ? remote : [],
     }));
   if (daemon.runtime === null) return listeners;
   const taskPorts = (listeners.length === 0 ? [] : daemon.runtime.taskPorts).map(
     ({ begin, end }): Traffic => ({
-      ...{ ...base, name: "the ports of tasks", protocol: "tcp", port: begin },
+      ...base,
+      name: "the ports of tasks",
+      protocol: "tcp",
+      port: begin,
       ...(end > begin ? { lastPort: end } : {}),
     }),
   );

@@ -57,7 +57,9 @@ export function parseIptables(
     if (rule !== null) chains.get(chain)?.push(rule);
   }
   return [...filter.matchAll(/^:(INPUT|FORWARD) (\w+)/gm)].map(([, name = "", policy]) => ({
-    ...{ table, name, chains },
+    table,
+    name,
+    chains,
     hook: name === "INPUT" ? "input" : "forward",
     family: table === "ip6tables" ? 6 : 4,
     policy: policy === "DROP" ? "drop" : "accept",

@@ -57,7 +57,9 @@ function launchReserved(launch: LaunchContext, { executor, tasks }: LaunchGroup)
   if (startedExecutor !== null) launch.executors.set(executorId, { ...startedExecutor, ...limits });
   return {
     kind: "TaskGroupLaunched",
-    ...{ frameworkId: framework.id, agentId, role },
+    frameworkId: framework.id,
+    agentId,
+    role,
     executor: {
       executorId,
       wire,

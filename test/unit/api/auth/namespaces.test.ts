@@ -50,7 +50,9 @@ async function start(acls: Acls | null = null) {
   const send = async (authorization: string, request: string, body?: object): Promise<Json> => {
     const [method = "", path] = request.split(" ");
     const { status, text } = await sendRequest(fixture.port, {
-      ...{ method, path: `/tepui/v1/${path}`, headers: { Authorization: authorization } },
+      method,
+      path: `/tepui/v1/${path}`,
+      headers: { Authorization: authorization },
       ...(body === undefined ? {} : { body: JSON.stringify(body) }),
     });
     return status === 200 ? { status, ...JSON.parse(text || "{}") } : { status, text };
@@ -65,7 +67,8 @@ test("a namespace's admin gets no token for another principal, role or namespace
   const { send, bearer, admin } = await start();
   const token = await bearer(admin, "POST tokens", { principal: "services", namespace: "shop" });
   expect(await send(token, "GET whoami")).toMatchObject({
-    ...{ name: "shop:services", role: "member" },
+    name: "shop:services",
+    role: "member",
     memberships: [{ namespace: "shop", role: "developer" }],
   });
   const attempts = [{}, { role: "admin" }, { namespace: "bank" }, { namespace: "shop", role: "operator" }];

@@ -42,8 +42,11 @@ test("rejects a volume whose role or id cannot be a directory name", () => {
   const volume = (role: string, id: string) => {
     const disk = { persistence: { id }, volume: { mode: "RW" as const, container_path: "data" } };
     const resource: Resource = {
-      ...{ name: "disk", type: "SCALAR", scalar: { value: 1 } },
-      ...{ reservations: [{ role, type: "DYNAMIC" }], disk },
+      name: "disk",
+      type: "SCALAR",
+      scalar: { value: 1 },
+      reservations: [{ role, type: "DYNAMIC" }],
+      disk,
     };
     const wire = { type: "CREATE", operationId: null, resources: [resource], source: undefined } as const;
     return toConversion(wire, null).invalid;

@@ -8,7 +8,11 @@ import { FakeAgent } from "../support/fake-agent.ts";
 import { startApi } from "../support/fixture.ts";
 
 const FRAMEWORK = {
-  ...{ user: "root", name: "marathon", principal: "ann", roles: ["dev"], failover_timeout: 100 },
+  user: "root",
+  name: "marathon",
+  principal: "ann",
+  roles: ["dev"],
+  failover_timeout: 100,
   capabilities: [{ type: "MULTI_ROLE" }, { type: "RESERVATION_REFINEMENT" }],
 };
 const scalar = (name: string, value: number) => ({ name, type: "SCALAR", scalar: { value } });
@@ -28,12 +32,10 @@ test("it has the newer tasks without secrets, and the volumes, for those who may
   const { framework_id } = (await stream.nextOf("SUBSCRIBED")).subscribed;
   const [offer] = (await stream.nextOf("OFFERS")).offers.offers;
   const task = {
-    ...{
-      name: "t",
-      task_id: { value: "t" },
-      agent_id: offer.agent_id,
-      resources: [scalar("cpus", 1), scalar("mem", 32)],
-    },
+    name: "t",
+    task_id: { value: "t" },
+    agent_id: offer.agent_id,
+    resources: [scalar("cpus", 1), scalar("mem", 32)],
     command: { value: "run", environment: { variables: [{ name: "KEY", type: "SECRET", secret: SECRET }] } },
   };
   const operations = [
@@ -52,7 +54,9 @@ test("it has the newer tasks without secrets, and the volumes, for those who may
     .toMatchObject({ connections: { [agentId]: "connected" }, liveTasks: ["t"] });
   const [described] = (await read(request)).agents;
   expect(unpack(messageTypes.Offer, described?.offer ?? "")).toMatchObject({
-    ...{ hostname: offer.hostname, attributes: offer.attributes, url: offer.url },
+    hostname: offer.hostname,
+    attributes: offer.attributes,
+    url: offer.url,
     resources: [VOLUME],
   });
   const { command } = unpack(messageTypes.TaskInfo, described?.tasks[0]?.info ?? "");

@@ -45,7 +45,11 @@ async function launch({ port, stream, send }: Awaited<ReturnType<typeof connect>
   agent.register();
   const [{ id, agent_id, resources }] = (await stream.nextOf("OFFERS")).offers.offers;
   const task_infos = priorities.map((value, at) => ({
-    ...{ name: "t", task_id: { value: `t${at}` }, agent_id, resources, command: { value: "true" } },
+    name: "t",
+    task_id: { value: `t${at}` },
+    agent_id,
+    resources,
+    command: { value: "true" },
     labels: { labels: [{ key: "TEPUI_PRIORITY", value }] },
   }));
   await send({

@@ -22,7 +22,11 @@ test("selects the service's own instances, and only in the services framework", 
 /** Tasks of one service, each with its state and the second at which it entered that state. */
 function history(...states: readonly (readonly [state: string, timestamp: number])[]) {
   const tasks = states.map(([state, timestamp], i) => ({
-    ...{ id: `web.instance-${i}`, name: "web", executor_id: "", slave_id: "S1", resources: {} },
+    id: `web.instance-${i}`,
+    name: "web",
+    executor_id: "",
+    slave_id: "S1",
+    resources: {},
     state,
     statuses: [{ state, timestamp }],
   }));

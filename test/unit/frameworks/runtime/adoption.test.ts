@@ -50,7 +50,8 @@ class Cluster {
         void this.heard.push(input.kind === "status" ? `status ${input.status.task_id.value}` : input.kind),
       adopter: {
         classify: ({ info: { name: owner } }) => ({
-          ...{ kind: "service", owner },
+          kind: "service",
+          owner,
           state: this.owners.has(owner) ? "adopted" : "orphan",
         }),
         adopt: async ({ tasks }) => {

@@ -54,7 +54,10 @@ async function setUp() {
   let ids = 0;
   async function startProcess(address: string) {
     const runtime = new FrameworkRuntime(primary.framework, {
-      ...{ clock, logger, address, random: seededRandom(1) },
+      clock,
+      logger,
+      address,
+      random: seededRandom(1),
       newId: () => `id-${++ids}`,
       probe: async () => "alive",
     });

@@ -114,7 +114,9 @@ test("keeps its port and targets after a failed accept", async () => {
 
 test("uses running, healthy tasks as targets if the leader reports no backends", () => {
   const task = (host: string, state: string, alive?: boolean) => ({
-    ...{ host, state, ports: [31_000, 31_001] },
+    host,
+    state,
+    ports: [31_000, 31_001],
     ...(alive === undefined ? {} : { healthCheckResults: [{ alive }] }),
   });
   const web: IngressApp = {

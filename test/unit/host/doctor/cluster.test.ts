@@ -15,7 +15,10 @@ function master(id: string, { version = "1.0.0", freeGib = 50, slowAppends = 1 }
     "tepui_log_append_seconds_count 100",
   ];
   return {
-    ...{ name: `master ${id}`, kind: "master", address: `${id}:5050`, raftAddress: `${id}:5052` },
+    name: `master ${id}`,
+    kind: "master",
+    address: `${id}:5050`,
+    raftAddress: `${id}:5052`,
     probe: { kind: "up", offset: null, certificate: null },
     metrics: ok(metrics.join("\n")),
     connections: ok([]),

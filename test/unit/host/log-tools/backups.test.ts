@@ -25,7 +25,10 @@ function backedUp(others: readonly string[] = []) {
   const world = { series: { member: "m1", groupId: "aa" } as Series | null, stepMs: 0, isFull: false };
   const start = () =>
     new BackupSchedule({
-      ...{ directory: "/backups", intervalMs: INTERVAL_MS, count: 3, logger: silentLogger },
+      directory: "/backups",
+      intervalMs: INTERVAL_MS,
+      count: 3,
+      logger: silentLogger,
       series: () => world.series,
       async write(file) {
         if (world.isFull) throw new Error("no space");
@@ -40,7 +43,8 @@ function backedUp(others: readonly string[] = []) {
     });
   let schedule = start();
   return {
-    ...{ files, world },
+    files,
+    world,
     restart() {
       schedule.stop();
       schedule = start();

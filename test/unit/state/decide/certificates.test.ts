@@ -49,7 +49,9 @@ test("an unbound agent id is claimed by the first certificate that registers wit
 test("a certificate stays revoked after the wall clock jumps far ahead", () => {
   const cluster = clusterAtLatestFormat();
   const certificate = (id: string, lifeMs: number) => ({
-    ...{ id, name: "kim", role: "admin" },
+    id,
+    name: "kim",
+    role: "admin",
     expiresAt: asWallMillis(cluster.now + lifeMs),
   });
   const lost = certificate("lost", 1_000);
@@ -73,7 +75,9 @@ test("at the limit, a revocation evicts the earliest-expiring certificate once i
   const cluster = clusterAtLatestFormat();
   const revoked = cluster.state.revokedCertificates;
   const certificate = (id: string, lifeMs: number) => ({
-    ...{ id, name: "kim", role: "admin" },
+    id,
+    name: "kim",
+    role: "admin",
     expiresAt: asWallMillis(cluster.now + lifeMs),
   });
   for (let i = 0; i < CERTIFICATES_REVOKED_MAX; i++) {

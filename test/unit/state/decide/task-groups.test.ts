@@ -52,7 +52,10 @@ describe("LAUNCH_GROUP", () => {
     expect(agentMessages(effects)).toMatchObject([
       {
         kind: "run-group",
-        ...{ frameworkId, joinsExecutor: false, role: "dev", tasks: ["\na\u00ff", "\nb\u00ff"] },
+        frameworkId,
+        joinsExecutor: false,
+        role: "dev",
+        tasks: ["\na\u00ff", "\nb\u00ff"],
         executor: { executor_id: { value: "pod" }, framework_id: { value: frameworkId } },
       },
     ]);

@@ -213,8 +213,11 @@ describe("REQUEST", () => {
 
 describe("the demands that a launch matches", () => {
   const launch: Launch = {
-    ...{ frameworkId: asId("f"), role: asId("web"), agentId: asId("a") },
-    ...{ resources: scalars({ cpus: 2 }), priority: 0 },
+    frameworkId: asId("f"),
+    role: asId("web"),
+    agentId: asId("a"),
+    resources: scalars({ cpus: 2 }),
+    priority: 0,
   };
   const [small, exact, large] = [demand("web", 1), demand("web", 2), demand("web", 3)];
 

@@ -126,7 +126,9 @@ export function launchGroup(
     operationId: null,
     executor: { ...executor, limitsEachTask: false },
     tasks: tasks.map(({ taskId, agentId, resources, volumes, network }) => ({
-      ...{ taskId, agentId, resources },
+      taskId,
+      agentId,
+      resources,
       ...(volumes === undefined ? {} : { volumes }),
       ...(network === undefined ? {} : { network }),
       wire: `\n${taskId}\u00ff` as EncodedMessage,

@@ -24,7 +24,10 @@ test("a certificate gives its holder the rights of the credential in one namespa
   const [kim, val] = [await certificateFor(KIM), await certificateFor({ authorization: "val" })];
   expect([kim.issued.isReadOnly, val.issued.isReadOnly]).toEqual([false, true]);
   expect((await call(kim.open(), "POST /things/a")).body).toMatchObject({
-    ...{ namespace: "shop", principal: "kim", isRedacted: false, address: "127.0.0.1" },
+    namespace: "shop",
+    principal: "kim",
+    isRedacted: false,
+    address: "127.0.0.1",
   });
   expect((await call(val.open(), "GET /things/a")).body).toMatchObject({
     principal: "val",

@@ -106,7 +106,10 @@ export async function createCluster() {
     const term = new AbortController();
     const engine = { signal: term.signal } as Engine;
     const api = new DockerApi({
-      ...{ routes, store, clock, logger: silentLogger },
+      routes,
+      store,
+      clock,
+      logger: silentLogger,
       gate: new Gate(mastersWith(members), clock),
       namespaces: { current: { policies, hasClusterNetwork: true }, refresh: async () => undefined },
       engine: () => (leader === undefined && !term.signal.aborted ? engine : undefined),
@@ -140,8 +143,9 @@ export async function createCluster() {
     const { request, key } = await requestCertificate("docker");
     const issued = await leader.api.issue({ namespace, credential, request });
     const files = { ca: issued.ca, cert: issued.certificate, key };
-    const open = (port = leader.port) =>
-      connectTls({ ...files, host: "127.0.0.1", port, ...{ allowHalfOpen: true } });
+    // A variable, because Node's types omit `allowHalfOpen`.
+    const options = { ...files, host: "127.0.0.1", allowHalfOpen: true };
+    const open = (port = leader.port) => connectTls({ ...options, port });
     return { issued, files, open };
   }
 

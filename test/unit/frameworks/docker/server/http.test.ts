@@ -25,8 +25,12 @@ test("routes match with and without a version, and literal paths win", async () 
   const { local } = (await createCluster()).leader;
   expect(await call(local(), "GET /things/json")).toEqual({ status: 200, body: "list" });
   expect((await call(local(), "GET /v1.40/things/a/b%3Ac?x=1%202")).body).toMatchObject({
-    ...{ params: { name: "a/b:c" }, version: 40, query: { x: "1 2" } },
-    ...{ namespace: "", principal: null, address: null },
+    params: { name: "a/b:c" },
+    version: 40,
+    query: { x: "1 2" },
+    namespace: "",
+    principal: null,
+    address: null,
   });
   expect((await call(local(), "POST /things//web")).body).toMatchObject({
     params: { id: "web" },

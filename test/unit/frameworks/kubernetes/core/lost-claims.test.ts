@@ -41,7 +41,10 @@ test("it gets the volume that the restore has adopted, but not one that was reta
   } as unknown as KubernetesClient;
   const ignore = () => undefined;
   const storage = new Storage({
-    ...{ spec: SPEC, client, restore: RESTORE, agentOf: () => "A" },
+    spec: SPEC,
+    client,
+    restore: RESTORE,
+    agentOf: () => "A",
     logger: { debug: ignore, info: ignore, warn: ignore, error: ignore },
     volumes: {
       list: async () => ({ volumes: listed, unsupportedAgents: [] }),

@@ -22,13 +22,16 @@ const ROUND_MS = 50;
 const UNSCHEDULABLE = { conditions: [{ type: "PodScheduled", status: "False", reason: "Unschedulable" }] };
 const RUNNING = { phase: "Running", conditions: [{ type: "Ready", status: "True" }] } as const;
 const SPEC: ClusterSpec = {
-  ...{ name: "dev", role: "dev", replicas: 1, createdAt: 0, generation: 1, programs: { downloads: {} } },
-  ...{
-    serviceRange: "10.96.0.0/16",
-    nodePortRange: "30000-30999",
-    pauseImage: "pause",
-    nodeIdleTimeoutMs: 10_000,
-  },
+  name: "dev",
+  role: "dev",
+  replicas: 1,
+  createdAt: 0,
+  generation: 1,
+  programs: { downloads: {} },
+  serviceRange: "10.96.0.0/16",
+  nodePortRange: "30000-30999",
+  pauseImage: "pause",
+  nodeIdleTimeoutMs: 10_000,
 };
 
 export class Rig {
@@ -143,7 +146,9 @@ export class Rig {
 
   #ports(): CorePorts {
     return {
-      ...{ clock: steadyClock(this.clock), random: this.#random, foreignAgents: () => [] },
+      clock: steadyClock(this.clock),
+      random: this.#random,
+      foreignAgents: () => [],
       ...(this.restore && { restore: this.restore }),
       volumesOf: () => ({ volumes: [], agentId: this.volumeAgent }),
       persist: async (groups) => {

@@ -36,7 +36,10 @@ function setUp() {
   let term = 0;
   const options = () => ({ store, clock: steadyClock(clock), leaseVersion: ++term, onFailure });
   return {
-    ...{ store, clock, changes, onFailure },
+    store,
+    clock,
+    changes,
+    onFailure,
     open: () => Database.open({ ...options(), onCommit: () => undefined }),
     async start() {
       const adapter = await startEtcdAdapter(options());

@@ -65,7 +65,9 @@ async function restored(backup: readonly Manifest[]) {
 
   async function start({ caches = {}, nodes = {} }: Sources) {
     const etcd = await startEtcd({
-      ...{ ...options(), logger: silentLogger, restore: { counterBase: 1 } },
+      ...options(),
+      logger: silentLogger,
+      restore: { counterBase: 1 },
       members: () => ({
         replicas: Object.keys(caches).map(memberOf),
         nodes: Object.keys(nodes).map(memberOf),

@@ -188,7 +188,9 @@ it("returns an empty root group to a client that may view no existing service, a
   const port = await listen(
     new FakeLeadership({ services: new FakeServices(stateOf([app("/bank")])) }),
     async (_, [permission]) => ({
-      ...{ status: 200, isAllowed: permission === "run_tasks", reason: "" },
+      status: 200,
+      isAllowed: permission === "run_tasks",
+      reason: "",
       services: [{ isAllowed: true, paths: ["/shop/%"] }],
     }),
   );
@@ -202,7 +204,9 @@ it("returns an empty root group to a client that may view no existing service, a
 it("rejects a change to a forbidden group even if the request also changes an allowed app", async () => {
   const services = new FakeServices(stateOf([app("/shop/web"), app("/bank")]));
   const port = await listen(new FakeLeadership({ services }), async (_, [permission]) => ({
-    ...{ status: 200, isAllowed: permission === "run_tasks", reason: "" },
+    status: 200,
+    isAllowed: permission === "run_tasks",
+    reason: "",
     services: [{ isAllowed: true, paths: ["/shop/%"] }],
   }));
   const headers = { "Content-Type": "application/json" };
@@ -219,7 +223,9 @@ it("rejects a change to a forbidden group even if the request also changes an al
 it("allows an empty group if the client may change the paths inside it", async () => {
   const services = new FakeServices(stateOf([app("/shop/web")]));
   const port = await listen(new FakeLeadership({ services }), async (_, [permission]) => ({
-    ...{ status: 200, isAllowed: permission === "run_tasks", reason: "" },
+    status: 200,
+    isAllowed: permission === "run_tasks",
+    reason: "",
     services: [{ isAllowed: true, paths: ["/shop/%"] }],
   }));
   const headers = { "Content-Type": "application/json" };

@@ -21,12 +21,10 @@ type Apps = (agents: number) => readonly Partial<AppDefinition>[];
 
 function offersOf(agents: number) {
   return Array.from({ length: agents }, (_, at) => ({
-    ...{
-      id: { value: `o${at}` },
-      framework_id: { value: "f" },
-      agent_id: { value: `a${at}` },
-      hostname: `a${at}`,
-    },
+    id: { value: `o${at}` },
+    framework_id: { value: "f" },
+    agent_id: { value: `a${at}` },
+    hostname: `a${at}`,
     resources: [scalar("cpus", 4), scalar("mem", 100_000), scalar("disk", 100_000), ports(31_000, 32_000)],
   }));
 }

@@ -57,7 +57,8 @@ test("pods and jobs have the same rules", () => {
 
 test("every way to name a volume is scoped and authorized", () => {
   const external = (name: string, driver: string) => ({
-    ...{ containerPath: `/${name}`, mode: "RW" },
+    containerPath: `/${name}`,
+    mode: "RW",
     external: { name, provider: "dvdi", options: { "dvdi/driver": driver } },
   });
   const parameters = [
