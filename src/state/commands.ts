@@ -456,6 +456,8 @@ export interface ChangeStore {
    * Transfers the unowned store of this name to the owner. Set once the cluster no longer accepts anonymous clients.
    */
   readonly adopts?: boolean;
+  /** The change may use the owner's reserve. */
+  readonly usesReserve?: boolean;
 }
 
 /**

@@ -96,6 +96,8 @@ export const CERTIFICATE_RETENTION_MS = 24 * 60 * 60 * 1_000;
 export const STORES_MAX = 1_000;
 /** Total characters in one owner's stores. A change that would exceed it is rejected. */
 export const STORE_OWNER_CHARACTERS_MAX = 256 * 1024 * 1024;
+/** Beyond that total, for the changes that ask for it: a framework must be able to record deletions and finish its work. */
+export const STORE_RESERVE_CHARACTERS_MAX = 128 * 1024 * 1024;
 /** Per-entry overhead in characters, which accounts for the entry's memory. */
 export const STORE_ENTRY_CHARACTERS = 100;
 /** Keys per store change. Larger changes are rejected. */

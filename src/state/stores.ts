@@ -4,7 +4,7 @@
 import { DECLARATION_FIELDS, type Declaration, declarationSize } from "../kernel/declarations/entry.ts";
 import { detachString } from "../kernel/detach-string.ts";
 import type { FrameworkId } from "../kernel/ids.ts";
-import { STORE_ENTRY_CHARACTERS } from "./limits.ts";
+import { STORE_CHANGE_CHARACTERS_MAX, STORE_ENTRY_CHARACTERS, STORE_OWNER_CHARACTERS_MAX } from "./limits.ts";
 
 /** msgpackr decodes longer strings into their own memory, so they need no copy. */
 const SLICED_STRING_CHARACTERS_MAX = 128;
@@ -83,6 +83,18 @@ export function entrySize({ key, value, declares }: StoreValue): number {
 
 export function withoutDeclaration({ declares: _declares, ...entry }: StoreValue): StoreValue {
   return entry;
+}
+
+/** The size of all stores of the owner. */
+export function charactersOf({ all }: Stores, owner: string): number {
+  let total = 0;
+  for (const store of all.values()) if (store.owner === owner) total += store.characters;
+  return total;
+}
+
+/** Whether a change of the maximum size may be rejected, unless it uses the reserve. */
+export function isFull(stores: Stores, owner: string): boolean {
+  return charactersOf(stores, owner) > STORE_OWNER_CHARACTERS_MAX - STORE_CHANGE_CHARACTERS_MAX;
 }
 
 /** Copies the entry's strings, so that a long-lived entry does not retain the buffer it was decoded from. */

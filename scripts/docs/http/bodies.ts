@@ -154,7 +154,7 @@ export interface Bodies {
     resolvesSecrets: boolean;
   };
   StoreListing: StoreListing;
-  StoreTransaction: StoreChange & { id?: string; frameworkId?: string };
+  StoreTransaction: Omit<StoreChange, "useReserve"> & { id?: string; frameworkId?: string };
   StoreRevision: StoreChanged;
   StoreError: { kind: "conflict" | "too-large"; message: string; keys?: string[] };
 

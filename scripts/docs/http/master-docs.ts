@@ -193,7 +193,10 @@ export const STORE_DOCS: RouteDocs = {
   ],
   "POST /tepui/v1/stores": ok("Put and delete keys atomically", typed("StoreRevision"), {
     suffix: "/{name}",
-    query: OWNER,
+    query: {
+      ...OWNER,
+      reserve: [STRING, "If present, the change may use the reserve beyond the owner's limit."],
+    },
     body: typed("StoreTransaction"),
     responses: {
       409: ["A key does not have the version in `expect`.", typed("StoreError")],

@@ -12,7 +12,7 @@ import { createTimeSlicer } from "../metrics/time-slicer.ts";
 import { authorizeClaims } from "./claims.ts";
 import { parseStoreChange, parseStoreName, resolveOwner, type StoreChangeRequest } from "./request.ts";
 import { keyIdOf, type SecretBox, secretLocation } from "./secrets.ts";
-import { encodeEntries, listingHead, matchingEntries, type StoreReader } from "./views.ts";
+import { changedJson, encodeEntries, listingHead, matchingEntries, type StoreReader } from "./views.ts";
 import { changeLine, heartbeatLine, type Watcher } from "./watchers.ts";
 
 const NO_KEY =
@@ -46,14 +46,21 @@ export function changeStore(context: ApiContext, request: PathRequest): Reply | 
   if ("status" in put) return put;
   const sealed = sealSecrets({ ...change.value, put }, name.value, context.secrets);
   if (sealed === null) return badRequest(NO_KEY);
+  // A query parameter, because older masters reject unknown fields.
+  const [store, usesReserve] = [name.value, query.has("reserve")];
   return context.master
-    .submit({ kind: "change-store", store: name.value, adopts: context.gate.isSecured, ...sealed })
-    .then((outcome) => replyToChange(context, outcome, target));
+    .submit({ kind: "change-store", store, adopts: context.gate.isSecured, usesReserve, ...sealed })
+    .then((outcome) => replyToChange(context, outcome, target, store));
 }
 
-function replyToChange(context: ApiContext, outcome: Outcome, target: string): Reply | Promise<Reply> {
+function replyToChange(
+  context: ApiContext,
+  outcome: Outcome,
+  target: string,
+  store: StoreName,
+): Reply | Promise<Reply> {
   if (outcome.kind === "done" && outcome.reply?.kind === "store-changed")
-    return revisionReply(outcome.reply.revision);
+    return revisionReply(changedJson(context.master.state(), store, outcome.reply.revision));
   if (outcome.kind === "rejected") {
     const { code, message, keys } = outcome.rejection;
     if (code === "store-conflict")
@@ -207,8 +214,7 @@ function createReader(
 }
 
 /** The body is a string, which Node writes in one piece with the headers. */
-function revisionReply(revision: number): Reply {
-  const body = `{"revision":${revision}}`;
+function revisionReply(body: string): Reply {
   return {
     status: 200,
     headers: ["Content-Length", `${body.length}`, "Content-Type", "application/json"],

@@ -3,7 +3,7 @@
 import type { Chunks } from "../../contract/codec/composer.ts";
 import type { Clock } from "../../kernel/ports.ts";
 import type { ClusterState } from "../../state/model.ts";
-import type { StoredEntry } from "../../state/stores.ts";
+import { findStore, isFull, type StoredEntry, type StoreName } from "../../state/stores.ts";
 import { PAGE_BYTES } from "../limits.ts";
 import { createTimeSlicer } from "../metrics/time-slicer.ts";
 import { type SecretBox, secretLocation } from "./secrets.ts";
@@ -66,4 +66,10 @@ export async function encodeEntries(
 export function listingHead({ eventCount, restore }: ClusterState, more = ""): string {
   const info = restore && { revision: restore.revision, at: restore.at, backupAt: restore.backupAt };
   return `"revision":${eventCount},${more}${info === undefined ? "" : `"restore":${JSON.stringify(info)},`}"entries":[`;
+}
+
+/** The response to a successful change. */
+export function changedJson({ stores }: ClusterState, name: StoreName, revision: number): string {
+  const { owner } = findStore(stores, name) ?? name;
+  return `{"revision":${revision}${isFull(stores, owner) ? ',"isFull":true' : ""}}`;
 }

@@ -35,6 +35,7 @@ export interface EngineBase {
   readonly logger: Logger;
   readonly namespaces: NamespaceCache;
   readonly servicesApi: LocalServicesApi;
+  isStoreFull(): boolean;
   readonly events: Events;
   readonly agents: Agents;
   /** Sends requests to agents with the identity of the process. */

@@ -90,6 +90,7 @@ function startTerm(
     events: createEventLog(clock),
     agents: cachedAgents(() => fetchAgents(masters, platform), clock),
     signal: term.signal,
+    isStoreFull: () => core.isStoreFull,
     frameworkId: () => core.state.frameworkId,
     table: openTables(tables, write),
     orphans,

@@ -14,7 +14,6 @@ import {
 export const FAULTS_KEY = "runtime/faults";
 
 export interface FaultRecord {
-  readonly framework: string;
   readonly last: Fault;
   readonly setAside: readonly Required<Fault>[];
 }
@@ -70,8 +69,8 @@ export class Faults {
   }
 
   /** Undefined if nothing has failed. */
-  recordOf(framework: string): FaultRecord | undefined {
-    return this.#last && { framework, last: this.#last, setAside: [...this.#setAside.values()] };
+  get record(): FaultRecord | undefined {
+    return this.#last && { last: this.#last, setAside: [...this.#setAside.values()] };
   }
 
   #recent() {

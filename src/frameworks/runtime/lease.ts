@@ -222,7 +222,7 @@ export class Lease {
 
   async #change(change: StoreChange): Promise<void> {
     try {
-      await this.#options.store.change(change);
+      await this.#options.store.change({ ...change, useReserve: true });
     } catch (error) {
       this.#options.onError(error);
       if (!this.#stopping.signal.aborted) await this.#wait(STORE_RETRY_MS);

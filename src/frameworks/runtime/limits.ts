@@ -16,6 +16,8 @@ export const CHALLENGE_REFUSED_TIMEOUT_MS = 500;
 export const CHALLENGE_INTERVAL_MS = 30_000;
 /** Before a retry after a store error. Milliseconds. */
 export const STORE_RETRY_MS = 500;
+/** Between two checks whether a full store has space again. Milliseconds. */
+export const STORE_RECHECK_MS = 1_000;
 /** Head start for the other processes after the leader abdicates. Milliseconds. */
 export const ABDICATION_PAUSE_MS = 1_000;
 /** Before a failed framework is restarted under the same lease. Milliseconds. */

@@ -17,6 +17,7 @@ import { ConfigStore } from "./config-store.ts";
 import type { RunningCore, RuntimePorts, Supervisor } from "./core.ts";
 import { RequestError } from "./errors.ts";
 import { FAULTS_KEY, Faults } from "./faults.ts";
+import { STORE_RECHECK_MS } from "./limits.ts";
 import { fetchInventory } from "./master-queries.ts";
 import { Scheduler, type SchedulerSettings } from "./scheduler.ts";
 import { LeaseLost, type StoreWrite, StoreWriter } from "./store-writer.ts";
@@ -126,7 +127,7 @@ export class FrameworkRunner<Entry, Core> {
     const { store, scheduler: settings } = this.#framework;
     const { random, logger, onLeaseLost } = this.#options;
     const writer = await StoreWriter.claim(store, leaseVersion, { holdsLease: onLeaseLost !== undefined });
-    const supervisor = this.#supervisorOf(attempt);
+    const supervisor = this.#supervisorOf(attempt, writer);
     const localClock = guardedClock(this.#options.clock, supervisor.onException);
     const { clock, saveOffset } = await openTermClock(localClock, store, writer);
     const listing = await store.list();
@@ -155,7 +156,9 @@ export class FrameworkRunner<Entry, Core> {
     };
     const orphans = () => adoption?.orphans ?? [];
     const recovered = await this.#framework.recover(entries, ports, { leaseVersion, fail, orphans });
+    const stopRechecking = recheckSpace(clock, writer);
     const stop = (): void => {
+      stopRechecking();
       adoption?.stop();
       recovered.stop(attempt.writeError);
     };
@@ -190,19 +193,19 @@ export class FrameworkRunner<Entry, Core> {
     logger.info("framework active", { framework: settings.name, keys: entries.length });
   }
 
-  #supervisorOf(attempt: Attempt): Supervisor {
+  #supervisorOf(attempt: Attempt, writer: StoreWriter): Supervisor {
     const faults = this.#faults;
     return {
       onException: (error, name) => this.#onException(attempt, error, name),
       isWary: () => faults.isWary,
       isSetAside: (name) => faults.isSetAside(name),
-      isStoreFull: () => false,
+      isStoreFull: () => writer.isFull,
     };
   }
 
   /** Precedes the recovery, which may fail too. The record only informs, so the term starts even without it. */
   async #saveFaults({ entries }: StoreListing, writer: StoreWriter): Promise<void> {
-    const record = this.#faults.recordOf(this.#framework.scheduler.name);
+    const record = this.#faults.record;
     const json = record && JSON.stringify(record);
     if (json !== entries.find(({ key }) => key === FAULTS_KEY)?.value)
       await writer.write([[[FAULTS_KEY, json]]]).catch(() => undefined);
@@ -296,6 +299,16 @@ export class FrameworkRunner<Entry, Core> {
 async function forgetRemovedId({ reason }: FrameworkError, writer: StoreWriter): Promise<void> {
   if (reason === "framework-removed")
     await writer.write([[[FRAMEWORK_ID_KEY, undefined]]]).catch(() => undefined);
+}
+
+/** @returns the function that stops the checks */
+function recheckSpace(clock: Clock, writer: StoreWriter): () => void {
+  const check = (): void => {
+    void writer.recheckSpace();
+    timer = clock.after(STORE_RECHECK_MS, check);
+  };
+  let timer = clock.after(STORE_RECHECK_MS, check);
+  return () => timer.cancel();
 }
 
 /** Keeps an exception in one of a framework's timers from ending the process. */

@@ -23,6 +23,8 @@ export class LeaseLost extends Error {
 export class StoreWriter {
   readonly #store: KeyStore;
   readonly #fence: Readonly<Record<string, number>>;
+  #isFull = false;
+  #isRechecking = false;
 
   /**
    * A condition cannot span stores, so a term first writes its own fencing key. That also fences the writes in flight of
@@ -41,14 +43,31 @@ export class StoreWriter {
     const claimed = await store.change({
       expect: { ...lease, [TERM_KEY]: term?.version ?? 0 },
       put: { [TERM_KEY]: String(leaseVersion) },
+      useReserve: true,
     });
     if (!claimed.ok) throw errorOf(claimed.error);
-    return new StoreWriter(store, { ...lease, [TERM_KEY]: claimed.value.revision });
+    const writer = new StoreWriter(store, { ...lease, [TERM_KEY]: claimed.value.revision });
+    writer.#isFull = claimed.value.isFull === true;
+    return writer;
   }
 
   private constructor(store: KeyStore, fence: Readonly<Record<string, number>>) {
     this.#store = store;
     this.#fence = fence;
+  }
+
+  /** As of the last write. Writes still succeed, because they use the reserve, so the caller must refuse new work. */
+  get isFull(): boolean {
+    return this.#isFull;
+  }
+
+  /** Notices when another writer has freed space. Call it periodically; it sends a request only while the store is full. */
+  async recheckSpace(): Promise<void> {
+    if (!this.#isFull || this.#isRechecking) return;
+    this.#isRechecking = true;
+    const result = await this.#store.change({}).catch(() => undefined);
+    if (result?.ok) this.#isFull = result.value.isFull === true;
+    this.#isRechecking = false;
   }
 
   /** Checks that no later term has started, without writing to the log. @throws LeaseLost */
@@ -64,8 +83,14 @@ export class StoreWriter {
   ): Promise<void> {
     let audit = onBehalfOf.length === 0 ? {} : { onBehalfOf };
     for (const writes of packGroups(groups)) {
-      const result = await this.#store.change({ expect: this.#fence, ...toChange(writes), ...audit });
+      const result = await this.#store.change({
+        expect: this.#fence,
+        ...toChange(writes),
+        ...audit,
+        useReserve: true,
+      });
       if (!result.ok) throw errorOf(result.error);
+      this.#isFull = result.value.isFull === true;
       audit = {};
     }
   }

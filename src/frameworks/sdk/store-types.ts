@@ -69,12 +69,19 @@ export interface StoreChange {
   readonly delete?: readonly string[];
   /** The requests of the framework's own users that caused this change, for the audit log. */
   readonly onBehalfOf?: readonly UserRequest[];
+  /**
+   * Lets the change use the reserve beyond the owner's size limit. Set it to record work that is already accepted, and
+   * refuse new work while changes report `isFull`.
+   */
+  readonly useReserve?: boolean;
 }
 
 /** The result of a successful change. */
 export interface StoreChanged {
   /** The revision of the change, which is the new version of every key that it wrote. */
   readonly revision: number;
+  /** Set if the owner's stores have reached their size limit. A change without writes reports it too. */
+  readonly isFull?: true;
 }
 
 /** Why a change was rejected. A rejected change has no effect. */

@@ -121,7 +121,7 @@ export class Store implements KeyStore {
     });
     const { status, text } = await this.#client.requestText({
       method: "POST",
-      path: this.#pathWith({}),
+      path: this.#pathWith(change.useReserve === true ? { reserve: "" } : {}),
       body,
     });
     if (status === 200) return ok(JSON.parse(text) as StoreChanged);

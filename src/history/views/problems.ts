@@ -18,6 +18,7 @@ import {
   PROBLEMS_PER_KIND_MAX,
 } from "../limits.ts";
 import { diagnoseByName, jobDiagnosis } from "./diagnoses.ts";
+import { faultProblems, fullStoreProblems } from "./framework-problems.ts";
 import { jobRows } from "./jobs.ts";
 import { expiriesAt } from "./masters.ts";
 import { findOrphans } from "./orphans.ts";
@@ -26,6 +27,9 @@ import { type Inflate, readRecords } from "./store-records.ts";
 /** In display order. Each has the list that shows all of its problems, and the plural for counting them. */
 const KINDS = {
   "scheduler-down": ["frameworks", "built-in frameworks are disconnected"],
+  "framework-failed": ["frameworks", "frameworks have failed recently"],
+  "set-aside": ["frameworks", "inputs are set aside"],
+  "store-full": ["frameworks", "owners have a full store"],
   "store-key-missing": ["masters", "masters lack a store key"],
   "agent-unreachable": ["agents", "agents are unreachable"],
   "disk-full": ["agents", "agents have a full disk"],
@@ -75,6 +79,8 @@ export function problemsView(
   const down = absent.filter(({ downSince }) => Math.abs(wallMs - (downSince ?? 0)) >= graceMs);
   const all = [
     ...schedulerProblems(down),
+    ...faultProblems(state, wallMs),
+    ...fullStoreProblems(state),
     ...absentAgentProblems(state),
     ...diskProblems(state),
     ...dnsProblems(state),

@@ -3,10 +3,11 @@
 import type { ChangeStore } from "../commands.ts";
 import type { Event } from "../events.ts";
 import { DECLARATIONS_SINCE } from "../format.ts";
-import { STORE_OWNER_CHARACTERS_MAX, STORES_MAX } from "../limits.ts";
+import { STORE_OWNER_CHARACTERS_MAX, STORE_RESERVE_CHARACTERS_MAX, STORES_MAX } from "../limits.ts";
 import type { ClusterState, Framework } from "../model.ts";
 import {
   changeIdOf,
+  charactersOf,
   entrySize,
   findStore,
   type Store,
@@ -111,13 +112,15 @@ function checkLimits(
       `The limit of ${STORES_MAX} stores is reached (STORES_MAX): remove unused stores`,
     );
   const { owner } = store ?? command.store;
-  let total = growth;
-  for (const each of stores.all.values()) if (each.owner === owner) total += each.characters;
-  if (total <= STORE_OWNER_CHARACTERS_MAX) return null;
+  const total = charactersOf(stores, owner) + growth;
+  const limit =
+    STORE_OWNER_CHARACTERS_MAX + (command.usesReserve === true ? STORE_RESERVE_CHARACTERS_MAX : 0);
+  if (growth <= 0 || total <= limit) return null;
+  const reserve = command.usesReserve === true ? " and STORE_RESERVE_CHARACTERS_MAX" : "";
   return rejected(
     "store-full",
     `The stores of ${owner === "" ? "anonymous clients" : owner} would hold ${total} characters, ` +
-      `but the limit is ${STORE_OWNER_CHARACTERS_MAX} (STORE_OWNER_CHARACTERS_MAX)`,
+      `but the limit is ${limit} (STORE_OWNER_CHARACTERS_MAX${reserve})`,
   );
 }
 

@@ -7,7 +7,13 @@ import type { BaseContext } from "../../api/base-context.ts";
 import { HEARTBEAT_INTERVAL_MS } from "../../api/limits.ts";
 import { parseStoreChange, parseStoreName } from "../../api/store/request.ts";
 import type { SecretBox } from "../../api/store/secrets.ts";
-import { entryJson, listingHead, matchingEntries, type StoreReader } from "../../api/store/views.ts";
+import {
+  changedJson,
+  entryJson,
+  listingHead,
+  matchingEntries,
+  type StoreReader,
+} from "../../api/store/views.ts";
 import { changeLine, heartbeatLine } from "../../api/store/watchers.ts";
 import type { MemberId } from "../../kernel/ids.ts";
 import type { Connection, ConnectionHandler } from "../../kernel/ports.ts";
@@ -78,7 +84,8 @@ export class StoreServer {
     const name = parseStoreName(pathname.slice(STORES_PATH.length), "");
     if (!name.ok || name.value === null) reply(connection, [400, "Missing store name"]);
     else if (!this.#context.isLeading()) reply(connection, this.#redirect());
-    else if (method === "POST") reply(connection, await this.#change(name.value, body));
+    else if (method === "POST")
+      reply(connection, await this.#change(name.value, body, searchParams.has("reserve")));
     else await this.#read(connection, name.value, searchParams);
   }
 
@@ -95,18 +102,25 @@ export class StoreServer {
     return response.status === 307 ? this.#redirect() : [response.status, String(response.body)];
   }
 
-  async #change(store: StoreName, body: string): Promise<StoreResponse> {
+  async #change(store: StoreName, body: string, usesReserve: boolean): Promise<StoreResponse> {
     const { master } = this.#context;
     const change = parseStoreChange(body);
     if (!change.ok) return [change.error.kind === "malformed" ? 400 : 413, JSON.stringify(change.error)];
-    const outcome = await master.submit({ kind: "change-store", store, adopts: false, ...change.value });
+    const outcome = await master.submit({
+      kind: "change-store",
+      store,
+      adopts: false,
+      usesReserve,
+      ...change.value,
+    });
     if (outcome.kind === "done" && outcome.reply?.kind === "store-changed")
-      return [200, JSON.stringify({ revision: outcome.reply.revision })];
+      return [200, changedJson(master.state(), store, outcome.reply.revision)];
     if (outcome.kind === "not-leader") return [307, outcome.leader ?? ""];
     if (outcome.kind !== "rejected") return [503, outcome.kind];
     // A deposed leader may reject a change that is valid in the current state.
     if (!(await master.confirmRead())) return this.#redirect();
     const { code, keys, message } = outcome.rejection;
+    if (code === "store-full") return [413, JSON.stringify({ kind: "too-large", message })];
     return code === "store-conflict"
       ? [409, JSON.stringify({ kind: "conflict", keys, message })]
       : [400, message];

@@ -8,7 +8,7 @@ import { inspectView } from "./views.ts";
 
 export const containerRoutes: readonly Route[] = [
   { method: "GET", path: "/containers/json", access: "view", handle: listContainers },
-  { method: "POST", path: "/containers/create", access: "change", handle: create },
+  { method: "POST", path: "/containers/create", access: "change", addsData: true, handle: create },
   { method: "GET", path: "/containers/:id/json", access: "view", handle: inspect },
   { method: "POST", path: "/containers/:id/update", access: "change", handle: updateContainer },
 ];

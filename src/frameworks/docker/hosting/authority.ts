@@ -41,6 +41,7 @@ export async function loadOrCreateAuthority(store: KeyStore, nowMs: number): Pro
   const result = await store.change({
     expect: { [STORE_KEY]: 0 },
     put: { [STORE_KEY]: { value: JSON.stringify(authority), secret: true } },
+    useReserve: true,
   });
   if (result.ok) return authority;
   if (result.error.kind === "conflict") return loadOrCreateAuthority(store, nowMs);

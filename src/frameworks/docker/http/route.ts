@@ -38,5 +38,7 @@ export interface Route {
   readonly path: string;
   /** `change` also covers reading a container's files and output. */
   readonly access: "view" | "change";
+  /** The route is refused while the store is full. */
+  readonly addsData?: true;
   handle(call: Call): Reply | undefined | Promise<Reply | undefined>;
 }

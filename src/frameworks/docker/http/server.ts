@@ -5,6 +5,7 @@ import { whenSafeToRespond } from "../../../http/request-body.ts";
 import { createHttpServer } from "../../../http/server.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Clock, Logger, Timer } from "../../../kernel/ports.ts";
+import { RequestError, storeFull } from "../../runtime/errors.ts";
 import { VERDICT_CACHE_MS } from "../../shared/api/limits.ts";
 import type { Engine } from "../engine.ts";
 import type { Caller } from "./caller.ts";
@@ -80,8 +81,9 @@ export class EngineServer {
       if (reply !== undefined) send(exchange, reply);
     } catch (error) {
       if (exchange.signal.aborted) return;
-      const status = error instanceof EngineError ? error.status : 500;
-      if (!(error instanceof EngineError))
+      const isKnown = error instanceof EngineError || error instanceof RequestError;
+      const status = isKnown ? error.status : 500;
+      if (!isKnown)
         this.#options.logger.error("Docker request failed", { path: pathOf(request), error: String(error) });
       // After a 503, the client's next connection may reach a leader.
       const headers = status === 503 ? { Connection: "close" } : {};
@@ -99,6 +101,7 @@ export class EngineServer {
     const { route, params } = this.#router(request.method ?? "GET", path);
     const caller = await session.authorize(route.access);
     const engine = session.engine();
+    if (route.addsData && engine.isStoreFull()) throw storeFull();
     let body: Promise<Uint8Array> | undefined;
     const bytes = () => (body ??= isReleased ? readReleasedBody(request) : readRequestBody(request));
     if (isReleased && request.headers["content-length"] !== undefined) await bytes();

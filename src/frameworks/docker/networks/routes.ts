@@ -15,11 +15,11 @@ import { networkView } from "./views.ts";
 
 export const networkRoutes: readonly Route[] = [
   { method: "GET", path: "/networks", access: "view", handle: list },
-  { method: "POST", path: "/networks/create", access: "change", handle: create },
+  { method: "POST", path: "/networks/create", access: "change", addsData: true, handle: create },
   { method: "POST", path: "/networks/prune", access: "change", handle: prune },
   { method: "GET", path: "/networks/:id+", access: "view", handle: inspect },
   { method: "DELETE", path: "/networks/:id+", access: "change", handle: remove },
-  { method: "POST", path: "/networks/:id+/connect", access: "change", handle: connect },
+  { method: "POST", path: "/networks/:id+/connect", access: "change", addsData: true, handle: connect },
   { method: "POST", path: "/networks/:id+/disconnect", access: "change", handle: disconnect },
 ];
 

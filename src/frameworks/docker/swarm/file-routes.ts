@@ -14,9 +14,21 @@ export function fileRoutes(store: FileStore): readonly Route[] {
   const inspect = async (call: Call) => ({ status: 200, body: viewOf(call, await find(store, call)) });
   return [
     { method: "GET", path: base, access: "view", handle: (call) => list(store, call) },
-    { method: "POST", path: `${base}/create`, access: "change", handle: (call) => create(store, call) },
+    {
+      method: "POST",
+      path: `${base}/create`,
+      access: "change",
+      addsData: true,
+      handle: (call) => create(store, call),
+    },
     { method: "GET", path: `${base}/:id`, access: "view", handle: inspect },
-    { method: "POST", path: `${base}/:id/update`, access: "change", handle: (call) => update(store, call) },
+    {
+      method: "POST",
+      path: `${base}/:id/update`,
+      access: "change",
+      addsData: true,
+      handle: (call) => update(store, call),
+    },
     { method: "DELETE", path: `${base}/:id`, access: "change", handle: (call) => remove(store, call) },
   ];
 }

@@ -24,7 +24,7 @@ const ok = (body: unknown): Reply => ({ status: 200, body });
 
 export const swarmRoutes: readonly Route[] = [
   { method: "GET", path: "/services", access: "view", handle: listServices },
-  { method: "POST", path: "/services/create", access: "change", handle: createService },
+  { method: "POST", path: "/services/create", access: "change", addsData: true, handle: createService },
   {
     method: "GET",
     path: "/services/:id",

@@ -9,7 +9,7 @@ import { isAnonymous } from "./volumes.ts";
 
 export const volumeRoutes: readonly Route[] = [
   { method: "GET", path: "/volumes", access: "view", handle: list },
-  { method: "POST", path: "/volumes/create", access: "change", handle: create },
+  { method: "POST", path: "/volumes/create", access: "change", addsData: true, handle: create },
   { method: "POST", path: "/volumes/prune", access: "change", handle: prune },
   { method: "GET", path: "/volumes/:name+", access: "view", handle: inspect },
   { method: "PUT", path: "/volumes/:name+", access: "change", handle: update },

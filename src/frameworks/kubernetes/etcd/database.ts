@@ -1,16 +1,18 @@
 // The single writer of a cluster's objects. A write is applied in memory at once, so that later transactions see it,
 // and is committed to the store with the other writes of its batch. Reads and watches see only committed revisions.
+import { storeFull } from "../../runtime/errors.ts";
 import type { SteadyClock } from "../../runtime/steady-time.ts";
 import { StoreWriter } from "../../runtime/store-writer.ts";
 import type { KeyStore } from "../../sdk/index.ts";
 import { Batcher } from "./batcher.ts";
-import { etcdError } from "./errors.ts";
+import { etcdError, GrpcError, STATUS } from "./errors.ts";
 import { Expiry } from "./expiry.ts";
 import { afterFailover, isHeartbeat } from "./heartbeats.ts";
 import { Keyspace, nameOf, sizeOf } from "./keyspace.ts";
 import {
   ETCD_QUOTA_BYTES_MAX,
   EXPIRIES_PER_TICK_MAX,
+  FULL_STORE_GROWTH_BYTES_MAX,
   QUOTA_HEADROOM_BYTES,
   REVISIONS_RESERVED,
   UNCOMMITTED_BYTES_MAX,
@@ -20,6 +22,10 @@ import { RESERVED_KEY, Records, type WriteGroups } from "./records.ts";
 
 /** A secret value that is written at each start, so that masters without a store key fail here and not at the first Secret. */
 const ENCRYPTION_CHECK_KEY = "encryption-check";
+
+/** What Kubernetes creates by itself to keep existing workloads running. Their quota still applies. */
+const BOOKKEEPING =
+  /^(compact_rev_key$|\/registry\/(pods|minions|csinodes|leases|masterleases|endpointslices)\/)/;
 
 export interface DatabaseOptions {
   readonly store: KeyStore;
@@ -110,6 +116,8 @@ export class Database {
     const kv = { key, value, lease, createRevision, modRevision, version: (before?.version ?? 0) + 1 };
     const isStored = before === undefined || !isHeartbeat(name, before, kv);
     if (isStored) this.#checkQuota(before, kv);
+    if (isStored && this.#writer.isFull && addsData(name, before, kv))
+      throw new GrpcError(STATUS.resourceExhausted, storeFull().message);
     this.#apply(name, kv, isStored);
   }
 
@@ -118,6 +126,10 @@ export class Database {
     const exists = this.keyspace.get(name) !== undefined;
     if (exists) this.#apply(name, undefined, true);
     return exists;
+  }
+
+  recheckSpace(): void {
+    void this.#writer.recheckSpace();
   }
 
   async deleteExpired(): Promise<void> {
@@ -136,7 +148,17 @@ export class Database {
     if (growth > 0 && this.keyspace.bytes + growth > quota) throw etcdError("noSpace");
   }
 
+  /** An exception may leave the change in memory but not in the batch, so it ends the term. */
   #apply(name: string, kv: KeyValue | undefined, isStored: boolean): void {
+    try {
+      this.#applyOrThrow(name, kv, isStored);
+    } catch (error) {
+      this.#fail(error);
+      throw etcdError("stopped");
+    }
+  }
+
+  #applyOrThrow(name: string, kv: KeyValue | undefined, isStored: boolean): void {
     this.#expiry.move(name, this.keyspace.get(name)?.lease ?? 0, kv?.lease ?? 0);
     this.keyspace.apply(name, kv);
     this.#batchBytes += sizeOf(kv);
@@ -161,9 +183,19 @@ export class Database {
     try {
       if (!this.#isClosed) await roundTrip();
     } catch (error) {
-      if (!this.#isClosed) this.#options.onFailure(error);
-      this.close();
+      this.#fail(error);
     }
     if (this.#isClosed) throw etcdError("stopped");
   }
+
+  #fail(error: unknown): void {
+    if (!this.#isClosed) this.#options.onFailure(error);
+    this.close();
+  }
+}
+
+function addsData(name: string, before: KeyValue | undefined, after: KeyValue): boolean {
+  return before === undefined
+    ? !BOOKKEEPING.test(name)
+    : sizeOf(after) - sizeOf(before) > FULL_STORE_GROWTH_BYTES_MAX;
 }

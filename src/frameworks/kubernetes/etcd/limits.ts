@@ -11,6 +11,8 @@ export const ETCD_KEY_BYTES_MAX = 1_000;
 export const ETCD_QUOTA_BYTES_MAX = 64 * 1024 * 1024;
 /** Updates may exceed the quota by this much, because Kubernetes updates most objects in order to delete them. */
 export const QUOTA_HEADROOM_BYTES = 2 * 1024 * 1024;
+/** While the store is full, an update may still grow by this much: enough for a status or a deletion timestamp. */
+export const FULL_STORE_GROWTH_BYTES_MAX = 16 * 1024;
 /** Counted for each object in addition to its key and value. */
 export const OBJECT_OVERHEAD_BYTES = 150;
 /** Replaced values that are retained for watches and for reads at past revisions. The oldest are compacted. */

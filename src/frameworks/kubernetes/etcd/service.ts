@@ -76,6 +76,7 @@ export async function startEtcdService(
 
   repeat(clock, TICK_INTERVAL_MS, stopping.signal, async () => {
     await checkTerm();
+    database.recheckSpace();
     await database.deleteExpired();
   });
   repeat(clock, WATCH_PROGRESS_INTERVAL_MS, stopping.signal, async () => {

@@ -1,6 +1,8 @@
 // The list of Kubernetes clusters and the addresses of their API servers. Every services process watches it.
+
 import type { Clock } from "../../../kernel/ports.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
+import { RequestError } from "../../runtime/errors.ts";
 import { STORE_RETRY_MS } from "../../runtime/limits.ts";
 import type { KeyStore, StoreChange, StoreEntry, StoreWatchEvent } from "../../sdk/index.ts";
 import type { ClusterSpec } from "../model.ts";
@@ -76,7 +78,7 @@ export class Registry {
     const put = {
       [CLUSTER_PREFIX + name]: etcd?.key === undefined ? value : { value, secret: true as const },
     };
-    return this.#change(name, { put, onBehalfOf });
+    return this.#change(name, { put, onBehalfOf, useReserve: record.deletion !== undefined });
   }
 
   setApiServers(name: string, servers: readonly string[]): Promise<boolean> {
@@ -97,8 +99,9 @@ export class Registry {
   async #change(name: string, change: StoreChange): Promise<boolean> {
     const { store } = this.#options;
     const key = CLUSTER_PREFIX + name;
-    const result = await store.change({ ...change, expect: { [key]: this.#entries.get(key)?.version ?? 0 } });
-    if (!result.ok && result.error.kind === "too-large") throw new Error(result.error.message);
+    const expect = { [key]: this.#entries.get(key)?.version ?? 0 };
+    const result = await store.change({ useReserve: true, ...change, expect });
+    if (!result.ok && result.error.kind === "too-large") throw new RequestError(507, result.error.message);
     await this.#read();
     return result.ok;
   }

@@ -35,6 +35,7 @@ export async function loadOrCreatePki(store: KeyStore, cluster: string, nowMs: n
   const result = await store.change({
     expect: { [PKI_KEY]: 0 },
     put: { [PKI_KEY]: { value: JSON.stringify(pki), secret: true } },
+    useReserve: true,
   });
   if (result.ok) return pki;
   if (result.error.kind === "conflict") return loadOrCreatePki(store, cluster, nowMs);

@@ -4,6 +4,7 @@ import { toError } from "../../../kernel/errors.ts";
 import { ok, type Result } from "../../../kernel/result.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
 import { StepDriver } from "../../runtime/driver.ts";
+import { storeFull } from "../../runtime/errors.ts";
 import type { Now } from "../../runtime/steady-time.ts";
 import type { Adopter } from "../../runtime/survivors.ts";
 import type { Demand, DisruptionBudgets } from "../../sdk/pure.ts";
@@ -21,7 +22,7 @@ import type { Action } from "./actions.ts";
 import { adopt, classify } from "./adoption/adopt.ts";
 import { adjustToRestore } from "./adoption/restored-entries.ts";
 import { type Core, newCore, snapshotOf } from "./core.ts";
-import { cancelDeployment, changeDesiredState, killInstances } from "./deployments/change.ts";
+import { addsWork, cancelDeployment, changeDesiredState, killInstances } from "./deployments/change.ts";
 import { type Input, nameOfInput } from "./inputs.ts";
 import { clearDelay } from "./instances/backoff.ts";
 import { checkInvariants } from "./invariants.ts";
@@ -93,11 +94,13 @@ class CoreServices implements RunningServices {
     options?: ChangeOptions,
   ): Promise<Result<ChangeResult, ChangeError | DeploymentConflict>> {
     let outcome: Result<DesiredState, ChangeError> | Error | undefined;
-    // The callback does not touch the core, so its exception fails only this request.
+    // The callback does not touch the core, so an exception fails only this request.
     const next = (desired: DesiredState, version: string): DesiredState | undefined => {
       try {
         outcome = change(desired, version);
-        return outcome.ok ? outcome.value : undefined;
+        if (!outcome.ok) return undefined;
+        if (this.driver.isStoreFull && addsWork(desired, outcome.value, options)) throw storeFull();
+        return outcome.value;
       } catch (error) {
         outcome = toError(error);
         return undefined;

@@ -7,6 +7,7 @@ import { type AllowedHost, createOriginGuard, type OriginGuard } from "../../../
 import { readBody } from "../../../http/request-body.ts";
 import { createHttpServer, type TlsPort } from "../../../http/server.ts";
 import type { Logger } from "../../../kernel/ports.ts";
+import { RequestError } from "../../runtime/errors.ts";
 import type { PlatformClock } from "../../sdk/platform.ts";
 import { type Authorizer, Gate } from "../auth/gate.ts";
 import {
@@ -123,9 +124,11 @@ export class ApiServer {
       const reply = await this.#respond(request, response);
       if (reply !== null) await send(response, reply);
     } catch (error) {
-      this.#options.logger.error("request failed", { path: request.url, error: String(error) });
+      const isKnown = error instanceof RequestError;
+      if (!isKnown) this.#options.logger.error("request failed", { path: request.url, error: String(error) });
+      const reply = isKnown ? message(error.status, error.message) : message(500, "Internal error");
       if (response.headersSent) response.destroy();
-      else await send(response, message(500, "Internal error")).catch(() => response.destroy());
+      else await send(response, reply).catch(() => response.destroy());
     }
   }
 

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { ChangeStore } from "../../../../src/state/commands.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
-import { STORE_OWNER_CHARACTERS_MAX } from "../../../../src/state/limits.ts";
+import { STORE_OWNER_CHARACTERS_MAX, STORE_RESERVE_CHARACTERS_MAX } from "../../../../src/state/limits.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../../../src/state/snapshot.ts";
 import { findStore } from "../../../../src/state/stores.ts";
 import { fc } from "../../../support/seeded.ts";
@@ -107,6 +107,20 @@ test("an owner's stores have a combined size limit, but can always shrink", () =
   cluster.do(change({ store: { owner: "other", name: "s0" }, put: [{ key: "more", value }] }));
   cluster.do(change({ store: { ...WEB, name: "s0" }, put: [{ key: "k0", value: "" }] }));
   cluster.do(change({ put: [{ key: "more", value }] }));
+});
+
+test("a change may use the reserve, and any change may shrink stores that are beyond the limit", () => {
+  const cluster = clusterAtLatestFormat();
+  const value = "v".repeat(1024 * 1024);
+  const count = (STORE_OWNER_CHARACTERS_MAX + STORE_RESERVE_CHARACTERS_MAX) / value.length - 1;
+  const put = (key: string) => change({ put: [{ key, value }], usesReserve: true });
+  for (let i = 0; i < count; i++) cluster.do(put(`k${i}`));
+  expect(cluster.try(put("more")).decision).toMatchObject({
+    rejection: { code: "store-full", message: expect.stringContaining("STORE_RESERVE_CHARACTERS_MAX") },
+  });
+  const small = { put: [{ key: "small", value: "v" }] };
+  expect(cluster.try(change(small)).decision).toMatchObject({ rejection: { code: "store-full" } });
+  cluster.do(change({ ...small, deleted: ["k0"] }));
 });
 
 test("recent changes are retained, with the revision up to which they were evicted", () => {

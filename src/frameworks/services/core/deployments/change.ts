@@ -72,6 +72,20 @@ export function changeDesiredState(
   return ok(changed);
 }
 
+/** False if the change only deletes or scales down, which a full store allows. */
+export function addsWork(before: DesiredState, after: DesiredState, options: ChangeOptions = {}): boolean {
+  const ports = new ServicePorts();
+  const grows = (old: RunSpec | undefined, spec: RunSpec): boolean =>
+    old === undefined ||
+    instanceCountOf(spec) >= instanceCountOf(old) ||
+    !isSameConfig(old, ports.assign(spec, old));
+  const specs = diffSpecs(before.specs, after.specs, new Set(options.restart));
+  const hasNewGroup = [...after.groups.keys()].some((id) => !before.groups.has(id));
+  return (
+    hasNewGroup || [...specs].some(([id, spec]) => spec !== undefined && grows(before.specs.get(id), spec))
+  );
+}
+
 function deleteVolumes(core: Core, specId: PathId): void {
   for (const instance of instancesOf(core, specId)) {
     if (hasVolumes(instance)) killInstance(core, instance, "Decommissioned");

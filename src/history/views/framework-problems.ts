@@ -1,0 +1,58 @@
+// The failures that the framework runtime records in a framework's store, and full stores.
+import { FAULTS_KEY, type Fault, type FaultRecord } from "../../frameworks/runtime/faults.ts";
+import { FAILURE_MEMORY_MS, FAULT_CHARACTERS_MAX, SET_ASIDE_MAX } from "../../frameworks/runtime/limits.ts";
+import { isObject } from "../../kernel/is-object.ts";
+import type { ClusterState } from "../../state/model.ts";
+import { isFull } from "../../state/stores.ts";
+
+export function faultProblems({ stores }: ClusterState, wallMs: number) {
+  return [...stores.all.values()].flatMap(({ name: framework, entries }) => {
+    const record = parseRecord(entries.get(FAULTS_KEY)?.value);
+    if (record === undefined) return [];
+    const { last, setAside } = record;
+    const problem = <Kind extends string>(kind: Kind, { at, error }: Fault, predicate: string) => {
+      const text = `Framework ${framework} ${predicate}: ${error.slice(0, FAULT_CHARACTERS_MAX).replace(/\.$/, "")}.`;
+      return { kind, severity: "warning", text, view: "frameworks", since: at } as const;
+    };
+    const isRecent = Math.abs(wallMs - last.at) < FAILURE_MEMORY_MS;
+    const isNews = isRecent && !setAside.some(({ name }) => name === last.name);
+    const cause = last.name === undefined ? "" : ` on ${last.name}`;
+    return [
+      ...(isNews ? [problem("framework-failed", last, `failed${cause} and restarted`)] : []),
+      ...setAside
+        .slice(0, SET_ASIDE_MAX)
+        .map((each) => problem("set-aside", each, `has set aside ${each.name} until its process restarts`)),
+    ];
+  });
+}
+
+export function fullStoreProblems({ stores }: ClusterState) {
+  const owners = new Set([...stores.all.values()].map(({ owner }) => owner));
+  return [...owners]
+    .filter((owner) => isFull(stores, owner))
+    .map((owner) => {
+      const text = `The stores of ${owner === "" ? "anonymous clients" : owner} are full: new work is refused until something is deleted.`;
+      return { kind: "store-full", severity: "critical", text, view: "frameworks" } as const;
+    });
+}
+
+/** Any client of a store can write the key. */
+function parseRecord(json: string | undefined): FaultRecord | undefined {
+  try {
+    const record = json === undefined ? undefined : (JSON.parse(json) as FaultRecord);
+    return record !== undefined &&
+      [record.last, ...record.setAside].every(isFault) &&
+      Array.isArray(record.setAside)
+      ? record
+      : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function isFault(value: unknown): boolean {
+  if (!isObject(value)) return false;
+  return (
+    typeof value.at === "number" && typeof value.error === "string" && typeof (value.name ?? "") === "string"
+  );
+}
