@@ -74,11 +74,15 @@ export function problemsView(
   inflate: Inflate,
   graceMs = FRAMEWORK_DOWN_MS,
 ) {
-  const absent = builtInFrameworks(state).filter(({ downSince }) => downSince !== null);
+  const builtIn = builtInFrameworks(state);
+  const absent = builtIn.filter(({ downSince }) => downSince !== null);
   // After a backward clock step, the time since the disconnection is negative.
   const down = absent.filter(({ downSince }) => Math.abs(wallMs - (downSince ?? 0)) >= graceMs);
   const all = [
-    ...schedulerProblems(down),
+    ...schedulerProblems(
+      down,
+      builtIn.some(({ framework }) => framework.connection.kind === "connected"),
+    ),
     ...faultProblems(state, wallMs),
     ...fullStoreProblems(state),
     ...absentAgentProblems(state),
@@ -115,9 +119,11 @@ function fold(problems: readonly Problem[]): readonly Problem[] {
   return [...problems.slice(0, PROBLEMS_PER_KIND_MAX - 1), rest];
 }
 
-/** @param down while the primary framework is among them, so is the process that runs them all, which is one problem */
-function schedulerProblems(down: readonly BuiltInFramework[]): readonly Problem[] {
-  const primary = down.find(({ framework }) => framework.spec.name === SERVICES_FRAMEWORK);
+/** If the services are down and no other framework is connected, so is the process that runs them all: one problem. */
+function schedulerProblems(down: readonly BuiltInFramework[], isAnyConnected: boolean): readonly Problem[] {
+  const primary = isAnyConnected
+    ? undefined
+    : down.find(({ framework }) => framework.spec.name === SERVICES_FRAMEWORK);
   return (primary === undefined ? down : [primary]).map(({ framework: { id, spec }, downSince }) => ({
     ...({ kind: "scheduler-down", severity: "critical", view: "frameworks" } as const),
     text:

@@ -1,6 +1,8 @@
 // The problems view, and the web UI's verdict on the masters.
 
 import { expect, test } from "vitest";
+import { FAULTS_KEY } from "../../../src/frameworks/runtime/faults.ts";
+import { FAILURE_MEMORY_MS } from "../../../src/frameworks/runtime/limits.ts";
 import { DEPLOYMENT_STUCK_MS, FRAMEWORK_DOWN_MS } from "../../../src/history/limits.ts";
 import { mastersView } from "../../../src/history/views/masters.ts";
 import { problemsView } from "../../../src/history/views/problems.ts";
@@ -26,13 +28,13 @@ function raise(cluster: Cluster, condition: Condition): void {
   cluster.do({ kind: "set-condition", condition, isRaised: true });
 }
 
-function store(cluster: Cluster, name: string, key: string, owner = ""): void {
+function store(cluster: Cluster, name: string, key: string, owner = "", value = "0"): void {
   cluster.do({ kind: "raise-format", format: CONDITIONS_SINCE });
   cluster.do({
     kind: "change-store",
     store: { owner, name },
     expect: [],
-    put: [{ key, value: "0" }],
+    put: [{ key, value }],
     deleted: [],
   });
 }
@@ -109,6 +111,25 @@ test("a single built-in framework is down only if it has work", () => {
   expect(doctorFailures(cluster)).toEqual(
     ["jobs", "kubernetes-dev"].map((name) => `failure the built-in framework ${name} is disconnected`),
   );
+});
+
+test("the services framework can be down alone", () => {
+  const { cluster, ids } = withServices();
+  cluster.disconnectFramework(ids.marathon);
+  expect(doctorFailures(cluster)).toEqual(["failure the built-in framework marathon is disconnected"]);
+});
+
+test("a framework's failure is listed for a while, and what it has set aside stays listed", () => {
+  const cluster = new Cluster();
+  const record = (value: unknown) => store(cluster, "gangs", FAULTS_KEY, "", JSON.stringify(value));
+  for (const invalid of [null, 0, { last: { at: 0, error: "" }, setAside: "" }, { last: {}, setAside: [] }]) {
+    record(invalid);
+    expect(problemsOf(cluster)).toEqual([]);
+  }
+  const last = { at: cluster.state.wall, error: "bug" };
+  record({ last, setAside: [{ ...last, name: "gang /a" }] });
+  expect(problemsOf(cluster)).toEqual(["warning framework-failed 1", "warning set-aside 1"]);
+  expect(problemsOf(cluster, FAILURE_MEMORY_MS)).toEqual(["warning set-aside 1"]);
 });
 
 test("Docker's framework is down while it has containers, and a cluster that never ran the services has no problem", () => {
