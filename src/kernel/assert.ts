@@ -1,5 +1,5 @@
-// Assertions for programmer errors. They stay enabled in production and terminate the process, so that an invalid state
-// never reaches the log. External failures (bad input, a closed socket) are returned as values instead.
+// Assertions for programmer errors. They stay enabled in production and end the process or a framework's term, so that
+// an invalid state never reaches the log. External failures (bad input, a closed socket) are returned as values instead.
 
 /** Thrown when an invariant is violated. The host exits with a dedicated exit code. */
 export class InvariantError extends Error {

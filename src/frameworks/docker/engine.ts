@@ -36,6 +36,8 @@ export interface EngineBase {
   readonly namespaces: NamespaceCache;
   readonly servicesApi: LocalServicesApi;
   isStoreFull(): boolean;
+  /** Ends the term. For the exceptions of background work, which would otherwise end the process. */
+  readonly fail: (error: unknown) => void;
   readonly events: Events;
   readonly agents: Agents;
   /** Sends requests to agents with the identity of the process. */

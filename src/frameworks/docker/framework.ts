@@ -55,9 +55,9 @@ export function dockerFramework(options: DockerFrameworkOptions): BuiltInFramewo
       const json = JSON.stringify(value);
       return [key, isSecret === true ? { value: json, secret: true } : json];
     },
-    async recover(entries, ports, { orphans }) {
+    async recover(entries, ports, term) {
       await options.namespaces.ready;
-      return startTerm(options, agentClient, entries, ports, orphans);
+      return startTerm(options, agentClient, entries, ports, term);
     },
   };
 }
@@ -67,7 +67,7 @@ function startTerm(
   agentClient: AgentClient,
   entries: readonly StoreEntry[],
   ports: RuntimePorts<Entry>,
-  orphans: Term["orphans"],
+  { orphans, fail }: Term,
 ): Recovered<Engine> {
   const { masters, platform, logger, namespaces } = options;
   const { clock, random } = ports;
@@ -94,6 +94,7 @@ function startTerm(
     frameworkId: () => core.state.frameworkId,
     table: openTables(tables, write),
     orphans,
+    fail,
   };
   const orphanedLayers = new OrphanedLayers(base, core);
   const onOverdue = overdueStartHandler(core, options.diagnoseDemand);

@@ -24,12 +24,12 @@ export function followAgentAddresses({
   update,
 }: AgentAddressOptions): () => void {
   let isStopped = false;
-  let timer = clock.after(AGENT_ADDRESSES_POLL_MS_MIN, () => void poll());
+  let timer = clock.after(AGENT_ADDRESSES_POLL_MS_MIN, poll);
   async function poll(): Promise<void> {
     const agents = isNeeded() ? await fetchAgents().catch(() => []) : [];
     if (isStopped) return;
     const delayMs = Math.max(AGENT_ADDRESSES_POLL_MS_MIN, AGENT_ADDRESSES_POLL_MS_PER_AGENT * agents.length);
-    timer = clock.after(delayMs, () => void poll());
+    timer = clock.after(delayMs, poll);
     const addresses = agents.flatMap(({ id, pid }) => {
       const address = parseAddress(pid.slice(pid.indexOf("@") + 1), null);
       return address.ok ? [[id, address.value] as const] : [];

@@ -2,6 +2,7 @@
 // afresh, because it may run a version without the bug.
 import type { Clock } from "../../kernel/ports.ts";
 import {
+  FAILED_WRITE_LISTED_MS,
   FAILURE_MEMORY_MS,
   FAILURES_BEFORE_SET_ASIDE,
   FAULT_CHARACTERS_MAX,
@@ -14,7 +15,8 @@ import {
 export const FAULTS_KEY = "runtime/faults";
 
 export interface FaultRecord {
-  readonly last: Fault;
+  /** `until`: when the problem list stops showing it, in wall time. */
+  readonly last: Fault & { readonly until: number };
   readonly setAside: readonly Required<Fault>[];
 }
 
@@ -30,7 +32,7 @@ export class Faults {
   readonly #clock: Clock;
   readonly #setAside = new Map<string, Required<Fault>>();
   #exceptions: readonly { readonly at: number; readonly name: string | undefined }[] = [];
-  #last: Fault | undefined;
+  #last: FaultRecord["last"] | undefined;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -53,15 +55,17 @@ export class Faults {
 
   /** For a failure that is not the core's, such as a failed write. */
   addFailure(error: string): void {
-    this.#last = { at: this.#clock.wallMs(), error: error.slice(0, FAULT_CHARACTERS_MAX) };
+    const fault = this.#faultOf(error);
+    this.#last = { ...fault, until: fault.at + FAILED_WRITE_LISTED_MS };
   }
 
   addException(error: string, name: string | undefined): void {
-    this.addFailure(error);
+    const unnamed = this.#faultOf(error);
+    this.#last = { ...unnamed, until: unnamed.at + FAILURE_MEMORY_MS };
     this.#exceptions = [...this.#recent(), { at: this.#clock.monotonicMs(), name }];
-    if (name === undefined || this.#last === undefined) return;
-    const fault = { ...this.#last, name: name.slice(0, FAULT_CHARACTERS_MAX) };
-    this.#last = fault;
+    if (name === undefined) return;
+    const fault = { ...unnamed, name: name.slice(0, FAULT_CHARACTERS_MAX) };
+    this.#last = { ...this.#last, ...fault };
     const count = this.#exceptions.filter((each) => each.name === name).length;
     if (count < FAILURES_BEFORE_SET_ASIDE || this.#setAside.size >= SET_ASIDE_MAX) return;
     this.#setAside.set(name, fault);
@@ -71,6 +75,10 @@ export class Faults {
   /** Undefined if nothing has failed. */
   get record(): FaultRecord | undefined {
     return this.#last && { last: this.#last, setAside: [...this.#setAside.values()] };
+  }
+
+  #faultOf(error: string): Fault {
+    return { at: this.#clock.wallMs(), error: error.slice(0, FAULT_CHARACTERS_MAX) };
   }
 
   #recent() {

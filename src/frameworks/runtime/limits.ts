@@ -26,8 +26,10 @@ export const RESTART_DELAY_MS = 1_000;
 export const RESTART_DELAY_MS_MAX = 10_000;
 /** An input or object is set aside after this many exceptions within FAILURE_MEMORY_MS. */
 export const FAILURES_BEFORE_SET_ASIDE = 3;
-/** Also how long the problem list shows a failure. Milliseconds. */
+/** Also how long the problem list shows an exception. Milliseconds. */
 export const FAILURE_MEMORY_MS = 600_000;
+/** Shorter, because any long outage of the masters fails a write, and needs no attention afterwards. */
+export const FAILED_WRITE_LISTED_MS = 30_000;
 /** Names that one framework sets aside. Further ones keep failing. */
 export const SET_ASIDE_MAX = 100;
 /** The stored part of a failure's name and message. */

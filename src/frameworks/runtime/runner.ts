@@ -311,7 +311,7 @@ function recheckSpace(clock: Clock, writer: StoreWriter): () => void {
   return () => timer.cancel();
 }
 
-/** Keeps an exception in one of a framework's timers from ending the process. */
+/** Keeps an exception in a framework's timer, or the rejection of the promise that it returns, from ending the process. */
 function guardedClock(clock: Clock, onException: (error: unknown) => void): Clock {
   return {
     wallMs: () => clock.wallMs(),

@@ -1,6 +1,6 @@
 // The failures that the framework runtime records in a framework's store, and full stores.
 import { FAULTS_KEY, type Fault, type FaultRecord } from "../../frameworks/runtime/faults.ts";
-import { FAILURE_MEMORY_MS, FAULT_CHARACTERS_MAX, SET_ASIDE_MAX } from "../../frameworks/runtime/limits.ts";
+import { FAULT_CHARACTERS_MAX, SET_ASIDE_MAX } from "../../frameworks/runtime/limits.ts";
 import { isObject } from "../../kernel/is-object.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { isFull } from "../../state/stores.ts";
@@ -14,7 +14,7 @@ export function faultProblems({ stores }: ClusterState, wallMs: number) {
       const text = `Framework ${framework} ${predicate}: ${error.slice(0, FAULT_CHARACTERS_MAX).replace(/\.$/, "")}.`;
       return { kind, severity: "warning", text, view: "frameworks", since: at } as const;
     };
-    const isRecent = Math.abs(wallMs - last.at) < FAILURE_MEMORY_MS;
+    const isRecent = Math.abs(wallMs - last.at) < last.until - last.at;
     const isNews = isRecent && !setAside.some(({ name }) => name === last.name);
     const cause = last.name === undefined ? "" : ` on ${last.name}`;
     return [

@@ -171,7 +171,7 @@ test.each<[FrameworkName, RegExp, () => Promise<unknown>]>([
     await Promise.all(others.map((each) => create[each](newName())));
     await untilProblem(problem);
     await untilServing(name);
-    expect(logLines("framework stopped", name)).not.toEqual([]);
+    await eventually("the end of the term in the log", () => logLines("framework stopped", name).length > 0);
     expect(stops()).toEqual(before);
   },
 );

@@ -126,7 +126,7 @@ test("a framework's failure is listed for a while, and what it has set aside sta
     record(invalid);
     expect(problemsOf(cluster)).toEqual([]);
   }
-  const last = { at: cluster.state.wall, error: "bug" };
+  const last = { at: cluster.state.wall, error: "bug", until: cluster.state.wall + FAILURE_MEMORY_MS };
   record({ last, setAside: [{ ...last, name: "gang /a" }] });
   expect(problemsOf(cluster)).toEqual(["warning framework-failed 1", "warning set-aside 1"]);
   expect(problemsOf(cluster, FAILURE_MEMORY_MS)).toEqual(["warning set-aside 1"]);

@@ -18,7 +18,7 @@ export function monitorHealth(engine: Engine): void {
     if (taskId === undefined || container === undefined || check === undefined) return;
     const stop = new AbortController();
     monitors.set(id, { taskId, stop });
-    void monitor(engine, container, taskId, check, stop.signal);
+    monitor(engine, container, taskId, check, stop.signal).catch(engine.fail);
   }
   engine.containers.watch((before, after) => {
     if (engine.signal.aborted) return;

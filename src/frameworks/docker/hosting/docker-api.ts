@@ -200,7 +200,8 @@ export class DockerApi implements CertificateIssuer {
     const sockets = new Set<Socket>();
     this.#socketsByTerm.set(engine, sockets);
     engine.signal.addEventListener("abort", () => {
-      for (const socket of sockets) socket.destroy();
+      // The requests that the term has rejected respond first.
+      for (const socket of sockets) setImmediate(() => socket.destroy());
     });
     return sockets;
   }

@@ -2,7 +2,7 @@
 import type { Engine } from "../engine.ts";
 import { SERVICE_SYNC_INTERVAL_MS } from "./limits.ts";
 
-export function followApps({ servicesApi, services, clock, signal }: Engine): void {
+export function followApps({ servicesApi, services, clock, signal, fail }: Engine): void {
   let unsubscribe: (() => void) | undefined;
   let followed: ReturnType<typeof servicesApi.services>;
   let isRunning = false;
@@ -24,9 +24,9 @@ export function followApps({ servicesApi, services, clock, signal }: Engine): vo
     if (servicesApi.services() !== followed) {
       unsubscribe?.();
       followed = servicesApi.services();
-      unsubscribe = followed?.listen(() => void synchronize());
+      unsubscribe = followed?.listen(() => void synchronize().catch(fail));
     }
-    void synchronize();
+    void synchronize().catch(fail);
     timer = clock.after(SERVICE_SYNC_INTERVAL_MS, tick);
   }
   let timer = clock.after(0, tick);

@@ -193,7 +193,7 @@ export class Checker {
   #schedule(checked: CheckedTask, delayMs: number, action: () => Promise<void>): void {
     const timer = this.#options.clock.after(delayMs, () => {
       checked.timers.delete(timer);
-      void action();
+      return action();
     });
     checked.timers.add(timer);
   }

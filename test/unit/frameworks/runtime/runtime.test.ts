@@ -128,6 +128,7 @@ it("restarts only the primary framework when its write fails, and recovers from 
   await clock.advance(1_000);
   expect(runtime.core?.count()).toBe(0);
   expect(added.core).toBe(secondCore);
+  expect((await primary.store.get("runtime/faults"))?.value).toContain("no quorum");
   expect(primary.master.ofType("KILL")).toEqual([]);
 });
 

@@ -12,6 +12,7 @@ import type { Engine } from "../../../../../src/frameworks/docker/engine.ts";
 import { DockerApi } from "../../../../../src/frameworks/docker/hosting/docker-api.ts";
 import { EngineError } from "../../../../../src/frameworks/docker/http/errors.ts";
 import type { Call, Route } from "../../../../../src/frameworks/docker/http/route.ts";
+import { stepFailed } from "../../../../../src/frameworks/runtime/errors.ts";
 import {
   type Authorizer,
   type ClientCredential,
@@ -39,7 +40,14 @@ async function echo({ params, json, hijack }: Call): Promise<undefined> {
   socket.on("end", () => setImmediate(() => socket.end("!"))).pipe(socket, { end: false });
 }
 
+/** Like a request whose step throws. */
+async function endTerm({ engine }: Call): Promise<undefined> {
+  (engine as Engine & { term: AbortController }).term.abort();
+  throw stepFailed();
+}
+
 const routes: readonly Route[] = [
+  { method: "POST", path: "/end-term", access: "change", handle: endTerm },
   { method: "GET", path: "/things/:name+", access: "view", handle: describeCall },
   { method: "GET", path: "/things/json", access: "view", handle: () => ({ status: 200, body: "list" }) },
   { method: "POST", path: "/things/:id", access: "change", handle: describeCall },
@@ -104,7 +112,7 @@ export async function createCluster() {
 
   async function startProcess(name: string, leader?: string) {
     const term = new AbortController();
-    const engine = { signal: term.signal } as Engine;
+    const engine = { signal: term.signal, term } as unknown as Engine;
     const api = new DockerApi({
       routes,
       store,

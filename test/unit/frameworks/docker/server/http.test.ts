@@ -104,6 +104,11 @@ test("connections close when the term ends", async () => {
   expect(await text(socket)).toMatch(/\r\n\r\n\{\}$/);
 });
 
+test("a request that ends the term gets a response before its connection closes", async () => {
+  const { local } = (await createCluster()).leader;
+  expect(await call(local(), "POST /end-term")).toEqual(failure(500, "the framework failed"));
+});
+
 test("a connection beyond DOCKER_CONNECTIONS_MAX gets a 503", () => {
   const server = new EngineServer({ routes: [], clock: nodeClock, logger: silentLogger });
   // Unconnected sockets need no file descriptors.
