@@ -1,5 +1,6 @@
 // The only code that changes the cluster state. It applies one event at a time by mutation, and works on both the plain
 // state and the debugger's Immer drafts. It makes no decisions and reads no settings.
+
 import { assert } from "../kernel/assert.ts";
 import type { Millis, WallMillis } from "../kernel/ids.ts";
 import { EVENT_KINDS } from "./event-kinds/index.ts";
@@ -9,6 +10,7 @@ import { allocateEqualLaunches, equalLaunchesAt } from "./evolve/equal-launches.
 import { addTask } from "./evolve/tasks.ts";
 import { agentOf, frameworkOf } from "./lookups.ts";
 import type { ClusterState } from "./model.ts";
+import { creationTime } from "./restore/model.ts";
 
 /**
  * Applies an event that was decided on this state or read from the log.
@@ -67,7 +69,7 @@ function evolveLaunches(
     observer.before(launch);
     advance(state, time, wall);
     if (launch === first) allocateEqualLaunches(state, first, launches.length);
-    addTask(framework, agent, launch, state.wall);
+    addTask(framework, agent, launch, creationTime(state, agent, state.wall));
     observer.after(launch);
   }
 }

@@ -1,4 +1,5 @@
 // Applies task events: launched, updated, acknowledged, unreachable, recovered, completed.
+
 import { allocateTo, recoverResources } from "../../allocator/index.ts";
 import type { WallMillis } from "../../kernel/ids.ts";
 import type { EventOf, TaskGroupLaunched, TaskLaunched, TaskStatusUpdated } from "../events.ts";
@@ -7,6 +8,7 @@ import { agentOf, frameworkOf, taskOf } from "../lookups.ts";
 import type { Agent, ClusterState, Framework, Task, TaskGroup, TaskStatus } from "../model.ts";
 import { deletePair, setPair } from "../pairs.ts";
 import { hasDemand, reduceDemand } from "../preemption/evolve.ts";
+import { creationTime } from "../restore/model.ts";
 import { isTerminal } from "../statuses.ts";
 import { launchesOf } from "../task-groups.ts";
 import { startExecutor } from "./executors.ts";
@@ -29,7 +31,7 @@ export function taskLaunched(
   const agent = agentOf(state, event.agentId);
   startExecutor(state, framework, event);
   allocateTo(state.allocator, framework.id, event.role, agent.id, event.resources);
-  addTask(framework, agent, event, wall, group);
+  addTask(framework, agent, event, creationTime(state, agent, wall), group);
   if (group === undefined && hasDemand(state, framework.id)) reduceDemand(state, [event]);
 }
 

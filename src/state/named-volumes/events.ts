@@ -1,4 +1,5 @@
 // The events of named volumes.
+
 import { assertDefined } from "../../kernel/assert.ts";
 import type { WallMillis } from "../../kernel/ids.ts";
 import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
@@ -8,6 +9,7 @@ import { noEffects } from "../event-kinds/receivers.ts";
 import type { EventOf } from "../events.ts";
 import { agentOf } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
+import { creationTime } from "../restore/model.ts";
 import {
   findNamedVolume,
   liveUsers,
@@ -66,7 +68,8 @@ export const VOLUME_EVENTS = {
   },
 } satisfies Partial<EventKinds>;
 
-function volumeCreated(state: ClusterState, event: EventOf<"VolumeCreated">, createdAt: WallMillis): void {
+function volumeCreated(state: ClusterState, event: EventOf<"VolumeCreated">, wall: WallMillis): void {
+  const createdAt = creationTime(state, state.agents.get(event.agentId), wall);
   const { owner, name, agentId, hostname, persistenceId, sizeMb } = event;
   const id = namedVolumeId(event);
   const volume = { id, owner, name, agentId, hostname, persistenceId, sizeMb, createdAt, users: [] };

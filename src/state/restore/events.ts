@@ -12,7 +12,7 @@ import { agentOf, frameworkOf } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
 import { skipAddresses } from "../network/evolve.ts";
 import { volumeKey } from "../volumes.ts";
-import { RESTORE_SINCE } from "./model.ts";
+import { afterBackup, RESTORE_SINCE } from "./model.ts";
 import type { Restore } from "./types.ts";
 
 const COMMON = { since: RESTORE_SINCE, effects: noEffects };
@@ -88,10 +88,10 @@ function clusterRestored(state: ClusterState, event: EventOf<"ClusterRestored">,
 }
 
 /** New versions fail the conditional writes of clients that remember the lost history, and their watches start again. */
-function countersAdvanced(state: ClusterState, event: EventOf<"CountersAdvanced">, at: WallMillis): void {
+function countersAdvanced(state: ClusterState, event: EventOf<"CountersAdvanced">, wall: WallMillis): void {
   const { revision, minted, resumesAt } = event;
   const skipped = (state.restore?.skipped ?? 0) + revision - state.eventCount;
-  changeRestore(state, { at, revision, skipped, resumesAt });
+  changeRestore(state, { at: afterBackup(state, wall), revision, skipped, resumesAt });
   state.eventCount = revision;
   state.minted = { ...minted };
   const { stores } = state;

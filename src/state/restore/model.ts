@@ -1,6 +1,6 @@
 // Queries about a restore (`tepui restore`, `tepui recover`). The agents outlive the log, so the restored cluster adopts
 // what they report instead of removing it.
-import type { AgentId, FrameworkId } from "../../kernel/ids.ts";
+import { type AgentId, asWallMillis, type FrameworkId, type WallMillis } from "../../kernel/ids.ts";
 import type { Agent, ClusterState } from "../model.ts";
 
 export const RESTORE_SINCE = 11;
@@ -26,4 +26,16 @@ export function needsInventory({ restore, agents }: ClusterState, agentId: Agent
 /** Whether the framework's unknown tasks on the agent may be unknown only because of a restore, and must keep running. */
 export function mayBeLost(state: ClusterState, agent: Agent | null, frameworkId: FrameworkId): boolean {
   return agent?.inventory !== undefined && !state.completedFrameworks.has(frameworkId);
+}
+
+/**
+ * The time to record for a new task or volume on the agent. Frameworks recognize what a backup lacks by its time, so an
+ * adoption follows the backup even if the restored masters' clocks are behind.
+ */
+export function creationTime(state: ClusterState, agent: Agent | undefined, wall: WallMillis): WallMillis {
+  return agent?.inventory === undefined ? wall : afterBackup(state, wall);
+}
+
+export function afterBackup({ restore }: ClusterState, wall: WallMillis): WallMillis {
+  return restore === undefined || wall > restore.backupAt ? wall : asWallMillis(restore.backupAt + 1);
 }

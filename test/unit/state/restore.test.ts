@@ -14,6 +14,7 @@ import { agentTotal } from "../../../src/state/agent-resources.ts";
 import type { Command } from "../../../src/state/commands.ts";
 import type { Effect } from "../../../src/state/effects.ts";
 import { agentOf } from "../../../src/state/lookups.ts";
+import { findNamedVolume } from "../../../src/state/named-volumes/model.ts";
 import { numberOfStatus, uuidOf } from "../../../src/state/operation-uuids.ts";
 import { EMPTY_INVENTORY, type Inventory } from "../../../src/state/restore/inventory.ts";
 import { RESTORE_SETTLE_MS } from "../../../src/state/restore/limits.ts";
@@ -201,6 +202,21 @@ test("a task that replaced one of the backup is adopted with its port, and witho
   expect(restored.framework(frameworkId).completedTasks).toMatchObject([{ id: "old", state: "TASK_KILLED" }]);
   expect(Buffer.from(encodeSnapshot(restored.state)).includes("sesame")).toBe(false);
   expect(agentOf(restored.state, host.id).inventory).toBeUndefined();
+});
+
+test("adopted tasks and volumes are newer than the backup, even if the restored master's clock is behind", async () => {
+  const cluster = newCluster();
+  const frameworkId = subscribe(cluster);
+  const host = await new Host(cluster).connect();
+  const restore = backUp(cluster);
+  await host.launch(frameworkId, "new");
+  await host.createVolume("data");
+  const restored = restore(-1_000);
+  await host.connect(restored);
+  const { backupAt = Infinity, at } = restored.state.restore ?? {};
+  expect(at).toBeGreaterThan(backupAt);
+  expect(restored.task(frameworkId, "new")?.launchedAt).toBeGreaterThan(backupAt);
+  expect(findNamedVolume(restored.state, { owner: "", name: "data" })?.createdAt).toBeGreaterThan(backupAt);
 });
 
 test("a task that was staging in the backup gets its later state, and one that has ended does not run again", async () => {
