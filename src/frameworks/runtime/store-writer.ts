@@ -45,6 +45,9 @@ export class StoreWriter {
       put: { [TERM_KEY]: String(leaseVersion) },
       useReserve: true,
     });
+    // The claim of an earlier term may have arrived in between.
+    if (!claimed.ok && claimed.error.kind === "conflict" && !claimed.error.keys.includes(LEASE_KEY))
+      return await StoreWriter.claim(store, leaseVersion, { holdsLease });
     if (!claimed.ok) throw errorOf(claimed.error);
     const writer = new StoreWriter(store, { ...lease, [TERM_KEY]: claimed.value.revision });
     writer.#isFull = claimed.value.isFull === true;

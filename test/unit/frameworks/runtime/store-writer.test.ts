@@ -43,6 +43,13 @@ it("rejects the writes and the claim of an earlier term", async () => {
   expect((await store.list("job/")).entries).toHaveLength(1);
 });
 
+it("claims the store although an earlier term's claim arrives first", async () => {
+  const store = new MemoryStore();
+  const [earlier, later] = await Promise.all([StoreWriter.claim(store, 1), StoreWriter.claim(store, 2)]);
+  await expect(earlier.write([[put("a")]])).rejects.toThrow(LeaseLost);
+  await later.write([[put("b")]]);
+});
+
 it("is fenced by the term key of earlier releases", async () => {
   const store = new MemoryStore();
   const writer = await StoreWriter.claim(store, 7);
@@ -75,8 +82,8 @@ it.each([
   expect(change).toHaveBeenCalledTimes(changes);
 });
 
-it("lets only one of two concurrent claims succeed", async () => {
+it("rejects the concurrent claim of an earlier term", async () => {
   const store = new MemoryStore();
-  const claims = await Promise.allSettled([StoreWriter.claim(store, 1), StoreWriter.claim(store, 2)]);
+  const claims = await Promise.allSettled([StoreWriter.claim(store, 2), StoreWriter.claim(store, 1)]);
   expect(claims).toMatchObject([{ status: "fulfilled" }, { reason: expect.any(LeaseLost) }]);
 });
