@@ -13,7 +13,7 @@ import type { KeyStore, Platform, StoreEntry } from "../sdk/index.ts";
 import type { LocalServicesApi } from "../services/public.ts";
 import type { NamespaceCache } from "../shared/caches/namespace-cache.ts";
 import { assemble } from "./assemble.ts";
-import { DockerCore } from "./core/driver.ts";
+import { DockerCore } from "./core/core.ts";
 import type { Notification } from "./core/model.ts";
 import { updateAgentAddresses } from "./core/moved-agents.ts";
 import { type Entry, parseStore } from "./core/store-entries.ts";

@@ -11,7 +11,7 @@ import type { NamespaceCache } from "../shared/caches/namespace-cache.ts";
 import type { SecretCache } from "../shared/caches/secret-cache.ts";
 import { Checker } from "./checks/checker.ts";
 import type { Prober } from "./checks/prober.ts";
-import { startServices } from "./core/driver.ts";
+import { startServices } from "./core/start.ts";
 import { keyOf, type StateEntry } from "./core/state/entries.ts";
 import type { PlaceInstance, Services } from "./interfaces.ts";
 import { withPolicyCheck } from "./placement/policy.ts";

@@ -5,7 +5,7 @@ import { errorMessage } from "../../../kernel/errors.ts";
 import { AgentError, pauseContainer, resumeContainer, signalContainer } from "../../sdk/agent/index.ts";
 import { STOP_SECONDS_DEFAULT, STOP_SECONDS_FOREVER } from "../containers/limits.ts";
 import { authorizeLaunch } from "../containers/task.ts";
-import type { Accepted, DockerCore, RequestOptions } from "../core/driver.ts";
+import type { Accepted, DockerCore, RequestOptions } from "../core/core.ts";
 import { containerEvent } from "../core/events.ts";
 import type { Outcome, Refusal, Tracked } from "../core/model.ts";
 import * as operations from "../core/operations.ts";

@@ -1,7 +1,7 @@
 // Removes the writable layers of removed containers, retrying for as long as their agent is in the cluster.
 import { errorMessage } from "../../../kernel/errors.ts";
 import { removeLayer } from "../../sdk/agent/index.ts";
-import type { DockerCore } from "../core/driver.ts";
+import type { DockerCore } from "../core/core.ts";
 import { probeAgent } from "../core/lost-agents.ts";
 import type { Leftover } from "../core/model.ts";
 import { forgetLeftover } from "../core/removal.ts";

@@ -1,7 +1,7 @@
 // Finds out why a container has had no suitable offer, and ends its wait unless the master is making room for it.
 
 import { requestsOf } from "../containers/task.ts";
-import type { DockerCore } from "../core/driver.ts";
+import type { DockerCore } from "../core/core.ts";
 import type { Notification, Tracked } from "../core/model.ts";
 import { explainWait } from "../core/operations.ts";
 import { PREEMPTION_WAIT_MS_MAX, UNEXPLAINED_WAIT_MS_MAX } from "./limits.ts";

@@ -2,7 +2,7 @@
 // actually ran.
 
 import { namedVolume } from "../../../../../src/contract/named-volumes.ts";
-import { type Accepted, DockerCore } from "../../../../../src/frameworks/docker/core/driver.ts";
+import { type Accepted, DockerCore } from "../../../../../src/frameworks/docker/core/core.ts";
 import type { Notification, TaskBuilder, Tracked } from "../../../../../src/frameworks/docker/core/model.ts";
 import * as operations from "../../../../../src/frameworks/docker/core/operations.ts";
 import { forgetLeftover } from "../../../../../src/frameworks/docker/core/removal.ts";

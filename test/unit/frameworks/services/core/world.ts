@@ -4,8 +4,8 @@
 import type { TaskInfo, TaskState } from "../../../../../src/contract/types.ts";
 import { steadyClock } from "../../../../../src/frameworks/runtime/steady-time.ts";
 import type { Restore } from "../../../../../src/frameworks/runtime/survivors.ts";
-import { startServices } from "../../../../../src/frameworks/services/core/driver.ts";
 import type { RunningServices } from "../../../../../src/frameworks/services/core/ports.ts";
+import { startServices } from "../../../../../src/frameworks/services/core/start.ts";
 import type { StateEntry } from "../../../../../src/frameworks/services/core/state/entries.ts";
 import { keyOf } from "../../../../../src/frameworks/services/core/state/entries.ts";
 import type {
