@@ -2,11 +2,12 @@
 import { DOCKER_ROUTES } from "../../../src/frameworks/docker/hosting/certificate-route.ts";
 import { JOB_ROUTES } from "../../../src/frameworks/jobs/api/routes.ts";
 import { KUBERNETES_ROUTES } from "../../../src/frameworks/kubernetes/api/routes.ts";
-import { ROUTES } from "../../../src/frameworks/services/api/routes.ts";
+import { PROCESS_ROUTES, SERVICE_ROUTES } from "../../../src/frameworks/services/api/routes.ts";
 import type { RouteSpec } from "../../../src/frameworks/shared/api/route.ts";
 
 export const SERVICES_ROUTES: readonly RouteSpec[] = [
-  ...ROUTES,
+  ...PROCESS_ROUTES,
+  ...SERVICE_ROUTES,
   ...JOB_ROUTES,
   ...KUBERNETES_ROUTES,
   ...DOCKER_ROUTES,

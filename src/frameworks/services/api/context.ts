@@ -10,8 +10,13 @@ import type { HandlerServices } from "./auth/restricted-services.ts";
 import type { EventHub } from "./event-hub.ts";
 import { toTimestamp } from "./render/timestamp.ts";
 
-export interface ApiContext {
+export interface ApiContext extends ProcessContext {
   readonly services: HandlerServices;
+}
+
+/** The context of the routes that work without the services, because all frameworks depend on them. */
+export interface ProcessContext {
+  readonly services?: HandlerServices | undefined;
   /** The client's rights, on routes that are authorized by path. */
   readonly rights?: Rights | undefined;
   readonly secretStore?: KeyStore | undefined;

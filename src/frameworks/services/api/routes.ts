@@ -3,7 +3,7 @@
 import type { Reply } from "../../shared/api/reply.ts";
 import type { ApiRequest } from "../../shared/api/request.ts";
 import type { RouteSpec } from "../../shared/api/route.ts";
-import type { ApiContext } from "./context.ts";
+import type { ApiContext, ProcessContext } from "./context.ts";
 import { deleteApp, postApp, restartApp, updateApp, updateApps } from "./handlers/app-changes.ts";
 import { getAppOrApps, listApps } from "./handlers/apps.ts";
 import { getServiceDefinition, postServiceDefinition } from "./handlers/definitions.ts";
@@ -47,23 +47,14 @@ import { killTaskOfApp, killTasks, killTasksOfApp, listAppTasks, listTasks } fro
 import { getAppVersion, getPodVersion, listAppVersions, listPodVersions } from "./handlers/versions.ts";
 import { deleteVolumes, listVolumes } from "./handlers/volumes.ts";
 
-export type Handler = (context: ApiContext, request: ApiRequest) => Reply | Promise<Reply>;
+export type Handler<Context = ApiContext> = (context: Context, request: ApiRequest) => Reply | Promise<Reply>;
 
-export interface Route extends RouteSpec {
-  readonly handle: Handler;
+export interface Route<Context = ApiContext> extends RouteSpec {
+  readonly handle: Handler<Context>;
 }
 
-export const ROUTES: readonly Route[] = [
-  { method: "GET", path: "/", permission: "view", isGlobal: true, handle: welcome, type: "text" },
-  { method: "GET", path: "/metrics", permission: "view", isGlobal: true, handle: getMetrics },
-  {
-    method: "GET",
-    path: "/metrics/prometheus",
-    permission: "view",
-    isGlobal: true,
-    handle: getPrometheusMetrics,
-    type: "text",
-  },
+/** Served even if the services do not recover. */
+export const PROCESS_ROUTES: readonly Route<ProcessContext>[] = [
   { method: "GET", path: "/logging", permission: "view", isGlobal: true, handle: listLoggers },
   {
     method: "POST",
@@ -77,6 +68,22 @@ export const ROUTES: readonly Route[] = [
   { method: "GET", path: "/v2/info", permission: "view", handle: getInfo, refreshesNamespaces: true },
   { method: "GET", path: "/v2/leader", permission: "view", isGlobal: true, handle: getLeader },
   { method: "DELETE", path: "/v2/leader", permission: "change", isGlobal: true, handle: deleteLeader },
+  { method: "GET", path: "/v2/secrets", permission: "view", handle: listSecrets },
+  { method: "PUT", path: "/v2/secrets/{name+}", permission: "change", handle: putSecret, body: "json" },
+  { method: "DELETE", path: "/v2/secrets/{name+}", permission: "change", handle: deleteSecret },
+];
+
+export const SERVICE_ROUTES: readonly Route[] = [
+  { method: "GET", path: "/", permission: "view", isGlobal: true, handle: welcome, type: "text" },
+  { method: "GET", path: "/metrics", permission: "view", isGlobal: true, handle: getMetrics },
+  {
+    method: "GET",
+    path: "/metrics/prometheus",
+    permission: "view",
+    isGlobal: true,
+    handle: getPrometheusMetrics,
+    type: "text",
+  },
   { method: "GET", path: "/v2/plugins", permission: "view", isGlobal: true, handle: listPlugins },
 
   { method: "GET", path: "/v2/apps", permission: "view", handle: listApps },
@@ -151,9 +158,6 @@ export const ROUTES: readonly Route[] = [
   { method: "POST", path: "/v2/tasks/delete", permission: "change", handle: killTasks, body: "json" },
   { method: "GET", path: "/v2/volumes", permission: "view", handle: listVolumes },
   { method: "DELETE", path: "/v2/volumes/{id+}", permission: "change", handle: deleteVolumes },
-  { method: "GET", path: "/v2/secrets", permission: "view", handle: listSecrets },
-  { method: "PUT", path: "/v2/secrets/{name+}", permission: "change", handle: putSecret, body: "json" },
-  { method: "DELETE", path: "/v2/secrets/{name+}", permission: "change", handle: deleteSecret },
   { method: "GET", path: "/v2/discovery/traefik", permission: "view", handle: getTraefikConfiguration },
   { method: "GET", path: "/v2/discovery/prometheus", permission: "view", handle: listPrometheusTargets },
   { method: "GET", path: "/v2/discovery/errors", permission: "view", handle: listLabelErrors },

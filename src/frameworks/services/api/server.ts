@@ -12,10 +12,10 @@ import type { Rejection } from "../../shared/definitions/rejection.ts";
 import type { DefinitionSettings } from "../definitions/index.ts";
 import type { Leadership, Services } from "../interfaces.ts";
 import { RestrictedServices } from "./auth/restricted-services.ts";
-import type { ApiContext, ServerInfo } from "./context.ts";
+import type { ProcessContext, ServerInfo } from "./context.ts";
 import { EventHub } from "./event-hub.ts";
 import { eventStreamHandler } from "./event-stream.ts";
-import { ROUTES, type Route } from "./routes.ts";
+import { PROCESS_ROUTES, type Route, SERVICE_ROUTES } from "./routes.ts";
 
 const FRAMEWORK = "services";
 
@@ -46,11 +46,23 @@ export function createServicesApi(options: ServicesApiOptions): ServicesApi {
   const { leadership, clock, settings, otherRoutes = [] } = options;
   const current = () => leadership.now().services;
   const events = new EventHub(leadership, clock);
-  const own = mount(FRAMEWORK, current, ROUTES, (services, route, request, scope) => {
-    const rejection = scope.rights && checkTarget(scope.rights, route, request);
-    if (rejection !== undefined) return errorReply(rejection);
-    return route.handle({ ...contextOf(options, services, scope), events, traffic: server.traffic }, request);
+  const processContext = (scope: RequestScope): ProcessContext => ({
+    ...contextOf(options, scope),
+    events,
+    traffic: server.traffic,
   });
+  const serve = (core: Services, route: Route, request: ApiRequest, scope: RequestScope) => {
+    const { rights } = scope;
+    const rejection = rights && checkTarget(rights, route, request);
+    if (rejection !== undefined) return errorReply(rejection);
+    const services = rights === undefined ? core : new RestrictedServices(core, rights);
+    return route.handle({ ...processContext(scope), services }, request);
+  };
+  const withFallbacks = PROCESS_ROUTES.map((route) => ({
+    ...route,
+    fallback: (request: ApiRequest, scope: RequestScope) => route.handle(processContext(scope), request),
+  }));
+  const own = mount(FRAMEWORK, current, [...withFallbacks, ...SERVICE_ROUTES], serve);
   const server: ApiServer = new ApiServer({
     ...options,
     routes: [...own, ...otherRoutes],
@@ -92,11 +104,9 @@ function contextOf(
     secretStore,
     verbosity = FIXED_VERBOSITY,
   }: ServicesApiOptions,
-  services: Services,
   { rights, namespaces }: RequestScope,
-): Omit<ApiContext, "events" | "traffic"> {
+): Omit<ProcessContext, "events" | "traffic"> {
   return {
-    services: rights === undefined ? services : new RestrictedServices(services, rights),
     rights,
     secretStore,
     settings: {

@@ -38,6 +38,8 @@ export interface MountedRoute extends RouteSpec {
   readonly framework: string;
   /** Returns undefined while the framework is not active in this process. */
   handler(): RequestHandler | undefined;
+  /** Serves a request that has waited for the framework in vain. */
+  readonly fallback?: RequestHandler;
 }
 
 /**

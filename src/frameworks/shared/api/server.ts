@@ -167,8 +167,9 @@ export class ApiServer {
     let failure = message(502, "Could not determine the current leader");
     while (!response.destroyed) {
       const { isLeader, address } = leader();
+      const isOverdue = clock.monotonicMs() >= until;
       if (isLeader) {
-        const respond = this.#responderOf(request, response, target, body);
+        const respond = this.#responderOf(request, response, target, body, isOverdue);
         if (typeof respond !== "string") {
           setLeaderHeaders(request, response, address);
           return await respond();
@@ -178,9 +179,9 @@ export class ApiServer {
         const proxied = await proxyRequest(request, response, { to: address, trust, body });
         if (proxied.kind === "responded") return null;
         failure = message(502, `The leader at ${address} did not respond: ${proxied.reason}`);
-        if (proxied.kind === "connection-lost") return failure;
+        if (proxied.kind === "connection-lost" || clock.monotonicMs() >= until) return failure;
       }
-      if (clock.monotonicMs() >= until) return failure;
+      if (isOverdue) return failure;
       await new Promise<void>((resolve) => clock.after(limits.LEADER_POLL_MS, resolve));
     }
     return null;
@@ -192,6 +193,7 @@ export class ApiServer {
     response: ServerResponse,
     { path, query }: Target,
     body: Uint8Array,
+    isOverdue: boolean,
   ): (() => Reply | Promise<Reply | null>) | string {
     const { stream, namespaces, leader } = this.#options;
     const { method = "GET" } = request;
@@ -203,7 +205,7 @@ export class ApiServer {
     const match = this.#router(method, path);
     if (match.kind === "unknown") return () => this.#unknownPath();
     if (match.kind === "other-methods") return () => otherMethodReply(method, match.methods);
-    const handle = match.route.handler();
+    const handle = match.route.handler() ?? (isOverdue ? match.route.fallback : undefined);
     if (handle === undefined) return match.route.framework;
     const options = { gate, namespaces, address: leader().address ?? "" };
     return () => dispatch(request, match, handle, { query, body }, options);

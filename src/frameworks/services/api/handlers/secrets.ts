@@ -4,12 +4,12 @@ import { FrameworkError, type KeyStore, type StoreChange, type StoreEntry } from
 import { json, message, type Reply } from "../../../shared/api/reply.ts";
 import type { ApiRequest } from "../../../shared/api/request.ts";
 import { SECRET_PREFIX, secretNameOf } from "../../../shared/tasks/secrets.ts";
-import type { ApiContext } from "../context.ts";
+import type { ProcessContext } from "../context.ts";
 
 const NAME_RULE =
   "A secret's name is a path such as shop/db-password, without whitespace, control characters, or '.' and '..' as segments";
 
-export function listSecrets(context: ApiContext): Promise<Reply> {
+export function listSecrets(context: ProcessContext): Promise<Reply> {
   return withStore(context, async (store) => {
     const { entries, restore } = await store.list(SECRET_PREFIX);
     const secrets = entries
@@ -23,7 +23,7 @@ export function listSecrets(context: ApiContext): Promise<Reply> {
   });
 }
 
-export async function putSecret(context: ApiContext, request: ApiRequest): Promise<Reply> {
+export async function putSecret(context: ProcessContext, request: ApiRequest): Promise<Reply> {
   const name = secretNameOf(request.params.name ?? "");
   if (name.split("/").some((segment) => /^\.{0,2}$|[\s\p{Cc}]/u.test(segment)))
     return message(422, NAME_RULE);
@@ -44,7 +44,7 @@ export async function putSecret(context: ApiContext, request: ApiRequest): Promi
   );
 }
 
-export function deleteSecret(context: ApiContext, request: ApiRequest): Promise<Reply> {
+export function deleteSecret(context: ProcessContext, request: ApiRequest): Promise<Reply> {
   const name = secretNameOf(request.params.name ?? "");
   return withWritableSecret(context, name, async (store, keys) =>
     keys.length === 0
@@ -55,7 +55,7 @@ export function deleteSecret(context: ApiContext, request: ApiRequest): Promise<
 
 /** @param action receives all keys that hold the secret, since `store put` may have written one with a leading slash */
 async function withWritableSecret(
-  context: ApiContext,
+  context: ProcessContext,
   name: string,
   action: (store: KeyStore, keys: readonly string[]) => Promise<Reply>,
 ): Promise<Reply> {
@@ -70,7 +70,7 @@ async function withWritableSecret(
   });
 }
 
-function audited({ rights }: ApiContext, action: string, name: string): Pick<StoreChange, "onBehalfOf"> {
+function audited({ rights }: ProcessContext, action: string, name: string): Pick<StoreChange, "onBehalfOf"> {
   const principal = rights?.principal ?? null;
   return principal === null ? {} : { onBehalfOf: [{ principal, action, about: [`/${name}`] }] };
 }
@@ -85,7 +85,7 @@ async function commit(store: KeyStore, storeChange: StoreChange, name: string): 
 
 /** Forwards errors from the masters, such as a missing store encryption key, to the client. */
 async function withStore(
-  { secretStore }: ApiContext,
+  { secretStore }: ProcessContext,
   action: (store: KeyStore) => Promise<Reply>,
 ): Promise<Reply> {
   if (secretStore === undefined) return message(501, "This process has no store for secrets");

@@ -2,7 +2,7 @@
 
 import { errorReply, invalidJson, json, message, type Reply } from "../../../shared/api/reply.ts";
 import { type ApiRequest, bodyOf } from "../../../shared/api/request.ts";
-import type { ApiContext } from "../context.ts";
+import type { ProcessContext } from "../context.ts";
 
 /** The Marathon release whose API is implemented. */
 const MARATHON_VERSION = "1.11.26";
@@ -17,18 +17,18 @@ List apps as JSON:     curl ORIGIN/v2/apps
 List apps as a table:  tepui service ls
 `;
 
-export function welcome(_context: ApiContext, { origin }: ApiRequest): Reply {
+export function welcome(_context: ProcessContext, { origin }: ApiRequest): Reply {
   return {
     status: 200,
     content: { kind: "text", type: "text/plain;charset=utf-8", text: WELCOME.replace("ORIGIN", origin) },
   };
 }
 
-export function getLeader({ serverInfo }: ApiContext): Reply {
+export function getLeader({ serverInfo }: ProcessContext): Reply {
   return json({ leader: serverInfo.address });
 }
 
-export function deleteLeader({ abdicate }: ApiContext): Reply {
+export function deleteLeader({ abdicate }: ProcessContext): Reply {
   // Deferred so that the response is sent first.
   setImmediate(abdicate);
   return message(200, "Leadership abdicated");
@@ -38,12 +38,12 @@ export function listPlugins(): Reply {
   return json({ plugins: [] });
 }
 
-export function listLoggers({ verbosity }: ApiContext): Reply {
+export function listLoggers({ verbosity }: ProcessContext): Reply {
   return json({ [LOGGER]: verbosity.level() > 0 ? "DEBUG" : "INFO" });
 }
 
 /** All logger names share one level. */
-export function setLogLevel({ verbosity }: ApiContext, request: ApiRequest): Reply {
+export function setLogLevel({ verbosity }: ProcessContext, request: ApiRequest): Reply {
   const body = bodyOf(request);
   if (!body.ok) return errorReply(body.error);
   const { level, logger, durationSeconds } = Object(body.value) as Readonly<Record<string, unknown>>;
@@ -68,9 +68,9 @@ export function setLogLevel({ verbosity }: ApiContext, request: ApiRequest): Rep
 }
 
 /** Uses Marathon's format. The ZooKeeper fields are placeholders for clients that require them. */
-export function getInfo({ services, settings, serverInfo, rights }: ApiContext): Reply {
+export function getInfo({ services, settings, serverInfo, rights }: ProcessContext): Reply {
   const [hostname = "", port = ""] = splitAddress(serverInfo.address);
-  const { frameworkId } = services.state();
+  const frameworkId = services?.state().frameworkId;
   const { policies, ...networks } = settings.namespaces;
   const visible = [...policies].filter(([name]) => rights?.mayView(`/${name}/%`) ?? true);
   return json({

@@ -1,6 +1,6 @@
 // Behavior common to all requests, over real sockets: routing, media types, limits, authorization and proxying to the
 // leader.
-import { afterEach, expect, it } from "vitest";
+import { afterEach, expect, it, onTestFinished } from "vitest";
 import { createServicesApi, type ServicesApi } from "../../../../../src/frameworks/services/api/server.ts";
 import { defaultSettings } from "../../../../../src/frameworks/services/definitions/index.ts";
 import { DEFINITION_CHARACTERS_MAX } from "../../../../../src/frameworks/services/store/limits.ts";
@@ -106,6 +106,21 @@ it("a standby proxies requests to the leader but handles /ping itself", async ()
   expect((await sendRequest(other, { method: "DELETE", path: "/v2/leader" })).status).toBe(200);
   expect(leadership.abdications).toBe(1);
   expect((await sendRequest(await listen(new FakeLeadership({})), { path: "/ping" })).text).toBe("pong");
+});
+
+it("serves /v2/info, which `tepui job apply` reads, even if the services do not recover", async () => {
+  let reads = 0;
+  const api = createServicesApi({
+    leadership: new FakeLeadership({ isLeader: true, address: "127.0.0.1:1" }),
+    settings: defaultSettings,
+    serverInfo: { version: "1", masters: [] },
+    clock: { ...nodeClock, monotonicMs: () => 60_000 * reads++ },
+    logger: silentLogger,
+  });
+  onTestFinished(() => api.close());
+  const { port } = await api.listen("127.0.0.1", 0);
+  expect((await sendRequest(port, { path: "/v2/info" })).status).toBe(200);
+  expect((await sendRequest(port, { path: "/v2/apps" })).status).toBe(503);
 });
 
 it("holds a request until a leader is elected", async () => {
