@@ -10,7 +10,7 @@ import { placeOf } from "../../frameworks/shared/placement/place-of.ts";
 import { asId } from "../../kernel/ids.ts";
 import { prefixOf } from "../../kernel/namespaced-names.ts";
 import { findStoreByName } from "../../state/health/built-in-frameworks.ts";
-import { findMaintenance } from "../../state/machines.ts";
+import { isInMaintenanceWindow } from "../../state/machines.ts";
 import type { Agent, ClusterState, Offer } from "../../state/model.ts";
 import { findNamedVolume, volumeStatus } from "../../state/named-volumes/model.ts";
 import { findNamespaceVolume } from "../../state/named-volumes/namespaces.ts";
@@ -82,10 +82,7 @@ function exclusionOf(state: ClusterState, { deactivation, spec }: Agent): string
   if (deactivation !== undefined) return deactivation.drain?.state ?? "deactivated";
   const { whitelist } = state.policy;
   if (whitelist !== null && !whitelist.has(spec.hostname)) return "not on the masters' whitelist";
-  const window = findMaintenance(state, spec)?.unavailability;
-  if (window === undefined) return null;
-  const elapsed = BigInt(Math.round(state.wall)) * 1_000_000n - window.start;
-  return elapsed >= 0n && (window.duration === null || elapsed < window.duration) ? "in maintenance" : null;
+  return isInMaintenanceWindow(state, spec) ? "in maintenance" : null;
 }
 
 function quotaBound(state: ClusterState, role: string, name: string, millis: number): QuotaBound | null {

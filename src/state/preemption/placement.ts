@@ -16,6 +16,7 @@ import {
 import { assertDefined } from "../../kernel/assert.ts";
 import type { AgentId } from "../../kernel/ids.ts";
 import { CLUSTER_NETWORK, NETWORK_ATTRIBUTE } from "../../kernel/network-names.ts";
+import { isInMaintenanceWindow } from "../machines.ts";
 import type { ClusterState, Framework } from "../model.ts";
 import { hasJoined } from "../network/model.ts";
 import { agentPropertiesOf } from "../requirements.ts";
@@ -53,7 +54,7 @@ export class Placement {
   allows(agentId: AgentId, agent: AgentEntry): boolean {
     if (!agent.active || !isEligible(this.#entry, agent) || this.#excluded.has(agentId)) return false;
     if (this.#demand.agentId !== null && this.#demand.agentId !== agentId) return false;
-    if (!isWhitelisted(this.#state, agentId)) return false;
+    if (!isWhitelisted(this.#state, agentId) || this.#isInMaintenance(agentId)) return false;
     if (this.#needsNetwork && !hasJoined(this.#state.network, agentId)) return false;
     if (this.#constraints.length === 0) return true;
     const slot = this.#cache.slotOf(agentId, agentPropertiesOf(this.#state, agentId));
@@ -82,6 +83,13 @@ export class Placement {
       missing = rest;
     }
     return sum(parts);
+  }
+
+  /** Frameworks decline such an agent, so its victims would be killed for nothing. */
+  #isInMaintenance(agentId: AgentId): boolean {
+    const spec =
+      this.#state.maintenance.machines.size === 0 ? undefined : this.#state.agents.get(agentId)?.spec;
+    return spec !== undefined && isInMaintenanceWindow(this.#state, spec);
   }
 
   #offerable(resources: Resources): Resources {

@@ -1,6 +1,7 @@
 // Who may preempt, which victims are chosen, and which guarantees are lent.
 import { describe, expect, it } from "vitest";
 import { asId } from "../../../../src/kernel/ids.ts";
+import { machineOf } from "../../../../src/state/machines.ts";
 import {
   agentMessages,
   customExecutor,
@@ -171,6 +172,18 @@ describe("victims", () => {
     expect(cluster.victimsFor(web, spread)).toEqual(["t1b", "t2b"]);
     expect(cluster.victimsFor(web, demand("web", 3))).toEqual([]);
     expect(cluster.explain(web)).toEqual({ kind: "fits-no-agent" });
+  });
+
+  it.each([
+    [0n, []],
+    [2n ** 62n, ["a"]],
+  ])("skips an agent during its maintenance window, which starts at %s", (start, victims) => {
+    const { cluster, agentId, batch, web } = oneAgent(1, 1);
+    cluster.run(batch, agentId, { a: 1 });
+    const machines = [...cluster.state.agents.values()].map(({ spec }) => machineOf(spec));
+    const windows = [{ machines, unavailability: { start, duration: null } }];
+    cluster.do({ kind: "update-maintenance-schedule", windows });
+    expect(cluster.victimsFor(web, demand("web", 1))).toEqual(victims);
   });
 });
 
