@@ -112,7 +112,7 @@ function startTerm(
   }
   return {
     core: assemble(base, options.publishing, (engine) => new DockerContainers(engine, core, view)),
-    roles: [...core.state.roles.keys()],
+    roles: core.state.offerControl.roles,
     handle: (input) => core.handle(input),
     adopter: core.adopter,
     needsVolumes: () => core.needsVolumes(),

@@ -50,7 +50,7 @@ export function jobsFramework({
       );
       return {
         core: jobs,
-        roles: [...jobs.state().roles],
+        roles: jobs.state().offerControl.roles,
         async handle(input) {
           if (input.kind === "subscribed" || input.kind === "offers" || input.kind === "status")
             await jobs.handle(input);

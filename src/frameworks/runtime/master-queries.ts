@@ -6,8 +6,8 @@ import type { NetworkListing } from "../../contract/network-listing.ts";
 import { FrameworkError } from "../sdk/errors.ts";
 import { type Identity, identityHeaders, identityTrust } from "../sdk/identity.ts";
 import type { Platform } from "../sdk/platform.ts";
-import { type Namespaces, NO_NAMESPACES } from "../shared/definitions/namespaces.ts";
 import { connectToLeader, LeaderClient } from "../sdk/transport/leader-client.ts";
+import { type Namespaces, NO_NAMESPACES } from "../shared/definitions/namespaces.ts";
 import { NAMESPACES_TIMEOUT_MS } from "./limits.ts";
 
 const CAN_I = { method: "POST", path: "/tepui/v1/can-i", body: '{"words":["run_tasks"]}' } as const;

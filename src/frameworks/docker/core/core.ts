@@ -1,21 +1,24 @@
 // Puts the Docker core on the step driver, and lets requests wait for the outcomes of later steps.
 
 import { type Deferred, deferred } from "../../../kernel/deferred.ts";
-import { minOf, partition } from "../../../kernel/lists.ts";
+import { partition } from "../../../kernel/lists.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
 import type { Guard, RunningCore, RuntimePorts, SchedulerInput } from "../../runtime/core.ts";
 import { StepDriver } from "../../runtime/driver.ts";
+import { OfferControl } from "../../runtime/offer-control.ts";
 import type { StepOutput } from "../../runtime/outbox.ts";
+import { Reconciler } from "../../runtime/reconciler.ts";
 import type { Now } from "../../runtime/steady-time.ts";
 import type { Adopter } from "../../runtime/survivors.ts";
 import type { Demand, DisruptionBudgets } from "../../sdk/pure.ts";
 import { adjustToRestore, adopt, classify } from "./adoption.ts";
 import { ContainerIndex } from "./container-index.ts";
 import { checkInvariants } from "./invariants.ts";
+import { RECONCILE_INTERVAL_MS, WAIT_CHECK_MS_MAX } from "./limits.ts";
 import type { CoreState, Effect, Notification, Outcome, TaskBuilder, Tracked } from "./model.ts";
-import { controlOffers, demandOf, handleOffers, needsVolumes } from "./offers.ts";
+import { demandOf, handleOffers, needsVolumes } from "./offers.ts";
 import type { Progress } from "./operations.ts";
-import { onSubscribed, runChecks } from "./reconciliation.ts";
+import { nextCheckAt, onDisconnected, onSubscribed, runChecks, sendDueCalls } from "./reconciliation.ts";
 import { handleStatusUpdate } from "./status-updates.ts";
 import { roleOf, type Step, track, trackLeftover } from "./step.ts";
 import type { Entry, Stored } from "./store-entries.ts";
@@ -70,10 +73,8 @@ export class DockerCore implements RunningCore {
       {
         begin: (now, guard) => newStep(state, ports.builder, now, guard),
         handle: handleInput,
-        // Checks are suspended while the framework is disconnected.
         onTimer: (step) => (state.isSubscribed ? runChecks(step) : undefined),
-        wakeInMs: ({ nowMs }) =>
-          state.isSubscribed ? minOf(state.checks.values()) - nowMs : Number.POSITIVE_INFINITY,
+        wakeInMs: ({ nowMs }) => nextCheckAt(state) - nowMs,
         finish: (step) => [this.#finish(step)],
         check: () => checkInvariants(state),
         perform: (effects) => this.#perform(effects),
@@ -139,7 +140,7 @@ export class DockerCore implements RunningCore {
   }
 
   #finish(step: Step): StepOutput<Entry, Effect | Settlement> {
-    controlOffers(step);
+    sendDueCalls(step);
     for (const action of step.offerCalls) this.#ports.send(action);
     const settlements = step.outcomes.flatMap(([id, result]) => this.#settle(id, result));
     return { entries: step.writes, actions: [...step.effects, ...settlements] };
@@ -158,7 +159,6 @@ export class DockerCore implements RunningCore {
     const ports = this.#ports;
     for (const effect of effects) {
       if (effect.kind === "call") ports.send(effect.action);
-      else if (effect.kind === "launch-sent") effect.launch.sentAt = ports.clock.now().nowMs;
       else if (effect.kind !== "settled") ports.notify(effect);
       else if (this.#settling.delete(effect.waiter)) effect.waiter.outcome.resolve(effect.result);
     }
@@ -167,7 +167,7 @@ export class DockerCore implements RunningCore {
 
 function handleInput(step: Step, input: SchedulerInput): void {
   if (input.kind === "subscribed") onSubscribed(step, input.frameworkId);
-  else if (input.kind === "disconnected") step.state.isSubscribed = false;
+  else if (input.kind === "disconnected") onDisconnected(step);
   else if (input.kind === "offers") handleOffers(step, input);
   else if (input.kind === "status") handleStatusUpdate(step, input.status);
 }
@@ -178,7 +178,6 @@ function newStep(state: CoreState, builder: TaskBuilder, now: Now, guard: Guard)
     builder,
     ...now,
     guard,
-    revive: new Set(),
     writes: [],
     effects: [],
     offerCalls: [],
@@ -189,8 +188,9 @@ function newStep(state: CoreState, builder: TaskBuilder, now: Now, guard: Guard)
 function newState({ frameworkId, containers }: Stored): CoreState {
   return {
     ...{ frameworkId, isSubscribed: false, containers: new ContainerIndex(), progressAt: 0 },
-    ...{ leftovers: new Map(), waiting: new Map(), unconfirmed: new Map(), lostLaunches: new Map() },
+    ...{ leftovers: new Map(), waiting: new Map(), lostLaunches: new Map() },
     ...{ checks: new Map(), volumeUsers: new Map(), tasksPerAgent: new Map() },
-    roles: new Map(["*", ...containers.map(roleOf)].map((role) => [role, "suppressed"])),
+    offerControl: new OfferControl(["*", ...containers.map(roleOf)], { repeatMs: WAIT_CHECK_MS_MAX }),
+    reconciler: new Reconciler(RECONCILE_INTERVAL_MS),
   };
 }

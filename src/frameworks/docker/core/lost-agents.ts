@@ -5,7 +5,7 @@ import { CHECKS_PER_STEP_MAX } from "./limits.ts";
 import type { Tracked } from "./model.ts";
 import { explainWait, unreachableRefusal } from "./operations.ts";
 import { forgetLeftover } from "./removal.ts";
-import { call, containerIdOf, roleOf, type Step, save } from "./step.ts";
+import { containerIdOf, roleOf, type Step, save } from "./step.ts";
 import { failGoal, START_FAILED_EXIT_CODE } from "./transitions.ts";
 
 const PROBE_SUFFIX = ".probe";
@@ -16,7 +16,7 @@ export function isProbe(taskId: string): boolean {
 
 /** @param id a container or a leftover */
 export function probeAgent(step: Step, id: string, agentId: string): void {
-  call(step, { kind: "reconcile", tasks: [{ taskId: id + PROBE_SUFFIX, agentId }] });
+  step.state.reconciler.request({ taskId: id + PROBE_SUFFIX, agentId });
 }
 
 export function handleProbe(step: Step, { task_id, agent_id, state }: TaskStatus): void {
@@ -40,7 +40,7 @@ function leaveGoneAgent(step: Step, container: Tracked): void {
   const isStateless = step.builder.volumesOf(container).length === 0 && definition.agentIds === undefined;
   if (layerAgentId === undefined || (isStateless && definition.hostConfig.RestartPolicy.Name !== "no")) {
     save(step, container, { home: undefined, layerAgentId: undefined, runs: [] });
-    step.revive.add(roleOf(container));
+    step.state.offerControl.request(roleOf(container));
     return;
   }
   const message =

@@ -1,7 +1,10 @@
 // The state of the Docker framework's core, and the effects of its steps.
+
 import type { VolumeListing, VolumeRequest } from "../../../contract/named-volumes.ts";
 import type { Offer, Resource, TaskInfo } from "../../../contract/types.ts";
 import type { SchedulerAction } from "../../runtime/core.ts";
+import type { OfferControl } from "../../runtime/offer-control.ts";
+import type { Reconciler } from "../../runtime/reconciler.ts";
 import type { Demand } from "../../sdk/pure.ts";
 import type { Container, EngineEvent } from "../model.ts";
 import type { ContainerIndex } from "./container-index.ts";
@@ -64,12 +67,6 @@ export interface Wait {
   reason?: string | undefined;
 }
 
-/** A launch without a status update. Not persisted. */
-export interface Unconfirmed {
-  readonly offerId: string;
-  sentAt?: number;
-}
-
 export interface CoreState {
   frameworkId: string | undefined;
   isSubscribed: boolean;
@@ -77,15 +74,14 @@ export interface CoreState {
   readonly leftovers: Map<string, Leftover>;
   /** These maps are keyed by container id. */
   readonly waiting: Map<string, Wait>;
-  readonly unconfirmed: Map<string, Unconfirmed>;
   readonly lostLaunches: Map<string, number>;
   /** When to check each container or leftover that is in transition. */
   readonly checks: Map<string, number>;
   /** The ids of the containers that mount each volume. */
   readonly volumeUsers: Map<string, Set<string>>;
   readonly tasksPerAgent: Map<string, number>;
-  /** `revived`: no offer has arrived since the last REVIVE, so the role has no filters. */
-  readonly roles: Map<string, "suppressed" | "revived" | "offered">;
+  readonly offerControl: OfferControl;
+  readonly reconciler: Reconciler;
   /** When a container that had to wait for resources last got them. */
   progressAt: number;
 }
@@ -102,10 +98,7 @@ export type Outcome =
   | ({ readonly kind: "failed" | "unreachable" } & Refusal);
 
 /** Takes effect after the step's writes are persisted. */
-export type Effect =
-  | { readonly kind: "call"; readonly action: SchedulerAction }
-  | { readonly kind: "launch-sent"; readonly launch: Unconfirmed }
-  | Notification;
+export type Effect = { readonly kind: "call"; readonly action: SchedulerAction } | Notification;
 
 export type Notification =
   | { readonly kind: "changed"; readonly before: Tracked | undefined; readonly after: Tracked | undefined }
@@ -128,7 +121,6 @@ export interface PlacementRequest {
   readonly resources: readonly Resource[];
   readonly taskId: string;
   readonly isLayerOnly: boolean;
-  readonly nowMs: number;
 }
 
 export type Placement =

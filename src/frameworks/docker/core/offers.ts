@@ -1,10 +1,12 @@
-// Matches offers to waiting containers, oldest first, and controls the flow of offers. No offer is held: each one is
-// accepted or declined in the step that receives it.
+// Matches offers to waiting containers, oldest first. No offer is held: each one is accepted
+// or declined in the step that receives it.
 import { AcceptBudget } from "../../../contract/calls/accept.ts";
 import { type VolumeInfo, VolumePlacement } from "../../../contract/named-volumes.ts";
+import { noAgentCanJoin } from "../../../contract/offered-networks.ts";
 import type { Offer, Resource, TaskInfo } from "../../../contract/types.ts";
 import { formatAddress } from "../../../kernel/address.ts";
 import { assert } from "../../../kernel/assert.ts";
+import { ineligibilityOf } from "../../runtime/eligibility.ts";
 import type { Demand } from "../../sdk/pure.ts";
 import { eligibleAgents } from "./affinity.ts";
 import {
@@ -32,6 +34,7 @@ interface Batch {
 }
 
 export function handleOffers(step: Step, { offers, volumes }: OfferBatch): void {
+  step.state.offerControl.onOffers(offers, step.nowMs);
   const plans = offers.map(
     (offer): Plan => ({
       offer,
@@ -51,7 +54,6 @@ export function handleOffers(step: Step, { offers, volumes }: OfferBatch): void 
   }
   const roles = new Set(plans.map(({ role }) => role));
   for (const role of roles) {
-    step.state.roles.set(role, "offered");
     const unused = plans.filter((plan) => plan.role === role && plan.tasks.length === 0);
     const offerIds = unused.map(({ offer }) => offer.id.value);
     if (offerIds.length > 0)
@@ -60,7 +62,7 @@ export function handleOffers(step: Step, { offers, volumes }: OfferBatch): void 
   // A decline triggers no allocation, so the other roles would wait for the allocation interval.
   for (const { role, since } of step.state.waiting.values()) {
     if (roles.has(role) || step.nowMs - since > WAIT_CHECK_MS_MIN) continue;
-    reviveAgain(step, role);
+    step.state.offerControl.requestAgain(role);
   }
 }
 
@@ -78,7 +80,7 @@ function launchWaiting(step: Step, batch: Batch): void {
     const plans = batch.plans.filter(({ role }) => role === wait.role);
     if (container === undefined || plans.length === 0) continue;
     const launch = () => launchOnBestOffer(step, container, wait, { ...batch, plans });
-    if (launches === LAUNCHES_PER_STEP_MAX) step.revive.add(wait.role);
+    if (launches === LAUNCHES_PER_STEP_MAX) state.offerControl.request(wait.role);
     else if (step.guard(() => `container ${container.name} (${id})`, launch)) {
       launches++;
       if (wait.wasRejected) state.progressAt = step.nowMs;
@@ -100,16 +102,10 @@ function launchOnBestOffer(step: Step, container: Tracked, wait: Wait, batch: Ba
       : requests.map(({ name }) => batch.volumes.get(name)?.reason).find((reason) => reason !== undefined);
   for (const plan of candidates.sort((a, b) => load(a) - load(b))) {
     const { offer, resources } = plan;
-    const reason = batch.volumePlacement.check(requests, offer);
+    const reason = batch.volumePlacement.check(requests, offer) ?? ineligibleReason(container, offer, wallMs);
     const placement =
       reason === null
-        ? builder.place(container, {
-            offer,
-            resources,
-            taskId,
-            isLayerOnly: container.goal === "layer",
-            nowMs: wallMs,
-          })
+        ? builder.place(container, { offer, resources, taskId, isLayerOnly: container.goal === "layer" })
         : ({ kind: "rejected", reason } as const);
     if (placement.kind === "rejected") {
       wait.reason ??= placement.reason;
@@ -125,6 +121,18 @@ function launchOnBestOffer(step: Step, container: Tracked, wait: Wait, batch: Ba
   return false;
 }
 
+function ineligibleReason({ endpoints }: Tracked, offer: Offer, wallMs: number): string | null {
+  const obstacle = ineligibilityOf(
+    offer,
+    { networks: endpoints.map(({ taskNetwork }) => taskNetwork) },
+    wallMs,
+  );
+  if (obstacle === undefined) return null;
+  if (obstacle.kind !== "network") return `agent ${offer.hostname} is scheduled for maintenance`;
+  const endpoint = endpoints.find(({ taskNetwork }) => taskNetwork === obstacle.network);
+  return noAgentCanJoin(endpoint?.name ?? obstacle.network);
+}
+
 function recordLaunch(step: Step, container: Tracked, offer: Offer, taskId: string): void {
   assert(container.task === undefined, "a container that has a task is launched again", { taskId });
   const home = homeOf(offer);
@@ -137,37 +145,11 @@ function recordLaunch(step: Step, container: Tracked, offer: Offer, taskId: stri
     task: { id: taskId, phase: isLayerOnly ? "layer-only" : "launching", ...first },
     runs: isLayerOnly ? container.runs : [...container.runs, run].slice(-RUNS_RETAINED_MAX),
   });
-  const launch = { offerId: offer.id.value };
-  step.state.unconfirmed.set(container.id, launch);
-  step.effects.push({ kind: "launch-sent", launch });
 }
 
 export function homeOf({ agent_id, hostname, url }: Offer): Home {
   const address = formatAddress({ host: url?.address.ip ?? hostname, port: url?.address.port ?? 0 });
   return { agentId: agent_id.value, hostname, address };
-}
-
-/** Sends REVIVE even if the last one has had no offer yet. */
-export function reviveAgain({ state, revive }: Step, role: string): void {
-  if (state.roles.has(role)) state.roles.set(role, "offered");
-  revive.add(role);
-}
-
-/** Runs at the end of each step: revives the roles with new work, and suppresses those without any. */
-export function controlOffers({ state, revive, offerCalls }: Step): void {
-  if (!state.isSubscribed) return;
-  const { roles } = state;
-  const needed = new Set([...state.waiting.values()].map(({ role }) => role));
-  const revived = [...needed].filter((role) => revive.has(role) && roles.get(role) !== "revived");
-  const idle = [...roles]
-    .filter(([role, is]) => is !== "suppressed" && !needed.has(role))
-    .map(([role]) => role);
-  const hasNewRole = revived.some((role) => !roles.has(role));
-  for (const role of revived) roles.set(role, "revived");
-  for (const role of idle) roles.set(role, "suppressed");
-  if (hasNewRole) offerCalls.push({ kind: "roles", roles: [...roles.keys()] });
-  if (idle.length > 0) offerCalls.push({ kind: "suppress", roles: idle });
-  if (revived.length > 0) offerCalls.push({ kind: "revive", roles: revived });
 }
 
 export function needsVolumes(state: CoreState, builder: TaskBuilder): boolean {

@@ -23,6 +23,7 @@ const UNKNOWN_EXIT_CODE = 255;
 
 export function handleStatusUpdate(step: Step, status: TaskStatus): void {
   const taskId = status.task_id.value;
+  step.state.reconciler.confirm(taskId);
   if (isProbe(taskId)) {
     handleProbe(step, status);
     return;
@@ -33,7 +34,6 @@ export function handleStatusUpdate(step: Step, status: TaskStatus): void {
     return;
   }
   const { task } = container;
-  if (status.state !== "TASK_UNREACHABLE") step.state.unconfirmed.delete(container.id);
   if (hasEnded(status)) handleEnd(step, container, task, status);
   else if (status.state === "TASK_UNREACHABLE") markUnreachable(step, container, task);
   else if (status.state === "TASK_RUNNING" && task.phase === "launching")

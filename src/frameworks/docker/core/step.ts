@@ -18,8 +18,6 @@ export interface Step extends Now {
   /** Calls that only control offers, and therefore do not wait for the writes. */
   readonly offerCalls: SchedulerAction[];
   readonly outcomes: (readonly [id: string, Outcome])[];
-  /** The roles that need new offers. */
-  readonly revive: Set<string>;
 }
 
 /** An undefined field is removed. */
@@ -68,9 +66,9 @@ export function track(step: Step, after: Tracked): void {
 }
 
 export function drop(step: Step, container: Tracked): void {
-  const { containers, waiting, unconfirmed, lostLaunches, checks } = step.state;
+  const { containers, waiting, lostLaunches, checks } = step.state;
   containers.delete(container);
-  for (const map of [waiting, unconfirmed, lostLaunches, checks]) map.delete(container.id);
+  for (const map of [waiting, lostLaunches, checks]) map.delete(container.id);
   updateIndexes(step, container, undefined);
   pushAll(step.writes, removalEntries(container.id));
   step.effects.push({ kind: "changed", before: container, after: undefined });
@@ -88,14 +86,14 @@ export function trackLeftover({ state, effects, nowMs }: Step, leftover: Leftove
 }
 
 /** Updates whether the container waits for an offer, and when it is checked next. */
-export function schedule({ state, nowMs, revive }: Step, container: Tracked, isTaskChanged: boolean): void {
+export function schedule({ state, nowMs }: Step, container: Tracked, isTaskChanged: boolean): void {
   const { id, goal, task, restartAt = 0 } = container;
   const { waiting, checks } = state;
   if (goal === undefined) state.lostLaunches.delete(id);
   if (goal !== undefined && task === undefined && restartAt <= nowMs) {
     if (waiting.has(id)) return;
     waiting.set(id, { since: nowMs, role: roleOf(container), wasRejected: false });
-    revive.add(roleOf(container));
+    state.offerControl.request(roleOf(container));
     checks.set(id, nowMs + WAIT_CHECK_MS_MIN);
     return;
   }

@@ -1,6 +1,4 @@
 // Fits a container's task into an offer, with the shared placement helpers.
-import { noAgentCanJoin } from "../../../contract/offered-networks.ts";
-import { ineligibilityOf } from "../../runtime/eligibility.ts";
 import { clusterNetworkConstraints } from "../../sdk/pure.ts";
 import { preferPlainResources } from "../../shared/placement/reservations.ts";
 import { ResourcePool } from "../../shared/placement/resource-pool.ts";
@@ -14,19 +12,7 @@ export const taskBuilder: TaskBuilder = {
     resources: { ...requestsOf(container) },
     constraints: [clusterNetworkConstraints(container.endpoints.map(({ taskNetwork }) => taskNetwork))],
   }),
-  place(container, { offer, resources, taskId, isLayerOnly, nowMs }) {
-    const { endpoints } = container;
-    const obstacle = ineligibilityOf(
-      offer,
-      { networks: endpoints.map(({ taskNetwork }) => taskNetwork) },
-      nowMs,
-    );
-    if (obstacle?.kind === "network") {
-      const endpoint = endpoints.find(({ taskNetwork }) => taskNetwork === obstacle.network);
-      return { kind: "rejected", reason: noAgentCanJoin(endpoint?.name ?? obstacle.network) };
-    }
-    if (obstacle !== undefined)
-      return { kind: "rejected", reason: `agent ${offer.hostname} is scheduled for maintenance` };
+  place(container, { offer, resources, taskId, isLayerOnly }) {
     const pool = new ResourcePool(resources, preferPlainResources);
     const taken = takeScalars(pool, [requestsOf(container)]);
     if (typeof taken === "string") return { kind: "rejected" };

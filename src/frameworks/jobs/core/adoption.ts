@@ -4,7 +4,6 @@ import { parseTimestamp } from "../../../kernel/timestamps.ts";
 import { withSkew } from "../../runtime/steady-time.ts";
 import { type Finding, type Survivor, type Survivors, variableOf } from "../../runtime/survivors.ts";
 import type { Job, JobsState, Run, RunCause, RunState, Task } from "./model.ts";
-import { expectStatusUpdate } from "./reconciliation.ts";
 import { addRun, refreshWaiting } from "./runs.ts";
 import { setScheduleAlarm } from "./schedules.ts";
 import { handleStatusUpdate } from "./status-updates.ts";
@@ -85,9 +84,9 @@ function adoptAttempt(step: Step, runState: RunState, survivor: Attempt): void {
   const isKnown = known !== undefined && known.attempt + (known.idBase ?? 0) >= attempt + idBase;
   if (isKnown && !(known.message === LOST_MESSAGE && known.phase !== "live")) return;
   saveTask(step, runState, { ...liveTask(step, survivor), failures: known?.failures ?? 0 });
-  const taskId = info.task_id.value;
-  expectStatusUpdate(step, taskId);
-  step.actions.push({ kind: "reconcile", tasks: [{ taskId, agentId: agent.agent_id.value }] });
+  const task = { taskId: info.task_id.value, agentId: agent.agent_id.value };
+  step.state.reconciler.request(task);
+  step.state.reconciler.expect(task, step.nowMs);
 }
 
 function liveTask(step: Step, { index, attempt, idBase, agent, launchedAt }: Attempt): Task {

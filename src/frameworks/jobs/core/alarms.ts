@@ -4,14 +4,14 @@ import { heapPop } from "../../../kernel/heap.ts";
 import type { Now } from "../../runtime/steady-time.ts";
 import { ALARMS_PER_STEP_MAX, ORPHAN_DELETES_PER_STEP_MAX } from "./limits.ts";
 import type { Alarm, JobsState, RunState } from "./model.ts";
-import { reconcileUnconfirmed } from "./reconciliation.ts";
-import { handleLaunchTimeout, refreshWaiting, reviveOffers } from "./runs.ts";
+import { handleLaunchTimeout, refreshWaiting, refreshWantedRoles } from "./runs.ts";
 import { runDueSchedule } from "./schedules.ts";
 import { handleUnreachableTimeout } from "./status-updates.ts";
 import { isEarlier, retryAtOf, type Step, setAlarm } from "./step.ts";
 
 /** Handles one batch. If more alarms are due, the next step runs immediately. */
 export function handleAlarms(step: Step): void {
+  refreshWantedRoles(step.state);
   for (let handled = 0; handled < ALARMS_PER_STEP_MAX; handled++) {
     const { alarms, inMs } = nextAlarms(step.state, step);
     if (inMs > 0) return;
@@ -41,8 +41,6 @@ function nameOf(alarm: Alarm): string {
 
 function handleAlarm(step: Step, alarm: Alarm): void {
   if (alarm.kind === "schedule") runDueSchedule(step, alarm.jobId, alarm.scheduleId);
-  else if (alarm.kind === "reconcile") reconcileUnconfirmed(step);
-  else if (alarm.kind === "revive") retryRevive(step);
   else if (alarm.kind === "delete-orphans") deleteOrphanedTasks(step);
   else {
     const runState = step.state.runs.get(alarm.runId);
@@ -64,11 +62,6 @@ function handleTaskAlarm(
     runState.ready.add(index);
     refreshWaiting(step, runState);
   }
-}
-
-function retryRevive(step: Step): void {
-  step.state.isReviving = false;
-  if (step.state.waiting.size > 0) reviveOffers(step);
 }
 
 function deleteOrphanedTasks({ state, writes, nowMs }: Step): void {

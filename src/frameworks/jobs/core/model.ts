@@ -1,5 +1,7 @@
 // The in-memory state of the jobs framework: jobs, runs and tasks. Records are immutable and persisted individually.
 // The maps that hold them are mutable, and only the core modifies them.
+import type { OfferControl } from "../../runtime/offer-control.ts";
+import type { Reconciler } from "../../runtime/reconciler.ts";
 import type { Skewed } from "../../runtime/steady-time.ts";
 import type { JobDefinition, RunSpec } from "../definitions/types.ts";
 
@@ -13,20 +15,16 @@ export interface JobsState {
   readonly dependents: Map<string, Set<string>>;
   /** The runs that have tasks waiting for an offer. */
   readonly waiting: Set<string>;
-  /** The framework's roles: every role that a run has needed. */
-  readonly roles: Set<string>;
-  /** Whether an alarm is set to repeat REVIVE. */
-  isReviving: boolean;
+  /** The roles of the waiting runs. It may have further roles until the next offer or timer. */
+  wantedRoles: Set<string>;
+  readonly offerControl: OfferControl;
+  readonly reconciler: Reconciler;
   /** A min-heap by steady time. Obsolete alarms are ignored when they fire. */
   readonly alarms: Alarm[];
   /** The alarms of schedules, which follow wall time. */
   readonly scheduleAlarms: Alarm[];
   /** The id of the newest run. */
   lastRunId: string;
-  /** The ids of tasks that are reconciled until a status update arrives. */
-  readonly unconfirmedTasks: Set<string>;
-  /** Whether a reconciliation alarm is set. */
-  isReconciling: boolean;
   /** The tasks of deleted runs, whose store keys are still to be deleted. */
   readonly orphanedTasks: { readonly runId: string; readonly index: number }[];
 }
@@ -128,6 +126,4 @@ export type Alarm =
   | { readonly at: number; readonly kind: "launch-deadline"; readonly runId: string }
   | { readonly at: number; readonly kind: "retry"; readonly runId: string; readonly index: number }
   | { readonly at: number; readonly kind: "unreachable"; readonly runId: string; readonly index: number }
-  | { readonly at: number; readonly kind: "reconcile" }
-  | { readonly at: number; readonly kind: "revive" }
   | { readonly at: number; readonly kind: "delete-orphans" };

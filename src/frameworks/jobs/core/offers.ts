@@ -14,8 +14,7 @@ import { volumeRequestsOfJob } from "../definitions/volumes.ts";
 import { DECLINE_SECONDS, DECLINE_VOLUME_SECONDS, LAUNCHES_PER_STEP_MAX } from "./limits.ts";
 import type { JobsState, Run, RunState, Task } from "./model.ts";
 import type { TaskToPlace } from "./ports.ts";
-import { expectStatusUpdate } from "./reconciliation.ts";
-import { canLaunch, compareByAge, refreshWaiting } from "./runs.ts";
+import { canLaunch, compareByAge, refreshWaiting, refreshWantedRoles } from "./runs.ts";
 import { roleOf, type Step, saveTask, taskIdOf } from "./step.ts";
 
 interface OfferPlan {
@@ -34,6 +33,7 @@ export function needsVolumes({ waiting, runs }: JobsState): boolean {
 }
 
 export function handleOffers(step: Step, offers: readonly Offer[], listing?: VolumeListing): void {
+  step.state.offerControl.onOffers(offers, step.nowMs);
   const available = offers.map((offer): OfferPlan => {
     return {
       offer,
@@ -67,7 +67,7 @@ export function handleOffers(step: Step, offers: readonly Offer[], listing?: Vol
       offerIds: plans.map(({ offer }) => offer.id.value),
       refuseSeconds: seconds,
     });
-  if (step.state.waiting.size === 0) step.actions.push({ kind: "suppress", roles: [] });
+  refreshWantedRoles(step.state);
 }
 
 /** @returns true if the launch limit per step was reached, so the offers may still fit more tasks */
@@ -143,7 +143,7 @@ function launchNext(
     pushAll(candidate.operations, placement.operations);
     const task = newLaunchedTask(step, candidate.offer, request, previous);
     saveTask(step, runState, { ...task, ...idBaseOf(runState.run) });
-    expectStatusUpdate(step, request.taskId);
+    step.state.reconciler.expect({ taskId: request.taskId, agentId: task.agentId }, step.nowMs);
     return offerIndex;
   }
   return undefined;

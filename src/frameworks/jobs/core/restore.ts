@@ -28,7 +28,7 @@ export function restoreJobsState(
   const runs = values("run").flatMap(({ value }) => value ?? []);
   for (const run of runs.sort(compareByAge)) {
     addRun(state, run);
-    if (run.end === undefined) state.roles.add(roleOf(run.work));
+    if (run.end === undefined) state.offerControl.addRole(roleOf(run.work));
   }
   for (const entry of values("task")) addTask(state, entry, nowMs);
   for (const [id, runState] of state.runs) if (canLaunch(state, runState)) state.waiting.add(id);

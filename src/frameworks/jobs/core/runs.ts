@@ -3,7 +3,7 @@
 
 import { below } from "../../../kernel/random.ts";
 import { toSteady, withSkew } from "../../runtime/steady-time.ts";
-import { CLOCK_AHEAD_MS_MAX, FINISHED_RUNS_MAX, REVIVE_INTERVAL_MS } from "./limits.ts";
+import { CLOCK_AHEAD_MS_MAX, FINISHED_RUNS_MAX } from "./limits.ts";
 import type { Job, JobsState, Run, RunCause, RunResult, RunState, Task } from "./model.ts";
 import { retryAtOf, roleOf, type Step, saveProgress, saveRun, saveTask, setAlarm, taskIdOf } from "./step.ts";
 
@@ -81,23 +81,16 @@ export function refreshWaiting(step: Step, runState: RunState): void {
   if (!canLaunch(state, runState)) state.waiting.delete(id);
   else if (!state.waiting.has(id)) {
     state.waiting.add(id);
-    joinRole(step, roleOf(runState.run.work));
-    reviveOffers(step);
+    const role = roleOf(runState.run.work);
+    state.wantedRoles.add(role);
+    state.offerControl.request(role);
   }
 }
 
-/** Roles are never removed, because another run may need them soon. */
-function joinRole({ state, actions }: Step, role: string): void {
-  if (state.roles.has(role)) return;
-  state.roles.add(role);
-  actions.push({ kind: "roles", roles: [...state.roles] });
-}
-
-export function reviveOffers({ state, actions, nowMs }: Step): void {
-  actions.push({ kind: "revive", roles: [] });
-  if (state.isReviving) return;
-  state.isReviving = true;
-  setAlarm(state, { at: nowMs + REVIVE_INTERVAL_MS, kind: "revive" });
+/** Visits every waiting run, so it is not part of each step. */
+export function refreshWantedRoles(state: JobsState): void {
+  const waiting = [...state.waiting].flatMap((id) => state.runs.get(id) ?? []);
+  state.wantedRoles = new Set(waiting.map(({ run }) => roleOf(run.work)));
 }
 
 export function canLaunch(state: JobsState, runState: RunState): boolean {
@@ -219,7 +212,7 @@ export function handleLaunchTimeout(step: Step, runState: RunState): void {
 /** Records the end of an attempt, then schedules a retry or finishes the run if it is complete. */
 export function finishAttempt(step: Step, runState: RunState, task: Task): void {
   saveTask(step, runState, task);
-  step.state.unconfirmedTasks.delete(taskIdOf(runState.run, task));
+  step.state.reconciler.confirm(taskIdOf(runState.run, task));
   const at = retryAtOf(task);
   if (at > step.nowMs) setAlarm(step.state, { at, kind: "retry", runId: runState.run.id, index: task.index });
   refreshWaiting(step, runState);

@@ -11,7 +11,7 @@ import { confineRoles } from "./namespace-roles.ts";
 import { handleOffers, needsVolumes } from "./offers.ts";
 import { defineJob, markSucceeded, removeJob, startJob, stopJobRun } from "./operations.ts";
 import type { JobsInput, JobsPorts, RunningJobs } from "./ports.ts";
-import { onSubscribed } from "./reconciliation.ts";
+import { liveTasks, onSubscribed } from "./reconciliation.ts";
 import { restoreJobsState } from "./restore.ts";
 import { resetFutureCheckpoints } from "./schedules.ts";
 import { handleStatusUpdate } from "./status-updates.ts";
@@ -22,6 +22,7 @@ import type { JobsStoreEntry } from "./store-entries.ts";
 export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): RunningJobs {
   const { clock } = ports;
   const state = restoreJobsState(entries, clock.now().nowMs, ports);
+  const { offerControl, reconciler } = state;
   /** Starts at infinity, so that the first step checks for checkpoints left in the future by a wrong clock. */
   let lastMs = Number.POSITIVE_INFINITY;
   const driver = new StepDriver<Step, JobsInput, JobsStoreEntry, SchedulerAction>(
@@ -34,11 +35,18 @@ export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): 
       },
       handle: handleInput,
       onTimer: handleAlarms,
-      finish: ({ writes, actions }) => [{ entries: writes, actions }],
-      wakeInMs: (now) => Math.min(nextAlarms(state, now).inMs, SLEEP_MS_MAX),
+      finish: ({ writes, actions, nowMs }) => {
+        const reconciles = reconciler.flush(() => liveTasks(state), nowMs);
+        const calls = [...actions, ...reconciles, ...offerControl.flush(state.wantedRoles, nowMs)];
+        return [{ entries: writes, actions: calls }];
+      },
+      wakeInMs: (now) => {
+        const dueAt = Math.min(offerControl.dueAt, reconciler.dueAt);
+        return Math.min(nextAlarms(state, now).inMs, dueAt - now.nowMs, SLEEP_MS_MAX);
+      },
       check: () => checkInvariants(state),
       perform(actions) {
-        for (const action of coalesce(actions)) ports.send(action);
+        for (const action of actions) ports.send(action);
       },
     },
     ports,
@@ -67,13 +75,6 @@ export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): 
     },
     stop: (cause) => driver.stop(cause),
   };
-}
-
-/** Keeps only the last `revive` or `suppress` of a batch: one revive serves many runs. */
-function coalesce(actions: readonly SchedulerAction[]): readonly SchedulerAction[] {
-  const last = actions.findLast(({ kind }) => kind === "revive" || kind === "suppress");
-  const others = actions.filter(({ kind }) => kind !== "revive" && kind !== "suppress");
-  return last === undefined ? others : [...others, last];
 }
 
 function handleInput(step: Step, input: JobsInput): void {

@@ -23,13 +23,13 @@ const LOST_STATES: ReadonlySet<string> = new Set([
 
 export function handleStatusUpdate(step: Step, status: TaskStatus): void {
   const taskId = status.task_id.value;
+  step.state.reconciler.confirm(taskId);
   const found = findTask(step, taskId);
   const isFinished = isTerminal(status.state) || status.state === "TASK_UNKNOWN";
   if (found === undefined) {
     if (!isFinished && status.state !== "TASK_UNREACHABLE") step.actions.push(killAction(status));
     return;
   }
-  step.state.unconfirmedTasks.delete(taskId);
   const { runState, task } = found;
   if (isFinished) handleTerminalStatus(step, runState, task, status);
   else if (status.state === "TASK_UNREACHABLE") markUnreachable(step, runState, task);

@@ -3,9 +3,12 @@
 
 import { heapPush } from "../../../kernel/heap.ts";
 import type { Guard, SchedulerAction } from "../../runtime/core.ts";
+import { OfferControl } from "../../runtime/offer-control.ts";
+import { Reconciler } from "../../runtime/reconciler.ts";
 import { type Now, toSteady } from "../../runtime/steady-time.ts";
 import { splitCounter } from "../../runtime/survivors.ts";
 import type { RunSpec } from "../definitions/types.ts";
+import { RECONCILE_INTERVAL_MS, REVIVE_INTERVAL_MS } from "./limits.ts";
 import type { Alarm, Job, JobProgress, JobsState, Run, RunState, Task } from "./model.ts";
 import type { JobsPorts } from "./ports.ts";
 import type { JobsStoreEntry } from "./store-entries.ts";
@@ -29,13 +32,12 @@ export function newState(): JobsState {
     runsByJob: new Map(),
     dependents: new Map(),
     waiting: new Set(),
-    roles: new Set([DEFAULT_ROLE]),
-    isReviving: false,
+    wantedRoles: new Set(),
+    offerControl: new OfferControl([DEFAULT_ROLE], { repeatMs: REVIVE_INTERVAL_MS }),
+    reconciler: new Reconciler(RECONCILE_INTERVAL_MS),
     alarms: [],
     scheduleAlarms: [],
     lastRunId: "",
-    unconfirmedTasks: new Set(),
-    isReconciling: false,
     orphanedTasks: [],
   };
 }

@@ -15,7 +15,7 @@ export function classify({ spec }: State, task: Survivor): Finding {
 }
 
 export function adopt(step: Step, { tasks, live }: Survivors): void {
-  const { state, now, entries, calls } = step;
+  const { state, now, entries } = step;
   for (const task of tasks) {
     const record = recordOf(state, task);
     if (record === undefined || state.executors.has(record.id)) continue;
@@ -27,7 +27,7 @@ export function adopt(step: Step, { tasks, live }: Survivors): void {
     }
     addExecutor(state, record, now).isAdopted = true;
     entries.push([EXECUTOR_KEY_PREFIX + record.id, JSON.stringify(record)]);
-    calls.push({ kind: "reconcile", tasks: [{ taskId: record.id, agentId: record.agentId }] });
+    state.reconciler.request({ taskId: record.id, agentId: record.agentId });
   }
 }
 

@@ -1,12 +1,14 @@
 // Puts the core of one Kubernetes cluster on the step driver.
 
 import { StepDriver } from "../../runtime/driver.ts";
+import { OfferControl } from "../../runtime/offer-control.ts";
+import { Reconciler } from "../../runtime/reconciler.ts";
 import type { Demand } from "../../sdk/pure.ts";
 import type { ClusterSpec } from "../model.ts";
 import { demandOf } from "./demand.ts";
 import { addExecutor, EXECUTOR_KEY_PREFIX } from "./executors.ts";
 import { checkInvariants } from "./invariants.ts";
-import { NODE_UNREACHABLE_MS } from "./limits.ts";
+import { NODE_UNREACHABLE_MS, REPEAT_MS, REVIVE_INTERVAL_MS_MIN, REVIVE_REPEAT_MS } from "./limits.ts";
 import { nameOfPod } from "./lookups.ts";
 import type { CorePorts, Entry, Input, State, Step } from "./model.ts";
 import { FRAMEWORK_KEY, nextTimerAt, runStep } from "./step.ts";
@@ -70,9 +72,14 @@ function restore(spec: ClusterSpec, stored: Stored, ports: CorePorts): State {
   const now = ports.clock.monotonicMs();
   const never = Number.NEGATIVE_INFINITY;
   const state: State = {
-    ...{ spec, frameworkId: undefined, isSubscribed: false, isSuppressed: true, needsRevive: false },
+    ...{ spec, frameworkId: undefined, isSubscribed: false },
+    offerControl: new OfferControl([spec.role], {
+      repeatMs: REVIVE_REPEAT_MS,
+      intervalMsMin: REVIVE_INTERVAL_MS_MIN,
+      resumesAtOnce: true,
+    }),
+    reconciler: new Reconciler(REPEAT_MS),
     ...{
-      revivedAt: never,
       acceptedAt: never,
       tickAt: now,
       // The core learns of a node that the backup lacks only when its agent returns.

@@ -12,7 +12,7 @@ import {
   NODE_UNREACHABLE_MS,
   REPEAT_MS,
 } from "./limits.ts";
-import { heldOffers, isMaintenanceNear } from "./lookups.ts";
+import { heldOffers, isMaintenanceNear, requestOffers } from "./lookups.ts";
 import type { AgentOffers, Executor, ExecutorRecord, State, Step } from "./model.ts";
 import { forgetPodTask, isTerminal } from "./pod-tasks.ts";
 import { cpusOf, take } from "./resources.ts";
@@ -25,6 +25,7 @@ export function addExecutor(state: State, record: ExecutorRecord, now: number): 
   const observed = { isConfirmed: false, isRunning: false, isHealthy: false };
   const executor = { record, knownSince: now, repeatAt: now + REPEAT_MS, ...observed };
   state.executors.set(record.id, executor);
+  state.reconciler.expect({ taskId: record.id, agentId: record.agentId }, now);
   return executor;
 }
 
@@ -100,7 +101,7 @@ export function onExecutorTerminated({ state }: Step, agentId: string, executorI
   if (executor !== undefined) executor.hasTerminated = true;
   if (state.terminating.get(agentId)?.executorId !== executorId) return;
   state.terminating.delete(agentId);
-  state.needsRevive = true;
+  requestOffers(state);
 }
 
 export function superviseExecutors(step: Step): void {
@@ -111,7 +112,7 @@ export function superviseExecutors(step: Step): void {
     if (now >= unreachableSince + NODE_UNREACHABLE_MS) forgetExecutor(step, executor);
     else if (record.goal === "running" && isMaintenanceNear(step, record.agentId))
       setGoal(step, executor, "leaving");
-    else if (now >= executor.repeatAt) repeatCall(step, executor);
+    else if (record.goal === "stopping" && now >= executor.repeatAt) stopExecutor(step, executor);
   }
   releaseVacatedAgents(step);
 }
@@ -136,13 +137,6 @@ function failureKey(kind: ExecutorKind, agentId: string): string {
   return `${kind}/${agentId}`;
 }
 
-function repeatCall(step: Step, executor: Executor): void {
-  const { id: taskId, agentId, goal } = executor.record;
-  executor.repeatAt = step.now + REPEAT_MS;
-  if (!executor.isConfirmed) step.calls.push({ kind: "reconcile", tasks: [{ taskId, agentId }] });
-  if (goal === "stopping") stopExecutor(step, executor);
-}
-
 function releaseVacatedAgents({ state, calls }: Step): void {
   for (const [agentId, { inverseOfferIds }] of state.maintenance) {
     if (inverseOfferIds.length === 0) continue;
@@ -162,7 +156,8 @@ function forgetExecutor(
 ): void {
   const { id: executorId, agentId, kind } = record;
   state.executors.delete(executorId);
-  state.needsRevive = true;
+  state.reconciler.confirm(executorId);
+  requestOffers(state);
   entries.push([EXECUTOR_KEY_PREFIX + executorId, undefined]);
   if (!hasTerminated) calls.push({ kind: "shutdown", executorId, agentId });
   if (kind !== "node") {

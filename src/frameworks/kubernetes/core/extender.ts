@@ -8,7 +8,7 @@ import {
   POD_RETRY_MS_MIN,
   REVIVE_INTERVAL_MS_MIN,
 } from "./limits.ts";
-import { isActive, nodesByName } from "./lookups.ts";
+import { isActive, nodesByName, requestOffers } from "./lookups.ts";
 import type { Bind, Executor, PodTask, State, Step } from "./model.ts";
 import { addPodTask } from "./pod-tasks.ts";
 import { take } from "./resources.ts";
@@ -27,9 +27,10 @@ export function serveExtender(step: Step): void {
 
 /** Until then, offers may still follow the last REVIVE or ACCEPT. */
 export function filterDeadline(state: State, { since }: Filter): number {
-  const awaitedSince = state.needsRevive
+  const { offerControl, spec } = state;
+  const awaitedSince = offerControl.isRequested(spec.role)
     ? since + REVIVE_INTERVAL_MS_MIN
-    : Math.max(state.revivedAt, state.acceptedAt);
+    : Math.max(offerControl.revivedAt, state.acceptedAt);
   return Math.min(awaitedSince + OFFER_WAIT_MS, since + OFFER_FRESH_MS);
 }
 
@@ -55,8 +56,10 @@ function serveFilter(step: Step, filter: Filter, nodes: Nodes): boolean {
   const { state, now } = step;
   const nodeNames = fittingNodes(step, filter, nodes);
   if (nodeNames.length === 0) {
-    const areOffersStale = state.isSuppressed || filter.since > state.revivedAt + OFFER_FRESH_MS;
-    state.needsRevive ||= areOffersStale;
+    const { offerControl, spec } = state;
+    const areOffersStale =
+      offerControl.isSuppressed(spec.role) || filter.since > offerControl.revivedAt + OFFER_FRESH_MS;
+    if (areOffersStale) requestOffers(state);
     if (now < filterDeadline(state, filter)) return false;
     refuse(step, filter, nodes);
   } else delete state.pending.get(filter.pod.metadata.uid)?.refusedOn;
@@ -122,7 +125,7 @@ function taskFor(step: Step, { uid }: Bind, { record }: Executor): PodTask | und
   if (earlier?.agentId === record.agentId) return earlier;
   const [pending, offers] = [state.pending.get(uid), state.offers.get(record.agentId)];
   if (pending === undefined || offers === undefined) return undefined;
-  state.needsRevive ||= offers.isFiltered;
+  if (offers.isFiltered) requestOffers(state);
   const { pod, size } = pending;
   const taken = offers.heldIds.length === 0 ? undefined : take(offers.free, size);
   if (taken === undefined) return undefined;

@@ -18,6 +18,8 @@ export const DECLINE_SECONDS = 5;
 /** While pods wait, an agent with free resources is offered again within this time. */
 export const OFFER_RECENT_MS = (DECLINE_SECONDS + 3) * 1000;
 export const REVIVE_INTERVAL_MS_MIN = 100;
+/** While pods or replicas wait, REVIVE is repeated after this time without an offer. */
+export const REVIVE_REPEAT_MS = 60_000;
 
 /** How long a bind waits for an offer, and then for its task to run. */
 export const BIND_OFFER_TIMEOUT_MS = 2000;

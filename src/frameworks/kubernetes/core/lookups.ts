@@ -32,6 +32,11 @@ export function heldOffers(state: State): readonly AgentOffers[] {
   return [...state.offers.values()].filter(({ heldIds }) => heldIds.length > 0);
 }
 
+/** The core needs fresh offers, including those that it has declined. */
+export function requestOffers({ offerControl, spec }: State): void {
+  offerControl.requestAgain(spec.role);
+}
+
 export function isMaintenanceNear({ state, wallMs }: Step, agentId: string): boolean {
   return isInMaintenance(state.maintenance.get(agentId)?.window, wallMs, MAINTENANCE_LEAD_MS);
 }

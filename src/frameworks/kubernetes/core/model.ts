@@ -10,6 +10,8 @@ import type {
   SchedulerAction,
   SchedulerInput,
 } from "../../runtime/core.ts";
+import type { OfferControl } from "../../runtime/offer-control.ts";
+import type { Reconciler } from "../../runtime/reconciler.ts";
 import type { Survivors } from "../../runtime/survivors.ts";
 import type { Place } from "../../shared/placement/place.ts";
 import type { Node, Pod } from "../client/types.ts";
@@ -89,7 +91,7 @@ export interface ExecutorRecord {
 
 /** What status updates have told about a task. */
 export interface Observed {
-  /** When to reconcile a task that has had no status update, or to repeat a kill. */
+  /** When to repeat a kill. */
   repeatAt: number;
   isConfirmed: boolean;
   isRunning: boolean;
@@ -167,9 +169,8 @@ export interface State {
   spec: ClusterSpec;
   frameworkId: string | undefined;
   isSubscribed: boolean;
-  isSuppressed: boolean;
-  needsRevive: boolean;
-  revivedAt: number;
+  readonly offerControl: OfferControl;
+  readonly reconciler: Reconciler;
   acceptedAt: number;
   tickAt: number;
   /** Until then, Nodes and pods without a known executor stay. */

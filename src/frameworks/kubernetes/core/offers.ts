@@ -7,17 +7,13 @@ import {
   OFFER_HOLD_MS,
   OFFER_RECENT_MS,
   POD_RETRY_CLAIM_MS,
-  REPEAT_MS,
   REPLICA_SPREAD_WAIT_MS,
-  REVIVE_INTERVAL_MS_MIN,
 } from "./limits.ts";
 import { executorsOf, heldOffers, isActive, isWaiting } from "./lookups.ts";
 import type { AgentOffers, PendingPod, State, Step } from "./model.ts";
 
 export function onOffers({ state, now }: Step, offers: readonly Offer[]): void {
-  // The SUPPRESS was lost, or a delayed REVIVE arrived after it. This step repeats one of the two calls.
-  if (state.isSuppressed && now >= state.revivedAt + REPEAT_MS)
-    Object.assign(state, { isSuppressed: false, needsRevive: true });
+  state.offerControl.onOffers(offers, now);
   for (const offer of offers) {
     const place = placeOf(offer);
     const earlier = state.offers.get(place.agentId);
@@ -86,21 +82,13 @@ function accept({ state, now, calls }: Step, offers: AgentOffers): void {
 }
 
 function reviveOrSuppress({ state, now, calls }: Step): void {
-  const roles = [state.spec.role];
   const wantsOffers =
     state.replicaWantedSince !== undefined ||
     state.filters.length > 0 ||
     somePodWithoutTask(state, () => true);
-  if (!wantsOffers) {
-    if (!state.isSuppressed) calls.push({ kind: "suppress", roles });
-    state.isSuppressed = true;
-    state.needsRevive = false;
-  } else if (state.isSuppressed || (state.needsRevive && now >= state.revivedAt + REVIVE_INTERVAL_MS_MIN)) {
-    calls.push({ kind: "revive", roles });
-    for (const offers of state.offers.values()) offers.isFiltered = false;
-    state.isSuppressed = false;
-    state.needsRevive = false;
-    state.revivedAt = now;
+  for (const call of state.offerControl.flush(new Set(wantsOffers ? [state.spec.role] : []), now)) {
+    if (call.kind === "revive") for (const offers of state.offers.values()) offers.isFiltered = false;
+    calls.push(call);
   }
 }
 

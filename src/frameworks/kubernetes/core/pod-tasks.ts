@@ -2,7 +2,7 @@
 import type { TaskStatus } from "../../../contract/types.ts";
 import type { Pod } from "../client/types.ts";
 import { REPEAT_MS } from "./limits.ts";
-import { executorsOf, hasEnded, isUnschedulable } from "./lookups.ts";
+import { executorsOf, hasEnded, isUnschedulable, requestOffers } from "./lookups.ts";
 import type { PodTask, State, Step } from "./model.ts";
 import { sizeOf } from "./pod-size.ts";
 
@@ -26,7 +26,7 @@ export function onPod({ state, now }: Step, pod: Pod): void {
     return;
   }
   const known = state.pending.get(uid);
-  if (isUnschedulable(pod) && (known === undefined || !isUnschedulable(known.pod))) state.needsRevive = true;
+  if (isUnschedulable(pod) && (known === undefined || !isUnschedulable(known.pod))) requestOffers(state);
   if (known !== undefined) known.pod = pod;
   else {
     const retry = { retries: 0, retryAt: now, retriedAt: Number.NEGATIVE_INFINITY };
@@ -50,6 +50,7 @@ export function onPodDeleted({ state }: Step, { metadata: { uid } }: Pod): void 
 export function addPodTask({ state, now }: Step, ids: Pick<PodTask, "id" | "uid" | "agentId">): PodTask {
   const task = { ...ids, isConfirmed: false, isRunning: false, repeatAt: now + REPEAT_MS };
   state.podTasks.set(task.id, task);
+  state.reconciler.expect({ taskId: task.id, agentId: task.agentId }, now);
   state.latestTasks.set(task.uid, task);
   return task;
 }
@@ -57,6 +58,7 @@ export function addPodTask({ state, now }: Step, ids: Pick<PodTask, "id" | "uid"
 export function forgetPodTask(state: State, task: PodTask, message: string): void {
   task.endMessage = message;
   state.podTasks.delete(task.id);
+  state.reconciler.confirm(task.id);
   if (state.latestTasks.get(task.uid) === task) state.latestTasks.delete(task.uid);
 }
 
@@ -82,20 +84,17 @@ export function endUnknownTask({ calls }: Step, { task_id, agent_id, executor_id
   else calls.push({ kind: "shutdown", executorId: executor_id.value, agentId });
 }
 
-/** Reconciles launches without a status update, and kills tasks that have outlived their pod. */
+/** Kills tasks that have outlived their pod. */
 export function supervisePodTasks({ state, now, calls }: Step): void {
-  const unconfirmed = [];
   for (const task of state.podTasks.values()) {
     const pod = state.pods.get(task.uid);
     if (state.listed.has("pods") && (pod === undefined || hasEnded(pod))) task.orphanedSince ??= now;
     else delete task.orphanedSince;
     if (now < task.repeatAt) continue;
     task.repeatAt = now + REPEAT_MS;
-    const ref = { taskId: task.id, agentId: task.agentId };
-    if (!task.isConfirmed) unconfirmed.push(ref);
-    else if (now >= (task.orphanedSince ?? now) + REPEAT_MS) calls.push({ kind: "kill", ...ref });
+    if (task.isConfirmed && now >= (task.orphanedSince ?? now) + REPEAT_MS)
+      calls.push({ kind: "kill", taskId: task.id, agentId: task.agentId });
   }
-  if (unconfirmed.length > 0) calls.push({ kind: "reconcile", tasks: unconfirmed });
 }
 
 /** The task was launched in an earlier term. */

@@ -1,7 +1,7 @@
 // Keeps the control plane's replicas running. A replica is replaced by starting the new one first, one at a time.
 import { launchExecutor, offersForExecutor, stopExecutor } from "./executors.ts";
 import { REPLICA_SPREAD_WAIT_MS, REPLICA_SURGE_WAIT_MS } from "./limits.ts";
-import { executorsOf, isActive } from "./lookups.ts";
+import { executorsOf, isActive, requestOffers } from "./lookups.ts";
 import type { Executor, State, Step } from "./model.ts";
 
 interface Replicas {
@@ -29,7 +29,7 @@ export function convergeReplicas(step: Step): void {
   if (surplus !== undefined) stopExecutor(step, surplus);
   if (missingReplicas(state) > 0 && state.replicaWantedSince === undefined) {
     state.replicaWantedSince = now;
-    state.needsRevive = true;
+    requestOffers(state);
   }
   while (missingReplicas(state) > 0 && launchReplica(step));
   if (missingReplicas(state) === 0) state.replicaWantedSince = undefined;

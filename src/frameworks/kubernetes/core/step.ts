@@ -1,17 +1,12 @@
 // Applies one input to the state, and tells when the next timer is due.
 
 import type { TaskStatus } from "../../../contract/types.ts";
+import type { TaskRef } from "../../runtime/core.ts";
 import { adopt } from "./adoption.ts";
 import { onExecutorStatus, onExecutorTerminated, superviseExecutors } from "./executors.ts";
 import { filterDeadline, serveExtender } from "./extender.ts";
-import {
-  BIND_OFFER_TIMEOUT_MS,
-  OFFER_HOLD_MS,
-  REPEAT_MS,
-  REVIVE_INTERVAL_MS_MIN,
-  TICK_MS,
-} from "./limits.ts";
-import { heldOffers } from "./lookups.ts";
+import { BIND_OFFER_TIMEOUT_MS, OFFER_HOLD_MS, REPEAT_MS, TICK_MS } from "./limits.ts";
+import { heldOffers, requestOffers } from "./lookups.ts";
 import type { Input, State, Step } from "./model.ts";
 import { superviseNodes } from "./nodes.ts";
 import { forgetOldOffers, onInverseOffers, onOffers, onRescinded, returnOffers } from "./offers.ts";
@@ -49,12 +44,12 @@ export function runStep(step: Step, input: Input): void {
     placeWaitingPods(step);
   }
   returnOffers(step);
+  for (const call of state.reconciler.flush(() => liveTasks(state), now)) step.calls.push(call);
 }
 
 export function nextTimerAt(state: State): number {
-  const reviveAt = state.needsRevive && state.isSubscribed ? [state.revivedAt + REVIVE_INTERVAL_MS_MIN] : [];
   return [
-    ...reviveAt,
+    ...(state.isSubscribed ? [state.offerControl.dueAt, state.reconciler.dueAt] : []),
     ...heldOffers(state).map(({ heldSince }) => heldSince + OFFER_HOLD_MS),
     ...state.filters.map((filter) => filterDeadline(state, filter)),
   ].reduce((earliest, at) => Math.min(earliest, at), state.tickAt);
@@ -91,12 +86,12 @@ function apply(step: Step, input: Input): unknown {
     case "node":
       return state.nodeObjects.set(input.node.metadata.name, input.node);
     case "node-deleted":
-      state.needsRevive = true;
+      requestOffers(state);
       state.removedAt.delete(input.node.metadata.uid);
       return state.nodeObjects.delete(input.node.metadata.name);
     case "listed":
       state.listed.add(input.collection);
-      state.needsRevive = true;
+      requestOffers(state);
       return tickNow(step);
     case "filter":
       return state.filters.push({ ...input, size: sizeOf(input.pod.spec), since: now });
@@ -120,24 +115,24 @@ function onStatus(step: Step, status: TaskStatus): void {
     onExecutorStatus(step, executor, status);
     tickNow(step);
   } else if (!isTerminal(status)) endUnknownTask(step, { ...status, executor_id: status.task_id });
+  step.state.reconciler.confirm(status.task_id.value);
 }
 
 /** Earlier offers are invalid, and earlier calls may have been lost. */
 function onSubscribed(step: Step, frameworkId: string): void {
-  const { state, now, entries, calls } = step;
+  const { state, now, entries } = step;
   if (state.frameworkId !== frameworkId) entries.push([FRAMEWORK_KEY, JSON.stringify(frameworkId)]);
-  Object.assign(state, { frameworkId, isSubscribed: true, isSuppressed: false, needsRevive: true });
+  Object.assign(state, { frameworkId, isSubscribed: true });
+  state.offerControl.onSubscribed();
+  state.reconciler.onSubscribed();
   state.offers.clear();
   state.maintenance.clear();
-  const [executors, podTasks] = [[...state.executors.values()], [...state.podTasks.values()]];
-  for (const task of [...executors, ...podTasks])
+  for (const task of [...state.executors.values(), ...state.podTasks.values()])
     Object.assign(task, { isConfirmed: false, repeatAt: now + REPEAT_MS });
-  const tasks = [...executors.map(({ record }) => record), ...podTasks].map(({ id, agentId }) => ({
-    taskId: id,
-    agentId,
-  }));
-  if (tasks.length > 0) calls.push({ kind: "reconcile", tasks });
-  // Implicit reconciliation finds the pods' tasks of earlier terms.
-  calls.push({ kind: "reconcile", tasks: [] });
   tickNow(step);
+}
+
+function liveTasks({ executors, podTasks }: State): readonly TaskRef[] {
+  const records = [...executors.values()].map(({ record }) => record);
+  return [...records, ...podTasks.values()].map(({ id, agentId }) => ({ taskId: id, agentId }));
 }

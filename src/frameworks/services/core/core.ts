@@ -3,13 +3,16 @@
 
 import type { Random } from "../../../kernel/ports.ts";
 import { formatTimestamp } from "../../../kernel/timestamps.ts";
-import type { Guard, SchedulerAction, TaskRef } from "../../runtime/core.ts";
+import type { Guard, SchedulerAction } from "../../runtime/core.ts";
+import { OfferControl } from "../../runtime/offer-control.ts";
+import { Reconciler } from "../../runtime/reconciler.ts";
 import { toSteady } from "../../runtime/steady-time.ts";
 import type { Restore } from "../../runtime/survivors.ts";
 import type { PathId } from "../../shared/definitions/types.ts";
 import type { MarathonEvent } from "../interfaces.ts";
 import type { Instance, RunSpec, ServicesState } from "../model.ts";
 import type { Action } from "./actions.ts";
+import { LAUNCH_CONFIRM_TIMEOUT_MS, OFFER_TIMEOUT_MS, REVIVE_INTERVAL_MS_MIN } from "./limits.ts";
 import { OfferTallies } from "./offers/offer-tally.ts";
 import { QueuedRoles } from "./offers/queued-roles.ts";
 import type { CorePorts } from "./ports.ts";
@@ -56,17 +59,14 @@ export interface Core {
   readonly deploymentOf: Map<PathId, string>;
   readonly servicePorts: ServicePorts;
   readonly offerTallies: OfferTallies;
-  readonly revival: Revival;
+  readonly offerControl: OfferControl;
+  readonly reconciler: Reconciler;
   /**
    * Removed instances whose volumes must be destroyed when they are offered, by instance id. Offers in `role` are
    * requested until `untilMs`.
    */
   readonly orphanedVolumes: Map<string, { readonly role: string; readonly untilMs: number }>;
-  /**
-   * Tasks to reconcile at the end of the step, batched so that thousands of slow launches do not cause one call each.
-   */
-  tasksToReconcile: TaskRef[];
-  /** When each instance's tasks were last reconciled or sent a kill. */
+  /** When each instance's tasks were last sent a kill. */
   readonly lastCallAt: Map<string, number>;
   /** Agents with scheduled maintenance, and the ids of their inverse offers. */
   readonly maintenance: Map<string, Set<string>>;
@@ -75,7 +75,6 @@ export interface Core {
   isSubscribed: boolean;
   /** The leading master's region. */
   homeRegion: string | undefined;
-  reconcileAt: number;
   /** Timestamp of the newest version issued. */
   versionMs: number;
 }
@@ -84,31 +83,6 @@ export interface Core {
 export interface StepOutput {
   readonly entries: readonly StateEntry[];
   readonly actions: readonly Action[];
-}
-
-/** Revive and suppress state, by role. */
-export interface Revival {
-  /** The framework's roles. A role is never removed while the process runs. */
-  readonly roles: Set<string>;
-  /** Roles in which an instance was queued since the last REVIVE. */
-  readonly newlyQueued: Set<string>;
-  /** Roles in which an offer filter was set since the last REVIVE. */
-  readonly filtered: Set<string>;
-  readonly suppressed: Set<string>;
-  revivedAt: number;
-  /** Time of the last offer or REVIVE. */
-  lastActivityAt: number;
-}
-
-export function newRevival(): Revival {
-  return {
-    roles: new Set(["*"]),
-    newlyQueued: new Set(),
-    filtered: new Set(),
-    suppressed: new Set(),
-    revivedAt: Number.NEGATIVE_INFINITY,
-    lastActivityAt: Number.NEGATIVE_INFINITY,
-  };
 }
 
 /** Data derived from a running deployment. */
@@ -147,15 +121,17 @@ export function newCore(random: Random, placement: Core["placement"]): Core {
     deploymentOf: new Map(),
     servicePorts: new ServicePorts(),
     offerTallies: new OfferTallies(),
-    revival: newRevival(),
+    offerControl: new OfferControl(["*"], {
+      repeatMs: OFFER_TIMEOUT_MS,
+      intervalMsMin: REVIVE_INTERVAL_MS_MIN,
+    }),
+    reconciler: new Reconciler(LAUNCH_CONFIRM_TIMEOUT_MS),
     orphanedVolumes: new Map(),
-    tasksToReconcile: [],
     lastCallAt: new Map(),
     maintenance: new Map(),
     draining: new Set(),
     isSubscribed: false,
     homeRegion: undefined,
-    reconcileAt: 0,
     versionMs: 0,
   };
 }

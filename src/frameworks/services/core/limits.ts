@@ -34,7 +34,7 @@ export const REVIVE_INTERVAL_MS_MIN = 500;
 /** Revive again if instances are queued and no offer arrived for this long. Must exceed REFUSE_WAITING_SECONDS. */
 export const OFFER_TIMEOUT_MS = 150_000;
 
-/** Interval at which a launched task is reconciled until its first status update arrives. */
+/** Interval at which a task is reconciled until the master responds or its first status update arrives. */
 export const LAUNCH_CONFIRM_TIMEOUT_MS = 30_000;
 
 /** A kill is retried after the task's grace period plus this time. */
@@ -48,12 +48,6 @@ export const IMAGE_KILL_GRACE_SECONDS = 10;
 
 /** How long an instance of a new version without checks must run before old instances are killed. */
 export const MIN_HEALTHY_MS = 2_000;
-
-/** Interval of periodic reconciliation. */
-export const RECONCILE_INTERVAL_MS = 600_000;
-
-/** Maximum number of tasks in one RECONCILE call. */
-export const RECONCILE_TASKS_MAX = 1_000;
 
 /** Maximum number of entries per write. Equals the store's limit of keys per transaction. */
 export const ENTRIES_PER_WRITE_MAX = 1_000;

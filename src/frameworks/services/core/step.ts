@@ -16,12 +16,12 @@ import {
   restoreLeavingAgents,
 } from "./instances/leaving-agents.ts";
 import { handleOffers } from "./offers/offers.ts";
-import { requestOffers, resetRevival, reviveOrSuppress } from "./offers/revive.ts";
+import { requestOffers, reviveOrSuppress } from "./offers/revive.ts";
 import { handlePreemptionNotice } from "./preemption/notice.ts";
 import { confineRoles } from "./state/namespace-roles.ts";
 import { instanceIdOf } from "./tasks/find-task.ts";
 import { handleHealthResult, handleReadinessResult } from "./tasks/health.ts";
-import { flushReconciliation, reconcileAll } from "./tasks/reconcile.ts";
+import { flushReconciliation } from "./tasks/reconcile.ts";
 import { handleStatusUpdate } from "./tasks/status-updates.ts";
 
 /** Runs after every input batch and user request. */
@@ -43,6 +43,7 @@ export function handleInput(core: Core, input: Input): void {
       break;
     case "disconnected":
       core.isSubscribed = false;
+      core.reconciler.onDisconnected();
       break;
     case "offers":
       detectReturnedAgents(core, input.offers);
@@ -90,6 +91,7 @@ function onStatus(core: Core, status: TaskStatus): void {
     core.updatedInstances.clear();
   }
   core.updatedInstances.add(id);
+  core.reconciler.confirm(status.task_id.value);
   handleStatusUpdate(core, status);
 }
 
@@ -103,8 +105,8 @@ function onSubscribed(core: Core, frameworkId: string): void {
   // Makes pending kills be sent again.
   core.lastCallAt.clear();
   for (const specId of core.state.instancesOf.keys()) core.dirty.add(specId);
-  resetRevival(core);
-  reconcileAll(core);
+  core.offerControl.onSubscribed();
+  core.reconciler.onSubscribed();
 }
 
 function onTime(core: Core): void {
@@ -121,6 +123,4 @@ function onTime(core: Core): void {
       cancelDeployment(core, due, false, reason);
     }
   }
-  if (core.isSubscribed && core.nowMs >= core.reconcileAt) reconcileAll(core);
-  else if (core.isSubscribed) core.timers.add(core.reconcileAt);
 }

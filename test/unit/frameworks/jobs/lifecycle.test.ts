@@ -113,6 +113,8 @@ class Harness {
 
 async function harnessWith(...definitions: readonly JobDefinition[]): Promise<Harness> {
   const core = new Harness();
+  await core.jobs.handle({ kind: "subscribed", frameworkId: "F" });
+  core.calls.length = 0;
   for (const definition of definitions) await core.jobs.define(definition, "create");
   return core;
 }
@@ -362,7 +364,8 @@ describe("offers", () => {
     await core.jobs.start("a");
     await core.jobs.start("a");
     await core.clock.advance(2 * REVIVE_INTERVAL_MS);
-    expect(core.sent("revive")).toHaveLength(4);
+    // The second run needs no REVIVE of its own, because no offer has been declined since the first.
+    expect(core.sent("revive")).toHaveLength(3);
     for (const taskId of await core.launch()) await core.status(taskId, "TASK_RUNNING");
     await core.clock.advance(REVIVE_INTERVAL_MS);
     expect(core.sent("revive")).toEqual([]);
@@ -390,7 +393,7 @@ describe("reconciliation", () => {
       { kind: "reconcile", tasks: [{ taskId: tasks[1], agentId: "a0" }] },
       { kind: "reconcile", tasks: [] },
       { kind: "roles", roles: ["*"] },
-      { kind: "suppress", roles: [] },
+      { kind: "suppress", roles: ["*"] },
     ]);
     core.failOver();
     expect(core.jobs.state().frameworkId).toBe("F");
@@ -434,7 +437,7 @@ describe("a job", () => {
     expect([core.sent("kill").length, core.runs().length]).toEqual([all.length, 1]);
     await Promise.all(all.map((taskId) => core.status(taskId, "TASK_KILLED")));
     await core.clock.advance(SECOND);
-    expect([...core.store.keys()]).toEqual([]);
+    expect([...core.store.keys()]).toEqual(["framework"]);
   });
 
   it("can be removed once no job depends on it", async () => {
@@ -529,7 +532,7 @@ describe("a failover", () => {
     await core.jobs.remove("a");
     core.failOver();
     await core.clock.advance(1);
-    expect([...core.store.keys()]).toEqual([]);
+    expect([...core.store.keys()]).toEqual(["framework"]);
   });
 
   it("leaves the former leader unable to start runs", async () => {

@@ -114,7 +114,7 @@ export class JobsWorld {
     this.cluster.unsubscribe();
     clock.after(50, () =>
       this.cluster.subscribe({
-        roles: [...jobs.state().roles],
+        roles: jobs.state().offerControl.roles,
         async handle(input) {
           if (!incarnation.alive) throw new Error("the process has crashed");
           if (input.kind === "subscribed" || input.kind === "offers" || input.kind === "status")

@@ -1,6 +1,6 @@
 // Adopts the instances and persistent volumes that were created after the backup from which the store was restored.
 import type { Offer, Resource } from "../../../../contract/types.ts";
-import { groupBy, pushAll } from "../../../../kernel/lists.ts";
+import { groupBy } from "../../../../kernel/lists.ts";
 import {
   type Finding,
   type Survivor,
@@ -25,9 +25,9 @@ import {
   removeInstance,
   requeueOrRemove,
 } from "../instances/instances.ts";
-import { activeTasks } from "../instances/timeouts.ts";
 import { instanceCountOf, isOnEveryAgent, versionOf, withInstanceCount } from "../run-spec.ts";
 import { instanceIdOf } from "../tasks/find-task.ts";
+import { activeTasks } from "../tasks/reconcile.ts";
 import { runsDefinition } from "./compare.ts";
 
 const VERSION_VARIABLE = "MARATHON_APP_VERSION";
@@ -96,7 +96,7 @@ function adoptInstance(core: Core, desired: RunSpec, launch: readonly Survivor[]
   putInstance(core, instance);
   core.lastCallAt.delete(id);
   // The responses have the tasks' states, addresses and health.
-  pushAll(core.tasksToReconcile, activeTasks(instance));
+  for (const task of activeTasks(instance)) core.reconciler.request(task);
   const isOutdated = launch.some((task) => task.isClaimed && classify(core, task).state === "changed");
   if (isOutdated) killInstance(core, instance, "Running");
   return instance;

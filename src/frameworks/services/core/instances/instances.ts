@@ -7,7 +7,7 @@ import { withSkew } from "../../../runtime/steady-time.ts";
 import type { Condition, Goal, Instance, InstanceTask, RunSpec } from "../../model.ts";
 import { addTo, type Core, emitEvent, persist, removeFrom, sendCall, specOf } from "../core.ts";
 import { isAwaited, targetOf } from "../deployments/deployments.ts";
-import { LAUNCH_CONFIRM_TIMEOUT_MS, ORPHANED_VOLUMES_MS_MAX } from "../limits.ts";
+import { ORPHANED_VOLUMES_MS_MAX } from "../limits.ts";
 import { requestOffers } from "../offers/revive.ts";
 import { graceSecondsOf, instanceCountOf, isOnEveryAgent, roleOf, versionOf } from "../run-spec.ts";
 import { isServing } from "./serving.ts";
@@ -46,7 +46,6 @@ export function putInstance(core: Core, instance: Instance): void {
   core.state.putInstance(next);
   updateIndexes(core, old, next);
   if (!isTransient(old, next)) persist(core, { kind: "instance", id: next.id, value: next });
-  if (next.condition === "Provisioned") core.timers.add(core.nowMs + LAUNCH_CONFIRM_TIMEOUT_MS, next.specId);
   if (old === undefined || !isRoutineLaunchProgress(core, old, next)) core.dirty.add(next.specId);
   if (old?.condition !== next.condition || old.goal !== next.goal) emitInstanceChanged(core, next);
 }
@@ -116,7 +115,7 @@ export function removeInstance(core: Core, instance: Instance, condition: Condit
   const role = instance.volumeRole ?? (spec && roleOf(spec));
   if (role !== undefined && hasVolumes(instance)) {
     core.orphanedVolumes.set(instance.id, { role, untilMs: core.nowMs + ORPHANED_VOLUMES_MS_MAX });
-    core.revival.newlyQueued.add(role);
+    core.offerControl.request(role);
   }
   persist(core, { kind: "instance", id: instance.id, value: undefined });
   core.dirty.add(instance.specId);

@@ -1,13 +1,10 @@
-// Per-instance timeouts: reconciles unconfirmed launches, retries kills, applies the unreachable strategy, and replaces
+// Per-instance timeouts: retries kills, applies the unreachable strategy, and replaces
 // resident instances that cannot return to their volumes.
 
-import { pushAll } from "../../../../kernel/lists.ts";
-import { isTerminal } from "../../../../kernel/task-states.ts";
-import type { TaskRef } from "../../../runtime/core.ts";
 import { toWall } from "../../../runtime/steady-time.ts";
 import type { Instance } from "../../model.ts";
 import { type Core, specOf, steadySince } from "../core.ts";
-import { KILL_RETRY_MS, LAUNCH_CONFIRM_TIMEOUT_MS } from "../limits.ts";
+import { KILL_RETRY_MS } from "../limits.ts";
 import { unreachableTimeoutsOf } from "../run-spec.ts";
 import { graceMsOf, hasVolumes, killTasks, putInstance, removeInstance } from "./instances.ts";
 import { shutdownDelayMs } from "./shutdown-delay.ts";
@@ -17,8 +14,6 @@ const NEVER = Number.POSITIVE_INFINITY;
 /** @returns the time of the instance's next timeout */
 export function checkTimeouts(core: Core, instance: Instance): number {
   switch (instance.condition) {
-    case "Provisioned":
-      return reconcileLaunch(core, instance);
     case "Killing":
       return retryKill(core, instance);
     case "Unreachable":
@@ -29,24 +24,6 @@ export function checkTimeouts(core: Core, instance: Instance): number {
     default:
       return NEVER;
   }
-}
-
-/** The launch was persisted, but the call may have been lost. The master then reports the task as unknown. */
-function reconcileLaunch(core: Core, instance: Instance): number {
-  const lastCallAt = core.lastCallAt.get(instance.id) ?? steadySince(instance);
-  const at = lastCallAt + LAUNCH_CONFIRM_TIMEOUT_MS;
-  if (core.nowMs < at) return at;
-  core.lastCallAt.set(instance.id, core.nowMs);
-  pushAll(core.tasksToReconcile, activeTasks(instance));
-  return core.nowMs + LAUNCH_CONFIRM_TIMEOUT_MS;
-}
-
-/** Returns the instance's non-terminal tasks. */
-export function activeTasks(instance: Instance): readonly TaskRef[] {
-  const agent = instance.place === undefined ? {} : { agentId: instance.place.agentId };
-  return Object.values(instance.tasks).flatMap(({ id, state = "" }) =>
-    isTerminal(state) ? [] : [{ taskId: id, ...agent }],
-  );
 }
 
 function retryKill(core: Core, instance: Instance): number {

@@ -1,5 +1,6 @@
 // Matches queued instances to offers, by priority and then oldest first, and spreads each run spec over the available offers. A placement is
 // persisted before the offer is accepted, so the next leader knows every launched task.
+
 import { AcceptBudget } from "../../../../contract/calls/accept.ts";
 import type { VolumeListing } from "../../../../contract/named-volumes.ts";
 import type { Offer, OfferOperation } from "../../../../contract/types.ts";
@@ -32,6 +33,7 @@ import {
   REFUSE_WAITING_SECONDS,
 } from "../limits.ts";
 import { configVersionOf, hasConstraints, isResident, roleOf } from "../run-spec.ts";
+import { activeTasks } from "../tasks/reconcile.ts";
 import { inLaunchOrder } from "./launch-order.ts";
 import { isDelayed } from "./revive.ts";
 import { leastNeedsOf, mayFit, needsOf, type Room, roomOf } from "./room.ts";
@@ -64,7 +66,7 @@ interface Batch {
 
 export function handleOffers(core: Core, offers: readonly Offer[], listing?: VolumeListing): void {
   const volumes = new VolumeOffers(core, listing);
-  core.revival.lastActivityAt = core.nowMs;
+  core.offerControl.onOffers(offers, core.nowMs);
   for (const { agent_id, url } of offers) {
     if (url?.address.ip !== undefined) updateAgentAddress(core, agent_id.value, url.address.ip);
   }
@@ -137,7 +139,6 @@ function acceptOrDecline(
   const isWaiting = core.launchQueue.size > 0;
   const usualSeconds = isWaiting ? Math.min(REFUSE_WAITING_SECONDS, refuseSecondsMax) : REFUSE_IDLE_SECONDS;
   const secondsOf = (plan: OfferPlan): number => (wanted.has(plan) || plan.budget.isFull ? 0 : usualSeconds);
-  for (const { remaining } of plans) core.revival.filtered.add(remaining.offer.allocation_info?.role ?? "*");
   const [used, unused] = partition(plans, ({ operations }) => operations.length > 0);
   const declined = groupBy(unused, (plan) =>
     isWaiting ? refuseSecondsFor(plan.remaining.offer, secondsOf(plan)) : secondsOf(plan),
@@ -342,6 +343,7 @@ function launch(
   );
   const launched: Instance = { ...instance, condition: "Provisioned", since: core.wallMs, place, tasks };
   plan.launched.push(captureOutput(core, () => putInstance(core, launched)));
+  for (const task of activeTasks(launched)) core.reconciler.expect(task, core.nowMs);
   plan.remaining = remaining;
   plan.room = roomOf(remaining.resources);
   pushAll(plan.operations, operations);

@@ -33,7 +33,7 @@ export function load(core: Core, entries: Iterable<StateEntry>): void {
   resumeDeployments(core, deployments, desiredVersions);
   for (const spec of core.state.specs.values()) {
     core.servicePorts.use(spec);
-    core.revival.roles.add(roleOf(spec));
+    core.offerControl.addRole(roleOf(spec));
   }
   for (const instance of core.state.instances.values()) addIndexes(core, instance);
   for (const id of [...core.state.specs.keys(), ...core.state.instancesOf.keys()]) core.dirty.add(id);

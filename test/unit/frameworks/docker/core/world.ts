@@ -31,6 +31,7 @@ export interface Spec {
   readonly runMs?: number;
   readonly exitCode?: number;
   readonly slots?: number;
+  readonly command?: string;
   /** The message of a launch that fails. */
   readonly failure?: string;
 }
@@ -198,7 +199,7 @@ export class DockerWorld {
     core.handle({ kind: "disconnected" }).catch(noop);
     this.#subscribing?.cancel();
     this.#subscribing = this.#clusterClock.after(50, () =>
-      cluster.subscribe({ roles: [...core.state.roles.keys()], handle: (input) => core.handle(input) }),
+      cluster.subscribe({ roles: core.state.offerControl.roles, handle: (input) => core.handle(input) }),
     );
   }
 
@@ -217,7 +218,7 @@ export class DockerWorld {
           task_id: { value: taskId },
           agent_id: offer.agent_id,
           resources: [scalar("cpus", slots)],
-          command: { value: "true" },
+          command: { value: this.#specs.get(container.id)?.command ?? "true" },
           container: { type: "MESOS", volumes: volumesOf(container).map(namedVolume) },
         } as const;
         return {

@@ -1,7 +1,9 @@
 // How status updates and timeouts change an instance: failures, backoff, kills and unreachable agents.
+
 import { describe, expect, test } from "vitest";
 import type { TaskState, TaskStatus } from "../../../../../src/contract/types.ts";
-import { KILL_RETRY_MS, RECONCILE_INTERVAL_MS } from "../../../../../src/frameworks/services/core/limits.ts";
+import { RECONCILE_ALL_INTERVAL_MS } from "../../../../../src/frameworks/runtime/limits.ts";
+import { KILL_RETRY_MS } from "../../../../../src/frameworks/services/core/limits.ts";
 import {
   deployed,
   eventsOf,
@@ -198,7 +200,7 @@ test("periodic reconciliation finds a task whose terminal update was lost", asyn
   const taskId = firstTask(world);
   world.cluster.isUpdateLost = ({ state }) => state === "TASK_FAILED";
   world.cluster.setTaskState(taskId, "TASK_FAILED");
-  await world.clock.advance(RECONCILE_INTERVAL_MS - 5 * SECOND);
+  await world.clock.advance(RECONCILE_ALL_INTERVAL_MS - 5 * SECOND);
   expect(taskIdsOf(world)).toEqual([]);
   await world.clock.advance(10 * SECOND);
   expect(world.cluster.calls).toContainEqual({ kind: "reconcile", tasks: [{ taskId, agentId: "a0" }] });
