@@ -25,6 +25,14 @@ export const ETCD_MUTANTS: readonly Mutant[] = [
       "Math.max(1, ...kvs.map(({ modRevision }) => modRevision));",
     ),
   ),
+  {
+    id: "51b",
+    why: "After a restore, revisions continue from those that the backup has reserved.",
+    edits: [edit("etcd/database", "Math.max(next, restored);", "next;")],
+    world: "mixed",
+    seed: 39,
+    ticks: 2_000,
+  },
   mutant(
     "52a",
     1,
