@@ -105,7 +105,9 @@ function exportSection(checker: ts.TypeChecker, { name, symbol }: Export): strin
   const members = publicMembers(checker, symbol).filter((member) => deprecationOf(member) === undefined);
   const rows = (kind: ts.SymbolFlags, cells: (member: ts.Symbol) => readonly string[]): string[] =>
     members.filter(({ flags }) => flags & kind).map((each) => row([...cells(each), describe(checker, each)]));
-  const constructors = symbol.members?.get(ts.InternalSymbolName.Constructor)?.declarations ?? [];
+  const constructors = (symbol.members?.get(ts.InternalSymbolName.Constructor)?.declarations ?? []).filter(
+    (each) => !(ts.getCombinedModifierFlags(each) & ts.ModifierFlags.Private),
+  );
   return [
     ...heading,
     ...constructors.flatMap((each) => [

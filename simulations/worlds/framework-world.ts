@@ -52,7 +52,10 @@ export abstract class FrameworkWorld {
     const trace = new Trace(print === null ? null : (...line) => print(this.tick(), ...line));
     const network = new SimNetwork({ loop, trace, random: seededRandom(`${seed} network`), options });
     const environment: ClusterEnvironment = {
-      options, loop, network, trace,
+      options,
+      loop,
+      network,
+      trace,
       onTerminating: ({ name }) => this.verdict.guard(() => this.#observe(name)),
       onUnexpectedExit: (machine, reason) => this.#onUnexpectedExit(machine, reason),
     };
@@ -74,7 +77,11 @@ export abstract class FrameworkWorld {
     const shared = { loop, trace, masters };
     this.operator = new Operator({ ...shared, random: seededRandom(`${seed} operator`) });
     this.#faultContext = {
-      ...shared, options, network, agents, operator: this.operator,
+      ...shared,
+      options,
+      network,
+      agents,
+      operator: this.operator,
       frameworks,
       random: seededRandom(`${seed} faults`),
     };

@@ -58,7 +58,10 @@ export class KubernetesMachine extends Machine {
       newThread: () => this.thread(),
     });
     this.#process = new FrameworkRuntime(framework, {
-      clock, random, address, logger: this.logger(),
+      clock,
+      random,
+      address,
+      logger: this.logger(),
       newId: () => `${this.name}-${random.uint32()}`,
       onException: (error) => void Promise.reject(error),
       probe: (other) => probe(network, clock, other),

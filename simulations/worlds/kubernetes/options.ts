@@ -42,7 +42,10 @@ export function kubernetesSwarm(seed: string, ticks: number): KubernetesOptions 
   const faults = Object.entries(options.faultEveryMs).map(([kind, everyMs]) => [kind, everyMs * slowdown]);
   const sometimes = (action: Action, everyMs: number) => (chance(random, 1 / 2) ? { [action]: everyMs } : {});
   return {
-    ...options, agents: between(random, 2, 4), agentCpus: between(random, 3, 6), agentMem: 65_536,
+    ...options,
+    agents: between(random, 2, 4),
+    agentCpus: between(random, 3, 6),
+    agentMem: 65_536,
     masters: Math.min(options.masters, 3),
     faultEveryMs: {
       ...Object.fromEntries(faults),
@@ -55,8 +58,14 @@ export function kubernetesSwarm(seed: string, ticks: number): KubernetesOptions 
     raft: { ...options.raft, tickMs: 100, heartbeatMs: 200, electionMinMs: 1_000, electionMaxMs: 2_000 },
     drainEveryMs: pick(random, [null, null, 8_000]),
     spec: {
-      name: "dev", role: KUBERNETES_ROLE, createdAt: 0, generation: 1, programs: { downloads: {} },
-      serviceRange: "10.96.0.0/16", nodePortRange: "30000-30999", pauseImage: "pause",
+      name: "dev",
+      role: KUBERNETES_ROLE,
+      createdAt: 0,
+      generation: 1,
+      programs: { downloads: {} },
+      serviceRange: "10.96.0.0/16",
+      nodePortRange: "30000-30999",
+      pauseImage: "pause",
       replicas: pick(random, [1, 3] as const),
       nodeIdleTimeoutMs: pick(random, [1_000, 5_000]),
     },
@@ -87,8 +96,13 @@ export function agentOptions(
     ranges: { range: [{ begin: 31_000, end: 32_000 }] },
   } as const;
   const delegated = {
-    cniConfigDir: "", cniPluginDir: "", device: "", range: "10.64.0.0/12", addresses: [],
-    hostAddress: "10.64.0.1", nameServer: "10.64.0.1",
+    cniConfigDir: "",
+    cniPluginDir: "",
+    device: "",
+    range: "10.64.0.0/12",
+    addresses: [],
+    hostAddress: "10.64.0.1",
+    nameServer: "10.64.0.1",
   };
   return {
     ...base,

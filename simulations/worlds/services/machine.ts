@@ -68,7 +68,10 @@ export class ServicesMachine extends Machine {
       fetchPrincipal: async () => undefined,
     });
     this.#process = new FrameworkRuntime(services, {
-      clock, random, address, logger,
+      clock,
+      random,
+      address,
+      logger,
       newId: () => `${this.name}-${random.uint32()}`,
       onException: (error) => void Promise.reject(error),
       probe: (other) => probe(network, clock, other),

@@ -106,7 +106,10 @@ function listStores(context: ApiContext, { principal, target }: PathRequest): Pr
       gate.canView(principal, { permission: "use_stores", object: { principal: owner } }),
     )
     .map(({ owner, name, entries, characters, frameworkId }) => ({
-      owner, name, keys: entries.size, characters,
+      owner,
+      name,
+      keys: entries.size,
+      characters,
       ...(frameworkId === undefined ? {} : { frameworkId }),
     }));
   const resolvesSecrets = master.state().format >= TASK_SECRETS_SINCE;

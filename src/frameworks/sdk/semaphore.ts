@@ -5,6 +5,7 @@ interface Waiter {
   next: Waiter | null;
 }
 
+/** Limits the number of concurrent operations. Waiters resume in order. */
 export class Semaphore {
   readonly #permits: number;
   #inUse = 0;

@@ -192,10 +192,10 @@ function dnsProblems(state: ClusterState): readonly Problem[] {
     .filter(({ type }) => type === "dns-blocked")
     .map((condition) => ({
       kind: "dns-blocked",
-        severity: "warning",
-        view: "agents",
-        id: condition.id,
-        since: condition.since,
+      severity: "warning",
+      view: "agents",
+      id: condition.id,
+      since: condition.since,
       text: `${describeCondition({ kind: "ConditionRaised", condition }, state)}: another program holds port 53.`,
     }));
 }
@@ -241,7 +241,10 @@ function storeKeyProblems(state: ClusterState): readonly Problem[] {
   return [...state.conditions.values()]
     .filter(({ type }) => type === "store-key-missing")
     .map((condition) => ({
-      kind: "store-key-missing", severity: "critical", view: "masters", since: condition.since,
+      kind: "store-key-missing",
+      severity: "critical",
+      view: "masters",
+      since: condition.since,
       text: `${describeCondition({ kind: "ConditionRaised", condition }, state)}.`,
     }));
 }
@@ -264,7 +267,10 @@ function serviceProblems(state: ClusterState, wallMs: number, inflate: Inflate):
 
 function failureProblem({ name, causes, running }: DiagnosisReport): Problem | null {
   const problem = (kind: Kind, severity: Problem["severity"], predicate: string): Problem => ({
-    kind, severity, view: "services", id: name,
+    kind,
+    severity,
+    view: "services",
+    id: name,
     text: sentence(`Service ${name.slice(1)} ${predicate}`),
   });
   for (const cause of causes) {

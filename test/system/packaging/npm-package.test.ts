@@ -116,6 +116,12 @@ describe("installed from the packed archive", () => {
     expect(stdout).toContain("all 40 tasks finished");
   }, 300_000);
 
+  test("the agent client can be imported", async () => {
+    const program = 'import { connectToAgents } from "tepui/sdk/agent"; console.log(typeof connectToAgents);';
+    await writeFile(join(user, "agents.js"), program);
+    expect((await inUser(process.execPath, "agents.js")).stdout).toBe("function\n");
+  });
+
   test("the SDK can be imported and has type declarations", async () => {
     const program =
       'import { Framework, runTasks } from "tepui/sdk"; console.log(typeof Framework, typeof runTasks);';

@@ -90,7 +90,9 @@ function describeAgent(
 ): string {
   const ids = { id: asId<OfferId>(agent.id), frameworkId, agentId: agent.id };
   const offer = offerToWire({ ...ids, role: "*", resources: agentTotal(agent) } as Offer, agent.spec, [], {
-    format: "refined", multiRole: false, unavailability: null,
+    format: "refined",
+    multiRole: false,
+    unavailability: null,
     networkAttributes: networkAttributesOf(network, agent.id),
   });
   const resources = (offer.resources ?? []).filter(

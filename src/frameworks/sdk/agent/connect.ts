@@ -13,6 +13,7 @@ export interface AgentClientOptions extends Identity {
   readonly platform?: Partial<Platform>;
 }
 
+/** The client authenticates at each agent with a ticket from the leading master. */
 export function connectToAgents(options: AgentClientOptions): AgentClient {
   const platform = resolvePlatform(options.platform);
   const [trust, headers] = [identityTrust(options), identityHeaders(options)];

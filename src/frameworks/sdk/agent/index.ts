@@ -1,7 +1,7 @@
 // `tepui/sdk/agent`: a client for the agents' HTTP API, with which a framework reaches into its running containers.
 
 export { agentCall, openAgentCall } from "./calls.ts";
-export { AgentClient, AgentError, type AgentRequest } from "./client.ts";
+export { AgentClient, AgentError, type AgentRequest, responseTo } from "./client.ts";
 export { type AgentClientOptions, connectToAgents } from "./connect.ts";
 export {
   listProcesses,

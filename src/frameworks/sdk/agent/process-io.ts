@@ -57,7 +57,10 @@ export async function* readProcessOutput(
   }
 }
 
-/** Sends standard input and terminal size changes to a container in one streaming request. */
+/**
+ * Sends standard input and terminal size changes to a container in one streaming request.
+ * Create one with `await ContainerInput.open(client, agent, containerId)`.
+ */
 export class ContainerInput {
   readonly #request: ClientRequest;
   readonly #response: Promise<unknown>;

@@ -25,8 +25,8 @@ async function simulate(seed: number) {
     const restart = pick(random, ["no", "no", "always"] as const);
     const spec = {
       restart,
-        autoRemove: restart === "no" && chance(random, 0.3),
-        namespace: pick(random, ["", "shop"]),
+      autoRemove: restart === "no" && chance(random, 0.3),
+      namespace: pick(random, ["", "shop"]),
       ...(restart === "no" && chance(random, 0.6) ? { runMs: below(random, 300) } : {}),
       volumes: chance(random, 0.3) ? [`v${below(random, 3)}`] : [],
     };
@@ -86,7 +86,10 @@ test("no start runs twice, and containers, tasks and layers agree once the fault
     const homes = new Set(containers.map(({ id, home }) => `${home?.agentId}/${id}`));
     const orphans = [...world.layers].filter((layer) => !homes.has(layer));
     expect({ problems, running: running.sort(), leftovers, orphans }, `seed ${seed}`).toEqual({
-      problems: [], running: live.sort(), leftovers: [], orphans: [],
+      problems: [],
+      running: live.sort(),
+      leftovers: [],
+      orphans: [],
     });
     runs += world.ran.length;
   }
