@@ -48,6 +48,8 @@ export interface EngineBase {
   frameworkId(): string | undefined;
   /** The running tasks of containers that were lost in a restore. */
   orphans(): readonly Survivor[];
+  /** Resolves when the containers that were created again have their tasks. */
+  adoptOrphans(): Promise<void>;
   /** Returns the persistent objects of one kind, such as `networks`. */
   table<Value>(kind: string): Table<Value>;
 }

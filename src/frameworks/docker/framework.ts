@@ -67,7 +67,7 @@ function startTerm(
   agentClient: AgentClient,
   entries: readonly StoreEntry[],
   ports: RuntimePorts<Entry>,
-  { orphans, fail }: Term,
+  { orphans, adoptOrphans, fail }: Term,
 ): Recovered<Engine> {
   const { masters, platform, logger, namespaces } = options;
   const { clock, random } = ports;
@@ -94,6 +94,7 @@ function startTerm(
     frameworkId: () => core.state.frameworkId,
     table: openTables(tables, write),
     orphans,
+    adoptOrphans,
     fail,
   };
   const orphanedLayers = new OrphanedLayers(base, core);

@@ -47,6 +47,7 @@ export class Adoption {
   readonly #findings = new Map<string, Finding & { readonly agentId: string }>();
   readonly #orphans = new Map<string, Survivor>();
   #frameworkId: string | undefined;
+  #core: Core | undefined;
   /** Keeps the inputs in order while some of them wait for an inspection. */
   #queue: Promise<unknown> = Promise.resolve();
   #queued = 0;
@@ -97,6 +98,7 @@ export class Adoption {
   async start(running: RunningCore): Promise<RunningCore> {
     if (running.adopter === undefined) return running;
     const core = { ...running.adopter, handle: running.handle };
+    this.#core = core;
     await this.#inspect(core);
     if (this.restore.isNew) {
       // The core's adjustments to the restore must be persisted first.
@@ -104,6 +106,14 @@ export class Adoption {
       await this.#options.write([[RESTORE_KEY, String(this.#options.restore.revision)]]);
     }
     return { ...running, handle: (input) => this.#handle(core, input) };
+  }
+
+  /** Resolves when the core has adopted the orphans whose owners exist by now. */
+  async adoptOrphans(): Promise<void> {
+    const core = this.#core;
+    if (core === undefined) return;
+    const watch = async () => this.#watchOrphans();
+    await this.#enqueue(core, () => this.#hasClaim(core), watch);
   }
 
   stop(): void {
@@ -214,7 +224,7 @@ export class Adoption {
       ...finished.map((id): KeyWrite => [INSPECTED_PREFIX + id, revision]),
     ]);
     for (const id of finished) this.#inspected.add(id);
-    this.#watchOrphans(core);
+    this.#watchOrphans();
   }
 
   #isInspected({ agent_id }: Survivor["agent"]): boolean {
@@ -252,13 +262,13 @@ export class Adoption {
   }
 
   /** A definition that launches nothing, such as a job's, causes no input. */
-  #watchOrphans(core: Core): void {
+  #watchOrphans(): void {
     this.#timer?.cancel();
     if (this.#orphans.size === 0 || this.#isStopped) return;
-    this.#timer = this.#options.clock.after(ORPHAN_RETRY_MS, () => {
-      const watch = async () => this.#watchOrphans(core);
-      this.#enqueue(core, () => this.#hasClaim(core), watch).catch(() => undefined);
-    });
+    this.#timer = this.#options.clock.after(
+      ORPHAN_RETRY_MS,
+      () => void this.adoptOrphans().catch(() => undefined),
+    );
   }
 }
 

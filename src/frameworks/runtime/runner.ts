@@ -46,6 +46,8 @@ export interface Term {
   fail(error: unknown): void;
   /** The running tasks whose owners were lost in a restore. */
   orphans(): readonly Survivor[];
+  /** Resolves when the core has adopted the orphans whose owners exist by now. That also happens regularly. */
+  adoptOrphans(): Promise<void>;
 }
 
 export interface Recovered<Core> extends RunningCore {
@@ -154,8 +156,12 @@ export class FrameworkRunner<Entry, Core> {
       refreshDemand: () => scheduler?.refreshDemand(),
       ...(adoption && { restore: adoption.restore }),
     };
-    const orphans = () => adoption?.orphans ?? [];
-    const recovered = await this.#framework.recover(entries, ports, { leaseVersion, fail, orphans });
+    const recovered = await this.#framework.recover(entries, ports, {
+      leaseVersion,
+      fail,
+      orphans: () => adoption?.orphans ?? [],
+      adoptOrphans: async () => await adoption?.adoptOrphans(),
+    });
     const stopRechecking = recheckSpace(clock, writer);
     const stop = (): void => {
       stopRechecking();

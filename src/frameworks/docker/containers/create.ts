@@ -88,6 +88,8 @@ export async function createContainer(
     endpoints,
     ...(name === undefined ? {} : { name }),
   });
+  // Otherwise the next request would find the container stopped, and a `docker stop` would have no effect.
+  if (orphan !== undefined) await engine.adoptOrphans();
   await Promise.all(volumes.map((volume) => engine.volumes.ensure(caller, volume)));
   return { container, warnings: [...warnings] };
 }

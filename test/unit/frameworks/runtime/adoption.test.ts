@@ -41,8 +41,7 @@ class Cluster {
     });
   }
 
-  async start(): Promise<RunningCore> {
-    const adoption = this.open();
+  async start(adoption = this.open()): Promise<RunningCore> {
     await adoption.awaitAgents({ frameworkId: "f" }, () => false);
     return await adoption.start({
       stop: () => undefined,
@@ -120,6 +119,16 @@ test("an orphan is hidden from the core, also after a failover, until its owner 
   expect(findings()).toEqual(["survivor/cache.a"]);
   await core.handle(status("cache.a", "TASK_KILLED"));
   expect(findings()).toEqual([]);
+});
+
+test("a request that defines an orphan's owner can wait for the adoption", async () => {
+  const cluster = new Cluster();
+  cluster.tasks.add("db.a");
+  const adoption = cluster.open();
+  await cluster.start(adoption);
+  cluster.owners.add("db");
+  await adoption.adoptOrphans();
+  expect(cluster.heard).toEqual(["adopt db.a"]);
 });
 
 test("the core waits for the agents, and inspects a late one before it hears from it", async () => {
