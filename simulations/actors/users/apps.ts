@@ -1,7 +1,7 @@
 // A user of the services framework: creates, scales, upgrades and removes apps.
 import { changeApp, defaultSettings, remove } from "../../../src/frameworks/services/definitions/index.ts";
 import type { Services } from "../../../src/frameworks/services/interfaces.ts";
-import { between } from "../../../src/kernel/random.ts";
+import { pick } from "../../../src/kernel/random.ts";
 import type { SimContainer } from "../../../src/testkit/virtual/sim-runtime.ts";
 import type { MixedMachine } from "../../worlds/mixed/machine.ts";
 import { STORE_NAME } from "../../worlds/services/machine.ts";
@@ -14,9 +14,9 @@ export class AppsUser extends User<Services> {
   readonly store = STORE_NAME;
   protected readonly prefix = "spec/";
   protected readonly objects: readonly UserObject[] = [
+    { kind: "app", namespace: LAB, name: "web", hasVolume: true },
     { kind: "app", namespace: SHOP, name: "web", hasVolume: false },
     { kind: "app", namespace: SHOP, name: "db", hasVolume: true },
-    { kind: "app", namespace: LAB, name: "web", hasVolume: true },
     { kind: "app", namespace: "", name: "web", hasVolume: false },
   ];
 
@@ -25,7 +25,7 @@ export class AppsUser extends User<Services> {
   }
 
   protected drawCount({ namespace, hasVolume }: UserObject): number {
-    return between(this.options.random, 1, namespace === LAB ? 6 : hasVolume ? 1 : 3);
+    return pick(this.options.random, namespace === LAB ? [2, 4, 5] : hasVolume ? [1] : [1, 2, 3]);
   }
 
   protected async apply(services: Services, object: UserObject, goal: Goal): Promise<void> {

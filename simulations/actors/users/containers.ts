@@ -1,5 +1,6 @@
 // A user of the Docker framework: creates, starts, stops, replaces and removes containers, as Compose does.
 import { createContainer } from "../../../src/frameworks/docker/containers/create.ts";
+import type { Tracked } from "../../../src/frameworks/docker/core/model.ts";
 import type { Engine } from "../../../src/frameworks/docker/engine.ts";
 import { DOCKER_STORE } from "../../../src/frameworks/docker/framework.ts";
 import type { Caller } from "../../../src/frameworks/docker/http/caller.ts";
@@ -48,9 +49,12 @@ export class ContainersUser extends User<Engine> {
         ? found
         : (await createContainer(engine, caller, requestOf(object, goal.release), { name, image: IMAGE }))
             .container;
-    if (goal.count === 0) await containers.stop(caller, id, { seconds: 1 });
+    // An earlier stop stays in effect after a timeout, and a start has no effect until then.
+    const isStopping = (containers.get(id) as Tracked | undefined)?.task?.stop !== undefined;
+    if (goal.count === 0 || isStopping) await containers.stop(caller, id, { seconds: 1 });
+    if (goal.count === 0) return;
     // The namespace's limit may be reached.
-    else if (namespace === LAB) await containers.start(caller, id).catch(() => undefined);
+    if (namespace === LAB) await containers.start(caller, id).catch(() => undefined);
     else await containers.start(caller, id);
   }
 }

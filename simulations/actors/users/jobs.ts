@@ -25,10 +25,10 @@ export class JobsUser extends User<RunningJobs> {
   readonly store = JOBS;
   protected readonly prefix = "job/";
   protected readonly objects: readonly UserObject[] = [
+    { kind: "job", namespace: "", name: CRON, hasVolume: false },
     { kind: "job", namespace: SHOP, name: "report", hasVolume: true },
     { kind: "job", namespace: LAB, name: "report", hasVolume: false },
     { kind: "job", namespace: "", name: "report", hasVolume: false },
-    { kind: "job", namespace: "", name: CRON, hasVolume: false },
   ];
   /** The acknowledged runs that have not ended, by id. */
   #runs = new Map<string, UserObject>();

@@ -1,4 +1,5 @@
 // The user of one framework. It changes one object at a time, and repeats a request until it is acknowledged or replaced.
+import { LEASE_KEY } from "../../../src/frameworks/runtime/lease.ts";
 import type { Random } from "../../../src/kernel/ports.ts";
 import { between, chance, pick } from "../../../src/kernel/random.ts";
 import type { EventLoop, Incarnation } from "../../../src/testkit/virtual/event-loop.ts";
@@ -7,6 +8,7 @@ import type { Trace } from "../../../src/testkit/virtual/trace.ts";
 import { type Check, createCheck } from "../../checkers/check.ts";
 import type { LogReplica } from "../../checkers/log-replica.ts";
 import type { MixedMachine } from "../../worlds/mixed/machine.ts";
+import { STORE_NAME } from "../../worlds/services/machine.ts";
 import { type Goal, idOf, LAB, markerOf, ownerOf, type UserObject } from "./objects.ts";
 
 const check: Check = createCheck("acknowledged");
@@ -27,6 +29,7 @@ export abstract class User<Core> {
   requests = 0;
   /** The store keys of definitions start with it. */
   protected abstract readonly prefix: string;
+  /** The first request is for the first one. */
   protected abstract readonly objects: readonly UserObject[];
   protected readonly options: UserOptions;
   readonly #goals = new Map<UserObject, Goal>();
@@ -138,7 +141,10 @@ export abstract class User<Core> {
       this.start();
       return;
     }
-    const object = pick(random, isRepeat ? open : this.objects);
+    const object = pick(
+      random,
+      isRepeat ? open : this.requests === 0 ? this.objects.slice(0, 1) : this.objects,
+    );
     if (!isRepeat) this.#goals.set(object, this.#draw(object));
     this.#request(pick(random, active), object, this.#goals.get(object) ?? null);
   }
@@ -149,6 +155,11 @@ export abstract class User<Core> {
     if (now !== null && chance(random, 1 / 5)) return null;
     const release = now === null || chance(random, 1 / 3) ? ++this.#releases : now.release;
     return { release, count: this.drawCount(object) };
+  }
+
+  #holdsLease({ name }: MixedMachine): boolean {
+    const lease = this.options.replica.stored(STORE_NAME, LEASE_KEY).find(({ key }) => key === LEASE_KEY);
+    return lease?.value.includes(`"${name}:`) === true;
   }
 
   /** There is no timeout: the request must end, or its term. */
@@ -164,6 +175,8 @@ export abstract class User<Core> {
       loop.schedule(0, life, () => this.checkStore());
       this.start();
     };
+    // A deposed leader responds from stale state to a request that changes nothing there.
+    const succeed = (): void => end(this.#holdsLease(machine) ? undefined : "the leader is deposed");
     const poll = (): void => {
       if (this.coreOf(machine) !== core) end("the term has ended");
       else if (isOpen) loop.schedule(POLL_US, life, poll);
@@ -172,7 +185,7 @@ export abstract class User<Core> {
     this.#acknowledged.delete(object);
     // Runs as part of the process, so that a paused or dead process does not respond.
     if (core !== undefined && machine.life !== null)
-      loop.schedule(0, machine.life, () => this.apply(core, object, goal).then(() => end(), end));
+      loop.schedule(0, machine.life, () => this.apply(core, object, goal).then(succeed, end));
     poll();
   }
 }

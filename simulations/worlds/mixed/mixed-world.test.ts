@@ -5,8 +5,12 @@ import { MixedWorld } from "./world.ts";
 
 const [SEED, TICKS] = ["3", 1_000];
 
-test("the frameworks' tasks survive a restore", async () => {
-  const options = { ...mixedSwarm(SEED, TICKS), restore: { backupAt: 300, at: 900 }, restoredClockMs: 0 };
+test("the frameworks' tasks survive a restore on masters whose clocks are behind", async () => {
+  const options = {
+    ...mixedSwarm(SEED, TICKS),
+    restore: { backupAt: 300, at: 900 },
+    restoredClockMs: -3_600_000,
+  };
   const { failure, counts } = await new MixedWorld(options).run();
   expect(failure).toBeNull();
   expect(counts.restores).toBe(1);

@@ -53,7 +53,7 @@ export function mixedSwarm(seed: string, ticks: number): MixedOptions {
       "framework-crashes": pick(random, [12_000, 40_000]),
     },
     raft: { ...options.raft, tickMs: 250, heartbeatMs: 250 },
-    // An agent that misses a restore may have what the cluster then starts again.
+    // Long enough for the agents to return after a restore.
     settings: { ...options.settings, agentReconnectMs: pick(random, [15_000, 75_000]) },
     drainEveryMs: null,
     spec: { ...options.spec, replicas: 1 },
@@ -66,7 +66,7 @@ export function mixedSwarm(seed: string, ticks: number): MixedOptions {
       kubectl: 3_000,
       "container-crashes": pick(random, [2_000, 10_000]),
       ...sometimes("services-paused", 25_000),
-      ...sometimes("services-clock-stepped", 10_000),
+      ...sometimes("services-clock-stepped", 2_500),
     },
   };
 }

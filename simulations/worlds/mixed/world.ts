@@ -156,7 +156,8 @@ export class MixedWorld extends FrameworkWorld {
   }
 
   #driver(): SimDriver | undefined {
-    return this.#machines.find(({ kubernetes }) => kubernetes !== undefined)?.kubernetes;
+    const awake = this.#machines.filter(({ life }) => (life?.pausedUntil ?? 0) <= this.loop.now);
+    return awake.find(({ kubernetes }) => kubernetes !== undefined)?.kubernetes;
   }
 
   #running(): readonly SimContainer[] {
@@ -186,6 +187,17 @@ export class MixedWorld extends FrameworkWorld {
     );
   }
 
+  #whyAgentsAreAway(): string | null {
+    const leader = this.masters.find(({ master }) => master?.status().ready === true)?.master;
+    const known = [...(leader?.state().agents.values() ?? [])];
+    const connected = known.filter(({ connection }) => connection.kind === "connected").map(({ id }) => id);
+    const away = this.agents.find(({ agent }) => {
+      const status = agent?.status();
+      return status?.link.registered !== true || !connected.some((id) => id === status.agentId);
+    });
+    return away === undefined ? null : `${away.name} is not connected`;
+  }
+
   /** Submits the namespaces until they are committed. */
   #createNamespaces(): string | null {
     const missing = Object.entries(QUOTAS).filter(([name]) => !this.#replica.state.namespaces.has(name));
@@ -195,7 +207,10 @@ export class MixedWorld extends FrameworkWorld {
     return missing.length === 0 ? null : "the namespaces do not exist";
   }
 
-  /** The operator repairs the cluster first. Frameworks may crash while they adopt what the backup lacks. */
+  /**
+   * The operator repairs the cluster first, because an agent that misses a restore may have what the cluster then starts
+   * again. A process of the frameworks crashes while they adopt what the backup lacks.
+   */
   async #backUpAndRestore(backupAt: number, at: number): Promise<void> {
     const end = this.tick() + at;
     await this.runFor(backupAt);
@@ -205,6 +220,8 @@ export class MixedWorld extends FrameworkWorld {
     await this.runFor(Math.max(0, end - this.tick()));
     if (restore === null || this.verdict.isDone()) return;
     this.#heal();
+    await this.#settle("the agents did not return", () => this.#whyAgentsAreAway());
+    if (this.verdict.isDone()) return;
     restore();
     this.heal();
     const whyNotRestored = () =>
