@@ -1,4 +1,4 @@
-// Bugs of Raft implementations, preempting schedulers and the Kubernetes framework. A mutant's id starts with the number
+// Bugs of Raft implementations, preempting schedulers and the built-in frameworks. A mutant's id starts with the number
 // of the bug that it injects.
 
 export const BUGS = {
@@ -37,6 +37,12 @@ export const BUGS = {
   33: "a Kubernetes pod is bound to a node that does not have its task",
   34: "a Kubernetes pod waits although it fits",
   35: "an idle Kubernetes node keeps its resources",
+  36: "a restore kills a task or loses a volume",
+  37: "a restore uses an id, a revision or an occurrence of a schedule again",
+  38: "a step of the wall clock ends or stalls a wait",
+  39: "an acknowledged service, job or container is lost",
+  40: "a task of a job or a Docker container runs twice",
+  41: "one namespace affects another",
   50: "the etcd adapter loses an acknowledged write, or serves a stale read",
   51: "the etcd adapter uses a revision again",
   52: "an etcd watch misses events",

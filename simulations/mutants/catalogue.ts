@@ -4,6 +4,7 @@ import { ELECTION_MUTANTS } from "./catalogue/elections.ts";
 import { ETCD_MUTANTS } from "./catalogue/etcd.ts";
 import { KUBERNETES_MUTANTS } from "./catalogue/kubernetes.ts";
 import { MEMBERSHIP_MUTANTS } from "./catalogue/membership.ts";
+import { MIXED_MUTANTS } from "./catalogue/mixed.ts";
 import { PREEMPTION_MUTANTS } from "./catalogue/preemption.ts";
 import { REPLICATION_MUTANTS } from "./catalogue/replication.ts";
 import { STATE_MUTANTS } from "./catalogue/state.ts";
@@ -17,6 +18,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...STATE_MUTANTS,
   ...PREEMPTION_MUTANTS,
   ...KUBERNETES_MUTANTS,
+  ...MIXED_MUTANTS,
   ...ETCD_MUTANTS,
 ].sort((a, b) => bugOf(a) - bugOf(b));
 
