@@ -2,7 +2,7 @@
 // agents and on the JSON of the legacy endpoints, which use the same field names.
 
 import { isMessageObject } from "../kernel/is-object.ts";
-import { pathInId } from "../kernel/legacy/frameworks.ts";
+import { pathOfReservations } from "../kernel/legacy/frameworks.ts";
 import type { AclObject, Permission } from "./actions.ts";
 import {
   anonymousResource,
@@ -214,9 +214,7 @@ function roleOf(item: JsonObject): string | undefined {
 /** A service's reservations and persistent volumes carry the id of their instance. */
 function isReservedForHiddenService(viewer: Viewer, { reservations, reservation }: JsonObject): boolean {
   if (reservations === undefined && reservation === undefined) return false;
-  const [, id = ""] =
-    /"marathon_task_id","value":"([^"]+)"/.exec(JSON.stringify([reservations, reservation])) ?? [];
-  const path = pathInId("services", id);
+  const path = pathOfReservations([reservations, reservation].flat());
   return path !== undefined && !viewer.canView("view_tasks", { workloads: "services", path });
 }
 

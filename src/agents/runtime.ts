@@ -13,6 +13,7 @@ import type { LinuxOptions, Mount } from "../contract/container-options/types.ts
 import type { LaunchImages } from "../contract/images/frames.ts";
 import type { ResourceStatistics } from "../contract/types.ts";
 import type { NamespacePolicy } from "../contract/workload-policy/violation.ts";
+import type { LaunchFailureCode } from "../kernel/declarations/launch-failure.ts";
 import type { ContainerId } from "../kernel/ids.ts";
 import type { ContainerFiles, LayerSpec } from "./files/container-files.ts";
 import type { LocalImages } from "./images/local-images.ts";
@@ -330,14 +331,7 @@ export interface ContainerExit {
   readonly isUnseen?: true;
 }
 
-export type RuntimeFailureCode =
-  | "unavailable"
-  | "image-not-found"
-  | "unknown-user"
-  | "command-not-found"
-  | "volume-unavailable"
-  | "layer-missing"
-  | "launch-failed";
+export type RuntimeFailureCode = LaunchFailureCode;
 
 /** The expected failures of a runtime; anything else that it throws is a bug. */
 export class RuntimeFailure extends Error {

@@ -261,7 +261,8 @@ function toggleAgentActivation(cluster: Cluster): boolean {
 
 function adoptStore(cluster: Cluster): boolean {
   for (const owner of ["", "web"]) {
-    const put = [{ key: "a", value: owner }];
+    const declares = { paths: ["/shop/web"], pendingTasks: ["a"], unreadyTasks: ["b"], images: ["sha256:0"] };
+    const put = [{ key: "a", value: owner, declares }];
     const store = { owner, name: "adopted" };
     const onBehalfOf = [{ principal: "kim", action: "changed service", about: ["/shop/web"] }];
     cluster.do({ kind: "change-store", store, expect: [], put, deleted: [], adopts: true, onBehalfOf });

@@ -61,7 +61,7 @@ function sendTerminalUpdate(
       enqueueStatus(core, task, agentStatus(core, task, vanished));
       return;
     case "not-launched":
-      enqueueStatus(core, task, agentStatus(core, task, notLaunched(outcome.message)));
+      enqueueStatus(core, task, agentStatus(core, task, notLaunched(outcome)));
       return;
     case "cancelled":
       enqueueStatus(core, task, agentStatus(core, task, killedDuringLaunch));

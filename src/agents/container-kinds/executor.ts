@@ -70,7 +70,7 @@ function terminalStatusFields(
   outcome: ContainerOutcome,
 ): StatusFields {
   if (outcome.kind === "cancelled") return killedDuringLaunch;
-  if (outcome.kind === "not-launched") return notLaunched(outcome.message);
+  if (outcome.kind === "not-launched") return notLaunched(outcome);
   return exitStatusFields(core, container, outcome.kind === "exited" ? outcome.exit : null);
 }
 

@@ -10,7 +10,7 @@ export type ContainerOutcome =
   | { readonly kind: "exited"; readonly exit: ContainerExit }
   /** The container is gone and its exit status is unknown. */
   | { readonly kind: "vanished" }
-  | { readonly kind: "not-launched"; readonly message: string; readonly code?: RuntimeFailureCode }
+  | { readonly kind: "not-launched"; readonly message: string; readonly code: RuntimeFailureCode }
   /** The container was terminated before it ran. */
   | { readonly kind: "cancelled" }
   /** The agent restarted during the launch. The container may have run, so it is not launched again. */

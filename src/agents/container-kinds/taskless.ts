@@ -35,7 +35,7 @@ function toExitRecord(
         waitStatus: null,
         reason: "REASON_CONTAINER_LAUNCH_FAILED",
         message: outcome.message,
-        ...(outcome.code === undefined ? {} : { failure: outcome.code }),
+        failure: outcome.code,
       };
     case "cancelled":
       return { waitStatus: null, message: "Killed during launch" };

@@ -1,6 +1,9 @@
 // The status fields that report why a task's container terminated, with Mesos' states and reasons.
+
+import { LAUNCH_FAILURE_LABEL } from "../../kernel/declarations/launch-failure.ts";
 import type { ContainerRecord } from "../checkpoints/records.ts";
 import type { StatusFields } from "../supervisor/statuses.ts";
+import type { ContainerOutcome } from "./hooks.ts";
 
 export const killedDuringLaunch: StatusFields = {
   state: "TASK_KILLED",
@@ -14,8 +17,12 @@ export const vanished: StatusFields = {
   message: "The container terminated without an exit status",
 };
 
-export function notLaunched(message: string): StatusFields {
-  return { state: "TASK_FAILED", reason: "REASON_CONTAINER_LAUNCH_FAILED", message };
+export function notLaunched({
+  message,
+  code,
+}: Extract<ContainerOutcome, { kind: "not-launched" }>): StatusFields {
+  const labels = { labels: [{ key: LAUNCH_FAILURE_LABEL, value: code }] };
+  return { state: "TASK_FAILED", reason: "REASON_CONTAINER_LAUNCH_FAILED", message, labels };
 }
 
 /** @param megabytes the container's disk allocation */

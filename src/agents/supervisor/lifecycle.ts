@@ -1,7 +1,6 @@
 // The container lifecycle (launching, running, terminated), including recovery after an agent restart. Each transition
 // is checkpointed before its effects are performed. Behavior specific to a kind is in container-kinds/.
 import type { ContainerId } from "../../kernel/ids.ts";
-import { LAUNCH_FAILED } from "../../kernel/task-messages.ts";
 import { type ContainerRecord, executorKey, kindOf } from "../checkpoints/records.ts";
 import type { ContainerOutcome } from "../container-kinds/hooks.ts";
 import { hooksFor } from "../container-kinds/kinds.ts";
@@ -66,23 +65,23 @@ export function onFetchFailed(core: Core, id: ContainerId, message: string): voi
   failLaunch(
     core,
     id,
-    `${LAUNCH_FAILED} container: Failed to fetch all URIs for container '${id}': ${message}`,
+    `Failed to launch container: Failed to fetch all URIs for container '${id}': ${message}`,
+    "fetch-failed",
   );
 }
 
+/** Frameworks of earlier releases find the code in the message. */
 export function onLaunchFailed(core: Core, id: ContainerId, code: RuntimeFailureCode, message: string): void {
-  failLaunch(core, id, `${LAUNCH_FAILED} container (${code}): ${message}`, code);
+  failLaunch(core, id, `Failed to launch container (${code}): ${message}`, code);
 }
 
-function failLaunch(core: Core, id: ContainerId, message: string, code?: RuntimeFailureCode): void {
+function failLaunch(core: Core, id: ContainerId, message: string, code: RuntimeFailureCode): void {
   const container = core.containers.get(id);
   if (container === undefined || container.phase !== "launching") return;
   finalizeContainer(
     core,
     container,
-    container.ending === null
-      ? { kind: "not-launched", message, ...(code === undefined ? {} : { code }) }
-      : { kind: "cancelled" },
+    container.ending === null ? { kind: "not-launched", message, code } : { kind: "cancelled" },
   );
 }
 

@@ -5,6 +5,7 @@ import type {
   CheckStatusInfo,
   ContainerID,
   ContainerStatus,
+  Labels,
   TaskResourceLimitation,
   TaskState,
   TaskStatus,
@@ -26,6 +27,7 @@ export interface StatusFields {
   readonly limitation?: TaskResourceLimitation;
   readonly healthy?: boolean;
   readonly check_status?: CheckStatusInfo;
+  readonly labels?: Labels;
 }
 
 /** Builds an update for a command task that ran, as Mesos' command executor would send it. */

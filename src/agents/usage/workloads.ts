@@ -3,12 +3,11 @@
 import { namespaceNameOf } from "../../access/namespaces.ts";
 import type { FrameworkInfo } from "../../contract/types.ts";
 import type { Workload } from "../../contract/usage/frames.ts";
-import { DOCKER_FRAMEWORK, pathInId, workloadsOf } from "../../kernel/legacy/frameworks.ts";
+import { CREATED_BY_LABEL, DOCKER_FRAMEWORK, workloadInId } from "../../kernel/legacy/frameworks.ts";
 import type { TaskRecord } from "../checkpoints/records.ts";
 import { sumScalar } from "../views/resources.ts";
 import type { SampledTask } from "./sample-log.ts";
 
-const CREATED_BY_LABEL = "tepui.docker.created-by";
 /** Longer names of frameworks and containers are truncated. */
 const NAME_LENGTH = 256;
 
@@ -33,10 +32,8 @@ function nameWorkload(
   frameworkName: string,
   role: string,
 ): Pick<Workload, "kind" | "name" | "createdBy"> {
-  const { workloads } = workloadsOf(frameworkName);
-  const path = workloads === undefined ? undefined : pathInId(workloads, taskId);
-  if (path !== undefined)
-    return { kind: workloads === "jobs" ? "job" : "service", name: path, createdBy: null };
+  const workload = workloadInId(frameworkName, taskId);
+  if (workload !== undefined) return { kind: workload.kind, name: workload.path, createdBy: null };
   if (frameworkName !== DOCKER_FRAMEWORK)
     return { kind: "framework", name: frameworkName.slice(0, NAME_LENGTH), createdBy: null };
   const prefix = role === "*" ? "" : `/${namespaceNameOf(role)}`;

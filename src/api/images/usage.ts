@@ -47,7 +47,8 @@ export function pinnedDigests(state: ClusterState, owner: string): ReadonlySet<s
       const declared =
         entry.declares ?? (isTrusted ? legacyImages(store.name, entry, inflateValue) : undefined);
       const { paths = [], images = [] } = declared ?? {};
-      if (namespace === undefined || paths.some((path) => namespaceNameOf(path) === namespace))
+      const namespaces = paths.map(namespaceNameOf).filter((name) => state.namespaces.has(name));
+      if (namespace === undefined ? namespaces.length === 0 : namespaces.includes(namespace))
         for (const digest of images) digests.add(digest);
     }
   }

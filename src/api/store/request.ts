@@ -3,6 +3,7 @@
 import type { Principal } from "../../contract/auth/permissions.ts";
 import {
   DECLARATION_FIELDS,
+  DECLARATION_ITEM_CHARACTERS_MAX,
   DECLARATION_ITEMS_MAX,
   type Declaration,
   declarationSize,
@@ -134,7 +135,7 @@ function isDeclaration(value: unknown): value is Declaration {
     Array.isArray(items) &&
     items.length <= DECLARATION_ITEMS_MAX &&
     items.every(
-      (item) => isShort(item, STORE_KEY_CHARACTERS_MAX) && item.startsWith(ITEM_PREFIXES[field] ?? ""),
+      (item) => isShort(item, DECLARATION_ITEM_CHARACTERS_MAX) && item.startsWith(ITEM_PREFIXES[field] ?? ""),
     );
   return isObject(value) && Object.entries(value).every(isValid);
 }
@@ -144,7 +145,7 @@ const ITEM_PREFIXES: Readonly<Record<string, string>> = { paths: "/", images: "s
 function invalidDeclaration(key: string): string {
   return (
     `"declares" of "${key}" must be an object with any of ${DECLARATION_FIELDS.join(", ")}, each a list of at most ` +
-    `${DECLARATION_ITEMS_MAX} strings (DECLARATION_ITEMS_MAX). A path starts with "/", and an image with "sha256:"`
+    `${DECLARATION_ITEMS_MAX} strings of at most ${DECLARATION_ITEM_CHARACTERS_MAX} characters. A path starts with "/", and an image with "sha256:"`
   );
 }
 

@@ -39,7 +39,7 @@ function taskCauses(run: Run, task: Task, { absence }: Environment): readonly Ca
   if (agent !== null) return [{ kind: "agent-unreachable", agent, taskIds: [id] }];
   if (phase !== "waiting" || (state !== "TASK_FAILED" && state !== "TASK_ERROR")) return [];
   const details = { restarts: attempt - 1, nextAttemptAt: task.retryAt ?? null, task: { id, agentId, host } };
-  return [failureCause({ state, message, neverStarted: task.startedAt === undefined }, details)];
+  return [failureCause({ ...task, message, neverStarted: task.startedAt === undefined }, details)];
 }
 
 function isPending({ run: { work, stopping }, tasks }: ActiveRun): boolean {

@@ -51,9 +51,10 @@ export function dockerFramework(options: DockerFrameworkOptions): BuiltInFramewo
   return {
     store: options.store,
     scheduler: { ...options.scheduler, name: DOCKER_FRAMEWORK },
-    encode: ([key, value, isSecret]) => {
+    encode: ([key, value, isSecret, declares]) => {
       const json = JSON.stringify(value);
-      return [key, isSecret === true ? { value: json, secret: true } : json];
+      if (isSecret === true) return [key, { value: json, secret: true }];
+      return [key, declares === undefined ? json : { value: json, declares }];
     },
     async recover(entries, ports, term) {
       await options.namespaces.ready;

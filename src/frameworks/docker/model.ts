@@ -131,3 +131,8 @@ export interface EngineEvent {
 export interface RecordedEvent extends EngineEvent {
   readonly time: number;
 }
+
+/** The path by which the masters and their ACLs know a container. */
+export function pathOfContainer({ namespace, name }: Pick<Container, "namespace" | "name">): string {
+  return `${namespace === "" ? "" : `/${namespace}`}/${name}`;
+}

@@ -7,7 +7,7 @@ import type { NamespaceCache } from "../shared/caches/namespace-cache.ts";
 import type { SecretCache } from "../shared/caches/secret-cache.ts";
 import type { RunningJobs } from "./core/ports.ts";
 import { startJobs } from "./core/start.ts";
-import { type JobsStoreEntry, parseStoreEntry, storeKeyOf } from "./core/store-entries.ts";
+import { declarationOf, type JobsStoreEntry, parseStoreEntry, storeKeyOf } from "./core/store-entries.ts";
 import { constraintsOfJob, newTaskPlacement } from "./place-task.ts";
 import { createCalendar } from "./schedule/calendar.ts";
 
@@ -32,7 +32,9 @@ export function jobsFramework({
     scheduler: { ...scheduler, name: FRAMEWORK_NAME },
     encode: (entry) => [
       storeKeyOf(entry),
-      entry.value === undefined ? undefined : JSON.stringify(entry.value),
+      entry.value === undefined
+        ? undefined
+        : { value: JSON.stringify(entry.value), declares: declarationOf(entry) },
     ],
     async recover(stored, ports) {
       await Promise.all([secrets.ready, namespaces.ready]);

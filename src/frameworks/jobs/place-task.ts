@@ -3,6 +3,7 @@
 import { pathOfJob } from "../../contract/auth/service-rules.ts";
 import { PRIORITY_LABEL } from "../../contract/priority-label.ts";
 import type { TaskInfo } from "../../contract/types.ts";
+import { WORKLOAD_LABEL, workloadLabel } from "../../kernel/declarations/workload.ts";
 import type { OfferConstraint } from "../sdk/index.ts";
 import type { Namespaces } from "../shared/definitions/namespaces.ts";
 import type { AppConstraint, TaskDefinition } from "../shared/definitions/types.ts";
@@ -97,7 +98,10 @@ function taskOf(
     task_id: { value: taskId },
     command: commandInfoOf(definition, { variables }),
     ...omitUndefined({ container: withNetworkIdentity(container, identityOfJob(jobId), place) }),
-    ...labelsOf(priority === 0 ? {} : { [PRIORITY_LABEL]: String(priority) }),
+    ...labelsOf({
+      ...(priority === 0 ? undefined : { [PRIORITY_LABEL]: String(priority) }),
+      [WORKLOAD_LABEL]: workloadLabel({ kind: "job", path: pathOfJob(jobId) }).value,
+    }),
     ...killPolicyOf(taskKillGracePeriodSeconds),
     ...(timeLimitSeconds === undefined
       ? {}

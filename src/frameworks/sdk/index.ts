@@ -44,8 +44,6 @@ export type {
   TaskState,
   TaskStatus,
 } from "../../contract/types.ts";
-export type { Declaration } from "../../kernel/declarations/entry.ts";
-export { type Workload, workloadLabel } from "../../kernel/declarations/workload.ts";
 export { FrameworkError, type FrameworkErrorCode, type FrameworkErrorReason } from "./errors.ts";
 export {
   Executor,

@@ -12,10 +12,10 @@ import type { SecretCache } from "../shared/caches/secret-cache.ts";
 import { Checker } from "./checks/checker.ts";
 import type { Prober } from "./checks/prober.ts";
 import { startServices } from "./core/start.ts";
-import { keyOf, type StateEntry } from "./core/state/entries.ts";
+import type { StateEntry } from "./core/state/entries.ts";
 import type { PlaceInstance, Services } from "./interfaces.ts";
 import { withPolicyCheck } from "./placement/policy.ts";
-import { decodeEntries, encodeValue } from "./store/codec.ts";
+import { decodeEntries, encodeEntry } from "./store/codec.ts";
 
 /** Mesos-DNS and load balancers look for this name. */
 const FRAMEWORK_NAME = "marathon";
@@ -40,7 +40,7 @@ export function servicesFramework(options: ServicesFrameworkOptions): BuiltInFra
   return {
     store,
     scheduler: { ...options.scheduler, name: FRAMEWORK_NAME },
-    encode: (entry) => [keyOf(entry), encodeValue(entry)],
+    encode: encodeEntry,
     async recover(stored, ports) {
       const [principal] = await Promise.all([options.fetchPrincipal(), secrets.ready, namespaces.ready]);
       const services = startServices(

@@ -2,6 +2,7 @@
 // the CLI read it.
 
 import type { Offer } from "../../contract/types.ts";
+import type { LaunchFailureCode } from "../../kernel/declarations/launch-failure.ts";
 import type { Skewed } from "../runtime/steady-time.ts";
 import type { PathId } from "../shared/definitions/types.ts";
 import type { Place } from "../shared/placement/place.ts";
@@ -193,6 +194,7 @@ export interface TaskFailure extends Skewed {
   readonly host: string;
   readonly state: string;
   readonly message: string;
+  readonly launchFailure?: LaunchFailureCode;
   readonly specVersion: string;
   readonly at: number;
 }

@@ -41,8 +41,8 @@ export function limitMarks(marks: readonly Mark[], count: number): readonly Mark
 /** Folds only marks that the same users may view. */
 function compactMarks(marks: readonly Mark[]): readonly Mark[] {
   const keyOf = (mark: Mark): string => {
-    const { action, by, access, restricted, outage, parent, subject } = mark;
-    const owner = subject.type === "task" ? parent?.id : subject.id;
+    const { action, by, access, restricted, outage, subject } = mark;
+    const owner = subject.type === "task" ? parentKey(mark) : subject.id;
     return JSON.stringify([subject.type, owner, action, by, access, restricted?.access, outage]);
   };
   return groupRuns(marks, keyOf, BURST_GAP_MS).map((group) => {
@@ -85,9 +85,15 @@ function merge(group: Group): Mark {
   return { ...newest, names, repeats: { count, first } };
 }
 
-function burstKey({ subject, parent, action, by }: Mark): string | null {
+/** The workloads that a framework declares have its id and their own names. */
+export function parentKey({ parent }: Mark): string {
+  return `${parent?.id} ${parent?.name}`;
+}
+
+function burstKey(mark: Mark): string | null {
+  const { subject, parent, action, by } = mark;
   if (subject.type === "agent") return `agent ${action} ${by}`;
-  return parent === undefined ? null : `${parent.id} ${action} ${by}`;
+  return parent === undefined ? null : `${parentKey(mark)} ${action} ${by}`;
 }
 
 function countSubjects(group: Group): number {

@@ -2,7 +2,14 @@
 
 import { taskAclObject } from "../../access/workloads.ts";
 import { asId } from "../../kernel/ids.ts";
-import { DOCKER_FRAMEWORK, pathInId, pathOfJob, workloadsOf } from "../../kernel/legacy/frameworks.ts";
+import {
+  DOCKER_FRAMEWORK,
+  isBuiltInName,
+  jobIdOf,
+  pathOfJob,
+  workloadsOf,
+} from "../../kernel/legacy/frameworks.ts";
+import { workloadOf } from "../../state/declarations/workloads.ts";
 import { findStoreByName } from "../../state/health/built-in-frameworks.ts";
 import type { ClusterState, Framework, Task } from "../../state/model.ts";
 import { frameworkAclObject } from "../../state/visibility/acl-objects.ts";
@@ -37,15 +44,19 @@ export function hostOf({ agents }: ClusterState, agentId: string): string {
 /** Returns the service, job or container that the task runs, or else the task itself. */
 export function ownerOfTask(state: ClusterState, framework: Framework, task: Task): Owned {
   const { workloads } = workloadsOf(framework.spec.name);
-  const path = workloads === undefined ? undefined : pathInId(workloads, task.id);
-  if (path !== undefined)
-    return workloads === "jobs" ? ownedJob(path.slice(1).replaceAll("/", ".")) : atPath("service", path);
+  const path = workloadOf(state, framework, task)?.path;
+  if (workloads !== undefined && path !== undefined)
+    return workloads === "jobs" ? ownedJob(jobIdOf(path)) : atPath("service", path);
   const container =
     framework.spec.name === DOCKER_FRAMEWORK ? findContainer(state, task.id.split(".")[0] ?? "") : undefined;
+  const parent = ownedFramework(framework).subject;
+  // Another framework's workload has no view of its own, so it leads to the framework.
+  const workload = isBuiltInName(framework.spec.name) ? undefined : path?.slice(1);
+  const name = workload === undefined ? launchTitle(framework, task) : `${workload} task ${task.id}`;
   return (
     container ?? {
-      subject: { type: "task", id: task.id, name: launchTitle(framework, task), frameworkId: framework.id },
-      parent: ownedFramework(framework).subject,
+      subject: { type: "task", id: task.id, name, frameworkId: framework.id },
+      parent: workload === undefined ? parent : { ...parent, name: workload },
       access: {
         permission: "view_tasks",
         object: taskAclObject(frameworkAclObject(framework), task.id, task.role),

@@ -1,8 +1,9 @@
 // The `timeline` and `marks` views: the marks that a user may view, searched, folded and paged.
+
 import type { ReadFilter } from "../../state/read-filter.ts";
 import type { HistoryReader } from "../history-reader.ts";
 import { MARKS_FOLDED_MAX, MARKS_PER_RESPONSE_MAX } from "../limits.ts";
-import { downsampleMarks, foldMarks, REPEAT_GAP_MS, repeatKey } from "./fold.ts";
+import { downsampleMarks, foldMarks, parentKey, REPEAT_GAP_MS, repeatKey } from "./fold.ts";
 import { countOf, type Mark, markText } from "./model.ts";
 import { nameMatcher } from "./name-matcher.ts";
 
@@ -76,7 +77,7 @@ async function readPage(
 function lineKey(mark: Mark): string {
   const { outage, subject, parent, action } = mark;
   if (outage !== undefined) return outage.agentId;
-  return subject.type === "agent" || parent !== undefined ? `${parent?.id} ${action}` : repeatKey(mark);
+  return subject.type === "agent" || parent !== undefined ? `${parentKey(mark)} ${action}` : repeatKey(mark);
 }
 
 function markSelector(

@@ -1,5 +1,7 @@
 // The global search: finds objects of every kind by a substring of their name or ID.
 
+import { isBuiltInName } from "../../kernel/legacy/frameworks.ts";
+import { workloadOf } from "../../state/declarations/workloads.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { canViewRole } from "../../state/visibility/hidden-roles.ts";
 import { jobRows } from "./jobs.ts";
@@ -57,7 +59,14 @@ export function searchObjects(state: ClusterState, text: string, inflate: Inflat
     ),
     hits("network", networkRows(state, inflate)),
     hits("image", imageRows(state, inflate)),
-    ...[frameworks(state), agents(state), roles(state), tasks(state, inflate), preemptions(state, inflate)],
+    ...[
+      frameworks(state),
+      declaredWorkloads(state),
+      agents(state),
+      roles(state),
+      tasks(state, inflate),
+      preemptions(state, inflate),
+    ],
   ];
   return kinds.flatMap((all) => bestMatches(all, term));
 }
@@ -97,6 +106,17 @@ function preemptions(state: ClusterState, inflate: Inflate): Iterable<SearchHit>
 function* frameworks({ frameworks: all, completedFrameworks }: ClusterState): Generator<SearchHit> {
   for (const { id, spec, connection } of [...all.values(), ...completedFrameworks.values()])
     yield { kind: "framework", id, name: spec.name, state: connection.kind };
+}
+
+/** The workloads of other frameworks have no views of their own, so they lead to their framework. */
+function* declaredWorkloads(state: ClusterState): Generator<SearchHit> {
+  for (const framework of state.frameworks.values()) {
+    if (isBuiltInName(framework.spec.name)) continue;
+    const paths = new Set(
+      [...framework.tasks.values()].flatMap((task) => workloadOf(state, framework, task)?.path ?? []),
+    );
+    for (const path of paths) yield { kind: "framework", id: framework.id, name: path.slice(1), state: null };
+  }
 }
 
 function* agents({ agents: all }: ClusterState): Generator<SearchHit> {

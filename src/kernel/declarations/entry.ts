@@ -14,7 +14,7 @@ export interface Declaration {
   readonly pendingTasks?: readonly string[];
   /** Tasks of the same framework that must get no traffic. DNS resolves only their instance names. */
   readonly unreadyTasks?: readonly string[];
-  /** The digests or ids (`sha256:…`) of images that pruning must keep, for the principal and in the namespaces of `paths`. */
+  /** The digests or ids (`sha256:…`) of images that pruning must keep, in the namespaces of `paths`, or else for the principal. */
   readonly images?: readonly string[];
 }
 
@@ -22,6 +22,15 @@ export const DECLARATION_FIELDS = ["paths", "pendingTasks", "unreadyTasks", "ima
 
 /** Per field. */
 export const DECLARATION_ITEMS_MAX = 1_000;
+
+export const DECLARATION_ITEM_CHARACTERS_MAX = 1_024;
+
+/** Omits what the masters would reject, for a list that users' input determines. */
+export function withinLimits(items: readonly string[]): readonly string[] {
+  return items
+    .filter(({ length }) => length <= DECLARATION_ITEM_CHARACTERS_MAX)
+    .slice(0, DECLARATION_ITEMS_MAX);
+}
 
 /** In characters. Counts toward the limits of a change and of a store. */
 export function declarationSize(declaration: Declaration | undefined): number {
@@ -36,5 +45,5 @@ export function declarationSize(declaration: Declaration | undefined): number {
 export function digestsIn(references: readonly unknown[]): readonly string[] {
   const texts = references.filter((each) => typeof each === "string");
   const digests = texts.flatMap((each) => /(?:^|@)(sha256:[0-9a-f]{64})$/.exec(each)?.[1] ?? []);
-  return [...new Set(digests)];
+  return withinLimits([...new Set(digests)]);
 }

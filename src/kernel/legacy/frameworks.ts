@@ -1,6 +1,8 @@
 // The names and task ids of the built-in frameworks. This directory is the only part of the masters and agents that knows
 // them. It serves tasks and store entries without declarations, and the names that ACLs and clients rely on.
+
 import type { Workload } from "../declarations/workload.ts";
+import { isObject } from "../is-object.ts";
 
 /** The frameworks whose tasks have a path in their id, so that ACL rules by path can apply to them. */
 export type Workloads = "services" | "jobs";
@@ -16,6 +18,8 @@ export const SERVICES_FRAMEWORK = "marathon";
 export const JOBS_FRAMEWORK = "jobs";
 /** Users may have their own framework with this name. */
 export const DOCKER_FRAMEWORK = "docker";
+/** On the task of a Docker container: the principal that created the container. */
+export const CREATED_BY_LABEL = "tepui.docker.created-by";
 
 /** @param name the name of a framework or of its store */
 export function workloadsOf(name: string): { readonly workloads?: Workloads } {
@@ -63,6 +67,15 @@ export function pathInId(workloads: Workloads, id: string): string | undefined {
   return name === undefined ? undefined : `/${name.replaceAll("_", "/")}`;
 }
 
+/** The service whose instance a reservation's label names. */
+export function pathOfReservations(reservations: readonly unknown[]): string | undefined {
+  const labels = reservations.flatMap((each) =>
+    isObject(each) && isObject(each.labels) ? each.labels.labels : [],
+  );
+  const label = labels.filter(isObject).find(({ key }) => key === "marathon_task_id");
+  return typeof label?.value === "string" ? pathInId("services", label.value) : undefined;
+}
+
 /**
  * A command task's executor has the task's id. A pod's executor has the id `instance-ID`, which, unlike the pod's task
  * ids, has no container suffix.
@@ -72,7 +85,10 @@ export function withoutExecutorPrefix(executorId: string): string {
 }
 
 /** The service or job that the id of a built-in framework's task names. */
-export function workloadInId(frameworkName: string, taskId: string): Workload | undefined {
+export function workloadInId(
+  frameworkName: string,
+  taskId: string,
+): (Workload & { readonly kind: "service" | "job" }) | undefined {
   const { workloads } = workloadsOf(frameworkName);
   const path = workloads && pathInId(workloads, taskId);
   return path === undefined ? undefined : { kind: workloads === "jobs" ? "job" : "service", path };

@@ -3,7 +3,7 @@
 import { namespaceNameOf } from "../../access/namespaces.ts";
 import { DEFAULT_WORKLOAD_POLICY } from "../../access/workload-policy.ts";
 import { asId, type RoleName } from "../../kernel/ids.ts";
-import { DOCKER_FRAMEWORK, pathInId, workloadsOf } from "../../kernel/legacy/frameworks.ts";
+import { DOCKER_FRAMEWORK, jobIdOf, workloadInId, workloadsOf } from "../../kernel/legacy/frameworks.ts";
 import { namespaceOwner } from "../../kernel/namespaced-names.ts";
 import { accepted, type Decision, rejected } from "../decide/decision.ts";
 import { mastersTooOld } from "../decide/format.ts";
@@ -150,10 +150,11 @@ function describeContents(state: ClusterState, namespace: string): readonly stri
 
 /** Returns the service or job that would relaunch the task, or else the task itself. */
 function ownerOfTask(framework: string, taskId: string): { readonly kind: string; readonly name: string } {
-  const { workloads } = workloadsOf(framework);
-  const path = workloads && pathInId(workloads, taskId);
-  if (workloads === undefined || path === undefined) return { kind: "tasks", name: taskId };
-  return { kind: workloads, name: workloads === "jobs" ? path.slice(1).replaceAll("/", ".") : path };
+  const workload = workloadInId(framework, taskId);
+  if (workload === undefined) return { kind: "tasks", name: taskId };
+  return workload.kind === "job"
+    ? { kind: "jobs", name: jobIdOf(workload.path) }
+    : { kind: "services", name: workload.path };
 }
 
 function listNames(names: readonly string[]): string {

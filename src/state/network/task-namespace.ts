@@ -1,8 +1,7 @@
 // The namespace that scopes a task's networks, names and named volumes.
 
 import { namespaceNameOf } from "../../access/namespaces.ts";
-import { taskAclObject } from "../../access/workloads.ts";
-import { workloadsOf } from "../../kernel/legacy/frameworks.ts";
+import { workloadInId } from "../../kernel/legacy/frameworks.ts";
 import { groupOfAddress, type TaskScope } from "../../kernel/namespaced-names.ts";
 import { CLUSTER_NETWORK } from "../../kernel/network-names.ts";
 import type { Agent, ClusterState, Task } from "../model.ts";
@@ -17,7 +16,7 @@ export function namespaceOfTask(
   { id, role }: Pick<Task, "id" | "role">,
 ): string | undefined {
   if (namespaces.size === 0) return undefined;
-  const { path = "" } = taskAclObject(workloadsOf(frameworkName), id);
+  const path = workloadInId(frameworkName, id)?.path ?? "";
   return [role, path].map(namespaceNameOf).find((name) => namespaces.has(name));
 }
 

@@ -3,7 +3,7 @@
 
 import { sum } from "../../allocator/index.ts";
 import type { AgentId, FrameworkId, Millis } from "../../kernel/ids.ts";
-import { pathInId, pathOfJob, type Workloads, workloadsOf } from "../../kernel/legacy/frameworks.ts";
+import { pathInId, pathOfDemand, type Workloads, workloadsOf } from "../../kernel/legacy/frameworks.ts";
 import { groupBy } from "../../kernel/lists.ts";
 import { findTask } from "../lookups.ts";
 import type { ClusterState, Task } from "../model.ts";
@@ -122,7 +122,7 @@ export function workloadIndex(state: ClusterState, workloads: Workloads) {
   );
   return {
     demandsOf: (name: string) => demands.get(name) ?? [],
-    victimsOf: (name: string) => victims.get(workloads === "jobs" ? pathOfJob(name) : name) ?? [],
+    victimsOf: (name: string) => victims.get(pathOfDemand(workloads, name)) ?? [],
   };
 }
 

@@ -1,13 +1,16 @@
 // The store API: ownership, access to secrets, watches and validation errors.
+
 import { createHash } from "node:crypto";
 import { expect, test, vi } from "vitest";
 import { parseAcls } from "../../../src/access/acls.ts";
 import { parseCredentialsJson } from "../../../src/access/credentials.ts";
 import { createAccessGate } from "../../../src/api/index.ts";
+import { parseStoreChange } from "../../../src/api/store/request.ts";
 import { formatAuthorization } from "../../../src/contract/auth/authorization-header.ts";
 import { Store, type StoreWatchEvent } from "../../../src/frameworks/sdk/index.ts";
 import { createSecretBox } from "../../../src/host/auth/store-key.ts";
 import { FORMAT_VERSION } from "../../../src/state/format.ts";
+import { createNamespace } from "../state/support/namespaces.ts";
 import { sendRequest } from "./support/client.ts";
 import { type Fixture, startApi } from "./support/fixture.ts";
 
@@ -28,10 +31,10 @@ async function start(overrides: Parameters<typeof startApi>[2] = {}): Promise<Fi
   return fixture;
 }
 
-function startSecured(): Promise<Fixture> {
+function startSecured(rules: object = {}): Promise<Fixture> {
   const digest = (text: string): string => createHash("sha256").update(text).digest("hex");
   const credentials = parseCredentialsJson(CREDENTIALS, digest);
-  const acls = parseAcls({});
+  const acls = parseAcls(rules);
   if (!credentials.ok || !acls.ok) throw new Error("invalid test credentials or ACLs");
   const authenticator = {
     digest,
@@ -162,4 +165,47 @@ test("a secret decrypts only at its own location and with one of the configured 
   expect(
     createSecretBox(["a third key of at least 32 characters"]).open(sealed, "state/password"),
   ).toBeNull();
+});
+
+test("an entry declares paths only in namespaces in which its principal may run frameworks", async () => {
+  const fixture = await startSecured({
+    register_frameworks: [
+      { principals: { values: ["web"] }, roles: { values: ["shop"] } },
+      { principals: { type: "ANY" }, roles: { type: "NONE" } },
+    ],
+  });
+  for (const name of ["shop", "bank"]) await fixture.master.submit(createNamespace(name));
+  const declared = (store: string) =>
+    fixture.master.state().stores.all.get(`web/${store}`)?.entries.get("k")?.declares;
+  const write = (name: string, paths: readonly string[]) =>
+    new Store({
+      masters: `127.0.0.1:${fixture.port}`,
+      name,
+      credentials: { principal: "web", secret: "web" },
+    }).change({
+      put: { k: { value: "", secret: true, declares: { paths } } },
+    });
+  await write("gang", ["/shop/a", "/other/a"]);
+  await expect(write("gang", ["/shop/a", "/bank/a"])).rejects.toMatchObject({ status: 403 });
+  expect(declared("gang")).toEqual({ paths: ["/shop/a", "/other/a"] });
+  // A built-in framework's name does not help.
+  expect(await write("docker", ["/bank/a"])).toMatchObject({ ok: true });
+  expect(declared("docker")).toBeUndefined();
+});
+
+test.each(
+  [
+    [],
+    { owner: ["/a"] },
+    { paths: "/a" },
+    { paths: ["a"] },
+    { images: ["nginx"] },
+    { pendingTasks: Array(1_001).fill("t") },
+  ].map((each) => [each]),
+)("rejects the invalid declaration %#", (declares) => {
+  const change = parseStoreChange(JSON.stringify({ put: { k: { value: "", declares } } }));
+  expect(change).toMatchObject({
+    ok: false,
+    error: { message: expect.stringContaining('"declares" of "k"') },
+  });
 });

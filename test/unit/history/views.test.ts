@@ -446,3 +446,29 @@ test.each([
     expect(await request("waiting")).toMatchObject({ total: Math.min(1, waiting) });
   },
 );
+
+test("names another framework's tasks after their declared workload, and shows their declared health", async () => {
+  const cluster = new Cluster();
+  cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
+  const agentId = cluster.agent();
+  const frameworkId = cluster.subscribe({ name: "gang" });
+  const tasks = ["train", "train", "test", "test"].map((name, i) => {
+    const wire = { labels: { labels: [{ key: "TEPUI_WORKLOAD", value: `gang:/ml/${name}` }] } };
+    return taskSpec(`t${i}`, agentId, { wire });
+  });
+  cluster.accept([cluster.offer()], tasks);
+  for (const id of ["t0", "t1"]) cluster.status(frameworkId, id, "TASK_RUNNING");
+  for (const id of ["t2", "t3"]) cluster.status(frameworkId, id, "TASK_FAILED");
+  const put = [{ key: "k", value: "", declares: { unreadyTasks: ["t1"] } }];
+  cluster.do({ kind: "change-store", store: { owner: "", name: "gang" }, expect: [], put, deleted: [] });
+  const { request } = await followCluster(cluster);
+  const row = { workload: "ml/train", workloadKind: "framework", workloadId: frameworkId };
+  expect(await request("tasks", { search: "ml/train", sort: "id" })).toMatchObject({
+    rows: [
+      { ...row, id: "t0", isUnhealthy: false },
+      { ...row, id: "t1", isUnhealthy: true },
+    ],
+  });
+  expect(JSON.stringify(await request("find", { search: "train" }))).toContain('"name":"ml/train"');
+  expect(JSON.stringify(await request("timeline"))).toContain("ml/test task t3 failed");
+});

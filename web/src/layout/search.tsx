@@ -35,7 +35,14 @@ interface SearchHit extends ObjectRef {
 function toResult(hit: SearchHit): SearchResult {
   const { kind, id, name, state, frameworkId = "" } = hit;
   const { icon, label } = OBJECT_KINDS[kind];
-  return { key: `${kind} ${frameworkId} ${id}`, icon, title: name, kind: label, state, ...locationOf(hit) };
+  return {
+    key: `${kind} ${frameworkId} ${id}${kind === "framework" ? ` ${name}` : ""}`,
+    icon,
+    title: name,
+    kind: label,
+    state,
+    ...locationOf(hit),
+  };
 }
 
 const OPEN_EVENT = "tepui-search";

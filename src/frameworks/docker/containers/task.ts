@@ -1,14 +1,17 @@
 // Builds the task that runs a container once, and checks that the user may launch it.
+
 import { taskUser } from "../../../contract/auth/service-rules.ts";
 import { layerParameters } from "../../../contract/layers/request.ts";
 import { namedVolume, type VolumeRequest } from "../../../contract/named-volumes.ts";
 import type { CommandInfo, ContainerInfo, Labels, TaskInfo } from "../../../contract/types.ts";
 import { checkTaskPolicy } from "../../../contract/workload-policy/check-task.ts";
+import { WORKLOAD_LABEL, workloadLabel } from "../../../kernel/declarations/workload.ts";
 import { killPolicyWithGrace } from "../../sdk/index.ts";
 import type { EngineBase } from "../engine.ts";
 import type { Caller } from "../http/caller.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Container, ContainerDefinition } from "../model.ts";
+import { pathOfContainer } from "../model.ts";
 import { taskNetworkFields } from "../networks/task-networks.ts";
 import { clusterVolumeName } from "../volumes/names.ts";
 import type { ContainerConfig } from "./api-types.ts";
@@ -165,9 +168,11 @@ function terminalOf({ config, hostConfig }: ContainerDefinition): Pick<Container
   return { tty_info: rows > 0 && columns > 0 ? { window_size: { rows, columns } } : {} };
 }
 
-function labelsOf({ id, createdBy, definition }: Launchable): Labels {
+function labelsOf(container: Launchable): Labels {
+  const { id, createdBy, definition } = container;
   const { Labels: labels } = definition.config;
   const entries = Object.entries({
+    [WORKLOAD_LABEL]: workloadLabel({ kind: "container", path: pathOfContainer(container) }).value,
     "tepui.docker.container": id,
     "tepui.docker.created-by": createdBy ?? undefined,
     "com.docker.compose.project": labels["com.docker.compose.project"],

@@ -1,5 +1,7 @@
 // The in-memory state of the jobs framework: jobs, runs and tasks. Records are immutable and persisted individually.
 // The maps that hold them are mutable, and only the core modifies them.
+
+import type { LaunchFailureCode } from "../../../kernel/declarations/launch-failure.ts";
 import type { OfferControl } from "../../runtime/offer-control.ts";
 import type { Reconciler } from "../../runtime/reconciler.ts";
 import type { Skewed } from "../../runtime/steady-time.ts";
@@ -107,6 +109,7 @@ export interface Task extends Skewed {
   /** The Mesos task state of the latest attempt. */
   readonly state: string;
   readonly message?: string;
+  readonly launchFailure?: LaunchFailureCode;
   readonly agentId: string;
   readonly host: string;
   readonly launchedAt: number;

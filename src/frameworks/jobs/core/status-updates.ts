@@ -2,6 +2,7 @@
 // restart policy.
 
 import type { TaskStatus } from "../../../contract/types.ts";
+import { launchFailureField } from "../../../kernel/declarations/launch-failure.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
 import { toSteady, withSkew } from "../../runtime/steady-time.ts";
 import type { RestartSpec, RunSpec } from "../definitions/types.ts";
@@ -95,11 +96,14 @@ export function handleUnreachableTimeout(step: Step, runState: RunState, task: T
 }
 
 function handleTerminalStatus(step: Step, runState: RunState, task: Task, status: TaskStatus): void {
-  const { unreachableSince: _, ...before } = task;
+  const { unreachableSince: _, launchFailure: _earlier, ...before } = task;
   const { state } = status;
   const message = messageOf(status, runState.run.work);
   const messageField = message === undefined || message === "" ? {} : { message };
-  const ended = withSkew({ ...before, state, ...messageField, endedAt: step.wallMs }, step);
+  const ended = withSkew(
+    { ...before, state, ...messageField, ...launchFailureField(status), endedAt: step.wallMs },
+    step,
+  );
   if (state === "TASK_FINISHED") finishAttempt(step, runState, { ...ended, phase: "succeeded" });
   else if (runState.run.stopping !== undefined) finishAttempt(step, runState, { ...ended, phase: "stopped" });
   else finishAttempt(step, runState, afterFailure(step, runState, ended, status));

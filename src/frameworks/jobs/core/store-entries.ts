@@ -1,4 +1,6 @@
 // The persisted state of the jobs framework: one entry per store key.
+import { pathOfJob } from "../../../contract/auth/service-rules.ts";
+import { type Declaration, digestsIn } from "../../../kernel/declarations/entry.ts";
 import type { JobDefinition } from "../definitions/types.ts";
 import type { JobProgress, Run, Task } from "./model.ts";
 
@@ -20,6 +22,17 @@ export function storeKeyOf(entry: JobsStoreEntry): string {
   if (entry.kind === "framework") return entry.kind;
   if (entry.kind === "task") return `task/${entry.runId}/${entry.index}`;
   return `${entry.kind}/${entry.id}`;
+}
+
+/** A task's entry is reached only through its run, so it needs no path. */
+export function declarationOf(entry: JobsStoreEntry): Declaration {
+  if (entry.kind === "framework" || entry.value === undefined) return {};
+  if (entry.kind === "task") return { paths: [] };
+  if (entry.kind === "progress") return { paths: [pathOfJob(entry.id)] };
+  const [jobId, { docker, ucr }] =
+    entry.kind === "job" ? [entry.id, entry.value.run] : [entry.value.jobId, entry.value.work];
+  const [paths, images] = [[pathOfJob(jobId)], digestsIn([docker?.image, ucr?.image.id])];
+  return images.length === 0 ? { paths } : { paths, images };
 }
 
 /**

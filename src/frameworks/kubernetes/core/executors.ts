@@ -58,7 +58,7 @@ export function launchExecutor(step: Step, kind: ExecutorKind, offers: AgentOffe
     info: executorInfoOf(id, kind, state.spec, own.resources),
   };
   offers.free = taken.remaining;
-  offers.launches.push(executorTaskOf(record, own.remaining));
+  offers.launches.push(executorTaskOf(state.spec, record, own.remaining));
   step.entries.push([EXECUTOR_KEY_PREFIX + id, JSON.stringify(record)]);
   return addExecutor(state, record, step.now);
 }

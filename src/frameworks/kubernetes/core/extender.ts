@@ -131,7 +131,13 @@ function taskFor(step: Step, { uid }: Bind, { record }: Executor): PodTask | und
   if (taken === undefined) return undefined;
   const id = newId(POD_TASK_PREFIX + uid, ports.random);
   const { volumes } = ports.volumesOf(pod);
-  const task = podTaskOf(record, { id, pod, limits: size.limits, resources: taken.resources, volumes });
+  const task = podTaskOf(step.state.spec, record, {
+    id,
+    pod,
+    limits: size.limits,
+    resources: taken.resources,
+    volumes,
+  });
   if (!offers.budget.add([task])) return undefined;
   offers.free = taken.remaining;
   offers.launches.push(task);

@@ -1,8 +1,10 @@
 // Builds the tasks of control plane replicas, nodes and pods.
+
 import { HANDOVER_LABEL } from "../../../contract/handover-label.ts";
 import { PRIORITY_LABEL } from "../../../contract/priority-label.ts";
 import type { ExecutorInfo, KillPolicy, Resource, TaskInfo } from "../../../contract/types.ts";
 import type { Random } from "../../../kernel/ports.ts";
+import { workloadLabel } from "../../sdk/pure.ts";
 import type { Pod } from "../client/types.ts";
 import {
   CONTROL_PLANE_COMMAND,
@@ -62,14 +64,18 @@ export function executorInfoOf(
   };
 }
 
-export function executorTaskOf(record: ExecutorRecord, resources: readonly Resource[]): TaskInfo {
+export function executorTaskOf(
+  spec: ClusterSpec,
+  record: ExecutorRecord,
+  resources: readonly Resource[],
+): TaskInfo {
   const { id, kind, hostname, labels } = record;
   const data: TaskData = kind === "node" ? { kind, nodeName: nodeNameOf(hostname), labels } : { kind };
   return {
     ...taskOn(record, id, data, resources),
     name: kind,
     ...(kind === "control-plane" ? { limits: CONTROL_PLANE_LIMITS } : {}),
-    labels: { labels: [HANDOVER, networkLabel(kind)] },
+    labels: { labels: [HANDOVER, networkLabel(kind), clusterLabel(spec)] },
   };
 }
 
@@ -82,6 +88,7 @@ export interface PodLaunch {
 }
 
 export function podTaskOf(
+  spec: ClusterSpec,
   node: ExecutorRecord,
   { id, pod, limits, resources, volumes }: PodLaunch,
 ): TaskInfo {
@@ -92,9 +99,13 @@ export function podTaskOf(
     ...volumesContainer(volumes),
     name: podNameOf(pod),
     limits: { cpus: { value: limits.cpus }, mem: { value: limits.mem } },
-    labels: { labels: [HANDOVER, { key: PRIORITY_LABEL, value: String(priority) }] },
+    labels: { labels: [HANDOVER, { key: PRIORITY_LABEL, value: String(priority) }, clusterLabel(spec)] },
     kill_policy: killPolicyOf(Math.min(Math.max(terminationGracePeriodSeconds, 0), EVICTION_SECONDS)),
   };
+}
+
+function clusterLabel({ name, role }: ClusterSpec) {
+  return workloadLabel({ kind: "kubernetes", path: role === "*" ? `/${name}` : `/${role}/${name}` });
 }
 
 function taskOn(

@@ -2,10 +2,13 @@
 
 import { deflateRawSync, inflateRawSync } from "node:zlib";
 import { hasConfigs } from "../../runtime/config-store.ts";
+import type { StoreWrite } from "../../runtime/store-writer.ts";
 import type { StoreEntry } from "../../sdk/index.ts";
 import type { PathId } from "../../shared/definitions/types.ts";
 import type { StateEntry } from "../core/state/entries.ts";
+import { keyOf } from "../core/state/entries.ts";
 import type { Deployment, RunSpec } from "../model.ts";
+import { declarationOf } from "./declarations.ts";
 import { UNCOMPRESSED_CHARACTERS_MAX } from "./limits.ts";
 
 /** The version of each app or pod, or null if it does not exist. The definitions are stored under their own keys. */
@@ -19,13 +22,18 @@ type StoredDeployment = Omit<Deployment, "before" | "after"> & {
 /** Kinds whose key is `<kind>/<id>` and whose value needs no conversion. */
 const PLAIN_KINDS: ReadonlySet<string> = new Set(["group", "wanted", "instance", "delay", "failure"]);
 
+export function encodeEntry(entry: StateEntry): StoreWrite {
+  const value = encodeValue(entry);
+  return [keyOf(entry), value === undefined ? undefined : { value, declares: declarationOf(entry) }];
+}
+
 /** Returns undefined if the key is to be deleted. */
 export function encodeValue(entry: StateEntry): string | undefined {
   if (entry.value === undefined) return undefined;
   const text = JSON.stringify(entry.kind === "deployment" ? withVersions(entry.value) : entry.value);
   // The runtime moves config files to keys of their own, and must be able to find them.
   if (text.length <= UNCOMPRESSED_CHARACTERS_MAX || hasConfigs(text)) return text;
-  // The masters do not prune an image whose digest they find in the store.
+  // Before log format 11, masters of an earlier release search the value for the digests of pinned images.
   if (entry.kind === "spec" && entry.value.imagePolicy?.digests !== undefined) return text;
   const compressed: CompressedValue = { deflated: deflateRawSync(text).toString("base64") };
   const compressedText = JSON.stringify(compressed);

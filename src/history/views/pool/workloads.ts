@@ -3,7 +3,13 @@
 import { namespaceNameOf } from "../../../access/namespaces.ts";
 import { frameworkNameOf } from "../../../frameworks/kubernetes/model.ts";
 import { shortId } from "../../../kernel/images/short-names.ts";
-import { DOCKER_FRAMEWORK, isKubernetes, workloadsOf } from "../../../kernel/legacy/frameworks.ts";
+import {
+  DOCKER_FRAMEWORK,
+  isBuiltInName,
+  isKubernetes,
+  workloadsOf,
+} from "../../../kernel/legacy/frameworks.ts";
+import { workloadOf } from "../../../state/declarations/workloads.ts";
 import type { ClusterState, Framework, Task } from "../../../state/model.ts";
 import type { Inflate } from "../store-records.ts";
 import { ownerOf } from "../task-status/outcome.ts";
@@ -52,11 +58,14 @@ export function taskLink(context: TaskContext) {
 }
 
 export function workloadOfTask(context: TaskContext): Workload {
-  const { framework, task } = context;
-  const owner = ownerOf(framework, task);
+  const { state, framework, task } = context;
+  const owner = ownerOf(state, framework, task);
   if (owner !== null) return serviceOrJob(owner);
   const container = isContainerTask(context) ? containerOf(context) : undefined;
   if (container !== undefined) return projectOf(container) ?? named("container", container.name);
+  const declared = isBuiltInName(framework.spec.name) ? undefined : workloadOf(state, framework, task);
+  // It has no view of its own, so it leads to its framework.
+  if (declared !== undefined) return { ...frameworkWorkload(framework), name: declared.path.slice(1) };
   return isSparkExecutor(task)
     ? { ...frameworkWorkload(framework), kind: "spark" }
     : frameworkWorkload(framework);

@@ -1,5 +1,5 @@
 // Explains why a task terminated, from its last status.
-import { LAUNCH_FAILED } from "../../../kernel/task-messages.ts";
+import { type LaunchFailureSource, launchFailureCode } from "../../../kernel/declarations/launch-failure.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
 import { parseShellExitCode } from "../../../kernel/wait-status.ts";
 import type { Task, TaskStatus } from "../../../state/model.ts";
@@ -10,8 +10,7 @@ interface ContainerId {
 }
 
 /** The fields of a TaskStatus that the views use. */
-export interface StatusFields {
-  readonly message?: string;
+export interface StatusFields extends LaunchFailureSource {
   readonly reason?: string;
   readonly healthy?: boolean;
   readonly container_status?: { readonly container_id?: ContainerId };
@@ -48,8 +47,8 @@ export function describeTermination(state: string, fields: StatusFields): Termin
     return { isFailure: true, exitCode: null, reason: "health check failed", message };
   const isFailure = state !== "TASK_FINISHED" && state !== "TASK_KILLED";
   const exitCode = parseShellExitCode(message) ?? null;
-  // The records of services and jobs have only the message.
-  const named = REASONS[reason] ?? (message.startsWith(LAUNCH_FAILED) ? "launch failed" : null);
+  // The records of services and jobs have no reason.
+  const named = REASONS[reason] ?? (launchFailureCode(fields) === undefined ? null : "launch failed");
   const byCode = exitCode === null || state === "TASK_KILLED" ? null : `exit code ${exitCode}`;
   return { isFailure, exitCode, reason: named ?? byCode, message };
 }

@@ -70,6 +70,7 @@ describe("a command task's updates", () => {
         source: "SOURCE_AGENT",
         reason: "REASON_CONTAINER_LAUNCH_FAILED",
         message: `Failed to launch container (${code}): scripted ${code}`,
+        labels: { labels: [{ key: "tepui.launch.failure", value: code }] },
       });
     },
   );

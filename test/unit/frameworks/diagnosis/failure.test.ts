@@ -12,3 +12,11 @@ it.each([
   const details = { restarts: 0, nextAttemptAt: null, task: { id: "t", agentId: "a", host: "h" } };
   expect(failureCause({ state: "TASK_FAILED", message }, details)).toMatchObject({ kind, exitCode });
 });
+
+it.each([
+  { message: "reworded", labels: { labels: [{ key: "tepui.launch.failure", value: "image-unusable" }] } },
+  { message: "reworded", launchFailure: "image-not-found" as const },
+])("classifies %j by its code", (failure) => {
+  const details = { restarts: 0, nextAttemptAt: null, task: { id: "t", agentId: "a", host: "h" } };
+  expect(failureCause({ state: "TASK_FAILED", ...failure }, details).kind).toBe("image-pull");
+});

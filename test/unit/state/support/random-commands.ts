@@ -502,7 +502,11 @@ function changeStores(cluster: Cluster, a: number, b: number, c: number): void {
     store,
     expect: b % 3 === 0 ? [[key, version + (a % 2)]] : [],
     put: [
-      { key, value: `${b}` },
+      {
+        key,
+        value: `${b}`,
+        ...(c % 3 === 0 ? { declares: { paths: ["/shop/web"], pendingTasks: [`t${a}`] } } : {}),
+      },
       ...(b % 5 === 0 ? [{ key: `s${a}`, value: "00ff", secret: true } as const] : []),
     ],
     deleted: [`k${(a % 5) + 1}`],

@@ -8,7 +8,6 @@ import type { LaunchImage } from "../../../../contract/images/frames.ts";
 import { OutgoingClient } from "../../../../http/outgoing/client.ts";
 import { errorMessage } from "../../../../kernel/errors.ts";
 import { namespaceOwner } from "../../../../kernel/namespaced-names.ts";
-import { IMAGE_NOT_FOUND, IMAGE_UNUSABLE } from "../../../../kernel/task-messages.ts";
 import type { ImagePeers, LocalImages } from "../../../images/local-images.ts";
 import { RuntimeFailure, type WithoutSlot } from "../../../runtime.ts";
 import { CONCURRENT_PULLS_MAX, IMAGE_IN_USE_MS } from "../../limits.ts";
@@ -287,15 +286,15 @@ async function findImage(connection: Connection, name: string): Promise<Descript
 }
 
 /**
- * Wraps an error about the image itself and returns containerd's errors unchanged. Task diagnosis matches on the
- * message prefix.
+ * Wraps an error about the image itself and returns containerd's errors unchanged. Frameworks of earlier releases
+ * match the message prefix.
  */
 function unusable(name: string, error: unknown): unknown {
   if (!(error instanceof Error) || "details" in error) return error;
-  const text = `${IMAGE_UNUSABLE} ${publicName(name)}: ${error.message}`;
-  return new RuntimeFailure("launch-failed", text, { cause: error });
+  const text = `cannot use the image ${publicName(name)}: ${error.message}`;
+  return new RuntimeFailure("image-unusable", text, { cause: error });
 }
 
 function notFound(name: string, reason: string, cause?: unknown): RuntimeFailure {
-  return new RuntimeFailure(IMAGE_NOT_FOUND, `no image ${publicName(name)}: ${reason}`, { cause });
+  return new RuntimeFailure("image-not-found", `no image ${publicName(name)}: ${reason}`, { cause });
 }

@@ -45,7 +45,8 @@ export function putInstance(core: Core, instance: Instance): void {
   const next = old?.since === instance.since ? instance : withSkew(instance, core);
   core.state.putInstance(next);
   updateIndexes(core, old, next);
-  if (!isTransient(old, next)) persist(core, { kind: "instance", id: next.id, value: next });
+  if (!isTransient(old, next))
+    persist(core, { kind: "instance", id: next.id, value: next, spec: specOf(core, next) });
   if (old === undefined || !isRoutineLaunchProgress(core, old, next)) core.dirty.add(next.specId);
   if (old?.condition !== next.condition || old.goal !== next.goal) emitInstanceChanged(core, next);
 }

@@ -19,7 +19,13 @@ export type StateEntry =
    * key.
    */
   | { readonly kind: "wanted"; readonly id: PathId; readonly value: string | undefined }
-  | { readonly kind: "instance"; readonly id: string; readonly value: Instance | undefined }
+  /** `spec` is the instance's version, which decides its readiness. It is not stored with the instance. */
+  | {
+      readonly kind: "instance";
+      readonly id: string;
+      readonly value: Instance | undefined;
+      readonly spec?: RunSpec | undefined;
+    }
   /** The run specs in `before` and `after` have their own `spec` entries, so only their versions need to be stored. */
   | { readonly kind: "deployment"; readonly id: string; readonly value: Deployment | undefined }
   | { readonly kind: "delay"; readonly id: PathId; readonly value: Delay | undefined }

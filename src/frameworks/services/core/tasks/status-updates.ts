@@ -2,6 +2,7 @@
 // killed.
 
 import type { NetworkInfo, TaskStatus } from "../../../../contract/types.ts";
+import { launchFailureField } from "../../../../kernel/declarations/launch-failure.ts";
 import { isTerminal } from "../../../../kernel/task-states.ts";
 import type { Condition, Instance, InstanceTask, IpAddress } from "../../model.ts";
 import { type Core, emitEvent, sendCall } from "../core.ts";
@@ -210,7 +211,12 @@ function recordIfFailed(core: Core, instance: Instance, condition: Condition, st
   const taskId = task_id.value;
   // The agent reported the result of the health check in the previous status.
   const previous = findTask(core, taskId)?.task.message;
-  recordFailure(core, instance, { taskId, state, message: isUnhealthy ? (previous ?? message) : message });
+  recordFailure(core, instance, {
+    taskId,
+    state,
+    message: isUnhealthy ? (previous ?? message) : message,
+    ...launchFailureField(status),
+  });
 }
 
 function emitStatusUpdate(core: Core, instance: Instance, task: InstanceTask, status: TaskStatus): void {

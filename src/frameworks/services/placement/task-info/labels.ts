@@ -1,7 +1,9 @@
 // Builds task and executor labels: the definition's own, the priority, and the handover time for agent drains.
+
 import { HANDOVER_LABEL } from "../../../../contract/handover-label.ts";
 import { PRIORITY_LABEL } from "../../../../contract/priority-label.ts";
 import type { Labels } from "../../../../contract/types.ts";
+import { workloadLabel } from "../../../sdk/pure.ts";
 import type { KVLabels } from "../../../shared/definitions/types.ts";
 import { labelsOf } from "../../../shared/tasks/labels.ts";
 import { isOnEveryAgent, isPinned, priorityOf } from "../../core/run-spec.ts";
@@ -15,8 +17,13 @@ export function taskLabelsOf(spec: RunSpec, own: KVLabels | undefined): { readon
   const priority = priorityOf(spec);
   // A task with a lower priority than its demand would be preempted by its own service.
   const isLabeled = priority !== 0 || own?.[PRIORITY_LABEL] !== undefined;
-  const labels = isLabeled ? { ...own, [PRIORITY_LABEL]: String(priority) } : own;
+  const { key, value } = workloadLabel({ kind: "service", path: spec.definition.id });
+  const labels: KVLabels = {
+    ...own,
+    ...(isLabeled ? { [PRIORITY_LABEL]: String(priority) } : undefined),
+    [key]: value,
+  };
   if (isPinned(spec) || isOnEveryAgent(spec)) return labelsOf(labels);
-  const seconds = labels?.[HANDOVER_LABEL] ?? spec.definition.labels?.[HANDOVER_LABEL] ?? HANDOVER_SECONDS;
+  const seconds = labels[HANDOVER_LABEL] ?? spec.definition.labels?.[HANDOVER_LABEL] ?? HANDOVER_SECONDS;
   return labelsOf({ ...labels, [HANDOVER_LABEL]: seconds });
 }

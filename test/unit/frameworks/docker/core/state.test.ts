@@ -44,7 +44,7 @@ test("tepui why explains the containers that the user may view", async () => {
   void world.run("secret", { namespace: "bank" });
   await world.advance(1_400);
   const state = createClusterState();
-  const entries = new Map([...world.store].map(([key, value]) => [key, { value } as StoredEntry]));
+  const entries = new Map([...world.store].map(([key, value]) => [key, { key, value } as StoredEntry]));
   state.stores.all.set("s", { owner: "services", name: "docker", entries, characters: 0 });
   const acls = parseAcls({
     permissive: false,

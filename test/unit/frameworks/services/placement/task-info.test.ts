@@ -11,6 +11,7 @@ const docker = { type: "DOCKER", docker: { image: "nginx" } } as const;
 const mesos = { type: "MESOS", docker: { image: "nginx" } } as const;
 
 const handover = (value: string) => ({ key: "TEPUI_HANDOVER_SECONDS", value });
+const WORKLOAD = { key: "TEPUI_WORKLOAD", value: "service:/shop/web" };
 
 type Case = readonly [title: string, overrides: Partial<AppDefinition>, task: object];
 
@@ -37,16 +38,25 @@ const cases: readonly Case[] = [
       },
     },
   ],
-  ["labels", { labels: { a: "b" } }, { labels: { labels: [{ key: "a", value: "b" }, handover("600")] } }],
+  [
+    "labels",
+    { labels: { a: "b" } },
+    { labels: { labels: [{ key: "a", value: "b" }, WORKLOAD, handover("600")] } },
+  ],
+  [
+    "a label that names another workload",
+    { labels: { TEPUI_WORKLOAD: "service:/bank" } },
+    { labels: { labels: [WORKLOAD, handover("600")] } },
+  ],
   [
     "a custom handover time",
     { labels: { TEPUI_HANDOVER_SECONDS: "5" } },
-    { labels: { labels: [handover("5")] } },
+    { labels: { labels: [handover("5"), WORKLOAD] } },
   ],
   [
     "no handover time for a pinned instance",
     { labels: { TEPUI_EVERY_AGENT: "true" } },
-    { labels: { labels: [{ key: "TEPUI_EVERY_AGENT", value: "true" }] } },
+    { labels: { labels: [{ key: "TEPUI_EVERY_AGENT", value: "true" }, WORKLOAD] } },
   ],
   [
     "a kill grace period",
@@ -277,7 +287,7 @@ test("builds a pod container's task, in which Marathon's variables take preceden
       ],
       linux_info: { share_cgroups: false },
     },
-    labels: { labels: [{ key: "c", value: "d" }, handover("600")] },
+    labels: { labels: [{ key: "c", value: "d" }, { ...WORKLOAD, value: "service:/pod" }, handover("600")] },
     kill_policy: { grace_period: { nanoseconds: 500_000_000n } },
     health_check: { type: "HTTP", http: { port: 31_000, scheme: "http", path: "/" }, ...healthTimes },
   });

@@ -1,0 +1,43 @@
+// What the masters need to know about the core's entries: whose they are, which tasks are not ready, and which images to keep.
+import { DECLARATION_ITEMS_MAX, digestsIn, withinLimits } from "../../../kernel/declarations/entry.ts";
+import type { Declaration } from "../../sdk/index.ts";
+import { healthChecksOf, imagesOf } from "../core/run-spec.ts";
+import type { StateEntry } from "../core/state/entries.ts";
+import type { Deployment, Instance, RunSpec } from "../model.ts";
+
+export function declarationOf(entry: StateEntry): Declaration {
+  if (entry.kind === "framework" || entry.value === undefined) return {};
+  if (entry.kind === "instance") return instanceDeclaration(entry.value, entry.spec);
+  if (entry.kind === "deployment") return deploymentDeclaration(entry.value);
+  const images = entry.kind === "spec" ? pinnedImages(entry.value) : [];
+  return images.length === 0 ? { paths: [entry.id] } : { paths: [entry.id], images };
+}
+
+/** A task with checks is pending from its launch on, because DNS sees it running before the services do. */
+function instanceDeclaration({ specId, condition, tasks }: Instance, spec: RunSpec | undefined): Declaration {
+  const [pendingTasks, unreadyTasks]: [string[], string[]] = [[], []];
+  for (const { id, health, isReady, hasImageCheck = false } of Object.values(tasks)) {
+    const hasChecks = hasImageCheck || healthChecksOf(spec).length > 0;
+    if (isReady === false || health?.isHealthy === false) unreadyTasks.push(id);
+    else if (hasChecks && health === undefined && condition !== "Scheduled") pendingTasks.push(id);
+  }
+  return {
+    paths: [specId],
+    ...(pendingTasks.length === 0 ? undefined : { pendingTasks: withinLimits(pendingTasks) }),
+    ...(unreadyTasks.length === 0 ? undefined : { unreadyTasks: withinLimits(unreadyTasks) }),
+  };
+}
+
+/** A deployment of more services than a declaration can list is hidden from users who may view only some paths. */
+function deploymentDeclaration({ steps }: Deployment): Declaration {
+  const paths = [...new Set(steps.flat().map(({ specId }) => specId))];
+  return paths.length === 0 || paths.length > DECLARATION_ITEMS_MAX ? {} : { paths };
+}
+
+function pinnedImages(spec: RunSpec): readonly string[] {
+  const references = [
+    ...Object.values(spec.imagePolicy?.digests ?? {}),
+    ...imagesOf(spec).map(({ name }) => name),
+  ];
+  return digestsIn(references);
+}
