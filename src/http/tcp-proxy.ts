@@ -10,7 +10,7 @@ import { setConnectTimeout } from "./connect-timeout.ts";
 /** Concurrent connections per port. Further connections are closed immediately. */
 const PROXY_CONNECTIONS_MAX = 10_000;
 /** After this time, the next target is tried. */
-export const PROXY_CONNECT_TIMEOUT_MS = 3_000;
+export const DIAL_TIMEOUT_MS = 3_000;
 /** After one side has aborted, the other has this long to read what was already received for it. */
 const ABORT_FLUSH_MS_MAX = 5_000;
 
@@ -46,7 +46,7 @@ export interface DialOptions {
 }
 
 export async function dial({ host, port }: Address, options: DialOptions = {}): Promise<Socket> {
-  const { timeoutMs = PROXY_CONNECT_TIMEOUT_MS, keepAliveMs = TCP_KEEPALIVE_DELAY_MS } = options;
+  const { timeoutMs = DIAL_TIMEOUT_MS, keepAliveMs = TCP_KEEPALIVE_DELAY_MS } = options;
   const socket = connect({ host, port, ...SOCKET_OPTIONS, keepAliveInitialDelay: keepAliveMs });
   setConnectTimeout(socket, timeoutMs);
   await once(socket, "connect");

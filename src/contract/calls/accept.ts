@@ -7,7 +7,6 @@ const ACCEPT_SIZE_MAX = 768 * 1024;
 /** The masters apply at most 1,000 operations on resources per call. */
 const CONVERSION_SIZE_MIN = Math.ceil(ACCEPT_SIZE_MAX / 1_000);
 const VALUE_SIZE = 4;
-const NOT_PLAIN_ASCII = /[^ -~]/;
 
 export function launchedTasks(
   operations: readonly MessageInit<OfferOperation>[] = [],
@@ -49,10 +48,21 @@ function isConversion(part: object): boolean {
 
 /** About the size in protobuf, in bytes, and much cheaper than encoding. */
 function sizeOf(value: unknown): number {
-  if (typeof value === "string") return VALUE_SIZE + value.length * (NOT_PLAIN_ASCII.test(value) ? 3 : 1);
+  if (typeof value === "string") return VALUE_SIZE + sizeOfText(value);
   if (typeof value !== "object" || value === null) return VALUE_SIZE;
   if (value instanceof Uint8Array) return VALUE_SIZE + value.length;
   let size = VALUE_SIZE;
-  for (const field of Array.isArray(value) ? value : Object.values(value)) size += sizeOf(field);
+  if (Array.isArray(value)) for (const item of value) size += sizeOf(item);
+  else for (const key in value) size += sizeOf((value as Readonly<Record<string, unknown>>)[key]);
+  return size;
+}
+
+/** JSON escapes control characters, and UTF-8 needs up to three bytes for those beyond ASCII. */
+function sizeOfText(text: string): number {
+  let size = text.length;
+  for (let at = 0; at < text.length; at++) {
+    const code = text.charCodeAt(at);
+    if (code < 0x20 || code > 0x7e) size += 2;
+  }
   return size;
 }

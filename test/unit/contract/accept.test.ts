@@ -22,6 +22,11 @@ function launch(fields: Partial<TaskInfo>): OfferOperation {
 test.each<[string, OfferOperation, number]>([
   ["small tasks", launch({ command: { value: "true" } }), TASKS_PER_ACCEPT_MAX],
   ["wide characters", launch({ command: { value: "語".repeat(20_000) } }), TASKS_PER_ACCEPT_MAX],
+  [
+    "short wide strings",
+    launch({ command: { arguments: Array(500).fill("語".repeat(24)) } }),
+    TASKS_PER_ACCEPT_MAX,
+  ],
   ["escaped characters", launch({ command: { value: "\u0001".repeat(20_000) } }), TASKS_PER_ACCEPT_MAX],
   [
     "executors",

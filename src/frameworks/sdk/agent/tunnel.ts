@@ -2,7 +2,7 @@
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { type PortProtocol, TUNNEL_PATH } from "../../../http/port-connection.ts";
-import { PROXY_CONNECT_TIMEOUT_MS } from "../../../http/tcp-proxy.ts";
+import { DIAL_TIMEOUT_MS } from "../../../http/tcp-proxy.ts";
 import { type AgentClient, responseTo } from "./client.ts";
 
 export interface TunnelTarget {
@@ -18,7 +18,7 @@ export async function openTunnel(client: AgentClient, agent: string, target: Tun
     path: TUNNEL_PATH,
     query: { ...target },
     headers: { Connection: "Upgrade", Upgrade: "tcp" },
-    timeoutMs: 2 * PROXY_CONNECT_TIMEOUT_MS,
+    timeoutMs: 2 * DIAL_TIMEOUT_MS,
   });
   return await new Promise((resolve, reject) => {
     request.once("upgrade", (_, socket: Socket, head: Buffer) => {
