@@ -86,7 +86,13 @@ function startTerm(
     (entry) => void write(entry).catch(() => undefined),
   );
   const base: EngineBase = {
-    ...{ masters, platform, clock, random, logger, namespaces, agentClient },
+    masters,
+    platform,
+    clock,
+    random,
+    logger,
+    namespaces,
+    agentClient,
     servicesApi: options.servicesApi,
     events: createEventLog(clock),
     agents: cachedAgents(() => fetchAgents(masters, platform), clock),

@@ -167,8 +167,13 @@ test("reads services and jobs from their stores, compressed or not", async () =>
     "spec//web@v2": { kind: "app", definition },
     "wanted//web": "v2",
     "instance/web.instance-1": {
-      ...{ id: "web.instance-1", specId: "/web", specVersion: "v2", since: 5, tasks: {} },
-      ...{ condition: "Scheduled", goal: "Running" },
+      id: "web.instance-1",
+      specId: "/web",
+      specVersion: "v2",
+      since: 5,
+      tasks: {},
+      condition: "Scheduled",
+      goal: "Running",
     },
     "deployment/d1": { deflated: deflateRawSync(JSON.stringify(deployment)).toString("base64") },
   });

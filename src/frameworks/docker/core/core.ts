@@ -187,9 +187,16 @@ function newStep(state: CoreState, builder: TaskBuilder, now: Now, guard: Guard)
 
 function newState({ frameworkId, containers }: Stored): CoreState {
   return {
-    ...{ frameworkId, isSubscribed: false, containers: new ContainerIndex(), progressAt: 0 },
-    ...{ leftovers: new Map(), waiting: new Map(), lostLaunches: new Map() },
-    ...{ checks: new Map(), volumeUsers: new Map(), tasksPerAgent: new Map() },
+    frameworkId,
+    isSubscribed: false,
+    containers: new ContainerIndex(),
+    progressAt: 0,
+    leftovers: new Map(),
+    waiting: new Map(),
+    lostLaunches: new Map(),
+    checks: new Map(),
+    volumeUsers: new Map(),
+    tasksPerAgent: new Map(),
     offerControl: new OfferControl(["*", ...containers.map(roleOf)], { repeatMs: WAIT_CHECK_MS_MAX }),
     reconciler: new Reconciler(RECONCILE_INTERVAL_MS),
   };

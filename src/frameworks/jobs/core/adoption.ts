@@ -91,8 +91,16 @@ function adoptAttempt(step: Step, runState: RunState, survivor: Attempt): void {
 
 function liveTask(step: Step, { index, attempt, idBase, agent, launchedAt }: Attempt): Task {
   const task: Task = {
-    ...{ index, attempt, failures: 0, lost: 0, phase: "live", state: "TASK_STAGING" },
-    ...{ agentId: agent.agent_id.value, host: agent.hostname, launchedAt, startedAt: launchedAt },
+    index,
+    attempt,
+    failures: 0,
+    lost: 0,
+    phase: "live",
+    state: "TASK_STAGING",
+    agentId: agent.agent_id.value,
+    host: agent.hostname,
+    launchedAt,
+    startedAt: launchedAt,
     ...(idBase === undefined ? {} : { idBase }),
   };
   return withSkew(task, step);

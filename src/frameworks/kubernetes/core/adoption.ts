@@ -39,7 +39,10 @@ function recordOf({ spec }: State, task: Survivor): ExecutorRecord | undefined {
   const place = placeOf(agent);
   const port = info.resources?.find(({ name }) => name === "ports")?.ranges?.range?.[0]?.begin;
   return {
-    ...{ id: info.task_id.value, kind: data.kind, agentId: place.agentId, hostname: place.host },
+    id: info.task_id.value,
+    kind: data.kind,
+    agentId: place.agentId,
+    hostname: place.host,
     // Another generation than the cluster's would be replaced at once.
     generation: Math.min(data.spec.generation, spec.generation),
     ...(port === undefined ? {} : { apiServer: formatAddress({ host: place.address ?? place.host, port }) }),

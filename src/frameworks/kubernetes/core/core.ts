@@ -72,25 +72,35 @@ function restore(spec: ClusterSpec, stored: Stored, ports: CorePorts): State {
   const now = ports.clock.monotonicMs();
   const never = Number.NEGATIVE_INFINITY;
   const state: State = {
-    ...{ spec, frameworkId: undefined, isSubscribed: false },
+    spec,
+    frameworkId: undefined,
+    isSubscribed: false,
     offerControl: new OfferControl([spec.role], {
       repeatMs: REVIVE_REPEAT_MS,
       intervalMsMin: REVIVE_INTERVAL_MS_MIN,
       resumesAtOnce: true,
     }),
     reconciler: new Reconciler(REPEAT_MS),
-    ...{
-      acceptedAt: never,
-      tickAt: now,
-      // The core learns of a node that the backup lacks only when its agent returns.
-      keepsOrphansUntil: ports.restore?.isNew ? now + NODE_UNREACHABLE_MS : now,
-      replicaWantedSince: undefined,
-      replicaEndedAt: now,
-    },
-    ...{ executors: new Map(), failures: new Map(), terminating: new Map(), maintenance: new Map() },
-    ...{ offers: new Map(), listed: new Set(), nodeObjects: new Map(), removedAt: new Map() },
-    ...{ pods: new Map(), pending: new Map(), latestTasks: new Map(), podTasks: new Map() },
-    ...{ filters: [], binds: [] },
+    acceptedAt: never,
+    tickAt: now,
+    // The core learns of a node that the backup lacks only when its agent returns.
+    keepsOrphansUntil: ports.restore?.isNew ? now + NODE_UNREACHABLE_MS : now,
+    replicaWantedSince: undefined,
+    replicaEndedAt: now,
+    executors: new Map(),
+    failures: new Map(),
+    terminating: new Map(),
+    maintenance: new Map(),
+    offers: new Map(),
+    listed: new Set(),
+    nodeObjects: new Map(),
+    removedAt: new Map(),
+    pods: new Map(),
+    pending: new Map(),
+    latestTasks: new Map(),
+    podTasks: new Map(),
+    filters: [],
+    binds: [],
   };
   for (const { key, value } of stored) {
     if (key === FRAMEWORK_KEY) state.frameworkId = JSON.parse(value);

@@ -50,7 +50,12 @@ export function launchExecutor(step: Step, kind: ExecutorKind, offers: AgentOffe
   const id = newId(kind, ports.random);
   const [apiPort] = taken.ports;
   const record: ExecutorRecord = {
-    ...{ id, kind, agentId, hostname: host, generation: state.spec.generation, goal: "running" },
+    id,
+    kind,
+    agentId,
+    hostname: host,
+    generation: state.spec.generation,
+    goal: "running",
     ...(apiPort === undefined
       ? {}
       : { apiServer: `${address.includes(":") ? `[${address}]` : address}:${apiPort}` }),

@@ -84,7 +84,11 @@ function adoptInstance(core: Core, desired: RunSpec, launch: readonly Survivor[]
   const resources = [...(first.info.resources ?? []), ...(first.executor?.resources ?? [])];
   const { count } = splitCounter(number);
   const instance: Instance = {
-    ...{ id, specId, specVersion: versionOf(spec), condition: "Running", goal: "Running" },
+    id,
+    specId,
+    specVersion: versionOf(spec),
+    condition: "Running",
+    goal: "Running",
     incarnation: Math.max(count, known?.incarnation ?? 0),
     ...(core.restore && { idBase: core.restore.counterBase }),
     since: core.wallMs,
@@ -190,9 +194,14 @@ function retainVolumes(core: Core, agent: Offer): void {
     const specId = specIdOf(id);
     const spec = core.state.specs.get(specId);
     putInstance(core, {
-      ...{ id, specId, specVersion: spec === undefined ? "" : versionOf(spec), tasks: {} },
+      id,
+      specId,
+      specVersion: spec === undefined ? "" : versionOf(spec),
+      tasks: {},
       incarnation: Math.max(1, known?.incarnation ?? 0),
-      ...{ condition: "Scheduled", goal: known?.goal ?? "Stopped", since: core.wallMs },
+      condition: "Scheduled",
+      goal: known?.goal ?? "Stopped",
+      since: core.wallMs,
       ...(core.restore && { idBase: core.restore.counterBase }),
       volumeRole: roleOf(first),
       place: { ...placeOf(agent), volumes: localVolumesOf(resources) },

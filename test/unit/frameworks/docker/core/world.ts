@@ -146,7 +146,9 @@ export class DockerWorld {
     this.#process = process;
     const clock = { ...this.#clockOf(process), wallMs: () => asMillis(this.nowMs + this.wallOffsetMs) };
     const ports = {
-      ...{ clock: steadyClock(clock, this.nowMs), random: this.#random, builder: this.#builder() },
+      clock: steadyClock(clock, this.nowMs),
+      random: this.#random,
+      builder: this.#builder(),
       ...(restore && { restore }),
       persist: (groups: readonly (readonly Entry[])[]) => this.#persist(groups.flat(), process),
       send: (action: SchedulerAction) => (process.alive ? this.cluster.send(action) : undefined),
