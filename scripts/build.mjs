@@ -11,7 +11,12 @@ const published = join(root, "dist");
 const dist = resolve(process.argv[2] ?? published);
 
 /** The package's importable modules. */
-const LIBRARIES = ["frameworks/sdk/index", "frameworks/sdk/agent/index", "testkit/index"];
+const LIBRARIES = [
+  "frameworks/sdk/index",
+  "frameworks/sdk/agent/index",
+  "host/framework/index",
+  "testkit/index",
+];
 const DAEMONS = ["master", "agent", "services"];
 
 /** Copies the Java drivers if they have been built. */

@@ -12,6 +12,7 @@ const PACKAGE_EXPORTS: Readonly<Record<string, { readonly default: string }>> = 
 export const ENTRY_POINTS = {
   "tepui/sdk": sourceOf("./sdk"),
   "tepui/sdk/agent": sourceOf("./sdk/agent"),
+  "tepui/framework": sourceOf("./framework"),
   "tepui/simulation": sourceOf("./simulation"),
 };
 
@@ -22,7 +23,8 @@ const KINDS = [
 ] as const;
 
 const INTRO = `The \`tepui\` package has these entry points: \`tepui/sdk\` for [writing a framework](../guides/writing-a-framework.md),
-\`tepui/sdk/agent\` for the files, streams and processes of its running containers, and
+\`tepui/sdk/agent\` for the files, streams and processes of its running containers,
+\`tepui/framework\` for [supplying only its decisions](../guides/writing-a-framework.md#use-the-framework-runtime), and
 \`tepui/simulation\` for [testing it against a simulated cluster](../guides/testing-a-framework.md).
 A \`?\` marks an optional property. The \`readonly\` modifier is omitted.`;
 
@@ -137,8 +139,9 @@ function publicMembers(checker: ts.TypeChecker, symbol: ts.Symbol): readonly ts.
     });
 }
 
-function propertyCells({ name, flags, valueDeclaration }: ts.Symbol): readonly string[] {
-  const { type } = valueDeclaration as ts.PropertySignature;
+/** A property that is inherited through `Pick` has no `valueDeclaration`. */
+function propertyCells({ name, flags, valueDeclaration, declarations = [] }: ts.Symbol): readonly string[] {
+  const { type } = (valueDeclaration ?? declarations[0]) as ts.PropertySignature;
   return [code(flags & ts.SymbolFlags.Optional ? `${name}?` : name), inline(type?.getText() ?? "")];
 }
 

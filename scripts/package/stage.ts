@@ -6,7 +6,7 @@ import { CONFIG_DIR, DAEMONS, SYSTEM_USERS, systemdUnit } from "../../src/host/s
 import { type Architecture, nodeDistribution } from "./node-binary.ts";
 import { ROOT, run, write } from "./project.ts";
 
-const DOCUMENTS = ["docs", "monitoring", "README.md", "CHANGELOG.md"];
+const DOCUMENTS = ["docs", "examples", "monitoring", "README.md", "CHANGELOG.md"];
 
 /**
  * @param tree stands for the root directory of the target machine

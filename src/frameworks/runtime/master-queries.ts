@@ -24,6 +24,18 @@ export async function fetchPrincipal(
   return (JSON.parse(text) as { readonly name: string | null }).name ?? undefined;
 }
 
+/** Why this process's principal may not do something; undefined if it may. @throws FrameworkError */
+export async function fetchDenial(
+  masters: readonly string[],
+  platform: Platform,
+  words: readonly string[],
+): Promise<string | undefined> {
+  const { status, text } = await query(masters, platform, {}, { ...CAN_I, body: JSON.stringify({ words }) });
+  if (status !== 200) throw new FrameworkError("refused", text, status);
+  const { isAllowed, reason } = JSON.parse(text) as { readonly isAllowed: boolean; readonly reason: string };
+  return isAllowed ? undefined : reason;
+}
+
 /** Whether tasks may refer to secrets: false while any master runs an older release. @throws Error if no master responds */
 export async function resolvesSecrets(masters: readonly string[], platform: Platform): Promise<boolean> {
   const { status, text } = await query(masters, platform, {}, STORES);

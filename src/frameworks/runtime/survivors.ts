@@ -33,7 +33,8 @@ export interface Survivors {
  */
 export interface Finding {
   readonly state: "adopted" | "changed" | "orphan";
-  readonly kind: "service" | "job" | "container" | "Kubernetes cluster";
+  /** Such as `service` or `Kubernetes cluster`. */
+  readonly kind: string;
   readonly owner: string;
 }
 

@@ -2,7 +2,6 @@
 // certificates, and starts their REST API.
 
 import { randomUUID } from "node:crypto";
-import { hostname } from "node:os";
 import { namespaceNameOf } from "../../access/namespaces.ts";
 import { mountDockerRoutes } from "../../frameworks/docker/hosting/certificate-route.ts";
 import type { DockerListeners } from "../../frameworks/docker/hosting/docker-api.ts";
@@ -41,6 +40,7 @@ import type { Verbosity } from "../../http/verbosity.ts";
 import { formatAddress } from "../../kernel/address.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import type { Readable, WhyReport } from "../../state/why.ts";
+import { reachableHost } from "../net/reachable-host.ts";
 import { nodeClock } from "../node/clock.ts";
 import { nodeRandom } from "../node/random.ts";
 import { type ApiTls, openApiTls } from "../tls/api-tls.ts";
@@ -206,8 +206,4 @@ async function explainDemand(reports: readonly unknown[], framework: string): Pr
     (each) => each.framework.name === framework,
   );
   return report && demandReason(report);
-}
-
-function reachableHost(listenHost: string): string {
-  return ["0.0.0.0", "::"].includes(listenHost) ? hostname().toLowerCase() : listenHost;
 }

@@ -2,7 +2,7 @@
 // installed from a git URL.
 import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
-import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { cp, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
 import { promisify } from "node:util";
@@ -165,6 +165,16 @@ describe("installed from the packed archive", () => {
     expect(await run(copies.replace(old, () => fixed))).toContain("\nok 1 ");
   }, 120_000);
 
+  test("the gang example has valid types and passes its simulation test", async () => {
+    await cp(join(user, "node_modules/tepui/examples/gang"), join(user, "gang"), { recursive: true });
+    const compiler = join(root, "node_modules/typescript-7/bin/tsc");
+    const types = ["--types", "node", "--typeRoots", join(root, "node_modules/@types"), "--skipLibCheck"];
+    const args = ["--noEmit", "--strict", "--module", "nodenext", "--allowImportingTsExtensions", ...types];
+    await inUser(process.execPath, compiler, ...args, "gang/main.ts", "gang/gang.test.ts");
+    const { stdout } = await inUser(process.execPath, "--test", "--test-reporter=tap", "gang/gang.test.ts");
+    expect(stdout).toContain("\nok 1 ");
+  }, 120_000);
+
   test("installing from a git URL gives identical files", async () => {
     const byGit = await projectWith(await repository());
     expect(await contentOf(byGit)).toEqual(await contentOf(user));
@@ -180,6 +190,7 @@ describe("installed from the packed archive", () => {
       "bin",
       "dist",
       "docs",
+      "examples",
       "monitoring",
       "package.json",
     ]);

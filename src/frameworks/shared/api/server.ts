@@ -42,6 +42,8 @@ export interface ApiServerOptions {
   readonly namespaces?: DispatchOptions["namespaces"];
   /** If absent, every request is allowed. */
   readonly authorizer?: Authorizer;
+  /** See the constructor of `Gate`. */
+  readonly aclFramework?: string | null;
   /** TLS settings for proxying to the leader. Null for plain HTTP. */
   readonly trust?: Trust | null;
   readonly tls?: TlsPort;
@@ -78,7 +80,7 @@ export class ApiServer {
     const { leader, clock, authorizer, allowedHosts = [], tls } = options;
     this.#options = options;
     this.#router = createRouter(options.routes);
-    this.#gate = authorizer === undefined ? null : new Gate(authorizer, clock);
+    this.#gate = authorizer === undefined ? null : new Gate(authorizer, clock, options.aclFramework);
     this.#guard = createOriginGuard({ own: () => [leader().address ?? ""], allowed: allowedHosts });
     this.#server = createHttpServer(
       { connections: { name: "SERVICES_CONNECTIONS_MAX", max: limits.SERVICES_CONNECTIONS_MAX }, tls },

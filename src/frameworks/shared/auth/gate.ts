@@ -40,10 +40,10 @@ interface MastersVerdict {
  * The Mesos ACL actions that each permission requires. Changing a service both launches tasks and kills the framework's
  * tasks.
  */
-const REQUIRED_ACTIONS: Readonly<Record<Permission, readonly (readonly string[])[]>> = {
-  view: [["view_frameworks", "marathon"]],
-  change: [["run_tasks"], ["teardown_frameworks", "marathon"]],
-};
+function requiredActions(permission: Permission, framework: string | null): readonly (readonly string[])[] {
+  const on = (action: string) => (framework === null ? [action] : [action, framework]);
+  return permission === "view" ? [on("view_frameworks")] : [["run_tasks"], on("teardown_frameworks")];
+}
 /** Actions with per-path rules, which take precedence over the actions above. */
 const PATH_ACTIONS: Readonly<Record<Permission, string>> = {
   view: "view_services",
@@ -67,9 +67,12 @@ const NO_CHANGES: Grant = { rules: [], denial: "the request is read-only" };
 export class Gate {
   readonly #authorizer: Authorizer;
   readonly #clock: PlatformClock;
+  readonly #framework: string | null;
   readonly #cache = new Map<string, { readonly verdict: MastersVerdict; readonly until: number }>();
 
-  constructor(authorizer: Authorizer, clock: PlatformClock) {
+  /** @param framework rights on this registered framework apply to all paths; null requires them on every framework */
+  constructor(authorizer: Authorizer, clock: PlatformClock, framework: string | null = "marathon") {
+    this.#framework = framework;
     this.#authorizer = authorizer;
     this.#clock = clock;
   }
@@ -107,7 +110,7 @@ export class Gate {
     const failed = (reply: Reply): Verdict => ({ principal: null, rejection: reply, denial: "", rules: [] });
     let principal: string | null = null;
     let denied: Pick<Verdict, "rejection" | "denial"> = { rejection: null, denial: null };
-    for (const action of REQUIRED_ACTIONS[permission]) {
+    for (const action of requiredActions(permission, this.#framework)) {
       const { status, name = null, isAllowed, reason } = await this.#cachedVerdict(credential, action);
       if (status === 401)
         return failed({ ...message(401, reason), headers: { "WWW-Authenticate": 'Basic realm="tepui"' } });

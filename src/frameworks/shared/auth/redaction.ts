@@ -29,10 +29,14 @@ function mapConfidential(value: unknown, replace: Replace): unknown {
     if ((name === "env" || name === "environment") && isObject(field))
       return mapValues(field, (each) => (typeof each === "string" ? replace(each) : each));
     if (name === "configs" && Array.isArray(field))
-      return field.map((file) => ({ ...file, content: replace(file.content) }));
+      return field.map((file) =>
+        typeof file?.content === "string" ? { ...file, content: replace(file.content) } : file,
+      );
     if (name === "parameters" && Array.isArray(field))
       return field.map((each) =>
-        /^\s*-*(e|env)\s*$/i.test(each.key) ? { ...each, value: replace(each.value) } : each,
+        typeof each?.value === "string" && /^\s*-*(e|env)\s*$/i.test(each.key)
+          ? { ...each, value: replace(each.value) }
+          : each,
       );
     return mapConfidential(field, replace);
   });

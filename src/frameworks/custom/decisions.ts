@@ -1,0 +1,138 @@
+// Asks a user's core for a decision about one workload, checks it, and applies it.
+import type { TaskInfo } from "../../contract/types.ts";
+import { assert } from "../../kernel/assert.ts";
+import { isDeepEqual } from "../../kernel/deep-equal.ts";
+import { errorMessage } from "../../kernel/errors.ts";
+import { omitUndefined } from "../shared/tasks/omit-undefined.ts";
+import { MANAGED_TASKS_MAX, TASK_MESSAGE_CHARACTERS_MAX } from "./limits.ts";
+import { hasEnded, type Progress, roleOf, type Step, viewOf, type WorkloadRecord } from "./model.ts";
+import {
+  type AgentPlan,
+  type Claim,
+  checkResources,
+  containerNetworkOf,
+  offeredAgent,
+  roleOfOffer,
+  take,
+  taskInfoOf,
+} from "./slots.ts";
+import { asStored, save, saveTask } from "./store.ts";
+import { killTask, newTaskId } from "./tasks.ts";
+import type { Decision, Launch, Slot } from "./types.ts";
+
+interface CheckedLaunch extends Claim, Pick<Launch, "index" | "slot"> {
+  readonly info: TaskInfo;
+}
+
+interface CheckedDecision extends Omit<Decision<unknown>, "launch" | "kill"> {
+  readonly launch: readonly CheckedLaunch[];
+  readonly kill: ReadonlySet<string>;
+}
+
+/** A failed decision has changed nothing, so the term continues, and so do the other workloads. */
+export function decide(step: Step, workload: WorkloadRecord, plans: readonly AgentPlan[]): void {
+  const { path, progress } = workload;
+  let decision: CheckedDecision;
+  try {
+    decision = askCore(step, workload, plans);
+  } catch (thrown) {
+    const error = errorMessage(thrown).slice(0, TASK_MESSAGE_CHARACTERS_MAX);
+    if (error !== progress.error) step.onError(thrown, path);
+    saveProgress(step, workload, { ...progress, error });
+    setWaits(step, path, {});
+    return;
+  }
+  apply(step, workload, decision);
+}
+
+function askCore(step: Step, workload: WorkloadRecord, plans: readonly AgentPlan[]): CheckedDecision {
+  const role = roleOf(step.state, workload.path);
+  const eligible = plans.filter(
+    ({ offers: [offer] }) =>
+      roleOfOffer(offer) === role && containerNetworkOf(step, workload.path, offer) !== undefined,
+  );
+  const claims = new Map<Slot, Claim>();
+  const agents = eligible.map((plan) => offeredAgent(step, plan, claims));
+  const decision = step.core.decide(viewOf(workload), { nowMs: step.nowMs, agents });
+  if (decision instanceof Promise) throw new Error("decide must be synchronous");
+  const { state, launch = [], kill = [], demand, wakeAtMs = 0 } = decision;
+  if (demand !== undefined) checkResources(demand);
+  if (demand !== undefined && !(Number.isInteger(demand.count) && demand.count > 0))
+    throw new Error("the count of a demand must be a positive whole number");
+  if (decision.wakeAtMs !== undefined && !(wakeAtMs > step.nowMs))
+    throw new Error("wakeAtMs must be after nowMs");
+  if (new Set(launch.map(({ index }) => index)).size < launch.length)
+    throw new Error("two launches have the same index");
+  return {
+    ...decision,
+    state: state === undefined ? workload.progress.state : asStored(state, "state"),
+    kill: new Set(kill.map(({ id }) => id)),
+    launch: launch.map((each) => checkLaunch(step, workload, each, claims)),
+  };
+}
+
+function checkLaunch(
+  step: Step,
+  workload: WorkloadRecord,
+  launch: Launch,
+  claims: Map<Slot, Claim>,
+): CheckedLaunch {
+  const { index, slot } = launch;
+  if (!Number.isInteger(index) || index < 0 || index >= MANAGED_TASKS_MAX)
+    throw new Error(`index ${index} is not between 0 and ${MANAGED_TASKS_MAX - 1} (MANAGED_TASKS_MAX)`);
+  const phase = workload.tasks.get(index)?.phase;
+  if (phase === "starting" || phase === "running")
+    throw new Error(`the task at index ${index} has not ended`);
+  // An ACCEPT that cannot be encoded would also lose the launches of other workloads.
+  const texts = [launch.command, launch.image ?? "", Object.values(launch.environment ?? {})].flat();
+  if (texts.some((text) => typeof text !== "string"))
+    throw new Error("the command, the image and the environment's values must be strings");
+  const claim = claims.get(slot);
+  if (claim === undefined)
+    throw new Error(`the slot for index ${index} is used twice, or is from another decision`);
+  claims.delete(slot);
+  const info = taskInfoOf(step, workload, newTaskId(workload, index, step.random), launch, claim);
+  return { ...claim, index, slot, info };
+}
+
+function apply(step: Step, workload: WorkloadRecord, decision: CheckedDecision): void {
+  const { state, launch, kill, isReady = true } = decision;
+  for (const task of workload.tasks.values()) if (kill.has(task.id)) killTask(step, workload, task);
+  for (const each of launch) launchTask(step, workload, each);
+  const unready = isReady ? [] : [...workload.tasks.values()].filter((task) => !hasEnded(task));
+  const unreadyTasks = unready.length === 0 ? undefined : unready.map(({ id }) => id).sort();
+  saveProgress(step, workload, omitUndefined({ state, unreadyTasks }));
+  setWaits(step, workload.path, decision);
+}
+
+function launchTask(step: Step, workload: WorkloadRecord, launch: CheckedLaunch): void {
+  const { plan, resources, index, slot, info } = launch;
+  const taken = take(plan.remaining, resources, slot.ports);
+  assert(taken !== undefined, "a slot's resources are in its offers");
+  plan.remaining = taken.remaining;
+  plan.operations.push({ type: "LAUNCH", launch: { task_infos: [{ ...info, resources: taken.resources }] } });
+  const [id, agentId] = [info.task_id.value, info.agent_id.value];
+  const { version } = workload.definition;
+  saveTask(step, workload, { id, index, version, phase: "starting", agentId, ...slot });
+  step.state.reconciler.expect({ taskId: id, agentId }, step.nowMs);
+}
+
+function saveProgress(step: Step, workload: WorkloadRecord, progress: Progress): void {
+  if (isDeepEqual(progress, workload.progress)) return;
+  workload.progress = progress;
+  save(step, { kind: "progress", path: workload.path, value: progress });
+}
+
+export function setWaits(
+  { state }: Step,
+  path: string,
+  { demand, wakeAtMs }: Pick<Decision<unknown>, "demand" | "wakeAtMs">,
+): void {
+  const { demands, alarms } = state;
+  if (demand !== undefined && !isDeepEqual(demand, demands.get(path)))
+    state.offerControl.requestAgain(roleOf(state, path));
+  if (demand === undefined) demands.delete(path);
+  else demands.set(path, { ...demand });
+  if (wakeAtMs === undefined) alarms.delete(path);
+  else alarms.set(path, wakeAtMs);
+}

@@ -1,0 +1,66 @@
+// Collects offers, so that a core sees all free resources at once. The first offer starts a round: the runtime clears
+// its filters, holds what arrives for a few seconds, and declines the rest. New demand or newly freed resources start
+// the next round, so a workload that cannot fit does not keep resources from other frameworks.
+import type { Offer } from "../../contract/types.ts";
+import { groupBy, pushAll } from "../../kernel/lists.ts";
+import { ineligibilityOf, refuseSecondsFor } from "../runtime/eligibility.ts";
+import type { Demand } from "../sdk/index.ts";
+import { OFFER_REFUSE_SECONDS, OFFER_ROUND_MS } from "./limits.ts";
+import { type FrameworkState, roleOf, type Step } from "./model.ts";
+import { type AgentPlan, roleOfOffer } from "./slots.ts";
+import { markChanged } from "./store.ts";
+
+export function handleOffers(step: Step, offers: readonly Offer[]): void {
+  const { state, nowMs, wallMs, random } = step;
+  state.offerControl.onOffers(offers, nowMs);
+  const held = new Set([...state.offers.values()].map(roleOfOffer));
+  // The jitter keeps two frameworks from holding each other's missing offers in lockstep.
+  if (held.size === 0) state.releaseAtMs = nowMs + OFFER_ROUND_MS + (random.uint32() % (OFFER_ROUND_MS / 2));
+  const roles = new Set<string>();
+  for (const offer of offers) {
+    if (ineligibilityOf(offer, {}, wallMs) !== undefined) decline(step, [offer]);
+    else {
+      state.offers.set(offer.id.value, offer);
+      roles.add(roleOfOffer(offer));
+    }
+  }
+  for (const role of roles) if (!held.has(role)) state.offerControl.request(role);
+  for (const path of state.demands.keys()) if (roles.has(roleOf(state, path))) markChanged(step, path);
+}
+
+/** Accepts the offers that have launches, declines those that nothing waits for, and asks for more or for none. */
+export function settleOffers(step: Step, plans: readonly AgentPlan[]): void {
+  const { state, actions, nowMs } = step;
+  for (const { offers, operations } of plans) {
+    if (operations.length === 0) continue;
+    const offerIds = offers.map(({ id }) => id.value);
+    for (const id of offerIds) state.offers.delete(id);
+    actions.push({ kind: "accept", offerIds, operations, refuseSeconds: 0 });
+  }
+  const wanted = new Set([...state.demands.keys()].map((path) => roleOf(state, path)));
+  const isOver = nowMs >= state.releaseAtMs;
+  decline(
+    step,
+    [...state.offers.values()].filter((offer) => isOver || !wanted.has(roleOfOffer(offer))),
+  );
+  pushAll(actions, state.offerControl.flush(wanted, nowMs));
+}
+
+function decline({ state, actions }: Step, offers: readonly Offer[]): void {
+  for (const [refuseSeconds, group] of groupBy(offers, (offer) =>
+    refuseSecondsFor(offer, OFFER_REFUSE_SECONDS),
+  )) {
+    const offerIds = group.map(({ id }) => id.value);
+    for (const id of offerIds) state.offers.delete(id);
+    actions.push({ kind: "decline", offerIds, refuseSeconds });
+  }
+}
+
+export function demandOf(state: FrameworkState): readonly Demand[] {
+  return [...state.demands].map(([path, { count, cpus, mem, gpus = 0 }]) => ({
+    name: path,
+    role: roleOf(state, path),
+    count,
+    resources: { cpus, mem, ...(gpus > 0 && { gpus }) },
+  }));
+}

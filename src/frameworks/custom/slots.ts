@@ -1,0 +1,136 @@
+// Presents the held offers to a core as slots, and builds the task for a slot.
+import type { Offer, OfferOperation, Resource, TaskInfo } from "../../contract/types.ts";
+import { groupBy } from "../../kernel/lists.ts";
+import { ineligibilityOf } from "../runtime/eligibility.ts";
+import { taskInfo } from "../sdk/index.ts";
+import { defaultNetworkOf, namespaceOf } from "../shared/definitions/namespaces.ts";
+import { hostNameOf } from "../shared/definitions/paths.ts";
+import { identityOfService, withNetworkIdentity } from "../shared/placement/networks.ts";
+import { placeOf } from "../shared/placement/place-of.ts";
+import { preferPlainResources } from "../shared/placement/reservations.ts";
+import { ResourcePool } from "../shared/placement/resource-pool.ts";
+import { takeScalars } from "../shared/placement/scalars.ts";
+import { omitUndefined } from "../shared/tasks/omit-undefined.ts";
+import type { Step, WorkloadRecord } from "./model.ts";
+import type { Launch, OfferedAgent, Slot, TaskResources } from "./types.ts";
+
+/** All held offers of one agent for one role, during one step. */
+export interface AgentPlan {
+  readonly offers: readonly [Offer, ...Offer[]];
+  remaining: readonly Resource[];
+  readonly operations: OfferOperation[];
+}
+
+export interface Claim {
+  readonly plan: AgentPlan;
+  readonly resources: TaskResources;
+}
+
+export function roleOfOffer({ allocation_info }: Offer): string {
+  return allocation_info?.role ?? "*";
+}
+
+export function hostOf({ url, hostname }: Offer): string {
+  return url?.address.ip ?? hostname;
+}
+
+export function plansOf(offers: readonly Offer[]): readonly AgentPlan[] {
+  const groups = groupBy(offers, (offer) => `${offer.agent_id.value} ${roleOfOffer(offer)}`);
+  return [...groups.values()].flatMap(([first, ...others]): AgentPlan[] => {
+    if (first === undefined) return [];
+    const remaining = [first, ...others].flatMap(({ resources = [] }) => resources);
+    return [{ offers: [first, ...others], remaining, operations: [] }];
+  });
+}
+
+/** Leaves the plan unchanged. @param claims receives the slots that the core takes */
+export function offeredAgent({ random }: Step, plan: AgentPlan, claims: Map<Slot, Claim>): OfferedAgent {
+  const [offer] = plan.offers;
+  let { remaining } = plan;
+  return {
+    hostname: offer.hostname,
+    get attributes() {
+      return Object.fromEntries(placeOf(offer).attributes.map(({ name, text }) => [name, text]));
+    },
+    take(resources) {
+      checkResources(resources);
+      const anyPorts = Array.from({ length: resources.ports ?? 0 }, () => 0);
+      const taken = take(remaining, resources, anyPorts, random.uint32() / 2 ** 32);
+      if (taken === undefined) return undefined;
+      remaining = taken.remaining;
+      const slot = Object.freeze({ host: hostOf(offer), ports: Object.freeze(taken.ports) });
+      claims.set(slot, { plan, resources: { ...resources } });
+      return slot;
+    },
+  };
+}
+
+/** The masters would reject the framework's whole ACCEPT or REQUEST, with the other workloads' parts. */
+export function checkResources({ cpus, mem, gpus = 0, ports = 0 }: TaskResources): void {
+  const areAmounts = [cpus, mem].every((each) => Number.isFinite(each) && each > 0);
+  const areCounts = [gpus, ports].every((each) => Number.isInteger(each) && each >= 0 && each < 2 ** 16);
+  if (!areAmounts || !areCounts)
+    throw new Error("cpus and mem must be positive, and gpus and ports must be whole numbers");
+}
+
+/** @param ports 0 takes any port */
+export function take(
+  from: readonly Resource[],
+  { cpus, mem, gpus = 0 }: TaskResources,
+  ports: readonly number[],
+  portPosition = 0,
+) {
+  const pool = new ResourcePool(from, preferPlainResources);
+  const scalars = takeScalars(pool, [{ cpus, mem, gpus }]);
+  if (typeof scalars === "string") return undefined;
+  const taken = pool.takePorts(ports, () => portPosition);
+  if (taken === null) return undefined;
+  const resources = [...scalars.flat(), ...taken.resources];
+  return { resources, ports: taken.hostPorts, remaining: pool.resources };
+}
+
+/**
+ * Undefined if the agent cannot join the namespace's network, and the policy allows no other. A slot is taken before the
+ * task is known to be a container, so such an agent offers the workload nothing.
+ */
+export function containerNetworkOf(
+  { state: { namespaces }, wallMs }: Step,
+  path: string,
+  offer: Offer,
+): string | undefined {
+  const policy = namespaces.policies.get(namespaceOf(path, namespaces) ?? "");
+  if (policy === undefined) return "host";
+  const network = defaultNetworkOf(namespaces).name ?? "bridge";
+  if (ineligibilityOf(offer, { networks: [network] }, wallMs) === undefined) return network;
+  return policy.hostNetwork ? "bridge" : undefined;
+}
+
+/** The caller sets the resources. All tasks of a workload have its name, like the instances of a service. */
+export function taskInfoOf(
+  step: Step,
+  { path, definition: { spec } }: WorkloadRecord,
+  id: string,
+  { slot, command, image, environment, healthCheck, killGraceSeconds }: Launch,
+  { plan, resources: { cpus, mem } }: Claim,
+): TaskInfo {
+  const name = hostNameOf(path);
+  const network = (image && containerNetworkOf(step, path, plan.offers[0])) || "host";
+  const ports = network === "host" ? [] : slot.ports.map((port) => ({ container: port, host: port }));
+  const workload = { kind: step.core.kind, path };
+  const optional = omitUndefined({
+    image,
+    environment,
+    healthCheck,
+    killGraceSeconds,
+    user: spec.user || undefined,
+  });
+  const offer = { ...plan.offers[0], resources: plan.remaining };
+  const info = taskInfo(id, { id, name, workload, cpus, mem, command, network, ports, ...optional }, offer);
+  const container = withNetworkIdentity(info.container, identityOfService(path), placeOf(offer));
+  const discovered = slot.ports.map((number) => ({ number, protocol: "tcp" }));
+  return {
+    ...info,
+    ...omitUndefined({ container }),
+    discovery: { visibility: "FRAMEWORK", name, ports: { ports: discovered } },
+  };
+}

@@ -1,0 +1,17 @@
+// `tepui/framework`: runs a user's pure core on the runtime of the built-in frameworks.
+
+export type {
+  Core,
+  Decision,
+  DecisionContext,
+  Launch,
+  ManagedWorkload,
+  OfferedAgent,
+  Slot,
+  Task,
+  TaskPhase,
+  TaskResources,
+  WorkloadSpec,
+} from "../../frameworks/custom/types.ts";
+export { startFramework } from "./start.ts";
+export type { ApiOptions, FrameworkLogger, RunningFramework, StartOptions } from "./types.ts";
