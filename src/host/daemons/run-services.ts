@@ -103,7 +103,12 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
   const docker =
     config.docker &&
     (await import("./docker-hosting.ts")).hostDocker({
-      ...{ masters, platform, logger, namespaces, authorizer, advertisedHost },
+      masters,
+      platform,
+      logger,
+      namespaces,
+      authorizer,
+      advertisedHost,
       servicesApi: { services: () => api.services(), request: (request) => api.request(request) },
       listeners: config.docker,
       builderImage: config.docker.builderImage,

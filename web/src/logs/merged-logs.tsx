@@ -169,7 +169,10 @@ function Entries({ entries, term, emptyMessage, isFollowing, onScrolled }: Entri
       {entries.map(({ task, time, line }, i) => (
         <EntryRow
           key={`${task.id} ${line?.stream} ${line?.offset} ${line?.time}`}
-          {...{ task, time, line, term }}
+          task={task}
+          time={time}
+          line={line}
+          term={term}
           isFirstOfTask={task !== entries[i - 1]?.task}
         />
       ))}
