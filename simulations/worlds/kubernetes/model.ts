@@ -75,7 +75,8 @@ export class KubernetesModel {
       this.controllers.reconcile();
       const isUp = this.api.isAvailable && masters.some(({ master }) => master?.status().ready === true);
       const connected = agents.filter(({ agent }) => isUp && agent?.status().link.registered);
-      if (!this.isRestoring) guard(() => this.ledger.sample(SYNC_MS, new Set(connected.map(({ name }) => name))));
+      if (!this.isRestoring)
+        guard(() => this.ledger.sample(SYNC_MS, new Set(connected.map(({ name }) => name))));
       this.start();
     });
   }
