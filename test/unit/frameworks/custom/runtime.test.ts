@@ -7,6 +7,12 @@ import { gangs } from "../../../../examples/gang/gang.ts";
 import { NETWORK_ATTRIBUTE } from "../../../../src/contract/cluster-network.ts";
 import type { Offer } from "../../../../src/contract/types.ts";
 import { customFramework } from "../../../../src/frameworks/custom/framework.ts";
+import {
+  MANAGED_JSON_CHARACTERS_MAX,
+  MANAGED_PATH_CHARACTERS_MAX,
+  MANAGED_TASKS_MAX,
+  NAMESPACE_WORKLOADS_MAX,
+} from "../../../../src/frameworks/custom/limits.ts";
 import type { AnyCore, StoredEntry } from "../../../../src/frameworks/custom/model.ts";
 import { parseSpec } from "../../../../src/frameworks/custom/requests.ts";
 import { ConfigStore } from "../../../../src/frameworks/runtime/config-store.ts";
@@ -148,6 +154,29 @@ test("after a restore, a newer gang is adopted, and one without a workload is le
   expect(sent.filter(({ kind }) => kind === "kill")).toEqual([]);
 });
 
+test("a path and a spec are accepted up to their limits", () => {
+  const core: AnyCore = { ...gangs, parse: (body) => body as object };
+  const accepts = (path: string, characters: number) =>
+    parseSpec(core, path, { a: "x".repeat(characters - '{"a":""}'.length) }).ok;
+  const path = "/a".repeat(MANAGED_PATH_CHARACTERS_MAX / 2);
+  expect(accepts(path, MANAGED_JSON_CHARACTERS_MAX)).toBe(true);
+  expect([accepts(`${path}a`, 100), accepts(path, MANAGED_JSON_CHARACTERS_MAX + 1)]).toEqual([false, false]);
+});
+
+test("a namespace at its limit of workloads can still change them, and affects no other", async () => {
+  const namespaces = { policies: new Map([["shop", {} as never]]), hasClusterNetwork: true };
+  const { workloads } = await startTerm({ ...gangs, decide: () => ({}) }, new Map(), namespaces);
+  const put = async (path: string, spec = TRAIN) => (await workloads.put(path, spec)).ok;
+  const paths = Array.from({ length: NAMESPACE_WORKLOADS_MAX }, (_, index) => `/shop/w${index}`);
+  expect(await Promise.all(paths.map((path) => put(path)))).not.toContain(false);
+  const results = [
+    await put("/shop/more"),
+    await put("/shop/w0", { ...TRAIN, workers: 3 }),
+    await put("/other"),
+  ];
+  expect(results).toEqual([false, true, true]);
+});
+
 const launchOf = ({ agents }: DecisionContext, index: number) => ({
   index,
   slot: agents[0]?.take(SIZE) ?? { host: "nowhere", ports: [] },
@@ -156,7 +185,7 @@ const launchOf = ({ agents }: DecisionContext, index: number) => ({
 
 test.each<[string, (context: DecisionContext, spec: object) => Decision<unknown>]>([
   ["same index", (context) => ({ launch: [launchOf(context, 0), launchOf(context, 0)] })],
-  ["not between 0 and 499", (context) => ({ launch: [launchOf(context, 500)] })],
+  ["not between 0 and 499", (context) => ({ launch: [launchOf(context, MANAGED_TASKS_MAX)] })],
   [
     "used twice",
     (context) => ({ launch: [launchOf(context, 0)].flatMap((one) => [one, { ...one, index: 1 }]) }),
