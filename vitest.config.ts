@@ -3,8 +3,10 @@ import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { defineConfig } from "vitest/config";
 import { DurationRecorder, LongestFirst } from "./test/suites/durations.ts";
+import { FULL_ONLY } from "./test/suites/full-only.ts";
 import { CONCURRENT_FILES } from "./test/suites/workers.ts";
 
+const SKIPPED = process.env.TEPUI_SKIP_SLOW_FILES === "1" ? [...FULL_ONLY] : [];
 const UNIT_TESTS = ["test/{unit,scripts}/**/*.test.ts", "simulations/**/*.test.ts"];
 /** These tests saturate the machine, so nothing else runs at the same time. */
 const LOAD_TESTS = ["test/system/load/**/*.test.ts"];
@@ -28,13 +30,11 @@ const REAL_PROCESSES = {
   globalSetup: "test/support/build-bundle.ts",
   testTimeout: 180_000,
   hookTimeout: 120_000,
-  // These tests often wait, so they have more workers than there are cores.
-  maxWorkers: CONCURRENT_FILES,
-  sequence: { groupOrder: 1 },
 };
 /** These suites share one pool of workers. */
 const AS_ROOT = {
   ...REAL_PROCESSES,
+  exclude: SKIPPED,
   hookTimeout: 300_000,
   sequence: { groupOrder: 2 },
 };
@@ -43,14 +43,14 @@ export default defineConfig({
   test: {
     sequence: { sequencer: LongestFirst },
     ...(process.env.TEPUI_RECORD_DURATIONS === "1" ? { reporters: ["default", new DurationRecorder()] } : {}),
-    // The default leaves one core unused.
-    maxWorkers: "100%",
+    // Many tests wait for processes or timers, so two cores need more than two workers.
+    maxWorkers: CONCURRENT_FILES,
     projects: [
       {
         test: {
           name: "unit",
           include: UNIT_TESTS,
-          exclude: TRANSFORMED_TESTS,
+          exclude: [...TRANSFORMED_TESTS, ...SKIPPED],
           // Files share a process, so each module is loaded and optimized once.
           isolate: false,
           setupFiles: "test/support/restore-globals.ts",
@@ -82,8 +82,8 @@ export default defineConfig({
         test: {
           name: "system",
           include: ["test/{system,conformance}/**/*.test.ts"],
-          exclude: LOAD_TESTS,
           ...AS_ROOT,
+          exclude: [...LOAD_TESTS, ...SKIPPED],
         },
       },
       { test: { name: "kubernetes", include: ["test/kubernetes/**/*.test.ts"], ...AS_ROOT } },

@@ -2,7 +2,6 @@
 // argument is the suite, and the others go to vitest: `npm run test:system -- web-ui`. As root on Debian it first installs the
 // programs that the suite needs, unless TEPUI_TEST_NO_INSTALL=1; elsewhere it lists the missing ones.
 import { ensureDocker } from "../test/docker/programs.ts";
-import { FULL_ONLY_SYSTEM } from "../test/suites/full-only.ts";
 import { ensureKubernetes, ensurePrograms, ensureTraefik } from "../test/support/programs.ts";
 import { runVitest } from "./vitest.ts";
 
@@ -48,7 +47,6 @@ async function installAll(): Promise<void> {
 
 interface Suite {
   readonly projects: readonly string[];
-  readonly excluded?: readonly string[];
   install(): Promise<unknown>;
 }
 
@@ -59,7 +57,7 @@ const SUITES: Readonly<Record<string, Suite>> = {
     projects: ["kubernetes"],
     install: () => Promise.all([ensurePrograms(KUBERNETES_PROGRAMS), ensureKubernetes()]),
   },
-  main: { projects: ["system*", "docker", "kubernetes"], excluded: FULL_ONLY_SYSTEM, install: installAll },
+  main: { projects: ["system*", "docker", "kubernetes"], install: installAll },
   full: { projects: ["*"], install: installAll },
 };
 
@@ -74,4 +72,4 @@ if (process.env.TEPUI_TEST_NO_INSTALL !== "1")
   });
 if (process.getuid?.() !== 0)
   process.stderr.write("Warning: not running as root. Tests that need root will fail.\n");
-runVitest(suite.projects, [...(suite.excluded ?? []).map((file) => `--exclude=${file}`), ...args]);
+runVitest(suite.projects, args, name === "main");

@@ -1,7 +1,6 @@
 // The files that only `npm run test:full` runs. CI runs all others, and so every new file.
 
-/** `npm test` runs these only if an argument selects them. */
-export const FULL_ONLY_UNIT: readonly string[] = [
+export const FULL_ONLY: readonly string[] = [
   "simulations/omega/experiment.test.ts",
   "test/unit/agents/runtimes/containerd/repository.test.ts",
   "test/unit/api/mutated-calls.test.ts",
@@ -11,9 +10,7 @@ export const FULL_ONLY_UNIT: readonly string[] = [
   "test/unit/state/checkpoint/{task-memory,walk}.test.ts",
   "test/unit/state/decide/entry-limits.test.ts",
   "test/unit/state/no-starvation.property.test.ts",
-];
 
-export const FULL_ONLY_SYSTEM: readonly string[] = [
   "test/docker/{differential,project,restore}.test.ts",
   "test/kubernetes/{failures,restore,up,workloads}.test.ts",
   "test/system/{application,cloud,java,limits,load,network}/**",
