@@ -2,14 +2,18 @@
 
 export const FULL_ONLY: readonly string[] = [
   "simulations/omega/experiment.test.ts",
+  "test/unit/agents/checkpoints/checkpoints.test.ts",
   "test/unit/agents/runtimes/containerd/repository.test.ts",
-  "test/unit/api/mutated-calls.test.ts",
+  "test/unit/allocator/explain/explain.property.test.ts",
+  "test/unit/api/{mutated-calls,recorded}.test.ts",
   "test/unit/cli/commands/debug.test.ts",
+  "test/unit/frameworks/services/core/scale.test.ts",
   "test/unit/host/read-replica/on-demand.test.ts",
-  "test/unit/master/archive.test.ts",
+  "test/unit/{log,master}/archive.test.ts",
+  "test/unit/raft/{bounded-queues,node/idle-ticks}.test.ts",
   "test/unit/state/checkpoint/{task-memory,walk}.test.ts",
   "test/unit/state/decide/entry-limits.test.ts",
-  "test/unit/state/no-starvation.property.test.ts",
+  "test/unit/state/{no-starvation,preemption/failures,wall-clock}.property.test.ts",
 
   "test/docker/{differential,project,restore}.test.ts",
   "test/kubernetes/{failures,restore,up,workloads}.test.ts",
