@@ -226,7 +226,7 @@ describe("containerd", () => {
     const watched = await startWatched(makeRuntime(plan()));
     const spec = await workspace.spec({ image: "/etc/passwd", argv: ["true"] });
     await expect(watched.runtime.launch(spec)).rejects.toMatchObject({
-      code: "launch-failed",
+      code: "image-unusable",
       message: expect.stringContaining("/etc/passwd"),
     });
     await watched.runtime.stop();
