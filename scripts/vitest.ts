@@ -8,7 +8,7 @@ import { runSteps } from "./steps.ts";
 export function runVitest(
   projects: readonly string[],
   args: readonly string[],
-  skipsSlowFiles: boolean,
+  skipsSlowFiles = false,
 ): void {
   // Vitest's --exclude does not apply to projects.
   process.env.TEPUI_SKIP_SLOW_FILES = skipsSlowFiles ? "1" : "";
