@@ -49,7 +49,9 @@ async function runningTasks(): Promise<readonly string[]> {
 }
 
 async function orphans(): Promise<readonly Orphan[]> {
-  return JSON.parse(await asAdmin("tepui orphans --json")).orphans;
+  const list = async () => JSON.parse(await asAdmin("tepui orphans --json"));
+  await expect.poll(async () => (await list()).pending, { timeout: 60_000, interval: 1_000 }).toEqual([]);
+  return (await list()).orphans;
 }
 
 const orphanNames = async () =>

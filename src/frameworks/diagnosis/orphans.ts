@@ -18,6 +18,8 @@ export interface Orphan {
 
 export interface OrphansView {
   readonly orphans: readonly Orphan[];
+  /** The frameworks that have not looked for orphans since the restore. */
+  readonly pending: readonly string[];
   /** The ids of all Docker containers, which are those of their layers. Null if the reader may not view all. */
   readonly containers: readonly string[] | null;
 }

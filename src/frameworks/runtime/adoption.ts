@@ -15,12 +15,12 @@ import {
   counterBaseOf,
   FINDING_PREFIX,
   type Finding,
+  RESTORE_KEY,
   type Restore,
   type Survivor,
 } from "./survivors.ts";
 
-/** The values of these keys are the revision of the restore that they apply to. */
-const RESTORE_KEY = "restore";
+/** Its value is the revision of the restore after which the agent was inspected. */
 const INSPECTED_PREFIX = "inspected/";
 
 export interface AdoptionOptions {

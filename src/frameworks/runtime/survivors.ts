@@ -3,6 +3,8 @@ import type { ExecutorInfo, Offer, TaskInfo } from "../../contract/types.ts";
 
 /** The store key of a `Finding` is this prefix and the task id. */
 export const FINDING_PREFIX = "survivor/";
+/** The value of this store key is the revision of the latest restore after which the framework has adopted its tasks. */
+export const RESTORE_KEY = "restore";
 
 /** A task that was launched after the backup. */
 export interface Survivor {

@@ -1,6 +1,6 @@
 // What still runs or exists after a restore although the backup lacks its definition, and what an operator can do about it.
 import type { Orphan, OrphansView } from "../../frameworks/diagnosis/orphans.ts";
-import { FINDING_PREFIX, type Finding } from "../../frameworks/runtime/survivors.ts";
+import { FINDING_PREFIX, type Finding, RESTORE_KEY } from "../../frameworks/runtime/survivors.ts";
 import type { Instance } from "../../frameworks/services/model.ts";
 import { asId, type TaskId } from "../../kernel/ids.ts";
 import type { ClusterState, Framework } from "../../state/model.ts";
@@ -15,7 +15,16 @@ export function orphansView(state: ClusterState, inflate: Inflate): OrphansView 
     readRecord(state, docker, "framework", inflate) === undefined
       ? null
       : [...readRecords(state, docker, "container-state/", inflate)].map(([id]) => id);
-  return { orphans: findOrphans(state, inflate), containers };
+  return { orphans: findOrphans(state, inflate), pending: pendingFrameworks(state, inflate), containers };
+}
+
+function pendingFrameworks(state: ClusterState, inflate: Inflate): readonly string[] {
+  if (state.restore === undefined) return [];
+  const read = (store: string, key: string) => readRecord(state, store, key, inflate);
+  // A reader who may view only some workloads sees neither key.
+  return Object.values(BUILT_IN_FRAMEWORKS).filter(
+    (name) => read(name, "framework") !== undefined && read(name, RESTORE_KEY) !== state.restore?.revision,
+  );
 }
 
 export function findOrphans(state: ClusterState, inflate: Inflate): readonly Orphan[] {

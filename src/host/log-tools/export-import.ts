@@ -347,6 +347,7 @@ async function openOutput(file: string): Promise<Output> {
     return { write: writeToStdout, finish: noop, discard: noop };
   }
   if (await exists(file)) throw new Error(`${file} already exists`);
+  if (!(await exists(dirname(file)))) throw new Error(`the directory ${dirname(file)} does not exist`);
   // A new file, because an existing one would keep its mode and its readers.
   const partial = `${file}.${randomUUID().slice(0, 8)}.partial`;
   const handle = await open(partial, "wx", PRIVATE_FILE_MODE);

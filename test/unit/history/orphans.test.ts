@@ -1,6 +1,6 @@
 // What a restore has kept without its definition appears in the problem list.
 import { expect, test } from "vitest";
-import { findOrphans } from "../../../src/history/views/orphans.ts";
+import { findOrphans, orphansView } from "../../../src/history/views/orphans.ts";
 import { problemsView } from "../../../src/history/views/problems.ts";
 import { createClusterState } from "../../../src/state/initial-state.ts";
 import type { ClusterState, Framework } from "../../../src/state/model.ts";
@@ -38,4 +38,12 @@ test("running orphans and lost Kubernetes clusters are listed with the commands 
     expect.stringContaining("job report"),
     expect.stringContaining("Kubernetes cluster lost"),
   ]);
+});
+
+test("the view names the frameworks that have not looked for orphans since the latest restore", () => {
+  const state = Object.assign(createClusterState(), { restore: { revision: 7, at: 1, backupAt: 0 } });
+  addFramework(state, "marathon", "t1", { framework: "f1" });
+  addFramework(state, "jobs", "t2", { framework: "f2", restore: 7 });
+  addFramework(state, "docker", "t3", { framework: "f3", restore: 3 });
+  expect(orphansView(state, String).pending.toSorted()).toEqual(["docker", "marathon"]);
 });

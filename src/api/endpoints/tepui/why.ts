@@ -43,10 +43,12 @@ function withinNamespace(state: ClusterState, namespace: string): ClusterState {
   });
 }
 
+const ORPHANS_HINT = ". If it is newer than the restored backup, run: tepui orphans";
+
 function notFoundMessage(state: ClusterState, subject: string): string {
   return state.allocator.roles.has(asId(subject)) && canViewRole(state, subject)
     ? `No framework is in role '${subject}'`
-    : `No framework, task or role is called '${subject}'`;
+    : `No framework, task or role is called '${subject}'${state.restore === undefined ? "" : ORPHANS_HINT}`;
 }
 
 /** Returns the resources, null if none are given, or an error message. */

@@ -16,9 +16,18 @@ export function orphansCommand(): Command {
 
 async function list(flags: OperatorFlags): Promise<void> {
   const view = (await queryLeader("/tepui/v1/history/orphans", clusterTarget(flags))) as OrphansView;
+  const { pending } = view;
   const orphans = [...view.orphans, ...(await orphanedLayers(view, flags))];
-  if (flags.json === true) printJson({ orphans });
-  else print(orphans.length === 0 ? "No orphans." : orphans.flatMap(describe));
+  if (flags.json === true) return printJson({ orphans, pending });
+  if (pending.length === 0 && orphans.length === 0) return print("No orphans.");
+  print([...orphans.flatMap(describe), ...(pending.length > 0 ? describePending(pending) : [])]);
+}
+
+function describePending(frameworks: readonly string[]): readonly string[] {
+  return [
+    `The list is incomplete: these frameworks have not inspected the agents since the restore: ${frameworks.join(", ")}.`,
+    "If that lasts for more than a minute, run: tepui doctor cluster",
+  ];
 }
 
 /** Only agents know the layers of stopped containers. */

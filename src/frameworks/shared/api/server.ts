@@ -30,6 +30,9 @@ import type { MountedRoute } from "./route.ts";
 import { createRouter, type Router } from "./routing.ts";
 import { send } from "./send.ts";
 
+const NO_LEADER =
+  "Could not determine the current leader among the scheduler's processes: they may not reach the masters. Run tepui doctor cluster";
+
 export interface ApiServerOptions {
   readonly routes: readonly MountedRoute[];
   readonly stream?: StreamRoute;
@@ -166,7 +169,7 @@ export class ApiServer {
     const { leader, clock, trust = null } = this.#options;
     const until = clock.monotonicMs() + limits.LEADER_WAIT_MS_MAX;
     const wasProxied = request.headers[VIA_HEADER] !== undefined;
-    let failure = message(502, "Could not determine the current leader");
+    let failure = message(502, NO_LEADER);
     while (!response.destroyed) {
       const { isLeader, address } = leader();
       const isOverdue = clock.monotonicMs() >= until;
