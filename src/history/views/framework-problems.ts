@@ -15,10 +15,10 @@ export function faultProblems({ stores }: ClusterState, wallMs: number) {
       return { kind, severity: "warning", text, view: "frameworks", since: at } as const;
     };
     const isRecent = Math.abs(wallMs - last.at) < last.until - last.at;
-    const isNews = isRecent && !setAside.some(({ name }) => name === last.name);
+    const isUnreported = isRecent && !setAside.some(({ name }) => name === last.name);
     const cause = last.name === undefined ? "" : ` on ${last.name}`;
     return [
-      ...(isNews ? [problem("framework-failed", last, `failed${cause} and restarted`)] : []),
+      ...(isUnreported ? [problem("framework-failed", last, `failed${cause} and restarted`)] : []),
       ...setAside
         .slice(0, SET_ASIDE_MAX)
         .map((each) => problem("set-aside", each, `has set aside ${each.name} until its process restarts`)),
