@@ -48,8 +48,10 @@ export function decide(step: Step, workload: WorkloadRecord, plans: readonly Age
 function askCore(step: Step, workload: WorkloadRecord, plans: readonly AgentPlan[]): CheckedDecision {
   const role = roleOf(step.state, workload.path);
   const eligible = plans.filter(
-    ({ offers: [offer] }) =>
-      roleOfOffer(offer) === role && containerNetworkOf(step, workload.path, offer) !== undefined,
+    ({ offers: [offer], budget }) =>
+      !budget.isFull &&
+      roleOfOffer(offer) === role &&
+      containerNetworkOf(step, workload.path, offer) !== undefined,
   );
   const claims = new Map<Slot, Claim>();
   const agents = eligible.map((plan) => offeredAgent(step, plan, claims));
@@ -111,6 +113,7 @@ function launchTask(step: Step, workload: WorkloadRecord, launch: CheckedLaunch)
   assert(taken !== undefined, "a slot's resources are in its offers");
   plan.remaining = taken.remaining;
   plan.operations.push({ type: "LAUNCH", launch: { task_infos: [{ ...info, resources: taken.resources }] } });
+  plan.budget.add([info]);
   const [id, agentId] = [info.task_id.value, info.agent_id.value];
   const { version } = workload.definition;
   saveTask(step, workload, { id, index, version, phase: "starting", agentId, ...slot });

@@ -1,4 +1,5 @@
 // Presents the held offers to a core as slots, and builds the task for a slot.
+import { AcceptBudget } from "../../contract/calls/accept.ts";
 import type { Offer, OfferOperation, Resource, TaskInfo } from "../../contract/types.ts";
 import { groupBy } from "../../kernel/lists.ts";
 import { ineligibilityOf } from "../runtime/eligibility.ts";
@@ -19,6 +20,8 @@ export interface AgentPlan {
   readonly offers: readonly [Offer, ...Offer[]];
   remaining: readonly Resource[];
   readonly operations: OfferOperation[];
+  /** A decision is never split, so the one that fills the budget still launches. Later ones do not see the agent. */
+  readonly budget: AcceptBudget;
 }
 
 export interface Claim {
@@ -39,7 +42,7 @@ export function plansOf(offers: readonly Offer[]): readonly AgentPlan[] {
   return [...groups.values()].flatMap(([first, ...others]): AgentPlan[] => {
     if (first === undefined) return [];
     const remaining = [first, ...others].flatMap(({ resources = [] }) => resources);
-    return [{ offers: [first, ...others], remaining, operations: [] }];
+    return [{ offers: [first, ...others], remaining, operations: [], budget: new AcceptBudget() }];
   });
 }
 

@@ -218,6 +218,25 @@ test.each<[string, (context: DecisionContext, spec: object) => Decision<unknown>
   expect(workloads.current()[0]).toMatchObject({ error: expect.stringContaining(error), tasks: [] });
 });
 
+test("workloads whose launches exceed one ACCEPT wait for the next offer", async () => {
+  const [size, environment] = [{ cpus: 0.01, mem: 1 }, { PADDING: "x".repeat(300_000) }];
+  const { workloads, launched, subscribe, offer } = await startTerm({
+    ...gangs,
+    decide({ tasks }, { agents }) {
+      if (tasks.length > 0) return {};
+      const slot = agents[0]?.take(size);
+      if (slot === undefined) return { demand: { ...size, count: 1 } };
+      return { launch: [{ index: 0, slot, command: "true", environment }] };
+    },
+  });
+  await subscribe();
+  for (const name of "abcde") await workloads.put(`/${name}`, TRAIN);
+  await offer();
+  expect(launched()).toHaveLength(3);
+  await offer();
+  expect(launched().map(({ name }) => name)).toEqual([..."abcde"]);
+});
+
 test("the guide's first core runs a command once, and an exception in it fails a simulation", async () => {
   const guide = readFileSync(
     new URL("../../../../docs/guides/writing-a-framework.md", import.meta.url),
