@@ -168,5 +168,5 @@ export const REENCRYPTED_AT_ONCE_MAX = 32;
 /** A re-encryption request responds after this time, and the client repeats it. */
 export const REENCRYPTION_REQUEST_MS = 3_000;
 
-/** A compressed store value without a declaration is read on the main thread up to this size. */
+/** The masters read a compressed store value up to this size. */
 export const INFLATED_VALUE_BYTES_MAX = 16 * 1024 * 1024;

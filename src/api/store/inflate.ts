@@ -1,4 +1,4 @@
-// Decompresses a store value of an earlier release, which has no declaration.
+// Decompresses a large value of a built-in framework, for the masters to read.
 import { inflateRawSync } from "node:zlib";
 import type { Inflate } from "../../kernel/legacy/entries.ts";
 import { INFLATED_VALUE_BYTES_MAX } from "../limits.ts";

@@ -1,6 +1,6 @@
 // The decoding and formatting functions that the host provides to history queries.
 import { setTimeout as pause } from "node:timers/promises";
-import { inflateRawSync } from "node:zlib";
+import { inflateValue } from "../../api/store/inflate.ts";
 import { decodeStatus } from "../../contract/codec/encoded-status.ts";
 import { taskNameMatcher } from "../../contract/codec/task-name.ts";
 import type { HistoryDependencies } from "../../history/index.ts";
@@ -15,7 +15,7 @@ export const historyQueryHelpers: HistoryDependencies = {
   },
   formatWhy: formatWhyReport,
   formatAgentVerdict: describeAgent,
-  inflate: (compressed) => inflateRawSync(Buffer.from(compressed, "base64")).toString("utf8"),
+  inflate: inflateValue,
   decodeStatus({ wire }) {
     const bytes = typeof wire === "string" ? encodedMessageBytes(wire) : wire;
     if (!(bytes instanceof Uint8Array)) return bytes;
