@@ -112,7 +112,7 @@ export class OfferControl {
   /**
    * Returns the calls that are due. Call it at the end of every step.
    * @param needed the roles that have work for an offer
-   * @param repeats false if that work is only a standing wish, such as one task for every new agent
+   * @param repeats false if that work only waits for new agents, such as one task for every agent
    */
   flush(needed: ReadonlySet<string>, nowMs: number, repeats = true): readonly SchedulerAction[] {
     this.#dueAt = Number.POSITIVE_INFINITY;

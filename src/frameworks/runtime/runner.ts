@@ -137,12 +137,7 @@ export class FrameworkRunner<Entry, Core> {
     const configs = new ConfigStore(listing.entries.filter(({ key }) => key !== FAULTS_KEY));
     const { entries } = configs;
     const fail = (error: unknown): void => this.#fail(attempt, error);
-    const write: StoreWriter["write"] = (groups, onBehalfOf) =>
-      writer.write(groups, onBehalfOf).catch((error: unknown) => {
-        attempt.writeError ??= toError(error);
-        fail(error);
-        throw error;
-      });
+    const write = this.#writeOrFail(attempt, writer);
     const adoption = this.#adoptionOf(listing, { clock: localClock, write, fail });
     const frameworkId = await this.#frameworkIdOf(entries, adoption, attempt);
     if (attempt.isOver) return;
@@ -197,6 +192,16 @@ export class FrameworkRunner<Entry, Core> {
     this.#error = undefined;
     scheduler.start();
     logger.info("framework active", { framework: settings.name, keys: entries.length });
+  }
+
+  /** A failed write ends the term. */
+  #writeOrFail(attempt: Attempt, writer: StoreWriter): StoreWriter["write"] {
+    return (groups, onBehalfOf) =>
+      writer.write(groups, onBehalfOf).catch((error: unknown) => {
+        attempt.writeError ??= toError(error);
+        this.#fail(attempt, error);
+        throw error;
+      });
   }
 
   #supervisorOf(attempt: Attempt, writer: StoreWriter): Supervisor {
