@@ -7,6 +7,9 @@ import {
   createRaftNode,
   type Entry,
   HistoryConflictError,
+  type Membership,
+  type MembershipChange,
+  MembershipError,
   type RaftNode,
   type RaftStatus,
   type RoleStatus,
@@ -77,7 +80,7 @@ class Member {
   readonly #timers: TimerGroup;
   readonly #openedInMs: number;
   #role: RoleStatus | null = null;
-  /** The sequence number of the last `close` message from the main thread. */
+  /** The sequence number of the last `Closing` from the main thread. */
   #closeSequence = 0;
   #isClosed = true;
   #changes = 0;
@@ -144,7 +147,10 @@ class Member {
       saveSnapshot: (snapshot) => this.#saveSnapshot(snapshot),
       readCommitted: async (from) => readCommittedPage(this.#node, from),
       openSnapshot: () => this.#openSnapshot(),
-      changeMembership: (change) => this.#trackChange(() => this.#node.changeMembership(change)),
+      changeMembership: ({ change, closeSequence }) => {
+        this.#close(closeSequence);
+        return this.#changeMembership(change);
+      },
       stop: async () => {
         this.#timers.cancelAll();
         await this.#node.stop();
@@ -159,12 +165,8 @@ class Member {
       case "propose":
         this.#proposals.add(message);
         break;
-      case "close":
-        this.#closeSequence = message.closeSequence;
-        this.#isClosed = true;
-        this.#openSoon();
-        break;
       case "transfer":
+        this.#close(message.closeSequence);
         this.#node.transferLeadership(message.to ?? undefined);
         break;
       case "applied":
@@ -199,6 +201,12 @@ class Member {
     if (role.ready && open === null) this.#openSoon();
   }
 
+  #close(closeSequence: number): void {
+    this.#closeSequence = closeSequence;
+    this.#isClosed = true;
+    this.#openSoon();
+  }
+
   /** Opens the log for proposals. Returns null if this member is not the leader or may still append entries itself. */
   #tryOpen(): ProposalPermit | null {
     const { role, term, ready } = this.#role ?? {};
@@ -223,10 +231,12 @@ class Member {
     });
   }
 
-  async #trackChange<Value>(change: () => Promise<Value>): Promise<Value> {
+  async #changeMembership(change: MembershipChange): Promise<Membership> {
+    // Its entry would take the index of a waiting proposal.
+    if (!this.#proposals.isEmpty()) throw new MembershipError("busy");
     this.#changes += 1;
     try {
-      return await change();
+      return await this.#node.changeMembership(change);
     } finally {
       this.#changes -= 1;
       this.#sendStatus();

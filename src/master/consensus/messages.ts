@@ -15,9 +15,15 @@ import type { RpcMessage, StreamId } from "./thread-rpc.ts";
  */
 export interface ProposalPermit {
   readonly last: LogIndex;
-  /**
-   * The sequence number of the last `close` that the Raft thread received. The permit is void if a newer one was sent.
-   */
+  /** From the last `Closing` that the Raft thread received. The permit is void if a newer one was sent. */
+  readonly closeSequence: number;
+}
+
+/**
+ * No proposals follow this request until the log is reopened. If closing were a message of its own, the Raft thread could
+ * reopen the log before the request arrives.
+ */
+export interface Closing {
   readonly closeSequence: number;
 }
 
@@ -34,9 +40,7 @@ export type ToMember =
       readonly first: LogIndex;
       readonly payload: Uint8Array;
     }
-  /** No proposals follow until the log is reopened. */
-  | { readonly kind: "close"; readonly closeSequence: number }
-  | { readonly kind: "transfer"; readonly to: MemberId | null }
+  | (Closing & { readonly kind: "transfer"; readonly to: MemberId | null })
   /** Acknowledges applied entries, for flow control. */
   | { readonly kind: "applied"; readonly bytes: number }
   /** The response to `ping`. */
@@ -68,7 +72,9 @@ export type MemberRpc = {
   /** Returns a page of committed entries from this index, and the commit index. */
   readonly readCommitted: (from: LogIndex) => Promise<CommittedPage>;
   readonly openSnapshot: (unused: null) => Promise<SnapshotStream | null>;
-  readonly changeMembership: (change: MembershipChange) => Promise<Membership>;
+  readonly changeMembership: (
+    request: Closing & { readonly change: MembershipChange },
+  ) => Promise<Membership>;
   readonly stop: (unused: null) => Promise<null>;
 };
 

@@ -119,13 +119,11 @@ export class RemoteMember {
   }
 
   transferLeadership(to: MemberId | null): void {
-    this.#close();
-    this.#channel.post({ kind: "transfer", to });
+    this.#channel.post({ kind: "transfer", to, closeSequence: this.#close() });
   }
 
   async changeMembership(change: MembershipChange): Promise<Membership> {
-    this.#close();
-    const membership = await this.#rpc.call("changeMembership", change);
+    const membership = await this.#rpc.call("changeMembership", { change, closeSequence: this.#close() });
     this.#status = { ...this.#status, membership };
     return membership;
   }
@@ -146,11 +144,11 @@ export class RemoteMember {
     return this.#committed;
   }
 
-  #close(): void {
-    if (this.#status.role !== "leader") return;
+  /** Also on a follower, because a permit for a new term may be on its way. */
+  #close(): number {
     this.#isOpen = false;
     this.#closeSequence += 1;
-    this.#channel.post({ kind: "close", closeSequence: this.#closeSequence });
+    return this.#closeSequence;
   }
 
   #open({ last, closeSequence }: ProposalPermit): void {

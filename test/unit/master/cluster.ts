@@ -81,6 +81,8 @@ export interface Member {
   up: boolean;
   /** The main thread's clock. */
   thread: ThreadClock;
+  /** Delays for the next messages to the Raft thread, as if the operating system had preempted their sender. */
+  messageDelaysMs: number[];
   die(): void;
 }
 
@@ -183,6 +185,12 @@ export class MasterCluster {
   private async boot(id: MemberId, disk: SimDisk): Promise<Member> {
     const { clock, die } = this.clock.ofProcess();
     const thread = new ThreadClock(clock);
+    const messageDelaysMs: number[] = [];
+    const raftClock: Clock = {
+      wallMs: () => clock.wallMs(),
+      monotonicMs: () => clock.monotonicMs(),
+      after: (delayMs, action) => clock.after(delayMs || (messageDelaysMs.shift() ?? 0), action),
+    };
     const fatal: string[] = [];
     const sink = new RecordingSink();
     const policy = this.policies.get(id);
@@ -214,10 +222,10 @@ export class MasterCluster {
           ...(this.tuning === undefined ? {} : { tuning: this.tuning }),
           ...(this.archive === null ? {} : { archive: { ...this.archive, clock } }),
         },
-        clock,
+        raftClock,
       ),
     );
     master.attach(sink);
-    return { id, disk, master, sink, fatal, up: true, thread, die };
+    return { id, disk, master, sink, fatal, up: true, thread, messageDelaysMs, die };
   }
 }

@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import { asId, type MemberId } from "../../../src/kernel/ids.ts";
 import type { RemoteMember } from "../../../src/master/consensus/remote-member.ts";
+import { OPEN_LOG_POLL_MS } from "../../../src/master/limits.ts";
 import { Members } from "../../../src/master/members.ts";
 import type { Outcome } from "../../../src/master/types.ts";
 import { votersOnly } from "../../../src/raft/membership/membership.ts";
@@ -62,6 +63,25 @@ test("transfers leadership to the target, and every concurrent command gets an o
   await cluster.waitUntilApplied();
   expect(new Set(cluster.digests()).size).toBe(1);
   expect(cluster.members.flatMap(({ fatal }) => fatal)).toEqual([]);
+});
+
+const ADD_M9 = {
+  kind: "add-learner",
+  id: m9,
+  contact: { raftAddress: "m9", apiAddress: "m9:5050" },
+} as const;
+
+test("a membership change that reaches the Raft thread late takes no command's index", async () => {
+  const cluster = await startCluster(3);
+  const { master, messageDelaysMs } = cluster.leader();
+  await cluster.waitUntilApplied();
+  messageDelaysMs.push(0, OPEN_LOG_POLL_MS + 1);
+  const change = master.changeMembers(ADD_M9);
+  await cluster.clock.advance(OPEN_LOG_POLL_MS + 2);
+  expect((await cluster.submit(subscribe("during"))).kind).toBe("done");
+  expect((await cluster.within(change)).kind).toBe("done");
+  await cluster.waitUntilApplied();
+  expect(new Set(cluster.digests()).size).toBe(1);
 });
 
 test("rejects invalid requests, and requests to a non-leader", async () => {
