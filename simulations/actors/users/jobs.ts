@@ -11,7 +11,7 @@ import { User } from "./user.ts";
 
 const check: Check = createCheck("acknowledged");
 
-const CRON = "cron";
+export const CRON = "cron";
 const SCHEDULE = {
   id: "often",
   interval: "R/2025-01-01T00:00:00Z/PT6S",

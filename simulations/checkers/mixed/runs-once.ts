@@ -2,6 +2,7 @@
 // occurrence of a schedule.
 import type { Event } from "../../../src/state/events.ts";
 import type { SimContainer } from "../../../src/testkit/virtual/sim-runtime.ts";
+import { CRON } from "../../actors/users/jobs.ts";
 import { ownerOf } from "../../actors/users/objects.ts";
 import { type Check, createCheck } from "../check.ts";
 
@@ -33,6 +34,8 @@ export class RunsOnce {
   }
 
   observe(event: Event): void {
+    // A job that is created again starts at its leader's time, which may be behind.
+    if (event.kind === "StoreChanged" && event.deleted.includes(`job/${CRON}`)) this.#occurrences.clear();
     if (event.kind !== "TaskStatusUpdated" || event.status.state !== "TASK_FINISHED") return;
     const unit = this.#attempts.get(event.taskId);
     if (unit !== undefined) this.#succeeded.add(unit);
