@@ -14,6 +14,8 @@ export type Selector = (witness: Witness) => boolean;
 export interface Probe {
   /** The witnesses that the last run found. */
   readonly witnesses: readonly Witness[];
+  /** Every later run checks these workloads too. */
+  deploy(...workloads: readonly Workload[]): Promise<void>;
   /** @param mayRestart selects the witnesses that the event had a reason to restart */
   run(mayRestart?: Selector): Promise<void>;
 }
@@ -22,17 +24,22 @@ export function recovered<Value>(check: () => Promise<Value>): Promise<Value> {
   return vi.waitFor(check, { timeout: RECOVERY_TIMEOUT_MS, interval: 2_000 });
 }
 
-export function createProbe(cluster: Cluster, workloads: readonly Workload[]): Probe {
-  const expected = workloads.flatMap(({ instances }) =>
-    Object.entries(instances).flatMap(([name, count]) => Array<string>(count).fill(name)),
-  );
+export function createProbe(cluster: Cluster): Probe {
+  const workloads: Workload[] = [];
   async function findAll(): Promise<readonly Witness[]> {
+    const expected = workloads.flatMap(({ instances }) =>
+      Object.entries(instances).flatMap(([name, count]) => Array<string>(count).fill(name)),
+    );
     const found = await findWitnesses(cluster.servers);
     expect(found.map(({ name }) => name).sort(), "the running containers").toEqual(expected.toSorted());
     return found;
   }
   const probe = {
     witnesses: [] as readonly Witness[],
+    async deploy(...added: readonly Workload[]) {
+      await Promise.all(added.map(({ deploy }) => deploy()));
+      workloads.push(...added);
+    },
     async run(mayRestart: Selector = () => false) {
       await Promise.all(workloads.map(({ check }) => recovered(async () => check(await findAll()))));
       await recovered(() => expectNoProblems(cluster));

@@ -9,10 +9,13 @@ import { upgrade } from "./events/restarts.ts";
 import { createProbe, recovered } from "./probe.ts";
 import { cron, runTimes } from "./workloads/cron.ts";
 import { docker } from "./workloads/docker.ts";
+import { gang } from "./workloads/gang.ts";
 import { kubernetes } from "./workloads/kubernetes.ts";
 import { services } from "./workloads/services.ts";
 
 const STEP_TIMEOUT_MS = 600_000;
+/** The previous release cannot run these. */
+const NEW_WORKLOADS = [gang];
 
 /** @param isUpgraded whether the previous release creates the cluster, so that the first event is its upgrade */
 export function defineScenario(names: readonly EventName[], isUpgraded: boolean): void {
@@ -25,9 +28,9 @@ export function defineScenario(names: readonly EventName[], isUpgraded: boolean)
 
   beforeAll(async () => {
     cluster = await startCluster(isUpgraded);
-    const workloads = [services(cluster), cron(cluster), docker(cluster), kubernetes(cluster)];
-    await Promise.all(workloads.map(({ deploy }) => deploy()));
-    world = { cluster, random, probe: createProbe(cluster, workloads) };
+    world = { cluster, random, probe: createProbe(cluster) };
+    const workloads = [services, cron, docker, kubernetes, ...(isUpgraded ? [] : NEW_WORKLOADS)];
+    await world.probe.deploy(...workloads.map((create) => create(world.cluster)));
     await world.probe.run();
   });
   afterAll(() => cluster?.destroy());
@@ -40,7 +43,12 @@ export function defineScenario(names: readonly EventName[], isUpgraded: boolean)
 
   const step = (name: string, event: Event) =>
     test(`seed ${SEED}: ${name}`, async () => await world.probe.run((await event(world)) ?? undefined));
-  if (isUpgraded) step(`upgrade from ${PREVIOUS_RELEASE}`, upgrade);
+  if (isUpgraded) {
+    step(`upgrade from ${PREVIOUS_RELEASE}`, upgrade);
+    step("deploy what the previous release lacks", ({ cluster, probe }: World) =>
+      probe.deploy(...NEW_WORKLOADS.map((create) => create(cluster))),
+    );
+  }
   for (const name of shuffle(random, names)) step(name, EVENTS[name]);
 
   test(`seed ${SEED}: the cron job runs again, and nothing restarts late`, async () => {

@@ -3,14 +3,15 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { Resolver } from "node:dns/promises";
 import { once } from "node:events";
-import { cp, mkdir, mkdtemp, readFile, rm, symlink, writeFile } from "node:fs/promises";
+import { readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Spec, State } from "../../../examples/gang/gang.ts";
 import { findDnsPorts } from "../../../src/host/daemons/local-cluster.ts";
 import type { ManagedWorkload } from "../../../src/host/framework/index.ts";
 import { eventually, freePorts, startTestCluster, type TestCluster } from "../../support/cluster.ts";
+import { installGangExample } from "../../support/gang-example.ts";
 import { sandboxFile } from "../../support/sandboxes.ts";
 import { tepui } from "../../support/tepui.ts";
 
@@ -86,14 +87,7 @@ function gangIn(
 }
 
 beforeAll(async () => {
-  project = await mkdtemp(join(tmpdir(), "tepui-gang-"));
-  await cp(join(import.meta.dirname, "../../../examples/gang"), project, { recursive: true });
-  await writeFile(join(project, "package.json"), '{"type": "module"}');
-  await mkdir(join(project, "node_modules"));
-  await symlink(
-    join(dirname(process.env.TEPUI_TEST_LAUNCHER ?? ""), ".."),
-    join(project, "node_modules/tepui"),
-  );
+  project = await installGangExample(tmpdir());
   const users = Object.entries(ROLES).map(([name, role]) => `${name} ${name}-secret ${role}\n`);
   await writeFile(join(project, "credentials"), users.join(""), { mode: 0o600 });
   await writeFile(join(project, "agent"), "agents agents-secret\n", { mode: 0o600 });
