@@ -112,6 +112,8 @@ export interface NewContainer {
   readonly name?: string;
   readonly definition: ContainerDefinition;
   readonly endpoints: readonly Endpoint[];
+  /** How many task ids an earlier container with this id has used. */
+  readonly launches?: number;
 }
 
 export interface StopOptions {

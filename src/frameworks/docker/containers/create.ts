@@ -1,6 +1,6 @@
 // Creates a container from the body of a create request. Nothing is stored until the whole request has been validated.
 import { namespaceOfSurvivor, runsDefinition } from "../core/adoption.ts";
-import { containerIdOf } from "../core/step.ts";
+import { containerIdOf, launchNumberOf } from "../core/step.ts";
 import type { Engine, ResolvedImage } from "../engine.ts";
 import type { Caller } from "../http/caller.ts";
 import { EngineError } from "../http/errors.ts";
@@ -87,6 +87,8 @@ export async function createContainer(
     definition,
     endpoints,
     ...(name === undefined ? {} : { name }),
+    // The orphan may end before it is adopted.
+    ...(orphan === undefined ? {} : { launches: launchNumberOf(orphan.info.task_id.value) }),
   });
   // Otherwise the next request would find the container stopped, and a `docker stop` would have no effect.
   if (orphan !== undefined) await engine.adoptOrphans();

@@ -16,7 +16,7 @@ import {
 export type NewRecord = Pick<
   Container,
   "id" | "namespace" | "name" | "createdBy" | "definition" | "endpoints"
->;
+> & { readonly launches?: number };
 export type Update = Partial<Pick<Container, "name" | "definition" | "endpoints" | "ports">>;
 
 /** `pending`: an outcome follows. `joined`: the same, for an earlier request. `unchanged`: there was nothing to do. */
@@ -41,7 +41,7 @@ export function createContainer(step: Step, record: NewRecord): Progress {
     restartCount: 0,
     ports: [],
     runs: [],
-    launches: 0,
+    launches: record.launches ?? 0,
   };
   emit(step, save(step, container, {}), "create");
   return "done";

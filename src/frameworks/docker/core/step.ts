@@ -38,6 +38,10 @@ export function containerIdOf(taskId: string): string {
   return taskId.slice(0, taskId.lastIndexOf("."));
 }
 
+export function launchNumberOf(taskId: string): number {
+  return Number(taskId.slice(taskId.lastIndexOf(".") + 1));
+}
+
 export function call(step: Step, action: SchedulerAction): void {
   step.effects.push({ kind: "call", action });
 }

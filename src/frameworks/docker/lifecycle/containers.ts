@@ -68,12 +68,13 @@ export class DockerContainers implements Containers {
     await this.#queues.get(id);
   }
 
-  async create(caller: Caller, { id, definition, endpoints, name: given }: NewContainer): Promise<Container> {
+  async create(caller: Caller, request: NewContainer): Promise<Container> {
+    const { id, definition, endpoints, name: given } = request;
     const { namespace, principal: createdBy } = caller;
     const isTaken = (name: string) => this.#core.state.containers.named(namespace, name) !== undefined;
     const name = given ? parseContainerName(given) : generateName(this.#engine.random, isTaken);
     checkStoredSize({ definition, endpoints });
-    const record = { id, namespace, name, createdBy, definition, endpoints };
+    const record = { ...request, namespace, name, createdBy };
     const audit = userRequestOf(caller, "created container", name);
     const progress = await this.#core.run((step) => operations.createContainer(step, record), audit);
     if (typeof progress === "object") throw errorOf(progress);

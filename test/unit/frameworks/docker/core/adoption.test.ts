@@ -61,6 +61,13 @@ test("an unknown container is an orphan", async () => {
   expect(await restore(world, new Map(), "web")).toEqual(["orphan"]);
 });
 
+test("a container that takes the id of an orphan that has ended reuses no task id", async () => {
+  const world = new DockerWorld();
+  void world.run("web", { launches: 3 });
+  await world.advance(2_000);
+  expect([...world.tasks.keys()]).toEqual(["web.4"]);
+});
+
 test("the versions of services, secrets and configs continue above the lost ones", () => {
   const keys = ["services//web", "secrets//key", "configs//conf", "networks//net"];
   const entries = keys.map((key) => ({ key, value: '{"index":3}', version: 1 }));

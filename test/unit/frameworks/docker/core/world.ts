@@ -22,6 +22,7 @@ import { type AgentTask, scalar } from "../../support/scripted-agent.ts";
 const SLOTS_PER_AGENT = 40;
 
 export interface Spec {
+  readonly launches?: number;
   readonly namespace?: string;
   readonly restart?: ContainerDefinition["hostConfig"]["RestartPolicy"]["Name"];
   readonly retries?: number;
@@ -111,7 +112,8 @@ export class DockerWorld {
     const config = { Image: "busybox", Labels: {} };
     const definition = { config, hostConfig, mounts: [] } as unknown as ContainerDefinition;
     const record = { id, namespace, name: id, createdBy: null, definition, endpoints: [] };
-    return ignorable(this.core.run((step) => operations.createContainer(step, record)));
+    const launches = spec.launches ?? 0;
+    return ignorable(this.core.run((step) => operations.createContainer(step, { ...record, launches })));
   }
 
   start(id: string): Promise<Accepted> {
