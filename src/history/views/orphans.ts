@@ -4,6 +4,7 @@ import { FINDING_PREFIX, type Finding, RESTORE_KEY } from "../../frameworks/runt
 import type { Instance } from "../../frameworks/services/model.ts";
 import { asId, type TaskId } from "../../kernel/ids.ts";
 import type { ClusterState, Framework } from "../../state/model.ts";
+import { findStore } from "../../state/stores.ts";
 import { BUILT_IN_FRAMEWORKS } from "./pending.ts";
 import { type Inflate, readRecord, readRecords } from "./store-records.ts";
 
@@ -29,24 +30,24 @@ function pendingFrameworks(state: ClusterState, inflate: Inflate): readonly stri
 
 export function findOrphans(state: ClusterState, inflate: Inflate): readonly Orphan[] {
   if (state.restore === undefined) return [];
-  const builtIn: readonly string[] = Object.values(BUILT_IN_FRAMEWORKS);
   const frameworks = [...state.frameworks.values()];
   const clusters = frameworks.filter(({ spec }) => spec.name.startsWith(KUBERNETES_PREFIX));
   return [
-    ...[...frameworks.filter(({ spec }) => builtIn.includes(spec.name)), ...clusters].flatMap((framework) =>
-      tasksOf(state, framework, inflate),
-    ),
+    ...frameworks.flatMap((framework) => tasksOf(state, framework, inflate)),
     ...volumesOf(state, inflate),
     ...clusters.flatMap((framework) => lostCluster(state, framework, inflate)),
   ];
 }
 
-/** A built-in framework's store has the name of the framework. */
+/** The runtime's store has the name of its framework. Any user's framework may have written anything there. */
 function tasksOf(state: ClusterState, { spec, tasks }: Framework, inflate: Inflate): readonly Orphan[] {
-  return [...readRecords<Finding>(state, spec.name, FINDING_PREFIX, inflate)].flatMap(([id, finding]) => {
+  const store = findStore(state.stores, { owner: spec.principal ?? "", name: spec.name });
+  if (store === undefined) return [];
+  return [...readRecords<Finding>(state, store, FINDING_PREFIX, inflate)].flatMap(([id, finding]) => {
     const task = tasks.get(asId<TaskId>(id));
-    if (task === undefined || finding.state === "adopted") return [];
+    if (task === undefined || (finding.state !== "orphan" && finding.state !== "changed")) return [];
     const { kind, owner } = finding;
+    if (typeof kind !== "string" || typeof owner !== "string") return [];
     return {
       type: "task",
       id,

@@ -3,7 +3,7 @@
 
 import { findStoreByName } from "../../state/health/built-in-frameworks.ts";
 import type { ClusterState } from "../../state/model.ts";
-import type { StoredEntry } from "../../state/stores.ts";
+import type { Store, StoredEntry } from "../../state/stores.ts";
 
 /** Decompresses a large value, which its writer deflated and encoded in base64. */
 export type Inflate = (packed: string) => string;
@@ -24,13 +24,14 @@ const parsedValues = new WeakMap<StoredEntry, unknown>();
 /** Yields the values whose keys have the prefix, each with the rest of its key. */
 export function* readRecords<Value>(
   state: ClusterState,
-  store: string,
+  store: string | Store,
   prefix: string,
   inflate: Inflate,
 ): Generator<readonly [string, Value]> {
   const [kind = ""] = prefix.split("/");
   const fields = REQUIRED_FIELDS[kind] ?? [];
-  for (const [key, entry] of findStoreByName(state, store)?.entries ?? []) {
+  const { entries = [] } = (typeof store === "string" ? findStoreByName(state, store) : store) ?? {};
+  for (const [key, entry] of entries) {
     if (!key.startsWith(prefix)) continue;
     const value = readValue(entry, inflate);
     if (hasFields(value, fields)) yield [key.slice(prefix.length), value as Value];

@@ -14,13 +14,25 @@ function addFramework(
   since?: number,
 ): void {
   const connection = since === undefined ? { kind: "connected" } : { kind: "disconnected", since };
+  const principal = name === "gangs" ? "kim" : "services";
   const tasks = new Map([[taskId, { id: taskId, agentId: "a" }]]);
-  const framework = { id: name, spec: { name }, connection, registeredAt: 5, tasks } as unknown as Framework;
+  const framework = {
+    id: name,
+    spec: { name, principal },
+    connection,
+    registeredAt: 5,
+    tasks,
+  } as unknown as Framework;
   state.frameworks.set(framework.id, framework);
   const entries = Object.entries(stored).map(
     ([key, value]) => [key, { value: JSON.stringify(value) } as StoredEntry] as const,
   );
-  state.stores.all.set(name, { owner: "services", name, entries: new Map(entries), characters: 0 });
+  state.stores.all.set(`${principal}/${name}`, {
+    owner: principal,
+    name,
+    entries: new Map(entries),
+    characters: 0,
+  });
 }
 
 test("running orphans and lost Kubernetes clusters are listed with the commands that remove them", () => {
@@ -38,6 +50,13 @@ test("running orphans and lost Kubernetes clusters are listed with the commands 
     expect.stringContaining("job report"),
     expect.stringContaining("Kubernetes cluster lost"),
   ]);
+});
+
+test("the orphans of a user's framework are listed, and its invalid records are not", () => {
+  const state = Object.assign(createClusterState(), { restore: { revision: 1, at: 1, backupAt: 0 } });
+  addFramework(state, "gangs", "t1", { "survivor/t1": { state: "orphan", kind: "gang", owner: "/train" } });
+  addFramework(state, "other", "t2", { "survivor/t2": { state: "orphan", kind: {}, owner: 7 } });
+  expect(findOrphans(state, String)).toMatchObject([{ owner: "/train", adopt: "create the gang again" }]);
 });
 
 test("the view names the frameworks that have not looked for orphans since the latest restore", () => {
