@@ -167,7 +167,7 @@ export interface RunOptions {
 
 /** Options of `cluster.until`. */
 export interface UntilOptions extends RunOptions {
-  /** Timeout, in virtual time. Default: 10 minutes. */
+  /** Timeout, in virtual time. Default: 10 minutes. Faults are spread over this time, so keep it close to the real duration. */
   readonly within?: Duration;
 }
 

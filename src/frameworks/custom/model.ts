@@ -1,7 +1,9 @@
 // The state of a user's framework during one term, and the view of it that the user's core gets.
+
 import type { Offer, TaskStatus } from "../../contract/types.ts";
 import type { Random } from "../../kernel/ports.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
+import { parseShellExitCode } from "../../kernel/wait-status.ts";
 import type { SchedulerAction, TaskRef } from "../runtime/core.ts";
 import type { OfferControl } from "../runtime/offer-control.ts";
 import type { Reconciler } from "../runtime/reconciler.ts";
@@ -11,7 +13,7 @@ import type { Core, Decision, ManagedWorkload, Task, TaskPhase, WorkloadSpec } f
 
 export type AnyCore = Core<WorkloadSpec, unknown>;
 
-export interface TaskRecord extends Omit<Task, "phase"> {
+export interface TaskRecord extends Omit<Task, "phase" | "exitCode"> {
   readonly agentId: string;
   /** `stopping` is derived from `isKilled`. */
   readonly phase: Exclude<TaskPhase, "stopping">;
@@ -113,5 +115,7 @@ export function viewOf({
 
 function taskViewOf({ agentId: _, isKilled, ...task }: TaskRecord): Task {
   const isStopping = isKilled && (task.phase === "starting" || task.phase === "running");
-  return isStopping ? { ...task, phase: "stopping" } : task;
+  if (isStopping) return { ...task, phase: "stopping" };
+  const exitCode = parseShellExitCode(task.message ?? "");
+  return exitCode === undefined ? task : { ...task, exitCode };
 }

@@ -60,6 +60,8 @@ export interface Task {
   readonly ports: readonly number[];
   /** The message of its latest status update. */
   readonly message?: string;
+  /** Once its command has exited: the exit code, as a shell reports it. */
+  readonly exitCode?: number;
 }
 
 /** The lifecycle of a task. The last four phases are final. */
@@ -122,7 +124,7 @@ export interface Slot {
 
 /** The result of `Core.decide`. The runtime stores it atomically before it launches or kills anything. */
 export interface Decision<State> {
-  /** The new state. Default: unchanged. */
+  /** The new state, at most 65,536 characters as JSON. Default: unchanged. */
   readonly state?: State;
   /** Tasks to launch. Their index must be unused, or its task must be unreachable or have ended. */
   readonly launch?: readonly Launch[];

@@ -50,6 +50,7 @@ export class Scheduler {
     const { core, logger, onFatal, onException } = this.#options;
     this.#framework
       .on("subscribed", ({ framework_id, master_info }) => {
+        logger.info("subscribed to the leading master", { master: master_info?.hostname });
         this.#options.onSubscribed?.();
         const homeRegion = master_info?.domain?.fault_domain?.region.name;
         const home = homeRegion === undefined ? {} : { homeRegion };

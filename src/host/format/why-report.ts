@@ -1,7 +1,9 @@
 // Formats the report of `tepui why`: the framework and task, then its position in each role's allocation order, then
 // each agent.
 
+import { isBuiltInName } from "../../kernel/legacy/frameworks.ts";
 import { pushAll } from "../../kernel/lists.ts";
+import { isTerminal } from "../../kernel/task-states.ts";
 import { victimText } from "../../state/preemption/report-text.ts";
 import { AWAITS_AGENTS } from "../../state/restore/model.ts";
 import type { Readable, WhyReport } from "../../state/why.ts";
@@ -22,8 +24,7 @@ const AGENTS_LISTED_MAX = 10;
 
 export function formatWhyReport(report: Report): readonly string[] {
   const lines = [...describeFramework(report), ...describeTask(report), ...describePreemption(report)];
-  // A running task needs no offers, so the allocation details are omitted.
-  if (report.roles !== null && report.task?.state !== "TASK_RUNNING")
+  if (report.roles !== null && mayNeedOffers(report))
     pushAll(lines, [
       "",
       ...report.roles.flatMap((role) => describeRole(role, report.at)),
@@ -37,6 +38,13 @@ export function formatWhyReport(report: Report): readonly string[] {
       ...report.orders.map((action) => `  ${formatOperatorAction(action)}`),
     ]);
   return lines;
+}
+
+/** A user's framework states a demand to replace an ended task, and that has a report of its own. */
+function mayNeedOffers({ task, framework }: Report): boolean {
+  if (task === null) return true;
+  const isManaged = task.workload !== undefined && !isBuiltInName(framework.name);
+  return task.state !== "TASK_RUNNING" && !(isManaged && isTerminal(task.state));
 }
 
 function describeFramework({ framework, at }: Report): string[] {

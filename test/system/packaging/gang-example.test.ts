@@ -155,6 +155,7 @@ test("a gang that does not fit starts no worker, why explains it, and a standby 
   expect((await request("admin", `${second.url}/sum`, "DELETE")).status).toBe(204);
   const { state } = await gangIn("finished", "kim", `${second.url}/shop/train`);
   expect(state).toMatchObject({ phase: "succeeded", failures: 0 });
+  expect(await cli("kim", "why", "/shop/train")).not.toContain("REVIVE");
   const { body } = await request("kim", `http://${cluster.apis[0]}/tepui/v1/history/tasks`);
   expect(body.rows).toMatchObject([0, 1].map(() => ({ role: "shop", workload: "shop/train" })));
 });

@@ -1,6 +1,8 @@
 // What the masters derive from a framework's declarations, and from the entries of earlier releases that have none.
 import { randomBytes } from "node:crypto";
 import { describe, expect, test } from "vitest";
+import { ALLOW_ALL_GATE } from "../../../src/api/auth/gate.ts";
+import { whyReply } from "../../../src/api/endpoints/tepui/why.ts";
 import { pinnedDigests } from "../../../src/api/images/usage.ts";
 import { encodedTaskInfo } from "../../../src/contract/codec/encoded.ts";
 import type { TaskInfo } from "../../../src/contract/types.ts";
@@ -104,6 +106,18 @@ describe("a task's workload", () => {
     );
     expect(tasks).toMatchObject([{ id: "t", workload: { kind: "gang", path: "/shop/train" } }]);
     expect(tasks[0]?.readiness).toBe(readiness);
+  });
+
+  test("that has no task and no demand is still known to why", async () => {
+    const cluster = clusterOf();
+    put(cluster, "sweeps", { key: "k", value: "", declares: { paths: ["/big"] } });
+    const context = {
+      master: { confirmRead: async () => true, state: () => cluster.state },
+      gate: ALLOW_ALL_GATE,
+    };
+    const request = { query: new URLSearchParams({ subject: "big" }), principal: null };
+    const { body } = await whyReply(context as never, request as never);
+    expect(body).toContain("Framework 'sweeps' has the workload /big");
   });
 });
 

@@ -4,6 +4,7 @@
 import { parseResources, type Resources } from "../../../allocator/index.ts";
 import { taskNameMatcher } from "../../../contract/codec/task-name.ts";
 import { asId } from "../../../kernel/ids.ts";
+import { isBuiltInName } from "../../../kernel/legacy/frameworks.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import { visibleState } from "../../../state/read-filter.ts";
 import { canViewRole } from "../../../state/visibility/hidden-roles.ts";
@@ -46,9 +47,21 @@ function withinNamespace(state: ClusterState, namespace: string): ClusterState {
 const ORPHANS_HINT = ". If it is newer than the restored backup, run: tepui orphans";
 
 function notFoundMessage(state: ClusterState, subject: string): string {
+  const path = subject.startsWith("/") ? subject : `/${subject}`;
+  const owner = frameworkDeclaring(state, path);
+  if (owner !== undefined)
+    return `Framework '${owner}' has the workload ${path}, but neither runs nor waits for a task of it. Its own API shows the workload's state and error`;
   return state.allocator.roles.has(asId(subject)) && canViewRole(state, subject)
     ? `No framework is in role '${subject}'`
     : `No framework, task or role is called '${subject}'${state.restore === undefined ? "" : ORPHANS_HINT}`;
+}
+
+function frameworkDeclaring({ stores }: ClusterState, path: string): string | undefined {
+  for (const { name, entries } of stores.all.values()) {
+    if (isBuiltInName(name)) continue;
+    for (const { declares } of entries.values()) if (declares?.paths?.includes(path)) return name;
+  }
+  return undefined;
 }
 
 /** Returns the resources, null if none are given, or an error message. */

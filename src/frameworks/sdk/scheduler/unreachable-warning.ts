@@ -22,7 +22,8 @@ export class UnreachableWarning {
     if (this.#hasWarned || now - this.#sinceMs < WARNING_DELAY_MS) return;
     this.#hasWarned = true;
     const seconds = Math.round((now - this.#sinceMs) / 1000);
-    warn("TEPUI_NO_MASTER", `could not subscribe to any master for ${seconds} s; ${master}: ${reason}`);
+    const cause = reason.startsWith(`${master}: `) ? reason : `${master}: ${reason}`;
+    warn("TEPUI_NO_MASTER", `could not subscribe to any master for ${seconds} s; ${cause}`);
   }
 
   succeeded(): void {

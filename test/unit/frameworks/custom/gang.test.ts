@@ -100,6 +100,7 @@ test("a failed worker restarts the whole gang, until the retries are used up", a
       phase: "failed",
       reason: expect.stringMatching(/^rank 2: .*3/),
     });
+    expect(leader().workloads()[0]?.tasks[2]).toMatchObject({ phase: "failed", exitCode: 3 });
     expect([started.length, cluster.containers().length]).toEqual([8, 0]);
   });
 });
