@@ -37,6 +37,12 @@ export const MIXED_MUTANTS: readonly Mutant[] = [
     ),
   ),
   mutant(
+    "36d",
+    142,
+    "A job's task that succeeded while the masters were down is not adopted, so it runs again.",
+    edit("frameworks/jobs/core/adoption", "[...ofKnownRuns, ...tasks]", "tasks"),
+  ),
+  mutant(
     "37a",
     6,
     "Revisions continue at the backup's.",

@@ -40,6 +40,8 @@ export interface AgentInventory {
     readonly role: string;
     readonly launchedAt: number;
   }[];
+  /** Tasks that have succeeded, and whose last update the framework has not acknowledged. */
+  readonly finished?: AgentInventory["tasks"];
 }
 
 export function pack<Message>(type: MessageType<Message>, message: Message): string {

@@ -205,7 +205,9 @@ export class Adoption {
       })
       .map((task) => ({ task, finding: core.classify(task, live) }));
     const tasks = found.flatMap(({ task, finding }) => (finding.state === "orphan" ? [] : task));
-    if (tasks.length + newAgents.length > 0) await core.adopt({ tasks, agents: newAgents, live });
+    const succeeded = agents.flatMap((each) => (this.#isInspected(each.agent) ? [] : each.finished));
+    if (tasks.length + newAgents.length > 0)
+      await core.adopt({ tasks, finished: succeeded, agents: newAgents, live });
     const described = new Set(agents.map(({ agent }) => agent.agent_id.value));
     const ended = [...this.#findings].filter(
       ([id, { agentId }]) => !(agentId in inventory.connections) || (described.has(agentId) && !live.has(id)),
@@ -272,7 +274,7 @@ export class Adoption {
   }
 }
 
-function parseAgent({ offer, tasks }: Inventory["agents"][number]) {
+function parseAgent({ offer, tasks, finished = [] }: Inventory["agents"][number]) {
   const agent = unpack(messageTypes.Offer, offer);
   const parseTask = ({ info, executor, ...rest }: (typeof tasks)[number]): Survivor => ({
     ...rest,
@@ -280,5 +282,5 @@ function parseAgent({ offer, tasks }: Inventory["agents"][number]) {
     info: unpack(messageTypes.TaskInfo, info),
     ...(executor === undefined ? {} : { executor: unpack(messageTypes.ExecutorInfo, executor) }),
   });
-  return { agent, tasks: tasks.map(parseTask) };
+  return { agent, tasks: tasks.map(parseTask), finished: finished.map(parseTask) };
 }

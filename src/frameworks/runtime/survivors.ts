@@ -22,6 +22,8 @@ export interface Survivor {
 export interface Survivors {
   /** Without orphans. */
   readonly tasks: readonly Survivor[];
+  /** The tasks on `agents` that have succeeded since. The core still gets their status updates. */
+  readonly finished?: readonly Survivor[];
   /** The agents that have not been inspected yet. Their resources are their persistent volumes. */
   readonly agents: readonly Offer[];
   /** The ids of all tasks of the framework that are neither terminal nor unreachable. */

@@ -13,6 +13,7 @@ import { withoutSecrets } from "../../../contract/redact-secrets.ts";
 import type { ExecutorInfo } from "../../../contract/types.ts";
 import { type AgentId, asId, type FrameworkId, type OfferId } from "../../../kernel/ids.ts";
 import { workloadsOf } from "../../../kernel/legacy/frameworks.ts";
+import { groupBy } from "../../../kernel/lists.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
 import { agentTotal } from "../../../state/agent-resources.ts";
 import type { Agent, ClusterState, Framework, Offer, Task } from "../../../state/model.ts";
@@ -70,6 +71,10 @@ function inventoryOf(
     .flatMap((id) => state.agents.get(asId<AgentId>(id)) ?? [])
     .filter(({ connection }) => connection.kind !== "unreachable");
   const tasks = agents.length === 0 ? [] : [...framework.tasks.values()];
+  const finished = groupBy(
+    tasks.filter((task) => task.state === "TASK_FINISHED" && task.launchedAt > since),
+    ({ agentId }) => agentId,
+  );
   return {
     frameworkId: framework.id,
     liveTasks: tasks.flatMap((task) => (isTerminal(task.state) ? [] : task.id)),
@@ -79,6 +84,7 @@ function inventoryOf(
         .flatMap((id) => framework.tasks.get(id) ?? [])
         .filter((task) => !isTerminal(task.state) && task.launchedAt > since)
         .map((task) => describeTask(framework, task)),
+      finished: (finished.get(agent.id) ?? []).map((task) => describeTask(framework, task)),
     })),
   };
 }

@@ -40,8 +40,12 @@ export function classify({ jobs, runs }: JobsState, { info }: Survivor): Finding
   return { state: hasOwner ? "adopted" : "orphan", kind: "job", owner: info.name };
 }
 
-export function adopt(step: Step, { tasks }: Survivors, idBase: number): void {
-  const attempts = tasks.flatMap((task) => {
+export function adopt(step: Step, { tasks, finished = [] }: Survivors, idBase: number): void {
+  // Their success arrives next, and they would otherwise run again. They do not bring back a lost run.
+  const ofKnownRuns = finished.filter(({ info }) =>
+    step.state.runs.has(parseTaskId(info.task_id.value)?.runId ?? ""),
+  );
+  const attempts = [...ofKnownRuns, ...tasks].flatMap((task) => {
     const parsed = parseTaskId(task.info.task_id.value);
     return parsed === undefined ? [] : [{ ...task, ...parsed }];
   });
