@@ -49,4 +49,6 @@ export const restoreBackup: Event = async ({ cluster, probe, random }) => {
   await recovered(() => shop.run("tepui job ls"));
   await shop.run(`timeout 120 ${job} 'cat /data/file'`);
   expect(await shop.run("tepui job logs later")).toContain("kept");
+  // The volume may be on the agent that a later event wipes.
+  await recovered(() => shop.run("tepui job rm later || true; tepui volume rm shop/later"));
 };
