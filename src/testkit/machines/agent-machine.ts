@@ -29,6 +29,8 @@ export class AgentMachine extends Machine {
   agent: Agent | null = null;
   /** If set, the agent starts with fewer resources than its tasks may be using. */
   isMisconfigured = false;
+  /** By its change, the agent knows that a container may have run although the runtime has no record of it. */
+  #bootId: string | null = null;
   /** Number of times that the master rejected the misconfigured agent. */
   rejections = 0;
   readonly runtime: SimRuntime;
@@ -54,6 +56,7 @@ export class AgentMachine extends Machine {
   override losePower(): void {
     super.losePower();
     this.runtime.loseAll();
+    this.#bootId = `${Number(this.#bootId) + 1}`;
   }
 
   protected run(life: Incarnation, clock: Clock, random: Random): void {
@@ -79,7 +82,7 @@ export class AgentMachine extends Machine {
       logger: this.logger(),
       masters: membersOf(options).map(({ apiAddress }) => apiAddress),
       version: "0.0.0",
-      settings: this.#settings(),
+      settings: { ...this.#settings(), machineIdentity: { machineId: null, bootId: this.#bootId } },
       onExit: ({ reason, refused }) => {
         if (refused !== true || !this.isMisconfigured) {
           this.exited(life, reason);
