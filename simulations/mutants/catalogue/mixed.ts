@@ -62,7 +62,7 @@ export const MIXED_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "37d",
-    12,
+    38,
     "A schedule catches up on the time since the backup.",
     edit("frameworks/jobs/core/adoption", "Math.max(at, wallMs)", "at"),
   ),
@@ -74,7 +74,7 @@ export const MIXED_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "38b",
-    27,
+    99,
     "A new term measures stored deadlines from its own wall clock.",
     edit("frameworks/runtime/term-clock", "steadyClock(local, startMs)", "steadyClock(local)"),
   ),
@@ -117,7 +117,7 @@ export const MIXED_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "41b",
-    23,
+    16,
     "A job's run that waits at its namespace's limit blocks the later runs of all namespaces.",
     edit(
       "frameworks/jobs/core/offers",
