@@ -12,28 +12,26 @@ export interface OidcRules {
   readonly roles: readonly RoleRule[];
 }
 
-/** Grants `role` to users whose claim equals or contains `value`. */
+/** Applies to users who have a claim that equals or contains a value. */
 export interface RoleRule {
-  /** Null matches every user. */
-  readonly claim: string | null;
-  readonly value: string;
-  readonly role: PrincipalRole;
+  /** `CLAIM:VALUE`, or `*` for every user. Both parts may contain colons. */
+  readonly selector: string;
+  readonly role: PrincipalRole | typeof DENY;
 }
+
+/** In place of a role: the user cannot sign in. */
+export const DENY = "deny";
 
 /** Users that match no rule get read-only access, until the cluster has a namespace. */
 const DEFAULT_ROLE: PrincipalRole = "viewer";
 
-/** Parses `groups:admins=admin` or `*=operator`. Returns null for anything else. */
+/** Parses `groups:admins=admin` or `*=deny`. Returns null for anything else. */
 export function parseRoleRule(text: string): RoleRule | null {
-  const [, selector = "", role = ""] = /^(.*)=([^=]*)$/.exec(text.trim()) ?? [];
-  if (!isPrincipalRole(role)) return null;
-  if (selector === "*") return { claim: null, value: "", role };
-  // A claim name may be a URL, which contains colons itself.
-  const [, claim = "", value = ""] = /^(.+):([^:]+)$/.exec(selector) ?? [];
-  return claim === "" ? null : { claim, value, role };
+  const [, selector = "", role = ""] = /^(\*|.+:.+)=([^=]*)$/.exec(text.trim()) ?? [];
+  return isPrincipalRole(role) || role === DENY ? { selector, role } : null;
 }
 
-/** Returns null if the token has no usable name, or if the name is an unverified email address. */
+/** Returns null if the token has no usable name, the name is an unverified email address, or a rule denies the user. */
 export function principalFromIdToken(
   claims: Claims,
   { principal: nameClaim, roles, groups: groupsClaim = "groups" }: OidcRules,
@@ -41,9 +39,8 @@ export function principalFromIdToken(
   const name = claims[nameClaim];
   if (typeof name !== "string" || !/^[^\s:]+$/.test(name)) return null;
   if (nameClaim === "email" && claims.email_verified === false) return null;
-  const found = roles.find(
-    ({ claim, value }) => claim === null || claimValues(claims, claim).includes(value),
-  );
+  const found = roles.find((rule) => matches(rule, claims));
+  if (found?.role === DENY) return null;
   const principal = parsePrincipal(name, found?.role ?? DEFAULT_ROLE);
   if (principal === null) return null;
   const groups = claimValues(claims, groupsClaim).filter((group) => typeof group === "string");
@@ -53,6 +50,21 @@ export function principalFromIdToken(
     ...(found === undefined ? { hasDefaultRole: true } : {}),
     ...(groups.length === 0 ? {} : { groups }),
   };
+}
+
+function matches({ selector, role }: RoleRule, claims: Claims): boolean {
+  if (selector === "*") return true;
+  return [...selector.matchAll(/:/g)].some(({ index }) => {
+    const [claim, value] = [selector.slice(0, index), selector.slice(index + 1)];
+    // A user must not escape a denial by being in too many groups.
+    return claimValues(claims, claim).includes(value) || (role === DENY && isOmitted(claims, claim));
+  });
+}
+
+/** Whether the token only refers to the claim (OpenID Connect Core, 5.6.2). Entra ID does that above 200 groups. */
+export function isOmitted(claims: Claims, claim: string): boolean {
+  const isReferenced = Object.hasOwn(Object(claims._claim_names), claim);
+  return claims[claim] === undefined && (isReferenced || (claim === "groups" && Boolean(claims.hasgroups)));
 }
 
 /** Looks up a claim by name, or by a dotted path such as `realm_access.roles`. */

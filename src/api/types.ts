@@ -132,6 +132,7 @@ export interface SignInProvider {
   /** Not confidential: it is served without authentication. */
   readonly clientSecret?: string | undefined;
   readonly redirectPort?: number | undefined;
+  readonly scopes?: readonly string[] | undefined;
 }
 
 export interface SigningRequest {

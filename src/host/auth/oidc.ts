@@ -18,6 +18,8 @@ export interface OidcClient {
   readonly clientSecret?: string | undefined;
   /** The port of the loopback redirect URI. Defaults to any free port. */
   readonly redirectPort?: number | undefined;
+  /** What a login requests besides `openid`. Defaults to `email` and `profile`. */
+  readonly scopes?: readonly string[] | undefined;
 }
 
 export interface OidcSettings extends OidcRules, OidcClient {}

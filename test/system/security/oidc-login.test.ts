@@ -17,6 +17,13 @@ import { type CommandResult, startTepui, tepui } from "../../support/tepui.ts";
 const ACCOUNTS: Record<string, object> = {
   kim: { email: "kim@example.org", email_verified: true, groups: ["admins"] },
   lou: { email: "lou@example.org", email_verified: true, groups: [] },
+  max: { email: "max@example.org", email_verified: true, groups: ["acme:admins"] },
+  // As Entra ID describes a user with more than 200 groups.
+  ned: {
+    email: "ned@example.org",
+    _claim_names: { groups: "src1" },
+    _claim_sources: { src1: { endpoint: "https://graph.example.org/getMemberObjects" } },
+  },
 };
 
 const SECRET = "GOCSPX-a_b+c/d";
@@ -68,7 +75,7 @@ function webClient(port: number): Partial<ClientMetadata> {
 }
 
 /** Like Google and Okta, the provider advertises the device code flow, which the client may not use. */
-function providerAt(issuer: string, client: Partial<ClientMetadata> = {}) {
+function providerAt(issuer: string, client: Partial<ClientMetadata> = {}, groupsScope = "profile") {
   const provider = new Provider(issuer, {
     clients: [
       {
@@ -81,7 +88,7 @@ function providerAt(issuer: string, client: Partial<ClientMetadata> = {}) {
         ...client,
       },
     ],
-    claims: { openid: ["sub"], email: ["email", "email_verified"], profile: ["groups"] },
+    claims: { openid: ["sub"], email: ["email", "email_verified"], profile: [], [groupsScope]: ["groups"] },
     conformIdTokenClaims: false,
     cookies: { keys: ["of-this-test"] },
     features: { devInteractions: { enabled: false }, deviceFlow: { enabled: true } },
@@ -90,7 +97,7 @@ function providerAt(issuer: string, client: Partial<ClientMetadata> = {}) {
     async loadExistingGrant(ctx) {
       const accountId = ctx.oidc.session?.accountId;
       const grant = new ctx.oidc.provider.Grant({ accountId, clientId: "tepui" });
-      grant.addOIDCScope("openid email profile");
+      grant.addOIDCScope("openid email profile groups");
       await grant.save();
       return grant;
     },
@@ -209,4 +216,29 @@ test("deleting the last namespace warns that accounts without a role become view
     code: 0,
     stderr: expect.stringContaining("viewers of the whole cluster"),
   });
+});
+
+/** Like Dex and Okta, the provider sends groups only for the scope `groups`. */
+async function startWithGroupsScope(flags: readonly string[]): Promise<void> {
+  server = createServer();
+  const issuer = `http://127.0.0.1:${await listen(server)}`;
+  server.on("request", providerAt(issuer, {}, "groups"));
+  await startMaster(issuer, flags);
+}
+
+test("login says which scope would bring the groups", async () => {
+  await startWithGroupsScope([]);
+  const { stdout, stderr } = await signIn("kim");
+  expect(stdout).toContain("kim@example.org (viewer)");
+  expect(stderr).toContain("add groups to the masters' --oidc-scopes");
+});
+
+test("a configured scope brings groups with colons, and a rule refuses everybody else", async () => {
+  const rules = "groups:acme:admins=admin,*=deny";
+  await startWithGroupsScope(["--oidc-scopes", "email,profile,groups", "--oidc-roles", rules]);
+  expect((await signIn("max")).stdout).toContain("max@example.org (admin)");
+  const refused = await signIn("lou");
+  expect(refused.code).not.toBe(0);
+  expect(refused.stderr).toContain("the cluster refused the account");
+  expect((await signIn("ned")).stderr).toContain("because you are in too many");
 });

@@ -13,6 +13,8 @@ test.each([
   [{ groups: "devs" }, "operator"],
   [{ "https://acme.example/roles": ["ci"] }, "framework"],
   [{ realm_access: { roles: ["watchers"] } }, "agent"],
+  [{ groups: ["acme:ops"] }, "operator"],
+  [{ "https://acme.example/roles": ["acme:ci"] }, "framework"],
   [{ groups: ["admin"] }, "viewer"],
   [{}, "viewer"],
 ])("maps %j to %s", (claims, role) => {
@@ -21,6 +23,8 @@ test.each([
     "groups:admins=admin",
     "groups:devs=operator",
     "https://acme.example/roles:ci=framework",
+    "groups:acme:ops=operator",
+    "https://acme.example/roles:acme:ci=framework",
     "realm_access.roles:watchers=agent",
   );
   expect(principalFromIdToken({ email: "kim@example.org", ...claims }, oidcRules)).toMatchObject({
@@ -49,4 +53,19 @@ test("ignores `email_verified` if another claim holds the name, and tolerates a 
     role: "operator",
     isBySecret: true,
   });
+});
+
+test("a deny rule refuses the user, also if the provider omitted the groups", () => {
+  const oidcRules = rules("sub", "sub:root=admin", "groups:guests=deny", "hd:example.org=member", "*=deny");
+  const roleOf = (claims: object) => principalFromIdToken({ sub: "kim", ...claims }, oidcRules)?.role;
+  const hd = "example.org";
+  expect(roleOf({ hd })).toBe("member");
+  expect(roleOf({ sub: "root", groups: ["guests"] })).toBe("admin");
+  for (const claims of [
+    { hd: "example.com" },
+    { hd, groups: ["guests"] },
+    { hd, _claim_names: { groups: "src1" } },
+    { hd, hasgroups: true },
+  ])
+    expect(roleOf(claims), JSON.stringify(claims)).toBeUndefined();
 });

@@ -49,8 +49,14 @@ function membershipsOf(principal: Principal | null): Pick<Principal, "membership
 
 export function getSignInProvider({ signIn }: ApiContext): Reply {
   if (signIn === null) return text(404, "Single sign-on is not configured: this master has no --oidc-issuer");
-  const { issuer, clientId, clientSecret, redirectPort } = signIn;
-  return json({ issuer, client_id: clientId, client_secret: clientSecret, redirect_port: redirectPort });
+  const { issuer, clientId, clientSecret, redirectPort, scopes } = signIn;
+  return json({
+    issuer,
+    client_id: clientId,
+    client_secret: clientSecret,
+    redirect_port: redirectPort,
+    scopes,
+  });
 }
 
 export async function canI(

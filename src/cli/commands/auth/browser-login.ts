@@ -3,23 +3,31 @@
 import { spawn } from "node:child_process";
 import { createServer, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
+import { decodeJwt } from "jose";
 import type { Configuration, DeviceAuthorizationResponse } from "openid-client";
+import type { Claims } from "../../../access/claims.ts";
+import { isOmitted } from "../../../access/oidc.ts";
 import { discoverProvider, loadFetch, type OidcClient } from "../../../host/auth/oidc.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { printNotice } from "../../output/terminal.ts";
 
-const SCOPE = "openid email profile";
+const DEFAULT_SCOPES = ["email", "profile"];
 /** How long the user has to log in. */
 const TIMEOUT_MS = 10 * 60_000;
 
 /** @returns the ID token @throws Error on timeout, or if the provider rejects the login */
 export async function signIn(oidc: OidcClient): Promise<string> {
   const provider = await discoverProvider(oidc, await loadFetch());
-  const device = hasBrowser() ? null : await startDeviceFlow(provider);
+  const scopes = new Set(["openid", ...(oidc.scopes ?? DEFAULT_SCOPES)]);
+  const scope = [...scopes].join(" ");
+  const device = hasBrowser() ? null : await startDeviceFlow(provider, scope);
   try {
-    return device === null
-      ? await signInWithBrowser(provider, oidc.redirectPort ?? 0)
-      : await signInWithDeviceCode(provider, device);
+    const token = await (device === null
+      ? signInWithBrowser(provider, scope, oidc.redirectPort ?? 0)
+      : signInWithDeviceCode(provider, device));
+    const hasGroupsScope = provider.serverMetadata().scopes_supported?.includes("groups") === true;
+    warnAboutGroups(decodeJwt(token), hasGroupsScope && !scopes.has("groups"));
+    return token;
   } catch (error) {
     const reason = await describeError(error);
     const isAboutSecret = /invalid_client|client_secret/.test(reason);
@@ -27,6 +35,16 @@ export async function signIn(oidc: OidcClient): Promise<string> {
       cause: error,
     });
   }
+}
+
+function warnAboutGroups(claims: Claims, lacksScope: boolean): void {
+  if (isOmitted(claims, "groups"))
+    printNotice(
+      "the provider sent none of your groups, because you are in too many, so no rule or membership for a group applies. " +
+        'In Entra ID, an administrator can limit the claim to "Groups assigned to the application"',
+    );
+  else if (lacksScope && claims.groups === undefined)
+    printNotice("the provider sent no groups; to request them, add groups to the masters' --oidc-scopes");
 }
 
 /** openid-client's messages omit the provider's error code and description. */
@@ -46,11 +64,14 @@ function hasBrowser(): boolean {
 }
 
 /** Returns null if the flow is unavailable. Google and Okta advertise it even to clients that may not use it. */
-async function startDeviceFlow(provider: Configuration): Promise<DeviceAuthorizationResponse | null> {
+async function startDeviceFlow(
+  provider: Configuration,
+  scope: string,
+): Promise<DeviceAuthorizationResponse | null> {
   if (provider.serverMetadata().device_authorization_endpoint === undefined) return null;
   const client = await import("openid-client");
   try {
-    return await client.initiateDeviceAuthorization(provider, { scope: SCOPE });
+    return await client.initiateDeviceAuthorization(provider, { scope });
   } catch (error) {
     printNotice(`cannot use the device code flow: ${await describeError(error)}`);
     return null;
@@ -70,7 +91,11 @@ async function signInWithDeviceCode(
   return requireIdToken(tokens);
 }
 
-async function signInWithBrowser(provider: Configuration, redirectPort: number): Promise<string> {
+async function signInWithBrowser(
+  provider: Configuration,
+  scope: string,
+  redirectPort: number,
+): Promise<string> {
   const client = await import("openid-client");
   const verifier = client.randomPKCECodeVerifier();
   const [state, nonce] = [client.randomState(), client.randomNonce()];
@@ -85,7 +110,7 @@ async function signInWithBrowser(provider: Configuration, redirectPort: number):
   try {
     const authorizationUrl = client.buildAuthorizationUrl(provider, {
       redirect_uri: `http://127.0.0.1:${port}/`,
-      scope: SCOPE,
+      scope,
       state,
       nonce,
       code_challenge: await client.calculatePKCECodeChallenge(verifier),

@@ -3,7 +3,7 @@ import { Command } from "commander";
 import type { Membership } from "../../../access/namespaces.ts";
 import { isToken } from "../../../access/tokens.ts";
 import { trustFromEnvironment } from "../../../http/client.ts";
-import { request, requestJson } from "../../client/http.ts";
+import { AccessDeniedError, request, requestJson } from "../../client/http.ts";
 import { fetchAnyStatus, findLeader, leaderApi } from "../../client/masters.ts";
 import { findLogin, loginsFile, saveLogin } from "../../client/saved-logins.ts";
 import { mastersSetting } from "../../flags/common-settings.ts";
@@ -19,6 +19,10 @@ interface LoginFlags {
   readonly oidcClientSecret?: string;
   readonly oidcRedirectPort?: number;
 }
+
+const SIGN_IN_REFUSED =
+  "the provider signed you in, but the cluster refused the account: a rule of the masters' --oidc-roles denies it, " +
+  "it has no verified name, or the masters cannot reach the provider";
 
 const SSO_SETTINGS: readonly Setting[] = [
   {
@@ -59,7 +63,12 @@ async function login(principal: string | undefined, flags: LoginFlags): Promise<
   const credential =
     flags.sso === true ? { token: await signInWithProvider(flags) } : await promptForCredential(principal);
   useCredential(credential);
-  const leader = await findLeader({ masters: master, deadlineMs: performance.now() + LEADER_TIMEOUT_MS });
+  const target = { masters: master, deadlineMs: performance.now() + LEADER_TIMEOUT_MS };
+  const leader = await findLeader(target).catch((error: unknown) => {
+    throw flags.sso === true && error instanceof AccessDeniedError
+      ? new AccessDeniedError(SIGN_IN_REFUSED)
+      : error;
+  });
   const status = await fetchAnyStatus([leader]);
   const reusesToken = flags.sso !== true && credential.token !== undefined;
   const token = reusesToken ? credential.token : await createLoginToken(leader);
@@ -96,13 +105,14 @@ async function promptForCredential(principal: string | undefined): Promise<Crede
 async function signInWithProvider(flags: LoginFlags): Promise<string> {
   // Every master serves the provider's settings without authentication.
   const responses = flags.master.map((master) => requestJson(`http://${master}/tepui/v1/sign-in`));
-  const { issuer, client_id, client_secret, redirect_port } = (await Promise.any(responses).catch(
+  const { issuer, client_id, client_secret, redirect_port, scopes } = (await Promise.any(responses).catch(
     throwFirstError,
   )) as {
     readonly issuer: string;
     readonly client_id: string;
     readonly client_secret?: string;
     readonly redirect_port?: number;
+    readonly scopes?: readonly string[];
   };
   const { signIn } = await import("./browser-login.ts");
   return await signIn({
@@ -110,6 +120,7 @@ async function signInWithProvider(flags: LoginFlags): Promise<string> {
     clientId: client_id,
     clientSecret: flags.oidcClientSecret?.trim() || client_secret,
     redirectPort: flags.oidcRedirectPort ?? redirect_port,
+    scopes,
   });
 }
 

@@ -1,6 +1,6 @@
 // Authentication and authorization settings of masters and agents.
 import { InvalidArgumentError } from "commander";
-import { parseRoleRule, type RoleRule } from "../../../access/oidc.ts";
+import { DENY, parseRoleRule, type RoleRule } from "../../../access/oidc.ts";
 import { PRINCIPAL_ROLES } from "../../../access/principal.ts";
 import type { AccessPaths } from "../../../host/auth/access-files.ts";
 import type { AgentAccessConfig } from "../../../host/auth/agent-access.ts";
@@ -51,6 +51,12 @@ export const masterAccessSettings: readonly Setting[] = [
     parse: wholeNumber(1, 65_535),
   },
   {
+    flags: "--oidc-scopes <scope,...>",
+    description:
+      "scopes that tepui login --sso requests besides openid; Dex and Okta send groups only with email,profile,groups (default: email,profile)",
+    separator: ",",
+  },
+  {
     flags: "--oidc-principal <claim>",
     description: "ID token claim to use as the principal",
     default: "email",
@@ -58,8 +64,8 @@ export const masterAccessSettings: readonly Setting[] = [
   {
     flags: "--oidc-roles <claim:value=role,...>",
     description:
-      `rules that map claims to roles, such as groups:admins=admin,*=operator. Roles: ${PRINCIPAL_ROLES.join(", ")}. ` +
-      "The first match wins; users without a match are viewers, or have the role member once a namespace exists",
+      `rules that map claims to roles, such as groups:admins=admin,*=deny. Roles: ${PRINCIPAL_ROLES.join(", ")}; ` +
+      "deny refuses the sign-in. The first match wins; users without a match are viewers, or have the role member once a namespace exists",
     separator: ",",
     parse: (text) => validated(text, parseRoleRuleFlag),
   },
@@ -128,6 +134,7 @@ export interface MasterAccessFlags extends SharedFlags {
   readonly oidcClientId?: string;
   readonly oidcPublicClientSecret?: string;
   readonly oidcRedirectPort?: number;
+  readonly oidcScopes?: readonly string[];
   readonly oidcPrincipal?: string;
   readonly oidcGroups?: string;
   readonly oidcRoles?: readonly string[];
@@ -169,6 +176,7 @@ function toOidcSettings({
   oidcClientId,
   oidcPublicClientSecret,
   oidcRedirectPort,
+  oidcScopes,
   oidcPrincipal = "email",
   oidcGroups = "groups",
   oidcRoles = [],
@@ -182,6 +190,8 @@ function toOidcSettings({
     clientId: oidcClientId.trim(),
     clientSecret: oidcPublicClientSecret?.trim() || undefined,
     redirectPort: oidcRedirectPort,
+    // Providers document their scopes with spaces between them.
+    scopes: oidcScopes?.flatMap((scopes) => scopes.split(/\s+/)).filter((scope) => scope !== ""),
     principal: oidcPrincipal.trim(),
     groups: oidcGroups.trim(),
     roles,
@@ -199,7 +209,7 @@ function parseRoleRuleFlag(text: string): RoleRule {
   const rule = parseRoleRule(text);
   if (rule !== null) return rule;
   throw new InvalidArgumentError(
-    `"${text}" is not of the form groups:admins=admin. Valid roles: ${PRINCIPAL_ROLES.join(", ")}.`,
+    `"${text}" is not of the form groups:admins=admin. Valid roles: ${[...PRINCIPAL_ROLES, DENY].join(", ")}.`,
   );
 }
 
