@@ -35,6 +35,10 @@ export interface Principal {
   readonly tokenNamespace?: string;
   /** For a ticket: the token that requested it, whose memberships it has. */
   readonly parentTokenId?: string;
+  /** The token or ticket stands in for a client certificate, which a master cannot forward. */
+  readonly isForCertificate?: true;
+  /** On an agent: how the masters describe the client, for asking about it later. See holder.ts. */
+  readonly holder?: string;
   /** Set if the client presented the token that the agent issued to an executor. */
   readonly executor?: ExecutorClaims;
 }
@@ -63,4 +67,7 @@ export function createPrincipal(name: string, role: string | null): Principal {
 }
 
 /** What a token records, besides the name and the role, so that masters can look up its memberships. */
-export type MemberClaims = Pick<Principal, "groups" | "hasDefaultRole" | "tokenNamespace" | "parentTokenId">;
+export type MemberClaims = Pick<
+  Principal,
+  "groups" | "hasDefaultRole" | "tokenNamespace" | "parentTokenId" | "isForCertificate"
+>;

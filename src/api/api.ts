@@ -5,12 +5,14 @@ import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { AddressInfo, Server as TcpServer } from "node:net";
 import { hostname } from "node:os";
 import type { Duplex } from "node:stream";
+import { hasLostMembership, hasLostRights, holderOf } from "../access/holder.ts";
 import { parsePrincipal } from "../access/principal.ts";
 import { peerCertificate } from "../contract/auth/request-credential.ts";
 import { MASTER_PATHS } from "../contract/calls/master-calls.ts";
 import { listenAlso } from "../http/extra-port.ts";
 import { combineFileSources, singleFileSource } from "../http/file-source.ts";
 import { STATUS_CODES } from "../http/node-http.ts";
+import { OpenResponses } from "../http/open-responses.ts";
 import { createOriginGuard, type OriginGuard } from "../http/origin-guard.ts";
 import { TcpProber } from "../http/reachability.ts";
 import type { RouteMatch } from "../http/routes.ts";
@@ -84,11 +86,13 @@ class HttpApi implements Api {
   private readonly compressor: Compressor;
   private readonly entityTags = new EntityTags();
   private readonly upgraded = new Set<SocketConnection>();
+  private readonly openResponses: OpenResponses;
   private advertised: Advertised;
   private leading = false;
 
   constructor(options: ApiOptions) {
     this.advertised = options.advertised;
+    this.openResponses = new OpenResponses(options.clock);
     this.compressor = new Compressor((part) => options.lists?.compressed?.(part));
     this.context = this.createContext(options);
     this.frameworks = new FrameworkSessions(this.context);
@@ -360,6 +364,13 @@ class HttpApi implements Api {
   ): void {
     const { request, response, principal } = exchange;
     const { route, rest } = routed;
+    if (principal !== null) {
+      // A framework may have switched to another token, and its tasks can depend on its subscription.
+      const hasLost = route === "scheduler" ? hasLostMembership : hasLostRights;
+      this.openResponses.watch(response, async () =>
+        hasLost(principal, await this.context.gate.refresh(holderOf(principal))),
+      );
+    }
     if (route === "scheduler") {
       this.scheduler.handle(request, response, principal, onError);
       return;

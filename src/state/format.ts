@@ -49,3 +49,6 @@ export const TOKENS_AGED_SINCE = 11;
 
 /** The first format in which store entries have declarations. */
 export const DECLARATIONS_SINCE = 11;
+
+/** The first format in which a token records its creator, and a ticket always records the token that requested it. */
+export const TOKEN_ORIGINS_SINCE = 11;

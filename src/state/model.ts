@@ -128,6 +128,8 @@ export interface AccessToken {
   readonly onlyAt?: string;
   /** Omitted if empty. Since format 9. */
   readonly claims?: MemberClaims;
+  /** The principal that requested the token. Since format 11. */
+  readonly createdBy?: string;
 }
 
 /** The contents of a certificate signed by the cluster's CA. */

@@ -29,6 +29,8 @@ export interface AgentAccess {
     isAuthRequired: boolean,
   ): AuthenticationResult | Promise<AuthenticationResult>;
   acls(): Acls | null;
+  /** Whether an admitted principal has lost rights since. Rejects if no master can tell. */
+  isRevoked?(principal: Principal): Promise<boolean>;
 }
 
 /** An admitted client, with the authorization checks for its principal. */

@@ -5,6 +5,7 @@ import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
 import { AGENT_PATHS, type AgentPathSpec } from "../../contract/calls/agent-calls.ts";
 import { AGENT_IMAGES_PATH } from "../../contract/images/api.ts";
+import { OpenResponses } from "../../http/open-responses.ts";
 import { createOriginGuard, type OriginGuard } from "../../http/origin-guard.ts";
 import { TUNNEL_PATH } from "../../http/port-connection.ts";
 import { methodNotAllowed, PATH_NOT_FOUND, RECOVERING, sendText } from "../../http/responses.ts";
@@ -36,6 +37,7 @@ export async function startAgentHttp(options: AgentHttpOptions): Promise<AgentHt
   const guard = createOriginGuard({ own: () => ownNames, allowed: allowedHosts });
   const untimedSockets = new WeakSet<Socket>();
   const api = createAgentApi(options, (request) => disableTimeout(untimedSockets, request));
+  const open = new OpenResponses({ after: (delayMs, action) => setTimeout(action, delayMs).unref() });
   const limits = {
     connections,
     isLongLived: (socket: Socket) => untimedSockets.has(socket),
@@ -43,7 +45,7 @@ export async function startAgentHttp(options: AgentHttpOptions): Promise<AgentHt
     shouldUpgradeCallback: (request: IncomingMessage) => findRoute(request) === TUNNEL_PATH,
   };
   const handle = (request: IncomingMessage, response: ServerResponse): void => {
-    route(api, guard, request, response).catch((error: unknown) => {
+    route({ api, guard, open }, request, response).catch((error: unknown) => {
       options.logger.error("request failed", { path: request.url, error: String(error) });
       response.destroy();
     });
@@ -85,9 +87,14 @@ function close(server: Server, tunnels: ReadonlySet<Socket>): Promise<void> {
   });
 }
 
+interface Router {
+  readonly api: AgentApi;
+  readonly guard: OriginGuard;
+  readonly open: OpenResponses;
+}
+
 async function route(
-  api: AgentApi,
-  guard: OriginGuard,
+  { api, guard, open }: Router,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
@@ -113,6 +120,9 @@ async function route(
     sendText(response, authenticated.error);
     return;
   }
+  const principal = authenticated?.value.principal;
+  if (principal?.holder !== undefined)
+    open.watch(response, () => api.access?.isRevoked?.(principal) ?? false);
   const clientApi = authenticated === null ? api : apiForClient(api, authenticated.value);
   if (path === EXECUTOR_PATH) await serveCall(executorEndpoint, clientApi, request, response);
   else if (path === OPERATOR_PATH) await serveCall(operatorEndpoint, clientApi, request, response);

@@ -44,6 +44,11 @@ export function createAccessGate({ authenticator, acls, requiresAuthentication }
         toIdentity(isMisusedTicket(found, request) ? onMisusedTicket : found, realm);
       return result instanceof Promise ? result.then(finish) : finish(result);
     },
+    async refresh(holder) {
+      const { parentTokenId } = holder;
+      if (parentTokenId !== undefined && authenticator.findToken(parentTokenId) === null) return null;
+      return (await authenticator.withMemberships?.(holder)) ?? holder;
+    },
     authorize(principal, requests) {
       const denial = findDenial(acls(), principal, requests);
       return denial === null ? null : text(denial.status, denial.text);

@@ -2,6 +2,7 @@
 // injected gate. Without a gate, every request is allowed.
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Acls } from "../../access/acls.ts";
+import type { Holder } from "../../access/holder.ts";
 import type {
   AclObject,
   Decision,
@@ -25,6 +26,8 @@ export interface Gate {
    * @param isPublic whether the endpoint needs no authentication
    */
   authenticate(request: IncomingMessage, isPublic: boolean): Identity | Promise<Identity>;
+  /** Returns the holder with its present memberships, or null if its token is no longer valid. */
+  refresh(holder: Holder): Promise<Principal | null>;
   /** Returns the error response if any request is not authorized, otherwise null. */
   authorize(principal: Principal | null, requests: readonly RequiredPermission[]): Reply | null;
   /** Whether a list may include the object for this principal. */
@@ -51,6 +54,7 @@ const ANONYMOUS: Identity = ok(null);
 export const ALLOW_ALL_GATE: Gate = {
   isSecured: false,
   authenticate: () => ANONYMOUS,
+  refresh: async (holder) => holder,
   authorize: () => null,
   canView: () => true,
   canViewAll: () => true,

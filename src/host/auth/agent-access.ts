@@ -7,6 +7,7 @@ import { join } from "node:path";
 import type { Authenticator } from "../../access/authenticator.ts";
 import { executorClaims, principalFromClaims } from "../../access/claims.ts";
 import { authenticateRequest } from "../../access/gate.ts";
+import { hasLostRights } from "../../access/holder.ts";
 import { canBeConfined } from "../../access/memberships.ts";
 import { type Principal, parsePrincipal } from "../../access/principal.ts";
 import type { ServiceRule, ServiceRules } from "../../access/service-rules.ts";
@@ -110,6 +111,13 @@ export async function openAgentAccess(
     requiresAuthentication,
     admit: (presented, isRequired) => authenticateRequest(authenticator, presented, isRequired),
     acls: files.acls,
+    async isRevoked(principal) {
+      if (principal.holder === undefined) return false;
+      return hasLostRights(
+        principal,
+        await lookUp(`${WHOAMI_PATH}?${new URLSearchParams({ holder: principal.holder })}`),
+      );
+    },
   };
   return {
     access: isConfigured ? access : null,
@@ -216,13 +224,14 @@ function askMaster(
 
 /** Parses the response from WHOAMI_PATH. */
 function principalFromResponse(text: string): Principal | null {
-  const { name, role, serviceRules, memberships } = JSON.parse(text) as Partial<Principal>;
+  const { name, role, serviceRules, memberships, holder } = JSON.parse(text) as Partial<Principal>;
   const principal = typeof name === "string" ? parsePrincipal(name, role) : null;
   if (principal === null) return null;
   return {
     ...principal,
     ...(serviceRules === undefined ? {} : { serviceRules: withoutMembershipRules(serviceRules) }),
     ...(memberships === undefined ? {} : { memberships }),
+    ...(holder === undefined ? {} : { holder }),
   };
 }
 

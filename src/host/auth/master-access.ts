@@ -58,7 +58,12 @@ export function createMasterAuthenticator(
   return {
     digest,
     credentials: files.credentials,
-    findToken: (id) => findValidToken(master, id),
+    findToken(id) {
+      const token = findValidToken(master, id);
+      const parent = token?.claims?.parentTokenId;
+      // A ticket ends with the token that requested it.
+      return parent === undefined || findValidToken(master, parent) !== null ? token : null;
+    },
     withMemberships: createMembershipLookup(() => master.state()),
     isCertificateValid: createCertificateCheck(master),
     verifyJwt: withJwtCache(async (token) => {

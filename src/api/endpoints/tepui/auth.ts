@@ -1,7 +1,9 @@
 // /tepui/v1/whoami and /can-i: the client's identity and its permissions. Used by agents, the services and
 // `tepui can-i`.
+import type { IncomingMessage } from "node:http";
 import type { AclObject } from "../../../access/actions.ts";
 import { serviceRulesOf } from "../../../access/authorizer.ts";
+import { holderOf, parseHolder } from "../../../access/holder.ts";
 import { createMembershipLookup } from "../../../access/memberships.ts";
 import {
   type PermissionQuery,
@@ -10,6 +12,7 @@ import {
 } from "../../../access/permission-query.ts";
 import { type Principal, parsePrincipal } from "../../../access/principal.ts";
 import { isMember, taskAclObject } from "../../../access/workloads.ts";
+import { AGENT_ID_HEADER } from "../../../contract/auth/request-credential.ts";
 import { taskNameMatcher } from "../../../contract/codec/task-name.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import { visibleState } from "../../../state/read-filter.ts";
@@ -20,18 +23,30 @@ import { badRequest, legacyJson, type Reply, text } from "../../http/reply.ts";
 import { isString, parseJsonFields } from "../json-body.ts";
 import type { PathRequest } from "../request.ts";
 
-/** With `principal` and `role`, an agent asks about a client that it has authenticated itself. */
-export function whoAmI({ gate, master }: ApiContext, { principal: client, query }: PathRequest): Reply {
-  const name = query.get("principal");
-  if (name === null) return describePrincipal(gate, client);
+/**
+ * With `principal` and `role`, an agent asks about a client that it has authenticated itself. With `holder`, it asks
+ * about the client of an open session.
+ */
+export async function whoAmI(
+  { gate }: ApiContext,
+  { principal: client, query }: PathRequest,
+  { request }: { readonly request: IncomingMessage },
+): Promise<Reply> {
+  const [name, holder] = [query.get("principal"), query.get("holder")];
+  if (name === null && holder === null)
+    return describePrincipal(gate, client, AGENT_ID_HEADER in request.headers);
   const denial = gate.authorize(client, [{ permission: "register_agents", object: {} }]);
   if (denial !== null) return denial;
-  const principal = parsePrincipal(name, query.get("role"));
-  if (principal === null) return badRequest("The role is unknown");
-  return describePrincipal(gate, createMembershipLookup(() => master.state())(principal));
+  const other = parseHolder(holder === null ? { name, role: query.get("role") } : parseJsonFields(holder));
+  if (other === null) return badRequest("The role is unknown");
+  return describePrincipal(gate, await gate.refresh(other), true);
 }
 
-function describePrincipal(gate: ApiContext["gate"], principal: Principal | null): Reply {
+function describePrincipal(
+  gate: ApiContext["gate"],
+  principal: Principal | null,
+  isForAgent: boolean,
+): Reply {
   const serviceRules = serviceRulesOf(gate.acls(), principal);
   // Agents apply these rules to the tasks of services and jobs.
   const rules = serviceRules.view.length + serviceRules.change.length === 0 ? {} : { serviceRules };
@@ -40,6 +55,7 @@ function describePrincipal(gate: ApiContext["gate"], principal: Principal | null
     role: principal?.role ?? null,
     ...rules,
     ...membershipsOf(principal),
+    ...(isForAgent && principal !== null && { holder: JSON.stringify(holderOf(principal)) }),
   });
 }
 

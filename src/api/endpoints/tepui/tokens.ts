@@ -12,7 +12,7 @@ import {
 import { generateToken } from "../../../access/tokens.ts";
 import { DEFAULT_PORTS, parseAddress } from "../../../kernel/address.ts";
 import type { CreateToken } from "../../../state/commands.ts";
-import { CERTIFICATES_SINCE, NAMESPACES_SINCE } from "../../../state/format.ts";
+import { CERTIFICATES_SINCE, NAMESPACES_SINCE, TOKEN_ORIGINS_SINCE } from "../../../state/format.ts";
 import { LOGIN_TTL_MS } from "../../../state/health/limits.ts";
 import type { AccessToken, ClusterState } from "../../../state/model.ts";
 import type { BaseContext } from "../../base-context.ts";
@@ -24,7 +24,9 @@ import type { PathRequest } from "../request.ts";
 import { normalizeName } from "./namespaces/request.ts";
 
 type TokenIdentity = Pick<AccessToken, "principal" | "role" | "claims">;
-type TokenRequest = TokenIdentity & Pick<AccessToken, "onlyAt"> & Pick<CreateToken, "lifeMs" | "memberRole">;
+type TokenRequest = TokenIdentity &
+  Pick<AccessToken, "onlyAt" | "createdBy"> &
+  Pick<CreateToken, "lifeMs" | "memberRole">;
 
 /** Exchanges a secret for a token, so that the client need not store the secret. */
 export async function login(context: ApiContext, { principal, target }: PathRequest): Promise<Reply> {
@@ -81,12 +83,16 @@ export async function createToken(
     return badRequest(`"principal" must have 1 to ${ID_CHARACTERS_MAX} characters, without spaces or colons`);
   if (seconds !== null && !isValidLifetime(seconds))
     return badRequest(`"seconds" must be a whole number from 1 to ${TOKEN_SECONDS_MAX}`);
-  const lifeMs = seconds === null ? null : seconds * 1_000;
+  const isRecorded = client !== null && context.master.state().format >= TOKEN_ORIGINS_SINCE;
+  const common = {
+    lifeMs: seconds === null ? null : seconds * 1_000,
+    ...(isRecorded && { createdBy: client.name }),
+  };
   if (namespace === undefined) {
     if (role !== null && !isPrincipalRole(role))
       return badRequest(`"role" must be one of ${PRINCIPAL_ROLES.join(", ")}`);
     const defaultRole = context.master.state().namespaces.size === 0 ? null : "member";
-    return await issueToken(context, { principal, role: role ?? defaultRole, lifeMs }, target);
+    return await issueToken(context, { principal, role: role ?? defaultRole, ...common }, target);
   }
   const memberRole = role ?? "developer";
   if (!isMemberRole(memberRole))
@@ -94,7 +100,11 @@ export async function createToken(
   // No credential has a colon in its name, so a namespace's admin cannot obtain anyone's stores or ACL rules.
   const name = authorize(context, client, undefined) === null ? principal : `${namespace}:${principal}`;
   const claims = { tokenNamespace: namespace };
-  return await issueToken(context, { principal: name, role: "member", claims, memberRole, lifeMs }, target);
+  return await issueToken(
+    context,
+    { principal: name, role: "member", claims, memberRole, ...common },
+    target,
+  );
 }
 
 /**
@@ -128,7 +138,13 @@ export async function issueProxyToken(
   context: BaseContext,
   { name: principal, role }: Principal,
 ): Promise<Reply> {
-  return await issueToken(context, { principal, role: role ?? null, lifeMs: TICKET_TTL_MS }, "/");
+  const isMarked = context.master.state().format >= TOKEN_ORIGINS_SINCE;
+  const identity: TokenIdentity = {
+    principal,
+    role: role ?? null,
+    ...(isMarked && { claims: { isForCertificate: true } }),
+  };
+  return await issueToken(context, { ...identity, lifeMs: TICKET_TTL_MS }, "/");
 }
 
 /** Returns the id of the agent at `host:port`. */
@@ -177,14 +193,16 @@ function authorizeAny(context: ApiContext, principal: Principal | null): Reply |
 
 /** The identity of a token that has the same rights as the client, and no more. */
 function identityOf(state: ClusterState, client: Principal): TokenIdentity {
-  const { name: principal, role = null, hasDefaultRole, tokenNamespace, tokenId } = client;
+  const { name: principal, role = null, hasDefaultRole, tokenNamespace, tokenId, isForCertificate } = client;
   if (state.format < NAMESPACES_SINCE) return { principal, role };
   const groups = groupsToRecord(state, client.groups ?? []);
+  const hasParent =
+    tokenId !== undefined && (state.namespaces.size > 0 || state.format >= TOKEN_ORIGINS_SINCE);
   const claims: MemberClaims = {
     ...(groups.length === 0 ? {} : { groups }),
     ...(hasDefaultRole === undefined ? {} : { hasDefaultRole }),
     ...(tokenNamespace === undefined ? {} : { tokenNamespace }),
-    ...(tokenId === undefined || state.namespaces.size === 0 ? {} : { parentTokenId: tokenId }),
+    ...(isForCertificate ? { isForCertificate } : hasParent && { parentTokenId: tokenId }),
   };
   return { principal, role, ...(Object.keys(claims).length === 0 ? {} : { claims }) };
 }

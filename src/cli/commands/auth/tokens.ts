@@ -32,6 +32,7 @@ interface TokenView {
   readonly namespace?: string;
   readonly memberRole?: string;
   readonly createdAt: number;
+  readonly createdBy?: string;
   readonly expiresInMs: number | null;
 }
 
@@ -126,8 +127,9 @@ async function list(flags: OperatorFlags): Promise<void> {
       token.namespace === undefined ? (token.role ?? "") : `${token.memberRole} of ${token.namespace}`,
       new Date(token.createdAt).toISOString(),
       formatExpiry(token),
+      token.createdBy ?? "",
     ]);
-    print(table(["ID", "PRINCIPAL", "ROLE", "CREATED", "EXPIRES"], rows));
+    print(table(["ID", "PRINCIPAL", "ROLE", "CREATED", "EXPIRES", "CREATOR"], rows));
   }
 }
 

@@ -1,12 +1,12 @@
 // The Engine API's HTTP server. It does not listen itself, and receives only connections whose client is identified.
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
+import { OpenResponses } from "../../../http/open-responses.ts";
 import { whenSafeToRespond } from "../../../http/request-body.ts";
 import { createHttpServer } from "../../../http/server.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
-import type { Clock, Logger, Timer } from "../../../kernel/ports.ts";
+import type { Clock, Logger } from "../../../kernel/ports.ts";
 import { RequestError, storeFull } from "../../runtime/errors.ts";
-import { VERDICT_CACHE_MS } from "../../shared/api/limits.ts";
 import type { Engine } from "../engine.ts";
 import type { Caller } from "./caller.ts";
 import { EngineError } from "./errors.ts";
@@ -48,11 +48,13 @@ export class EngineServer {
   readonly #options: EngineServerOptions;
   readonly #router: Router;
   readonly #http: Server;
+  readonly #open: OpenResponses;
   readonly #sessions = new WeakMap<Socket, Session>();
 
   constructor(options: EngineServerOptions) {
     this.#options = options;
     this.#router = createRouter(options.routes);
+    this.#open = new OpenResponses(options.clock);
     const connections = { name: "DOCKER_CONNECTIONS_MAX", max: DOCKER_CONNECTIONS_MAX };
     this.#http = createHttpServer({ connections, IncomingMessage: EngineRequest }, (request, response) => {
       void this.#handle({ request, response, isReleased: false, signal: abortedOnClose(response) });
@@ -106,7 +108,7 @@ export class EngineServer {
     const bytes = () => (body ??= isReleased ? readReleasedBody(request) : readRequestBody(request));
     if (isReleased && request.headers["content-length"] !== undefined) await bytes();
     if (signal.aborted) return undefined;
-    if (caller.rights !== null) this.#closeOnRevocation(exchange, () => session.authorize(route.access));
+    if (caller.rights !== null) this.#open.watch(response, () => isDenied(session, route));
     return await route.handle({
       engine,
       caller,
@@ -120,22 +122,13 @@ export class EngineServer {
       hijack: (type) => hijack(request, response, type),
     });
   }
+}
 
-  /** A stream such as attach or events would otherwise outlive its client's token. */
-  #closeOnRevocation({ request: { socket }, signal }: Exchange, authorize: () => Promise<Caller>): void {
-    const schedule = (): Timer => this.#options.clock.after(VERDICT_CACHE_MS, () => void check());
-    const check = async (): Promise<void> => {
-      const isDenied = await authorize().then(
-        () => false,
-        (error: unknown) => error instanceof EngineError && error.status < 500,
-      );
-      if (signal.aborted) return;
-      if (isDenied) socket.destroy();
-      else timer = schedule();
-    };
-    let timer = schedule();
-    signal.addEventListener("abort", () => timer.cancel());
-  }
+async function isDenied(session: Session, { access }: Route): Promise<boolean> {
+  return await session.authorize(access).then(
+    () => false,
+    (error: unknown) => error instanceof EngineError && error.status < 500,
+  );
 }
 
 function pathOf({ url = "/" }: IncomingMessage): string {

@@ -1,4 +1,5 @@
 // Marathon's REST API: mounts the services' routes and event stream on the API server.
+import { OpenResponses } from "../../../http/open-responses.ts";
 import { FIXED_VERBOSITY, type Verbosity } from "../../../http/verbosity.ts";
 import type { KeyStore } from "../../sdk/index.ts";
 import type { LocalRequest } from "../../shared/api/dispatch.ts";
@@ -46,6 +47,7 @@ export function createServicesApi(options: ServicesApiOptions): ServicesApi {
   const { leadership, clock, settings, otherRoutes = [] } = options;
   const current = () => leadership.now().services;
   const events = new EventHub(leadership, clock);
+  const streams = new OpenResponses(clock);
   const processContext = (scope: RequestScope): ProcessContext => ({
     ...contextOf(options, scope),
     events,
@@ -72,7 +74,7 @@ export function createServicesApi(options: ServicesApiOptions): ServicesApi {
       openCount: () => events.subscriberCount,
       handler() {
         const services = current();
-        return services && eventStreamHandler(services, events, clock);
+        return services && eventStreamHandler(services, events, streams);
       },
     },
     // As in Marathon.

@@ -1,0 +1,54 @@
+// The holder of a credential. A session outlasts the request that opened it, and often the ticket too, so its server keeps
+// the holder and asks again what the holder may do.
+import { isAtLeast } from "./namespaces.ts";
+import { type MemberClaims, type Principal, parsePrincipal } from "./principal.ts";
+
+/** Has no secret, and proves nothing. Its rights end with the token `parentTokenId`. */
+export type Holder = Pick<Principal, "name" | "role"> & Omit<MemberClaims, "isForCertificate">;
+
+export function holderOf(principal: Principal): Holder {
+  const { name, role, groups = [], hasDefaultRole, tokenNamespace } = principal;
+  const parentTokenId = lastingTokenOf(principal);
+  return {
+    name,
+    ...(role === undefined ? {} : { role }),
+    ...(groups.length === 0 ? {} : { groups }),
+    ...(hasDefaultRole === undefined ? {} : { hasDefaultRole }),
+    ...(tokenNamespace === undefined ? {} : { tokenNamespace }),
+    ...(parentTokenId === undefined ? {} : { parentTokenId }),
+  };
+}
+
+/** A ticket, and a token that stands in for a certificate, expire within minutes although their holder's rights last. */
+function lastingTokenOf({ tokenId, parentTokenId, onlyAt, isForCertificate }: Principal): string | undefined {
+  if (isForCertificate === true) return undefined;
+  return parentTokenId ?? (onlyAt === undefined ? tokenId : undefined);
+}
+
+/** Returns null unless the value is a holder's JSON. */
+export function parseHolder(value: unknown): Holder | null {
+  const { name, role, groups, hasDefaultRole, tokenNamespace, parentTokenId } = Object(value);
+  const principal = typeof name === "string" ? parsePrincipal(name, role) : null;
+  if (principal === null) return null;
+  return holderOf({
+    ...principal,
+    ...(Array.isArray(groups) ? { groups: groups.map(String) } : {}),
+    ...(hasDefaultRole === true ? { hasDefaultRole } : {}),
+    ...(typeof tokenNamespace === "string" ? { tokenNamespace } : {}),
+    ...(typeof parentTokenId === "string" ? { parentTokenId } : {}),
+  });
+}
+
+/** @param now null if the holder's token is no longer valid */
+export function hasLostRights(before: Principal, now: Principal | null): boolean {
+  return now === null || now.role !== before.role || hasLostMembership(before, now);
+}
+
+export function hasLostMembership(before: Principal, now: Principal | null): boolean {
+  return (before.memberships ?? []).some(
+    (old) =>
+      !now?.memberships?.some(
+        ({ namespace, role }) => namespace === old.namespace && isAtLeast(role, old.role),
+      ),
+  );
+}
