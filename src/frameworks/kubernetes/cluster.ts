@@ -1,10 +1,12 @@
 // Assembles one Kubernetes cluster for the framework runtime: storage, certificates, scheduling, volumes and names.
+
 import type { Socket } from "node:net";
 import type { RuntimePorts } from "../runtime/core.ts";
 import type { BuiltInFramework, Recovered, Term } from "../runtime/runner.ts";
 import type { KeyWrite } from "../runtime/store-writer.ts";
 import { Networks, Store, type StoreEntry, Volumes } from "../sdk/index.ts";
-import type { ClusterStatus } from "./api/types.ts";
+import { pathOfCluster } from "./api/authorization.ts";
+import type { ClusterStatus, KubeconfigUser } from "./api/types.ts";
 import { type ClientCredentials, KubernetesClient } from "./client/client.ts";
 import { endpointsForPods } from "./control-plane/api-endpoints.ts";
 import type { CoreStatus } from "./core/status.ts";
@@ -13,6 +15,7 @@ import { ApiServers } from "./hosting/api-servers.ts";
 import { Configurator } from "./hosting/configurator.ts";
 import type { InternalEndpoint } from "./hosting/gateway.ts";
 import { InternalEndpoints } from "./hosting/internal-endpoints.ts";
+import { KubeconfigGrants } from "./hosting/kubeconfig-grants.ts";
 import type { ClusterOptions } from "./hosting/options.ts";
 import { apiServersOf, membersOf, statusOf } from "./hosting/status.ts";
 import { type ClusterSpec, frameworkNameOf, nodeNameOf } from "./model.ts";
@@ -29,7 +32,7 @@ export interface ActiveCluster {
   update(spec: ClusterSpec): void;
   status(): ClusterStatus;
   nodeAgents(): readonly string[];
-  kubeconfig(principal: string, gateway: string): Promise<IssuedKubeconfig>;
+  kubeconfig(user: KubeconfigUser, gateway: string): Promise<IssuedKubeconfig>;
 }
 
 interface TermContext extends ClusterOptions {
@@ -111,6 +114,7 @@ async function recover(context: TermContext): Promise<Recovered<ActiveCluster>> 
     extender: (socket) => driver.acceptExtender(socket),
   });
   apiServers.start();
+  const grants = startGrants(context, client, apiServers);
   return {
     adopter: driver.adopter,
     demand: () => driver.demand(),
@@ -121,8 +125,10 @@ async function recover(context: TermContext): Promise<Recovered<ActiveCluster>> 
       update: (next) => driver.update(next),
       status: () => statusOf(spec(), driver.status(), configurator, apiServers.waitsFor),
       nodeAgents: () => driver.status().nodes.map(({ agentId }) => agentId),
-      kubeconfig: (principal, gateway) =>
-        issueKubeconfig(pki, { cluster: name, gateway, principal }, clock.wallMs()),
+      async kubeconfig({ principal, holder }, gateway) {
+        const group = holder && (await grants.add(holder, clock.wallMs()));
+        return await issueKubeconfig(pki, { cluster: name, gateway, principal, group }, clock.wallMs());
+      },
     },
     handle(input) {
       // Messages are dropped while the scheduler is disconnected.
@@ -139,10 +145,29 @@ async function recover(context: TermContext): Promise<Recovered<ActiveCluster>> 
     },
     stop(cause) {
       driver.stop(cause);
-      for (const part of [apiServers, storage, names, etcd]) part?.stop();
+      for (const part of [apiServers, grants, storage, names, etcd]) part?.stop();
       for (const part of [endpoints, client, volumes, networks]) part.close();
     },
   };
+}
+
+function startGrants(
+  context: TermContext,
+  client: KubernetesClient,
+  apiServers: ApiServers,
+): KubeconfigGrants {
+  const { clock, registry, spec } = context;
+  const grants = new KubeconfigGrants({
+    clock,
+    client,
+    isBootstrapped: () => apiServers.waitsFor === null,
+    isRevoked: (holder) => context.isRevoked(holder, pathOfCluster(spec())),
+    read: () => registry.grantsOf(spec().name),
+    write: (next) => registry.setGrants(spec().name, next),
+  });
+  grants.start();
+  void apiServers.bootstrapped.then(() => grants.sync());
+  return grants;
 }
 
 /** Undefined with an external etcd. */

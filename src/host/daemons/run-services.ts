@@ -30,6 +30,7 @@ import type { DefinitionSettings } from "../../frameworks/services/definitions/i
 import { servicesFramework } from "../../frameworks/services/framework.ts";
 import type { Leadership } from "../../frameworks/services/interfaces.ts";
 import { newPlacement } from "../../frameworks/services/placement/place-instance.ts";
+import { Gate } from "../../frameworks/shared/auth/gate.ts";
 import { createMasterAuthorizer } from "../../frameworks/shared/auth/master-authorizer.ts";
 import { NamespaceCache } from "../../frameworks/shared/caches/namespace-cache.ts";
 import { SecretCache } from "../../frameworks/shared/caches/secret-cache.ts";
@@ -88,6 +89,8 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     logger,
   });
   const random = nodeRandom();
+  const authorizer = createMasterAuthorizer(platform, masters);
+  const gate = new Gate(authorizer, nodeClock);
   const kubernetes = new Clusters({
     masters,
     platform,
@@ -95,10 +98,10 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     random,
     logger,
     gateway: () => address,
+    isRevoked: (holder, path) => gate.isRevoked(holder, path),
     explainDemand: async (framework, demand, role) =>
       explainDemand(await fetchWhy(masters, platform, demand, namespaceNameOf(role)), framework),
   });
-  const authorizer = createMasterAuthorizer(platform, masters);
   const advertisedHost = config.advertisedHost ?? reachableHost(config.listenHost);
   const docker =
     config.docker &&

@@ -4,13 +4,12 @@ import type { IncomingMessage } from "node:http";
 import type { AclObject } from "../../../access/actions.ts";
 import { serviceRulesOf } from "../../../access/authorizer.ts";
 import { holderOf, parseHolder } from "../../../access/holder.ts";
-import { createMembershipLookup } from "../../../access/memberships.ts";
 import {
   type PermissionQuery,
   parsePermissionQuery,
   QUERY_EXAMPLES,
 } from "../../../access/permission-query.ts";
-import { type Principal, parsePrincipal } from "../../../access/principal.ts";
+import type { Principal } from "../../../access/principal.ts";
 import { isMember, taskAclObject } from "../../../access/workloads.ts";
 import { AGENT_ID_HEADER } from "../../../contract/auth/request-credential.ts";
 import { taskNameMatcher } from "../../../contract/codec/task-name.ts";
@@ -55,8 +54,12 @@ function describePrincipal(
     role: principal?.role ?? null,
     ...rules,
     ...membershipsOf(principal),
-    ...(isForAgent && principal !== null && { holder: JSON.stringify(holderOf(principal)) }),
+    ...(isForAgent && holderField(principal)),
   });
+}
+
+function holderField(principal: Principal | null): Pick<Principal, "holder"> {
+  return principal === null ? {} : { holder: JSON.stringify(holderOf(principal)) };
 }
 
 function membershipsOf(principal: Principal | null): Pick<Principal, "memberships"> {
@@ -79,13 +82,12 @@ export async function canI(
   context: ApiContext,
   { body, principal: requester, target }: PathRequest,
 ): Promise<Reply> {
-  const { words: args, as } = parseJsonFields(body);
+  const { words: args, as, withHolder } = parseJsonFields(body);
   if (as !== undefined && requester?.role === "member")
     return text(403, "Checking the permissions of another principal requires a cluster-wide role");
-  const principal =
-    as === undefined || requester === null ? requester : principalFromCertificate(context, as);
+  const principal = as === undefined || requester === null ? requester : await findOther(context, as);
   if (principal === null && requester !== null)
-    return text(401, "The certificate is revoked, or names an unknown role");
+    return text(401, "The certificate or token is revoked, or names an unknown role");
   const query = Array.isArray(args) && args.every(isString) ? parsePermissionQuery(args) : null;
   if (query === null) return badRequest(`Expecting a query such as: ${QUERY_EXAMPLES.join("; ")}`);
   const state = context.master.state();
@@ -116,20 +118,18 @@ export async function canI(
       ...decision,
       role: principal?.role ?? null,
       ...membershipsOf(principal),
+      ...(withHolder === true && holderField(principal)),
     }),
     target,
   );
 }
 
-/**
- * Resolves `as`: a certificate that a client presented to a framework's server, which now checks that client's
- * permissions.
- */
-function principalFromCertificate({ master }: ApiContext, as: unknown): Principal | null {
-  const { name, role, id } = parseJsonFields(JSON.stringify(as));
+/** Resolves `as`: the certificate or the holder of a client whose permissions a framework's server checks. */
+async function findOther({ master, gate }: ApiContext, as: unknown): Promise<Principal | null> {
+  const { name, role, id, holder } = parseJsonFields(JSON.stringify(as));
   if (isString(id) && master.state().revokedCertificates.has(id)) return null;
-  const principal = isString(name) && isString(role) ? parsePrincipal(name, role) : null;
-  return principal === null ? null : createMembershipLookup(() => master.state())(principal);
+  const other = parseHolder(isString(holder) ? parseJsonFields(holder) : isString(role) && { name, role });
+  return other === null ? null : await gate.refresh(other);
 }
 
 /**

@@ -84,7 +84,7 @@ async function kubeconfig(context: Context, request: ApiRequest, spec: ClusterSp
   if (denied !== undefined) return errorReply(denied);
   const issued = await context.kubernetes.kubeconfig(
     spec.name,
-    context.rights?.principal ?? "admin",
+    { principal: context.rights?.principal ?? "admin", holder: context.rights?.holder },
     request.origin.replace(/^https?:\/\//, ""),
     audit(context, "got a kubeconfig for Kubernetes", spec),
   );

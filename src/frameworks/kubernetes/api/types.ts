@@ -4,6 +4,12 @@ import type { UserRequest } from "../../../kernel/user-request.ts";
 import type { ClusterSpec, ExternalEtcd, ProgramSources } from "../model.ts";
 import type { IssuedKubeconfig } from "../pki/kubeconfig.ts";
 
+export interface KubeconfigUser {
+  readonly principal: string;
+  /** See `Rights.holder`. */
+  readonly holder: object | undefined;
+}
+
 /** Omitted fields keep their values. `programs` is replaced as a whole. */
 export interface UpgradeRequest {
   readonly replicas?: 1 | 3;
@@ -68,7 +74,7 @@ export interface KubernetesClusters {
   /** @param gateway `host:port` of a services process */
   kubeconfig(
     name: string,
-    user: string,
+    user: KubeconfigUser,
     gateway: string,
     audit: readonly UserRequest[],
   ): Promise<Result<IssuedKubeconfig, ApiFailure>>;

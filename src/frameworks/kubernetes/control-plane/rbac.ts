@@ -25,6 +25,11 @@ export const COMPONENT_RBAC: readonly Manifest[] = [
 
 export const USERS_BINDING = binding(USERS_GROUP, "cluster-admin", { kind: "Group", name: USERS_GROUP });
 
+export function grantsBinding(groups: readonly string[]): Manifest {
+  const subjects = groups.map((name) => ({ apiGroup: API_GROUP, kind: "Group", name }));
+  return { ...USERS_BINDING, metadata: { name: "tepui:kubeconfigs" }, subjects };
+}
+
 function boundRole(name: string, subject: Subject, rules: readonly object[]): Manifest[] {
   return [{ apiVersion, kind: "ClusterRole", metadata: { name }, rules }, binding(name, name, subject)];
 }

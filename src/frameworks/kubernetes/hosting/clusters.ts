@@ -9,7 +9,7 @@ import { fetchNetworks } from "../../runtime/master-queries.ts";
 import type { LeaderTask } from "../../runtime/runtime.ts";
 import { Store } from "../../sdk/index.ts";
 import { findConflict } from "../api/conflicts.ts";
-import type { ApiFailure, ClusterStatus, KubernetesClusters } from "../api/types.ts";
+import type { ApiFailure, ClusterStatus, KubeconfigUser, KubernetesClusters } from "../api/types.ts";
 import type { ClusterSpec } from "../model.ts";
 import type { GatewayRoutes, InternalEndpoint } from "./gateway.ts";
 import type { HostedCluster } from "./hosted-cluster.ts";
@@ -22,6 +22,8 @@ export class Clusters implements KubernetesClusters, GatewayRoutes, LeaderTask {
   readonly #options: HostingOptions;
   readonly #registry: Registry;
   readonly #hosted = new Map<string, HostedCluster>();
+  /** The connections that this process passes on to API servers, with their cluster's revocations when they began. */
+  readonly #connections = new Map<Socket, { readonly name: string; readonly revocations: number }>();
   #leaseVersion: number | undefined;
   /** Serializes the API's changes, whose checks span all clusters. */
   #changes: Promise<unknown> = Promise.resolve();
@@ -32,7 +34,10 @@ export class Clusters implements KubernetesClusters, GatewayRoutes, LeaderTask {
     this.#registry = new Registry({
       store: new Store({ masters, name: REGISTRY_STORE }),
       clock,
-      onChange: () => void this.#reconcile(),
+      onChange: () => {
+        this.#closeAfterRevocations();
+        void this.#reconcile();
+      },
       onError: (error) => logger.debug("cannot list the Kubernetes clusters", { error: errorMessage(error) }),
     });
   }
@@ -64,6 +69,20 @@ export class Clusters implements KubernetesClusters, GatewayRoutes, LeaderTask {
 
   apiServersOf(name: string): readonly string[] {
     return this.#registry.apiServersOf(name);
+  }
+
+  onPassedThrough(name: string, socket: Socket): void {
+    this.#connections.set(socket, { name, revocations: this.#registry.grantsOf(name).revocations });
+    socket.once("close", () => this.#connections.delete(socket));
+  }
+
+  /** Kubernetes authorizes a watch or a shell only once, and the gateway cannot tell whose a connection is. */
+  #closeAfterRevocations(): void {
+    const counts = new Map(
+      this.#registry.clusters.map(({ spec: { name } }) => [name, this.#registry.grantsOf(name).revocations]),
+    );
+    for (const [socket, { name, revocations }] of this.#connections)
+      if (counts.get(name) !== revocations) socket.destroy();
   }
 
   accept(name: string, endpoint: InternalEndpoint, socket: Socket): void {
@@ -110,10 +129,10 @@ export class Clusters implements KubernetesClusters, GatewayRoutes, LeaderTask {
     });
   }
 
-  async kubeconfig(name: string, principal: string, gateway: string, audit: Audit) {
+  async kubeconfig(name: string, user: KubeconfigUser, gateway: string, audit: Audit) {
     const active = this.#hosted.get(name)?.active;
-    if (active !== undefined && (await this.#registry.recordKubeconfig(name, principal, audit)))
-      return ok(await active.kubeconfig(principal, gateway));
+    if (active !== undefined && (await this.#registry.recordKubeconfig(name, user.principal, audit)))
+      return ok(await active.kubeconfig(user, gateway));
     const { phase, reason } = this.statusOf(name);
     return err({
       status: 409,

@@ -12,6 +12,7 @@ export type InternalEndpoint = "etcd" | "extender";
 export interface GatewayRoutes {
   /** `host:port` of the cluster's API servers. */
   apiServersOf(cluster: string): readonly string[];
+  onPassedThrough?(cluster: string, socket: Socket): void;
   /** Takes over a connection before its TLS handshake. */
   accept(cluster: string, endpoint: InternalEndpoint, socket: Socket): void;
 }
@@ -22,8 +23,10 @@ const SERVER_NAME = /^(api|etcd|extender)\.([^.]+)\.kubernetes\.tepui$/;
 export function withGateway(port: TlsPort | undefined, routes: GatewayRoutes): TlsPort {
   let connections = 0;
   const route = (socket: Socket, endpoint: string, cluster: string): void => {
-    if (endpoint === "api") void passThrough(socket, inTurn(routes.apiServersOf(cluster), connections++));
-    else routes.accept(cluster, endpoint as InternalEndpoint, socket);
+    if (endpoint === "api") {
+      routes.onPassedThrough?.(cluster, socket);
+      void passThrough(socket, inTurn(routes.apiServersOf(cluster), connections++));
+    } else routes.accept(cluster, endpoint as InternalEndpoint, socket);
   };
   return {
     allowsPlain: (request) => port?.allowsPlain(request) ?? true,

@@ -8,3 +8,5 @@ export const GATEWAY_CONNECT_TIMEOUT_MS = 2_000;
 export const CLUSTER_RETRY_MS = 1_000;
 /** How long a bootstrap fails before the status shows the error. */
 export const BOOTSTRAP_QUIET_MS = 60_000;
+/** The users and tokens that hold valid kubeconfigs of one cluster. The masters are asked about each every ten seconds. */
+export const KUBECONFIG_HOLDERS_MAX = 500;

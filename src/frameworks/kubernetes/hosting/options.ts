@@ -11,6 +11,8 @@ export interface HostingOptions {
   readonly logger: Logger;
   /** `host:port` of this process's API, which is known once it listens. */
   gateway(): string;
+  /** See `Gate.isRevoked`. */
+  isRevoked(holder: object, path: string): Promise<boolean>;
   /** The reason that `tepui why` gives for a framework's demand, if it knows one. */
   explainDemand(framework: string, demand: string, role: string): Promise<string | undefined>;
 }

@@ -11,11 +11,26 @@ export const REGISTRY_STORE = "kubernetes";
 const CLUSTER_PREFIX = "cluster/";
 const API_SERVERS_PREFIX = "api-servers/";
 const KUBECONFIG_PREFIX = "kubeconfig/";
+const GRANTS_PREFIX = "grants/";
 
 export interface ClusterRecord {
   readonly spec: ClusterSpec;
   /** Set once the deletion has started. */
   readonly deletion?: { readonly volumes: boolean };
+}
+
+/** The right of one user or token to use its kubeconfigs. */
+export interface Grant {
+  readonly id: string;
+  /** See `Rights.holder`. */
+  readonly holder: object;
+  readonly expiresAtMs: number;
+}
+
+export interface Grants {
+  readonly valid: readonly Grant[];
+  /** Counts the grants that have ended before their expiry. */
+  readonly revocations: number;
 }
 
 export interface RegistryOptions {
@@ -51,6 +66,14 @@ export class Registry {
 
   apiServersOf(name: string): readonly string[] {
     return this.#get(API_SERVERS_PREFIX + name) ?? [];
+  }
+
+  grantsOf(name: string): Grants {
+    return this.#get(GRANTS_PREFIX + name) ?? { valid: [], revocations: 0 };
+  }
+
+  setGrants(name: string, grants: Grants): Promise<boolean> {
+    return this.#change(name, { put: { [GRANTS_PREFIX + name]: JSON.stringify(grants) } });
   }
 
   /** Watches the store until `stop`. */
@@ -91,7 +114,9 @@ export class Registry {
   }
 
   remove(name: string): Promise<boolean> {
-    const keys = [CLUSTER_PREFIX, API_SERVERS_PREFIX, KUBECONFIG_PREFIX].map((prefix) => prefix + name);
+    const keys = [CLUSTER_PREFIX, API_SERVERS_PREFIX, KUBECONFIG_PREFIX, GRANTS_PREFIX].map(
+      (prefix) => prefix + name,
+    );
     return this.#change(name, { delete: keys });
   }
 

@@ -6,5 +6,7 @@ export const COREDNS_USER = "tepui:coredns";
 export const KUBELET_CLIENT_USER = "kube-apiserver-kubelet-client";
 /** The API server as a client of aggregated API servers. */
 export const FRONT_PROXY_USER = "front-proxy-client";
-/** The holders of kubeconfigs. */
+/** Kubeconfigs that cannot be revoked: those of earlier releases, and of clusters without authentication. */
 export const USERS_GROUP = "tepui:users";
+/** Followed by a grant's id. Kubernetes cannot revoke a certificate, but its group can lose its binding. */
+export const GRANT_GROUP_PREFIX = "tepui:kubeconfig:";

@@ -12,6 +12,8 @@ export interface KubeconfigRequest {
   readonly gateway: string;
   /** The Tepui principal. It becomes the Kubernetes user name. */
   readonly principal: string;
+  /** Defaults to the group that cannot be revoked. */
+  readonly group?: string | undefined;
 }
 
 export interface IssuedKubeconfig {
@@ -23,10 +25,10 @@ export interface IssuedKubeconfig {
 /** The holder is `cluster-admin`, and so is root on the nodes: authorize the request like the cluster's creation. */
 export async function issueKubeconfig(
   pki: Pki,
-  { cluster, gateway, principal }: KubeconfigRequest,
+  { cluster, gateway, principal, group = USERS_GROUP }: KubeconfigRequest,
   nowMs: number,
 ): Promise<IssuedKubeconfig> {
-  const subject = { name: principal, group: USERS_GROUP, hosts: [], days: KUBECONFIG_DAYS };
+  const subject = { name: principal, group, hosts: [], days: KUBECONFIG_DAYS };
   const { cert, key } = await issueCertificate(pki.clusterCa, subject, nowMs);
   const name = `tepui-${cluster}`;
   const user = `${principal}@${name}`;

@@ -6,7 +6,7 @@ export const DAY_MS = 86_400_000;
 export const EXECUTOR_CERTIFICATE_DAYS = 90;
 /** The remaining 60 days are the time for which executors keep working without the framework. */
 export const EXECUTOR_RENEWAL_DAYS = 30;
-/** Kubernetes cannot revoke a client certificate, so this is how long a former member keeps access. */
+/** The lifetime of a kubeconfig whose holder keeps its rights. */
 export const KUBECONFIG_DAYS = 30;
 /** The framework logs warnings for this long before the cluster's CAs expire. */
 export const CA_WARNING_DAYS = 365;

@@ -20,6 +20,8 @@ export interface ClientCredential {
     readonly id: string;
     readonly expiresAt?: number;
   };
+  /** In place of both: how the masters described the client of an earlier request. */
+  readonly holder?: string;
 }
 
 /** Asks the masters whether the client may perform an action. */
@@ -34,6 +36,7 @@ interface MastersVerdict {
   /** Per-path rules, for `view_services` and `change_services`. Older masters do not send them. */
   readonly services?: readonly ServiceRule[];
   readonly memberships?: readonly Membership[];
+  readonly holder?: string;
 }
 
 /**
@@ -51,6 +54,7 @@ const PATH_ACTIONS: Readonly<Record<Permission, string>> = {
 };
 
 interface Verdict extends Grant {
+  readonly holder?: string | undefined;
   readonly memberships?: readonly Membership[];
   readonly principal: string | null;
   /** The error response for routes that are not authorized by path. Null if the request is allowed. */
@@ -103,7 +107,16 @@ export class Gate {
     const allowsSome = [...primary.rules, ...change.rules].some(({ isAllowed }) => isAllowed);
     if (reply !== null && !allowsSome) return { kind: "rejected", reply };
     const runAs = (user: string) => this.#checkRunAs(credential, user);
-    return { kind: "admitted", rights: new Rights({ principal, memberships, view, change, runAs }) };
+    const holder =
+      credential.certificate === undefined ? primary.holder && { holder: primary.holder } : credential;
+    const rights = new Rights({ principal, memberships, view, change, runAs, ...(holder && { holder }) });
+    return { kind: "admitted", rights };
+  }
+
+  /** Whether the client may no longer change the path. False while the masters do not respond. */
+  async isRevoked(holder: ClientCredential, path: string): Promise<boolean> {
+    const admission = await this.admitCredential(holder, "change", true);
+    return admission.kind === "rejected" ? admission.reply.status < 500 : !admission.rights.mayChange(path);
   }
 
   async #verdict(credential: ClientCredential, permission: Permission): Promise<Verdict> {
@@ -128,10 +141,11 @@ export class Gate {
       reason,
       services: rules = [],
       memberships = [],
+      holder,
     } = await this.#cachedVerdict(credential, [PATH_ACTIONS[permission]]);
     // An older master has no per-path rules and responds with 400.
     return status === 200 || status === 400
-      ? { principal, rules, memberships, ...denied }
+      ? { principal, rules, memberships, holder, ...denied }
       : failed(authorizerUnavailable(reason));
   }
 

@@ -26,14 +26,15 @@ export function createMasterAuthorizer(
   const anonymous = platform.connect(trust && withoutCertificate(trust));
   const authenticated = platform.connect(trust);
   const route = { next: 0 };
-  return async ({ authorization, certificate }, words) => {
+  return async ({ authorization, certificate, holder }, words) => {
+    const as = holder === undefined ? certificate : { holder };
     const headers: Readonly<Record<string, string>> =
-      certificate !== undefined
+      as !== undefined
         ? identityHeaders(identity)
         : authorization === undefined
           ? {}
           : { Authorization: authorization };
-    const transport = certificate === undefined ? anonymous : authenticated;
+    const transport = as === undefined ? anonymous : authenticated;
     const client = new LeaderClient({
       masters,
       headers,
@@ -43,7 +44,7 @@ export function createMasterAuthorizer(
       route,
     });
     try {
-      const body = JSON.stringify({ words, as: certificate });
+      const body = JSON.stringify({ words, as, withHolder: true });
       const { status, text } = await client.requestText({ method: "POST", path: PATH, body });
       return parseVerdict(status, text, certificate?.name);
     } catch (error) {
@@ -63,12 +64,13 @@ function parseVerdict(
   expectedName: string | undefined,
 ): Awaited<ReturnType<Authorizer>> {
   if (status !== 200) return { status, isAllowed: false, reason: text };
-  const { name, isAllowed, reason, services, memberships } = JSON.parse(text) as {
+  const { name, isAllowed, reason, services, memberships, holder } = JSON.parse(text) as {
     readonly name: unknown;
     readonly isAllowed: unknown;
     readonly reason: unknown;
     readonly services?: readonly ServiceRule[];
     readonly memberships?: readonly Membership[];
+    readonly holder?: string;
   };
   if (expectedName !== undefined && name !== expectedName && name !== null)
     return {
@@ -77,7 +79,7 @@ function parseVerdict(
       reason: "the masters are too old to authorize a forwarded client certificate",
     };
   const rules = services === undefined ? {} : { services };
-  const principal = typeof name === "string" ? { name } : {};
+  const principal = typeof name === "string" ? { name, ...(holder === undefined ? {} : { holder }) } : {};
   const member = memberships === undefined ? {} : { memberships };
   return { status, isAllowed: isAllowed === true, reason: String(reason), ...principal, ...rules, ...member };
 }

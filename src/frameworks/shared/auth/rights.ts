@@ -27,6 +27,7 @@ export interface RightsOptions {
   /** Null on a cluster without authentication. */
   readonly principal: string | null;
   readonly memberships?: readonly Membership[];
+  readonly holder?: object;
   readonly view: Grant;
   readonly change: Grant;
   /** Checks `run_tasks` with the masters. Resolves to undefined if it is allowed. */
@@ -41,6 +42,11 @@ export class Rights {
   constructor(options: RightsOptions) {
     this.principal = options.principal;
     this.#options = options;
+  }
+
+  /** A `ClientCredential` without a secret, to store for `Gate.isRevoked`. Undefined without authentication. */
+  get holder(): object | undefined {
+    return this.#options.holder;
   }
 
   get mayViewAll(): boolean {
