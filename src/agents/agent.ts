@@ -28,6 +28,7 @@ import { recoverNetwork, removeOrphanedNetworks } from "./networks/recovery.ts";
 import { denyMemberEntry } from "./policy/launch-policy.ts";
 import { AgentRejected, listRunningWorkloads } from "./running-workloads.ts";
 import type { ContainerControls, ContainerLimits } from "./runtime.ts";
+import { evictOnDiskPressure } from "./sandboxes/disk-eviction.ts";
 import { watchDisks } from "./sandboxes/disk-watch.ts";
 import { collectOnLowDisk } from "./sandboxes/low-disk.ts";
 import { findContainer } from "./supervisor/container-calls.ts";
@@ -159,7 +160,13 @@ class AgentDriver implements Agent {
     const intervalMs = this.#options.settings.diskWatchMs;
     if (intervalMs === undefined) return;
     const onExceeded = (id: ContainerId) => this.#enqueueInput({ kind: "disk-exceeded", id });
-    this.#stopDiskWatch = watchDisks(this.#core, { ...this.#options, intervalMs, onExceeded });
+    const onEvicted = (id: ContainerId, reason: string) =>
+      this.#enqueueInput({ kind: "disk-exceeded", id, reason });
+    const options = { diskStatus: () => null, ...this.#options, intervalMs, onExceeded, onEvicted };
+    const stops = [watchDisks(this.#core, options), evictOnDiskPressure(this.#core, options)];
+    this.#stopDiskWatch = () => {
+      for (const stop of stops) stop();
+    };
   }
 
   #collectOnLowDisk(): void {

@@ -37,6 +37,10 @@ export const SANDBOX_RETENTION_MS = 604_800_000;
 export const SANDBOXES_RETAINED_MAX = 10_000;
 /** Interval between checks of the free disk space against `--gc-disk-headroom`. */
 export const LOW_DISK_CHECK_MS = 10_000;
+/** Interval between checks of whether a container is filling the disk. */
+export const EVICTION_CHECK_MS = 1_000;
+/** On a disk that is low, a container is evicted if it would use up the rest within this time. */
+export const EVICTION_HORIZON_MS = 600_000;
 /** Even on a nearly full disk, a sandbox is retained this long, so that clients can read the task's last output. */
 export const LOW_DISK_SANDBOX_AGE_MS_MIN = 60_000;
 /** Interval of sandbox garbage collection. */

@@ -56,6 +56,8 @@ export interface Volumes {
   create(location: VolumeLocation): Promise<void>;
   /** Removes the volume and all its contents. Never touches anything outside it, whatever a task left inside. */
   remove(location: VolumeLocation): Promise<void>;
+  /** In bytes. */
+  usage?(path: string): Promise<number>;
 }
 
 export interface FetchRequest {

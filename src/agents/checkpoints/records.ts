@@ -141,6 +141,8 @@ export interface ContainerRecord {
   gpus?: readonly string[];
   /** Paths of the persistent volumes that the container uses, if any. */
   volumes?: readonly string[];
+  /** Why the agent stops the container for its disk usage, if the disk is nearly full. */
+  eviction?: string;
   /** URIs that remain to be fetched. Removed when the fetch completes. */
   uris?: readonly CommandInfoURI[];
   /** The container's own networks and addresses. Absent on the host network. */

@@ -75,7 +75,7 @@ function exitStatus(core: Core, container: ContainerRecord, task: TaskRecord, ex
   if (exit.outOfMemory) return agentStatus(core, task, outOfMemory(container));
   if (container.ending?.duringLaunch) return agentStatus(core, task, killedDuringLaunch);
   if (container.ending?.cause === "disk-limit") {
-    return agentStatus(core, task, outOfDisk(allocatedDiskMb(core, container)));
+    return agentStatus(core, task, outOfDisk(allocatedDiskMb(core, container), container.eviction));
   }
   return commandStatus(core, task, container, exitStatusFields(container, exit.waitStatus));
 }

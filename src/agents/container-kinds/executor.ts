@@ -76,7 +76,8 @@ function terminalStatusFields(
 
 function exitStatusFields(core: Core, container: ContainerRecord, exit: ContainerExit | null): StatusFields {
   if (exit?.outOfMemory) return outOfMemory(container);
-  if (container.ending?.cause === "disk-limit") return outOfDisk(allocatedDiskMb(core, container));
+  if (container.ending?.cause === "disk-limit")
+    return outOfDisk(allocatedDiskMb(core, container), container.eviction);
   const [reason, message] = terminationReason(core, container);
   return { state: "TASK_FAILED", reason, message };
 }

@@ -26,12 +26,12 @@ export function notLaunched({
 }
 
 /** @param megabytes the container's disk allocation */
-export function outOfDisk(megabytes: number): StatusFields {
+export function outOfDisk(megabytes: number, eviction?: string): StatusFields {
   const resource = { name: "disk", type: "SCALAR", scalar: { value: megabytes } } as const;
   return {
     state: "TASK_FAILED",
     reason: "REASON_CONTAINER_LIMITATION_DISK",
-    message: `Disk usage exceeds quota: the container used more than its ${megabytes} MB`,
+    message: eviction ?? `Disk usage exceeds quota: the container used more than its ${megabytes} MB`,
     limitation: { resources: [resource] },
   };
 }

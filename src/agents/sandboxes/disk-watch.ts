@@ -1,5 +1,6 @@
 // Periodically measures the disk usage of running containers and reports those that exceed their allocation. Containers
 // are measured one at a time, to keep the load on the agent low.
+import { parseExecutorLabels } from "../../contract/executor-labels.ts";
 import type { Resource } from "../../contract/types.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import type { Clock, Logger } from "../../kernel/ports.ts";
@@ -8,7 +9,7 @@ import type { Runtime } from "../runtime.ts";
 import type { Core } from "../supervisor/core.ts";
 import { tasksWithin } from "../views/agent-state.ts";
 
-const MEBIBYTE = 1024 * 1024;
+export const MEBIBYTE = 1024 * 1024;
 
 export interface DiskWatchOptions {
   readonly runtime: Runtime;
@@ -62,6 +63,8 @@ export function allocatedDiskMb(core: Core, container: ContainerRecord): number 
   const pod = kindOf(container) === "member" ? container.parent : undefined;
   const { containerId, executor } = (pod === undefined ? undefined : core.containers.get(pod)) ?? container;
   const tasks = tasksWithin(core, containerId).filter(({ state }) => !isTerminal(state));
+  // An executor that manages its own cgroups, such as a Kubernetes node, also enforces the limits of its tasks.
+  if (parseExecutorLabels(executor).delegatesCgroup) return 0;
   const resources = [...(executor?.resources ?? []), ...tasks.flatMap(({ info }) => info.resources ?? [])];
   return resources.filter(isSandboxDisk).reduce((sum, { scalar }) => sum + (scalar?.value ?? 0), 0);
 }

@@ -52,7 +52,7 @@ export type Input =
   /** A retained sandbox was removed to free disk space. */
   | { readonly kind: "sandbox-removed"; readonly path: string }
   /** The container uses more disk than it was allocated. */
-  | { readonly kind: "disk-exceeded"; readonly id: ContainerId }
+  | { readonly kind: "disk-exceeded"; readonly id: ContainerId; readonly reason?: string }
   /** Sent after an agent restart. `pid` is null if the runtime does not know the container. */
   | {
       readonly kind: "recovered";

@@ -39,9 +39,13 @@ export function onCompletionTimeReached(core: Core, container: ContainerRecord):
   terminateContainer(core, container, "completion-time", container.graceMs);
 }
 
-export function onDiskExceeded(core: Core, id: ContainerId): void {
+/** @param reason set if the container is evicted */
+export function onDiskExceeded(core: Core, id: ContainerId, reason?: string): void {
   const container = core.containers.get(id);
-  if (container !== undefined) terminateContainer(core, container, "disk-limit", 0);
+  if (container === undefined) return;
+  // The termination checkpoints the record.
+  if (reason !== undefined && container.ending === null) container.eviction = reason;
+  terminateContainer(core, container, "disk-limit", 0);
 }
 
 /** Called when the deadline `register:<id>` expires. */

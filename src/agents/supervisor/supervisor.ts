@@ -109,7 +109,7 @@ function dispatch(core: Core, input: Input): void {
       forgetSandbox(core, input.path);
       return;
     case "disk-exceeded":
-      onDiskExceeded(core, input.id);
+      onDiskExceeded(core, input.id, input.reason);
       return;
     case "exited":
       onExited(core, input.exit);

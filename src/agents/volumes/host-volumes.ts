@@ -4,6 +4,7 @@ import { lstat, mkdir, open, rmdir, stat, unlink } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { errorMessage, hasCode } from "../../kernel/errors.ts";
 import type { Volumes } from "../ports.ts";
+import { diskUsage } from "../runtimes/disk-usage.ts";
 import { isMountPoint } from "../runtimes/mount-points.ts";
 import { emptyDir } from "./empty-dir.ts";
 
@@ -16,6 +17,7 @@ export function createHostVolumes(workDir: string): Volumes {
   const absolute = (path: string) => resolve(workDir, path);
   return {
     absolute,
+    usage: (path) => diskUsage(absolute(path)),
     create: ({ path, mounted }) => {
       const dir = absolute(path);
       const work = () => (mounted ? assertMounted(dir) : createVolume(dir));

@@ -2,6 +2,7 @@
 // consensus-link.ts starts it, and it exits with the process.
 import { parentPort, workerData } from "node:worker_threads";
 import { assert } from "../../kernel/assert.ts";
+import type { Disk, Logger } from "../../kernel/ports.ts";
 import type { Channel } from "../../master/consensus/channel.ts";
 import { openMember } from "../../master/consensus/member.ts";
 import type { ToDecider, ToMember } from "../../master/consensus/messages.ts";
@@ -11,6 +12,7 @@ import { raftNetwork } from "../net/raft-network.ts";
 import { nodeClock } from "../node/clock.ts";
 import { compressors } from "../node/compression.ts";
 import { createNodeDisk } from "../node/disk.ts";
+import { DiskReserve } from "../node/disk-reserve.ts";
 import { startLagMonitor } from "../node/event-loop-lag.ts";
 import { nodeRandom } from "../node/random.ts";
 import { collectStartupGarbage } from "../node/startup-garbage.ts";
@@ -25,7 +27,7 @@ const channel: Channel<ToDecider, ToMember> = {
 };
 
 async function open(config: ConsensusConfig): Promise<StartupResult> {
-  const { self, members, joining, clusterName, dataDirectory, archive } = config;
+  const { self, members, joining, clusterName, archive } = config;
   const logger = await createLogger(config.logging);
   const own = members.find(({ id }) => id === self);
   assert(own !== undefined, "the member list must include this master", { self });
@@ -40,7 +42,7 @@ async function open(config: ConsensusConfig): Promise<StartupResult> {
       clock: nodeClock,
       random: nodeRandom(),
       network: raft.network,
-      disk: createNodeDisk(dataDirectory),
+      disk: openDisk(config, logger),
       directory: "log",
       archive: { ...archive, compressor: compressors()[0], clock: nodeClock },
       raftListenAddress: raft.listenAddress,
@@ -53,6 +55,15 @@ async function open(config: ConsensusConfig): Promise<StartupResult> {
   // A pause would delay a leader's heartbeats.
   collectStartupGarbage(() => member.raft.status().role === "follower");
   return { kind: "opened", opened: { snapshotIndex: member.snapshotIndex, status: member.status } };
+}
+
+function openDisk({ dataDirectory, reserveBytes = 0 }: ConsensusConfig, logger: Logger): Disk {
+  const disk = createNodeDisk(dataDirectory);
+  if (reserveBytes === 0) return disk;
+  const reserve = new DiskReserve(dataDirectory, reserveBytes, logger);
+  reserve.keepFilled(nodeClock);
+  // On a full disk, the archive deletes segments instead.
+  return reserve.protect(disk, (path) => !path.includes("/archive/"));
 }
 
 const opening = await open(workerData as ConsensusConfig).catch(

@@ -91,6 +91,8 @@ export interface MasterConfig {
   /** A file of hosts, or null: see whitelist.ts. */
   readonly whitelistPath?: string | null;
   readonly snapshotIntervalEntries: number;
+  /** The disk space that is held for the log. */
+  readonly reserveBytes?: number;
   /** Retention limits of the log archive. A `bytesMax` of 0 disables the archive. */
   readonly archive: { readonly bytesMax: number; readonly ageMsMax: number };
   /** There are no scheduled backups if omitted. */
@@ -223,7 +225,18 @@ function startMember(config: MasterConfig, own: MasterMember): Promise<Consensus
   const members = config.joining ? [own] : config.members;
   const raft = { listenHost: config.listenHost, tls: config.raftTls, insecure: config.insecureRaft };
   return startConsensus(
-    { self, members, joining, clusterName, dataDirectory, raft, archive, snapshotIntervalEntries, logging },
+    {
+      self,
+      members,
+      joining,
+      clusterName,
+      dataDirectory,
+      raft,
+      archive,
+      snapshotIntervalEntries,
+      reserveBytes: config.reserveBytes,
+      logging,
+    },
     (reason) => exitOnFatalError(config, reason, "bug"),
   );
 }

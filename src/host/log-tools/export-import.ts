@@ -21,6 +21,7 @@ import {
 import { FAILURES_FILE } from "../daemons/failure-counts.ts";
 import { compressors } from "../node/compression.ts";
 import { PRIVATE_DIR_MODE, PRIVATE_FILE_MODE } from "../node/disk.ts";
+import { RESERVE_FILE } from "../node/disk-reserve.ts";
 import { LOG_DIR } from "./log-dir.ts";
 
 const HEADER_BYTES = 32;
@@ -155,7 +156,7 @@ export async function importLog(
 ): Promise<LogExportSummary> {
   await mkdir(dataDirectory, { recursive: true });
   const existing = (await readdir(dataDirectory)).filter(
-    (name) => !name.startsWith("lock") && name !== FAILURES_FILE,
+    (name) => !name.startsWith("lock") && name !== FAILURES_FILE && name !== RESERVE_FILE,
   );
   if (existing.length > 0)
     throw new Error(`${dataDirectory} is not empty: a log can only be imported into a new directory`);

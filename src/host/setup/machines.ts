@@ -6,6 +6,9 @@ import { type Address, DEFAULT_PORTS, formatAddress } from "../../kernel/address
 import { BACKUP_COUNT_DEFAULT, BACKUP_INTERVAL_SECONDS_DEFAULT } from "../backups/limits.ts";
 import { CONFIG_DIR, SYSTEM_USERS, systemdUnit } from "./units.ts";
 
+/** Lasts for tens of thousands of log entries. */
+const DISK_RESERVE_MB = 64;
+
 export interface Machine {
   readonly name: string;
   /** The API address. */
@@ -97,6 +100,7 @@ export async function masterFiles(
           "data-dir": "/var/lib/tepui/master",
           "backup-dir": "/var/lib/tepui/backups",
         }),
+    "disk-reserve": DISK_RESERVE_MB,
     "backup-interval": BACKUP_INTERVAL_SECONDS_DEFAULT,
     "backup-count": BACKUP_COUNT_DEFAULT,
     ...(plan.region !== undefined && { domain: { fault_domain: { region: plan.region, zone: "default" } } }),
@@ -162,6 +166,7 @@ export async function agentFiles(
     "work-dir": isLocalMachine(machine) ? "data" : "/var/lib/tepui/agent",
     runtime: "process",
     resources: INSTALLED_AGENT_PORTS,
+    "enforce-container-disk-quota": true,
     region: plan.region,
     ...TLS_SETTINGS,
     "authenticate-http-readonly": true,

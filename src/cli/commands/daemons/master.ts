@@ -134,6 +134,13 @@ export const settings: readonly Setting[] = [
     parse: wholeNumber(10, 100_000_000),
   },
   {
+    flags: "--disk-reserve <megabytes>",
+    description:
+      "space that a file in the data directory holds, so that the master keeps running when the disk is full",
+    default: 0,
+    parse: wholeNumber(0, 65_536),
+  },
+  {
     flags: "--log-archive-bytes <bytes>",
     description:
       "maximum size of the archive of compressed log segments and their snapshots; 0 disables the archive",
@@ -200,6 +207,7 @@ export interface MasterFlags
   readonly requireAgentDomain?: boolean;
   readonly weights?: readonly string[];
   readonly snapshotInterval: number;
+  readonly diskReserve: number;
   readonly logArchiveBytes: number;
   readonly logArchiveAge: number;
   readonly exportRedis?: string;
@@ -252,6 +260,7 @@ async function run(flags: MasterFlags): Promise<void> {
     policy: policyFromFlags(flags),
     whitelistPath: flags.whitelist ?? null,
     snapshotIntervalEntries: flags.snapshotInterval,
+    reserveBytes: flags.diskReserve * 1024 ** 2,
     archive: { bytesMax: flags.logArchiveBytes, ageMsMax: flags.logArchiveAge * 1000 },
     backups: toBackupSettings(flags),
     exportRedis: flags.exportRedis ?? null,

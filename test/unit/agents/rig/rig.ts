@@ -6,6 +6,7 @@ import type { ServerProbe } from "../../../../src/agents/checks/probe.ts";
 import type { Fetcher, Sandboxes } from "../../../../src/agents/ports.ts";
 import type { RuntimeName } from "../../../../src/agents/runtime.ts";
 import type { RunTask } from "../../../../src/contract/agent-protocol.ts";
+import type { DiskStatus } from "../../../../src/contract/metrics/disk-pressure.ts";
 import type { ExecutorInfo, FrameworkInfo, TaskInfo } from "../../../../src/contract/types.ts";
 import { asMillis } from "../../../../src/kernel/ids.ts";
 import { silentLogger } from "../../../../src/kernel/ports.ts";
@@ -58,6 +59,7 @@ export class Rig {
   readonly removedSandboxes: string[] = [];
   /** The available fraction of the sandboxes' disk. */
   freeFraction: () => number = () => 1;
+  diskStatus: (() => DiskStatus) | undefined;
   /** The fetcher's behavior. */
   fetch: Fetcher["fetch"] = async () => undefined;
   /** The result of a probe: an HTTP status, or 0 for a refused connection. */
@@ -88,6 +90,7 @@ export class Rig {
       random: seededRandom(`${this.#options.seed ?? 1}-${this.#starts++}`),
       network: this.master.network(isAlive),
       disk: this.disk.mount(isAlive),
+      ...(this.diskStatus && { diskStatus: this.diskStatus }),
       runtime: this.machine.runtime(isAlive, this.#options.runtime),
       sandboxes: this.#sandboxes(),
       volumes: this.volumes.mount(isAlive),
