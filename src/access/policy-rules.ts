@@ -2,9 +2,10 @@
 import { isObject } from "../kernel/is-object.ts";
 import { err, ok, type Result } from "../kernel/result.ts";
 import { POLICY_VALUE_CHARACTERS_MAX, POLICY_VALUES_MAX } from "./limits.ts";
+import { parseMaxima } from "./maxima.ts";
 import { RULE_NAMES, type WorkloadPolicy } from "./workload-policy.ts";
 
-export type PolicyField = keyof WorkloadPolicy;
+export type PolicyField = keyof typeof RULE_NAMES;
 export type ListField = "capabilities" | "hostMounts" | "registries";
 
 export const POLICY_FIELDS = Object.keys(RULE_NAMES) as readonly PolicyField[];
@@ -52,7 +53,13 @@ export function normalizeRuleValue(field: ListField, text: string): string {
 export function parsePolicyChanges(json: unknown): Result<Partial<WorkloadPolicy>, string> {
   if (!isObject(json)) return err('"policy" must be an object');
   const changes: Record<string, unknown> = {};
-  for (const [name, value] of Object.entries(json)) {
+  const { max, ...rules } = json;
+  if (max !== undefined) {
+    const maxima = parseMaxima(max);
+    if (!maxima.ok) return maxima;
+    changes.max = maxima.value;
+  }
+  for (const [name, value] of Object.entries(rules)) {
     const field = POLICY_FIELDS.find((each) => each === name);
     if (field === undefined)
       return err(`Unknown policy rule "${name}"; expecting ${POLICY_FIELDS.join(", ")}`);
@@ -92,9 +99,11 @@ export function formatRuleValue(value: WorkloadPolicy[PolicyField] = false): str
 
 /** Lists what the policy allows, as in `root=containers devices registries=*`. */
 export function describePolicy(policy: WorkloadPolicy): string {
-  return POLICY_FIELDS.flatMap((field) => {
+  const rules = POLICY_FIELDS.flatMap((field) => {
     const text = formatRuleValue(policy[field]);
     if (text === "denied" || text === "none") return [];
     return policy[field] === true ? RULE_NAMES[field] : `${RULE_NAMES[field]}=${text}`;
-  }).join(" ");
+  });
+  const maxima = Object.entries(policy.max ?? {}).map(([name, value]) => `max-${name}=${value}`);
+  return [...rules, ...maxima].join(" ");
 }

@@ -18,7 +18,22 @@ export interface WorkloadPolicy {
   readonly registries: readonly string[];
   /** The seccomp profile `user-namespaces`, which image builds need. Absent means false. */
   readonly userNamespaces?: boolean;
+  /** Limits besides the quota. A change replaces all of them. */
+  readonly max?: NamespaceMaxima;
 }
+
+/** An absent field sets no limit. */
+export interface NamespaceMaxima {
+  /** In MB: what the namespace's definitions, configs and secrets may take of a store that it shares with others. */
+  readonly store?: number;
+  /** In MB: the memory that a container may use if it requests less. It is also the limit of one that sets none. */
+  readonly memory?: number;
+  /** The processes and threads of one container. */
+  readonly pids?: number;
+}
+
+/** For new namespaces. */
+export const DEFAULT_MAXIMA: Required<NamespaceMaxima> = { store: 32, memory: 4_096, pids: 8_192 };
 
 /** Allows ordinary containers and no access to the host. */
 export const DEFAULT_WORKLOAD_POLICY: WorkloadPolicy = {
@@ -43,4 +58,4 @@ export const RULE_NAMES = {
   plainProcesses: "plain-processes",
   registries: "registries",
   userNamespaces: "user-namespaces",
-} as const satisfies Readonly<Record<keyof WorkloadPolicy, string>>;
+} as const satisfies Readonly<Record<Exclude<keyof WorkloadPolicy, "max">, string>>;

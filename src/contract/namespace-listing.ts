@@ -1,8 +1,8 @@
 // The JSON bodies of /tepui/v1/namespaces.
 import type { MemberRole, NamespaceMember } from "../access/namespaces.ts";
-import type { WorkloadPolicy } from "../access/workload-policy.ts";
+import type { NamespaceMaxima, WorkloadPolicy } from "../access/workload-policy.ts";
 
-export type { MemberRole, NamespaceMember, WorkloadPolicy };
+export type { MemberRole, NamespaceMaxima, NamespaceMember, WorkloadPolicy };
 
 /** Amounts by resource name. `mem` and `disk` are in MB. */
 export type ResourceAmounts = Readonly<Record<string, number>>;
@@ -27,6 +27,8 @@ export interface NamespaceInfo {
   readonly limits: ResourceAmounts;
   /** Allocated to or reserved by the namespace's roles. Excludes offers. */
   readonly allocated: ResourceAmounts;
+  /** In MB: what counts toward `policy.max.store`. */
+  readonly stored?: number;
   /** The client's role in the namespace, or null if it is not a member. */
   readonly yourRole: MemberRole | null;
 }

@@ -52,3 +52,6 @@ export const DECLARATIONS_SINCE = 11;
 
 /** The first format in which a token records its creator, and a ticket always records the token that requested it. */
 export const TOKEN_ORIGINS_SINCE = 11;
+
+/** The first format in which a workload policy has limits. */
+export const MAXIMA_SINCE = 11;

@@ -1,7 +1,12 @@
 // Frameworks' key-value stores. A store has an owner, a name and versioned keys. A revision is the cluster's event
 // count at the time of a change, so revisions are unique and increase across all stores.
 
-import { DECLARATION_FIELDS, type Declaration, declarationSize } from "../kernel/declarations/entry.ts";
+import {
+  chargedNamespace,
+  DECLARATION_FIELDS,
+  type Declaration,
+  declarationSize,
+} from "../kernel/declarations/entry.ts";
 import { detachString } from "../kernel/detach-string.ts";
 import type { FrameworkId } from "../kernel/ids.ts";
 import { STORE_CHANGE_CHARACTERS_MAX, STORE_ENTRY_CHARACTERS, STORE_OWNER_CHARACTERS_MAX } from "./limits.ts";
@@ -27,6 +32,8 @@ export interface Store extends StoreName {
   entries: Map<string, StoredEntry>;
   /** The total size of `entries`, as counted by `entrySize`. */
   characters: number;
+  /** The part of `characters` that each namespace is charged. Absent while it would be empty. */
+  charged?: Map<string, number>;
 }
 
 export interface StoreName {
@@ -79,6 +86,19 @@ export function findStore({ all }: Stores, { owner, name }: StoreName): Store | 
 /** Returns the entry's size in characters, including a fixed overhead. */
 export function entrySize({ key, value, declares }: StoreValue): number {
   return STORE_ENTRY_CHARACTERS + key.length + value.length + declarationSize(declares);
+}
+
+/** Call for each entry that is added to the store, and with -1 for each that is removed. */
+export function countEntry(store: Store, entry: StoreValue, sign: 1 | -1 = 1): void {
+  const size = sign * entrySize(entry);
+  store.characters += size;
+  const namespace = chargedNamespace(entry.declares);
+  if (namespace === undefined) return;
+  store.charged ??= new Map();
+  const total = (store.charged.get(namespace) ?? 0) + size;
+  if (total > 0) store.charged.set(namespace, total);
+  else store.charged.delete(namespace);
+  if (store.charged.size === 0) delete store.charged;
 }
 
 export function withoutDeclaration({ declares: _declares, ...entry }: StoreValue): StoreValue {

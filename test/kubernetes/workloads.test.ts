@@ -10,6 +10,7 @@ import { eventually } from "../support/cluster.ts";
 import { testAdmission } from "./admission-cases.ts";
 import { CREATE, HOST_STATE, type KubernetesSite, startKubernetesSite } from "./cluster.ts";
 import { testNetworkAndVolumes } from "./network-cases.ts";
+import { testRevocation } from "./revocation-cases.ts";
 import { testSecondCluster, USE_SECOND } from "./second-cluster-cases.ts";
 
 const TIMEOUT_MS = 120_000;
@@ -84,6 +85,7 @@ test("create writes a working kubeconfig, and starts no node", async () => {
   expect(await run("tepui kubernetes ls")).toMatch(/^dev +platform +v1\.34\.\d+ +1\/1 +0 +0 +ready$/m);
 });
 
+testRevocation(() => site);
 testAdmission(() => site);
 testNetworkAndVolumes(() => site);
 

@@ -6,6 +6,7 @@ import { sendText, writeResponseHead } from "../../http/responses.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import { asId } from "../../kernel/ids.ts";
 import { type ContainerRecord, kindOf } from "../checkpoints/records.ts";
+import { checkLimitChange, withinNamespace } from "../policy/namespace-limits.ts";
 import type { ContainerControls, ContainerLimits } from "../runtime.ts";
 import { listProcesses, readCounters } from "../runtimes/cgroups/inspection.ts";
 import type { AgentApi } from "./api.ts";
@@ -113,6 +114,8 @@ async function changeLimits(
       throw new Refusal(400, `Expecting '${name}' to be 0 or at least ${minimum}`);
     return value;
   });
+  const refusal = checkLimitChange(agent.state, container, { memoryBytes, pids });
+  if (refusal !== null) throw new Refusal(403, refusal);
   const limits: ContainerLimits = {
     ...(container.limits ?? container.spec.limits),
     ...(cpuQuotaMillis === undefined ? {} : { cpuHard: cpuQuotaMillis > 0, cpuQuotaMillis }),
@@ -123,7 +126,7 @@ async function changeLimits(
   const used = (await agent.usage(container.containerId))?.mem_rss_bytes ?? 0;
   if (memoryBytes !== undefined && memoryBytes > 0 && memoryBytes < used)
     throw new Refusal(409, `The container uses ${used} bytes of memory, which is more than the new limit`);
-  await agent.resize(container.containerId, limits);
+  await agent.resize(container.containerId, withinNamespace(agent.state, container, limits));
 }
 
 async function statistics({ agent }: AgentApi, { containerId, pid }: ContainerRecord): Promise<unknown> {

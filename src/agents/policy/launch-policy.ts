@@ -14,14 +14,14 @@ import { type ContainerRecord, kindOf } from "../checkpoints/records.ts";
 import type { LaunchPolicy } from "../runtime.ts";
 import { NESTED_SANDBOXES } from "../sandboxes/layout.ts";
 import type { Core } from "../supervisor/core.ts";
-import { tasksWithin } from "../views/agent-state.ts";
+import { type AgentState, tasksWithin } from "../views/agent-state.ts";
 
 export function allocatedRole(resources: readonly Resource[] = []): string | undefined {
   return resources.find(({ allocation_info }) => allocation_info?.role !== undefined)?.allocation_info?.role;
 }
 
 /** Returns undefined for a container outside every namespace. */
-function policyOf(core: Core, container: ContainerRecord): NamespacePolicy | undefined {
+export function policyOf(core: AgentState, container: ContainerRecord): NamespacePolicy | undefined {
   if (core.policies.size === 0) return undefined;
   const root = lineage(core, container).at(-1) ?? container;
   const role =
@@ -32,7 +32,7 @@ function policyOf(core: Core, container: ContainerRecord): NamespacePolicy | und
 }
 
 /** The container and its ancestors, innermost first. */
-function lineage(core: Core, container: ContainerRecord): readonly ContainerRecord[] {
+function lineage(core: AgentState, container: ContainerRecord): readonly ContainerRecord[] {
   const parent = container.parent === undefined ? undefined : core.containers.get(container.parent);
   return parent === undefined ? [container] : [container, ...lineage(core, parent)];
 }

@@ -2,6 +2,7 @@
 
 import { type ContainerRecord, isTerminal, kindOf } from "../checkpoints/records.ts";
 import { executorLimits, podLimits, sharesMemory } from "../container-spec/resource-limits.ts";
+import { withinNamespace } from "../policy/namespace-limits.ts";
 import type { ContainerLimits } from "../runtime.ts";
 import { tasksWithin } from "../views/agent-state.ts";
 import { type Core, emitEffect, nestedContainers, saveContainer, tasksIn } from "./core.ts";
@@ -47,7 +48,7 @@ function resizeToFitTasks(
   const tasks = tasksWithin(core, container.containerId).filter(({ state }) => !isTerminal(state));
   const infos = tasks.map(({ info }) => info);
   const desired = computeLimits(container.executor ?? {}, infos);
-  resize(core, container, nextLimits(desired, currentLimits(container)));
+  resize(core, container, withinNamespace(core, container, nextLimits(desired, currentLimits(container))));
 }
 
 function resize(core: Core, container: ContainerRecord, limits: ContainerLimits): void {

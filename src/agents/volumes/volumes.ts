@@ -10,6 +10,7 @@ import { ok, type Result } from "../../kernel/result.ts";
 import { isSameVolume, isTerminal, type VolumeIdentity, type VolumeRecord } from "../checkpoints/records.ts";
 import { VOLUME_RETRY_MS } from "../limits.ts";
 import { launchPolicy } from "../policy/launch-policy.ts";
+import { applyNamespaceLimits } from "../policy/namespace-limits.ts";
 import {
   type Core,
   emitEffect,
@@ -286,7 +287,7 @@ export function launchNow(core: Core, id: ContainerId): void {
   if (user === undefined || !core.awaitingVolumes.delete(id) || container === undefined) return;
   emitEffect(core, {
     do: "launch",
-    container: assignGpus(core, container),
+    container: assignGpus(core, applyNamespaceLimits(core, container)),
     user,
     ...launchPolicy(core, container),
   });

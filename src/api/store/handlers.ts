@@ -7,6 +7,7 @@ import { TASK_SECRETS_SINCE } from "../../state/format.ts";
 import { findStore, type Store, type StoreName, type StoreValue, storeIdOf } from "../../state/stores.ts";
 import { type ApiContext, confirmReply, replyToOutcome, unconfirmedReply } from "../context.ts";
 import type { EndpointHandler, PathRequest } from "../endpoints/request.ts";
+import { diskOutage } from "../health/disk-outage.ts";
 import { badRequest, legacyJson, longLegacyJson, type Reply, text } from "../http/reply.ts";
 import { createTimeSlicer } from "../metrics/time-slicer.ts";
 import { authorizeClaims } from "./claims.ts";
@@ -48,6 +49,8 @@ export function changeStore(context: ApiContext, request: PathRequest): Reply | 
   if (sealed === null) return badRequest(NO_KEY);
   // A query parameter, because older masters reject unknown fields.
   const [store, usesReserve] = [name.value, query.has("reserve")];
+  const outage = usesReserve || put.length === 0 ? undefined : diskOutage(context.master);
+  if (outage !== undefined) return errorJson(413, { kind: "too-large", message: outage });
   return context.master
     .submit({ kind: "change-store", store, adopts: context.gate.isSecured, usesReserve, ...sealed })
     .then((outcome) => replyToChange(context, outcome, target, store));
@@ -60,7 +63,9 @@ function replyToChange(
   store: StoreName,
 ): Reply | Promise<Reply> {
   if (outcome.kind === "done" && outcome.reply?.kind === "store-changed")
-    return revisionReply(changedJson(context.master.state(), store, outcome.reply.revision));
+    return revisionReply(
+      changedJson(context.master.state(), store, outcome.reply.revision, diskOutage(context.master)),
+    );
   if (outcome.kind === "rejected") {
     const { code, message, keys } = outcome.rejection;
     if (code === "store-conflict")

@@ -3,6 +3,7 @@
 import type { Chunks } from "../../contract/codec/composer.ts";
 import type { Clock } from "../../kernel/ports.ts";
 import type { ClusterState } from "../../state/model.ts";
+import { fullNamespaces } from "../../state/namespaces/store-usage.ts";
 import { findStore, isFull, type StoredEntry, type StoreName } from "../../state/stores.ts";
 import { PAGE_BYTES } from "../limits.ts";
 import { createTimeSlicer } from "../metrics/time-slicer.ts";
@@ -68,8 +69,16 @@ export function listingHead({ eventCount, restore }: ClusterState, more = ""): s
   return `"revision":${eventCount},${more}${info === undefined ? "" : `"restore":${JSON.stringify(info)},`}"entries":[`;
 }
 
-/** The response to a successful change. */
-export function changedJson({ stores }: ClusterState, name: StoreName, revision: number): string {
-  const { owner } = findStore(stores, name) ?? name;
-  return `{"revision":${revision}${isFull(stores, owner) ? ',"isFull":true' : ""}}`;
+/**
+ * The response to a successful change.
+ * @param outage why no store may grow, if there is a reason
+ */
+export function changedJson(state: ClusterState, name: StoreName, revision: number, outage?: string): string {
+  const { owner } = findStore(state.stores, name) ?? name;
+  const full = fullNamespaces(state, owner);
+  return JSON.stringify({
+    revision,
+    ...((outage !== undefined || isFull(state.stores, owner)) && { isFull: true, reason: outage }),
+    ...(full.length > 0 && { fullNamespaces: full }),
+  });
 }

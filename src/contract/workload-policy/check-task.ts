@@ -11,6 +11,7 @@ import type { ContainerInfo, ExecutorInfo, TaskInfo } from "../types.ts";
 import { checkContainer, checkMounts, checkUris, firstDenial } from "./check-container.ts";
 import { checkImage } from "./images.ts";
 import { needsPrivileged } from "./linux-options.ts";
+import { type AskedLimits, checkMaxima } from "./maxima.ts";
 import { type Denial, type NamespacePolicy, type PolicyViolation, violation } from "./violation.ts";
 
 type Launch = Pick<TaskInfo, "command" | "container">;
@@ -25,7 +26,7 @@ const SANDBOXES = { own: "/", parent: "/" };
  */
 export function checkTaskPolicy(
   { name, policy }: NamespacePolicy,
-  task: Launch & Pick<TaskInfo, "executor" | "labels">,
+  task: Launch & Pick<TaskInfo, "executor" | "labels" | "resources" | "limits">,
   executor: ExecutorInfo | undefined,
   frameworkUser: string,
 ): PolicyViolation | null {
@@ -40,7 +41,18 @@ export function checkTaskPolicy(
     denial ??
     checkExecutorLabels(policy, runner) ??
     needsPrivileged(policy, delegates, `the label ${DELEGATED_ADDRESSES_LABEL}`);
-  return first === null ? null : violation(name, first);
+  if (first !== null) return violation(name, first);
+  const message = policy.max === undefined ? null : checkMaxima({ name, policy }, askedLimits(task));
+  return message === null ? null : { rule: "max", message };
+}
+
+function askedLimits(task: Pick<TaskInfo, "container" | "executor" | "resources" | "limits">): AskedLimits {
+  const memory = (task.resources ?? []).filter(({ name }) => name === "mem");
+  return {
+    requestMb: memory.reduce((sum, { scalar }) => sum + (scalar?.value ?? 0), 0),
+    memoryMb: task.limits?.mem?.value,
+    pids: parseContainerOptions({}, task.executor?.container ?? task.container, true, SANDBOXES).limits.pids,
+  };
 }
 
 export function checkExecutorLabels(

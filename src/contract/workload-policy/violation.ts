@@ -6,7 +6,7 @@ export type NamespacePolicy = Pick<Namespace, "name" | "policy">;
 export type RuleName = (typeof RULE_NAMES)[keyof typeof RULE_NAMES];
 
 export interface PolicyViolation {
-  readonly rule: RuleName;
+  readonly rule: RuleName | "max";
   readonly message: string;
 }
 

@@ -142,7 +142,7 @@ function workloadsOf(
       const denial = await denialOf(role);
       if (denial !== undefined)
         return err(createRejection(403, `${core.name} cannot use the role ${role}: ${denial}`));
-      return await driver.run((step) => putWorkload(step, path, spec), { audit, addsData: true });
+      return await driver.run((step) => putWorkload(step, path, spec), { audit, addsDataTo: role });
     },
     remove: (path, audit) => driver.run((step) => removeWorkload(step, path), { audit }),
   };

@@ -35,7 +35,8 @@ export interface EngineBase {
   readonly logger: Logger;
   readonly namespaces: NamespaceCache;
   readonly servicesApi: LocalServicesApi;
-  isStoreFull(): boolean;
+  /** @throws RequestError if the namespace may add nothing to the store */
+  checkRoom(namespace: string): void;
   /** Ends the term. For the exceptions of background work, which would otherwise end the process. */
   readonly fail: (error: unknown) => void;
   readonly events: Events;

@@ -53,7 +53,7 @@ export function dockerFramework(options: DockerFrameworkOptions): BuiltInFramewo
     scheduler: { ...options.scheduler, name: DOCKER_FRAMEWORK },
     encode: ([key, value, isSecret, declares]) => {
       const json = JSON.stringify(value);
-      if (isSecret === true) return [key, { value: json, secret: true }];
+      if (isSecret === true) return [key, { value: json, secret: true, ...(declares && { declares }) }];
       return [key, declares === undefined ? json : { value: json, declares }];
     },
     async recover(entries, ports, term) {
@@ -97,7 +97,7 @@ function startTerm(
     events: createEventLog(clock),
     agents: cachedAgents(() => fetchAgents(masters, platform), clock),
     signal: term.signal,
-    isStoreFull: () => core.isStoreFull,
+    checkRoom: (namespace) => core.checkRoom(namespace),
     frameworkId: () => core.state.frameworkId,
     table: openTables(tables, write),
     orphans,

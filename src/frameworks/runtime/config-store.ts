@@ -1,9 +1,10 @@
 // Stores each config file once, under its digest, however many versions, runs and instances use it. Stored definitions
 // and tasks carry only the key, so scaling a service or starting a run does not copy the file into the log again.
 import { createHash } from "node:crypto";
+import { chargedNamespace, chargeTo } from "../../kernel/declarations/entry.ts";
 import { isObject } from "../../kernel/is-object.ts";
 import type { StoreEntry } from "../sdk/index.ts";
-import type { KeyWrite, StoreWrite } from "./store-writer.ts";
+import type { StoreWrite } from "./store-writer.ts";
 
 const KEY_PREFIX = "config/";
 
@@ -52,11 +53,14 @@ export class ConfigStore {
 
   /** Returns groups that write new files before the entries that refer to them, and delete unused files afterwards. */
   *split(group: readonly StoreWrite[]): Iterable<readonly StoreWrite[]> {
-    const added: KeyWrite[] = [];
+    const added: StoreWrite[] = [];
     let mayHaveUnused = false;
     const writes = group.map(([key, value]): StoreWrite => {
       if (this.#references.delete(key)) mayHaveUnused = true;
-      const extract = (json: string) => (hasConfigs(json) ? this.#extract(key, json, added) : json);
+      const { declares } = chargeTo(typeof value === "object" ? chargedNamespace(value.declares) : undefined);
+      const add = (fileKey: string, file: string) =>
+        void added.push([fileKey, declares ? { value: file, declares } : file]);
+      const extract = (json: string) => (hasConfigs(json) ? this.#extract(key, json, add) : json);
       if (typeof value === "string") return [key, extract(value)];
       return [key, value === undefined || value.secret ? value : { ...value, value: extract(value.value) }];
     });
@@ -67,7 +71,7 @@ export class ConfigStore {
     for (const key of this.#stored) if (!used.has(key) && this.#stored.delete(key)) yield [[key, undefined]];
   }
 
-  #extract(owner: string, json: string, added: KeyWrite[]): string {
+  #extract(owner: string, json: string, add: (key: string, value: string) => void): string {
     const keys: string[] = [];
     this.#references.set(owner, keys);
     return mapConfigs(json, (file: Content) => {
@@ -75,7 +79,7 @@ export class ConfigStore {
       const contentKey = configKeyOf(file);
       keys.push(contentKey);
       // Quoted, because earlier releases parse every value of their store as JSON.
-      if (!this.#stored.has(contentKey)) added.push([contentKey, `"${bytesOf(file).toString("base64")}"`]);
+      if (!this.#stored.has(contentKey)) add(contentKey, `"${bytesOf(file).toString("base64")}"`);
       this.#stored.add(contentKey);
       return { ...rest, contentKey };
     });

@@ -34,7 +34,8 @@ export interface Supervisor {
   /** Whether the core has thrown recently, or anything is set aside. */
   isWary(): boolean;
   isSetAside(name: string): boolean;
-  isStoreFull(): boolean;
+  /** See `StoreWriter.refusalFor`. */
+  storeRefusal(namespaces: readonly string[] | null): Error | undefined;
 }
 
 /**

@@ -5,7 +5,7 @@ import { type Deferred, deferred } from "../../kernel/deferred.ts";
 import type { Timer } from "../../kernel/ports.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
 import type { Guard, RuntimePorts, Supervisor } from "./core.ts";
-import { setAside, stepFailed, storeFull } from "./errors.ts";
+import { setAside, stepFailed } from "./errors.ts";
 import { type Kinded, nameOfEvent, offersOf, partsOf } from "./input-names.ts";
 import { CHECKED_RECORDS_PER_STEP, SET_ASIDE_REFUSE_SECONDS, TIMER_MS_MAX } from "./limits.ts";
 import { Outbox, type StepOutput } from "./outbox.ts";
@@ -36,8 +36,11 @@ export interface StepCore<Step, Input extends Kinded, Entry, Effect> {
 export interface RunOptions {
   /** Goes to the audit log if the step writes anything, and names the request if it fails. */
   readonly audit?: UserRequest | undefined;
-  /** The request is refused while the store is full. Deletions and the bookkeeping of existing work must not set it. */
-  readonly addsData?: boolean;
+  /**
+   * The namespace to which the request adds data, or "". It is refused while the store has no room for that. Deletions and
+   * the bookkeeping of existing work must not set it.
+   */
+  readonly addsDataTo?: string;
 }
 
 /** Without a runner, as in a unit test, an exception is reported as an unhandled rejection. */
@@ -45,7 +48,7 @@ const UNSUPERVISED: Supervisor = {
   onException: (error) => void Promise.reject(error),
   isWary: () => false,
   isSetAside: () => false,
-  isStoreFull: () => false,
+  storeRefusal: () => undefined,
 };
 
 export class StepDriver<Step, Input extends Kinded, Entry, Effect> {
@@ -77,9 +80,15 @@ export class StepDriver<Step, Input extends Kinded, Entry, Effect> {
     return this.#outbox.error;
   }
 
-  /** For a request that only its step can classify. Others use `addsData`. */
-  get isStoreFull(): boolean {
-    return this.#supervisor.isStoreFull();
+  /** Whether `checkRoom` fails for any namespace. */
+  lacksRoom(): boolean {
+    return this.#supervisor.storeRefusal(null) !== undefined;
+  }
+
+  /** For a request that only its step can classify. Others use `addsDataTo`. @throws RequestError 507 */
+  checkRoom(namespaces: readonly string[]): void {
+    const refusal = this.#supervisor.storeRefusal(namespaces);
+    if (refusal !== undefined) throw refusal;
   }
 
   /** Resolves when the input's entries are persisted and its effects are performed. Rejects with a `RequestError`. */
@@ -99,9 +108,9 @@ export class StepDriver<Step, Input extends Kinded, Entry, Effect> {
    * Resolves and rejects like `handle`.
    */
   async run<Value>(apply: (step: Step) => Value, options: RunOptions = {}): Promise<Value> {
-    const { audit = this.#currentRequest, addsData = false } = options;
+    const { audit = this.#currentRequest, addsDataTo } = options;
     const name = audit && `the request "${audit.action} ${audit.about.join(", ")}" of ${audit.principal}`;
-    if (addsData && this.isStoreFull) throw storeFull();
+    if (addsDataTo !== undefined) this.checkRoom([addsDataTo]);
     if (name !== undefined && this.#supervisor.isSetAside(name)) throw setAside(name);
     let value!: Value;
     this.#handleQueued();

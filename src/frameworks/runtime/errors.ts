@@ -26,9 +26,10 @@ export function setAside(name: string): RequestError {
   return new RequestError(500, `the framework has set aside ${name} after repeated failures`);
 }
 
-export function storeFull(): RequestError {
+export function storeFull(reason?: string): RequestError {
   return new RequestError(
     507,
-    "the store is full (STORE_OWNER_CHARACTERS_MAX): delete unused services, jobs, containers or Kubernetes objects",
+    reason ??
+      "the store is full (STORE_OWNER_CHARACTERS_MAX): delete unused services, jobs, containers or Kubernetes objects",
   );
 }

@@ -210,7 +210,7 @@ export class FrameworkRunner<Entry, Core> {
       onException: (error, name) => this.#onException(attempt, error, name),
       isWary: () => faults.isWary,
       isSetAside: (name) => faults.isSetAside(name),
-      isStoreFull: () => writer.isFull,
+      storeRefusal: (namespaces) => writer.refusalFor(namespaces),
     };
   }
 

@@ -1,8 +1,10 @@
 // Fenced writes to a framework's store. Every write is conditional on the version of a fencing key, so a former leader cannot
 // write after a new leader has started.
+import { storeLimitMessage } from "../../contract/auth/namespaces.ts";
 import { declarationSize } from "../../kernel/declarations/entry.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
-import type { KeyStore, StoreRejection, StoreValue } from "../sdk/index.ts";
+import type { KeyStore, StoreChanged, StoreRejection, StoreValue } from "../sdk/index.ts";
+import { RequestError, storeFull } from "./errors.ts";
 import { LEASE_KEY } from "./lease.ts";
 import { CHANGE_CHARACTERS_MAX, CHANGE_KEYS_MAX } from "./limits.ts";
 
@@ -23,7 +25,8 @@ export class LeaseLost extends Error {
 export class StoreWriter {
   readonly #store: KeyStore;
   readonly #fence: Readonly<Record<string, number>>;
-  #isFull = false;
+  /** The response to the last write. */
+  #space: Omit<StoreChanged, "revision"> = {};
   #isRechecking = false;
 
   /**
@@ -50,7 +53,7 @@ export class StoreWriter {
       return await StoreWriter.claim(store, leaseVersion, { holdsLease });
     if (!claimed.ok) throw errorOf(claimed.error);
     const writer = new StoreWriter(store, { ...lease, [TERM_KEY]: claimed.value.revision });
-    writer.#isFull = claimed.value.isFull === true;
+    writer.#space = claimed.value;
     return writer;
   }
 
@@ -59,17 +62,24 @@ export class StoreWriter {
     this.#fence = fence;
   }
 
-  /** As of the last write. Writes still succeed, because they use the reserve, so the caller must refuse new work. */
-  get isFull(): boolean {
-    return this.#isFull;
+  /**
+   * Why no work may be added to these namespaces, as of the last write. Writes still succeed, because they use the reserve,
+   * so the caller must refuse the work.
+   * @param namespaces null for all
+   */
+  refusalFor(namespaces: readonly string[] | null): RequestError | undefined {
+    const { isFull, reason, fullNamespaces } = this.#space;
+    if (isFull === true) return storeFull(reason);
+    const full = fullNamespaces?.find((name) => namespaces?.includes(name) ?? true);
+    return full === undefined ? undefined : new RequestError(507, storeLimitMessage(full));
   }
 
   /** Notices when another writer has freed space. Call it periodically; it sends a request only while the store is full. */
   async recheckSpace(): Promise<void> {
-    if (!this.#isFull || this.#isRechecking) return;
+    if (!(this.#space.isFull ?? this.#space.fullNamespaces) || this.#isRechecking) return;
     this.#isRechecking = true;
     const result = await this.#store.change({}).catch(() => undefined);
-    if (result?.ok) this.#isFull = result.value.isFull === true;
+    if (result?.ok) this.#space = result.value;
     this.#isRechecking = false;
   }
 
@@ -93,7 +103,7 @@ export class StoreWriter {
         useReserve: true,
       });
       if (!result.ok) throw errorOf(result.error);
-      this.#isFull = result.value.isFull === true;
+      this.#space = result.value;
       audit = {};
     }
   }

@@ -20,6 +20,7 @@ export type {
   MemberRole,
   NamespaceChanges,
   NamespaceInfo,
+  NamespaceMaxima,
   NamespaceMember,
   NamespaceMemberInfo,
   NewNamespace,

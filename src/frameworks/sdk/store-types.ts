@@ -82,6 +82,10 @@ export interface StoreChanged {
   readonly revision: number;
   /** Set if the owner's stores have reached their size limit. A change without writes reports it too. */
   readonly isFull?: true;
+  /** Why `isFull` is set, if the cause is not the size limit. */
+  readonly reason?: string;
+  /** The namespaces that have reached their limit in the owner's stores. */
+  readonly fullNamespaces?: readonly string[];
 }
 
 /** Why a change was rejected. A rejected change has no effect. */

@@ -16,9 +16,11 @@ export interface Declaration {
   readonly unreadyTasks?: readonly string[];
   /** The digests or ids (`sha256:…`) of images that pruning must keep, in the namespaces of `paths`, or else for the principal. */
   readonly images?: readonly string[];
+  /** One namespace, toward whose limit in the store the entry counts. Defaults to that of the first path. */
+  readonly chargedTo?: readonly string[];
 }
 
-export const DECLARATION_FIELDS = ["paths", "pendingTasks", "unreadyTasks", "images"] as const;
+export const DECLARATION_FIELDS = ["paths", "pendingTasks", "unreadyTasks", "images", "chargedTo"] as const;
 
 /** Per field. */
 export const DECLARATION_ITEMS_MAX = 1_000;
@@ -46,4 +48,15 @@ export function digestsIn(references: readonly unknown[]): readonly string[] {
   const texts = references.filter((each) => typeof each === "string");
   const digests = texts.flatMap((each) => /(?:^|@)(sha256:[0-9a-f]{64})$/.exec(each)?.[1] ?? []);
   return withinLimits([...new Set(digests)]);
+}
+
+/** The namespace need not exist. */
+export function chargedNamespace(declaration: Declaration | undefined): string | undefined {
+  if (declaration === undefined) return undefined;
+  return declaration.chargedTo?.[0] ?? /^\/([^/]+)\//.exec(declaration.paths?.[0] ?? "")?.[1];
+}
+
+/** Charges an entry to a namespace without showing it to the members. */
+export function chargeTo(namespace: string | undefined): { readonly declares?: Declaration } {
+  return namespace === undefined || namespace === "" ? {} : { declares: { chargedTo: [namespace] } };
 }

@@ -1,6 +1,7 @@
 // Serializes frameworks' key-value stores as snapshot units and restores them.
 import {
   changeSize,
+  countEntry,
   detachEntry,
   entrySize,
   type RecentChange,
@@ -20,7 +21,7 @@ type Head = Pick<Store, "owner" | "name" | "frameworkId">;
 export function* storeUnits(forgotten: number, stores: Stores, images: BeforeImages): Generator<Unit, void> {
   if (forgotten > 0) yield unit(TAGS.storesForgotten, forgotten);
   for (const store of images.list(stores.all, valuesOf)) {
-    const { entries, characters: _counted, ...head } = images.object(store);
+    const { entries, characters: _counted, charged: _charged, ...head } = images.object(store);
     yield unit(TAGS.store, head);
     for (const entry of images.list(entries, valuesOf)) {
       yield unit(TAGS.storeEntry, entry, entry.value.length);
@@ -51,7 +52,7 @@ function addEntry(draft: Draft, value: StoredEntry): void {
   const store = requireParent(draft.store);
   const entry = detachEntry(value);
   store.entries.set(entry.key, entry);
-  store.characters += entrySize(entry);
+  countEntry(store, entry);
 }
 
 function addChange(draft: Draft, [id, head]: readonly [string, Omit<RecentChange, "put">]): void {

@@ -1,10 +1,13 @@
 // Changes to frameworks' key-value stores. A change is atomic and applies only if its keys have the expected versions.
 
+import { storeLimitMessage } from "../../access/maxima.ts";
+import { chargedNamespace } from "../../kernel/declarations/entry.ts";
 import type { ChangeStore } from "../commands.ts";
 import type { Event } from "../events.ts";
 import { DECLARATIONS_SINCE } from "../format.ts";
 import { STORE_OWNER_CHARACTERS_MAX, STORE_RESERVE_CHARACTERS_MAX, STORES_MAX } from "../limits.ts";
 import type { ClusterState, Framework } from "../model.ts";
+import { remainingCharacters } from "../namespaces/store-usage.ts";
 import {
   changeIdOf,
   charactersOf,
@@ -26,7 +29,10 @@ export function decideChangeStore(state: ClusterState, command: ChangeStore): De
   const done = changeId === undefined ? undefined : findAppliedRevision(state, name, changeId);
   if (done !== undefined) return changed([], done);
   const store = findStore(state.stores, name);
-  const rejection = checkVersions(store, command) ?? checkLimits(state, store, command);
+  const rejection =
+    checkVersions(store, command) ??
+    checkLimits(state, store, command) ??
+    checkNamespaces(state, store, command);
   if (rejection !== null) return rejection;
   if (frameworkId !== undefined && !state.frameworks.has(frameworkId))
     return rejected("framework-unknown", "Framework cannot be found");
@@ -122,6 +128,23 @@ function checkLimits(
     `The stores of ${owner === "" ? "anonymous clients" : owner} would hold ${total} characters, ` +
       `but the limit is ${limit} (STORE_OWNER_CHARACTERS_MAX${reserve})`,
   );
+}
+
+/** A writer that uses the reserve refuses new work itself. */
+function checkNamespaces(
+  state: ClusterState,
+  store: Store | undefined,
+  command: ChangeStore,
+): Decision | null {
+  if (command.usesReserve === true || state.namespaces.size === 0) return null;
+  const remaining = remainingCharacters(state, (store ?? command.store).owner);
+  for (const value of command.put) {
+    const namespace = chargedNamespace(value.declares);
+    const grows = entrySize(value) > currentSize(store, value.key);
+    if (namespace !== undefined && grows && remaining(namespace) <= 0)
+      return rejected("store-full", storeLimitMessage(namespace));
+  }
+  return null;
 }
 
 function currentSize(store: Store | undefined, key: string): number {

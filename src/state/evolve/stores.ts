@@ -6,8 +6,8 @@ import type { ClusterState } from "../model.ts";
 import {
   changeIdOf,
   changeSize,
+  countEntry,
   detachEntry,
-  entrySize,
   type RecentChange,
   type Store,
   type StoredEntry,
@@ -57,14 +57,15 @@ function newStore({ all }: Stores, { owner, name }: StoreName): Store {
 
 function set(store: Store, entry: StoredEntry): void {
   const before = store.entries.get(entry.key);
-  store.characters += entrySize(entry) - (before === undefined ? 0 : entrySize(before));
+  countEntry(store, entry);
+  if (before !== undefined) countEntry(store, before, -1);
   store.entries.set(entry.key, entry);
 }
 
 function remove(store: Store, key: string): void {
   const entry = store.entries.get(key);
   if (entry === undefined) return;
-  store.characters -= entrySize(entry);
+  countEntry(store, entry, -1);
   store.entries.delete(key);
 }
 

@@ -9,7 +9,7 @@ import { accepted, type Decision, rejected } from "../decide/decision.ts";
 import { mastersTooOld } from "../decide/format.ts";
 import { decideUpdateQuotas } from "../decide/quotas.ts";
 import type { Event } from "../events.ts";
-import { USER_NAMESPACES_SINCE } from "../format.ts";
+import { MAXIMA_SINCE, USER_NAMESPACES_SINCE } from "../format.ts";
 import { imagesOf } from "../images/catalog.ts";
 import type { ClusterState } from "../model.ts";
 import { servicesOwnersOf } from "../named-volumes/namespaces.ts";
@@ -34,6 +34,8 @@ export function decideNamespace(state: ClusterState, command: NamespaceCommand):
     command.policy.userNamespaces !== undefined &&
     state.format < USER_NAMESPACES_SINCE
   )
+    return mastersTooOld();
+  if ("policy" in command && command.policy.max !== undefined && state.format < MAXIMA_SINCE)
     return mastersTooOld();
   switch (command.kind) {
     case "create-namespace":

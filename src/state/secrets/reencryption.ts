@@ -6,7 +6,7 @@ import type { EventKinds } from "../event-kinds/event-kind.ts";
 import { noEffects } from "../event-kinds/receivers.ts";
 import { findExecutor } from "../lookups.ts";
 import type { ClusterState, Executor, Task } from "../model.ts";
-import { detachEntry, entrySize } from "../stores.ts";
+import { countEntry, detachEntry } from "../stores.ts";
 import {
   type EntryReencryption,
   type LaunchId,
@@ -58,7 +58,8 @@ function reencryptEntry({ stores }: ClusterState, { storeId, key, value }: Entry
   const before = store?.entries.get(key);
   if (store === undefined || before === undefined) return;
   const after = detachEntry({ ...before, value });
-  store.characters += entrySize(after) - entrySize(before);
+  countEntry(store, after);
+  countEntry(store, before, -1);
   store.entries.set(key, after);
 }
 

@@ -1,7 +1,11 @@
 // `tepui namespace`: manages namespaces, with their quota, workload policy and members.
 import { Command, InvalidArgumentError } from "commander";
 import { MEMBER_ROLES, type MemberRef, type MemberRole, parseMember } from "../../../access/namespaces.ts";
-import { DEFAULT_WORKLOAD_POLICY, type WorkloadPolicy } from "../../../access/workload-policy.ts";
+import {
+  DEFAULT_MAXIMA,
+  DEFAULT_WORKLOAD_POLICY,
+  type WorkloadPolicy,
+} from "../../../access/workload-policy.ts";
 import type { NamespaceChanges, NamespaceInfo, NewNamespace } from "../../../contract/namespace-listing.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { clusterTarget, queryLeader, sendToLeader } from "../../client/masters.ts";
@@ -11,6 +15,7 @@ import { type Setting, validated, withSettings } from "../../flags/settings.ts";
 import { print, printJson } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
 import { formatQuotaError } from "../cluster/quota.ts";
+import { changedMaxima, parseMaxFlag } from "./max-flags.ts";
 import { resolveMember } from "./member-names.ts";
 import { printNamespace, printNamespaces } from "./output.ts";
 import { parseRuleFlag, policyChanges, RULE_LIST } from "./policy-flags.ts";
@@ -55,6 +60,17 @@ const changeSettings: readonly Setting[] = [
     description:
       "set the quota even if the guarantees exceed the cluster's capacity or the usage exceeds the limit",
   },
+  {
+    flags: "--max <name=value>",
+    description:
+      "set the limit store or memory, in MB, or pids, or remove it with the value none; can be repeated. " +
+      `A new namespace has ${Object.entries(DEFAULT_MAXIMA)
+        .map((pair) => pair.join("="))
+        .join(", ")}`,
+    variable: "TEPUI_NAMESPACE_MAX",
+    separator: ",",
+    parse: (text) => validated(text, parseMaxFlag),
+  },
   ruleSetting(
     "allow",
     `allow a rule of the workload policy, or add values to it; the rules are ${RULE_LIST}`,
@@ -85,6 +101,7 @@ interface ChangeFlags extends OperatorFlags {
   readonly guarantee?: Amounts;
   readonly limit?: Amounts;
   readonly force?: boolean;
+  readonly max?: readonly string[];
   readonly allow?: readonly string[];
   readonly deny?: readonly string[];
 }
@@ -158,7 +175,11 @@ async function create(name: string, flags: CreateFlags): Promise<void> {
   const members = MEMBER_ROLES.flatMap((role) =>
     (flags[role] ?? []).map((text) => ({ ...parseMemberFlag(text), role })),
   );
-  const namespace: NewNamespace = { name, members, ...changesOf(DEFAULT_WORKLOAD_POLICY, flags) };
+  const namespace: NewNamespace = {
+    name,
+    members,
+    ...changesOf({ ...DEFAULT_WORKLOAD_POLICY, max: DEFAULT_MAXIMA }, flags),
+  };
   await sendChanges(flags, "POST", PATH, namespace);
   const created = await fetchNamespace(name, flags);
   printResult(created, flags);
@@ -170,17 +191,20 @@ async function create(name: string, flags: CreateFlags): Promise<void> {
 }
 
 async function update(name: string, flags: ChangeFlags): Promise<void> {
-  if ([flags.guarantee, flags.limit, flags.allow, flags.deny].every((flag) => flag === undefined))
-    throw new Error("specify --guarantee, --limit, --allow or --deny");
+  if ([flags.guarantee, flags.limit, flags.max, flags.allow, flags.deny].every((flag) => flag === undefined))
+    throw new Error("specify --guarantee, --limit, --max, --allow or --deny");
   const { policy } = await fetchNamespace(name, flags);
   await sendChanges(flags, "PUT", pathOf(name), changesOf(policy, flags));
   await show(name, flags);
 }
 
 function changesOf(policy: WorkloadPolicy, flags: ChangeFlags): NamespaceChanges {
-  const { guarantee, limit, force = false, allow = [], deny = [] } = flags;
+  const { guarantee, limit, max, force = false, allow = [], deny = [] } = flags;
   return {
-    policy: policyChanges(policy, allow, deny),
+    policy: {
+      ...policyChanges(policy, allow, deny),
+      ...(max && { max: changedMaxima(policy.max ?? {}, max) }),
+    },
     force,
     ...(guarantee === undefined ? {} : { guarantees: guarantee }),
     ...(limit === undefined ? {} : { limits: limit }),

@@ -1,4 +1,5 @@
 // The tables of `tepui namespace`.
+import { formatMaximum, MAXIMUM_NAMES } from "../../../access/maxima.ts";
 import { formatMember } from "../../../access/namespaces.ts";
 import { formatRuleValue, POLICY_FIELDS } from "../../../access/policy-rules.ts";
 import { RULE_NAMES } from "../../../access/workload-policy.ts";
@@ -25,6 +26,13 @@ export function printNamespace(namespace: NamespaceInfo): void {
   if (members.length === 0)
     print(`No members. Create a token for one with: tepui tokens create NAME --namespace ${name}`);
   else print(table(["MEMBER", "ROLE", "TOKEN OF"], memberRows));
+  print("");
+  const limitRows = MAXIMUM_NAMES.map((each) => [
+    each,
+    formatMaximum(each, policy.max?.[each]),
+    each === "store" ? formatMaximum(each, namespace.stored ?? 0) : "per container",
+  ]);
+  print(table(["LIMIT", "MAXIMUM", "USED"], limitRows));
   print("");
   print(
     table(

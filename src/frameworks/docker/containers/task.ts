@@ -5,6 +5,7 @@ import { layerParameters } from "../../../contract/layers/request.ts";
 import { namedVolume, type VolumeRequest } from "../../../contract/named-volumes.ts";
 import type { CommandInfo, ContainerInfo, Labels, TaskInfo } from "../../../contract/types.ts";
 import { checkTaskPolicy } from "../../../contract/workload-policy/check-task.ts";
+import { requestingMemory } from "../../../contract/workload-policy/maxima.ts";
 import { WORKLOAD_LABEL, workloadLabel } from "../../../kernel/declarations/workload.ts";
 import { killPolicyWithGrace } from "../../sdk/index.ts";
 import type { EngineBase } from "../engine.ts";
@@ -108,7 +109,12 @@ function policyViolation({ namespaces }: EngineBase, container: Launchable) {
   const policy = namespaces.current.policies.get(container.namespace);
   if (policy === undefined) return null;
   const task = taskOf(container, { taskId: container.id, isLayerOnly: false, hasLayer: false });
-  return checkTaskPolicy({ name: container.namespace, policy }, task, undefined, "root");
+  return checkTaskPolicy(
+    { name: container.namespace, policy },
+    requestingMemory(task, requestsOf(container).mem),
+    undefined,
+    "root",
+  );
 }
 
 /** Variables are secrets, which the masters encrypt in the log and show to nobody. */

@@ -90,8 +90,8 @@ export class DockerCore implements RunningCore {
     });
   }
 
-  get isStoreFull(): boolean {
-    return this.#driver.isStoreFull;
+  checkRoom(namespace: string): void {
+    this.#driver.checkRoom([namespace]);
   }
 
   /** Runs one step. Resolves when its writes are persisted and its effects have been applied. */

@@ -1,11 +1,16 @@
 // The core's keys in the store. A container has two, so that a change of its state does not write its definition again.
 
-import { type Declaration, digestsIn } from "../../../kernel/declarations/entry.ts";
+import { chargeTo, type Declaration, digestsIn } from "../../../kernel/declarations/entry.ts";
 import { pathOfContainer } from "../model.ts";
 import type { Leftover, Tracked } from "./model.ts";
 
 /** An undefined value deletes the key. */
-export type Entry = readonly [key: string, value: unknown, isSecret?: boolean, declares?: Declaration];
+export type Entry = readonly [
+  key: string,
+  value: unknown,
+  isSecret?: boolean,
+  declares?: Declaration | undefined,
+];
 
 export const FRAMEWORK_KEY = "framework";
 export const DEFINITION_PREFIX = "container/";
@@ -23,7 +28,10 @@ export function containerEntries(before: Tracked | undefined, after: Tracked): r
   const declares = { paths: [pathOfContainer(after)], images: digestsIn([definition.imageId]) };
   const stateEntry: Entry = [STATE_PREFIX + after.id, state, false, declares];
   if (before?.definition === definition && before.endpoints === endpoints) return [stateEntry];
-  return [[DEFINITION_PREFIX + after.id, { definition, endpoints }], stateEntry];
+  return [
+    [DEFINITION_PREFIX + after.id, { definition, endpoints }, false, chargeTo(after.namespace).declares],
+    stateEntry,
+  ];
 }
 
 export function removalEntries(id: string): readonly Entry[] {

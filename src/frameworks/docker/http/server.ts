@@ -6,7 +6,7 @@ import { whenSafeToRespond } from "../../../http/request-body.ts";
 import { createHttpServer } from "../../../http/server.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Clock, Logger } from "../../../kernel/ports.ts";
-import { RequestError, storeFull } from "../../runtime/errors.ts";
+import { RequestError } from "../../runtime/errors.ts";
 import type { Engine } from "../engine.ts";
 import type { Caller } from "./caller.ts";
 import { EngineError } from "./errors.ts";
@@ -103,7 +103,7 @@ export class EngineServer {
     const { route, params } = this.#router(request.method ?? "GET", path);
     const caller = await session.authorize(route.access);
     const engine = session.engine();
-    if (route.addsData && engine.isStoreFull()) throw storeFull();
+    if (route.addsData) engine.checkRoom(caller.namespace);
     let body: Promise<Uint8Array> | undefined;
     const bytes = () => (body ??= isReleased ? readReleasedBody(request) : readRequestBody(request));
     if (isReleased && request.headers["content-length"] !== undefined) await bytes();

@@ -1,4 +1,5 @@
 // The persistent objects of the Docker framework other than containers: JSON values under `KIND/NAMESPACE/KEY`.
+import { chargeTo } from "../../../kernel/declarations/entry.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
 import type { StoreEntry } from "../../sdk/index.ts";
 import type { Entry } from "../core/store-entries.ts";
@@ -51,7 +52,7 @@ function openTable(kind: string, stored: readonly StoreEntry[], write: Write): T
       if (storeKey.length > KEY_CHARACTERS_MAX) throw new EngineError(400, "the name is too long");
       checkStoredSize(value);
       set(namespace, key, value);
-      await write([storeKey, value, secret], request);
+      await write([storeKey, value, secret, chargeTo(namespace).declares], request);
     },
     async delete(namespace, key, { request } = {}) {
       if (namespaces.get(namespace)?.delete(key) === true)

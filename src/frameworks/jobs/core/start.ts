@@ -62,9 +62,10 @@ export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): 
     handle: (input) => driver.handle(input),
     needsVolumes: () => needsVolumes(state),
     demand: () => demandOf(state, ports),
-    define: (definition, mode) => driver.run((step) => defineJob(step, definition, mode), { addsData: true }),
+    define: (definition, mode) =>
+      driver.run((step) => defineJob(step, definition, mode), addsTo(definition.id)),
     remove: (id, { stopRuns = false } = {}) => driver.run((step) => removeJob(step, id, stopRuns)),
-    start: (id, args) => driver.run((step) => startJob(step, id, args), { addsData: true }),
+    start: (id, args) => driver.run((step) => startJob(step, id, args), addsTo(id)),
     markSucceeded: (id) => driver.run((step) => markSucceeded(step, id)),
     stopRun: (jobId, runId) => driver.run((step) => stopJobRun(step, jobId, runId)),
     onBehalfOf: (request, act) => driver.onBehalfOf(request, act),
@@ -82,4 +83,9 @@ function handleInput(step: Step, input: JobsInput): void {
   else if (input.kind === "namespaces") confineRoles(step, input.namespaces);
   else if (input.kind === "offers") handleOffers(step, input.offers, input.volumes);
   else handleStatusUpdate(step, input.status);
+}
+
+/** The first part of an id such as `shop.report` may be a namespace. */
+function addsTo(jobId: string): { readonly addsDataTo: string } {
+  return { addsDataTo: jobId.slice(0, Math.max(0, jobId.indexOf("."))) };
 }

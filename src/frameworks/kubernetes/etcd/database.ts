@@ -1,6 +1,5 @@
 // The single writer of a cluster's objects. A write is applied in memory at once, so that later transactions see it,
 // and is committed to the store with the other writes of its batch. Reads and watches see only committed revisions.
-import { storeFull } from "../../runtime/errors.ts";
 import type { SteadyClock } from "../../runtime/steady-time.ts";
 import { StoreWriter } from "../../runtime/store-writer.ts";
 import type { KeyStore } from "../../sdk/index.ts";
@@ -116,8 +115,9 @@ export class Database {
     const kv = { key, value, lease, createRevision, modRevision, version: (before?.version ?? 0) + 1 };
     const isStored = before === undefined || !isHeartbeat(name, before, kv);
     if (isStored) this.#checkQuota(before, kv);
-    if (isStored && this.#writer.isFull && addsData(name, before, kv))
-      throw new GrpcError(STATUS.resourceExhausted, storeFull().message);
+    const refusal = isStored ? this.#writer.refusalFor([]) : undefined;
+    if (refusal !== undefined && addsData(name, before, kv))
+      throw new GrpcError(STATUS.resourceExhausted, refusal.message);
     this.#apply(name, kv, isStored);
   }
 

@@ -1,10 +1,10 @@
 // Puts the services core on the step driver, and offers its operations to the API.
 
+import { namespaceNameOf } from "../../../contract/auth/namespaces.ts";
 import { toError } from "../../../kernel/errors.ts";
 import { ok, type Result } from "../../../kernel/result.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
 import { StepDriver } from "../../runtime/driver.ts";
-import { storeFull } from "../../runtime/errors.ts";
 import type { Now } from "../../runtime/steady-time.ts";
 import type { Adopter } from "../../runtime/survivors.ts";
 import type { Demand, DisruptionBudgets } from "../../sdk/pure.ts";
@@ -22,7 +22,12 @@ import type { Action } from "./actions.ts";
 import { adopt, classify } from "./adoption/adopt.ts";
 import { adjustToRestore } from "./adoption/restored-entries.ts";
 import { type Core, newCore, snapshotOf } from "./core.ts";
-import { addsWork, cancelDeployment, changeDesiredState, killInstances } from "./deployments/change.ts";
+import {
+  cancelDeployment,
+  changeDesiredState,
+  killInstances,
+  pathsWithMoreWork,
+} from "./deployments/change.ts";
 import { type Input, nameOfInput } from "./inputs.ts";
 import { clearDelay } from "./instances/backoff.ts";
 import { checkInvariants } from "./invariants.ts";
@@ -99,7 +104,11 @@ class CoreServices implements RunningServices {
       try {
         outcome = change(desired, version);
         if (!outcome.ok) return undefined;
-        if (this.driver.isStoreFull && addsWork(desired, outcome.value, options)) throw storeFull();
+        // Comparing all definitions is slow, so it is done only while some store is full.
+        if (this.driver.lacksRoom()) {
+          const grown = pathsWithMoreWork(desired, outcome.value, options);
+          if (grown.length > 0) this.driver.checkRoom(grown.map(namespaceNameOf));
+        }
         return outcome.value;
       } catch (error) {
         outcome = toError(error);

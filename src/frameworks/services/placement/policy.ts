@@ -1,5 +1,6 @@
 // Checks an app or a pod against its namespace's workload policy.
 import type { Offer } from "../../../contract/types.ts";
+import { requestingMemory } from "../../../contract/workload-policy/maxima.ts";
 import { type Namespaces, namespaceOf } from "../../shared/definitions/namespaces.ts";
 import {
   checkDefinitionPolicy,
@@ -63,7 +64,15 @@ function sampleLaunch(spec: RunSpec): SampleLaunch {
   const { launch, launch_group: group } = (
     spec.kind === "app" ? launchApp(spec.definition, grant) : launchPod(spec.definition, grant)
   ).operation;
-  return { tasks: launch?.task_infos ?? group?.task_group.tasks ?? [], executor: group?.executor };
+  const memory =
+    spec.kind === "app"
+      ? [spec.definition.mem]
+      : spec.definition.containers.map(({ resources }) => resources.mem);
+  const tasks = launch?.task_infos ?? group?.task_group.tasks ?? [];
+  return {
+    tasks: tasks.map((task, at) => requestingMemory(task, memory[at] ?? 0)),
+    executor: group?.executor,
+  };
 }
 
 function sampleGrant(spec: RunSpec): Grant {

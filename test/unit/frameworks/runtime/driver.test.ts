@@ -172,7 +172,7 @@ it("audits only the requests that write", async () => {
 it("refuses only the requests that add data while the store is full, and notices free space", async () => {
   const { clock, store, toy } = await setUp();
   const write = (addsData: boolean) =>
-    toy().driver.run(({ entries }) => entries.push(["a", "1"]), { addsData });
+    toy().driver.run(({ entries }) => entries.push(["a", "1"]), addsData ? { addsDataTo: "" } : {});
   const change = vi
     .spyOn(store, "change")
     .mockResolvedValue({ ok: true, value: { revision: 9, isFull: true } });

@@ -2,8 +2,10 @@
 // namespace is looked up, so that a member cannot tell another namespace from a missing one.
 import { canBeConfined, ownRefsOf } from "../../../../access/memberships.ts";
 import { formatMember, type MemberRef, parseMember } from "../../../../access/namespaces.ts";
+import { DEFAULT_MAXIMA } from "../../../../access/workload-policy.ts";
 import type { Permission, Principal } from "../../../../contract/auth/permissions.ts";
 import { tryDecodeUri } from "../../../../kernel/uri.ts";
+import { MAXIMA_SINCE } from "../../../../state/format.ts";
 import { isSameMember } from "../../../../state/namespaces/evolve.ts";
 import type { NamespaceCommand } from "../../../../state/namespaces/types.ts";
 import { localNetworkNames } from "../../../../state/network/task-namespace.ts";
@@ -59,10 +61,17 @@ export async function createNamespace(context: ApiContext, request: PathRequest)
   if (!settings.ok) return badRequest(settings.error);
   const members = parseMembers(fields.value.members ?? []);
   if (!members.ok) return badRequest(members.error);
+  const defaults = context.master.state().format < MAXIMA_SINCE ? {} : { max: DEFAULT_MAXIMA };
+  const policy = { ...defaults, ...settings.value.policy };
   return (
     authorize(context, request, name, permissionsFor(settings.value.quota !== null)) ??
     rejectSelfConfinement(request.principal, members.value) ??
-    (await submit(context, request, { kind: "create-namespace", ...settings.value, members: members.value }))
+    (await submit(context, request, {
+      kind: "create-namespace",
+      ...settings.value,
+      policy,
+      members: members.value,
+    }))
   );
 }
 

@@ -1,5 +1,6 @@
 // /v2/secrets: sets, lists and removes the secrets that services and jobs use. A secret is authorized like the service path of
 // the same name. No route returns a value.
+import { chargeTo } from "../../../../kernel/declarations/entry.ts";
 import { FrameworkError, type KeyStore, type StoreChange, type StoreEntry } from "../../../sdk/index.ts";
 import { json, message, type Reply } from "../../../shared/api/reply.ts";
 import type { ApiRequest } from "../../../shared/api/request.ts";
@@ -35,7 +36,7 @@ export async function putSecret(context: ProcessContext, request: ApiRequest): P
     commit(
       store,
       {
-        put: { [key]: { value, secret: true } },
+        put: { [key]: { value, secret: true, ...chargeTo(name.includes("/") ? name.split("/")[0] : "") } },
         delete: keys.filter((each) => each !== key),
         ...audited(context, "set secret", name),
       },

@@ -73,17 +73,20 @@ export function changeDesiredState(
 }
 
 /** False if the change only deletes or scales down, which a full store allows. */
-export function addsWork(before: DesiredState, after: DesiredState, options: ChangeOptions = {}): boolean {
+export function pathsWithMoreWork(
+  before: DesiredState,
+  after: DesiredState,
+  options: ChangeOptions = {},
+): readonly string[] {
   const ports = new ServicePorts();
   const grows = (old: RunSpec | undefined, spec: RunSpec): boolean =>
     old === undefined ||
     instanceCountOf(spec) >= instanceCountOf(old) ||
     !isSameConfig(old, ports.assign(spec, old));
   const specs = diffSpecs(before.specs, after.specs, new Set(options.restart));
-  const hasNewGroup = [...after.groups.keys()].some((id) => !before.groups.has(id));
-  return (
-    hasNewGroup || [...specs].some(([id, spec]) => spec !== undefined && grows(before.specs.get(id), spec))
-  );
+  const newGroups = [...after.groups.keys()].filter((id) => !before.groups.has(id));
+  const grown = [...specs].filter(([id, spec]) => spec !== undefined && grows(before.specs.get(id), spec));
+  return [...newGroups, ...grown.map(([id]) => id)];
 }
 
 function deleteVolumes(core: Core, specId: PathId): void {

@@ -30,7 +30,12 @@ async function startTerm(setAside?: string) {
       secret: () => undefined,
       persist: async () => undefined,
       send,
-      supervisor: { onException, isSetAside, isWary: () => setAside !== undefined, isStoreFull: () => false },
+      supervisor: {
+        onException,
+        isSetAside,
+        isWary: () => setAside !== undefined,
+        storeRefusal: () => undefined,
+      },
     },
     [],
   );
