@@ -111,13 +111,7 @@ export async function openAgentAccess(
     requiresAuthentication,
     admit: (presented, isRequired) => authenticateRequest(authenticator, presented, isRequired),
     acls: files.acls,
-    async isRevoked(principal) {
-      if (principal.holder === undefined) return false;
-      return hasLostRights(
-        principal,
-        await lookUp(`${WHOAMI_PATH}?${new URLSearchParams({ holder: principal.holder })}`),
-      );
-    },
+    isRevoked: (principal) => isRevoked(principal, lookUp),
   };
   return {
     access: isConfigured ? access : null,
@@ -173,6 +167,17 @@ async function withMemberships(
   return { ...principal, ...identity };
 }
 
+async function isRevoked(
+  principal: Principal,
+  lookUp: (path: string) => Promise<Principal | null>,
+): Promise<boolean> {
+  const { holder, name } = principal;
+  if (holder === undefined) return false;
+  const now = await lookUp(`${WHOAMI_PATH}?${new URLSearchParams({ holder })}`);
+  // An older master describes the agent instead.
+  return (now === null || now.name === name) && hasLostRights(principal, now);
+}
+
 interface WhoamiRequest {
   readonly path: string;
   readonly authorization: string | undefined;
@@ -210,7 +215,8 @@ function askMaster(
         .then((parts: readonly Buffer[]) => {
           const { statusCode } = response;
           if (statusCode === 200) resolve(principalFromResponse(Buffer.concat(parts).toString("utf8")));
-          else if (statusCode === 401) resolve(null);
+          // With a query, the rejected credential is the agent's own.
+          else if (statusCode === 401 && path === WHOAMI_PATH) resolve(null);
           else reject(new Error(`${master} failed to authenticate the client: HTTP ${statusCode}`));
         })
         .catch(reject);

@@ -168,7 +168,11 @@ test("a ticket identifies its holder to one agent, and masters reject it", async
   };
   const whoAmIFor = (extraHeaders: object) =>
     sendRequest(port, { path: "/tepui/v1/whoami", headers: { ...ticket, ...extraHeaders } });
-  expect(JSON.parse((await whoAmIFor({ "tepui-agent": agentId })).text)).toEqual({ name: "kim", role: null });
+  expect(JSON.parse((await whoAmIFor({ "tepui-agent": agentId })).text)).toEqual({
+    name: "kim",
+    role: null,
+    holder: '{"name":"kim"}',
+  });
   for (const other of ["another", ""])
     expect([other, (await whoAmIFor({ "tepui-agent": other })).status]).toEqual([other, 401]);
   const again = { method: "POST", path: "/tepui/v1/tickets", headers: ticket, body };

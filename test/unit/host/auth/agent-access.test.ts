@@ -60,3 +60,31 @@ test("a busy master does not make authentication fail, and the leader is asked f
   const found = await (await open([follower, leader], leader)).access?.admit(presented, true);
   expect(found).toMatchObject({ principal: { name: "kim" } });
 });
+
+test.each([
+  [200, '{"name":null}', true],
+  [200, '{"name":"kim","role":"member"}', true],
+  [200, '{"name":"kim","role":"viewer"}', false],
+  [200, '{"name":"agents","role":"agent"}', false],
+  [401, "The agent's own credential is unknown", "unknown"],
+])(
+  "a master's response %i %s about the holder of a session means revoked: %s",
+  async (status, text, expected) => {
+    const dir = await mkdtemp(join(tmpdir(), "tepui-agent-holder-"));
+    const server = createServer((_request, response) => response.writeHead(status).end(text));
+    await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+    onTestFinished(async () => {
+      server.close();
+      await rm(dir, { recursive: true });
+    });
+    const addresses = [`127.0.0.1:${(server.address() as AddressInfo).port}`];
+    const { access } = await openAgentAccess(
+      { paths: {}, requiresAuthentication: { readonly: true, readwrite: true, executor: true } },
+      { addresses, leader: () => null, agentId: () => null, trust: () => null },
+      dir,
+      silentLogger,
+    );
+    const verdict = access?.isRevoked?.({ name: "kim", role: "viewer", holder: "{}" });
+    expect(await verdict?.catch(() => "unknown")).toBe(expected);
+  },
+);
