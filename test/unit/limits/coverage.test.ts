@@ -31,6 +31,7 @@ const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
   IMAGE_TAGS_MAX: "state/decide/images.test.ts",
   TICKET_TAGS_MAX: "api/images.test.ts",
   ARCHIVE_IMAGES_MAX: "api/images.test.ts",
+  KUBECONFIG_HOLDERS_MAX: "frameworks/kubernetes/hosting/kubeconfig-grants.test.ts",
   KUBERNETES_CLUSTERS_MAX: "frameworks/kubernetes/hosting/api.test.ts",
   KUBERNETES_NAME_CHARACTERS_MAX: "frameworks/kubernetes/hosting/api.test.ts",
   MANAGED_JSON_CHARACTERS_MAX: "frameworks/custom/runtime.test.ts",

@@ -1,6 +1,6 @@
 // Workload policies on a master without authentication: ACCEPT, and what agents receive.
 import { expect, it } from "vitest";
-import { DEFAULT_WORKLOAD_POLICY } from "../../../../src/access/workload-policy.ts";
+import { DEFAULT_MAXIMA, DEFAULT_WORKLOAD_POLICY } from "../../../../src/access/workload-policy.ts";
 import { call, sendRequest, subscribe } from "../support/client.ts";
 import { AGENT_INFO, FakeAgent } from "../support/fake-agent.ts";
 import { startApi } from "../support/fixture.ts";
@@ -70,7 +70,8 @@ it("refuses a namespace's task on an agent of an older release", async () => {
 
 it("sends agents the policies on registration and on every change", async () => {
   const { port, agent, registered } = await startCluster(true);
-  expect(registered.policies).toEqual([{ name: "shop", policy: DEFAULT_WORKLOAD_POLICY }]);
+  const policy = { ...DEFAULT_WORKLOAD_POLICY, max: DEFAULT_MAXIMA };
+  expect(registered.policies).toEqual([{ name: "shop", policy }]);
   const path = "/tepui/v1/namespaces/shop";
   const headers = { "Content-Type": "application/json" };
   await sendRequest(port, {
@@ -79,7 +80,7 @@ it("sends agents the policies on registration and on every change", async () => 
     headers,
     body: JSON.stringify({ policy: { devices: true } }),
   });
-  expect((await agent.nextOf("policy")).policy).toEqual({ ...DEFAULT_WORKLOAD_POLICY, devices: true });
+  expect((await agent.nextOf("policy")).policy).toEqual({ ...policy, devices: true });
   await sendRequest(port, { method: "DELETE", path });
   expect(await agent.nextOf("policy")).toEqual({ kind: "policy", namespace: "shop", policy: null });
   await call(port, "/tepui/v1/namespaces", { name: "bank" });
