@@ -51,6 +51,9 @@ test("every page works for a member, and shows nothing of another namespace", as
     await visit(page, path);
     expect(await page.locator("body").textContent(), path).not.toContain(MARKER);
   }
+  await visit(page, "namespaces");
+  await page.getByText(/^[\d.]+ of 32 MB$/).waitFor();
+  await visit(page, "services/%2Fshop%2Fweb");
   await page.getByRole("button", { name: "Restart" }).click();
   await page.getByRole("dialog").getByRole("button", { name: "Restart" }).click();
   await page.getByRole("dialog").getByRole("status").getByText("Started a rolling restart").waitFor();

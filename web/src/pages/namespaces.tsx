@@ -20,10 +20,21 @@ interface Member {
   readonly role: string;
 }
 
+type Rule = boolean | string | readonly string[];
+
+interface Maxima {
+  readonly store?: number;
+  readonly memory?: number;
+  readonly pids?: number;
+}
+
 interface Namespace {
   readonly name: string;
   readonly members?: readonly Member[];
-  readonly policy: Readonly<Record<string, boolean | string | readonly string[]>>;
+  /** The other fields are rules. */
+  readonly policy: { readonly max?: Maxima };
+  /** In MB. */
+  readonly stored?: number;
   readonly yourRole?: string | null;
 }
 
@@ -71,7 +82,8 @@ function NamespaceCards({
   readonly namespace: Namespace;
   readonly hasChart: boolean;
 }) {
-  const { name, policy } = namespace;
+  const { name, stored = 0 } = namespace;
+  const { max = {}, ...rules } = namespace.policy;
   const [role] = useView<{ rows: readonly Role[] }>("roles", { name }).data?.rows ?? [];
   return (
     <section className="cards namespace" aria-label={name}>
@@ -96,7 +108,17 @@ function NamespaceCards({
       <article>
         <h2>Workload policy</h2>
         <PropertyList
-          items={Object.entries(policy).map(([rule, value]) => [ruleName(rule), formatRule(value)])}
+          items={Object.entries<Rule>(rules).map(([rule, value]) => [ruleName(rule), formatRule(value)])}
+        />
+      </article>
+      <article>
+        <h2>Limits</h2>
+        <PropertyList
+          items={[
+            ["store", max.store === undefined ? `${stored} MB, no limit` : `${stored} of ${max.store} MB`],
+            ["memory", max.memory === undefined ? "no limit" : `${max.memory} MB per container`],
+            ["pids", max.pids === undefined ? "no limit" : `${max.pids} per container`],
+          ]}
         />
       </article>
     </section>
@@ -108,7 +130,7 @@ function ruleName(field: string): string {
   return field.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 }
 
-function formatRule(value: Namespace["policy"][string]): string {
+function formatRule(value: Rule): string {
   if (typeof value === "boolean") return value ? "allowed" : "denied";
   return typeof value === "string" ? value : value.join(", ") || "none";
 }
