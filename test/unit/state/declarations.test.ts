@@ -149,6 +149,15 @@ describe.each([10, FORMAT_VERSION])("in format %i", (format) => {
     expect(entries?.get("instance/i")?.declares !== undefined).toBe(format === FORMAT_VERSION);
   });
 
+  test("a member sees the ids of the frameworks that run its services and jobs", () => {
+    const cluster = clusterOf(format);
+    const entry = { kind: "framework", value: "f1" } as const;
+    put(cluster, "marathon", stored(entry as never));
+    put(cluster, "jobs", { key: "framework", value: '"f1"', declares: declarationOf(entry) });
+    for (const store of ["marathon", "jobs"])
+      expect(keysVisibleIn(cluster, "shop", store)).toEqual(["framework"]);
+  });
+
   test("a container is visible in its own namespace, whatever the order of its fields", () => {
     const cluster = clusterOf(format);
     const other = { namespace: "workshop", name: "decoy" };

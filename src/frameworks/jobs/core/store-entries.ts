@@ -26,7 +26,8 @@ export function storeKeyOf(entry: JobsStoreEntry): string {
 
 /** A task's entry is reached only through its run, so it needs no path. */
 export function declarationOf(entry: JobsStoreEntry): Declaration {
-  if (entry.kind === "framework" || entry.value === undefined) return {};
+  // Every reader needs the framework's id, to find the tasks.
+  if (entry.kind === "framework" || entry.value === undefined) return { paths: [] };
   if (entry.kind === "task") return { paths: [] };
   if (entry.kind === "progress") return { paths: [pathOfJob(entry.id)] };
   const [jobId, { docker, ucr }] =

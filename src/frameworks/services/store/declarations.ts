@@ -6,7 +6,8 @@ import type { StateEntry } from "../core/state/entries.ts";
 import type { Deployment, Instance, RunSpec } from "../model.ts";
 
 export function declarationOf(entry: StateEntry): Declaration {
-  if (entry.kind === "framework" || entry.value === undefined) return {};
+  // Every reader needs the framework's id, to find the tasks.
+  if (entry.kind === "framework" || entry.value === undefined) return { paths: [] };
   if (entry.kind === "instance") return instanceDeclaration(entry.value, entry.spec);
   if (entry.kind === "deployment") return deploymentDeclaration(entry.value);
   const images = entry.kind === "spec" ? pinnedImages(entry.value) : [];
