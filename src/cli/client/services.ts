@@ -103,9 +103,12 @@ export async function hasServicesFramework(target: ClusterTarget): Promise<boole
   return frameworks.some(({ name }) => name === SERVICES_FRAMEWORK);
 }
 
+/** Masters that do not respond at all still fail the command at once. */
+const ELECTION_WAIT_MS = 8_000;
+
 async function discoverAddress(masters: readonly string[]): Promise<string> {
   for (;;) {
-    const target = { masters, deadlineMs: performance.now() };
+    const target = { masters, deadlineMs: performance.now() + ELECTION_WAIT_MS };
     const { frameworks } = (await queryLeader("/frameworks", target)) as FrameworksResponse;
     const named = frameworks.filter(({ name }) => name === SERVICES_FRAMEWORK);
     // Any framework can register under this name, and would then receive the user's credentials.
