@@ -83,12 +83,18 @@ test.concurrent.each(KINDS)("prints both streams of a %s in order, with timestam
 });
 
 test.concurrent("an attached terminal misses no line across rotations", async () => {
-  const task = run("terminal", ["-t"], `seq 1 100000; ${waitFor("more")}; seq 100001 200000`);
-  await eventually("the first lines", () => task.stdout().includes("\n100000\r"));
+  const script = `echo ready; ${waitFor("go")}; seq 1 100000; ${waitFor("more")}; seq 100001 200000`;
+  const task = run("terminal", ["-t"], script);
+  // On a busy machine, the first lines could be rotated before the terminal is attached.
+  await eventually("the terminal", () => task.stdout().includes("ready"));
   const sandbox = await sandboxOf(cluster, "terminal-*");
+  await writeFile(join(sandbox, "go"), "");
+  await eventually("the first lines", () => task.stdout().includes("\n100000\r"));
   await eventually("a rotation", async () => (await diskBytes(join(sandbox, "stdout"))) < 220_000);
   await writeFile(join(sandbox, "more"), "");
-  expect((await task.ended).stdout.replaceAll("\r", "") === numbers(1, 200_000)).toBe(true);
+  const output = (await task.ended).stdout.replaceAll("\r", "");
+  const summary = `${output.length} characters: ${output.slice(0, 40)} … ${output.slice(-40)}`;
+  expect(output === `ready\n${numbers(1, 200_000)}`, summary).toBe(true);
 });
 
 test.concurrent("service logs includes the crashed instance, and --previous selects it", async () => {
