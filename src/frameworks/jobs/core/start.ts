@@ -1,5 +1,7 @@
 // Puts the jobs core on the step driver, and offers its operations to the API.
 
+import { namespaceNameOf } from "../../../contract/auth/namespaces.ts";
+import { pathOfJob } from "../../../contract/auth/service-rules.ts";
 import type { SchedulerAction } from "../../runtime/core.ts";
 import { StepDriver } from "../../runtime/driver.ts";
 import { adjustToRestore, adopt, classify } from "./adoption.ts";
@@ -85,7 +87,6 @@ function handleInput(step: Step, input: JobsInput): void {
   else handleStatusUpdate(step, input.status);
 }
 
-/** The first part of an id such as `shop.report` may be a namespace. */
 function addsTo(jobId: string): { readonly addsDataTo: string } {
-  return { addsDataTo: jobId.slice(0, Math.max(0, jobId.indexOf("."))) };
+  return { addsDataTo: namespaceNameOf(pathOfJob(jobId)) };
 }
