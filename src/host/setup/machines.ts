@@ -6,7 +6,7 @@ import { type Address, DEFAULT_PORTS, formatAddress } from "../../kernel/address
 import { BACKUP_COUNT_DEFAULT, BACKUP_INTERVAL_SECONDS_DEFAULT } from "../backups/limits.ts";
 import { CONFIG_DIR, SYSTEM_USERS, systemdUnit } from "./units.ts";
 
-/** Lasts for tens of thousands of log entries. */
+/** For the log entries of deletions. A large cluster needs more, for its snapshots. */
 const DISK_RESERVE_MB = 64;
 
 export interface Machine {
