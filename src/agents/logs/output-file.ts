@@ -58,13 +58,17 @@ export function watchOutput(path: string, onChange: () => void): FSWatcher | nul
   }
 }
 
-/** Returns the start of the line that contains the offset, or the offset itself within a very long line. */
-export function lineStart(fd: number, offset: number): number {
-  const from = Math.max(0, offset - LOG_LINE_BYTES_MAX);
+/**
+ * Returns the start of the line that contains the offset, or the offset itself within a very long line.
+ * @param start the oldest retained byte, which starts a line although the newline before it is gone
+ */
+export function lineStart(fd: number, offset: number, start: number): number {
+  if (offset <= start) return offset;
+  const from = Math.max(start, offset - LOG_LINE_BYTES_MAX);
   const bytes = Buffer.alloc(offset - from);
   const newline = bytes.subarray(0, readSync(fd, bytes, 0, bytes.length, from)).lastIndexOf(NEWLINE);
   if (newline >= 0) return from + newline + 1;
-  return from === 0 ? 0 : offset;
+  return from === start ? start : offset;
 }
 
 /** Frees the disk space before an offset. The file keeps its size, and concurrent appends are unaffected. */

@@ -62,11 +62,12 @@ export async function findStart(log: OpenLog, query: LogQuery): Promise<LogOffse
 }
 
 /** Returns the start of the first line that was written, or completed, at or after a time. */
-function offsetAt({ view: { index } }: OpenLog, stream: LogStream, file: LogFile, sinceMs: number): number {
+function offsetAt({ view }: OpenLog, stream: LogStream, file: LogFile, sinceMs: number): number {
+  const { index, start } = view;
   const position = index.search(({ time }) => time >= sinceMs);
   const offset = index.at(position - 1)[stream];
   const isAllOlder = position === index.length && file.mtimeMs < sinceMs;
-  return isAllOlder || offset >= file.size ? file.size : lineStart(file.handle.fd, offset);
+  return isAllOlder || offset >= file.size ? file.size : lineStart(file.handle.fd, offset, start[stream]);
 }
 
 async function startOfTail({ handle, size }: LogFile, first: number, lines: number): Promise<number> {

@@ -215,7 +215,7 @@ export class TaskLog {
       wanted,
     );
     const offset = Math.max(0, held, wanted - LOG_HOLD_BYTES_MAX);
-    const aligned = lineStart(fd, offset);
+    const aligned = lineStart(fd, offset, this.start[stream]);
     // A line that is longer than the limit is cut.
     return offset - aligned < maxBytes / 2 ? aligned : offset;
   }

@@ -102,6 +102,9 @@ test("discards whole lines, but not those that a reader still needs", async () =
   const release = logs.view(sandbox).hold({ stdout: 30_005 });
   write("stdout", LINES);
   await advanceUntil("rotation up to the reader", () => isDiscardedUpTo(30_000));
+  let rounds = 0;
+  await advanceUntil("further rotations, which find no newline before the reader", () => ++rounds > 5);
+  expect(logs.view(sandbox).start.stdout).toBe(30_000);
   release();
   logs.exited(id);
   await advanceUntil("rotation up to the limit", () => isDiscardedUpTo(80_000));
