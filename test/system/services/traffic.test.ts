@@ -97,7 +97,7 @@ test("the first instance is in neither DNS nor the ingress until it is ready", a
   await expect(resolver.resolve4("web.marathon.mesos")).rejects.toThrow(/ENODATA|ENOTFOUND/);
   await eventually("the port to be open", () => ingress.stderr().includes("ingress.port-opened"));
   expect(await versionAt(servicePort)).toBe("no response");
-  expect(ingress.stderr()).toContain("ingress.no-instance");
+  await eventually("the reason in the log", () => ingress.stderr().includes("ingress.no-instance"));
 
   await writeFile(readyFile("1"), "");
   await eventually("the ingress to reach version 1", async () => (await versionAt(servicePort)) === "1");
