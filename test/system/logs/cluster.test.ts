@@ -97,6 +97,19 @@ test.concurrent("an attached terminal misses no line across rotations", async ()
   expect(output === `ready\n${numbers(1, 200_000)}`, summary).toBe(true);
 });
 
+test.concurrent("an attached terminal repeats no line if its reader is slow", async () => {
+  // The second part fills the pipe, so that the third is still queued when the task exits.
+  const parts = ["1 9000", "9001 12000", "12001 12003"].map((range) => `seq ${range}; sleep 0.3`);
+  const script = `${waitFor("go")}; ${parts.join("; ")}; touch ${directory}/written`;
+  const args = ["run", "--name", "slow", "-t", ...SMALL, "--", "sh", "-c", `echo ready; ${script}`];
+  const reader = `head -n 1; until [ -e ${directory}/written ]; do sleep 0.05; done; sleep 2; cat`;
+  const task = startTepui(args, { env: env(), inside: ["sh", "-c", `"$@" | { ${reader}; }`, "sh"] });
+  await eventually("the terminal", () => task.stdout().includes("ready"));
+  await writeFile(join(await sandboxOf(cluster, "slow-*"), "go"), "");
+  const output = (await task.ended).stdout.replaceAll("\r", "");
+  expect(output === `ready\n${numbers(1, 12_003)}`, output.slice(-60)).toBe(true);
+});
+
 test.concurrent("service logs includes the crashed instance, and --previous selects it", async () => {
   const flag = join(directory, "crashed");
   const script = `[ -e ${flag} ] && { echo healthy; exec sleep 600; }; touch ${flag}; echo panic; exit 1`;

@@ -119,6 +119,8 @@ export class AttachedTask {
         process.stdin.resume();
       }
       const stdout = new Writable({
+        // Queued output would not be counted yet when the stream ends, and would be read from the file again.
+        highWaterMark: 0,
         write: (bytes: Uint8Array, _, done) => {
           this.#offset = (this.#offset ?? 0) + bytes.length;
           process.stdout.write(bytes, done);
