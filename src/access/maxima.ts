@@ -7,8 +7,35 @@ export type MaximumName = keyof NamespaceMaxima;
 
 export const MAXIMUM_NAMES = Object.keys(DEFAULT_MAXIMA) as readonly MaximumName[];
 
-/** Below these, nothing could be deployed or started. */
-const MINIMUMS: Required<NamespaceMaxima> = { store: 1, memory: 6, pids: 8 };
+/** What counts toward each limit, in the limit's unit. */
+export type NamespaceUsage = Readonly<Partial<Record<MaximumName, number>>>;
+
+interface Maximum {
+  /** Below it, nothing could be deployed or started. */
+  readonly minimum: number;
+  readonly isMegabytes?: true;
+  /** Absent if the limit applies to the whole namespace. */
+  readonly per?: "container" | "agent" | "server" | "second";
+}
+
+export const MAXIMA: Readonly<Record<MaximumName, Maximum>> = {
+  store: { minimum: 1, isMegabytes: true },
+  memory: { minimum: 6, isMegabytes: true, per: "container" },
+  pids: { minimum: 8, per: "container" },
+  burst: { minimum: 0, isMegabytes: true, per: "agent" },
+  processes: { minimum: 8, per: "agent" },
+  disk: { minimum: 1, isMegabytes: true, per: "agent" },
+  images: { minimum: 1, isMegabytes: true },
+  logs: { minimum: 1, isMegabytes: true, per: "agent" },
+  tasks: { minimum: 0 },
+  addresses: { minimum: 0 },
+  hostPorts: { minimum: 0 },
+  publishedPorts: { minimum: 0 },
+  frameworks: { minimum: 0 },
+  tokens: { minimum: 0 },
+  requests: { minimum: 1, per: "second" },
+  streams: { minimum: 1, per: "server" },
+};
 const VALUE_MAX = 4_000_000;
 
 export function parseMaxima(json: unknown): Result<NamespaceMaxima, string> {
@@ -16,18 +43,31 @@ export function parseMaxima(json: unknown): Result<NamespaceMaxima, string> {
   for (const [given, value] of Object.entries(json)) {
     const name = MAXIMUM_NAMES.find((each) => each === given);
     if (name === undefined) return err(`Unknown limit "${given}"; expecting ${MAXIMUM_NAMES.join(", ")}`);
-    if (typeof value !== "number" || !Number.isInteger(value) || value < MINIMUMS[name] || value > VALUE_MAX)
-      return err(`The limit ${name} must be a whole number from ${MINIMUMS[name]} to ${VALUE_MAX}`);
+    const { minimum } = MAXIMA[name];
+    if (typeof value !== "number" || !Number.isInteger(value) || value < minimum || value > VALUE_MAX)
+      return err(`The limit ${limitName(name)} must be a whole number from ${minimum} to ${VALUE_MAX}`);
   }
   return ok(json);
 }
 
+/** The name in flags and messages, such as `host-ports`. */
+export function limitName(name: MaximumName): string {
+  return name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+}
+
 export function formatMaximum(name: MaximumName, value: number | undefined): string {
-  return value === undefined ? "none" : `${value}${name === "pids" ? "" : " MB"}`;
+  return value === undefined ? "none" : `${value}${MAXIMA[name].isMegabytes ? " MB" : ""}`;
 }
 
 export function raiseHint(namespace: string, name: MaximumName): string {
-  return `a cluster operator to run: tepui namespace update ${namespace} --max ${name}=${name === "pids" ? "N" : "MB"}`;
+  return `a cluster operator to run: tepui namespace update ${namespace} --max ${limitName(name)}=${MAXIMA[name].isMegabytes ? "MB" : "N"}`;
+}
+
+/** @param remedy what a member can do, as in "Delete unused tokens" */
+export function limitMessage(namespace: string, name: MaximumName, maximum: number, remedy: string): string {
+  const { per } = MAXIMA[name];
+  const amount = `${formatMaximum(name, maximum)}${per === undefined ? "" : ` per ${per}`}`;
+  return `Namespace '${namespace}' has reached its limit ${limitName(name)} (${amount}). ${remedy}, or ask ${raiseHint(namespace, name)}`;
 }
 
 export function storeLimitMessage(namespace: string): string {

@@ -30,10 +30,53 @@ export interface NamespaceMaxima {
   readonly memory?: number;
   /** The processes and threads of one container. */
   readonly pids?: number;
+  /** In MB: how much more memory than they request the namespace's containers may use together on one agent. */
+  readonly burst?: number;
+  /** The processes and threads of all its containers on one agent. */
+  readonly processes?: number;
+  /** In MB: its writable layers and volumes without a size of their own, on one agent. */
+  readonly disk?: number;
+  /** In MB: its images. */
+  readonly images?: number;
+  /** In MB: its tasks' logs on one agent. */
+  readonly logs?: number;
+  /** Its tasks that have not ended. */
+  readonly tasks?: number;
+  /** Its addresses on the cluster network, including virtual addresses. */
+  readonly addresses?: number;
+  /** The ports that its tasks take from agents. */
+  readonly hostPorts?: number;
+  /** The ports that it publishes on every agent. */
+  readonly publishedPorts?: number;
+  /** The frameworks that its members register. */
+  readonly frameworks?: number;
+  /** The tokens that are valid only in the namespace. */
+  readonly tokens?: number;
+  /** Its members' requests per second to one server. */
+  readonly requests?: number;
+  /** Its members' open streams and sessions on one server. */
+  readonly streams?: number;
 }
 
 /** For new namespaces. */
-export const DEFAULT_MAXIMA: Required<NamespaceMaxima> = { store: 32, memory: 4_096, pids: 8_192 };
+export const DEFAULT_MAXIMA: Required<NamespaceMaxima> = {
+  store: 32,
+  memory: 4_096,
+  pids: 8_192,
+  burst: 8_192,
+  processes: 16_384,
+  disk: 20_480,
+  images: 20_480,
+  logs: 2_048,
+  tasks: 2_000,
+  addresses: 2_000,
+  hostPorts: 200,
+  publishedPorts: 50,
+  frameworks: 20,
+  tokens: 200,
+  requests: 200,
+  streams: 500,
+};
 
 /** Allows ordinary containers and no access to the host. */
 export const DEFAULT_WORKLOAD_POLICY: WorkloadPolicy = {

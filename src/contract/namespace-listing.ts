@@ -1,8 +1,9 @@
 // The JSON bodies of /tepui/v1/namespaces.
+import type { NamespaceUsage } from "../access/maxima.ts";
 import type { MemberRole, NamespaceMember } from "../access/namespaces.ts";
 import type { NamespaceMaxima, WorkloadPolicy } from "../access/workload-policy.ts";
 
-export type { MemberRole, NamespaceMaxima, NamespaceMember, WorkloadPolicy };
+export type { MemberRole, NamespaceMaxima, NamespaceMember, NamespaceUsage, WorkloadPolicy };
 
 /** Amounts by resource name. `mem` and `disk` are in MB. */
 export type ResourceAmounts = Readonly<Record<string, number>>;
@@ -27,8 +28,8 @@ export interface NamespaceInfo {
   readonly limits: ResourceAmounts;
   /** Allocated to or reserved by the namespace's roles. Excludes offers. */
   readonly allocated: ResourceAmounts;
-  /** In MB: what counts toward `policy.max.store`. */
-  readonly stored?: number;
+  /** What counts toward each limit in `policy.max`. For a limit per agent or server, it is the highest use. */
+  readonly used?: NamespaceUsage;
   /** The client's role in the namespace, or null if it is not a member. */
   readonly yourRole: MemberRole | null;
 }

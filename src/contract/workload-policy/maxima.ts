@@ -14,7 +14,7 @@ export interface AskedLimits {
 }
 
 /** A privileged container can leave its cgroup, and a Kubernetes node limits its pods itself. */
-export function containerMaxima({ privileged, max = {} }: WorkloadPolicy): Omit<NamespaceMaxima, "store"> {
+export function containerMaxima({ privileged, max = {} }: WorkloadPolicy): NamespaceMaxima {
   return privileged ? {} : max;
 }
 

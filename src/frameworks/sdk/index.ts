@@ -23,6 +23,7 @@ export type {
   NamespaceMaxima,
   NamespaceMember,
   NamespaceMemberInfo,
+  NamespaceUsage,
   NewNamespace,
   ResourceAmounts,
   WorkloadPolicy,

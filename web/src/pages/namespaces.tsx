@@ -33,8 +33,7 @@ interface Namespace {
   readonly members?: readonly Member[];
   /** The other fields are rules. */
   readonly policy: { readonly max?: Maxima };
-  /** In MB. */
-  readonly stored?: number;
+  readonly used?: Maxima;
   readonly yourRole?: string | null;
 }
 
@@ -82,7 +81,8 @@ function NamespaceCards({
   readonly namespace: Namespace;
   readonly hasChart: boolean;
 }) {
-  const { name, stored = 0 } = namespace;
+  const { name } = namespace;
+  const stored = namespace.used?.store ?? 0;
   const { max = {}, ...rules } = namespace.policy;
   const [role] = useView<{ rows: readonly Role[] }>("roles", { name }).data?.rows ?? [];
   return (

@@ -1,16 +1,16 @@
 // Turns `--max NAME=VALUE` into the limits of a namespace.
 import { InvalidArgumentError } from "commander";
-import { MAXIMUM_NAMES, type MaximumName } from "../../../access/maxima.ts";
+import { limitName, MAXIMA, MAXIMUM_NAMES, type MaximumName } from "../../../access/maxima.ts";
 import type { NamespaceMaxima } from "../../../access/workload-policy.ts";
 
 /** @returns the limit's name and its value, which is undefined for `none` @throws InvalidArgumentError */
 export function parseMaxFlag(text: string): readonly [MaximumName, number | undefined] {
   const [, given, amount, unit] =
-    /^(\w+)\s*[=:]\s*(?:(\d+)\s*(?:([mg])i?b?)?|none)$/.exec(text.trim().toLowerCase()) ?? [];
-  const name = MAXIMUM_NAMES.find((each) => each === given);
-  if (name === undefined || (name === "pids" && unit !== undefined))
+    /^([\w-]+)\s*[=:]\s*(?:(\d+)\s*(?:([mg])i?b?)?|none)$/.exec(text.trim().toLowerCase()) ?? [];
+  const name = MAXIMUM_NAMES.find((each) => each.toLowerCase() === given?.replace(/[-_]/g, ""));
+  if (name === undefined || (!MAXIMA[name].isMegabytes && unit !== undefined))
     throw new InvalidArgumentError(
-      `"${text}" is not of the form memory=512, memory=8G or memory=none. The limits are ${MAXIMUM_NAMES.join(", ")}.`,
+      `"${text}" is not of the form memory=512, memory=8G or memory=none. The limits are ${MAXIMUM_NAMES.map(limitName).join(", ")}.`,
     );
   return [name, amount === undefined ? undefined : Number(amount) * (unit === "g" ? 1_024 : 1)];
 }

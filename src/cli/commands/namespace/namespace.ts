@@ -1,5 +1,6 @@
 // `tepui namespace`: manages namespaces, with their quota, workload policy and members.
 import { Command, InvalidArgumentError } from "commander";
+import { limitName, MAXIMUM_NAMES } from "../../../access/maxima.ts";
 import { MEMBER_ROLES, type MemberRef, type MemberRole, parseMember } from "../../../access/namespaces.ts";
 import {
   DEFAULT_MAXIMA,
@@ -63,10 +64,8 @@ const changeSettings: readonly Setting[] = [
   {
     flags: "--max <name=value>",
     description:
-      "set the limit store or memory, in MB, or pids, or remove it with the value none; can be repeated. " +
-      `A new namespace has ${Object.entries(DEFAULT_MAXIMA)
-        .map((pair) => pair.join("="))
-        .join(", ")}`,
+      "set a limit, or remove it with the value none; sizes are in MB; can be repeated. " +
+      `A new namespace has ${MAXIMUM_NAMES.map((name) => `${limitName(name)}=${DEFAULT_MAXIMA[name]}`).join(", ")}`,
     variable: "TEPUI_NAMESPACE_MAX",
     separator: ",",
     parse: (text) => validated(text, parseMaxFlag),

@@ -1,5 +1,5 @@
 // The tables of `tepui namespace`.
-import { formatMaximum, MAXIMUM_NAMES } from "../../../access/maxima.ts";
+import { formatMaximum, limitName, MAXIMA, MAXIMUM_NAMES } from "../../../access/maxima.ts";
 import { formatMember } from "../../../access/namespaces.ts";
 import { formatRuleValue, POLICY_FIELDS } from "../../../access/policy-rules.ts";
 import { RULE_NAMES } from "../../../access/workload-policy.ts";
@@ -27,11 +27,15 @@ export function printNamespace(namespace: NamespaceInfo): void {
     print(`No members. Create a token for one with: tepui tokens create NAME --namespace ${name}`);
   else print(table(["MEMBER", "ROLE", "TOKEN OF"], memberRows));
   print("");
-  const limitRows = MAXIMUM_NAMES.map((each) => [
-    each,
-    formatMaximum(each, policy.max?.[each]),
-    each === "store" ? formatMaximum(each, namespace.stored ?? 0) : "per container",
-  ]);
+  const limitRows = MAXIMUM_NAMES.map((each) => {
+    const [{ per }, used] = [MAXIMA[each], namespace.used?.[each]];
+    const maximum = policy.max?.[each];
+    return [
+      limitName(each),
+      `${formatMaximum(each, maximum)}${per === undefined || maximum === undefined ? "" : ` per ${per}`}`,
+      used === undefined ? "-" : formatMaximum(each, used),
+    ];
+  });
   print(table(["LIMIT", "MAXIMUM", "USED"], limitRows));
   print("");
   print(

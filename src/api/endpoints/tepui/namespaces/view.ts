@@ -7,7 +7,7 @@ import { asId, type RoleName } from "../../../../kernel/ids.ts";
 import { sortedAmounts } from "../../../../kernel/sorted-amounts.ts";
 import { offeredAmounts } from "../../../../state/decide/quota-rescinds.ts";
 import type { ClusterState } from "../../../../state/model.ts";
-import { CHARACTERS_PER_MB, largestCharge } from "../../../../state/namespaces/store-usage.ts";
+import { usageOf } from "../../../../state/namespaces/usage.ts";
 import type { GatedContext } from "../../../context.ts";
 
 type Millis = ReadonlyMap<string, number>;
@@ -30,7 +30,7 @@ export function viewNamespaces(
           members: withPrincipals(state, members),
           ...quotaOf(state, name),
           allocated: allocatedTo(state, role, offered.get(role)),
-          ...storedBy(state, name),
+          used: usageOf(state, name),
         }
       : { members: [], guarantees: {}, limits: {}, allocated: {} };
     const yourRole = principal?.memberships?.find(({ namespace }) => namespace === name)?.role ?? null;
@@ -44,11 +44,6 @@ export function quotaOf(
 ): Pick<NamespaceInfo, "guarantees" | "limits"> {
   const quota = allocator.roles.get(asId<RoleName>(name))?.quota;
   return { guarantees: toAmounts(quota?.guarantees), limits: toAmounts(quota?.limits) };
-}
-
-function storedBy({ stores }: ClusterState, name: string): Pick<NamespaceInfo, "stored"> {
-  const megabytes = largestCharge(stores, name) / CHARACTERS_PER_MB;
-  return megabytes === 0 ? {} : { stored: Math.ceil(megabytes * 100) / 100 };
 }
 
 function withPrincipals({ tokens }: ClusterState, members: Namespace["members"]): NamespaceInfo["members"] {
