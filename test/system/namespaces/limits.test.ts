@@ -1,65 +1,9 @@
 // The team shop exhausts one resource after the other on a secured cluster, while bank serves and deploys.
-import { afterAll, afterEach, beforeAll, expect, test, vi } from "vitest";
-import { createClient, type DockerClient, installDockerCli } from "../../docker/client.ts";
+import { expect, test, vi } from "vitest";
 import type { Daemon } from "../../machines/machine.ts";
-import { type SetupCluster, startSetupCluster } from "../../machines/setup-cluster.ts";
-import type { Site } from "../../machines/site.ts";
+import { asAdmin, bank, cluster, POLL, refusal, shop, useTwoTeams } from "./two-teams.ts";
 
-const PORT = 31_400;
-const SERVE = "'mkdir /www; echo bank > /www/index.html; trap exit TERM; httpd -f -h /www & wait'";
-const POLL = { timeout: 90_000, interval: 1_000 };
-
-let cluster: SetupCluster;
-let shop: DockerClient;
-let bank: DockerClient;
-let customer: Daemon;
-let deployments = 0;
-
-vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
-
-const asAdmin = (script: string) => cluster.workstation.run(`set -e\n${script}`, { env: cluster.admin });
-const refusal = async (script: string) => {
-  const { code, stderr } = await shop.shell(script);
-  expect(code, script).not.toBe(0);
-  return stderr;
-};
-
-/** The master and the agent of each machine share one small file system. */
-async function prepare(site: Site): Promise<void> {
-  await installDockerCli(site);
-  for (const server of site.servers)
-    await server.run(`truncate --size 700M /var/lib/disk.img && mkfs.ext4 -q -m 0 /var/lib/disk.img
-      mkdir -p /var/lib/tepui && mount -o loop /var/lib/disk.img /var/lib/tepui`);
-}
-
-async function developer(user: string, namespace: string): Promise<DockerClient> {
-  const client = await createClient(
-    cluster.workstation,
-    user,
-    "",
-    await cluster.member(user, namespace, "developer"),
-  );
-  await client.run("tepui docker context");
-  return client;
-}
-
-beforeAll(async () => {
-  cluster = await startSetupCluster({ prepare, resources: "cpus:4;mem:4096;disk:500" });
-  await asAdmin("tepui namespace create bank; tepui namespace create shop --max store=2 --max memory=64M");
-  [shop, bank] = await Promise.all([developer("kim", "shop"), developer("lee", "bank")]);
-  await bank.run(`tepui service run site --image busybox --instances 3 --mem 16 -p ${PORT}:80 -- ${SERVE}`);
-  const urls = cluster.servers.map(({ address }) => `http://${address}:${PORT}`).join(" ");
-  const visits = `while sleep 0.5; do curl -sSf --max-time 20 ${urls}; done`;
-  await vi.waitFor(() => cluster.workstation.run(`curl -sSf --fail-early ${urls}`), POLL);
-  customer = cluster.workstation.start("customer", ["sh", "-c", visits]);
-});
-
-afterEach(async () => {
-  await bank.run(`tepui job run --name job-${deployments++} --image busybox --mem 16 -- true`);
-  expect(new Set(customer.log().trim().split("\n"))).toEqual(new Set(["bank"]));
-});
-
-afterAll(() => cluster?.destroy());
+useTwoTeams("--max store=2 --max memory=64M");
 
 test("configs fill only the namespace's share of the store", async () => {
   const create =
