@@ -7,7 +7,7 @@ import { asId, type RoleName } from "../../../../kernel/ids.ts";
 import { sortedAmounts } from "../../../../kernel/sorted-amounts.ts";
 import { offeredAmounts } from "../../../../state/decide/quota-rescinds.ts";
 import type { ClusterState } from "../../../../state/model.ts";
-import { usageOf } from "../../../../state/namespaces/usage.ts";
+import { usageOf } from "../../../../state/namespaces/used.ts";
 import type { GatedContext } from "../../../context.ts";
 
 type Millis = ReadonlyMap<string, number>;
