@@ -418,7 +418,9 @@ async function explainAt(
     const scheduler =
       subjects.length === 0 && diagnoses[0] !== undefined ? BUILT_IN_FRAMEWORKS[diagnoses[0].kind] : null;
     const reported = scheduler === null ? subjects : findSubjects(state, scheduler, () => false);
-    const reports = reported.flatMap((each) => why(state, now, each, resources) ?? []);
+    const reports = reported.flatMap(
+      (each) => why(state, now, each, resources, dependencies.decodeStatus) ?? [],
+    );
     const rendered = reports.map((report) => {
       const readable = JSON.parse(whyJson(report)) as Readable<WhyReport>;
       return { ...readable, text: dependencies.formatWhy(readable) };

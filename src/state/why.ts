@@ -20,7 +20,16 @@ import { workloadOf } from "./declarations/workloads.ts";
 import { executorsOn } from "./evolve/executors.ts";
 import { after, findExecutor } from "./lookups.ts";
 import { findMaintenance, machineText } from "./machines.ts";
-import type { Agent, ClusterState, Deactivation, Framework, Offer, OperatorAction, Task } from "./model.ts";
+import type {
+  Agent,
+  ClusterState,
+  Deactivation,
+  Framework,
+  Offer,
+  OperatorAction,
+  Task,
+  TaskStatus,
+} from "./model.ts";
 import {
   DEMANDS_EXPLAINED_MAX,
   PREEMPTIONS_LISTED_MAX,
@@ -33,6 +42,7 @@ import {
 import type { DemandReport, HoldReport, VictimReport } from "./preemption/report-model.ts";
 import { allocateOptions } from "./requirements.ts";
 import { isRestoring } from "./restore/model.ts";
+import { isTerminal } from "./statuses.ts";
 import { groupOf } from "./task-groups.ts";
 import { withoutHiddenNames } from "./visibility/hidden-roles.ts";
 import { unfilteredState } from "./visibility/unfiltered.ts";
@@ -86,6 +96,8 @@ export interface OfferView {
   readonly optimistic?: true;
 }
 
+type DecodeMessage = (status: TaskStatus) => { readonly message?: string };
+
 export interface TaskView {
   readonly id: TaskId;
   readonly state: Task["state"];
@@ -102,6 +114,8 @@ export interface TaskView {
   readonly workload?: Workload;
   /** Set while the task runs and its framework declares that it must get no traffic. */
   readonly readiness?: "pending" | "unready";
+  /** The message of its terminal status. */
+  readonly message?: string;
 }
 
 export interface GroupView {
@@ -214,12 +228,14 @@ function inRole(state: ClusterState, role: string): readonly WhySubject[] {
 /**
  * @param requested the resources to explain; defaults to those of the subject's task or its whole group, or else to the
  * first stated demand
+ * @param decode reads a status, which the state holds encoded
  */
 export function why(
   state: ClusterState,
   now: Millis,
   subject: WhySubject,
   requested: Resources | null = null,
+  decode: DecodeMessage = () => ({}),
 ): WhyReport | null {
   const active = state.frameworks.get(subject.frameworkId);
   const framework = active ?? state.completedFrameworks.get(subject.frameworkId);
@@ -257,7 +273,11 @@ export function why(
     task:
       task === undefined
         ? null
-        : { ...taskView(state, framework, task), ...(group === undefined ? {} : { group }) },
+        : {
+            ...taskView(state, framework, task),
+            ...endOf(task, decode),
+            ...(group === undefined ? {} : { group }),
+          },
     wanted: needs,
     ...preemption,
     roles: explanation?.roles ?? null,
@@ -330,6 +350,12 @@ function taskView(state: ClusterState, framework: Framework, task: Task): TaskVi
     ...(workload === undefined ? {} : { workload }),
     ...(readiness === undefined ? {} : { readiness }),
   };
+}
+
+function endOf({ statuses }: Task, decode: DecodeMessage): Pick<TaskView, "message"> {
+  const last = statuses.at(-1);
+  const message = last !== undefined && isTerminal(last.state) ? decode(last).message : undefined;
+  return message ? { message } : {};
 }
 
 function groupView(framework: Framework, task: Task, size: number): GroupView {

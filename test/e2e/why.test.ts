@@ -1,7 +1,7 @@
 // Tests `tepui why` on a real cluster. It must explain why a framework gets no offers, both live and at an earlier log
 // position.
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { Framework, type Offer, taskInfo } from "../../src/frameworks/sdk/index.ts";
+import { Framework, type Offer, runTasks, taskInfo } from "../../src/frameworks/sdk/index.ts";
 import { eventually, getJson, startTestCluster, type TestCluster } from "../support/cluster.ts";
 import { tepui } from "../support/tepui.ts";
 
@@ -13,6 +13,15 @@ beforeAll(async () => {
 });
 
 afterAll(() => cluster.destroy());
+
+test("shows why a task failed", async () => {
+  const tasks = [{ id: "broken", cpus: 0.1, mem: 32, command: "exit 3" }];
+  const framework = new Framework({ masters: cluster.apis, name: "failing" });
+  await framework.start();
+  await runTasks(framework, tasks, { attemptsMax: 1 });
+  await framework.stop({ teardown: true });
+  expect(await why("broken")).toMatch(/it ended with: .*status 3/);
+});
 
 test("explains hoarded offers, decline filters and insufficient resources, live and from the log", async () => {
   const hoarded: Offer[] = [];

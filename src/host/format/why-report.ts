@@ -68,6 +68,7 @@ function describeTask({ task, at }: Report): string[] {
   const lines = [
     `Task ${task.id} is ${task.state} on ${where}, launched ${formatSpan(at - task.launchedAt)} ago: ${task.resources}.`,
   ];
+  if (task.message !== undefined) lines.push(`  it ended with: ${task.message}`);
   if (task.workload !== undefined)
     lines.push(`  it belongs to the ${task.workload.kind} ${task.workload.path}`);
   if (task.readiness !== undefined)

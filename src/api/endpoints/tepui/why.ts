@@ -10,6 +10,7 @@ import { visibleState } from "../../../state/read-filter.ts";
 import { canViewRole } from "../../../state/visibility/hidden-roles.ts";
 import { findSubjects, why, whyJson } from "../../../state/why.ts";
 import type { ApiContext } from "../../context.ts";
+import { statusToWire } from "../../convert/statuses.ts";
 import { badRequest, legacyJson, type Reply, text } from "../../http/reply.ts";
 import type { PathRequest } from "../request.ts";
 
@@ -31,7 +32,7 @@ export async function whyReply(context: ApiContext, { query, principal }: PathRe
   const found = findSubjects(state, subject, (task) => matchesName(task.wire)).slice(0, WHY_SUBJECTS_MAX);
   if (found.length === 0) return text(404, notFoundMessage(state, subject));
   const now = context.master.now();
-  const reports = found.flatMap((each) => why(state, now, each, resources) ?? []);
+  const reports = found.flatMap((each) => why(state, now, each, resources, statusToWire) ?? []);
   return legacyJson(`[${reports.map(whyJson).join(",")}]`, null);
 }
 

@@ -252,7 +252,9 @@ async function logSource(dataDirectory: string, at: LogPosition | undefined): Pr
         throw new SubjectNotFoundError(
           `no framework, task or role named "${subject}" existed at that position`,
         );
-      const reports = found.flatMap((each) => why(state, now, each, required?.value ?? null) ?? []);
+      const reports = found.flatMap(
+        (each) => why(state, now, each, required?.value ?? null, historyQueryHelpers.decodeStatus) ?? [],
+      );
       return reports.map((report) => JSON.parse(whyJson(report)) as Report);
     },
     diagnoses: async (name) => findDiagnoses(state, name),
