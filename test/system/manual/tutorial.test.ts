@@ -49,6 +49,14 @@ test("the tutorial's service survives a killed leader, and the log replays the f
   const [, killed] = /(m\d) exited unexpectedly \(SIGKILL\)/.exec(up.log()) ?? [];
   expect(stdout).toMatch(new RegExp(`^4\n.*^> LeaderElected (?!${killed}).*^${killed}\n3\n`, "ms"));
   expect(stdout).toContain("tasks.running >= 3: changed from false to true");
+
+  const [, restart = ""] = /To start it again, run: (.+)/.exec(up.log()) ?? [];
+  await machine.run(restart);
+  const answers = async () => {
+    const { stdout: json } = await machine.shell("tepui members list --json");
+    return json.match(/"answers": *true/g)?.length === 3;
+  };
+  await eventually("the killed master to respond", answers, START_TIMEOUT_MS, up.log);
 });
 
 test("the README's scheduler files pass their simulation test and launch three tasks", async () => {

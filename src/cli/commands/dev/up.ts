@@ -199,7 +199,12 @@ async function runCluster(
     print([
       "",
       `${member.name} exited unexpectedly (${signal ?? `code ${code}`}); see ${dataDirectory}/logs/${member.name}.log`,
+      ...(member.kind === "services" ? [] : [`To start it again, run: kill -USR2 ${process.pid}`]),
     ]);
+  });
+  process.on("SIGUSR2", () => {
+    for (const member of [...cluster.masters, ...cluster.agents])
+      if (member.pid() === undefined) member.start();
   });
   printMembers(
     cluster,
