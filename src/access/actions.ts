@@ -124,6 +124,8 @@ export interface AclObject {
    * objects.
    */
   readonly workloads?: Workloads;
+  /** The object may be from an earlier namespace of the same name, so no membership applies to it. */
+  readonly isFormer?: true;
 }
 
 /**

@@ -48,7 +48,8 @@ export function hasLostMembership(before: Principal, now: Principal | null): boo
   return (before.memberships ?? []).some(
     (old) =>
       !now?.memberships?.some(
-        ({ namespace, role }) => namespace === old.namespace && isAtLeast(role, old.role),
+        ({ namespace, role, since }) =>
+          namespace === old.namespace && since === old.since && isAtLeast(role, old.role),
       ),
   );
 }

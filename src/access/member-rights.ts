@@ -88,7 +88,8 @@ export function membershipsFor({ memberships = [] }: Principal, object: AclObjec
 }
 
 /** A task of a service or job is in the namespace of its path as well as in that of its role. */
-function namespacesOf({ namespace, role, path }: AclObject): readonly string[] {
+function namespacesOf({ namespace, role, path, isFormer }: AclObject): readonly string[] {
+  if (isFormer) return [];
   return [namespace ?? role, path].filter((each) => each !== undefined).map(namespaceNameOf);
 }
 

@@ -6,6 +6,7 @@ import {
   type MemberRole,
   type Membership,
   type Namespace,
+  sinceField,
 } from "./namespaces.ts";
 import type { Principal } from "./principal.ts";
 
@@ -27,7 +28,10 @@ export function createMembershipLookup(tables: () => NamespaceTables): (principa
     if (namespaces.size + confined.size === 0) return principal;
     if (namespaces !== indexed) [indexed, index] = [namespaces, indexMembers(namespaces)];
     const keys = memberRefsOf(principal).map(memberKey);
-    const memberships = highestRoles(keys.flatMap((key) => index.get(key) ?? []));
+    const memberships = highestRoles(keys.flatMap((key) => index.get(key) ?? [])).map((each) => ({
+      ...each,
+      ...sinceField(namespaces.get(each.namespace) ?? {}),
+    }));
     const isConfined =
       canBeConfined(principal) && ownRefsOf(principal).some((ref) => confined.has(formatMember(ref)));
     const losesDefaultRole = principal.hasDefaultRole === true && namespaces.size > 0;

@@ -16,10 +16,15 @@ export interface Namespace {
   readonly name: string;
   readonly members: readonly NamespaceMember[];
   readonly policy: WorkloadPolicy;
+  /**
+   * Set if an earlier namespace had the name: the wall-clock time of the creation, which identifies this one. Its members
+   * see nothing from before. Since format 11.
+   */
+  readonly since?: number;
 }
 
 /** A principal's highest role in one namespace. */
-export interface Membership {
+export interface Membership extends Pick<Namespace, "since"> {
   readonly namespace: string;
   readonly role: MemberRole;
 }
@@ -30,6 +35,11 @@ export interface Membership {
  */
 export function namespaceNameOf(roleOrPath: string): string {
   return roleOrPath.split("/", 2).find((segment) => segment !== "") ?? "";
+}
+
+/** The field for a copy of the namespace's identity. */
+export function sinceField({ since }: { readonly since?: number | undefined }): Pick<Namespace, "since"> {
+  return since === undefined ? {} : { since };
 }
 
 export type MemberRef = Pick<NamespaceMember, "kind" | "name">;

@@ -209,7 +209,12 @@ export type ToAgent =
   /** Ids of revoked certificates, in addition to those sent earlier. Requires `takesRevoked`. */
   | { readonly kind: "revoked"; readonly certificates: readonly string[] }
   /** A namespace's workload policy has changed; null if the namespace was deleted. Requires `takesPolicies`. */
-  | { readonly kind: "policy"; readonly namespace: string; readonly policy: WorkloadPolicy | null }
+  | {
+      readonly kind: "policy";
+      readonly namespace: string;
+      readonly policy: WorkloadPolicy | null;
+      readonly since?: number;
+    }
   | { readonly kind: "ping" };
 
 /**

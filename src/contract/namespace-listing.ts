@@ -18,6 +18,8 @@ export interface NamespaceMemberInfo extends NamespaceMember {
 export interface NamespaceInfo {
   /** The name of the namespace, of its top-level role and of its service group. */
   readonly name: string;
+  /** Set if an earlier namespace had the name. Members see nothing from before this time, in milliseconds since the epoch. */
+  readonly since?: number;
   /** The access to the host that the namespace's tasks may have. */
   readonly policy: WorkloadPolicy;
   /** The principals, tokens and OpenID Connect groups that belong to the namespace. */
@@ -52,4 +54,6 @@ export interface NewNamespace extends NamespaceChanges {
   readonly name: string;
   /** The initial members. */
   readonly members?: readonly NamespaceMember[];
+  /** Takes over what a deleted namespace of the name has left. Without it, such remains fail the request with status 409. */
+  readonly adopt?: boolean;
 }

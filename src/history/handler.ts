@@ -68,8 +68,9 @@ function withReadFilter(historyReader: HistoryReader, filter: ReadFilter): Histo
     events: (query) =>
       historyReader.events({
         ...query,
-        isVisible: (event) =>
-          filter.canViewEvent(event, historyReader.now().state) && query.isVisible?.(event) !== false,
+        isVisible: (event, wall) =>
+          filter.at(wall).canViewEvent(event, historyReader.now().state) &&
+          query.isVisible?.(event, wall) !== false,
       }),
     slice: (from, eventsMax) => historyReader.slice(from, eventsMax),
   };

@@ -60,7 +60,7 @@ interface EventQuery {
   readonly without: ReadonlySet<Event["kind"]>;
   readonly limit: number;
   /** The authorization filter. Without it, all events are visible. */
-  readonly isVisible?: (event: Event) => boolean;
+  readonly isVisible?: (event: Event, wall: number) => boolean;
   readonly summarize?: (event: Event) => string;
 }
 
@@ -257,7 +257,7 @@ function collectEvents(
     for (const event of [...content.events].reverse()) {
       if (writesKubernetesObjects(event)) continue;
       if (without.has(event.kind) || (ids !== null && !mentionsAnyId(event, ids))) continue;
-      if (isVisible?.(event) === false) continue;
+      if (isVisible?.(event, wall) === false) continue;
       const wallClockEvent = toWallClockEvent(event, content);
       const [text, summary] = [describeEvent(wallClockEvent), summarize?.(wallClockEvent)];
       found.push({ index: entry.index, wall, kind: event.kind, text, summary });

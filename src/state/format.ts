@@ -55,3 +55,6 @@ export const TOKEN_ORIGINS_SINCE = 11;
 
 /** The first format in which a workload policy has limits. */
 export const MAXIMA_SINCE = 11;
+
+/** The first format that records deleted namespaces, and tells a namespace from an earlier one of its name. */
+export const NAMESPACE_IDENTITY_SINCE = 11;

@@ -40,6 +40,7 @@ export function createClusterState(): ClusterState {
     conditions: new Map(),
     namespaces: new Map(),
     confined: new Map(),
+    deletedNamespaces: new Map(),
     preemption: createPreemptionState(),
     orders: [],
     digests: [],

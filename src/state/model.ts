@@ -32,6 +32,7 @@ import type {
 import type { RecordedCondition } from "./health/types.ts";
 import type { ImageCatalog } from "./images/types.ts";
 import type { NamedVolume } from "./named-volumes/types.ts";
+import type { DeletedNamespace } from "./namespaces/types.ts";
 import type { NetworkState, TaskNetwork } from "./network/model.ts";
 import type { Policy } from "./policy.ts";
 import type { PreemptedFor, PreemptionState } from "./preemption/model.ts";
@@ -93,6 +94,8 @@ export interface ClusterState {
   namespaces: Map<string, Namespace>;
   /** Present and former members that have no rights outside their namespaces. At most CONFINED_PRINCIPALS_MAX. */
   confined: Map<string, true>;
+  /** By name, oldest first, at most DELETED_NAMESPACES_MAX. Replaced like `namespaces`. Since format 11. */
+  deletedNamespaces: Map<string, DeletedNamespace>;
   preemption: PreemptionState;
   stores: Stores;
   network: NetworkState;

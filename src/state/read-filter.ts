@@ -5,6 +5,7 @@ import type { Acls, Rule } from "../access/acls.ts";
 import type { AclObject, Action, Permission } from "../access/actions.ts";
 import { authorize, isAllowedForAll, isVisible } from "../access/authorizer.ts";
 import { canViewFramework } from "../access/member-filter.ts";
+import type { Membership } from "../access/namespaces.ts";
 import type { Principal } from "../access/principal.ts";
 import { inRole, isMember, taskAclObject } from "../access/workloads.ts";
 import { traitsOf } from "../allocator/resources/metadata.ts";
@@ -70,6 +71,7 @@ const FRAMEWORK_EVENT_KINDS = /^(Framework|Task|Executor)/;
 const CREDENTIAL_EVENT_KINDS = /^(Token|Principal|Certificate|AgentClaimed|AgentReleased)/;
 
 export class ReadFilter {
+  readonly #reader: Reader;
   readonly #principal: Principal | null;
   readonly #acls: Acls | null;
   /** A viewer of the namespace to which the user has narrowed the view. An object must be visible to both. */
@@ -78,7 +80,9 @@ export class ReadFilter {
   readonly #canViewAllWorkloads: boolean;
 
   /** @param namespace narrows the view to what the members of this namespace see */
-  constructor({ principal, acls }: Reader, namespace?: string) {
+  constructor(reader: Reader, namespace?: string) {
+    const { principal, acls } = reader;
+    this.#reader = reader;
     this.#principal = principal;
     this.#viewer =
       namespace === undefined
@@ -91,12 +95,31 @@ export class ReadFilter {
       WORKLOAD_PERMISSIONS.every((permission) => isAllowedForAll(this.#acls, principal, permission));
   }
 
+  /** The filter for what happened at a wall-clock time. A membership does not reach back before its namespace. */
+  at(wall: number): ReadFilter {
+    return this.#keepingMemberships(({ since = wall }) => since <= wall);
+  }
+
+  #keepingMemberships(applies: (membership: Membership) => boolean): ReadFilter {
+    const { principal, acls } = this.#reader;
+    if (principal?.memberships === undefined || principal.memberships.every(applies)) return this;
+    const memberships = principal.memberships.filter(applies);
+    const namespace = this.#viewer?.memberships?.[0]?.namespace;
+    return new ReadFilter({ principal: { ...principal, memberships }, acls }, namespace);
+  }
+
   /** Resource totals still cover the whole cluster. */
   state(state: ClusterState): ClusterState {
+    const isCurrent = ({ namespace, since }: Membership): boolean =>
+      since === undefined || state.namespaces.get(namespace)?.since === since;
+    return this.#keepingMemberships(isCurrent).#filter(state);
+  }
+
+  #filter(state: ClusterState): ClusterState {
     const all = new Map(
       [...state.stores.all].flatMap(([id, store]) => this.#store(store).map((each) => [id, each] as const)),
     );
-    const operatorActions = state.orders.filter((action) => this.canViewOperatorAction(action));
+    const operatorActions = state.orders.filter((action) => this.at(action.at).canViewOperatorAction(action));
     const visible = {
       ...state,
       orders: operatorActions,

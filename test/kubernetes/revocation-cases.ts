@@ -5,7 +5,7 @@ import type { KubernetesSite } from "./cluster.ts";
 const POLL = { timeout: 60_000, interval: 1_000 };
 
 export function testRevocation(site: () => KubernetesSite): void {
-  test("a removed member's kubeconfig stops working, also for an open watch", async () => {
+  test("a removed member's kubeconfig stops working within 20 seconds, also for an open watch", async () => {
     const { workstation, admin, member, run } = site();
     const env = {
       ...(await member("max", "platform", "developer")),
@@ -18,7 +18,7 @@ export function testRevocation(site: () => KubernetesSite): void {
     expect(watch.log()).not.toContain("ended");
 
     await workstation.run("tepui namespace remove-member platform max", { env: admin });
-    await expect.poll(() => watch.log(), POLL).toContain("ended");
+    await expect.poll(() => watch.log(), { timeout: 20_000 }).toContain("ended");
     expect((await workstation.shell("kubectl get namespaces", { env })).stderr).toContain("Forbidden");
     expect(await run("kubectl get namespaces")).toContain("kube-system");
   });

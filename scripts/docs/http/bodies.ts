@@ -61,6 +61,7 @@ import type { serviceDetail, serviceRows } from "../../../src/history/views/serv
 import type { workloadTasks } from "../../../src/history/views/task-status/workload-tasks.ts";
 import type { taskDetail, taskList } from "../../../src/history/views/tasks.ts";
 import type { ReachabilityReport } from "../../../src/http/reachability.ts";
+import type { RemainsListing } from "../../../src/kernel/declarations/remains.ts";
 import type {
   AccessToken,
   CertificateInfo,
@@ -127,6 +128,7 @@ export interface Bodies {
   };
   CertificateRequest: { request: string; name: string; hosts: string[] };
   Namespace: NamespaceInfo;
+  RemainsListing: RemainsListing;
   NamespaceList: { namespaces: NamespaceInfo[]; localNetworks?: string[] };
   NewNamespace: NewNamespace;
   NamespaceChanges: NamespaceChanges;

@@ -310,10 +310,20 @@ export const NAMESPACE_DOCS: RouteDocs = {
   "GET /tepui/v1/namespaces": [
     ok("List the namespaces that the client may view", typed("NamespaceList")),
     ok("Get a namespace", typed("Namespace"), { suffix: "/{name}", responses: NO_SUCH_NAMESPACE }),
+    ok(
+      "List what a namespace owns, or has left at its deletion; needs `manage_namespaces`",
+      typed("RemainsListing"),
+      {
+        suffix: "/{name}/remains",
+        responses: NO_SUCH_NAMESPACE,
+      },
+    ),
   ],
   "POST /tepui/v1/namespaces": ok("Create a namespace; needs `manage_namespaces`", undefined, {
     body: typed("NewNamespace"),
-    responses: { 409: ["The namespace exists, or a limit is reached.", TEXT] },
+    responses: {
+      409: ["The namespace exists, a deleted one of its name has left objects, or a limit is reached.", TEXT],
+    },
   }),
   "PUT /tepui/v1/namespaces": [
     ok("Change a namespace's quota or policy; needs `manage_namespaces`", undefined, {

@@ -1,6 +1,7 @@
 // The authorization subjects of the frameworks, containers and sandboxes on this agent.
 import type { AclObject } from "../../access/actions.ts";
 import type { MemberLookups } from "../../access/member-filter.ts";
+import { namespaceNameOf } from "../../access/namespaces.ts";
 import { executorAclObject, frameworkScope } from "../../access/workloads.ts";
 import type { ExecutorInfo, FrameworkInfo, Task } from "../../contract/types.ts";
 import { asId } from "../../kernel/ids.ts";
@@ -27,8 +28,12 @@ export function sandboxSubject(agentState: AgentState, path: string): AclObject 
   const { id: _id, ...framework } = frameworkSubject(agentState, frameworkId) ?? {};
   if (executorId === undefined) return framework;
   const role = roleOfExecutor(agentState, frameworkId, executorId, containerId);
+  const subject = executorAclObject(framework, executorId, role);
+  // A path outlives its namespace. The agent forgets the runs of that namespace when another one takes its name.
+  const isReused = agentState.policies.get(namespaceNameOf(subject.path ?? ""))?.since !== undefined;
   return {
-    ...executorAclObject(framework, executorId, role),
+    ...subject,
+    ...(isReused && roleOfExecutor(agentState, frameworkId, executorId) === undefined && { isFormer: true }),
     ...(containerId === undefined ? {} : { id: containerId }),
   };
 }

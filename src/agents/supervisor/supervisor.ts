@@ -227,7 +227,7 @@ function handleFrame(core: Core, frame: MasterFrame): void {
       applyVolumeList(core, frame);
       return;
     case "policy":
-      setPolicy(core, frame.namespace, frame.policy);
+      setPolicy(core, frame.namespace, frame.policy, frame.since);
       return;
     case "network-config":
       core.clusterRanges = frame.config === null ? [] : [frame.config.range, frame.config.virtualRange];

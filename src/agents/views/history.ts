@@ -1,5 +1,6 @@
 // The completed tasks, executors and frameworks that the agent still lists, with the same limits as Mesos. Each is
 // checkpointed in the same batch that deletes its live record. Sandboxes have their own retention rules.
+import { namespaceNameOf } from "../../access/namespaces.ts";
 import type { FrameworkInfo, Task, TaskState } from "../../contract/types.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import {
@@ -83,6 +84,22 @@ export class History {
   reactivateFramework(frameworkId: string): void {
     this.#forget(this.#frameworks.get(frameworkId));
     this.#frameworks.delete(frameworkId);
+  }
+
+  /** Drops the executors that ran in the namespace's roles, so that a later namespace of that name cannot claim them. */
+  forgetNamespace(namespace: string): void {
+    const isInside = ({ value, tasks }: ExecutorEntry): boolean =>
+      [value.info, ...valuesOf(tasks)]
+        .flatMap(({ resources = [] }) => resources)
+        .some(({ allocation_info }) => namespaceNameOf(allocation_info?.role ?? "") === namespace);
+    for (const [frameworkId, executors] of [...this.#executors]) {
+      const others = executors.filter((each) => !isInside(each));
+      this.#forgetExecutors(executors.filter(isInside));
+      this.#executors.set(frameworkId, others);
+      if (others.length > 0) continue;
+      this.#executors.delete(frameworkId);
+      this.reactivateFramework(frameworkId);
+    }
   }
 
   /** Loads a checkpointed record. Records must be loaded in the order in which they were saved. */

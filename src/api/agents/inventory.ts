@@ -1,5 +1,6 @@
 // Collects an agent's inventory frames and converts them to the input of `decide`.
 
+import { sinceField } from "../../access/namespaces.ts";
 import { DEFAULT_WORKLOAD_POLICY } from "../../access/workload-policy.ts";
 import { add, NO_RESOURCES, type Resources } from "../../allocator/index.ts";
 import { decodeProtobuf, encodeProtobuf } from "../../contract/codec/codec.ts";
@@ -82,8 +83,11 @@ export class InventoryCollector {
         this.#addresses.set(item.name, item.address);
         return;
       case "namespace":
-        check(validateRole(item.name) === null && isPolicy(item.policy), "namespace");
-        this.#namespaces.push({ name: item.name, policy: item.policy });
+        check(
+          validateRole(item.name) === null && isPolicy(item.policy) && Number.isFinite(item.since ?? 0),
+          "namespace",
+        );
+        this.#namespaces.push({ name: item.name, policy: item.policy, ...sinceField(item) });
         return;
       case "resource":
         this.#addResource(normalize(messageTypes.Resource, item.resource));

@@ -2,6 +2,7 @@
 // to agents. Independent of the transport.
 
 import { Packr } from "msgpackr";
+import { sinceField } from "../../access/namespaces.ts";
 import {
   PROTOCOL_VERSION,
   type RegisterAgent,
@@ -210,9 +211,10 @@ export class AgentSessions {
   }
 
   deliverPolicy(namespace: string): void {
-    const policy = this.context.master.state().namespaces.get(namespace)?.policy ?? null;
+    const { policy = null, since } = this.context.master.state().namespaces.get(namespace) ?? {};
     for (const session of this.byAgent.values())
-      if (session.takesPolicies) this.sendTo(session, { kind: "policy", namespace, policy });
+      if (session.takesPolicies)
+        this.sendTo(session, { kind: "policy", namespace, policy, ...sinceField({ since }) });
   }
 
   /** An agent that is not connected counts as enforcing them, because its offers are rescinded anyway. */
@@ -431,7 +433,11 @@ export class AgentSessions {
     const { dns: names } = this.context.advertised();
     const { agents, namespaces } = this.context.master.state();
     const reconnectDelayMs = this.reconnectDelays.next(agents.size);
-    const policies = [...namespaces.values()].map(({ name, policy }) => ({ name, policy }));
+    const policies = [...namespaces.values()].map(({ name, policy, since }) => ({
+      name,
+      policy,
+      ...sinceField({ since }),
+    }));
     this.sendTo(session, {
       kind: "registered",
       agentId,

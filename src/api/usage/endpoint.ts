@@ -13,7 +13,7 @@ import type { EndpointHandler } from "../endpoints/request.ts";
 import { badRequest, legacyJson, type Reply, text } from "../http/reply.ts";
 import { collectUsage, type Usage, type UsageViewer } from "./collect.ts";
 import { forwardUsage, parseForwarded } from "./forward.ts";
-import { parseUsageQuery } from "./query.ts";
+import { parseUsageQuery, type UsageQuery } from "./query.ts";
 
 export const usageReply: EndpointHandler = (context, { query, principal }, { request }) =>
   context.isLeading()
@@ -34,7 +34,7 @@ async function serveUsage(
   const { agents } = context.master.state();
   const parsed = parseUsageQuery(parameters, clock.wallMs(), agents.size);
   if (!parsed.ok) return badRequest(parsed.error);
-  const query = parsed.value;
+  const query = withinMemberships(parsed.value, principal);
   if (query.agent !== undefined && !agents.has(asId<AgentId>(query.agent)))
     return text(404, `Agent '${query.agent}' is not in the cluster, so its usage history is not available`);
   const reader = readerOf(gate.acls(), principal);
@@ -45,6 +45,18 @@ async function serveUsage(
   });
   if (usage === null) return text(503, "Too many usage queries are in progress: try again");
   return legacyJson(JSON.stringify(usage), null);
+}
+
+/** Agents keep samples by name, so a member's window starts after an earlier namespace of that name. */
+function withinMemberships(query: UsageQuery, principal: Principal | null): UsageQuery {
+  const { scope, window } = query;
+  const since = (isMember(principal) ? (principal?.memberships ?? []) : [])
+    .filter(({ namespace }) => namespace === (scope.namespace ?? namespace))
+    .reduce((latest, each) => Math.max(latest, each.since ?? 0), 0);
+  const skipped = Math.ceil((since - window.fromMs) / window.stepMs);
+  if (skipped <= 0) return query;
+  const [fromMs, points] = [window.fromMs + skipped * window.stepMs, Math.max(1, window.points - skipped)];
+  return { ...query, window: { ...window, fromMs, points } };
 }
 
 const UNRESTRICTED: UsageViewer = { canViewWorkload: () => true, mayViewNamespace: () => true };

@@ -2,7 +2,7 @@
 import type { Namespace } from "../../access/namespaces.ts";
 import type { RULE_NAMES } from "../../access/workload-policy.ts";
 
-export type NamespacePolicy = Pick<Namespace, "name" | "policy">;
+export type NamespacePolicy = Pick<Namespace, "name" | "policy" | "since">;
 export type RuleName = (typeof RULE_NAMES)[keyof typeof RULE_NAMES];
 
 export interface PolicyViolation {

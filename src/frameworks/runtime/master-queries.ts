@@ -140,6 +140,7 @@ export function namespacesFetcher(masters: readonly string[], platform: Platform
     hasClusterNetwork ||= typeof (await get<NetworkListing>("/tepui/v1/networks"))?.range === "string";
     return {
       policies: new Map(namespaces.map(({ name, policy }) => [name, policy])),
+      since: new Map(namespaces.flatMap(({ name, since }) => (since === undefined ? [] : [[name, since]]))),
       hasClusterNetwork,
       localNetworks,
     };

@@ -89,14 +89,18 @@ function markSelector(
     severity === "critical" || severity === "warning" || outage !== undefined;
   return (marks) =>
     marks
-      .filter((mark) => (!isProblemsOnly || isProblem(mark)) && filter?.canViewMark(mark.access) !== false)
+      .filter(
+        (mark) =>
+          (!isProblemsOnly || isProblem(mark)) && filter?.at(mark.wall).canViewMark(mark.access) !== false,
+      )
       .map((mark) => withDetail(mark, filter))
       .filter((mark) => matches === null || matches(searchText(mark)));
 }
 
 function withDetail(mark: Mark, filter: ReadFilter | null): Mark {
   const { restricted } = mark;
-  const isAllowed = restricted !== undefined && filter?.canViewMark(restricted.access) !== false;
+  const isAllowed =
+    restricted !== undefined && filter?.at(mark.wall).canViewMark(restricted.access) !== false;
   return isAllowed ? { ...mark, detail: restricted.detail } : mark;
 }
 

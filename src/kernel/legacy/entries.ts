@@ -1,7 +1,9 @@
 // Derives declarations from the values that the built-in frameworks stored without one: before log format 11, or from a
 // process of an earlier release. The layout here is frozen, so it shares no types with the frameworks.
 import { type Declaration, digestsIn } from "../declarations/entry.ts";
+import type { Remain } from "../declarations/remains.ts";
 import { isObject } from "../is-object.ts";
+import { prefixOf } from "../namespaced-names.ts";
 import {
   DOCKER_FRAMEWORK,
   JOBS_FRAMEWORK,
@@ -112,6 +114,49 @@ export function legacyImages(storeName: string, entry: Entry, inflate: Inflate):
     paths: [pathOfJob(kind === "job" ? id : text(record, "jobId"))],
     images: digestsIn([field(work, "docker", "image"), field(work, "ucr", "image", "id")]),
   };
+}
+
+const DOCKER_TABLES: ReadonlyMap<string, Remain["kind"]> = new Map([
+  ["services", "Swarm services"],
+  ["configs", "Docker configs"],
+  ["volumes", "Docker volumes"],
+  ["networks", "Docker networks"],
+]);
+
+/** The object that an entry of a built-in framework stands for, if it belongs to the namespace. */
+export function legacyObject(
+  storeName: string,
+  entry: Entry,
+  namespace: string,
+  find: (key: string) => Entry | undefined,
+): Remain | undefined {
+  const [kind, id] = splitKey(entry.key);
+  const inside = (path: string, remain: Remain) => (path.startsWith(`/${namespace}/`) ? remain : undefined);
+  if (storeName === SERVICES_FRAMEWORK) {
+    if (kind === "wanted") return inside(id, { kind: "services", name: id });
+    if (kind === "secret") return inside(`/${id}`, { kind: "secrets", name: id });
+    const path = (kind === "instance" && pathInId("services", id)) || "";
+    const isRetained =
+      path !== "" && !find(`wanted/${path}`) && text(parse(entry), "goal") !== "Decommissioned";
+    return isRetained ? inside(path, { kind: "retained volumes", name: path }) : undefined;
+  }
+  if (storeName === JOBS_FRAMEWORK)
+    return kind === "job" ? inside(pathOfJob(id), { kind: "jobs", name: id }) : undefined;
+  if (storeName === "kubernetes") {
+    const isInside = kind === "cluster" && field(parse(entry), "spec", "role") === namespace;
+    return isInside ? { kind: "Kubernetes clusters", name: id } : undefined;
+  }
+  return storeName === DOCKER_FRAMEWORK ? dockerObject(entry, namespace) : undefined;
+}
+
+function dockerObject(entry: Entry, namespace: string): Remain | undefined {
+  const [table, id] = splitKey(entry.key);
+  const kind = table === "container-state" ? "Docker containers" : DOCKER_TABLES.get(table);
+  if (kind === undefined) return undefined;
+  const hasKeyedName = kind !== "Docker containers" && kind !== "Docker networks";
+  if (hasKeyedName) return prefixOf(id) === namespace ? { kind, name: splitKey(id)[1] } : undefined;
+  const record = parse(entry);
+  return text(record, "namespace") === namespace ? { kind, name: text(record, "name") } : undefined;
 }
 
 function splitKey(key: string): readonly [kind: string, id: string] {

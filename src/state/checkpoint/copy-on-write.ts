@@ -38,6 +38,14 @@ export class CopyOnWrite {
     this.#images.preserveList(SECTIONS.completed, this.state.completedFrameworks, valuesOf);
   }
 
+  /** Call before completed tasks or frameworks are removed. */
+  endedWork(): void {
+    this.frameworks();
+    for (const framework of this.state.frameworks.values())
+      if (!this.#images.isRead(SECTIONS.tasks, framework))
+        this.#images.preserveList(SECTIONS.tasks, framework.completedTasks, itemsOf);
+  }
+
   absentFrameworks(): void {
     this.#images.preserveList(SECTIONS.lists, this.state.absentFrameworks, entriesOf);
   }

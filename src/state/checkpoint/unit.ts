@@ -78,6 +78,7 @@ export const TAGS = {
   namespace: 80,
   /** A list of confined principals and tokens. */
   confined: 81,
+  deletedNamespace: 82,
   /** One framework's stated demand, and one preemption. */
   statement: 90,
   preemption: 91,

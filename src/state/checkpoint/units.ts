@@ -18,12 +18,12 @@ import { TAGS, type Unit, unit, unitsOfList } from "./unit.ts";
 
 /** Reads through the before-images, so the state may change between units. */
 export function* unitsOf(state: ClusterState, images: BeforeImages): Generator<Unit, void> {
-  const { policy, namespaces, confined } = state;
+  const { policy, namespaces, confined, deletedNamespaces } = state;
   const { forgotten } = state.stores;
   const { allocation } = state.network;
   yield unit(TAGS.head, headOf(state));
   yield* policyUnits(policy);
-  yield* namespaceUnits({ namespaces, confined });
+  yield* namespaceUnits({ namespaces, confined, deletedNamespaces });
   images.enter(SECTIONS.lists);
   yield* unitsOfList(TAGS.absentFrameworks, images.list(state.absentFrameworks, entriesOf));
   yield* unitsOfList(TAGS.absentAgents, images.list(state.absentAgents, entriesOf));

@@ -2,19 +2,19 @@
 
 import { namespaceNameOf } from "../../access/namespaces.ts";
 import { DEFAULT_WORKLOAD_POLICY } from "../../access/workload-policy.ts";
+import { describeRemains } from "../../kernel/declarations/remains.ts";
 import { asId, type RoleName } from "../../kernel/ids.ts";
-import { DOCKER_FRAMEWORK, jobIdOf, workloadInId, workloadsOf } from "../../kernel/legacy/frameworks.ts";
-import { namespaceOwner } from "../../kernel/namespaced-names.ts";
+import { groupOfAddress, namespaceOwner } from "../../kernel/namespaced-names.ts";
 import { accepted, type Decision, rejected } from "../decide/decision.ts";
 import { mastersTooOld } from "../decide/format.ts";
 import { decideUpdateQuotas } from "../decide/quotas.ts";
 import type { Event } from "../events.ts";
-import { MAXIMA_SINCE, USER_NAMESPACES_SINCE } from "../format.ts";
-import { imagesOf } from "../images/catalog.ts";
+import { MAXIMA_SINCE, NAMESPACE_IDENTITY_SINCE, USER_NAMESPACES_SINCE } from "../format.ts";
 import type { ClusterState } from "../model.ts";
-import { servicesOwnersOf } from "../named-volumes/namespaces.ts";
+import { virtualAddressNames } from "../network/model.ts";
+import { attachedTasks } from "../network/usage.ts";
 import { unlistedRoles } from "../policy.ts";
-import { NAMESPACE_MEMBERS_MAX, NAMESPACES_MAX } from "./limits.ts";
+import { NAMESPACE_MEMBERS_MAX, NAMESPACE_REMAINS_MAX, NAMESPACES_MAX } from "./limits.ts";
 import {
   admitMembers,
   decideRelease,
@@ -23,9 +23,10 @@ import {
   tooManyMembers,
   unknownNamespace,
 } from "./members.ts";
+import { blockersOf, dataOf, listRemains, remainKey } from "./remains.ts";
 import type { NamespaceCommand, NamespaceSettings } from "./types.ts";
 
-/** How many objects of each kind the refusal to delete a namespace names. */
+/** How many objects of each kind a refusal names. */
 const NAMES_SHOWN = 5;
 
 export function decideNamespace(state: ClusterState, command: NamespaceCommand): Decision {
@@ -69,7 +70,16 @@ function decideCreate(
   if (members.length > NAMESPACE_MEMBERS_MAX) return tooManyMembers();
   const admission = admitMembers(state, name, members, true);
   if (admission.kind === "rejected") return admission;
-  const namespace = { name, members, policy: { ...DEFAULT_WORKLOAD_POLICY, ...command.policy } };
+  const former = listRemains(state, name);
+  if (former !== undefined && former.remains.length > 0 && command.adopt !== true)
+    return rejected(
+      "namespace-conflict",
+      `A deleted namespace '${name}' left ${describeRemains(former.remains, NAMES_SHOWN).join("; ")}. ` +
+        `Delete them with \`tepui namespace rm ${name} --purge\`, or give them to the new members with --adopt`,
+    );
+  const policy = { ...DEFAULT_WORKLOAD_POLICY, ...command.policy };
+  // The state's wall-clock time is that of the latest entry, which may be the deletion.
+  const namespace = { name, members, policy, ...(former && { since: state.wall + 1 }) };
   return withQuota(state, command, [...admission.events, { kind: "NamespaceCreated", namespace }]);
 }
 
@@ -96,11 +106,11 @@ function withQuota(
 /** Also removes the quotas of the namespace's roles and revokes its tokens. */
 function decideDelete(state: ClusterState, name: string): Decision {
   if (!state.namespaces.has(name)) return unknownNamespace(name);
-  const contents = describeContents(state, name);
-  if (contents.length > 0)
+  const blockers = describeRemains(blockersOf(state, name), NAMES_SHOWN);
+  if (blockers.length > 0)
     return rejected(
       "namespace-conflict",
-      `Namespace '${name}' is not empty. Remove its ${contents.join("; ")}`,
+      `Namespace '${name}' is not empty. Remove its ${blockers.join("; ")}`,
     );
   const quotas = [...state.allocator.quotas.keys()]
     .filter((role) => namespaceNameOf(role) === name)
@@ -109,57 +119,29 @@ function decideDelete(state: ClusterState, name: string): Decision {
     ({ claims, onlyAt }) => claims?.tokenNamespace === name && onlyAt === undefined,
   );
   return accepted([
-    { kind: "NamespaceDeleted", name },
+    ...(state.format < NAMESPACE_IDENTITY_SINCE
+      ? [{ kind: "NamespaceDeleted", name } as const]
+      : retire(state, name)),
     ...(quotas.length === 0 ? [] : [{ kind: "QuotasUpdated", quotas } as const]),
     ...tokens.map(({ id }): Event => ({ kind: "TokenRevoked", tokenId: id })),
   ]);
 }
 
-function describeContents(state: ClusterState, namespace: string): readonly string[] {
-  const isInside = (role: string): boolean => namespaceNameOf(role) === namespace;
-  const namesInside = (items: Iterable<{ readonly name: string }>): readonly string[] =>
-    [...items].map(({ name }) => name).filter((name) => name.startsWith(`${namespace}/`));
-  const frameworks = [...state.frameworks.values()];
-  const tasks = frameworks.flatMap((each) =>
-    [...each.tasks.values(), ...each.unreachableTasks.values()]
-      .filter(({ role }) => isInside(role))
-      .map(({ id }) => ownerOfTask(each.spec.name, id)),
+/** Records the data that remains, and removes the settings that a later namespace of the name would inherit. */
+function retire(state: ClusterState, name: string): readonly Event[] {
+  const keys = dataOf(state, name).map(remainKey);
+  const weights = [...state.weights]
+    .filter(([role, weight]) => namespaceNameOf(role) === name && weight !== 1_000)
+    .map(([role]) => ({ role, weightMillis: 1_000 }));
+  const used = new Set([...attachedTasks(state)].flatMap(([, network]) => virtualAddressNames(network)));
+  const names = [...state.network.addresses.keys()].filter(
+    (each) => groupOfAddress(each) === name && !used.has(each),
   );
-  const namesOf = (kind: string) => [
-    ...new Set(tasks.filter((each) => each.kind === kind).map(({ name }) => name)),
+  const networks = [...state.network.networks.values()].filter(({ owner }) => owner === namespaceOwner(name));
+  return [
+    ...networks.map((each): Event => ({ kind: "NetworkDeleted", name: each.name })),
+    { kind: "NamespaceDeleted", name, remains: keys.length > NAMESPACE_REMAINS_MAX ? null : keys },
+    ...(weights.length === 0 ? [] : [{ kind: "WeightsUpdated", weights } as const]),
+    ...(names.length === 0 ? [] : [{ kind: "VirtualAddressesReleased", names } as const]),
   ];
-  // The built-in frameworks take the role of every namespace that has work for them.
-  const isBuiltIn = ({ name, principal }: { readonly name: string; readonly principal: string | null }) =>
-    workloadsOf(name).workloads !== undefined ||
-    (name === DOCKER_FRAMEWORK && servicesOwnersOf(state).includes(principal ?? ""));
-  const own = frameworks.filter(({ spec }) => spec.roles.some(isInside) && !isBuiltIn(spec));
-  const contents = {
-    services: namesOf("services"),
-    jobs: namesOf("jobs"),
-    tasks: namesOf("tasks"),
-    frameworks: own.map(({ spec }) => spec.name),
-    // Deleting the namespace returns the volumes that it has not adopted to the services.
-    volumes: namesInside(
-      [...state.namedVolumes.values()].filter(({ owner }) => owner === namespaceOwner(namespace)),
-    ),
-    images: imagesOf(state, namespaceOwner(namespace)).map(({ id, tags }) => tags[0]?.name ?? id),
-    networks: namesInside(state.network.networks.values()),
-  };
-  return Object.entries(contents)
-    .filter(([, names]) => names.length > 0)
-    .map(([kind, names]) => `${kind}: ${listNames(names)}`);
-}
-
-/** Returns the service or job that would relaunch the task, or else the task itself. */
-function ownerOfTask(framework: string, taskId: string): { readonly kind: string; readonly name: string } {
-  const workload = workloadInId(framework, taskId);
-  if (workload === undefined) return { kind: "tasks", name: taskId };
-  return workload.kind === "job"
-    ? { kind: "jobs", name: jobIdOf(workload.path) }
-    : { kind: "services", name: workload.path };
-}
-
-function listNames(names: readonly string[]): string {
-  const more = names.length > NAMES_SHOWN ? ` and ${names.length - NAMES_SHOWN} more` : "";
-  return `${names.slice(0, NAMES_SHOWN).join(", ")}${more}`;
 }

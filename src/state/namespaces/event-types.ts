@@ -5,7 +5,8 @@ import type { WorkloadPolicy } from "../../access/workload-policy.ts";
 export type NamespaceEvent =
   | { readonly kind: "NamespaceCreated"; readonly namespace: Namespace }
   | { readonly kind: "NamespacePolicyChanged"; readonly name: string; readonly policy: WorkloadPolicy }
-  | { readonly kind: "NamespaceDeleted"; readonly name: string }
+  /** With `remains` (since format 11; see DeletedNamespace), the namespace also leaves the networks that it shares. */
+  | { readonly kind: "NamespaceDeleted"; readonly name: string; readonly remains?: readonly string[] | null }
   /** Adds a member or changes its role. */
   | { readonly kind: "NamespaceMemberSet"; readonly name: string; readonly member: NamespaceMember }
   | { readonly kind: "NamespaceMemberRemoved"; readonly name: string; readonly member: MemberRef }

@@ -7,9 +7,9 @@ import { NAMESPACES_SINCE } from "../format.ts";
 import {
   changeNamespace,
   confine,
+  createNamespace,
   deleteNamespace,
   isSameMember,
-  putNamespace,
   release,
   removeMember,
 } from "./evolve.ts";
@@ -19,7 +19,8 @@ const COMMON = { since: NAMESPACES_SINCE, preserve: preserveNothing, effects: no
 export const NAMESPACE_EVENTS = {
   NamespaceCreated: {
     ...COMMON,
-    evolve: (state, { namespace }) => putNamespace(state, namespace),
+    evolve: (state, { namespace }) => createNamespace(state, namespace),
+    preserve: (cow) => cow.endedWork(),
     effects: ({ namespace }) => [{ to: "policy", namespace: namespace.name }],
     text: ({ namespace }) => `${namespace.name}: ${describePolicy(namespace.policy)}`,
     subjects: ({ namespace }) => [namespace.name, ...namespace.members.map(formatMember)],
@@ -33,7 +34,8 @@ export const NAMESPACE_EVENTS = {
   },
   NamespaceDeleted: {
     ...COMMON,
-    evolve: (state, { name }) => deleteNamespace(state, name),
+    evolve: (state, { name, remains }) => deleteNamespace(state, name, remains),
+    preserve: (cow) => cow.network(),
     effects: ({ name }) => [{ to: "policy", namespace: name }],
     text: ({ name }) => name,
     subjects: ({ name }) => [name],

@@ -1,10 +1,42 @@
 // Applies namespace events. The maps are replaced rather than changed, so that a snapshot in progress and the index of
 // members can rely on their identity.
-import { formatMember, type MemberRef, type Namespace } from "../../access/namespaces.ts";
+import { formatMember, type MemberRef, type Namespace, namespaceNameOf } from "../../access/namespaces.ts";
 import { assert } from "../../kernel/assert.ts";
-import type { ClusterState } from "../model.ts";
+import { workloadInId } from "../../kernel/legacy/frameworks.ts";
+import { pushAll } from "../../kernel/lists.ts";
+import { namespaceOwner, namespacesOfOwner } from "../../kernel/namespaced-names.ts";
+import type { ClusterState, Framework, Task } from "../model.ts";
+import { DELETED_NAMESPACES_MAX } from "./limits.ts";
+import type { DeletedNamespace } from "./types.ts";
 
-export function putNamespace(state: ClusterState, namespace: Namespace): void {
+export function createNamespace(state: ClusterState, namespace: Namespace): void {
+  const { name, since } = namespace;
+  putNamespace(state, namespace);
+  if (state.deletedNamespaces.has(name)) state.deletedNamespaces = without(state.deletedNamespaces, name);
+  if (since !== undefined) forgetEndedWork(state, name);
+}
+
+/** Every list of tasks and frameworks would show these to the new members. The history still has them. */
+function forgetEndedWork({ frameworks, completedFrameworks }: ClusterState, namespace: string): void {
+  const isInside = (roleOrPath: string): boolean => namespaceNameOf(roleOrPath) === namespace;
+  const otherTasks = ({ spec, completedTasks }: Framework): Task[] =>
+    completedTasks.filter(
+      ({ id, role }) => !isInside(role) && !isInside(workloadInId(spec.name, id)?.path ?? ""),
+    );
+  for (const framework of frameworks.values()) {
+    const kept = otherTasks(framework);
+    framework.completedTasks.length = 0;
+    pushAll(framework.completedTasks, kept);
+  }
+  // Snapshots and past states share the completed frameworks, so those are replaced.
+  for (const [id, framework] of [...completedFrameworks]) {
+    if (framework.spec.roles.length > 0 && framework.spec.roles.every(isInside))
+      completedFrameworks.delete(id);
+    else completedFrameworks.set(id, { ...framework, completedTasks: otherTasks(framework) });
+  }
+}
+
+function putNamespace(state: ClusterState, namespace: Namespace): void {
   state.namespaces = new Map(state.namespaces).set(namespace.name, namespace);
 }
 
@@ -18,8 +50,22 @@ export function changeNamespace(
   putNamespace(state, { ...namespace, ...change(namespace) });
 }
 
-export function deleteNamespace(state: ClusterState, name: string): void {
+export function deleteNamespace(
+  state: ClusterState,
+  name: string,
+  remains?: DeletedNamespace["remains"],
+): void {
   state.namespaces = without(state.namespaces, name);
+  if (remains === undefined) return;
+  const kept = [...state.deletedNamespaces].slice(1 - DELETED_NAMESPACES_MAX);
+  state.deletedNamespaces = new Map(kept).set(name, { name, remains });
+  const { networks } = state.network;
+  for (const network of [...networks.values()]) {
+    const all = namespacesOfOwner(network.owner);
+    const others = all.filter((each) => each !== name);
+    if (others.length < all.length)
+      networks.set(network.name, { ...network, owner: namespaceOwner(others.join()) });
+  }
 }
 
 export function confine(state: ClusterState, members: readonly string[]): void {

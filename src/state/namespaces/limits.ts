@@ -6,3 +6,7 @@ export const NAMESPACES_MAX = 1_000;
 export const NAMESPACE_MEMBERS_MAX = 500;
 /** Principals and tokens that are confined to their namespaces. Further members are rejected. */
 export const CONFINED_PRINCIPALS_MAX = 10_000;
+/** Deleted namespaces that the masters remember. The oldest one's name then counts as never used. */
+export const DELETED_NAMESPACES_MAX = 10_000;
+/** Objects that are recorded as remains of a deleted namespace. With more, everything under its name counts. */
+export const NAMESPACE_REMAINS_MAX = 1_000;

@@ -1,7 +1,14 @@
-// The commands of namespaces.
+// The commands of namespaces, and the record of a deleted one.
 import type { MemberRef, NamespaceMember } from "../../access/namespaces.ts";
 import type { WorkloadPolicy } from "../../access/workload-policy.ts";
 import type { QuotaAmounts } from "../events.ts";
+
+/** Immutable. */
+export interface DeletedNamespace {
+  readonly name: string;
+  /** What it owned at its deletion, as written by `remainKey`. Null if that was more than NAMESPACE_REMAINS_MAX. */
+  readonly remains: readonly string[] | null;
+}
 
 export interface NamespaceSettings {
   readonly name: string;
@@ -14,7 +21,12 @@ export interface NamespaceSettings {
 }
 
 export type NamespaceCommand =
-  | ({ readonly kind: "create-namespace"; readonly members: readonly NamespaceMember[] } & NamespaceSettings)
+  | ({
+      readonly kind: "create-namespace";
+      readonly members: readonly NamespaceMember[];
+      /** Takes over the remains of a deleted namespace of the name. */
+      readonly adopt?: boolean;
+    } & NamespaceSettings)
   | ({ readonly kind: "update-namespace" } & NamespaceSettings)
   | { readonly kind: "delete-namespace"; readonly name: string }
   | {

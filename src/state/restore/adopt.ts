@@ -1,5 +1,6 @@
 // Adopts what a registering agent has and the restored log lacks. Each object gets its own log entry, so that it is
 // decided against a state with the earlier ones. Every step skips what exists, so a new leader can start again.
+import { sinceField } from "../../access/namespaces.ts";
 import type { Context, RegisterAgent } from "../commands.ts";
 import { disconnectionEvents } from "../decide/agents/removal.ts";
 import { type Decision, partiallyAccepted } from "../decide/decision.ts";
@@ -95,9 +96,12 @@ function addAgent(
 }
 
 /** Agents know only the policy. Without the namespace, its tasks would lose their isolation and their names. */
-function adoptNamespace({ state }: Adoption, { name, policy }: Inventory["namespaces"][number]): Event[] {
+function adoptNamespace(
+  { state }: Adoption,
+  { name, policy, since }: Inventory["namespaces"][number],
+): Event[] {
   if (state.namespaces.has(name) || state.namespaces.size >= NAMESPACES_MAX) return [];
-  return [{ kind: "NamespaceCreated", namespace: { name, members: [], policy } }];
+  return [{ kind: "NamespaceCreated", namespace: { name, members: [], policy, ...sinceField({ since }) } }];
 }
 
 /** Agents delete the images that no catalog has. */

@@ -13,7 +13,11 @@ export interface Inventory {
   readonly subnet: string | null;
   /** Virtual addresses by name. */
   readonly addresses: ReadonlyMap<string, string>;
-  readonly namespaces: readonly { readonly name: string; readonly policy: WorkloadPolicy }[];
+  readonly namespaces: readonly {
+    readonly name: string;
+    readonly policy: WorkloadPolicy;
+    readonly since?: number;
+  }[];
   /** Reserved resources and persistent volumes, apart from named volumes. */
   readonly reserved: Resources;
   readonly volumes: readonly ReportedVolume[];

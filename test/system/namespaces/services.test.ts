@@ -204,9 +204,7 @@ test("a namespace with definitions or secrets is deleted only with --force", asy
   await outputOf("admin", "secret", "set", "old/token", "--from-file", await file("token", "gold"));
   expect(await as("admin", "namespace", "rm", "old")).toMatchObject({
     code: 1,
-    stderr: expect.stringContaining(
-      "has the services /old/idle; the jobs old.report; the secrets old/token.",
-    ),
+    stderr: expect.stringContaining("has services: /old/idle; jobs: old.report; secrets: old/token."),
   });
   expect(await as("admin", "namespace", "rm", "old", "--force")).toMatchObject({ code: 0, stderr: "" });
   await outputOf("admin", "namespace", "create", "empty");

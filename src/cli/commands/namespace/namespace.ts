@@ -21,7 +21,7 @@ import { resolveMember } from "./member-names.ts";
 import { printNamespace, printNamespaces } from "./output.ts";
 import { parseRuleFlag, policyChanges, RULE_LIST } from "./policy-flags.ts";
 import { policyWarnings } from "./policy-warnings.ts";
-import { assertNoDefinitions, type RemoveFlags, widensSingleSignOn } from "./removal.ts";
+import { removeNamespace } from "./remove.ts";
 
 const PATH = "/tepui/v1/namespaces";
 const NAME_HELP = "name of the namespace";
@@ -31,15 +31,23 @@ const NOT_ENFORCED_WARNING =
   "Warning: this cluster does not authenticate you, so membership does not restrict anyone. " +
   "The quota and the workload policy still apply.";
 
-const SINGLE_SIGN_ON_WARNING =
-  "Warning: that was the last namespace, so single sign-on users who match no --oidc-roles rule are now " +
-  "viewers of the whole cluster. Create a namespace to confine them again.";
+const adoptSetting: Setting = {
+  flags: "--adopt",
+  description: "give the members what a deleted namespace of this name has left",
+  variable: "TEPUI_NAMESPACE_ADOPT",
+};
 
 const removeSettings: readonly Setting[] = [
   {
     flags: "--force",
     description:
       "delete the namespace even if it has secrets or definitions of services and jobs, which are kept",
+  },
+  {
+    flags: "--purge",
+    description:
+      "also delete everything that the namespace owns, with its data; works after the namespace's deletion too",
+    variable: "TEPUI_NAMESPACE_PURGE",
   },
   ...new Set([...serviceSettings, ...operatorSettings]),
 ];
@@ -105,7 +113,9 @@ interface ChangeFlags extends OperatorFlags {
   readonly deny?: readonly string[];
 }
 
-type CreateFlags = ChangeFlags & { readonly [Role in MemberRole]?: readonly string[] };
+type CreateFlags = ChangeFlags & { readonly adopt?: boolean } & {
+  readonly [Role in MemberRole]?: readonly string[];
+};
 
 export function namespaceCommand(): Command {
   const command = new Command("namespace").description(
@@ -115,6 +125,7 @@ export function namespaceCommand(): Command {
     withSettings(command.command(name).description(description), settings);
   add("create", "create a namespace with its quota, policy and members", [
     ...memberSettings,
+    adoptSetting,
     ...changeSettings,
   ])
     .argument("<name>", "name of the namespace, of its role and of its service group")
@@ -143,10 +154,10 @@ export function namespaceCommand(): Command {
   add("release", "restore the cluster-wide rights that a principal lost when it became a member")
     .argument("<member>", "a principal or token:ID")
     .action(release);
-  add("rm", "delete an empty namespace with its quotas and tokens", removeSettings)
+  add("rm", "delete a namespace with its quotas and tokens, and list what remains", removeSettings)
     .alias("remove")
     .argument("<name>", NAME_HELP)
-    .action(remove);
+    .action(removeNamespace);
   return command;
 }
 
@@ -177,6 +188,7 @@ async function create(name: string, flags: CreateFlags): Promise<void> {
   const namespace: NewNamespace = {
     name,
     members,
+    ...(flags.adopt === true && { adopt: true }),
     ...changesOf({ ...DEFAULT_WORKLOAD_POLICY, max: DEFAULT_MAXIMA }, flags),
   };
   await sendChanges(flags, "POST", PATH, namespace);
@@ -260,15 +272,6 @@ async function release(member: string, flags: OperatorFlags): Promise<void> {
     `/tepui/v1/confined-principals?${new URLSearchParams({ name: member })}`,
   );
   report(flags, { released: member }, `${member} is no longer confined to its namespaces.`);
-}
-
-async function remove(name: string, flags: RemoveFlags): Promise<void> {
-  const namespace = await fetchNamespace(name, flags);
-  if (flags.force !== true) await assertNoDefinitions(namespace.name, flags);
-  const shouldWarn = await widensSingleSignOn(flags);
-  await sendToLeader(clusterTarget(flags), "DELETE", pathOf(name));
-  report(flags, { removed: name }, `Deleted namespace ${name}.`);
-  if (shouldWarn) print(SINGLE_SIGN_ON_WARNING, process.stderr);
 }
 
 function report({ json }: OperatorFlags, result: object, message: string): void {

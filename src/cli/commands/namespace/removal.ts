@@ -1,17 +1,31 @@
-// The checks of `tepui namespace rm` that the masters cannot make, because the services API holds the data.
+// The queries of `tepui namespace rm`.
 import { namespaceNameOf } from "../../../access/namespaces.ts";
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
+import type { RemainsListing } from "../../../kernel/declarations/remains.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
+import { RejectedError } from "../../client/http.ts";
 import { clusterTarget, queryLeader } from "../../client/masters.ts";
 import { createServicesClient, hasServicesFramework, NotFoundError } from "../../client/services.ts";
 import type { OperatorFlags, ServiceFlags } from "../../flags/client-settings.ts";
 import { fetchDiagnoses } from "../explain/diagnosis.ts";
 
-export type RemoveFlags = OperatorFlags & ServiceFlags & { readonly force?: boolean };
+export type RemoveFlags = OperatorFlags &
+  ServiceFlags & { readonly force?: boolean; readonly purge?: boolean };
 
 type Definitions = readonly { readonly id: string }[];
 
-/** @throws Error if the namespace has services, jobs or secrets, or if the services API cannot list them */
+/** Returns undefined if no such namespace ever existed, or if the masters run an older release. */
+export async function fetchRemains(name: string, flags: OperatorFlags): Promise<RemainsListing | undefined> {
+  const path = `/tepui/v1/namespaces/${encodeURIComponent(name)}/remains`;
+  return (await queryLeader(path, clusterTarget(flags)).catch((error: unknown) => {
+    if (!(error instanceof RejectedError)) throw error;
+  })) as RemainsListing | undefined;
+}
+
+/**
+ * Asks the services API, for masters that cannot list the remains.
+ * @throws Error if the namespace has services, jobs or secrets, or if the services API cannot list them
+ */
 export async function assertNoDefinitions(name: string, flags: RemoveFlags): Promise<void> {
   if (flags.services === undefined && !(await hasServicesFramework(clusterTarget(flags)))) return;
   const contents = await listContents(name, flags).catch((error: unknown) => {

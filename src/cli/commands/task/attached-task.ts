@@ -1,5 +1,6 @@
 // Connects the local terminal to a running task's input and output. After an agent restart, the output resumes where it
 // stopped.
+
 import type { IncomingMessage } from "node:http";
 import { Writable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -9,6 +10,7 @@ import type { DetachKeyDetector } from "../../../frameworks/sdk/agent/detach-key
 import { ContainerInput, containerId, waitForExitStatus } from "../../../frameworks/sdk/agent/process-io.ts";
 import type { SandboxAddress } from "../../../frameworks/sdk/index.ts";
 import { agentClient } from "../../client/agents.ts";
+import { AccessDeniedError } from "../../client/http.ts";
 import { copyFile, FileNotFoundError, readRange } from "../../client/sandbox-file.ts";
 import { printNoticeOnNewLine } from "../../output/terminal.ts";
 import { copyOutput } from "./container-session.ts";
@@ -99,6 +101,7 @@ export class AttachedTask {
       } as const;
       return await openAgentCall(this.#client, this.#options.sandbox.agent, call);
     } catch (error) {
+      if (error instanceof AccessDeniedError) throw error;
       if (!(error instanceof AgentError)) return "unreachable";
       if (error.status === NOT_FOUND) return "exited";
       if (error.status === RECOVERING) return "unreachable";

@@ -6,6 +6,7 @@ import type { SandboxAddress } from "../../../frameworks/sdk/index.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
 import { queryAgent } from "../../client/agents.ts";
+import { AccessDeniedError } from "../../client/http.ts";
 import { clusterTarget } from "../../client/masters.ts";
 import { assertNotPod } from "../../client/pod-tasks.ts";
 import { AgentTooOldError, TaskLogReader } from "../../client/task-log.ts";
@@ -110,7 +111,7 @@ async function follow(sandbox: SandboxAddress, reader: TaskLogReader, taskId: st
       isDisconnected = false;
       if (!isRunning) return;
     } catch (error) {
-      if (error instanceof AgentTooOldError) throw error;
+      if (error instanceof AgentTooOldError || error instanceof AccessDeniedError) throw error;
       if (!isDisconnected)
         printNotice(`lost the connection to the agent (${errorMessage(error)}), reconnecting`);
       isDisconnected = true;

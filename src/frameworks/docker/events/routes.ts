@@ -24,7 +24,13 @@ export const eventRoutes: readonly Route[] = [
   { method: "GET", path: "/events", access: "view", handle: streamEvents },
 ];
 
-function streamEvents({ engine: { events, clock }, caller, query, response, signal }: Call): undefined {
+function streamEvents({
+  engine: { events, clock, namespaces },
+  caller,
+  query,
+  response,
+  signal,
+}: Call): undefined {
   const now = clock.wallMs();
   const [since, until] = [timeParam(query, "since", now), timeParam(query, "until", now)];
   if (since !== undefined && until !== undefined && since > until) {
@@ -38,9 +44,11 @@ function streamEvents({ engine: { events, clock }, caller, query, response, sign
     else response.write(`${JSON.stringify(viewOf(event, caller.isRedacted))}\n`);
   };
   response.writeHead(200, { "Content-Type": "application/json" }).flushHeaders();
+  // Earlier events are those of a deleted namespace with the same name.
+  const first = Math.max(since ?? 0, namespaces.current.since?.get(caller.namespace) ?? 0);
   if (since !== undefined || until !== undefined)
     for (const event of events.recent(caller.namespace))
-      if (event.time >= (since ?? 0) && event.time <= (until ?? now)) send(event);
+      if (event.time >= first && event.time <= (until ?? now)) send(event);
   const stopListening = events.listen(send);
   const end = (): void => {
     stopListening();

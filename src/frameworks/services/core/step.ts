@@ -19,6 +19,7 @@ import { handleOffers } from "./offers/offers.ts";
 import { requestOffers, reviveOrSuppress } from "./offers/revive.ts";
 import { handlePreemptionNotice } from "./preemption/notice.ts";
 import { confineRoles } from "./state/namespace-roles.ts";
+import { pruneFormerSpecs } from "./state/versions.ts";
 import { instanceIdOf } from "./tasks/find-task.ts";
 import { handleHealthResult, handleReadinessResult } from "./tasks/health.ts";
 import { flushReconciliation } from "./tasks/reconcile.ts";
@@ -70,6 +71,7 @@ export function handleInput(core: Core, input: Input): void {
       handleReadinessResult(core, input);
       break;
     case "namespaces":
+      pruneFormerSpecs(core, input.namespaces);
       confineRoles(core, input.namespaces);
       break;
     case "agent-addresses":

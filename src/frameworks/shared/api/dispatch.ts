@@ -102,7 +102,11 @@ async function callHandler(
   rights: Rights | undefined,
   cache: DispatchOptions["namespaces"],
 ): Promise<Reply> {
-  if (permission === "change" || refreshesNamespaces) await cache?.refresh();
+  // The frameworks drop what an earlier namespace has left when the cache learns of the new one.
+  const isStale = rights?.memberships.some(
+    ({ namespace, since }) => since !== cache?.current.since?.get(namespace),
+  );
+  if (permission === "change" || refreshesNamespaces || isStale) await cache?.refresh();
   const namespaces = () => cache?.current ?? NO_NAMESPACES;
   const unknown = rights?.namespaces.find((name) => !namespaces().policies.has(name));
   // Without its policy, a member's workload would run unconfined.

@@ -54,9 +54,13 @@ export class Rights {
     return denial === null && rules.every(({ isAllowed }) => isAllowed);
   }
 
+  get memberships(): readonly Membership[] {
+    return this.#options.memberships ?? [];
+  }
+
   /** The namespaces of which the client is a member. */
   get namespaces(): readonly string[] {
-    return (this.#options.memberships ?? []).map(({ namespace }) => namespace);
+    return this.memberships.map(({ namespace }) => namespace);
   }
 
   /** Whether the client is a member of a namespace, and must learn nothing about the services that it may not view. */

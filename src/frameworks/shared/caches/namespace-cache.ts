@@ -74,6 +74,6 @@ export class NamespaceCache {
   }
 }
 
-function comparable({ policies, hasClusterNetwork }: Namespaces): unknown {
-  return [[...policies], hasClusterNetwork];
+function comparable({ policies, since, hasClusterNetwork }: Namespaces): unknown {
+  return [[...policies], [...(since ?? [])], hasClusterNetwork];
 }

@@ -5,6 +5,8 @@ import { CLUSTER_NETWORK } from "../../../contract/cluster-network.ts";
 export interface Namespaces {
   /** By namespace name. */
   readonly policies: ReadonlyMap<string, WorkloadPolicy>;
+  /** For the namespaces whose name an earlier one had: when they were created, in milliseconds since the epoch. */
+  readonly since?: ReadonlyMap<string, number>;
   readonly hasClusterNetwork: boolean;
   /** The bridge and the CNI networks that the agents report. */
   readonly localNetworks?: readonly string[] | undefined;

@@ -1,4 +1,4 @@
-// /tepui/v1/namespaces, /namespaces/NAME and /namespaces/NAME/members/MEMBER. Requests are authorized before the
+// /tepui/v1/namespaces, /namespaces/NAME, and its /members/MEMBER and /remains. Requests are authorized before the
 // namespace is looked up, so that a member cannot tell another namespace from a missing one.
 import { canBeConfined, ownRefsOf } from "../../../../access/memberships.ts";
 import { formatMember, type MemberRef, parseMember } from "../../../../access/namespaces.ts";
@@ -7,6 +7,7 @@ import type { Permission, Principal } from "../../../../contract/auth/permission
 import { tryDecodeUri } from "../../../../kernel/uri.ts";
 import { MAXIMA_SINCE } from "../../../../state/format.ts";
 import { isSameMember } from "../../../../state/namespaces/evolve.ts";
+import { listRemains } from "../../../../state/namespaces/remains.ts";
 import type { NamespaceCommand } from "../../../../state/namespaces/types.ts";
 import { localNetworkNames } from "../../../../state/network/task-namespace.ts";
 import { type ApiContext, confirmReply, type GatedContext, replyToOutcome } from "../../../context.ts";
@@ -28,11 +29,10 @@ const UNKNOWN_PATH = text(
   "Expecting /tepui/v1/namespaces/NAME or /tepui/v1/namespaces/NAME/members/MEMBER",
 );
 
-export async function getNamespaces(
-  context: GatedContext,
-  { principal, rest, target }: PathRequest,
-): Promise<Reply> {
+export async function getNamespaces(context: GatedContext, request: PathRequest): Promise<Reply> {
+  const { principal, rest, target } = request;
   const { namespaces } = context.master.state();
+  if (/^\/[^/]+\/remains$/.test(rest)) return await getRemains(context, request);
   if (rest === "" || rest === "/") {
     const visible = viewNamespaces(context, principal, [...namespaces.values()]);
     const localNetworks = visible.length === 0 ? [] : localNetworkNames(context.master.state());
@@ -50,9 +50,21 @@ export async function getNamespaces(
   return await confirmReply(context, reply, target);
 }
 
+async function getRemains(context: GatedContext, request: PathRequest): Promise<Reply> {
+  const name = normalizeName(tryDecodeUri(request.rest.split("/")[1] ?? ""));
+  const denial = authorize(context, request, name, ["manage_namespaces"]);
+  if (denial !== null) return denial;
+  const listing = listRemains(context.master.state(), name);
+  const reply =
+    listing === undefined
+      ? text(404, `Namespace '${name}' does not exist`)
+      : legacyJson(JSON.stringify(listing), null);
+  return await confirmReply(context, reply, request.target);
+}
+
 export async function createNamespace(context: ApiContext, request: PathRequest): Promise<Reply> {
   if (request.rest.length > 1) return text(404, "Create a namespace with POST /tepui/v1/namespaces");
-  const fields = parseBody(request.body, ["name", "members", ...SETTINGS_FIELDS]);
+  const fields = parseBody(request.body, ["name", "members", "adopt", ...SETTINGS_FIELDS]);
   if (!fields.ok) return badRequest(fields.error);
   const name = normalizeName(fields.value.name);
   const invalid = validateName(name);
@@ -61,6 +73,8 @@ export async function createNamespace(context: ApiContext, request: PathRequest)
   if (!settings.ok) return badRequest(settings.error);
   const members = parseMembers(fields.value.members ?? []);
   if (!members.ok) return badRequest(members.error);
+  const { adopt = false } = fields.value;
+  if (typeof adopt !== "boolean") return badRequest('"adopt" must be true or false');
   const defaults = context.master.state().format < MAXIMA_SINCE ? {} : { max: DEFAULT_MAXIMA };
   const policy = { ...defaults, ...settings.value.policy };
   return (
@@ -71,6 +85,7 @@ export async function createNamespace(context: ApiContext, request: PathRequest)
       ...settings.value,
       policy,
       members: members.value,
+      adopt,
     }))
   );
 }
@@ -143,7 +158,7 @@ function permissionsFor(changesQuota: boolean): readonly Permission[] {
 }
 
 function authorize(
-  { gate }: ApiContext,
+  { gate }: GatedContext,
   { principal }: PathRequest,
   name: string,
   permissions: readonly Permission[],

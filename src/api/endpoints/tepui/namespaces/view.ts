@@ -1,5 +1,5 @@
 // A namespace as one client may see it.
-import type { Namespace } from "../../../../access/namespaces.ts";
+import { type Namespace, sinceField } from "../../../../access/namespaces.ts";
 import { consumedQuota } from "../../../../allocator/quota/quota.ts";
 import type { Permission, Principal } from "../../../../contract/auth/permissions.ts";
 import type { NamespaceInfo, ResourceAmounts } from "../../../../contract/namespace-listing.ts";
@@ -23,7 +23,7 @@ export function viewNamespaces(
     gate.canView(principal, { permission, object: { role } });
   const visible = namespaces.filter(({ name }) => can("view_roles", name));
   const offered = offeredAmounts(state, new Set(visible.map(({ name }) => asId<RoleName>(name))));
-  return visible.map(({ name, policy, members }) => {
+  return visible.map(({ name, policy, members, since }) => {
     const role = asId<RoleName>(name);
     const details = can("get_quotas", name)
       ? {
@@ -34,7 +34,7 @@ export function viewNamespaces(
         }
       : { members: [], guarantees: {}, limits: {}, allocated: {} };
     const yourRole = principal?.memberships?.find(({ namespace }) => namespace === name)?.role ?? null;
-    return { name, policy, ...details, yourRole };
+    return { name, ...sinceField({ since }), policy, ...details, yourRole };
   });
 }
 

@@ -1,4 +1,7 @@
 // Assigns versions to run specs and maintains their version history.
+import { namespaceNameOf } from "../../../../contract/auth/namespaces.ts";
+import { parseTimestamp } from "../../../../kernel/timestamps.ts";
+import type { Namespaces } from "../../../shared/definitions/namespaces.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { RunSpec } from "../../model.ts";
 import { type Core, instancesOf, persist } from "../core.ts";
@@ -54,6 +57,21 @@ export function pruneDeletedSpecs(core: Core): void {
     if (specs.has(id) || members.has(id) || core.deploymentOf.has(id)) continue;
     for (const version of [...(versions.get(id)?.keys() ?? [])]) deleteVersion(core, id, version);
     surplus--;
+  }
+}
+
+/** Drops the history of the run specs that an earlier namespace of the same name deleted. */
+export function pruneFormerSpecs(core: Core, { since }: Namespaces): void {
+  for (const id of [...core.state.versions.keys()]) {
+    const createdMs = since?.get(namespaceNameOf(id));
+    if (createdMs === undefined || core.deploymentOf.has(id)) continue;
+    const history = [...(core.state.versions.get(id) ?? [])];
+    const last = history.findLastIndex(
+      ([version, { deletedAt }]) => deletedAt !== undefined && parseTimestamp(version) < createdMs,
+    );
+    const used = new Set(instancesOf(core, id).map(({ specVersion }) => specVersion));
+    for (const [version] of history.slice(0, last + 1))
+      if (!used.has(version)) deleteVersion(core, id, version);
   }
 }
 

@@ -1,0 +1,100 @@
+// `tepui namespace rm --purge`: deletes what a namespace owns through the APIs that created it. Each round starts from the
+// masters' list, so an interrupted purge can be run again.
+import { setTimeout as sleep } from "node:timers/promises";
+import { describeRemains, REMAIN_KINDS, type Remain } from "../../../kernel/declarations/remains.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
+import { AccessDeniedError } from "../../client/http.ts";
+import { clusterTarget, operatorUpdate, queryLeader, sendToLeader } from "../../client/masters.ts";
+import { createServicesClient, NotFoundError, type ServicesClient } from "../../client/services.ts";
+import { openDockerSession } from "./docker-session.ts";
+import { fetchRemains, type RemoveFlags } from "./removal.ts";
+
+const ROUND_MS = 1_000;
+/** Without any progress. Longer than the usual grace periods of tasks. */
+const PURGE_STALL_MS = 120_000;
+
+/** @throws Error that lists what remains, and why */
+export async function purge(namespace: string, flags: RemoveFlags): Promise<void> {
+  const remove = createRemover(namespace, flags);
+  let [fewest, deadlineMs] = [Infinity, Infinity];
+  for (;;) {
+    const { remains = [] } = (await fetchRemains(namespace, flags)) ?? {};
+    if (remains.length === 0) return;
+    if (remains.length < fewest) [fewest, deadlineMs] = [remains.length, performance.now() + PURGE_STALL_MS];
+    const errors = new Set<string>();
+    for (const remain of REMAIN_KINDS.flatMap((kind) => remains.filter((each) => each.kind === kind)))
+      await remove(remain).catch((error: unknown) => {
+        if (error instanceof AccessDeniedError) throw error;
+        // An object can be in use by one that is still stopping.
+        if (!(error instanceof NotFoundError)) errors.add(errorMessage(error));
+      });
+    if (performance.now() > deadlineMs) {
+      const left = `namespace ${namespace} still has ${describeRemains(remains).join("; ")}. Run the command again to continue`;
+      throw new Error([left, ...errors].join("\n"));
+    }
+    await sleep(ROUND_MS);
+  }
+}
+
+function createRemover(namespace: string, flags: RemoveFlags): (remain: Remain) => Promise<unknown> {
+  let client: ServicesClient | undefined;
+  let session: Awaited<ReturnType<typeof openDockerSession>> | undefined;
+  const connect = async () => (client ??= await createServicesClient(flags));
+  const services = async (path: string) => (await connect()).send("DELETE", path);
+  const docker = async (path: string) => {
+    session ??= await openDockerSession(await connect(), namespace);
+    await session(path);
+  };
+  const masters = (path: string, query: Record<string, string>) =>
+    sendToLeader(clusterTarget(flags), "DELETE", `/tepui/v1/${path}?${new URLSearchParams(query)}`);
+  return ({ kind, name, id = "" }) => {
+    const escaped = encodeURIComponent(name);
+    const removers: Record<Remain["kind"], () => Promise<unknown>> = {
+      "Kubernetes clusters": () => services(`/v2/kubernetes/${name}?volumes=true`),
+      "Swarm services": () => docker(`/services/${escaped}`),
+      services: () => services(`/v2/groups/${namespace}?force=true`),
+      jobs: () => services(`/v1/jobs/${name}?stopCurrentJobRuns=true`),
+      frameworks: () => operate({ type: "TEARDOWN", teardown: { framework_id: { value: id } } }, flags),
+      "Docker containers": () => docker(`/containers/${escaped}?force=true`),
+      // They end with their container or framework.
+      tasks: () => Promise.resolve(),
+      "retained volumes": () => services(`/v2/volumes${name}`),
+      "Docker configs": () => docker(`/configs/${escaped}`),
+      secrets: () => services(`/v2/secrets/${name}`),
+      "Docker volumes": () => docker(`/volumes/${escaped}`),
+      "Docker networks": () => docker(`/networks/${escaped}`),
+      volumes: () => masters("volumes", { name, owner: id }),
+      images: () => masters("images", { reference: id, force: "true", namespace }),
+      networks: () => masters("networks", { name }),
+      reservations: () => unreserve(id, name.slice(0, name.indexOf(" ")), flags),
+      stores: () => masters(`stores/${encodeURIComponent(name.slice(id.length + 1))}`, { owner: id }),
+    };
+    return removers[kind]();
+  };
+}
+
+interface Reserved {
+  readonly disk?: { readonly persistence?: object };
+  readonly reservations?: readonly { readonly type: string }[];
+}
+
+/** A persistent volume becomes a plain reservation first, which the next round releases. */
+async function unreserve(agentId: string, role: string, flags: RemoveFlags): Promise<void> {
+  const { slaves } = (await queryLeader(`/slaves?slave_id=${agentId}`, clusterTarget(flags))) as {
+    readonly slaves: readonly {
+      readonly reserved_resources_full: Readonly<Record<string, readonly Reserved[]>>;
+    }[];
+  };
+  const reserved = slaves[0]?.reserved_resources_full[role] ?? [];
+  const resources = reserved.filter(({ reservations }) => reservations?.at(-1)?.type === "DYNAMIC");
+  const volumes = reserved.filter(({ disk }) => disk?.persistence !== undefined);
+  const agent_id = { value: agentId };
+  if (volumes.length > 0)
+    await operate({ type: "DESTROY_VOLUMES", destroy_volumes: { agent_id, volumes } }, flags);
+  else if (resources.length > 0)
+    await operate({ type: "UNRESERVE_RESOURCES", unreserve_resources: { agent_id, resources } }, flags);
+}
+
+function operate(call: object, flags: RemoveFlags): Promise<void> {
+  return operatorUpdate(call, clusterTarget(flags), { idempotent: true, checkWith: "tepui namespace rm" });
+}

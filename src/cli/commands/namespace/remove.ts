@@ -1,0 +1,84 @@
+// `tepui namespace rm`: deletes a namespace, and lists or purges what it owns.
+import { describeRemains, type Remain, type RemainsListing } from "../../../kernel/declarations/remains.ts";
+import { clusterTarget, queryLeader, sendToLeader } from "../../client/masters.ts";
+import { print, printJson } from "../../output/terminal.ts";
+import { purge } from "./purge.ts";
+import { assertNoDefinitions, fetchRemains, type RemoveFlags, widensSingleSignOn } from "./removal.ts";
+
+const PATH = "/tepui/v1/namespaces";
+
+const SINGLE_SIGN_ON_WARNING =
+  "Warning: that was the last namespace, so single sign-on users who match no --oidc-roles rule are now " +
+  "viewers of the whole cluster. Create a namespace to confine them again.";
+
+/** Without `--force` or `--purge`, these prevent the deletion. The masters refuse it for some others. */
+const DEFINITIONS: ReadonlySet<Remain["kind"]> = new Set([
+  "services",
+  "jobs",
+  "secrets",
+  "Docker containers",
+  "Kubernetes clusters",
+] as const);
+
+export async function removeNamespace(given: string, flags: RemoveFlags): Promise<void> {
+  if (flags.force === true && flags.purge === true)
+    throw new Error("--force keeps what the namespace owns and --purge deletes it: choose one");
+  const name = given.trim().toLowerCase().replace(/^\//, "");
+  const path = `${PATH}/${encodeURIComponent(name)}`;
+  const listing = await fetchRemains(name, flags);
+  if (listing === undefined) {
+    await queryLeader(path, clusterTarget(flags));
+    if (flags.purge === true) throw new Error("the masters run a release without --purge: upgrade them");
+    if (flags.force !== true) await assertNoDefinitions(name, flags);
+  } else if (flags.purge === true) await purgeListed(name, listing, flags);
+  else assertRemovable(name, listing, flags);
+  const { isDeleted = false, remains = [] } = listing ?? {};
+  const shouldWarn = !isDeleted && (await widensSingleSignOn(flags));
+  if (!isDeleted || remains.length > 0) await sendToLeader(clusterTarget(flags), "DELETE", path);
+  report(name, flags.purge === true ? [] : remains, flags);
+  if (shouldWarn) print(SINGLE_SIGN_ON_WARNING, process.stderr);
+}
+
+function assertRemovable(name: string, { isDeleted, remains }: RemainsListing, { force }: RemoveFlags): void {
+  const all = describeRemains(remains).join("; ");
+  if (isDeleted)
+    throw new Error(
+      `Namespace '${name}' does not exist${all === "" ? "" : `. It left ${all}. --purge deletes them`}`,
+    );
+  if (force !== true && remains.some(({ kind }) => DEFINITIONS.has(kind)))
+    throw new Error(
+      `namespace ${name} still has ${all}. Remove them first, use --purge to delete them, or --force to keep them`,
+    );
+}
+
+async function purgeListed(name: string, { isDeleted, remains, newer }: RemainsListing, flags: RemoveFlags) {
+  if (remains.length === 0) return;
+  const foreign = [...newer, ...remains.filter(({ isShared }) => isShared)];
+  if (foreign.length > 0)
+    throw new Error(
+      `nothing was purged, because these use the name ${name} but do not belong to the namespace alone: ` +
+        `${describeRemains(foreign).join("; ")}. Remove the following one by one: ${describeRemains(remains).join("; ")}`,
+    );
+  print(
+    [`Deleting from namespace ${name}:`, ...indented(remains)],
+    flags.json ? process.stderr : process.stdout,
+  );
+  // The frameworks find a namespace's objects only while it exists.
+  if (isDeleted) await sendToLeader(clusterTarget(flags), "POST", PATH, { name, adopt: true });
+  await purge(name, flags);
+}
+
+function report(name: string, remains: readonly Remain[], { json }: RemoveFlags): void {
+  if (json === true) printJson({ removed: name, ...(remains.length > 0 && { remains }) });
+  else if (remains.length === 0) print(`Deleted namespace ${name}.`);
+  else
+    print([
+      `Deleted namespace ${name}. These remain:`,
+      ...indented(remains),
+      `To delete them: tepui namespace rm ${name} --purge`,
+    ]);
+}
+
+function indented(remains: readonly Remain[]): readonly string[] {
+  return describeRemains(remains).map((line) => `  ${line}`);
+}

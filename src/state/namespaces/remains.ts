@@ -1,0 +1,130 @@
+// Lists what a namespace owns, and what remains of a deleted one. It scans the cluster, so it serves only the rare requests
+// that create or delete a namespace.
+import { namespaceNameOf } from "../../access/namespaces.ts";
+import { traitsOf } from "../../allocator/resources/metadata.ts";
+import type { Remain, RemainsListing } from "../../kernel/declarations/remains.ts";
+import { legacyObject } from "../../kernel/legacy/entries.ts";
+import {
+  DOCKER_FRAMEWORK,
+  isKubernetes,
+  jobIdOf,
+  workloadInId,
+  workloadsOf,
+} from "../../kernel/legacy/frameworks.ts";
+import { namespaceOwner, prefixOf } from "../../kernel/namespaced-names.ts";
+import { imagesOf } from "../images/catalog.ts";
+import type { ClusterState } from "../model.ts";
+import { servicesOwnersOf } from "../named-volumes/namespaces.ts";
+
+/** Returns undefined if no namespace of the name is known to have existed, because then nothing belonged to one. */
+export function listRemains(state: ClusterState, namespace: string): RemainsListing | undefined {
+  const deleted = state.deletedNamespaces.get(namespace);
+  if (deleted === undefined && !state.namespaces.has(namespace)) return undefined;
+  const all = distinct([...blockersOf(state, namespace), ...dataOf(state, namespace)]);
+  if (deleted === undefined) return { isDeleted: false, remains: all, newer: [] };
+  const keys = new Set(deleted.remains ?? dataOf(state, namespace).map(remainKey));
+  return {
+    isDeleted: true,
+    remains: all.filter((each) => keys.has(remainKey(each))),
+    newer: all.filter((each) => !keys.has(remainKey(each))),
+  };
+}
+
+export function remainKey({ kind, name }: Remain): string {
+  return `${kind} ${name}`;
+}
+
+/** What cannot exist without its namespace. */
+export function blockersOf(state: ClusterState, namespace: string): readonly Remain[] {
+  const owner = namespaceOwner(namespace);
+  const tasks = [...state.frameworks.values()].flatMap((each) =>
+    [...each.tasks.values(), ...each.unreachableTasks.values()]
+      .filter(({ role }) => namespaceNameOf(role) === namespace)
+      .map(({ id }) => ownerOfTask(each.spec.name, id, namespace)),
+  );
+  const networks = [...state.network.networks.keys()].filter((name) => prefixOf(name) === namespace);
+  return distinct([
+    ...tasks,
+    ...frameworksOf(state, namespace),
+    ...volumesOf(state, namespace, [owner]),
+    ...imagesOf(state, owner).map(
+      ({ id, tags }): Remain => ({ kind: "images", name: tags[0]?.name ?? id, id }),
+    ),
+    ...networks.map((name): Remain => ({ kind: "networks", name })),
+  ]);
+}
+
+/** What stays if the namespace is deleted. The volumes that it has not adopted return to the services. */
+export function dataOf(state: ClusterState, namespace: string): readonly Remain[] {
+  const owners = servicesOwnersOf(state);
+  const objects = [...state.stores.all.values()]
+    .filter(({ owner }) => owners.includes(owner))
+    .flatMap(({ name, entries }) =>
+      [...entries.values()].flatMap(
+        (each) => legacyObject(name, each, namespace, (key) => entries.get(key)) ?? [],
+      ),
+    );
+  return distinct([
+    ...objects,
+    ...volumesOf(state, namespace, owners),
+    ...reservationsOf(state, namespace),
+    ...storesOf(state, namespace),
+  ]);
+}
+
+/** Returns the service or job that would relaunch the task, or else the task itself. */
+function ownerOfTask(framework: string, taskId: string, namespace: string): Remain {
+  const workload = workloadInId(framework, taskId);
+  if (workload === undefined) return { kind: "tasks", name: taskId };
+  const { kind, path } = workload;
+  const remain: Remain =
+    kind === "job" ? { kind: "jobs", name: jobIdOf(path) } : { kind: "services", name: path };
+  return path.startsWith(`/${namespace}/`) ? remain : { ...remain, isShared: true };
+}
+
+function frameworksOf(state: ClusterState, namespace: string): readonly Remain[] {
+  const isInside = (role: string): boolean => namespaceNameOf(role) === namespace;
+  const owners = servicesOwnersOf(state);
+  return [...state.frameworks.values()].flatMap(({ id, spec: { name, roles, principal } }): Remain[] => {
+    const isOfServices = owners.includes(principal ?? "");
+    // The built-in frameworks take the role of every namespace that has work for them.
+    const isBuiltIn =
+      workloadsOf(name).workloads !== undefined || (name === DOCKER_FRAMEWORK && isOfServices);
+    if (isBuiltIn || !roles.some(isInside)) return [];
+    if (isOfServices && isKubernetes(name))
+      return [{ kind: "Kubernetes clusters", name: name.slice(name.indexOf("-") + 1) }];
+    return [{ kind: "frameworks", name, id, ...(roles.every(isInside) ? {} : { isShared: true }) }];
+  });
+}
+
+function volumesOf({ namedVolumes }: ClusterState, namespace: string, owners: readonly string[]): Remain[] {
+  return [...namedVolumes.values()]
+    .filter(({ owner, name }) => owners.includes(owner) && prefixOf(name) === namespace)
+    .map(({ owner, name }) => ({ kind: "volumes", name, id: owner }));
+}
+
+/** Dynamic reservations, with their persistent volumes. Static ones are the agent's settings. */
+function reservationsOf({ agents }: ClusterState, namespace: string): readonly Remain[] {
+  return [...agents.values()].flatMap(({ id, spec, conversions }) =>
+    (conversions?.to ?? [])
+      .flatMap(({ meta }) => traitsOf(meta).reservedTo ?? [])
+      .filter((role) => namespaceNameOf(role) === namespace)
+      .map((role): Remain => ({ kind: "reservations", name: `${role} on ${spec.hostname}`, id })),
+  );
+}
+
+/** The principal `shop:NAME` is the namespace's, unless it has a token from outside the namespace. */
+function storesOf({ stores, tokens }: ClusterState, namespace: string): readonly Remain[] {
+  const outsiders = new Set(
+    [...tokens.values()].flatMap(({ principal, claims }) =>
+      claims?.tokenNamespace === namespace ? [] : principal,
+    ),
+  );
+  return [...stores.all.values()]
+    .filter(({ owner }) => owner.startsWith(`${namespace}:`) && !outsiders.has(owner))
+    .map(({ owner, name }) => ({ kind: "stores", name: `${owner}/${name}`, id: owner }));
+}
+
+function distinct(remains: readonly Remain[]): readonly Remain[] {
+  return [...new Map(remains.map((each) => [`${remainKey(each)} ${each.id}`, each])).values()];
+}

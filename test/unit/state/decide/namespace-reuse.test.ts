@@ -1,0 +1,131 @@
+import { expect, test } from "vitest";
+import { createMembershipLookup } from "../../../../src/access/memberships.ts";
+import { asId } from "../../../../src/kernel/ids.ts";
+import { FORMAT_VERSION, NAMESPACE_IDENTITY_SINCE } from "../../../../src/state/format.ts";
+import { listRemains } from "../../../../src/state/namespaces/remains.ts";
+import { ReadFilter } from "../../../../src/state/read-filter.ts";
+import { decodeSnapshot, encodeSnapshot } from "../../../../src/state/snapshot.ts";
+import { Cluster, taskSpec } from "../support/cluster.ts";
+import { createNamespace } from "../support/namespaces.ts";
+
+const DELETE = { kind: "delete-namespace", name: "shop" } as const;
+const KIM = { kind: "principal", name: "kim", role: "developer" } as const;
+
+function clusterAt(format = FORMAT_VERSION): Cluster {
+  const cluster = new Cluster();
+  cluster.do({ kind: "raise-format", format });
+  return cluster;
+}
+
+function store(cluster: Cluster, owner: string, name: string, entries: Record<string, object>): void {
+  const put = Object.entries(entries).map(([key, value]) => ({ key, value: JSON.stringify(value) }));
+  cluster.do({ kind: "change-store", store: { owner, name }, expect: [], put, deleted: [] });
+}
+
+function restored({ state }: Cluster): Cluster["state"] {
+  const decoded = decodeSnapshot(encodeSnapshot(state));
+  if (!decoded.ok) throw new Error("the snapshot is invalid");
+  return decoded.value;
+}
+
+function names(cluster: Cluster, list: "remains" | "newer" = "remains"): readonly string[] | undefined {
+  return listRemains(cluster.state, "shop")?.[list].map(({ name }) => name);
+}
+
+function refusalToCreate(cluster: Cluster, adopt = false): string | null {
+  const { decision } = cluster.try(createNamespace("shop", { adopt }));
+  return decision.kind === "rejected" ? decision.rejection.message : null;
+}
+
+test("what a deleted namespace leaves prevents a new one of its name, unless that adopts it", () => {
+  const cluster = clusterAt();
+  cluster.do(createNamespace("shop"));
+  store(cluster, "services", "marathon", {
+    "wanted//shop/web": {},
+    "wanted//shopping/web": {},
+    "secret/shop/key": {},
+  });
+  store(cluster, "services", "jobs", { "job/shop.report": {}, "job/shop": {} });
+  store(cluster, "services", "docker", {
+    "configs/shop/notes": {},
+    "configs/bank/other": {},
+    "container-state/1": { namespace: "shop", name: "box" },
+  });
+  store(cluster, "services", "kubernetes", { "cluster/dev": { spec: { role: "shop" } } });
+  store(cluster, "shop:ci", "cache", { key: {} });
+  cluster.do(DELETE);
+  expect(names(cluster)).toEqual([
+    "/shop/web",
+    "shop/key",
+    "shop.report",
+    "notes",
+    "box",
+    "dev",
+    "shop:ci/cache",
+  ]);
+  expect(restored(cluster).deletedNamespaces).toEqual(cluster.state.deletedNamespaces);
+  expect(refusalToCreate(cluster)).toMatch(
+    /services: \/shop\/web;.*stores: shop:ci\/cache\. .*--purge.*--adopt/,
+  );
+  expect(refusalToCreate(cluster, true)).toBeNull();
+  expect(cluster.state.deletedNamespaces.size).toBe(0);
+});
+
+test("what never belonged to a namespace does not count as its remains", () => {
+  const cluster = clusterAt();
+  store(cluster, "services", "marathon", { "spec//shop/deleted@1": {} });
+  store(cluster, "shop:x", "cache", { key: {} });
+  const token = { id: "t", principal: "shop:x", role: "framework", hash: "00" };
+  expect(names(cluster)).toBeUndefined();
+  expect(refusalToCreate(cluster)).toBeNull();
+  expect(cluster.state.namespaces.get("shop")).not.toHaveProperty("since");
+  cluster.do({ kind: "create-token", token, lifeMs: null });
+  cluster.do(DELETE);
+  store(cluster, "services", "marathon", { "wanted//shop/later": {} });
+  expect([names(cluster), names(cluster, "newer")]).toEqual([[], ["/shop/later"]]);
+  expect(refusalToCreate(cluster)).toBeNull();
+});
+
+test("a deleted namespace loses its weights and leaves the networks that it shared", () => {
+  const cluster = clusterAt();
+  for (const name of ["shop", "bank"]) cluster.do(createNamespace(name));
+  const network = { range: "10.0.0.0/16", virtualRange: "10.1.0.0/16" };
+  cluster.do({ kind: "create-network", name: "link", owner: "namespace:shop,bank" }, { network });
+  cluster.do({ kind: "create-network", name: "own", owner: "namespace:shop" }, { network });
+  cluster.do({ kind: "update-weights", weights: [{ role: asId("shop/batch"), weightMillis: 5_000 }] });
+  cluster.do(DELETE);
+  expect([...cluster.state.network.networks.values()]).toMatchObject([
+    { name: "link", owner: "namespace:bank" },
+  ]);
+  expect([...cluster.state.weights.values()]).toEqual([1_000]);
+});
+
+test("the members of a new namespace see no task, past state or audit record of the earlier one", () => {
+  const cluster = clusterAt();
+  const visibleTo = (state: Cluster["state"]) => {
+    const principal = createMembershipLookup(() => cluster.state)({ name: "kim" });
+    const { frameworks, completedFrameworks, orders } = new ReadFilter({ principal, acls: null }).state(
+      state,
+    );
+    return [frameworks.size + completedFrameworks.size, orders.map(({ by }) => by)];
+  };
+  cluster.do({ ...createNamespace("shop", { members: [KIM] }), askedBy: "first" });
+  const frameworkId = cluster.subscribe({ roles: [asId("shop")] });
+  const { agentId } = cluster.register();
+  cluster.accept(cluster.allocate(), [taskSpec("driver", agentId)]);
+  cluster.do({ kind: "teardown", frameworkId });
+  const past = restored(cluster);
+  expect(visibleTo(past)).toEqual([1, ["first"]]);
+  cluster.do(DELETE);
+  cluster.wait(10);
+  cluster.do({ ...createNamespace("shop", { members: [KIM] }), askedBy: "second" });
+  expect(visibleTo(past)).toEqual([0, []]);
+  expect(visibleTo(cluster.state)).toEqual([0, ["second"]]);
+});
+
+test("with an older master, a deletion records nothing", () => {
+  const cluster = clusterAt(NAMESPACE_IDENTITY_SINCE - 1);
+  cluster.do(createNamespace("shop"));
+  expect(cluster.try(DELETE).events).toEqual([{ kind: "NamespaceDeleted", name: "shop" }]);
+  expect(cluster.state.deletedNamespaces.size).toBe(0);
+});
