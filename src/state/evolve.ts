@@ -69,7 +69,7 @@ function evolveLaunches(
     observer.before(launch);
     advance(state, time, wall);
     if (launch === first) allocateEqualLaunches(state, first, launches.length);
-    addTask(framework, agent, launch, creationTime(state, agent, state.wall));
+    addTask(state, framework, agent, launch, creationTime(state, agent, state.wall));
     observer.after(launch);
   }
 }

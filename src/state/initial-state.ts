@@ -41,6 +41,7 @@ export function createClusterState(): ClusterState {
     namespaces: new Map(),
     confined: new Map(),
     deletedNamespaces: new Map(),
+    held: new Map(),
     preemption: createPreemptionState(),
     orders: [],
     digests: [],

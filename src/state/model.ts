@@ -32,6 +32,7 @@ import type {
 import type { RecordedCondition } from "./health/types.ts";
 import type { ImageCatalog } from "./images/types.ts";
 import type { NamedVolume } from "./named-volumes/types.ts";
+import type { Held } from "./namespaces/held.ts";
 import type { DeletedNamespace } from "./namespaces/types.ts";
 import type { NetworkState, TaskNetwork } from "./network/model.ts";
 import type { Policy } from "./policy.ts";
@@ -96,6 +97,8 @@ export interface ClusterState {
   confined: Map<string, true>;
   /** By name, oldest first, at most DELETED_NAMESPACES_MAX. Replaced like `namespaces`. Since format 11. */
   deletedNamespaces: Map<string, DeletedNamespace>;
+  /** By top-level role. Derived from the tasks and executors, so snapshots omit it. */
+  held: Map<string, Held>;
   preemption: PreemptionState;
   stores: Stores;
   network: NetworkState;

@@ -52,7 +52,9 @@ export function networkRequestOf(
   executor: ExecutorInfo | undefined,
 ): { readonly network?: NetworkRequest } {
   const isCustom = executor !== undefined && executor.type !== "DEFAULT";
-  if (isCustom && requestedAddresses(task) !== null) return { network: DELEGATION };
+  const delegated = isCustom ? requestedAddresses(task) : null;
+  if (delegated !== null)
+    return { network: { ...DELEGATION, delegatedAddresses: delegated.ok ? delegated.value : 0 } };
   if (task.container === undefined && task.discovery === undefined && executor?.container === undefined)
     return {};
   const sharesExecutorNetwork = executor !== undefined && networkInfosOf(task.container).length === 0;

@@ -1,7 +1,11 @@
 // The part of `tepui/sdk` that needs nothing from Node, for the frameworks' cores. `index.ts` exports all of it.
 
 export type { Declaration } from "../../kernel/declarations/entry.ts";
-export { type LaunchFailureCode, launchFailureCode } from "../../kernel/declarations/launch-failure.ts";
+export {
+  isAtNamespaceLimit,
+  type LaunchFailureCode,
+  launchFailureCode,
+} from "../../kernel/declarations/launch-failure.ts";
 export { type Workload, workloadLabel } from "../../kernel/declarations/workload.ts";
 export { DEMANDS_MAX } from "./limits.ts";
 export type { Demand, DisruptionBudget, DisruptionBudgets, PreemptionNotice } from "./scheduler/demand.ts";

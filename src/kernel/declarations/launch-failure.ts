@@ -35,3 +35,14 @@ export function launchFailureField(status: LaunchFailureSource): Pick<LaunchFail
   const launchFailure = launchFailureCode(status);
   return launchFailure === undefined ? {} : { launchFailure };
 }
+
+/** Whether the masters refused the launch because its namespace is at a limit. The same launch may succeed later. */
+export function isAtNamespaceLimit({
+  state,
+  reason,
+}: {
+  readonly state: string;
+  readonly reason?: string;
+}): boolean {
+  return state === "TASK_ERROR" && reason === "REASON_CONTAINER_LIMITATION";
+}

@@ -20,6 +20,7 @@ import type {
   Task,
 } from "../model.ts";
 import type { NamedVolume } from "../named-volumes/types.ts";
+import { countExecutor, countTask } from "../namespaces/held.ts";
 import { namespaceReaders } from "../namespaces/snapshot.ts";
 import { networkReaders } from "../network/snapshot.ts";
 import { setPair } from "../pairs.ts";
@@ -165,6 +166,7 @@ function addTask({ state, framework, interner }: Draft, task: Task, to: "tasks" 
   const parent = requireParent(framework);
   interner.intern(task, state, parent);
   parent[to].set(task.id, task);
+  if (task.holdsResources) countTask(state, task, 1);
 }
 
 function addCompletedTask({ state, framework, interner }: Draft, task: Task): void {
@@ -174,4 +176,5 @@ function addCompletedTask({ state, framework, interner }: Draft, task: Task): vo
 
 function addExecutor(draft: Draft, executor: Executor): void {
   setPair(requireParent(draft.framework).executors, executor.agentId, executor.id, executor);
+  if (executor.holdsResources) countExecutor(draft.state, executor, 1);
 }

@@ -7,6 +7,7 @@ import { FRAMEWORKS_MAX, ID_CHARACTERS_MAX } from "../limits.ts";
 import { after } from "../lookups.ts";
 import type { ClusterState, Framework, FrameworkSpec, Offer } from "../model.ts";
 import { adoptVolumes } from "../named-volumes/decide.ts";
+import { checkFrameworkLimit } from "../namespaces/count-limits.ts";
 import { unlistedRoles } from "../policy.ts";
 import { accepted, type Decision, dropped, partiallyAccepted, rejected } from "./decision.ts";
 import { decideFrameworkRemoval } from "./framework-removal.ts";
@@ -63,8 +64,8 @@ function validateSubscription(
   }
   const suppressedError = validateSuppressedRoles(spec, suppressedRoles);
   if (suppressedError !== null) return invalid(suppressedError);
-  const unlisted = validateListedRoles(state, spec);
-  if (unlisted !== null) return invalid(unlisted);
+  const rolesError = validateListedRoles(state, spec) ?? checkFrameworkLimit(state, spec, known?.spec);
+  if (rolesError !== null) return invalid(rolesError);
   if (known === undefined) {
     return state.frameworks.size < FRAMEWORKS_MAX
       ? null
@@ -87,6 +88,7 @@ export function decideUpdateFramework(state: ClusterState, command: UpdateFramew
     return invalidUpdate(`'UpdateFramework' call is not valid: ${suppressedError}`);
   const change =
     validateListedRoles(state, spec) ??
+    checkFrameworkLimit(state, spec, framework.spec) ??
     validateUnchanged("user", framework.spec, spec) ??
     validateUnchanged("principal", framework.spec, spec) ??
     validateUnchanged("checkpoint", framework.spec, spec);

@@ -1,10 +1,12 @@
 // Creates and revokes the access tokens that API clients authenticate with.
+
 import type { Context, CreateToken } from "../commands.ts";
 import { isExpired } from "../evolve/tokens.ts";
 import { CERTIFICATES_SINCE, NAMESPACES_SINCE } from "../format.ts";
 import { TOKENS_MAX, TOKENS_PER_PRINCIPAL_MAX } from "../limits.ts";
 import { after } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
+import { checkTokenLimit } from "../namespaces/count-limits.ts";
 import { withTokenMember } from "../namespaces/members.ts";
 import { accepted, type Decision, rejected } from "./decision.ts";
 import { mastersTooOld } from "./format.ts";
@@ -19,6 +21,8 @@ export function decideCreateToken(
     return mastersTooOld();
   if (tokens.has(token.id)) return rejected("token-refused", `Token ${token.id} already exists`);
   if (token.onlyAt !== undefined && format < CERTIFICATES_SINCE) return mastersTooOld();
+  const reached = checkTokenLimit(state, token, now);
+  if (reached !== null) return rejected("token-refused", reached);
   const inUse = [...tokens.values()].filter((each) => !isExpired(each, now));
   if (inUse.length >= TOKENS_MAX) {
     return rejected(

@@ -1,9 +1,11 @@
 // Tracks custom executors, which hold their own resources from their first task's launch until they exit.
+
 import { allocateTo, recoverResources } from "../../allocator/index.ts";
 import type { AgentId, ExecutorId } from "../../kernel/ids.ts";
 import type { ExecutorExited, TaskLaunched } from "../events.ts";
 import { agentOf, findExecutor, frameworkOf } from "../lookups.ts";
 import type { Agent, ClusterState, Executor, Framework } from "../model.ts";
+import { countExecutor } from "../namespaces/held.ts";
 import { deletePair, pairsOf, setPair } from "../pairs.ts";
 
 /** Returns undefined if the launch starts no executor. */
@@ -26,6 +28,7 @@ export function startExecutor(
   setPair(framework.executors, executor.agentId, executor.id, executor);
   setPair(agentOf(state, executor.agentId).executors, framework.id, executor.id, true);
   allocateTo(state.allocator, framework.id, executor.role, executor.agentId, executor.resources);
+  countExecutor(state, executor, 1);
   return executor;
 }
 
@@ -57,6 +60,7 @@ export function reallocateExecutors(state: ClusterState, agent: Agent): void {
   for (const [framework, executor] of executorsOn(state, agent)) {
     if (executor.holdsResources) continue;
     executor.holdsResources = true;
+    countExecutor(state, executor, 1);
     allocateTo(state.allocator, framework.id, executor.role, agent.id, executor.resources);
   }
 }
@@ -64,6 +68,7 @@ export function reallocateExecutors(state: ClusterState, agent: Agent): void {
 function releaseExecutor(state: ClusterState, framework: Framework, executor: Executor): void {
   if (!executor.holdsResources) return;
   executor.holdsResources = false;
+  countExecutor(state, executor, -1);
   recoverResources(state.allocator, framework.id, executor.role, executor.agentId, executor.resources);
 }
 

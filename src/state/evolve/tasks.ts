@@ -6,6 +6,7 @@ import type { EventOf, TaskGroupLaunched, TaskLaunched, TaskStatusUpdated } from
 import { COMPLETED_TASKS_MAX, STATUSES_MAX, UNREACHABLE_TASKS_MAX } from "../limits.ts";
 import { agentOf, frameworkOf, taskOf } from "../lookups.ts";
 import type { Agent, ClusterState, Framework, Task, TaskGroup, TaskStatus } from "../model.ts";
+import { countTask } from "../namespaces/held.ts";
 import { deletePair, setPair } from "../pairs.ts";
 import { hasDemand, reduceDemand } from "../preemption/evolve.ts";
 import { creationTime } from "../restore/model.ts";
@@ -31,12 +32,13 @@ export function taskLaunched(
   const agent = agentOf(state, event.agentId);
   startExecutor(state, framework, event);
   allocateTo(state.allocator, framework.id, event.role, agent.id, event.resources);
-  addTask(framework, agent, event, creationTime(state, agent, wall), group);
+  addTask(state, framework, agent, event, creationTime(state, agent, wall), group);
   if (group === undefined && hasDemand(state, framework.id)) reduceDemand(state, [event]);
 }
 
 /** The task's resources must be allocated already. */
 export function addTask(
+  state: ClusterState,
   framework: Framework,
   agent: Agent,
   event: TaskLaunched,
@@ -46,6 +48,7 @@ export function addTask(
   const task = group === undefined ? newTask(event, wall) : withGroup(newTask(event, wall), group);
   framework.tasks.set(task.id, task);
   setPair(agent.tasks, framework.id, task.id, true);
+  countTask(state, task, 1);
   if (event.priority !== undefined) task.priority = event.priority;
 }
 
@@ -94,6 +97,7 @@ export function taskRecovered(state: ClusterState, event: EventOf<"TaskRecovered
   recordStatus(task, event.status);
   if (isTerminal(task.state)) return;
   task.holdsResources = true;
+  countTask(state, task, 1);
   allocateTo(state.allocator, framework.id, task.role, task.agentId, task.resources);
 }
 
@@ -105,6 +109,7 @@ export function taskKillRequested(state: ClusterState, event: EventOf<"TaskKillR
 export function releaseTask(state: ClusterState, framework: Framework, task: Task): void {
   if (!task.holdsResources) return;
   task.holdsResources = false;
+  countTask(state, task, -1);
   recoverResources(state.allocator, framework.id, task.role, task.agentId, task.resources);
 }
 

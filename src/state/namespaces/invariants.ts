@@ -1,10 +1,15 @@
 // The invariants of namespaces.
+
 import { formatMember } from "../../access/namespaces.ts";
 import { assert } from "../../kernel/assert.ts";
+import { isDeepEqual } from "../../kernel/deep-equal.ts";
 import type { ClusterState } from "../model.ts";
+import { countExecutor, countTask } from "./held.ts";
 import { CONFINED_PRINCIPALS_MAX, NAMESPACE_MEMBERS_MAX, NAMESPACES_MAX } from "./limits.ts";
 
-export function checkNamespaces({ namespaces, confined, tokens }: ClusterState): void {
+export function checkNamespaces(state: ClusterState): void {
+  const { namespaces, confined, tokens } = state;
+  checkHeld(state);
   assert(namespaces.size <= NAMESPACES_MAX, "too many namespaces");
   assert(confined.size <= CONFINED_PRINCIPALS_MAX, "too many confined principals");
   for (const { name, members } of namespaces.values()) {
@@ -18,4 +23,18 @@ export function checkNamespaces({ namespaces, confined, tokens }: ClusterState):
       });
     }
   }
+}
+
+function checkHeld({ frameworks, held }: ClusterState): void {
+  const expected: Pick<ClusterState, "held"> = { held: new Map() };
+  for (const { tasks, executors } of frameworks.values()) {
+    for (const task of tasks.values()) if (task.holdsResources) countTask(expected, task, 1);
+    for (const onAgent of executors.values())
+      for (const executor of onAgent.values())
+        if (executor.holdsResources) countExecutor(expected, executor, 1);
+  }
+  for (const role of new Set([...held.keys(), ...expected.held.keys()]))
+    assert(isDeepEqual(held.get(role), expected.held.get(role)), "a role's counts do not match its tasks", {
+      role,
+    });
 }

@@ -10,3 +10,5 @@ export const CONFINED_PRINCIPALS_MAX = 10_000;
 export const DELETED_NAMESPACES_MAX = 10_000;
 /** Objects that are recorded as remains of a deleted namespace. With more, everything under its name counts. */
 export const NAMESPACE_REMAINS_MAX = 1_000;
+/** What a namespace with the limit `addresses` may take of one agent's subnet, so that others find a free address. */
+export const NAMESPACE_AGENT_ADDRESSES_MAX = 192;

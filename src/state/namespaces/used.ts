@@ -1,10 +1,53 @@
 // A namespace's use of the limits that the cluster state accounts for.
+
 import type { NamespaceUsage } from "../../access/maxima.ts";
-import type { ClusterState } from "../model.ts";
+import type { Millis } from "../../kernel/ids.ts";
+import { DOCKER_FRAMEWORK, workloadsOf } from "../../kernel/legacy/frameworks.ts";
+import { isExpired } from "../evolve/tokens.ts";
+import type { AccessToken, ClusterState, FrameworkSpec } from "../model.ts";
+import { servicesOwnersOf } from "../named-volumes/namespaces.ts";
+import { NOTHING_HELD, topLevelRole } from "./held.ts";
 import { CHARACTERS_PER_MB, largestCharge } from "./store-usage.ts";
 
 export function usageOf(state: ClusterState, namespace: string): NamespaceUsage {
+  const { tasks, hostPorts } = state.held.get(namespace) ?? NOTHING_HELD;
   return {
     store: Math.ceil((largestCharge(state.stores, namespace) / CHARACTERS_PER_MB) * 100) / 100,
+    tasks,
+    addresses: addressesUsedBy(state, namespace),
+    hostPorts,
+    frameworks: frameworksOf(state, namespace),
+    tokens: tokensOf(state, namespace, state.time),
   };
+}
+
+export function addressesUsedBy({ held, network }: ClusterState, namespace: string): number {
+  return (held.get(namespace)?.addresses ?? 0) + (network.countsByGroup.get(namespace) ?? 0);
+}
+
+/** Scans the frameworks, so it is not for frequent calls. */
+export function frameworksOf(state: ClusterState, namespace: string): number {
+  const inside = [...state.frameworks.values()].filter(({ spec }) => hasRoleIn(spec, namespace));
+  return inside.filter(({ spec }) => !isBuiltIn(state, spec)).length;
+}
+
+export function hasRoleIn({ roles }: FrameworkSpec, namespace: string): boolean {
+  return roles.some((role) => topLevelRole(role) === namespace);
+}
+
+/** The built-in frameworks take the role of every namespace that has work for them. */
+export function isBuiltIn(state: ClusterState, { name, principal }: FrameworkSpec): boolean {
+  return principal === null
+    ? name === DOCKER_FRAMEWORK || workloadsOf(name).workloads !== undefined
+    : servicesOwnersOf(state).includes(principal);
+}
+
+export function tokensOf({ tokens }: ClusterState, namespace: string, now: Millis): number {
+  const isCounted = (token: AccessToken) => namespaceOfToken(token) === namespace && !isExpired(token, now);
+  return [...tokens.values()].filter(isCounted).length;
+}
+
+/** Undefined for the tickets and sessions of a token, which members need even at the limit. */
+export function namespaceOfToken({ claims }: Pick<AccessToken, "claims">): string | undefined {
+  return claims?.parentTokenId === undefined ? claims?.tokenNamespace : undefined;
 }

@@ -64,8 +64,8 @@ export function validateAddressQuota(
   assigned: readonly { readonly name: string }[],
 ): string | null {
   if (namespace === undefined) return null;
-  let count = assigned.filter(({ name }) => groupOfAddress(name) === namespace).length;
-  for (const name of state.network.addresses.keys()) if (groupOfAddress(name) === namespace) count++;
+  const pending = assigned.filter(({ name }) => groupOfAddress(name) === namespace).length;
+  const count = pending + (state.network.countsByGroup.get(namespace) ?? 0);
   return count < NAMESPACE_VIRTUAL_ADDRESSES_MAX
     ? null
     : `Namespace '${namespace}' already has ${NAMESPACE_VIRTUAL_ADDRESSES_MAX} virtual addresses (NAMESPACE_VIRTUAL_ADDRESSES_MAX): free unused ones with \`tepui network release\``;

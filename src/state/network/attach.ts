@@ -6,7 +6,7 @@ import type { AgentId, RoleName, TaskId } from "../../kernel/ids.ts";
 import { qualifiedName, qualifiedServiceName } from "../../kernel/namespaced-names.ts";
 import { CLUSTER_NETWORK, VIP_DOMAIN } from "../../kernel/network-names.ts";
 import type { Event, EventOf } from "../events.ts";
-import { DELEGATED_NETWORK_SINCE } from "../format.ts";
+import { DELEGATED_NETWORK_SINCE, MAXIMA_SINCE } from "../format.ts";
 import { agentOf } from "../lookups.ts";
 import type { ClusterState, Framework } from "../model.ts";
 import {
@@ -89,7 +89,8 @@ export function networkOf(
   allocation: NetworkAllocation,
   request: NetworkRequest,
 ): TaskNetwork {
-  const { namespace } = context;
+  const { state, namespace } = context;
+  const { delegatedAddresses = 0 } = request;
   const joined = request.networks.filter(({ name }) => isClusterNetwork(context, name));
   const serviceName = (name: string) =>
     namespace === undefined ? name : qualifiedServiceName(namespace, name);
@@ -102,6 +103,7 @@ export function networkOf(
     hasHandover: request.hasHandover,
     ...(namespace === undefined ? {} : { namespace }),
     ...(request.isDelegated ? { isDelegated: true } : {}),
+    ...(delegatedAddresses > 0 && state.format >= MAXIMA_SINCE ? { delegatedAddresses } : {}),
   };
 }
 

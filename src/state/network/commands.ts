@@ -40,6 +40,7 @@ export interface NetworkRequest {
   readonly hasHealthCheck: boolean;
   readonly hasHandover: boolean;
   readonly isDelegated?: true;
+  readonly delegatedAddresses?: number;
 }
 
 export interface RequestedNetwork {

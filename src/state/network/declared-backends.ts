@@ -1,9 +1,11 @@
 // Virtual addresses whose backends a client declares, for containers that are not tasks or that have changing names.
+
 import { overlaps } from "../../kernel/cidr.ts";
 import { accepted, type Decision, rejected } from "../decide/decision.ts";
 import type { EventOf } from "../events.ts";
 import { DELEGATED_NETWORK_SINCE } from "../format.ts";
 import type { ClusterState } from "../model.ts";
+import { checkAddressLimit } from "../namespaces/count-limits.ts";
 import { assignAddress } from "./attach.ts";
 import type { DeclareBackends } from "./commands.ts";
 import { type NetworkAllocation, virtualAddressNames } from "./model.ts";
@@ -22,7 +24,8 @@ export function declareBackends(state: ClusterState, command: DeclareBackends): 
   const error =
     validateBackends(state, allocation, command) ??
     (existing === undefined
-      ? assignAddress({ state, namespace, assigned }, allocation, name, owner)
+      ? (checkAddressLimit(state, namespace) ??
+        assignAddress({ state, namespace, assigned }, allocation, name, owner))
       : validateExisting(state, command, namespace));
   if (error !== null) return conflict(error);
   if (JSON.stringify(existing?.declared) === JSON.stringify(ports)) return accepted([]);

@@ -4,9 +4,11 @@ import { clearFiltersOfAgent } from "../../allocator/index.ts";
 import { assertDefined } from "../../kernel/assert.ts";
 import { cidrOf, ipv4ToNumber, numberToIpv4 } from "../../kernel/cidr.ts";
 import type { WallMillis } from "../../kernel/ids.ts";
+import { groupOfAddress } from "../../kernel/namespaced-names.ts";
 import type { EventOf } from "../events.ts";
 import { taskOf } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
+import { countTask } from "../namespaces/held.ts";
 import { SUBNET_PREFIX } from "./limits.ts";
 import type { NetworkAllocation, NetworkState, VirtualAddressRecord } from "./model.ts";
 
@@ -15,6 +17,7 @@ export function networkRangesSet({ network }: ClusterState, { ranges }: EventOf<
   network.agents.clear();
   network.addresses.clear();
   network.namesByAddress.clear();
+  network.countsByGroup.clear();
 }
 
 export function agentNetworkChanged(
@@ -52,8 +55,16 @@ export function virtualAddressAssigned(
 }
 
 export function addVirtualAddress(network: NetworkState, record: VirtualAddressRecord): void {
+  if (!network.addresses.has(record.name)) countAddress(network, record.name, 1);
   network.addresses.set(record.name, record);
   network.namesByAddress.set(record.address, record.name);
+}
+
+function countAddress({ countsByGroup }: NetworkState, name: string, sign: 1 | -1): void {
+  const group = groupOfAddress(name);
+  const count = (countsByGroup.get(group) ?? 0) + sign;
+  if (count === 0) countsByGroup.delete(group);
+  else countsByGroup.set(group, count);
 }
 
 export function backendsDeclared(
@@ -77,11 +88,15 @@ export function virtualAddressesReleased(
   for (const name of names) {
     network.namesByAddress.delete(addressOf(network, name).address);
     network.addresses.delete(name);
+    countAddress(network, name, -1);
   }
 }
 
 export function taskNetworkAttached(state: ClusterState, event: EventOf<"TaskNetworkAttached">): void {
-  taskOf(state, event.frameworkId, event.taskId).network = event.network;
+  const task = taskOf(state, event.frameworkId, event.taskId);
+  if (task.holdsResources) countTask(state, task, -1);
+  task.network = event.network;
+  if (task.holdsResources) countTask(state, task, 1);
 }
 
 export function taskNetworksChanged(state: ClusterState, event: EventOf<"TaskNetworksChanged">): void {

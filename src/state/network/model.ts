@@ -11,6 +11,8 @@ export interface NetworkState {
   addresses: Map<string, VirtualAddressRecord>;
   /** The name of each virtual address. Derived from `addresses`, so snapshots omit it. */
   namesByAddress: Map<string, string>;
+  /** The number of virtual addresses by `groupOfAddress`. Also derived. */
+  countsByGroup: Map<string, number>;
   /** By name, at most NAMED_NETWORKS_MAX. */
   networks: Map<string, NamedNetwork>;
 }
@@ -87,6 +89,8 @@ export interface TaskNetwork {
   readonly namespace?: string;
   /** Since format 9. The members are the addresses that the agent has reserved for the task's executor. */
   readonly isDelegated?: true;
+  /** Since format 11. How many addresses the task requested for its executor; omitted if none. */
+  readonly delegatedAddresses?: number;
 }
 
 /** See NetworkMembership in the contract. */
@@ -113,6 +117,7 @@ export function createNetworkState(): NetworkState {
     agents: new Map(),
     addresses: new Map(),
     namesByAddress: new Map(),
+    countsByGroup: new Map(),
     networks: new Map(),
   };
 }

@@ -2,7 +2,7 @@
 // message has the matching system error, and with 125 otherwise.
 
 import type { TaskStatus } from "../../../contract/types.ts";
-import { launchFailureCode } from "../../sdk/pure.ts";
+import { isAtNamespaceLimit, launchFailureCode } from "../../sdk/pure.ts";
 import { explainMissingBind } from "../containers/bind-advice.ts";
 import type { Container } from "../model.ts";
 import { START_FAILED_EXIT_CODE, type StartFailure } from "./transitions.ts";
@@ -29,6 +29,7 @@ export function launchFailureOf(container: Container, status: TaskStatus): Start
   const missingBind = explainMissingBind(container, detail);
   if (missingBind !== undefined) return { ...failure, status: 400, message: missingBind };
   if (reason === "REASON_TASK_UNAUTHORIZED") return { ...failure, status: 403 };
+  if (isAtNamespaceLimit(status)) return { ...failure, status: 403, isTransient: true };
   if (state === "TASK_ERROR") return { ...failure, status: 400 };
   if (code === "image-not-found") return { ...failure, status: 404, isTransient: true };
   return { ...failure, status: 500, isTransient: code !== "unknown-user" && code !== "layer-missing" };

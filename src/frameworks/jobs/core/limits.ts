@@ -30,3 +30,5 @@ export const CALENDAR_CACHE_SIZE_MAX = 20_000;
 export const DECLINE_SECONDS = 300;
 /** The filter duration while a run waits for a named volume: only new offers reveal that the volume became usable. */
 export const DECLINE_VOLUME_SECONDS = 2;
+/** How long a task waits after its launch was refused at a limit of its namespace. This is not a failure. */
+export const NAMESPACE_LIMIT_RETRY_MS = 15_000;

@@ -2,11 +2,11 @@
 // restart policy.
 
 import type { TaskStatus } from "../../../contract/types.ts";
-import { launchFailureField } from "../../../kernel/declarations/launch-failure.ts";
+import { isAtNamespaceLimit, launchFailureField } from "../../../kernel/declarations/launch-failure.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
 import { toSteady, withSkew } from "../../runtime/steady-time.ts";
 import type { RestartSpec, RunSpec } from "../definitions/types.ts";
-import { LOST_LAUNCHES_MAX, UNREACHABLE_MS_MAX } from "./limits.ts";
+import { LOST_LAUNCHES_MAX, NAMESPACE_LIMIT_RETRY_MS, UNREACHABLE_MS_MAX } from "./limits.ts";
 import type { JobsState, RunState, Task } from "./model.ts";
 import { finishAttempt } from "./runs.ts";
 import { parseTaskId, type Step, saveTask, setAlarm, taskIdOf } from "./step.ts";
@@ -118,6 +118,8 @@ function afterFailure({ nowMs, wallMs }: Step, { run }: RunState, task: Task, st
   const { restart } = run.work;
   if (status.reason === "REASON_CONTAINER_PREEMPTED")
     return { ...task, preemptions: (task.preemptions ?? 0) + 1, lost: 0, phase: "waiting" };
+  if (isAtNamespaceLimit(status))
+    return { ...task, phase: "waiting", retryAt: wallMs + NAMESPACE_LIMIT_RETRY_MS };
   if (neverStarted(task, status)) {
     const lost = task.lost + 1;
     return { ...task, lost, phase: lost < LOST_LAUNCHES_MAX ? "waiting" : "failed" };

@@ -34,6 +34,8 @@ import {
 import { after, agentOf } from "../../lookups.ts";
 import type { ClusterState, Framework, Offer } from "../../model.ts";
 import { launchWithVolumes, type VolumeUnavailable } from "../../named-volumes/launch.ts";
+import { NOTHING_HELD } from "../../namespaces/held.ts";
+import { hasLaunchLimits, holdWithinLimits, type LimitReached } from "../../namespaces/launch-limits.ts";
 import { launchAttached } from "../../network/attach.ts";
 import { type MasterReason, masterStatus, orLost } from "../../statuses.ts";
 import { usesOf } from "../../usage.ts";
@@ -49,6 +51,8 @@ import { checkFeedbackLimits, firstRetry, operationsOf } from "../resources/oper
 import { rescindConflictingOffers } from "./conflicts.ts";
 import { type LaunchContext, launchTask } from "./launch.ts";
 import { launchGroup } from "./launch-group.ts";
+
+type Refusal = string | VolumeUnavailable | LimitReached;
 
 export function decideAccept(state: ClusterState, command: Accept, { now, wall }: Context): Decision {
   const found = connectedFramework(state, command.frameworkId);
@@ -76,6 +80,7 @@ export function decideAccept(state: ClusterState, command: Accept, { now, wall }
     taskIds: new Set(),
     executors: new Map(),
     assigned: [],
+    held: NOTHING_HELD,
     newVolumes: new Map(),
     now,
     wall,
@@ -238,8 +243,30 @@ function launchWithExtras(
   launch: LaunchContext,
   tasks: readonly Pick<TaskSpec, "taskId" | "network" | "volumes">[],
   decideLaunch: Parameters<typeof launchWithVolumes>[2],
-): ReturnType<typeof launchWithVolumes> {
-  return launchAttached(launch, tasks, () => launchWithVolumes(launch, tasks, decideLaunch));
+): readonly Event[] | Refusal {
+  const undo = hasLaunchLimits(launch) ? undoOf(launch, tasks) : null;
+  const outcome = launchAttached(launch, tasks, () => launchWithVolumes(launch, tasks, decideLaunch));
+  if (undo === null || isRefusal(outcome)) return outcome;
+  const reached = holdWithinLimits(launch, outcome);
+  if (reached !== null) undo();
+  return reached ?? outcome;
+}
+
+/** Returns a function that reverts a successful launch of the tasks. Only its events tell what a launch holds. */
+function undoOf(launch: LaunchContext, tasks: readonly Pick<TaskSpec, "taskId">[]): () => void {
+  const before = { ...launch };
+  const [executors, volumes, assigned] = [
+    launch.executors.size,
+    launch.newVolumes.size,
+    launch.assigned.length,
+  ];
+  return () => {
+    Object.assign(launch, before);
+    for (const { taskId } of tasks) launch.taskIds.delete(taskId);
+    for (const id of [...launch.executors.keys()].slice(executors)) launch.executors.delete(id);
+    for (const id of [...launch.newVolumes.keys()].slice(volumes)) launch.newVolumes.delete(id);
+    launch.assigned.length = assigned;
+  };
 }
 
 /** Ignores an empty group, like an empty LAUNCH. */
@@ -317,27 +344,30 @@ function operationError(framework: Framework, operation: Operation, message: str
   return [{ kind: "OperationRefused", frameworkId: framework.id, operationId, message: truncated }];
 }
 
-function isRefusal(outcome: ReturnType<typeof launchWithVolumes>): outcome is string | VolumeUnavailable {
+function isRefusal(outcome: readonly Event[] | Refusal): outcome is Refusal {
   return !Array.isArray(outcome);
 }
 
 function taskError(
   framework: Framework,
   task: Pick<TaskSpec, "taskId" | "agentId">,
-  error: string | VolumeUnavailable,
+  error: Refusal,
   wall: WallMillis,
   reason: MasterReason = "TASK_INVALID",
 ): Event {
-  const parts =
-    typeof error === "string"
-      ? ({ state: "TASK_ERROR", reason, message: error } as const)
-      : ({
-          state: orLost(framework, "TASK_DROPPED"),
-          reason: "RESOURCES_UNKNOWN",
-          message: error.unavailable,
-        } as const);
-  const status = masterStatus({ ...taskIdentity(task), ...parts }, wall);
+  const status = masterStatus({ ...taskIdentity(task), ...refusalParts(framework, error, reason) }, wall);
   return { kind: "TaskRefused", frameworkId: framework.id, ...taskIdentity(task), status };
+}
+
+function refusalParts(framework: Framework, error: Refusal, reason: MasterReason) {
+  if (typeof error === "string") return { state: "TASK_ERROR", reason, message: error } as const;
+  if ("limitReached" in error)
+    return { state: "TASK_ERROR", reason: "CONTAINER_LIMITATION", message: error.limitReached } as const;
+  return {
+    state: orLost(framework, "TASK_DROPPED"),
+    reason: "RESOURCES_UNKNOWN",
+    message: error.unavailable,
+  } as const;
 }
 
 function taskIdentity({ taskId, agentId }: Pick<TaskSpec, "taskId" | "agentId">) {

@@ -20,12 +20,12 @@ import { PREEMPTION_SINCE } from "../../format.ts";
 import { MESSAGE_CHARACTERS_MAX, TASKS_PER_ACCEPT_MAX, TASKS_PER_FRAMEWORK_MAX } from "../../limits.ts";
 import { findExecutor } from "../../lookups.ts";
 import type { Opaque } from "../../model.ts";
-import type { AttachContext } from "../../network/attach.ts";
+import type { LimitContext } from "../../namespaces/launch-limits.ts";
 import { filledExecutor, filledTask, opaqueEqual } from "../../opaque.ts";
 import { withKnownVolumes } from "../../volumes.ts";
 
 /** Mutable state of an ACCEPT while its operations are decided. */
-export interface LaunchContext extends AttachContext {
+export interface LaunchContext extends LimitContext {
   readonly role: RoleName;
   /** Offered resources not yet used by a task. */
   remaining: Resources;

@@ -1,0 +1,56 @@
+// Counts what the tasks and executors of each top-level role hold, so that a launch can be checked against its
+// namespace's limits without a scan. Roles without a namespace are counted too, because one may be created later.
+import type { Resources } from "../../allocator/index.ts";
+import type { ClusterState, Executor, Task } from "../model.ts";
+import type { TaskNetwork } from "../network/model.ts";
+
+export interface Held {
+  tasks: number;
+  /** On the cluster network, without virtual addresses. */
+  addresses: number;
+  hostPorts: number;
+}
+
+type Counted = Pick<ClusterState, "held">;
+
+export const NOTHING_HELD: Readonly<Held> = { tasks: 0, addresses: 0, hostPorts: 0 };
+
+/** Call when the task starts to hold its resources, and with -1 when it stops. */
+export function countTask(state: Counted, { role, resources, network }: Task, sign: 1 | -1): void {
+  count(state, role, sign, sign * addressesOf(network), sign * portsIn(resources));
+}
+
+export function countExecutor(state: Counted, { role, resources }: Executor, sign: 1 | -1): void {
+  count(state, role, 0, 0, sign * portsIn(resources));
+}
+
+/** Each task of a pod counts, although they share an address. */
+export function addressesOf(network: TaskNetwork | undefined): number {
+  if (network === undefined) return 0;
+  if (network.isDelegated === true) return network.delegatedAddresses ?? 0;
+  return network.networks.length > 0 || network.isChanged === true ? 1 : 0;
+}
+
+export function portsIn(resources: Resources): number {
+  let ports = 0;
+  for (const { name, value } of resources)
+    if (name === "ports" && value.kind === "ranges")
+      for (const { begin, end } of value.ranges) ports += end - begin + 1;
+  return ports;
+}
+
+/** Like `namespaceNameOf`, but allocates nothing for a role without a slash. */
+export function topLevelRole(role: string): string {
+  const slash = role.indexOf("/");
+  return slash < 0 ? role : role.slice(0, slash);
+}
+
+function count({ held }: Counted, role: string, tasks: number, addresses: number, hostPorts: number): void {
+  const name = topLevelRole(role);
+  if (!held.has(name)) held.set(name, { ...NOTHING_HELD });
+  const total = held.get(name) as Held;
+  total.tasks += tasks;
+  total.addresses += addresses;
+  total.hostPorts += hostPorts;
+  if (total.tasks === 0 && total.hostPorts === 0) held.delete(name);
+}

@@ -1,0 +1,89 @@
+// Refuses a launch that would exceed the limits tasks, addresses or host-ports of its role's namespace.
+import { limitMessage } from "../../access/maxima.ts";
+import type { Event } from "../events.ts";
+import { agentOf, findTask } from "../lookups.ts";
+import type { AttachContext } from "../network/attach.ts";
+import { pairsOf } from "../pairs.ts";
+import { addressesOf, type Held, NOTHING_HELD, portsIn, topLevelRole } from "./held.ts";
+import { NAMESPACE_AGENT_ADDRESSES_MAX } from "./limits.ts";
+import { addressesUsedBy } from "./used.ts";
+
+export interface LimitContext extends AttachContext {
+  /** What the earlier launches of the call hold. */
+  held: Readonly<Held>;
+}
+
+/** The launch is valid, and may succeed later. */
+export interface LimitReached {
+  readonly limitReached: string;
+}
+
+export const ADDRESSES_REMEDY = "Stop tasks, free virtual addresses with `tepui network release`";
+
+export function hasLaunchLimits({ state, role }: LimitContext): boolean {
+  return state.namespaces.size > 0 && state.namespaces.get(topLevelRole(role))?.policy.max !== undefined;
+}
+
+/** Adds the launch to `context.held`, unless it exceeds a limit. A launch is refused only for what it needs. */
+export function holdWithinLimits(context: LimitContext, events: readonly Event[]): LimitReached | null {
+  const needed = heldBy(events);
+  const inCall = {
+    tasks: context.held.tasks + needed.tasks,
+    addresses: context.held.addresses + needed.addresses,
+    hostPorts: context.held.hostPorts + needed.hostPorts,
+  };
+  const needsAddress = needed.addresses > 0 || events.some(({ kind }) => kind === "VirtualAddressAssigned");
+  const message =
+    checkTasksAndPorts(context, inCall, needed) ?? (needsAddress ? checkAddresses(context, inCall) : null);
+  if (message !== null) return { limitReached: message };
+  context.held = inCall;
+  return null;
+}
+
+function checkTasksAndPorts({ state, role }: LimitContext, inCall: Held, needed: Held): string | null {
+  const name = topLevelRole(role);
+  const { tasks, hostPorts } = state.namespaces.get(name)?.policy.max ?? {};
+  const before = state.held.get(name) ?? NOTHING_HELD;
+  if (tasks !== undefined && before.tasks + inCall.tasks > tasks)
+    return limitMessage(name, "tasks", tasks, "Stop some of its tasks");
+  if (hostPorts !== undefined && needed.hostPorts > 0 && before.hostPorts + inCall.hostPorts > hostPorts)
+    return limitMessage(name, "hostPorts", hostPorts, "Use fewer host ports");
+  return null;
+}
+
+function checkAddresses(context: LimitContext, inCall: Held): string | null {
+  const { state, role, agentId, assigned } = context;
+  const name = topLevelRole(role);
+  const maximum = state.namespaces.get(name)?.policy.max?.addresses;
+  if (maximum === undefined) return null;
+  const total = addressesUsedBy(state, name) + inCall.addresses + assigned.length;
+  if (total > maximum) return limitMessage(name, "addresses", maximum, ADDRESSES_REMEDY);
+  if (total <= NAMESPACE_AGENT_ADDRESSES_MAX) return null;
+  return addressesOnAgent(context, name) + inCall.addresses <= NAMESPACE_AGENT_ADDRESSES_MAX
+    ? null
+    : `Namespace '${name}' may have ${NAMESPACE_AGENT_ADDRESSES_MAX} of the addresses of agent ` +
+        `${agentOf(state, agentId).spec.hostname} (NAMESPACE_AGENT_ADDRESSES_MAX). Run the task on another agent`;
+}
+
+function addressesOnAgent({ state, agentId }: LimitContext, namespace: string): number {
+  let addresses = 0;
+  for (const [frameworkId, taskId] of pairsOf(agentOf(state, agentId).tasks)) {
+    const task = findTask(state, frameworkId, taskId);
+    if (task?.holdsResources === true && topLevelRole(task.role) === namespace)
+      addresses += addressesOf(task.network);
+  }
+  return addresses;
+}
+
+function heldBy(events: readonly Event[]): Held {
+  const held = { ...NOTHING_HELD };
+  for (const event of events) {
+    if (event.kind === "TaskNetworkAttached") held.addresses += addressesOf(event.network);
+    if (event.kind !== "TaskLaunched" && event.kind !== "TaskGroupLaunched") continue;
+    const tasks = event.kind === "TaskLaunched" ? [event] : event.tasks;
+    held.tasks += tasks.length;
+    held.hostPorts += portsIn(event.executor?.starts?.resources ?? []);
+    for (const { resources } of tasks) held.hostPorts += portsIn(resources);
+  }
+  return held;
+}
