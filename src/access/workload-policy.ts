@@ -75,7 +75,7 @@ export const DEFAULT_MAXIMA: Required<NamespaceMaxima> = {
   frameworks: 20,
   tokens: 200,
   requests: 200,
-  streams: 500,
+  streams: 300,
 };
 
 /** Allows ordinary containers and no access to the host. */

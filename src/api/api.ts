@@ -11,6 +11,7 @@ import { peerCertificate } from "../contract/auth/request-credential.ts";
 import { MASTER_PATHS } from "../contract/calls/master-calls.ts";
 import { listenAlso } from "../http/extra-port.ts";
 import { combineFileSources, singleFileSource } from "../http/file-source.ts";
+import { MemberThrottle, RETRY_AFTER_SECONDS } from "../http/member-throttle.ts";
 import { STATUS_CODES } from "../http/node-http.ts";
 import { OpenResponses } from "../http/open-responses.ts";
 import { createOriginGuard, type OriginGuard } from "../http/origin-guard.ts";
@@ -60,6 +61,9 @@ import type { Advertised, Api, ApiOptions } from "./types.ts";
 import { UsageAgents } from "./usage/agents.ts";
 import { UsageCache } from "./usage/cache.ts";
 
+/** Agents and the services send these with a client's credential, and count the client's request themselves. */
+const AUTHENTICATION_PATH = /^\/tepui\/v1\/(whoami|can-i)(\?|$)/;
+
 /** Creates the API without listening yet. The caller attaches the result to the master. */
 export function createApi(options: ApiOptions): Api {
   return new HttpApi(options);
@@ -87,12 +91,17 @@ class HttpApi implements Api {
   private readonly entityTags = new EntityTags();
   private readonly upgraded = new Set<SocketConnection>();
   private readonly openResponses: OpenResponses;
+  private readonly throttle: MemberThrottle;
   private advertised: Advertised;
   private leading = false;
 
   constructor(options: ApiOptions) {
     this.advertised = options.advertised;
     this.openResponses = new OpenResponses(options.clock);
+    this.throttle = new MemberThrottle({
+      clock: options.clock,
+      policyOf: (name) => options.master.state().namespaces.get(name)?.policy,
+    });
     this.compressor = new Compressor((part) => options.lists?.compressed?.(part));
     this.context = this.createContext(options);
     this.frameworks = new FrameworkSessions(this.context);
@@ -349,12 +358,24 @@ class HttpApi implements Api {
         const isPublic = isPublicRoute(routed.route, request.method);
         whenAuthenticated(this.context.gate, request, isPublic, onError, (identity) => {
           if (!identity.ok) this.reply(response, identity.error);
-          else this.dispatch({ request, response, principal: identity.value }, routed, onError);
+          else this.admit({ request, response, principal: identity.value }, routed, onError);
         });
       }
     } catch (error) {
       onError(error);
     }
+  }
+
+  private admit(exchange: PathExchange, routed: RouteMatch<Route>, onError: (error: unknown) => void): void {
+    const { request, response, principal } = exchange;
+    const isExempt = principal?.role !== "member" || AUTHENTICATION_PATH.test(request.url ?? "");
+    const refusal = isExempt ? null : this.throttle.admit(principal, response);
+    const proceed = (message: string | null): void => {
+      if (message !== null) this.reply(response, text(429, message, ["Retry-After", RETRY_AFTER_SECONDS]));
+      else if (!request.socket.destroyed) this.dispatch(exchange, routed, onError);
+    };
+    if (refusal === null) this.dispatch(exchange, routed, onError);
+    else Promise.resolve(refusal).then(proceed).catch(onError);
   }
 
   private dispatch(

@@ -50,3 +50,13 @@ export const DISK_LOW_BYTES = 20 * 1024 ** 3;
 export const DISK_FULL_BYTES = 128 * 1024 ** 2;
 /** A low or full disk has recovered once its free space is this multiple of the threshold. */
 export const DISK_RECOVERY_FACTOR = 1.25;
+/** A namespace's members may send at once as many requests as its limit `requests` allows in this time. */
+export const REQUEST_BURST_MS = 10_000;
+/** How long a request waits at a namespace's limit `requests` or `streams`. Then it gets a 429. */
+export const THROTTLE_WAIT_MS_MAX = 2_000;
+/** How often a waiting request checks whether a stream has ended. */
+export const THROTTLE_POLL_MS = 100;
+/** How long the CLI and the SDK repeat a request that gets a 429. */
+export const THROTTLED_RETRY_MS_MAX = 20_000;
+/** The pause between those attempts. */
+export const THROTTLED_RETRY_MS = 1_000;

@@ -5,6 +5,7 @@ import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
 import { AGENT_PATHS, type AgentPathSpec } from "../../contract/calls/agent-calls.ts";
 import { AGENT_IMAGES_PATH } from "../../contract/images/api.ts";
+import { MemberThrottle, RETRY_AFTER_SECONDS } from "../../http/member-throttle.ts";
 import { OpenResponses } from "../../http/open-responses.ts";
 import { createOriginGuard, type OriginGuard } from "../../http/origin-guard.ts";
 import { TUNNEL_PATH } from "../../http/port-connection.ts";
@@ -38,6 +39,10 @@ export async function startAgentHttp(options: AgentHttpOptions): Promise<AgentHt
   const untimedSockets = new WeakSet<Socket>();
   const api = createAgentApi(options, (request) => disableTimeout(untimedSockets, request));
   const open = new OpenResponses({ after: (delayMs, action) => setTimeout(action, delayMs).unref() });
+  const throttle = new MemberThrottle({
+    clock: { monotonicMs: () => performance.now(), after: (delayMs, action) => setTimeout(action, delayMs) },
+    policyOf: (name) => api.agent.state.policies.get(name)?.policy,
+  });
   const limits = {
     connections,
     isLongLived: (socket: Socket) => untimedSockets.has(socket),
@@ -45,7 +50,7 @@ export async function startAgentHttp(options: AgentHttpOptions): Promise<AgentHt
     shouldUpgradeCallback: (request: IncomingMessage) => findRoute(request) === TUNNEL_PATH,
   };
   const handle = (request: IncomingMessage, response: ServerResponse): void => {
-    route({ api, guard, open }, request, response).catch((error: unknown) => {
+    route({ api, guard, open, throttle }, request, response).catch((error: unknown) => {
       options.logger.error("request failed", { path: request.url, error: String(error) });
       response.destroy();
     });
@@ -91,10 +96,11 @@ interface Router {
   readonly api: AgentApi;
   readonly guard: OriginGuard;
   readonly open: OpenResponses;
+  readonly throttle: MemberThrottle;
 }
 
 async function route(
-  { api, guard, open }: Router,
+  { api, guard, open, throttle }: Router,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
@@ -121,6 +127,11 @@ async function route(
     return;
   }
   const principal = authenticated?.value.principal;
+  const refusal = await throttle.admit(principal, response);
+  if (refusal !== null) {
+    sendText(response.setHeader("Retry-After", RETRY_AFTER_SECONDS), { status: 429, text: refusal });
+    return;
+  }
   if (principal?.holder !== undefined)
     open.watch(response, () => api.access?.isRevoked?.(principal) ?? false);
   const clientApi = authenticated === null ? api : apiForClient(api, authenticated.value);

@@ -1,8 +1,10 @@
 // The CLI's HTTP client: TLS, credentials, timeouts, retries and errors. The other files in this directory are typed
 // functions on top of it. Redirects are not followed, because a client that gets one looks up the new leader instead.
+
 import type { ClientRequest, IncomingMessage } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { authorizationHeaders } from "../../contract/auth/authorization-header.ts";
+import { THROTTLED_RETRY_MS, THROTTLED_RETRY_MS_MAX } from "../../contract/limits.ts";
 import { requestCluster, trustFromEnvironment } from "../../http/client.ts";
 import { setConnectTimeout } from "../../http/connect-timeout.ts";
 
@@ -71,8 +73,18 @@ function isJson(body: unknown): boolean {
   return body !== undefined && !(body instanceof Uint8Array);
 }
 
-/** Resolves as soon as the response headers arrive, whatever the status. */
-export function requestStream(url: string, options: RequestOptions = {}): Promise<IncomingMessage> {
+/** Resolves as soon as the response headers arrive, whatever the status. Retries for a while if it is 429. */
+export async function requestStream(url: string, options: RequestOptions = {}): Promise<IncomingMessage> {
+  const deadlineMs = performance.now() + THROTTLED_RETRY_MS_MAX;
+  for (;;) {
+    const response = await requestOnce(url, options);
+    if (response.statusCode !== 429 || performance.now() > deadlineMs) return response;
+    response.destroy();
+    await sleep(THROTTLED_RETRY_MS, undefined, { signal: options.signal });
+  }
+}
+
+function requestOnce(url: string, options: RequestOptions): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     const outgoing = openRequest(url, options);
     let incoming: IncomingMessage | undefined;

@@ -1,18 +1,21 @@
 // The Engine API's HTTP server. It does not listen itself, and receives only connections whose client is identified.
+
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
+import { MemberThrottle, RETRY_AFTER_SECONDS } from "../../../http/member-throttle.ts";
 import { OpenResponses } from "../../../http/open-responses.ts";
 import { whenSafeToRespond } from "../../../http/request-body.ts";
 import { createHttpServer } from "../../../http/server.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Clock, Logger } from "../../../kernel/ports.ts";
 import { RequestError } from "../../runtime/errors.ts";
+import type { NamespaceCache } from "../../shared/caches/namespace-cache.ts";
 import type { Engine } from "../engine.ts";
 import type { Caller } from "./caller.ts";
 import { EngineError } from "./errors.ts";
 import { EngineRequest, hijack, readReleasedBody, responseOnReleased } from "./hijack.ts";
 import { parseJsonBody, readRequestBody } from "./json-body.ts";
-import { DOCKER_CONNECTIONS_MAX } from "./limits.ts";
+import { DOCKER_CONNECTIONS_MAX, DOCKER_THROTTLE_WAIT_MS_MAX } from "./limits.ts";
 import type { Reply, Route } from "./route.ts";
 import { createRouter, type Router } from "./router.ts";
 import { API_VERSION, splitVersion } from "./versions.ts";
@@ -25,6 +28,7 @@ export interface Session {
 
 export interface EngineServerOptions {
   readonly routes: readonly Route[];
+  readonly namespaces?: Pick<NamespaceCache, "current">;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -49,12 +53,18 @@ export class EngineServer {
   readonly #router: Router;
   readonly #http: Server;
   readonly #open: OpenResponses;
+  readonly #throttle: MemberThrottle;
   readonly #sessions = new WeakMap<Socket, Session>();
 
   constructor(options: EngineServerOptions) {
     this.#options = options;
     this.#router = createRouter(options.routes);
     this.#open = new OpenResponses(options.clock);
+    this.#throttle = new MemberThrottle({
+      clock: options.clock,
+      policyOf: (name) => options.namespaces?.current.policies.get(name),
+      waitMsMax: DOCKER_THROTTLE_WAIT_MS_MAX,
+    });
     const connections = { name: "DOCKER_CONNECTIONS_MAX", max: DOCKER_CONNECTIONS_MAX };
     this.#http = createHttpServer({ connections, IncomingMessage: EngineRequest }, (request, response) => {
       void this.#handle({ request, response, isReleased: false, signal: abortedOnClose(response) });
@@ -102,6 +112,9 @@ export class EngineServer {
     const { version, path } = splitVersion(fullPath);
     const { route, params } = this.#router(request.method ?? "GET", path);
     const caller = await session.authorize(route.access);
+    const refusal = await this.#throttle.admit(caller.rights?.client, response);
+    if (refusal !== null)
+      return { status: 429, headers: { "Retry-After": RETRY_AFTER_SECONDS }, body: { message: refusal } };
     const engine = session.engine();
     if (route.addsData) engine.checkRoom(caller.namespace);
     let body: Promise<Uint8Array> | undefined;

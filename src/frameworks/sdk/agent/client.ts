@@ -1,6 +1,9 @@
 // The HTTP client for agents: credentials, TLS, keep-alive connections, and streams in both directions.
+
 import type { ClientRequest, IncomingMessage } from "node:http";
 import type { Readable } from "node:stream";
+import { setTimeout as sleep } from "node:timers/promises";
+import { THROTTLED_RETRY_MS, THROTTLED_RETRY_MS_MAX } from "../../../contract/limits.ts";
 import { https, requestCluster, type Trust } from "../../../http/client.ts";
 import { setConnectTimeout } from "../../../http/connect-timeout.ts";
 import { Agent } from "../../../http/node-http.ts";
@@ -64,6 +67,7 @@ export class AgentClient {
 
   /** Resolves when the headers arrive. The caller reads or destroys the body. @throws AgentError unless the status is 2xx */
   async stream(agent: string, request: AgentRequest): Promise<IncomingMessage> {
+    const deadlineMs = performance.now() + THROTTLED_RETRY_MS_MAX;
     for (;;) {
       const outgoing = await this.open(agent, request);
       const response = responseTo(outgoing);
@@ -76,7 +80,10 @@ export class AgentClient {
       } catch (error) {
         // The agent closed an idle connection before it read the request.
         const isStale = outgoing.reusedSocket && (error as NodeJS.ErrnoException).code === "ECONNRESET";
-        if (isStreamed || !isStale) throw error;
+        const isThrottled =
+          error instanceof AgentError && error.status === 429 && performance.now() < deadlineMs;
+        if (isStreamed || !(isStale || isThrottled)) throw error;
+        if (isThrottled) await sleep(THROTTLED_RETRY_MS, undefined, { signal: request.signal });
       }
     }
   }

@@ -1,7 +1,9 @@
 // Maintains one subscription: finds the leader, subscribes, decodes events, detects missed heartbeats and broken
 // streams, and resubscribes with backoff under the same framework id.
+
 import { decodeJson, encodeJson } from "../../../contract/codec/codec.ts";
 import { RecordDecoder } from "../../../contract/codec/record-io.ts";
+import { THROTTLED_RETRY_MS_MAX } from "../../../contract/limits.ts";
 import type { MessageInit } from "../../../contract/message-init.ts";
 import { messageTypes } from "../../../contract/message-types.ts";
 import type {
@@ -131,7 +133,7 @@ export class Subscription {
       framework_id: { value: this.frameworkId },
     });
     try {
-      const response = await this.options.transport.request({
+      const response = await this.requestWithinRate({
         master: stream.master,
         method: "POST",
         path: SCHEDULER_PATH,
@@ -178,6 +180,19 @@ export class Subscription {
     this.readStream({ master, headers, response });
   }
 
+  /** The master has not processed a call that gets a 429. */
+  private async requestWithinRate(request: Parameters<Transport["request"]>[0]): Promise<TransportResponse> {
+    const { transport, platform } = this.options;
+    const deadline = platform.clock.monotonicMs() + THROTTLED_RETRY_MS_MAX;
+    for (let failures = 0; ; failures++) {
+      const response = await transport.request(request);
+      if (response.status !== 429 || this.stopped || platform.clock.monotonicMs() >= deadline)
+        return response;
+      await readResponseText(response, platform.clock);
+      await this.client.backOff(failures);
+    }
+  }
+
   private onAttemptFailed(master: string, reason: string): void {
     if (!this.stopped) this.options.onAttemptFailed(master, reason);
     this.scheduleRetry();
@@ -187,7 +202,7 @@ export class Subscription {
     const { status } = response;
     const text = await readResponseText(response, this.options.platform.clock);
     if (this.stopped) return;
-    if (status >= 400 && status < 500) {
+    if (status >= 400 && status < 500 && status !== 429) {
       this.stop();
       this.options.onFatal(new FrameworkError("refused", text, status));
     } else this.onAttemptFailed(master, `it responded with ${status} ${text}`.trim());

@@ -21,6 +21,8 @@ export interface Target {
 export interface DispatchOptions {
   /** Null if authentication is disabled. */
   readonly gate: Gate | null;
+  /** Waits at the limits of the client's namespaces. Resolves to the response if the request is refused. */
+  readonly throttle: (rights: Rights) => Promise<Reply | undefined>;
   readonly namespaces: Pick<NamespaceCache, "current" | "refresh"> | undefined;
   /** `host:port` of this server, for a request without a Host header. */
   readonly address: string;
@@ -42,7 +44,7 @@ export async function dispatch(
   { route, params }: Extract<RouteMatch, { kind: "found" }>,
   handle: RequestHandler,
   { query, body }: Pick<ApiRequest, "query" | "body">,
-  { gate, namespaces, address }: DispatchOptions,
+  { gate, throttle, namespaces, address }: DispatchOptions,
 ): Promise<Reply> {
   const { method = "GET", headers, url = "/" } = request;
   if (!isAcceptable(route, headers.accept)) return message(406, "Not Acceptable");
@@ -53,6 +55,8 @@ export async function dispatch(
   const isByPath = route.isGlobal !== true;
   const admission = await gate?.admit(request, route.permission, isByPath);
   if (admission?.kind === "rejected") return admission.reply;
+  const refusal = admission && (await throttle(admission.rights));
+  if (refusal !== undefined) return refusal;
   const apiRequest = {
     method,
     path: url.split("?")[0] ?? "/",

@@ -3,6 +3,7 @@
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { Trust } from "../../../http/client.ts";
+import { MemberThrottle, RETRY_AFTER_SECONDS } from "../../../http/member-throttle.ts";
 import { type AllowedHost, createOriginGuard, type OriginGuard } from "../../../http/origin-guard.ts";
 import { readBody } from "../../../http/request-body.ts";
 import { createHttpServer, type TlsPort } from "../../../http/server.ts";
@@ -10,6 +11,7 @@ import type { Logger } from "../../../kernel/ports.ts";
 import { RequestError } from "../../runtime/errors.ts";
 import type { PlatformClock } from "../../sdk/platform.ts";
 import { type Authorizer, Gate } from "../auth/gate.ts";
+import type { Rights } from "../auth/rights.ts";
 import {
   type DispatchOptions,
   dispatch,
@@ -78,12 +80,17 @@ export class ApiServer {
   readonly #guard: OriginGuard;
   readonly #gate: Gate | null;
   readonly #router: Router;
+  readonly #throttle: MemberThrottle;
 
   constructor(options: ApiServerOptions) {
     const { leader, clock, authorizer, allowedHosts = [], tls } = options;
     this.#options = options;
     this.#router = createRouter(options.routes);
     this.#gate = authorizer === undefined ? null : new Gate(authorizer, clock, options.aclFramework);
+    this.#throttle = new MemberThrottle({
+      clock,
+      policyOf: (name) => options.namespaces?.current.policies.get(name),
+    });
     this.#guard = createOriginGuard({ own: () => [leader().address ?? ""], allowed: allowedHosts });
     this.#server = createHttpServer(
       { connections: { name: "SERVICES_CONNECTIONS_MAX", max: limits.SERVICES_CONNECTIONS_MAX }, tls },
@@ -203,17 +210,30 @@ export class ApiServer {
     const { stream, namespaces, leader } = this.#options;
     const { method = "GET" } = request;
     const gate = this.#gate;
+    const throttle = (rights: Rights) => this.#refusalAtLimit(rights, response);
     if (path === stream?.path) {
       const handle = stream.handler();
-      return handle === undefined ? stream.framework : () => handle(request, response, query, gate);
+      if (handle === undefined) return stream.framework;
+      return async () => {
+        const admission = await gate?.admit(request, "view", true);
+        const refusal = admission?.kind === "admitted" ? await throttle(admission.rights) : undefined;
+        return refusal ?? (response.destroyed ? null : await handle(request, response, query, gate));
+      };
     }
     const match = this.#router(method, path);
     if (match.kind === "unknown") return () => this.#unknownPath();
     if (match.kind === "other-methods") return () => otherMethodReply(method, match.methods);
     const handle = match.route.handler() ?? (isOverdue ? match.route.fallback : undefined);
     if (handle === undefined) return match.route.framework;
-    const options = { gate, namespaces, address: leader().address ?? "" };
+    const options = { gate, throttle, namespaces, address: leader().address ?? "" };
     return () => dispatch(request, match, handle, { query, body }, options);
+  }
+
+  async #refusalAtLimit({ client }: Rights, response: ServerResponse): Promise<Reply | undefined> {
+    const refusal = await this.#throttle.admit(client, response);
+    return refusal === null
+      ? undefined
+      : { ...message(429, refusal), headers: { "Retry-After": RETRY_AFTER_SECONDS } };
   }
 
   #unknownPath(): Reply {

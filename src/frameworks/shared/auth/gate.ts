@@ -36,6 +36,8 @@ interface MastersVerdict {
   /** Per-path rules, for `view_services` and `change_services`. Older masters do not send them. */
   readonly services?: readonly ServiceRule[];
   readonly memberships?: readonly Membership[];
+  /** The cluster-wide role of a client with memberships. */
+  readonly role?: string | null | undefined;
   readonly holder?: string;
 }
 
@@ -53,7 +55,7 @@ const PATH_ACTIONS: Readonly<Record<Permission, string>> = {
   change: "change_services",
 };
 
-interface Verdict extends Grant {
+interface Verdict extends Grant, Pick<MastersVerdict, "role"> {
   readonly holder?: string | undefined;
   readonly memberships?: readonly Membership[];
   readonly principal: string | null;
@@ -94,7 +96,7 @@ export class Gate {
     isByPath: boolean,
   ): Promise<Admission> {
     const primary = await this.#verdict(credential, permission);
-    const { rejection: reply, principal, memberships = [] } = primary;
+    const { rejection: reply, principal, role, memberships = [] } = primary;
     if (reply !== null && (!isByPath || reply.status !== 403)) return { kind: "rejected", reply };
     const needsOther = isByPath && (permission === "change" || reply !== null);
     const other = needsOther
@@ -109,7 +111,15 @@ export class Gate {
     const runAs = (user: string) => this.#checkRunAs(credential, user);
     const holder =
       credential.certificate === undefined ? primary.holder && { holder: primary.holder } : credential;
-    const rights = new Rights({ principal, memberships, view, change, runAs, ...(holder && { holder }) });
+    const rights = new Rights({
+      principal,
+      role,
+      memberships,
+      view,
+      change,
+      runAs,
+      ...(holder && { holder }),
+    });
     return { kind: "admitted", rights };
   }
 
@@ -141,11 +151,12 @@ export class Gate {
       reason,
       services: rules = [],
       memberships = [],
+      role,
       holder,
     } = await this.#cachedVerdict(credential, [PATH_ACTIONS[permission]]);
     // An older master has no per-path rules and responds with 400.
     return status === 200 || status === 400
-      ? { principal, rules, memberships, holder, ...denied }
+      ? { principal, rules, memberships, role, holder, ...denied }
       : failed(authorizerUnavailable(reason));
   }
 

@@ -64,8 +64,9 @@ function parseVerdict(
   expectedName: string | undefined,
 ): Awaited<ReturnType<Authorizer>> {
   if (status !== 200) return { status, isAllowed: false, reason: text };
-  const { name, isAllowed, reason, services, memberships, holder } = JSON.parse(text) as {
+  const { name, role, isAllowed, reason, services, memberships, holder } = JSON.parse(text) as {
     readonly name: unknown;
+    readonly role?: string | null;
     readonly isAllowed: unknown;
     readonly reason: unknown;
     readonly services?: readonly ServiceRule[];
@@ -80,6 +81,6 @@ function parseVerdict(
     };
   const rules = services === undefined ? {} : { services };
   const principal = typeof name === "string" ? { name, ...(holder === undefined ? {} : { holder }) } : {};
-  const member = memberships === undefined ? {} : { memberships };
+  const member = memberships === undefined ? {} : { memberships, role };
   return { status, isAllowed: isAllowed === true, reason: String(reason), ...principal, ...rules, ...member };
 }

@@ -9,6 +9,7 @@ import {
   type ServiceRule,
 } from "../../../contract/auth/service-rules.ts";
 import { volumePath } from "../../../contract/named-volumes.ts";
+import type { ThrottledClient } from "../../../http/member-throttle.ts";
 import { absolutePath } from "../definitions/paths.ts";
 import { createRejection, type Rejection } from "../definitions/rejection.ts";
 import type { LaunchRequirements } from "./launch-requirements.ts";
@@ -26,6 +27,7 @@ export interface Grant {
 export interface RightsOptions {
   /** Null on a cluster without authentication. */
   readonly principal: string | null;
+  readonly role?: ThrottledClient["role"];
   readonly memberships?: readonly Membership[];
   readonly holder?: object;
   readonly view: Grant;
@@ -47,6 +49,11 @@ export class Rights {
   /** A `ClientCredential` without a secret, to store for `Gate.isRevoked`. Undefined without authentication. */
   get holder(): object | undefined {
     return this.#options.holder;
+  }
+
+  /** The client, as the limits of its namespaces see it. */
+  get client(): ThrottledClient {
+    return this.#options;
   }
 
   get mayViewAll(): boolean {
