@@ -26,6 +26,7 @@ import { FULL_DISK_RETRY_MS, LAUNCH_BATCH_MS, SECRETS_PURGE_MS, TIMER_MS_MAX } f
 import { MasterLink } from "./master-link.ts";
 import { recoverNetwork, removeOrphanedNetworks } from "./networks/recovery.ts";
 import { denyMemberEntry } from "./policy/launch-policy.ts";
+import { joinNamespaceGroup, watchNamespaceGroups } from "./policy/namespace-groups.ts";
 import { AgentRejected, listRunningWorkloads } from "./running-workloads.ts";
 import type { ContainerControls, ContainerLimits } from "./runtime.ts";
 import { evictOnDiskPressure } from "./sandboxes/disk-eviction.ts";
@@ -81,6 +82,7 @@ class AgentDriver implements Agent {
   #stopDiskWatch: () => void = () => undefined;
   #stopLowDiskCollector: () => void = () => undefined;
   #finishBatchWait: () => void = () => undefined;
+  #stopNamespaceWatch: (() => void) | undefined;
   #exitWaiters: (() => void)[] = [];
   #isRejected = false;
 
@@ -89,6 +91,8 @@ class AgentDriver implements Agent {
     this.#core = createCore(toSupervisorSettings(options), options.random, options.logger);
     this.#launches = new LaunchQueue({
       ...options,
+      joinNamespace: (container) =>
+        joinNamespaceGroup(this.#core, options.runtime.namespaceGroups, container),
       isRunning: () => this.#phase === "running",
       onInput: (input) => this.#enqueueInput(input),
     });
@@ -151,6 +155,8 @@ class AgentDriver implements Agent {
     this.#options.usageHistory?.start(this.#core);
     this.#watchDisks();
     this.#collectOnLowDisk();
+    const groups = this.#options.runtime.namespaceGroups;
+    this.#stopNamespaceWatch = groups && watchNamespaceGroups(this.#core, groups, this.#options);
     this.#link.start();
     // Runs in the background, so that registration is not delayed.
     this.#runInBackground("kill orphans", this.#killOrphans());
@@ -418,6 +424,7 @@ class AgentDriver implements Agent {
     this.#phase = "stopped";
     this.#launches.cancelTerminating();
     this.#checker.stop();
+    this.#stopNamespaceWatch?.();
     this.#timer?.cancel();
     this.#purgeTimer?.cancel();
     this.#stopDiskWatch();

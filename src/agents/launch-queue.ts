@@ -19,6 +19,7 @@ export interface LaunchQueueOptions {
   readonly logs?: AgentOptions["logs"];
   readonly networks: Networks;
   readonly issueToken?: AgentOptions["issueToken"];
+  readonly joinNamespace?: (container: ContainerRecord) => Promise<void>;
   /** Once the agent has stopped, queued launches are not started. */
   readonly isRunning: () => boolean;
   readonly onInput: (input: Input) => void;
@@ -94,6 +95,7 @@ export class LaunchQueue {
       if (container.spec.inside === undefined) await this.#options.sandboxes.create(sandbox, user);
       const joined = await this.#joinNetwork(launch);
       const spec = policy === undefined ? joined : { ...joined, policy };
+      if (policy !== undefined) await this.#options.joinNamespace?.(container);
       if (kindOf(container) === "pod") {
         await this.#options.runtime.preparePod?.(spec);
         return { kind: "started", id, pid: 0 };

@@ -127,3 +127,7 @@ export const SESSION_RETENTION_MS = 10_000;
  * compactions.
  */
 export const SECRETS_PURGE_MS = 10_000;
+/** How often the limits on each namespace's total memory and processes are adjusted to its containers. */
+export const NAMESPACE_GROUPS_INTERVAL_MS = 2_000;
+/** The processes that a namespace must have left for a launch. runc starts several threads. */
+export const LAUNCH_PROCESSES_MIN = 8;

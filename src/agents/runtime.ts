@@ -81,6 +81,8 @@ export interface Runtime {
    * @param pid any process of the container; 0 for a pod
    */
   resize?(id: ContainerId, pid: number, limits: ContainerLimits): Promise<void>;
+  /** Limits the totals of each namespace's containers. Absent if the runtime cannot. */
+  readonly namespaceGroups?: NamespaceGroups | undefined;
   /** Undefined unless the container is running and has an image of its own. */
   controls?(id: ContainerId): ContainerControls | undefined;
   /** Describes the image that a container was launched from. Absent if the runtime has no images. */
@@ -116,6 +118,23 @@ export interface Runtime {
   killStrays?(isKnown: (id: ContainerId) => boolean): Promise<readonly ContainerId[]>;
   /** Closes connections and watchers. Containers keep running. */
   stop(): Promise<void>;
+}
+
+export interface NamespaceGroups {
+  /** Call before a container or a pod is launched, so that it counts toward the group's totals. */
+  join(id: ContainerId, current: () => NamespaceGroup): Promise<void>;
+  /** Brings the existing groups up to date, and removes those without containers. */
+  update(current: (name: string) => NamespaceGroup): Promise<void>;
+  processesOf(name: string): number;
+}
+
+/** The containers and pods of one namespace, and the limits on their totals. */
+export interface NamespaceGroup {
+  readonly name: string;
+  readonly containers: ReadonlyMap<ContainerId, ContainerLimits>;
+  /** The memory that they may use above their requests. */
+  readonly burstBytes: number | undefined;
+  readonly processes: number | undefined;
 }
 
 export interface ContainerControls {
@@ -325,8 +344,8 @@ export interface ContainerExit {
   readonly id: ContainerId;
   /** Raw wait(2) status: exit code × 256, or the number of the terminating signal. */
   readonly waitStatus: number;
-  /** The kernel killed one of the container's processes for exceeding the memory limit. */
-  readonly outOfMemory: boolean;
+  /** The kernel killed one of the container's processes for exceeding its memory limit, or its namespace's. */
+  readonly outOfMemory: boolean | "namespace";
   /** The exit was not observed and the status is a guess, because the machine rebooted or the shim was killed. */
   readonly isUnseen?: true;
 }

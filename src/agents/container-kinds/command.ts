@@ -72,7 +72,7 @@ function sendTerminalUpdate(
 }
 
 function exitStatus(core: Core, container: ContainerRecord, task: TaskRecord, exit: ContainerExit) {
-  if (exit.outOfMemory) return agentStatus(core, task, outOfMemory(container));
+  if (exit.outOfMemory) return agentStatus(core, task, outOfMemory(core, container, exit));
   if (container.ending?.duringLaunch) return agentStatus(core, task, killedDuringLaunch);
   if (container.ending?.cause === "disk-limit") {
     return agentStatus(core, task, outOfDisk(allocatedDiskMb(core, container), container.eviction));

@@ -75,7 +75,7 @@ function terminalStatusFields(
 }
 
 function exitStatusFields(core: Core, container: ContainerRecord, exit: ContainerExit | null): StatusFields {
-  if (exit?.outOfMemory) return outOfMemory(container);
+  if (exit?.outOfMemory) return outOfMemory(core, container, exit);
   if (container.ending?.cause === "disk-limit")
     return outOfDisk(allocatedDiskMb(core, container), container.eviction);
   const [reason, message] = terminationReason(core, container);

@@ -2,7 +2,10 @@
 
 import { LAUNCH_FAILURE_LABEL } from "../../kernel/declarations/launch-failure.ts";
 import type { ContainerRecord } from "../checkpoints/records.ts";
+import { burstMessage } from "../policy/namespace-groups.ts";
+import type { ContainerExit } from "../runtime.ts";
 import type { StatusFields } from "../supervisor/statuses.ts";
+import type { AgentState } from "../views/agent-state.ts";
 import type { ContainerOutcome } from "./hooks.ts";
 
 export const killedDuringLaunch: StatusFields = {
@@ -36,7 +39,14 @@ export function outOfDisk(megabytes: number, eviction?: string): StatusFields {
   };
 }
 
-export function outOfMemory(container: ContainerRecord): StatusFields {
+export function outOfMemory(
+  state: AgentState,
+  container: ContainerRecord,
+  exit: Pick<ContainerExit, "outOfMemory">,
+): StatusFields {
+  const message = exit.outOfMemory === "namespace" ? burstMessage(state, container) : null;
+  if (message !== null)
+    return { state: "TASK_FAILED", reason: "REASON_CONTAINER_LIMITATION_MEMORY", message };
   const { memoryBytes } = container.limits ?? container.spec.limits;
   if (memoryBytes === 0) {
     return {

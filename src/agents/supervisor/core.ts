@@ -30,7 +30,7 @@ import {
   type VolumeRecord,
   volumeKey,
 } from "../checkpoints/records.ts";
-import type { RuntimeName } from "../runtime.ts";
+import type { ContainerExit, RuntimeName } from "../runtime.ts";
 import { History } from "../views/history.ts";
 import { type AgentCounters, createCounters } from "./counters.ts";
 import { Deadlines } from "./deadlines.ts";
@@ -127,7 +127,7 @@ export interface Core {
   /** The current retry interval of each task's oldest unacknowledged update, in milliseconds. */
   readonly retryMs: Map<string, number>;
   /** Exits that were reported before the launch was. */
-  readonly earlyExits: Map<ContainerId, { readonly waitStatus: number; readonly outOfMemory: boolean }>;
+  readonly earlyExits: Map<ContainerId, Omit<ContainerExit, "id">>;
   /** Monotonic clock. */
   readonly deadlines: Deadlines;
   readonly dirty: Map<string, StoredRecord | null>;

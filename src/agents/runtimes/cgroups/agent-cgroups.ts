@@ -1,6 +1,8 @@
 // The cgroups of one agent. Process tasks, containers and pods are siblings below one parent, `BASE/tepui/KEY`, because
 // CPU weights apply only among siblings. A pod's cgroup has no processes of its own: it is the parent of its
-// containers' cgroups in either runtime, and enforces their combined limits.
+// containers' cgroups in either runtime, and enforces their combined limits. A namespace with limits on its totals has
+// a cgroup between the parent and its tasks.
+
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
@@ -18,6 +20,8 @@ import {
 } from "./cgroups.ts";
 import { type Delegation, planDelegation } from "./delegation.ts";
 import { type Hierarchy, parseCgroupMounts } from "./mounts.ts";
+import { type Parents, topLevelDir } from "./namespace-cgroups.ts";
+import { NamespaceParents } from "./namespace-parents.ts";
 import {
   findPlacement,
   LEAF_CGROUP,
@@ -33,7 +37,7 @@ import { cgroupsOf } from "./statistics.ts";
 import { startScope, stopScope } from "./systemd-scope.ts";
 
 /** The agent's part of one hierarchy. */
-export interface Subtree extends Hierarchy {
+export interface Subtree extends Hierarchy, Parents {
   /** The directory of the tasks' parent cgroup. If the agent cannot create it, runc still may. */
   readonly parent: string;
   readonly placement: Placement;
@@ -51,13 +55,17 @@ export function agentKeyOf(directory: string): string {
  * The directory of a pod's cgroup. Earlier releases created it at the top of the hierarchy, where a pod that survived
  * an upgrade remains.
  */
-export function podDir({ mount, parent }: Pick<Subtree, "mount" | "parent">, pod: ContainerId): string {
-  const legacy = join(mount, TEPUI_CGROUP, pod);
-  return existsSync(legacy) ? legacy : join(parent, pod);
+export function podDir(parents: Parents, pod: ContainerId): string {
+  const legacy = join(parents.mount, TEPUI_CGROUP, pod);
+  return existsSync(legacy) ? legacy : topLevelDir(parents, pod);
 }
 
 /** Shared by the agent's runtimes. Has no side effects until `start`. */
 export class AgentCgroups {
+  readonly namespaces: NamespaceParents = new NamespaceParents(
+    () => this.#usable(),
+    () => this.prepare(undefined),
+  );
   readonly #directory: string;
   readonly #key: string;
   readonly #logger: Logger;
@@ -82,6 +90,7 @@ export class AgentCgroups {
   async stop(): Promise<void> {
     if (this.#started === undefined) return;
     this.#started = undefined;
+    this.namespaces.removeEmpty();
     // The first path is where earlier releases created the parent.
     const paths = this.#subtrees.map(({ mount, parent }) => relative(mount, parent));
     for (const path of new Set([join(TEPUI_CGROUP, this.#key), ...paths])) await removeEmptyParents(path);
@@ -194,6 +203,7 @@ export class AgentCgroups {
       );
     }
     this.#subtrees = subtrees;
+    this.namespaces.recover();
     const { missing, reason } = limitSupportOf(
       subtrees.map(({ placement, ...hierarchy }) => ({
         ...hierarchy,
@@ -205,7 +215,12 @@ export class AgentCgroups {
 
   #subtreeOf(hierarchy: Hierarchy, placement: Placement): Subtree {
     const base = placement.kind === "unavailable" ? hierarchy.mount : placement.base;
-    return { ...hierarchy, placement, parent: join(base, TEPUI_CGROUP, this.#key) };
+    return {
+      ...hierarchy,
+      placement,
+      namespaces: this.namespaces.names,
+      parent: join(base, TEPUI_CGROUP, this.#key),
+    };
   }
 
   async #createParents(): Promise<void> {
@@ -227,7 +242,7 @@ export class AgentCgroups {
 }
 
 function taskDir(subtree: Subtree, id: ContainerId, pod: ContainerId | undefined): string {
-  return join(pod === undefined ? subtree.parent : podDir(subtree, pod), id);
+  return pod === undefined ? topLevelDir(subtree, id) : join(podDir(subtree, pod), id);
 }
 
 /** Returns false if a limit has to wait. cgroup v1 also rejects a CPU quota that is lower than a descendant's. */

@@ -1,8 +1,10 @@
 // The cgroup paths of an agent's containerd containers.
+
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { ContainerId } from "../../../kernel/ids.ts";
-import { agentKeyOf, podDir, type Subtree } from "../cgroups/agent-cgroups.ts";
+import { agentKeyOf, podDir } from "../cgroups/agent-cgroups.ts";
+import { type Parents, topLevelDir } from "../cgroups/namespace-cgroups.ts";
 import { TEPUI_CGROUP } from "../cgroups/placement.ts";
 
 /**
@@ -18,12 +20,12 @@ export function legacyParent(directory: string): string {
  * @param pod the container's pod, if any
  */
 export function containerCgroup(
-  subtree: Pick<Subtree, "mount" | "parent">,
+  subtree: Parents,
   directory: string,
   id: string,
   pod: ContainerId | undefined,
 ): string {
   if (pod !== undefined) return join(podDir(subtree, pod), id);
   const legacy = join(subtree.mount, legacyParent(directory), id);
-  return existsSync(legacy) ? legacy : join(subtree.parent, id);
+  return existsSync(legacy) ? legacy : topLevelDir(subtree, id);
 }

@@ -64,7 +64,7 @@ import { readImageRecord } from "./image-record.ts";
 import type { RegistrySettings } from "./images/registry/repository.ts";
 import { LayerStore } from "./layers/layer-store.ts";
 import type { LifecycleRecord } from "./records.ts";
-import { openSession, type Session } from "./session.ts";
+import { openSession, type Session, sharesMemoryLimit } from "./session.ts";
 import { killShims, queryShim, runningShims } from "./shim.ts";
 import type { Isolation } from "./spec/isolation.ts";
 import { terminalDir } from "./stdio.ts";
@@ -112,7 +112,7 @@ async function abortInterruptedLaunches({ records }: Session, clock: Clock): Pro
 interface TrackedContainer {
   readonly pid: number;
   ended: boolean;
-  outOfMemory: boolean;
+  outOfMemory: ContainerExit["outOfMemory"];
   /** Resolves to whether the container is paused, after the latest request to change that. */
   isPaused?: Promise<boolean>;
 }
@@ -236,9 +236,9 @@ class ContainerdRuntime implements Runtime {
       onProcessExit: (id: string, exitStatus: number) => state.execs.onExit(id, exitStatus),
       onOutOfMemory: (id: string) => {
         const tracked = state.containers.get(asId<ContainerId>(id));
-        // A pod's OOM event is sent for all its containers. Each container's own cgroup shows whether it was the
-        // victim.
-        if (tracked !== undefined && !session.podByContainer.has(id)) tracked.outOfMemory = true;
+        // The OOM event of a pod or a namespace is sent for all its containers. Each container's own cgroup shows
+        // whether it was the victim.
+        if (tracked !== undefined && !sharesMemoryLimit(session, id)) tracked.outOfMemory = true;
       },
       onGap: () => this.#reconcile(state, RECONCILE_FIRST_MS),
     };

@@ -7,7 +7,8 @@ import { asId, type ContainerId } from "../../../kernel/ids.ts";
 import type { Clock } from "../../../kernel/ports.ts";
 import { assertHostPaths, assertUser } from "../../policy/host-checks.ts";
 import { type ContainerSpec, RuntimeFailure, type TerminalSize, type WithoutSlot } from "../../runtime.ts";
-import { cgroupPids, outOfMemoryKills, removeCgroups } from "../cgroups/cgroups.ts";
+import { cgroupPids, removeCgroups } from "../cgroups/cgroups.ts";
+import { outOfMemoryIn } from "../cgroups/namespace-cgroups.ts";
 import { SETTLE_POLL_MS, SETTLE_ROUNDS } from "../limits.ts";
 import { pause } from "../pause.ts";
 import { sendSignal } from "../proc.ts";
@@ -251,8 +252,8 @@ async function ownCgroups(session: Session, id: string): Promise<readonly string
 }
 
 /** Whether the container had an OOM kill. Must be called before its task is deleted. */
-export async function ranOutOfMemory(session: Session, id: string): Promise<boolean> {
-  return (await outOfMemoryKills(cgroupDirsOf(session, id))) > 0;
+export function ranOutOfMemory(session: Session, id: string): Promise<boolean | "namespace"> {
+  return outOfMemoryIn(cgroupDirsOf(session, id));
 }
 
 /** Deletes a stopped task. Resolves when all its output has been written. */

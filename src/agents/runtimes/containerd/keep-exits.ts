@@ -1,12 +1,14 @@
 // A standalone program that runs while the agent is down. It polls the shims and persists container exits, until an
 // agent is back or no container is running. Its arguments are the runtime's state directory, a cgroup mount point
 // and the containers' parent cgroup.
+
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import type { ContainerId } from "../../../kernel/ids.ts";
-import { detectHierarchies, outOfMemoryKills } from "../cgroups/cgroups.ts";
+import { detectHierarchies } from "../cgroups/cgroups.ts";
+import { namespacesBelow, outOfMemoryIn } from "../cgroups/namespace-cgroups.ts";
 import { SHIM_POLL_MS } from "../limits.ts";
 import { isAlive, type ProcessIdentity, pidExists } from "../proc.ts";
 import { waitStatusOfCode } from "../wait-status.ts";
@@ -26,8 +28,9 @@ const records = await openRecordStore(directory);
 // After a package upgrade, an agent of an earlier release starts this program with only the first argument.
 const mount =
   mountArg ?? (await detectHierarchies()).find(({ controllers }) => controllers.includes("memory"))?.mount;
+const parent = parentArg ?? join(mount ?? "", legacyParent(directory));
 const memory =
-  mount === undefined ? undefined : { mount, parent: parentArg ?? join(mount, legacyParent(directory)) };
+  mount === undefined ? undefined : { mount, parent, namespaces: new Set(namespacesBelow(parent)) };
 const shims = await runningShims();
 /** The containers that were running when the agent exited. */
 const running = new Map<ContainerId, RunningRecord>();
@@ -45,7 +48,7 @@ async function recordExit(id: ContainerId, { pid, group }: RunningRecord): Promi
   running.delete(id);
   if (state === undefined) return;
   const outOfMemory =
-    memory !== undefined && (await outOfMemoryKills([containerCgroup(memory, directory, id, group)])) > 0;
+    memory !== undefined && (await outOfMemoryIn([containerCgroup(memory, directory, id, group)]));
   const waitStatus = waitStatusOfCode(state.exitStatus);
   await records.complete(id, { stage: "ended", pid, waitStatus, outOfMemory });
 }

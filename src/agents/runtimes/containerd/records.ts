@@ -17,7 +17,7 @@ export type LifecycleRecord =
       readonly stage: "ended";
       readonly pid: number;
       readonly waitStatus: number;
-      readonly outOfMemory: boolean;
+      readonly outOfMemory: boolean | "namespace";
       readonly isUnseen?: true;
     };
 

@@ -2,12 +2,13 @@
 
 import { existsSync } from "node:fs";
 import { access } from "node:fs/promises";
-import { join, relative } from "node:path";
+import { dirname, join, relative } from "node:path";
 import { status } from "@grpc/grpc-js";
 import type { ContainerId } from "../../../kernel/ids.ts";
 import type { Logger } from "../../../kernel/ports.ts";
 import type { ImagePeers } from "../../images/local-images.ts";
 import { AgentCgroups, agentKeyOf } from "../cgroups/agent-cgroups.ts";
+import { isNamespaceDir } from "../cgroups/namespace-cgroups.ts";
 import { taskOomScoreAdj } from "../oom-score.ts";
 import { containerCgroup, legacyParent } from "./cgroup-paths.ts";
 import {
@@ -107,6 +108,12 @@ export async function openSession(options: SessionOptions): Promise<Session> {
 export function cgroupDirsOf({ cgroups, directory, podByContainer }: Session, id: string): readonly string[] {
   const { primary } = cgroups;
   return primary === undefined ? [] : [containerCgroup(primary, directory, id, podByContainer.get(id))];
+}
+
+export function sharesMemoryLimit(session: Session, id: string): boolean {
+  return (
+    session.podByContainer.has(id) || cgroupDirsOf(session, id).some((dir) => isNamespaceDir(dirname(dir)))
+  );
 }
 
 /** A container's cgroup path, relative to the hierarchy root. */

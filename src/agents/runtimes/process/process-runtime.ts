@@ -15,6 +15,7 @@ import {
   type ContainerSpec,
   type ContainerStarted,
   type ContainerStreams,
+  type NamespaceGroups,
   type Runtime,
   RuntimeFailure,
   type TerminalInput,
@@ -22,8 +23,9 @@ import {
   type VolumeMount,
 } from "../../runtime.ts";
 import { AgentCgroups } from "../cgroups/agent-cgroups.ts";
-import { outOfMemoryKills, removeEmptyCgroups } from "../cgroups/cgroups.ts";
+import { removeEmptyCgroups } from "../cgroups/cgroups.ts";
 import { createDelegation, type Delegation } from "../cgroups/delegation.ts";
+import { outOfMemoryIn } from "../cgroups/namespace-cgroups.ts";
 import { containerStatistics } from "../cgroups/statistics.ts";
 import { diskUsage } from "../disk-usage.ts";
 import { SETTLE_POLL_MS, SETTLE_ROUNDS, SHIM_RECOVERY_GRACE_MS } from "../limits.ts";
@@ -322,6 +324,10 @@ class ProcessRuntime implements Runtime {
     else await this.#kill(id, this.#processesOf(task));
   }
 
+  get namespaceGroups(): NamespaceGroups {
+    return this.#cgroups.namespaces;
+  }
+
   resize(id: ContainerId, pid: number, limits: ContainerLimits): Promise<void> {
     return this.#resizes.add(id, () => this.#cgroups.resize(id, pid, limits));
   }
@@ -497,7 +503,7 @@ class ProcessRuntime implements Runtime {
   }
 
   async #report(id: ContainerId, task: Task, state: RuntimeState, exit: ExitStatus): Promise<void> {
-    const outOfMemory = (await outOfMemoryKills(ownCgroups(task.launch))) > 0;
+    const outOfMemory = await outOfMemoryIn(ownCgroups(task.launch));
     // After a reboot, or on another host, the recorded PIDs belong to other processes.
     if (task.launch.bootId === state.bootId) {
       // Keep the cgroups until the exit is checkpointed, so that a restarted agent can still detect the OOM kill.

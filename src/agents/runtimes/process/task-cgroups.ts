@@ -1,8 +1,11 @@
 // Removes a task's cgroups once they are empty, and finds the tasks that only their cgroups identify.
+
+import { join } from "node:path";
 import { asId, type ContainerId } from "../../../kernel/ids.ts";
 import type { Clock, Logger } from "../../../kernel/ports.ts";
 import type { AgentCgroups } from "../cgroups/agent-cgroups.ts";
 import { cgroupPids, dirsIn, removeCgroups } from "../cgroups/cgroups.ts";
+import { isNamespaceDir } from "../cgroups/namespace-cgroups.ts";
 import { SETTLE_POLL_MS, SETTLE_ROUNDS } from "../limits.ts";
 import { pause } from "../pause.ts";
 import { sendSignal } from "../proc.ts";
@@ -15,7 +18,7 @@ export async function killStrayTasks(
   logger: Logger,
 ): Promise<readonly ContainerId[]> {
   const parent = cgroups.primary?.parent;
-  const ids = (parent === undefined ? [] : dirsIn(parent)).map((name) => asId<ContainerId>(name));
+  const ids = (parent === undefined ? [] : containersBelow(parent)).map((name) => asId<ContainerId>(name));
   const killed = ids
     .filter((id) => !isKnown(id))
     .map(async (id) => {
@@ -32,6 +35,10 @@ export async function killStrayTasks(
       return [id];
     });
   return (await Promise.all(killed)).flat();
+}
+
+function containersBelow(parent: string): readonly string[] {
+  return dirsIn(parent).flatMap((name) => (isNamespaceDir(name) ? dirsIn(join(parent, name)) : [name]));
 }
 
 /** Retries, because a cgroup stays busy briefly after its last process exits. */
