@@ -45,7 +45,7 @@ test("an administrator creates a namespace, and a member's token works only ther
   const created = await run(
     "namespace create Shop --guarantee cpus:2 --viewer kim --allow host-mounts=/data,/logs/",
   );
-  expect(created).toMatchObject({ code: 0, stderr: "" });
+  expect(created).toMatchObject({ code: 0, stderr: expect.stringMatching(/^Note: .* no quota limit.*\n$/) });
   expect(created.stdout).toMatch(/^shop +cpus:2 .*^kim +viewer.*^host-mounts +\/data,\/logs$/ms);
 
   const [token, updated, refused] = await Promise.all([

@@ -16,6 +16,7 @@ export type Check =
   | "quorum"
   | "agents"
   | "services"
+  | "limits"
   | "problems"
   | "backups"
   | "versions";

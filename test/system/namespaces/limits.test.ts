@@ -1,5 +1,5 @@
 // The team shop exhausts one resource after the other on a secured cluster, while bank serves and deploys.
-import { expect, test, vi } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import type { Daemon } from "../../machines/machine.ts";
 import { asAdmin, bank, cluster, POLL, refusal, shop, useTwoTeams } from "./two-teams.ts";
 
@@ -49,6 +49,155 @@ test("the streams and sessions of a removed member end, and those of others stay
   await asAdmin("tepui namespace remove-member shop max");
   await expect.poll(() => logs(removed), POLL).toEqual(Array(3).fill(expect.stringMatching(/^ended$/m)));
   expect(logs(kept)).toEqual(Array(3).fill(isOpen));
+});
+
+/** Lowers limits of shop for one test. */
+async function lower(limits: Readonly<Record<string, number>>): Promise<void> {
+  const flags = (format: (value: number) => number | string) =>
+    Object.entries(limits)
+      .map(([name, value]) => `--max ${name}=${format(value)}`)
+      .join(" ");
+  await asAdmin(`tepui namespace update shop ${flags((value) => value)}`);
+  onTestFinished(
+    async () => void (await asAdmin(`tepui namespace update shop ${flags(() => "none")} --max defaults`)),
+  );
+}
+
+const reached = (limit: string) => `Namespace 'shop' has reached its limit ${limit}`;
+const why = async (name: string) => (await shop.shell(`tepui why ${name}`)).stdout;
+const used = async () => JSON.parse(await shop.run("tepui namespace show shop --json")).used;
+const SLEEP = "--image busybox --mem 16 -- 'trap exit TERM; sleep 600 & wait'";
+
+test("limit burst: the kernel kills the namespace's container that is above its request", async () => {
+  await lower({ burst: 16 });
+  const app = {
+    id: "/shop/greedy",
+    cmd: "x=$(yes | head -c 200000000)",
+    cpus: 0.1,
+    mem: 16,
+    resourceLimits: { mem: 64 },
+    backoffSeconds: 300,
+    container: { docker: { image: "busybox" } },
+  };
+  await shop.run(`echo '${JSON.stringify(app)}' > app.json; tepui service apply app.json || true`);
+  await expect.poll(() => why("greedy"), POLL).toContain(reached("burst (16 MB per agent)"));
+  await shop.run("tepui service rm greedy");
+});
+
+test("limit processes: containers on one agent share it, also after the agent restarts", async () => {
+  await lower({ processes: 40 });
+  await shop.run("docker volume create pin");
+  const run = (name: string) => `docker run -d --name ${name} -v pin:/pin busybox sh -c`;
+  await shop.run(`${run("quiet")} 'exec sleep 600'`);
+  for (const server of cluster.servers) {
+    await cluster.stop(server, "agent");
+    await cluster.start(server, "agent");
+  }
+  await vi.waitFor(() => shop.run("docker exec quiet true"), POLL);
+  await shop.run(`${run("forks")} 'sh -c "while :; do sleep 600 & done"; exec sleep 600'`);
+  await expect.poll(() => shop.run("docker logs forks 2>&1"), POLL).toContain("can't fork");
+  expect((await shop.run("docker top forks")).trim().split("\n").length).toBeLessThanOrEqual(41);
+  expect(await refusal(`${run("third")} true`)).toContain(reached("processes (40 per agent)"));
+  await bank.run(
+    "tepui job run --name forks --image busybox --mem 32 -- 'for i in $(seq 60); do sleep 1 & done; wait'",
+  );
+  await shop.run("docker rm -f quiet forks third; docker volume rm pin");
+});
+
+test("limit tasks: Docker reports it, and services and jobs wait", async () => {
+  await lower({ tasks: 0 });
+  expect(await refusal("docker run --rm busybox true")).toContain(reached("tasks (0)"));
+  await shop.run(
+    `tepui service run waiting --detach ${SLEEP}; tepui job run --name later --detach --image busybox --mem 16 -- true`,
+  );
+  for (const name of ["waiting", "later"])
+    await expect.poll(() => why(name), POLL).toContain(reached("tasks (0)"));
+  await asAdmin("tepui namespace update shop --max tasks=100");
+  await expect.poll(() => shop.run("tepui job runs later"), POLL).toMatch(/succe/i);
+  await shop.run("tepui service rm waiting");
+});
+
+test("limits addresses and host-ports", async () => {
+  await lower({ addresses: 0, "host-ports": 0 });
+  expect(await refusal("docker run --rm busybox true")).toContain(reached("addresses (0)"));
+  await shop.run("docker run --rm --network none busybox true");
+  await asAdmin("tepui namespace update shop --max addresses=100");
+  const app = {
+    id: "/shop/ports",
+    cmd: "sleep 600",
+    cpus: 0.1,
+    mem: 16,
+    networks: [{ mode: "container", name: "cluster" }],
+    container: { docker: { image: "busybox" }, portMappings: [{ containerPort: 80, hostPort: 0 }] },
+  };
+  await shop.run(`echo '${JSON.stringify(app)}' > app.json; tepui service apply --detach app.json`);
+  await expect.poll(() => why("ports"), POLL).toContain(reached("host-ports (0)"));
+  await shop.run("tepui service rm ports");
+});
+
+const CURL = "curl -sSN --cacert $TEPUI_CA --oauth2-bearer $TEPUI_TOKEN -L --location-trusted";
+const urlOf = (port: number, path: string) => `https://${cluster.servers[0]?.address}:${port}${path}`;
+
+test("limits frameworks and tokens", async () => {
+  await lower({ frameworks: 0, tokens: (await used()).tokens });
+  const framework_info = {
+    user: "nobody",
+    name: "own",
+    roles: ["shop"],
+    capabilities: [{ type: "MULTI_ROLE" }],
+  };
+  const call = JSON.stringify({ type: "SUBSCRIBE", subscribe: { framework_info } });
+  expect(
+    await shop.run(`${CURL} --max-time 20 --json '${call}' ${urlOf(5050, "/api/v1/scheduler")}`),
+  ).toContain(reached("frameworks (0)"));
+  await expect(cluster.member("sam", "shop", "viewer")).rejects.toThrow(reached("tokens"));
+  await cluster.member("sam", "bank", "viewer");
+});
+
+test("limit requests: masters, agents and the services respond with 429, and Tepui's and Docker's CLI wait", async () => {
+  await lower({ requests: 2 });
+  for (const url of [
+    urlOf(5050, "/tepui/v1/namespaces"),
+    urlOf(5051, "/containers"),
+    urlOf(8080, "/v2/apps"),
+  ]) {
+    const flood = `${CURL} -i -Z --parallel-immediate '${url}?n=[1-60]'`;
+    await expect
+      .poll(() => shop.run(flood), POLL)
+      .toMatch(/retry-after: 1.*limit requests \(2 per second\)/is);
+    expect(await bank.run(flood)).not.toContain("429 Too");
+  }
+  await shop.run("tepui service ls; for i in $(seq 15); do docker ps; done");
+});
+
+test("limit streams: a further request waits until a stream ends", async () => {
+  await lower({ streams: 2 });
+  const events = `exec ${CURL} -i -H 'Accept: text/event-stream' ${urlOf(8080, "/v2/events")}`;
+  const streams = [0, 1].map((at) =>
+    cluster.workstation.start(`stream-${at}`, ["sh", "-c", events], { env: shop.env }),
+  );
+  // An earlier test has left a stream open.
+  for (const stream of streams) await expect.poll(() => stream.log(), POLL).toMatch(/200 OK|429 Too/);
+  await expect
+    .poll(() => shop.run(`${CURL} ${urlOf(8080, "/v2/apps")}`), POLL)
+    .toContain(reached("streams (2 per server)"));
+  const listed = shop.run("tepui service ls");
+  await bank.run("tepui service ls");
+  await Promise.all([listed, ...streams.map((stream) => stream.stop())]);
+});
+
+test("doctor advises a namespace that lacks limits, and --max defaults adds them", async () => {
+  const advice = async () => {
+    const { stdout } = await cluster.workstation.shell("tepui doctor cluster --json", { env: cluster.admin });
+    return (JSON.parse(stdout).findings as { check: string }[]).filter(({ check }) => check === "limits");
+  };
+  await asAdmin("tepui namespace update shop --max tasks=none");
+  expect(await advice()).toMatchObject([
+    { status: "warning", commands: ["tepui namespace update shop --max defaults"] },
+  ]);
+  expect(await asAdmin("tepui namespace update shop --max defaults")).toMatch(/^store +2 MB/m);
+  expect(await advice()).toMatchObject([{ status: "ok" }]);
+  expect(await asAdmin("tepui namespace update bank --max store=300 2>&1")).toContain("add up to 302 MB");
 });
 
 test("tasks that write without end are stopped", async () => {

@@ -2,6 +2,7 @@
 
 import { X509Certificate } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
+import type { NamespaceInfo } from "../../../contract/namespace-listing.ts";
 import { checkValidity } from "../../../host/doctor/certificates.ts";
 import { checkProcesses, type ProcessReport } from "../../../host/doctor/cluster.ts";
 import { type Finding, finding, listNames, orOk } from "../../../host/doctor/finding.ts";
@@ -24,6 +25,7 @@ import type { MasterStatus } from "../../client/master-status.ts";
 import { fetchAnyStatus, fetchMemberStatus } from "../../client/masters.ts";
 import type { AgentRow } from "../cluster/agents.ts";
 import { delayedRemovalsNotice } from "../cluster/delayed-removals.ts";
+import { checkNamespaceLimits } from "./namespaces.ts";
 import { checkQuorum } from "./quorum.ts";
 import { checkStoreKeys } from "./store-keys.ts";
 
@@ -92,10 +94,26 @@ export async function checkCluster(masters: readonly string[]): Promise<ClusterR
     ...checkStoreKeys(
       await (leaderApi === undefined ? err("no leader responds") : read(leaderApi, "/tepui/v1/store-keys")),
     ),
+    ...(leaderApi === undefined ? [] : await adviseOnLimits(leaderApi, agents.probed)),
     ...checkProcesses(reports, Date.now()),
     ...own,
   ];
   return listed.ok ? { findings, problems: [...listed.value, ...backupProblems(statuses)] } : { findings };
+}
+
+/** A cluster without namespaces has no teams to keep apart. */
+async function adviseOnLimits(leader: string, agents: readonly Agent[]): Promise<readonly Finding[]> {
+  const body = await read(leader, "/tepui/v1/namespaces");
+  const { namespaces = [] } = (body.ok ? JSON.parse(body.value) : {}) as {
+    readonly namespaces?: readonly NamespaceInfo[];
+  };
+  if (namespaces.length === 0) return [];
+  const credentials = await credentialsFor(null).catch(() => undefined);
+  const flags = agents.map(async ({ hostname, pid }) => {
+    const response = await read(pid.replace(/^.*@/, ""), "/flags", credentials);
+    return response.ok ? [[hostname, response.value] as const] : [];
+  });
+  return checkNamespaceLimits(namespaces, new Map((await Promise.all(flags)).flat()));
 }
 
 async function explainNoStatus(masters: readonly string[], error: Error): Promise<readonly Finding[]> {

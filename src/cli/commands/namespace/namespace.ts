@@ -1,4 +1,5 @@
 // `tepui namespace`: manages namespaces, with their quota, workload policy and members.
+
 import { Command, InvalidArgumentError } from "commander";
 import { limitName, MAXIMUM_NAMES } from "../../../access/maxima.ts";
 import { MEMBER_ROLES, type MemberRef, type MemberRole, parseMember } from "../../../access/namespaces.ts";
@@ -16,6 +17,7 @@ import { type Setting, validated, withSettings } from "../../flags/settings.ts";
 import { print, printJson } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
 import { formatQuotaError } from "../cluster/quota.ts";
+import { storeOvercommitment, unboundedQuotaNote } from "./limit-notes.ts";
 import { changedMaxima, parseMaxFlag } from "./max-flags.ts";
 import { resolveMember } from "./member-names.ts";
 import { printNamespace, printNamespaces } from "./output.ts";
@@ -72,7 +74,7 @@ const changeSettings: readonly Setting[] = [
   {
     flags: "--max <name=value>",
     description:
-      "set a limit, or remove it with the value none; sizes are in MB; can be repeated. " +
+      "set a limit, or remove it with the value none; sizes are in MB; can be repeated. The word defaults adds the limits that are missing. " +
       `A new namespace has ${MAXIMUM_NAMES.map((name) => `${limitName(name)}=${DEFAULT_MAXIMA[name]}`).join(", ")}`,
     variable: "TEPUI_NAMESPACE_MAX",
     separator: ",",
@@ -195,6 +197,9 @@ async function create(name: string, flags: CreateFlags): Promise<void> {
   const created = await fetchNamespace(name, flags);
   printResult(created, flags);
   for (const warning of await policyWarnings(created.name, flags)) print(warning, process.stderr);
+  if (flags.limit === undefined && Object.keys(created.limits).length === 0)
+    print(unboundedQuotaNote(created.name), process.stderr);
+  await warnAboutStore(flags);
   const client = (await queryLeader("/tepui/v1/whoami", clusterTarget(flags))) as {
     readonly name: string | null;
   };
@@ -207,6 +212,12 @@ async function update(name: string, flags: ChangeFlags): Promise<void> {
   const { policy } = await fetchNamespace(name, flags);
   await sendChanges(flags, "PUT", pathOf(name), changesOf(policy, flags));
   await show(name, flags);
+  if (flags.max !== undefined) await warnAboutStore(flags);
+}
+
+async function warnAboutStore(flags: OperatorFlags): Promise<void> {
+  const warning = storeOvercommitment(await fetchAll(flags));
+  if (warning !== undefined) print(`Warning: ${warning}`, process.stderr);
 }
 
 function changesOf(policy: WorkloadPolicy, flags: ChangeFlags): NamespaceChanges {
@@ -230,10 +241,15 @@ async function sendChanges(flags: OperatorFlags, method: string, path: string, b
   });
 }
 
-async function list(flags: OperatorFlags): Promise<void> {
+async function fetchAll(flags: OperatorFlags): Promise<readonly NamespaceInfo[]> {
   const { namespaces } = (await queryLeader(PATH, clusterTarget(flags))) as {
     readonly namespaces: readonly NamespaceInfo[];
   };
+  return namespaces;
+}
+
+async function list(flags: OperatorFlags): Promise<void> {
+  const namespaces = await fetchAll(flags);
   if (flags.json === true) printJson(namespaces);
   else if (namespaces.length === 0)
     print("No namespaces. An administrator creates one with: tepui namespace create NAME");

@@ -1,0 +1,56 @@
+// Advises on limits that would keep one team's mistake within that team. No finding is a failure.
+import { limitName, MAXIMUM_NAMES } from "../../../access/maxima.ts";
+import type { NamespaceInfo } from "../../../contract/namespace-listing.ts";
+import { type Finding, finding, listNames, orOk } from "../../../host/doctor/finding.ts";
+import { storeOvercommitment } from "../namespace/limit-notes.ts";
+
+type Limited = Pick<NamespaceInfo, "name" | "policy">;
+
+const DISK_FLAG = "enforce-container-disk-quota";
+
+/** @param agentFlags the body of each agent's `/flags`, by hostname */
+export function checkNamespaceLimits(
+  namespaces: readonly Limited[],
+  agentFlags: ReadonlyMap<string, string>,
+): readonly Finding[] {
+  const overcommitment = storeOvercommitment(namespaces);
+  const findings = [
+    ...checkMissingLimits(namespaces),
+    ...(overcommitment === undefined ? [] : [finding("limits", "warning", overcommitment)]),
+    ...checkDiskEnforcement(agentFlags),
+  ];
+  return orOk(findings, "limits", `all namespaces have limits (${namespaces.length})`);
+}
+
+function checkMissingLimits(namespaces: readonly Limited[]): readonly Finding[] {
+  const missingIn = ({ policy }: Limited) => MAXIMUM_NAMES.filter((name) => policy.max?.[name] === undefined);
+  const names = namespaces.filter((each) => missingIn(each).length > 0).map(({ name }) => name);
+  if (names.length === 0) return [];
+  const limits = [...new Set(namespaces.flatMap(missingIn))].map(limitName);
+  return [
+    finding("limits", "warning", `namespaces that lack limits (${listNames(limits)}): ${listNames(names)}`, {
+      fix: "A mistake in one of them can affect the others. Check their usage with tepui namespace show, then add the limits.",
+      commands: names.map((name) => `tepui namespace update ${name} --max defaults`),
+    }),
+  ];
+}
+
+function checkDiskEnforcement(agentFlags: ReadonlyMap<string, string>): readonly Finding[] {
+  const hostnames = [...agentFlags].filter(([, body]) => !enforcesDisk(body)).map(([hostname]) => hostname);
+  if (hostnames.length === 0) return [];
+  return [
+    finding(
+      "limits",
+      "warning",
+      `agents that do not limit the disk usage of tasks: ${listNames(hostnames)}`,
+      {
+        fix: `Set "${DISK_FLAG}": true in their settings and restart them. Tasks that use more than their disk are then stopped.`,
+      },
+    ),
+  ];
+}
+
+function enforcesDisk(body: string): boolean {
+  const { flags } = JSON.parse(body) as { readonly flags: Readonly<Record<string, unknown>> };
+  return String(flags[DISK_FLAG.replaceAll("-", "_")]) === "true";
+}
