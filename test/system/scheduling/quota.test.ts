@@ -31,18 +31,22 @@ class QuotaMonitor {
   readonly limits = new Map<string, number>();
   last = new Map<string, number>();
 
+  /** The limits when the previous sample was requested. Tasks may have started under them since. */
+  #earlier: ReadonlyMap<string, number> = new Map();
+
   /** Consumption above a lowered limit may only decrease. */
-  sample(consumed: ReadonlyMap<string, number>): void {
+  sample(consumed: ReadonlyMap<string, number>, limitsAtRequest: ReadonlyMap<string, number>): void {
     this.samples++;
     for (const [role, limit] of this.limits) {
       const cpus = consumed.get(role) ?? 0;
-      const most = Math.max(limit, this.last.get(role) ?? 0);
+      const most = Math.max(limit, this.#earlier.get(role) ?? 0, this.last.get(role) ?? 0);
       if (cpus > most)
         this.problems.push(
           `${role} consumes ${cpus} with a limit of ${limit}; previously ${this.last.get(role)}`,
         );
     }
     this.last = new Map(consumed);
+    this.#earlier = limitsAtRequest;
   }
 }
 
@@ -112,27 +116,25 @@ function cpusOf({ resources = [] }: Offer): number {
 
 async function watchRoles(monitor: QuotaMonitor, watching: { readonly isDone: boolean }): Promise<void> {
   while (!watching.isDone) {
-    await consumed(monitor).catch(() => undefined);
+    await takeSample(monitor).catch(() => undefined);
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
 }
 
 /** Reads the consumption from the leader. Throws if there is no leader. */
-async function consumed(monitor: QuotaMonitor): Promise<ReadonlyMap<string, number>> {
+async function takeSample(monitor: QuotaMonitor): Promise<void> {
+  const limits = new Map(monitor.limits);
   const leader = await cluster.leader();
   const { roles } = (await getJson(`http://${leader.api}/roles`)) as { readonly roles: readonly Role[] };
   const cpus = new Map(roles.map(({ name, quota }) => [name, quota?.consumed?.cpus ?? 0]));
-  monitor.sample(cpus);
-  return cpus;
+  monitor.sample(cpus, limits);
 }
 
 function consumes(monitor: QuotaMonitor, role: string, isRight: (cpus: number) => boolean): Promise<unknown> {
+  const { samples } = monitor;
   return eventually(
     `the expected consumption of ${role}`,
-    async () => {
-      const cpus = (await consumed(monitor)).get(role) ?? 0;
-      return isRight(cpus) ? true : undefined;
-    },
+    () => (monitor.samples > samples + 1 && isRight(monitor.last.get(role) ?? 0) ? true : undefined),
     TIMEOUT_MS,
     () => JSON.stringify([...monitor.last]),
   );
