@@ -32,8 +32,7 @@ import type {
 import type { RecordedCondition } from "./health/types.ts";
 import type { ImageCatalog } from "./images/types.ts";
 import type { NamedVolume } from "./named-volumes/types.ts";
-import type { Held } from "./namespaces/held.ts";
-import type { DeletedNamespace } from "./namespaces/types.ts";
+import type { DeletedNamespace, Held } from "./namespaces/model.ts";
 import type { NetworkState, TaskNetwork } from "./network/model.ts";
 import type { Policy } from "./policy.ts";
 import type { PreemptedFor, PreemptionState } from "./preemption/model.ts";

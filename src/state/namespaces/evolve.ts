@@ -7,7 +7,7 @@ import { pushAll } from "../../kernel/lists.ts";
 import { namespaceOwner, namespacesOfOwner } from "../../kernel/namespaced-names.ts";
 import type { ClusterState, Framework, Task } from "../model.ts";
 import { DELETED_NAMESPACES_MAX } from "./limits.ts";
-import type { DeletedNamespace } from "./types.ts";
+import type { DeletedNamespace } from "./model.ts";
 
 export function createNamespace(state: ClusterState, namespace: Namespace): void {
   const { name, since } = namespace;

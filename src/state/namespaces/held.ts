@@ -3,13 +3,7 @@
 import type { Resources } from "../../allocator/index.ts";
 import type { ClusterState, Executor, Task } from "../model.ts";
 import type { TaskNetwork } from "../network/model.ts";
-
-export interface Held {
-  tasks: number;
-  /** On the cluster network, without virtual addresses. */
-  addresses: number;
-  hostPorts: number;
-}
+import type { Held } from "./model.ts";
 
 type Counted = Pick<ClusterState, "held">;
 

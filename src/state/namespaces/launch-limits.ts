@@ -4,8 +4,9 @@ import type { Event } from "../events.ts";
 import { agentOf, findTask } from "../lookups.ts";
 import type { AttachContext } from "../network/attach.ts";
 import { pairsOf } from "../pairs.ts";
-import { addressesOf, type Held, NOTHING_HELD, portsIn, topLevelRole } from "./held.ts";
+import { addressesOf, NOTHING_HELD, portsIn, topLevelRole } from "./held.ts";
 import { NAMESPACE_AGENT_ADDRESSES_MAX } from "./limits.ts";
+import type { Held } from "./model.ts";
 import { addressesUsedBy } from "./used.ts";
 
 export interface LimitContext extends AttachContext {

@@ -3,7 +3,7 @@ import type { Namespace } from "../../access/namespaces.ts";
 import { addKeys, type UnitReader } from "../checkpoint/draft.ts";
 import { TAGS, type Unit, unit, unitsOfList } from "../checkpoint/unit.ts";
 import type { ClusterState } from "../model.ts";
-import type { DeletedNamespace } from "./types.ts";
+import type { DeletedNamespace } from "./model.ts";
 
 /** The approximate size of a member, for a unit's weight. */
 const MEMBER_BYTES = 64;

@@ -1,14 +1,7 @@
-// The commands of namespaces, and the record of a deleted one.
+// The commands of namespaces.
 import type { MemberRef, NamespaceMember } from "../../access/namespaces.ts";
 import type { WorkloadPolicy } from "../../access/workload-policy.ts";
 import type { QuotaAmounts } from "../events.ts";
-
-/** Immutable. */
-export interface DeletedNamespace {
-  readonly name: string;
-  /** What it owned at its deletion, as written by `remainKey`. Null if that was more than NAMESPACE_REMAINS_MAX. */
-  readonly remains: readonly string[] | null;
-}
 
 export interface NamespaceSettings {
   readonly name: string;

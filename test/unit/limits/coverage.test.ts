@@ -40,6 +40,8 @@ const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
   NAMESPACE_WORKLOADS_MAX: "frameworks/custom/runtime.test.ts",
   MEMBERS_MAX: "raft/membership/changes.test.ts",
   NAMED_NETWORKS_MAX: "state/decide/network.test.ts",
+  DELETED_NAMESPACES_MAX: "state/decide/namespace-reuse.test.ts",
+  NAMESPACE_REMAINS_MAX: "state/decide/namespace-reuse.test.ts",
   NAMESPACES_MAX: "state/decide/namespaces.test.ts",
   NAMESPACE_MEMBERS_MAX: "state/decide/namespaces.test.ts",
   CONFINED_PRINCIPALS_MAX: "state/decide/namespaces.test.ts",

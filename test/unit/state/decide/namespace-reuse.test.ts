@@ -2,6 +2,8 @@ import { expect, test } from "vitest";
 import { createMembershipLookup } from "../../../../src/access/memberships.ts";
 import { asId } from "../../../../src/kernel/ids.ts";
 import { FORMAT_VERSION, NAMESPACE_IDENTITY_SINCE } from "../../../../src/state/format.ts";
+import { deleteNamespace } from "../../../../src/state/namespaces/evolve.ts";
+import { DELETED_NAMESPACES_MAX, NAMESPACE_REMAINS_MAX } from "../../../../src/state/namespaces/limits.ts";
 import { listRemains } from "../../../../src/state/namespaces/remains.ts";
 import { ReadFilter } from "../../../../src/state/read-filter.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../../../src/state/snapshot.ts";
@@ -128,4 +130,32 @@ test("with an older master, a deletion records nothing", () => {
   cluster.do(createNamespace("shop"));
   expect(cluster.try(DELETE).events).toEqual([{ kind: "NamespaceDeleted", name: "shop" }]);
   expect(cluster.state.deletedNamespaces.size).toBe(0);
+});
+
+test.each([
+  [NAMESPACE_REMAINS_MAX, ["shop/later"]],
+  [NAMESPACE_REMAINS_MAX + 1, []],
+])("%i remains are told from later objects only up to NAMESPACE_REMAINS_MAX", (length, newer) => {
+  const cluster = clusterAt();
+  cluster.do(createNamespace("shop"));
+  store(
+    cluster,
+    "services",
+    "marathon",
+    Object.fromEntries(Array.from({ length }, (_, i) => [`secret/shop/${i}`, {}])),
+  );
+  cluster.do(DELETE);
+  store(cluster, "services", "marathon", { "secret/shop/later": {} });
+  expect(names(cluster, "newer")).toEqual(newer);
+});
+
+test("the oldest deleted namespace is forgotten beyond DELETED_NAMESPACES_MAX", () => {
+  const { state } = clusterAt();
+  for (let i = 1; i < DELETED_NAMESPACES_MAX; i++)
+    state.deletedNamespaces.set(`n${i}`, { name: `n${i}`, remains: [] });
+  const oldestAfter = (name: string) => {
+    deleteNamespace(state, name, []);
+    return state.deletedNamespaces.keys().next().value;
+  };
+  expect(["shop", "bank"].map(oldestAfter)).toEqual(["n1", "n2"]);
 });

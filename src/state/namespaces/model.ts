@@ -1,0 +1,15 @@
+// What the cluster state keeps about namespaces, apart from their definitions.
+
+export interface Held {
+  tasks: number;
+  /** On the cluster network, without virtual addresses. */
+  addresses: number;
+  hostPorts: number;
+}
+
+/** Immutable. */
+export interface DeletedNamespace {
+  readonly name: string;
+  /** What it owned at its deletion, as written by `remainKey`. Null if that was more than NAMESPACE_REMAINS_MAX. */
+  readonly remains: readonly string[] | null;
+}
