@@ -1,7 +1,7 @@
 // Validates the limits of a namespace, and says how to change one.
 import { isObject } from "../kernel/is-object.ts";
 import { err, ok, type Result } from "../kernel/result.ts";
-import { DEFAULT_MAXIMA, type NamespaceMaxima } from "./workload-policy.ts";
+import { DEFAULT_MAXIMA, type NamespaceMaxima, type WorkloadPolicy } from "./workload-policy.ts";
 
 export type MaximumName = keyof NamespaceMaxima;
 
@@ -15,7 +15,7 @@ interface Maximum {
   readonly minimum: number;
   readonly isMegabytes?: true;
   /** Absent if the limit applies to the whole namespace. */
-  readonly per?: "container" | "agent" | "server" | "second";
+  readonly per?: "container" | "agent" | "server" | "second" | "member";
 }
 
 export const MAXIMA: Readonly<Record<MaximumName, Maximum>> = {
@@ -32,6 +32,8 @@ export const MAXIMA: Readonly<Record<MaximumName, Maximum>> = {
   hostPorts: { minimum: 0 },
   publishedPorts: { minimum: 0 },
   frameworks: { minimum: 0 },
+  kubernetes: { minimum: 0 },
+  stores: { minimum: 0, per: "member" },
   tokens: { minimum: 0 },
   requests: { minimum: 1, per: "second" },
   streams: { minimum: 1, per: "server" },
@@ -75,4 +77,24 @@ export function storeLimitMessage(namespace: string): string {
     `Namespace '${namespace}' has reached its limit in the store (limit store). ` +
     `Delete unused services, jobs, containers, configs or secrets, or ask ${raiseHint(namespace, "store")}`
   );
+}
+
+export interface Limit {
+  readonly namespace: string;
+  readonly maximum: number;
+}
+
+/** The limit of a member of several namespaces. Null if one of them has no such limit. */
+export function highestLimit(
+  namespaces: readonly string[],
+  name: MaximumName,
+  policyOf: (namespace: string) => WorkloadPolicy | undefined,
+): Limit | null {
+  let highest: Limit | null = null;
+  for (const namespace of namespaces) {
+    const maximum = policyOf(namespace)?.max?.[name];
+    if (maximum === undefined) return null;
+    if (highest === null || maximum > highest.maximum) highest = { namespace, maximum };
+  }
+  return highest;
 }

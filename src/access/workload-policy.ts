@@ -50,6 +50,10 @@ export interface NamespaceMaxima {
   readonly publishedPorts?: number;
   /** The frameworks that its members register. */
   readonly frameworks?: number;
+  /** Its Kubernetes clusters, each of which has its own share of the store. */
+  readonly kubernetes?: number;
+  /** The key-value stores of one member. Together they may hold as much as `store` allows. */
+  readonly stores?: number;
   /** The tokens that are valid only in the namespace. */
   readonly tokens?: number;
   /** Its members' requests per second to one server. */
@@ -73,6 +77,8 @@ export const DEFAULT_MAXIMA: Required<NamespaceMaxima> = {
   hostPorts: 200,
   publishedPorts: 50,
   frameworks: 20,
+  kubernetes: 2,
+  stores: 20,
   tokens: 200,
   requests: 200,
   streams: 300,

@@ -2,7 +2,7 @@
 // only if it would wait too long.
 import type { ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import { limitMessage, type WorkloadPolicy } from "../contract/auth/namespaces.ts";
+import { highestLimit, type Limit, limitMessage, type WorkloadPolicy } from "../contract/auth/namespaces.ts";
 import { REQUEST_BURST_MS, THROTTLE_POLL_MS, THROTTLE_WAIT_MS_MAX } from "../contract/limits.ts";
 
 /** The value of the Retry-After header that goes with a refusal. */
@@ -29,11 +29,6 @@ interface Budget {
   waiting: number;
 }
 
-interface Limit {
-  readonly namespace: string;
-  readonly maximum: number;
-}
-
 export class MemberThrottle {
   readonly #options: Required<MemberThrottleOptions>;
   /** By the names of a client's namespaces, so that a member of two teams uses up the budget of neither. */
@@ -53,23 +48,13 @@ export class MemberThrottle {
   ): Promise<string | null> | string | null {
     if (client?.role !== "member" || client.memberships === undefined) return null;
     const namespaces = client.memberships.map(({ namespace }) => namespace).sort();
-    const [requests, streams] = [this.#highest(namespaces, "requests"), this.#highest(namespaces, "streams")];
+    const requests = highestLimit(namespaces, "requests", this.#options.policyOf);
+    const streams = highestLimit(namespaces, "streams", this.#options.policyOf);
     if (requests === null && streams === null) return null;
     const budget = this.#budgetOf(namespaces.join());
     if (streams !== null && isFull(budget, streams, response))
       return this.#waitForStream(budget, streams, requests, response);
     return this.#start(budget, requests, response);
-  }
-
-  /** Null if one of the namespaces has no such limit. */
-  #highest(namespaces: readonly string[], name: "requests" | "streams"): Limit | null {
-    let highest: Limit | null = null;
-    for (const namespace of namespaces) {
-      const maximum = this.#options.policyOf(namespace)?.max?.[name];
-      if (maximum === undefined) return null;
-      if (highest === null || maximum > highest.maximum) highest = { namespace, maximum };
-    }
-    return highest;
   }
 
   #budgetOf(key: string): Budget {

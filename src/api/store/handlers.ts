@@ -11,6 +11,7 @@ import { diskOutage } from "../health/disk-outage.ts";
 import { badRequest, legacyJson, longLegacyJson, type Reply, text } from "../http/reply.ts";
 import { createTimeSlicer } from "../metrics/time-slicer.ts";
 import { authorizeClaims } from "./claims.ts";
+import { memberStoreRefusal } from "./member-limits.ts";
 import { parseStoreChange, parseStoreName, resolveOwner, type StoreChangeRequest } from "./request.ts";
 import { keyIdOf, type SecretBox, secretLocation } from "./secrets.ts";
 import { changedJson, encodeEntries, listingHead, matchingEntries, type StoreReader } from "./views.ts";
@@ -49,22 +50,37 @@ export function changeStore(context: ApiContext, request: PathRequest): Reply | 
   if (sealed === null) return badRequest(NO_KEY);
   // A query parameter, because older masters reject unknown fields.
   const [store, usesReserve] = [name.value, query.has("reserve")];
-  const outage = usesReserve || put.length === 0 ? undefined : diskOutage(context.master);
-  if (outage !== undefined) return errorJson(413, { kind: "too-large", message: outage });
+  const refusal = put.length === 0 ? undefined : whyFull(context, principal, store, usesReserve);
+  if (refusal !== undefined) return errorJson(413, { kind: "too-large", message: refusal });
   return context.master
     .submit({ kind: "change-store", store, adopts: context.gate.isSecured, usesReserve, ...sealed })
-    .then((outcome) => replyToChange(context, outcome, target, store));
+    .then((outcome) => replyToChange(context, outcome, { target, principal }, store));
+}
+
+function whyFull(
+  { master }: ApiContext,
+  principal: PathRequest["principal"],
+  store: StoreName,
+  usesReserve: boolean,
+): string | undefined {
+  const outage = usesReserve ? undefined : diskOutage(master);
+  return outage ?? memberStoreRefusal(master.state(), principal, store, usesReserve);
 }
 
 function replyToChange(
   context: ApiContext,
   outcome: Outcome,
-  target: string,
+  { target, principal }: Pick<PathRequest, "target" | "principal">,
   store: StoreName,
 ): Reply | Promise<Reply> {
   if (outcome.kind === "done" && outcome.reply?.kind === "store-changed")
     return revisionReply(
-      changedJson(context.master.state(), store, outcome.reply.revision, diskOutage(context.master)),
+      changedJson(
+        context.master.state(),
+        store,
+        outcome.reply.revision,
+        whyFull(context, principal, store, false),
+      ),
     );
   if (outcome.kind === "rejected") {
     const { code, message, keys } = outcome.rejection;

@@ -2,7 +2,7 @@
 
 import type { NamespaceUsage } from "../../access/maxima.ts";
 import type { Millis } from "../../kernel/ids.ts";
-import { DOCKER_FRAMEWORK, workloadsOf } from "../../kernel/legacy/frameworks.ts";
+import { DOCKER_FRAMEWORK, isKubernetes, workloadsOf } from "../../kernel/legacy/frameworks.ts";
 import { isExpired } from "../evolve/tokens.ts";
 import type { AccessToken, ClusterState, FrameworkSpec } from "../model.ts";
 import { servicesOwnersOf } from "../named-volumes/namespaces.ts";
@@ -17,6 +17,7 @@ export function usageOf(state: ClusterState, namespace: string): NamespaceUsage 
     addresses: addressesUsedBy(state, namespace),
     hostPorts,
     frameworks: frameworksOf(state, namespace),
+    kubernetes: kubernetesClustersOf(state, namespace),
     tokens: tokensOf(state, namespace, state.time),
   };
 }
@@ -29,6 +30,11 @@ export function addressesUsedBy({ held, network }: ClusterState, namespace: stri
 export function frameworksOf(state: ClusterState, namespace: string): number {
   const inside = [...state.frameworks.values()].filter(({ spec }) => hasRoleIn(spec, namespace));
   return inside.filter(({ spec }) => !isBuiltIn(state, spec)).length;
+}
+
+function kubernetesClustersOf({ frameworks }: ClusterState, namespace: string): number {
+  return [...frameworks.values()].filter(({ spec }) => isKubernetes(spec.name) && hasRoleIn(spec, namespace))
+    .length;
 }
 
 export function hasRoleIn({ roles }: FrameworkSpec, namespace: string): boolean {

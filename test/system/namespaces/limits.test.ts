@@ -154,6 +154,31 @@ test("limits frameworks and tokens", async () => {
   await cluster.member("sam", "bank", "viewer");
 });
 
+test("limits store and stores: a member's own key-value stores", async () => {
+  await lower({ stores: 1 });
+  const put = (store: string, key: string) =>
+    `printf '{"put": {"${key}": "%s"}}' $(head -c 600000 /dev/urandom | base64 -w0) |
+      ${CURL} --json @- '${urlOf(5050, `/tepui/v1/stores/${store}`)}'`;
+  const fill = ["a", "b", "c"].map((key) => put("own", key)).join("\n");
+  expect(await shop.run(fill)).toContain('"isFull":true');
+  expect(await shop.run(put("own", "d"))).toMatch(/too-large.*reached its limit store \(2 MB\)/);
+  expect(await shop.run(put("own?reserve", "d"))).toContain("revision");
+  expect(await shop.run(put("own?reserve", "e"))).toContain("too-large");
+  expect(await shop.run(put("second", "a"))).toContain(reached("stores (1 per member)"));
+  expect(await bank.run(fill)).not.toContain("isFull");
+  await shop.run(`${CURL} -f -X DELETE ${urlOf(5050, "/tepui/v1/stores/own")}`);
+  expect(await shop.run(put("second", "a"))).toContain("revision");
+});
+
+test("limit kubernetes", async () => {
+  await asAdmin(`tepui namespace create platform --max kubernetes=0 --allow privileged --allow root=all \\
+    --allow plain-processes --allow host-network --allow host-mounts=/`);
+  await expect(asAdmin("tepui kubernetes create dev --namespace platform")).rejects.toThrow(
+    "Namespace 'platform' has reached its limit kubernetes (0)",
+  );
+  await asAdmin("tepui namespace rm platform");
+});
+
 test("limit requests: masters, agents and the services respond with 429, and Tepui's and Docker's CLI wait", async () => {
   await lower({ requests: 2 });
   for (const url of [

@@ -1,15 +1,19 @@
 // Checks a new Kubernetes cluster against the existing ones and the cluster network.
+import { limitMessage } from "../../../contract/auth/namespaces.ts";
 import type { NetworkListing } from "../../../contract/network-listing.ts";
 import { overlaps } from "../../../kernel/cidr.ts";
 import type { ClusterSpec } from "../model.ts";
 import { KUBERNETES_CLUSTERS_MAX } from "./limits.ts";
 
 export function findConflict(
-  { name, serviceRange }: ClusterSpec,
+  { name, role, serviceRange }: ClusterSpec,
   others: readonly ClusterSpec[],
   { range, virtualRange }: Partial<NetworkListing>,
+  namespaceMax = Number.POSITIVE_INFINITY,
 ): string | undefined {
   if (others.some((other) => other.name === name)) return `Kubernetes '${name}' already exists`;
+  if (others.filter((other) => other.role === role).length >= namespaceMax)
+    return limitMessage(role, "kubernetes", namespaceMax, "Delete a Kubernetes cluster");
   if (others.length >= KUBERNETES_CLUSTERS_MAX)
     return `There are already ${KUBERNETES_CLUSTERS_MAX} Kubernetes clusters (KUBERNETES_CLUSTERS_MAX)`;
   if (typeof range !== "string")

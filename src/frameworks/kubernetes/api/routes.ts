@@ -53,7 +53,8 @@ async function create(context: Context, request: ApiRequest): Promise<Reply> {
   const spec = parseCreateRequest(body.value, await context.kubernetes.specs(), context.clock.wallMs());
   const denied = await checkAdministration(spec, context.rights, context.namespaces());
   if (denied !== undefined) return errorReply(denied);
-  const failure = await context.kubernetes.create(spec, audit(context, "created Kubernetes", spec));
+  const maximum = context.namespaces().policies.get(spec.role)?.max?.kubernetes;
+  const failure = await context.kubernetes.create(spec, audit(context, "created Kubernetes", spec), maximum);
   return toReply(failure) ?? json(toView(context, spec), 201);
 }
 

@@ -62,7 +62,12 @@ export interface KubernetesClusters {
   /** Resolves once the list of clusters is loaded. */
   specs(): Promise<readonly ClusterSpec[]>;
   statusOf(name: string): ClusterStatus;
-  create(spec: ClusterSpec, audit: readonly UserRequest[]): Promise<ApiFailure | undefined>;
+  /** @param namespaceMax the limit `kubernetes` of the cluster's namespace */
+  create(
+    spec: ClusterSpec,
+    audit: readonly UserRequest[],
+    namespaceMax?: number,
+  ): Promise<ApiFailure | undefined>;
   /** Fails if the cluster is no longer `previous`. */
   update(
     previous: ClusterSpec,

@@ -107,10 +107,12 @@ export class Clusters implements KubernetesClusters, GatewayRoutes, LeaderTask {
       : inactiveStatus("failed", error);
   }
 
-  create(spec: ClusterSpec, audit: Audit): Promise<ApiFailure | undefined> {
+  create(spec: ClusterSpec, audit: Audit, namespaceMax?: number): Promise<ApiFailure | undefined> {
     return this.#change(async () => {
       const networks = await fetchNetworks(this.#options.masters, this.#options.platform);
-      return findConflict(spec, await this.specs(), networks) ?? (await this.#put({ spec }, audit));
+      return (
+        findConflict(spec, await this.specs(), networks, namespaceMax) ?? (await this.#put({ spec }, audit))
+      );
     });
   }
 

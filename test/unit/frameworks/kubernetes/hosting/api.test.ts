@@ -56,6 +56,14 @@ it("gives each cluster a service range of its own, up to the limit", () => {
   expect(findConflict(parse({}, specs), specs, NETWORKS)).toContain("KUBERNETES_CLUSTERS_MAX");
 });
 
+it("counts only a namespace's own clusters toward its limit", () => {
+  const existing = [parse({ namespace: "shop" })];
+  const second = (namespace: string) =>
+    findConflict(parse({ name: "b", namespace }, existing), existing, NETWORKS, 1);
+  expect(second("shop")).toContain("Namespace 'shop' has reached its limit kubernetes (1)");
+  expect(second("bank")).toBeUndefined();
+});
+
 it("names a conflict", () => {
   expect(findConflict(parse({}), [parse({})], NETWORKS)).toContain("already exists");
   expect(findConflict(parse({ name: "b" }), [parse({})], NETWORKS)).toContain("another Kubernetes");
