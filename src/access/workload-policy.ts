@@ -46,7 +46,7 @@ export interface NamespaceMaxima {
   readonly addresses?: number;
   /** The ports that its tasks take from agents. */
   readonly hostPorts?: number;
-  /** The ports that it publishes on every agent. */
+  /** The ports that it claims in the whole cluster. */
   readonly publishedPorts?: number;
   /** The frameworks that its members register. */
   readonly frameworks?: number;

@@ -165,6 +165,7 @@ function replyToRejection({ code, message }: Rejection): Reply {
     case "namespace-conflict":
     case "network-conflict":
     case "store-conflict":
+    case "claim-refused":
       return text(409, message);
     case "store-full":
       return text(413, message);

@@ -458,6 +458,8 @@ export interface ChangeStore {
   readonly adopts?: boolean;
   /** The change may use the owner's reserve. */
   readonly usesReserve?: boolean;
+  /** Records the claims of work that already runs, even if they conflict. */
+  readonly forceClaims?: true;
 }
 
 /**
@@ -507,6 +509,8 @@ export interface Rejection {
     | "network-unknown"
     /** The versions of `keys` do not match the preconditions. */
     | "store-conflict"
+    /** A port or a host name belongs to another namespace, or exceeds a limit. */
+    | "claim-refused"
     /** A per-owner or cluster limit is reached. */
     | "store-full"
     | "store-unknown";

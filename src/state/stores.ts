@@ -9,6 +9,7 @@ import {
 } from "../kernel/declarations/entry.ts";
 import { detachString } from "../kernel/detach-string.ts";
 import type { FrameworkId } from "../kernel/ids.ts";
+import { type ClaimIndex, claimsIn, indexClaim } from "./claims/index-claims.ts";
 import { STORE_CHANGE_CHARACTERS_MAX, STORE_ENTRY_CHARACTERS, STORE_OWNER_CHARACTERS_MAX } from "./limits.ts";
 
 /** msgpackr decodes longer strings into their own memory, so they need no copy. */
@@ -34,6 +35,8 @@ export interface Store extends StoreName {
   characters: number;
   /** The part of `characters` that each namespace is charged. Absent while it would be empty. */
   charged?: Map<string, number>;
+  /** Absent while it would be empty. */
+  claims?: ClaimIndex;
 }
 
 export interface StoreName {
@@ -92,6 +95,11 @@ export function entrySize({ key, value, declares }: StoreValue): number {
 export function countEntry(store: Store, entry: StoreValue, sign: 1 | -1 = 1): void {
   const size = sign * entrySize(entry);
   store.characters += size;
+  for (const claim of claimsIn(entry.declares)) {
+    store.claims ??= new Map();
+    indexClaim(store.claims, claim, sign);
+    if (store.claims.size === 0) delete store.claims;
+  }
   const namespace = chargedNamespace(entry.declares);
   if (namespace === undefined) return;
   store.charged ??= new Map();

@@ -3,6 +3,8 @@
 import { namespaceNameOf } from "../../contract/auth/namespaces.ts";
 import type { Principal } from "../../contract/auth/permissions.ts";
 import { isBuiltInName } from "../../kernel/legacy/frameworks.ts";
+import { namespaceOfPath } from "../../state/claims/conflicts.ts";
+import { claimsIn } from "../../state/claims/index-claims.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { type StoreName, type StoreValue, withoutDeclaration } from "../../state/stores.ts";
 import type { Gate } from "../auth/gate.ts";
@@ -32,6 +34,14 @@ export function authorizeClaims(
   return put.map((each) =>
     claimsOf(each).some((name) => denied.has(name)) ? withoutDeclaration(each) : each,
   );
+}
+
+/** Keeps a member's ports and host names within a namespace and its limit. Returns an error message or null. */
+export function checkMemberClaims(state: ClusterState, put: readonly StoreValue[]): string | null {
+  const claims = put.flatMap(({ declares }) => claimsIn(declares));
+  return claims.every(({ path }) => namespaceOfPath(state, path) !== undefined)
+    ? null
+    : "An entry that claims ports or host names needs a first path in your namespace, such as /NAMESPACE/NAME";
 }
 
 function claimsOf({ declares }: StoreValue): readonly string[] {

@@ -3,14 +3,15 @@
 
 import type { Chunks } from "../../contract/codec/composer.ts";
 import type { Outcome } from "../../master/types.ts";
-import { TASK_SECRETS_SINCE } from "../../state/format.ts";
+import { checkClaims } from "../../state/claims/check.ts";
+import { DECLARATIONS_SINCE, TASK_SECRETS_SINCE } from "../../state/format.ts";
 import { findStore, type Store, type StoreName, type StoreValue, storeIdOf } from "../../state/stores.ts";
 import { type ApiContext, confirmReply, replyToOutcome, unconfirmedReply } from "../context.ts";
 import type { EndpointHandler, PathRequest } from "../endpoints/request.ts";
 import { diskOutage } from "../health/disk-outage.ts";
 import { badRequest, legacyJson, longLegacyJson, type Reply, text } from "../http/reply.ts";
 import { createTimeSlicer } from "../metrics/time-slicer.ts";
-import { authorizeClaims } from "./claims.ts";
+import { authorizeClaims, checkMemberClaims } from "./claims.ts";
 import { memberStoreRefusal } from "./member-limits.ts";
 import { parseStoreChange, parseStoreName, resolveOwner, type StoreChangeRequest } from "./request.ts";
 import { keyIdOf, type SecretBox, secretLocation } from "./secrets.ts";
@@ -46,7 +47,11 @@ export function changeStore(context: ApiContext, request: PathRequest): Reply | 
   const claims = { store: name.value, put: change.value.put };
   const put = authorizeClaims(context.gate, context.master.state(), principal, claims);
   if ("status" in put) return put;
-  const sealed = sealSecrets({ ...change.value, put }, name.value, context.secrets);
+  const early = replyAboutClaims(context, request, name.value, { ...change.value, put });
+  if (early !== null) return early;
+  const { forceClaims: _, ...unforced } = change.value;
+  const permitted = principal?.role === "member" ? unforced : change.value;
+  const sealed = sealSecrets({ ...permitted, put }, name.value, context.secrets);
   if (sealed === null) return badRequest(NO_KEY);
   // A query parameter, because older masters reject unknown fields.
   const [store, usesReserve] = [name.value, query.has("reserve")];
@@ -65,6 +70,27 @@ function whyFull(
 ): string | undefined {
   const outage = usesReserve ? undefined : diskOutage(master);
   return outage ?? memberStoreRefusal(master.state(), principal, store, usesReserve);
+}
+
+/** Returns null if the change is to be applied. */
+function replyAboutClaims(
+  context: ApiContext,
+  { principal, target }: PathRequest,
+  store: StoreName,
+  change: StoreChangeRequest,
+): Reply | Promise<Reply> | null {
+  const state = context.master.state();
+  const denial = principal?.role === "member" ? checkMemberClaims(state, change.put) : null;
+  if (denial !== null) return text(403, denial);
+  if (state.format < DECLARATIONS_SINCE && (change.dryRun ?? change.forceClaims))
+    return badRequest("The cluster has a master of an older version: upgrade all masters to use claims");
+  if (change.dryRun !== true) return null;
+  const message = checkClaims(state, { store, put: change.put });
+  const reply =
+    message === null
+      ? json({ revision: state.eventCount })
+      : errorJson(409, { kind: "claim-refused", message });
+  return confirmReply(context, reply, target);
 }
 
 function replyToChange(
@@ -86,6 +112,8 @@ function replyToChange(
     const { code, message, keys } = outcome.rejection;
     if (code === "store-conflict")
       return confirmReply(context, errorJson(409, { kind: "conflict", keys, message }), target);
+    if (code === "claim-refused")
+      return confirmReply(context, errorJson(409, { kind: code, message }), target);
     if (code === "store-full")
       return confirmReply(context, errorJson(413, { kind: "too-large", message }), target);
   }

@@ -1,6 +1,7 @@
 // Parses and validates store requests. Checks that need the cluster's state are left to `decide`.
 
 import type { Principal } from "../../contract/auth/permissions.ts";
+import { ANY_HOST_NAME, isHostName, parsePorts } from "../../kernel/declarations/claims.ts";
 import {
   DECLARATION_FIELDS,
   DECLARATION_ITEM_CHARACTERS_MAX,
@@ -25,7 +26,7 @@ import type { StoreName, StoreValue } from "../../state/stores.ts";
 import { isString } from "../endpoints/json-body.ts";
 
 /** The change that a request body describes. */
-export type StoreChangeRequest = Omit<ChangeStore, "kind" | "store" | "adopts">;
+export type StoreChangeRequest = Omit<ChangeStore, "kind" | "store" | "adopts"> & { readonly dryRun?: true };
 
 /** `too-large` is for a well-formed request that exceeds a limit. */
 export interface StoreRequestError {
@@ -33,7 +34,7 @@ export interface StoreRequestError {
   readonly message: string;
 }
 
-const FIELDS = ["expect", "put", "delete", "id", "frameworkId", "onBehalfOf"];
+const FIELDS = ["expect", "put", "delete", "id", "frameworkId", "onBehalfOf", "dryRun", "forceClaims"];
 
 /** Returns the owner named in the query, or else the client's principal, or "" for an anonymous client. */
 export function resolveOwner(query: URLSearchParams, principal: Principal | null): string {
@@ -72,6 +73,8 @@ export function parseStoreChange(body: string): Result<StoreChangeRequest, Store
       `"id" must have 1 to ${STORE_CHANGE_ID_CHARACTERS_MAX} letters, digits, dots and dashes, and be unique to the change`,
     );
   if (frameworkId !== undefined && !isString(frameworkId)) return malformed('"frameworkId" must be a string');
+  if (![fields.dryRun, fields.forceClaims].every((flag) => typeof (flag ?? false) === "boolean"))
+    return malformed('"dryRun" and "forceClaims" must be true or false');
   const requests = parseOnBehalfOf(fields.onBehalfOf ?? []);
   if (requests === null) return malformed(INVALID_ON_BEHALF_OF);
   const values = parseValues(put);
@@ -81,6 +84,8 @@ export function parseStoreChange(body: string): Result<StoreChangeRequest, Store
     put: values.value,
     deleted: [...new Set(deleted)],
     ...requests,
+    ...(fields.dryRun === true && { dryRun: true as const }),
+    ...(fields.forceClaims === true && { forceClaims: true as const }),
     ...(id === undefined ? {} : { changeId: id }),
     ...(frameworkId === undefined
       ? {}
@@ -135,17 +140,23 @@ function isDeclaration(value: unknown): value is Declaration {
     Array.isArray(items) &&
     items.length <= DECLARATION_ITEMS_MAX &&
     items.every(
-      (item) => isShort(item, DECLARATION_ITEM_CHARACTERS_MAX) && item.startsWith(ITEM_PREFIXES[field] ?? ""),
+      (item) => isShort(item, DECLARATION_ITEM_CHARACTERS_MAX) && (ITEM_CHECKS[field]?.(item) ?? true),
     );
   return isObject(value) && Object.entries(value).every(isValid);
 }
 
-const ITEM_PREFIXES: Readonly<Record<string, string>> = { paths: "/", images: "sha256:" };
+const ITEM_CHECKS: Readonly<Record<string, (item: string) => boolean>> = {
+  paths: (item) => item.startsWith("/"),
+  images: (item) => item.startsWith("sha256:"),
+  ports: (item) => parsePorts(item) !== undefined,
+  hostNames: (item) => item === ANY_HOST_NAME || isHostName(item),
+};
 
 function invalidDeclaration(key: string): string {
   return (
     `"declares" of "${key}" must be an object with any of ${DECLARATION_FIELDS.join(", ")}, each a list of at most ` +
-    `${DECLARATION_ITEMS_MAX} strings of at most ${DECLARATION_ITEM_CHARACTERS_MAX} characters. A path starts with "/", and an image with "sha256:"`
+    `${DECLARATION_ITEMS_MAX} strings of at most ${DECLARATION_ITEM_CHARACTERS_MAX} characters. A path starts with "/", and an image with "sha256:". ` +
+    'A port is like "80" or "30000-30999", and a host name like "example.com" or "*.example.com", in lower case'
   );
 }
 

@@ -24,6 +24,7 @@ const LABELS: Readonly<Record<Cause["kind"], string>> = {
   "container-state": "state",
   dependency: "waiting for a dependency",
   starting: "starting",
+  "claim-conflict": "conflict",
   quota: "quota",
   constraint: "constraint",
   port: "port unavailable",
@@ -93,6 +94,7 @@ function formatCause(cause: Cause): string {
       return `${formatAgent(cause.agent)}, and it holds the persistent volume`;
     case "named-volume":
       return cause.reason;
+    case "claim-conflict":
     case "container-state":
       return cause.message;
     case "run-failed":

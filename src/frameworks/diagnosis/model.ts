@@ -42,6 +42,8 @@ export type InstanceCause =
       /** Tasks on absent agents: their last reported state and health are stale. */
       readonly taskIds: readonly string[];
     }
+  /** A published port or a host name also belongs to another workload. */
+  | { readonly kind: "claim-conflict"; readonly message: string }
   | { readonly kind: "container-state"; readonly message: string }
   | { readonly kind: "run-failed"; readonly runId: string; readonly message: string }
   /** The deployment has not reached this service, because it waits for the listed ones. */

@@ -7,7 +7,7 @@ import { monitorHealth } from "./health/monitor.ts";
 import { createImages } from "./images/catalog.ts";
 import { reportAttachments } from "./networks/events.ts";
 import { DockerNetworks } from "./networks/networks.ts";
-import { PublishedPorts, type Publishing } from "./ports/ports.ts";
+import { type OpenClaims, PublishedPorts, type Publishing } from "./ports/ports.ts";
 import { ExecRegistry } from "./streams/execs.ts";
 import { followApps } from "./swarm/follow-apps.ts";
 import { DockerServices } from "./swarm/services.ts";
@@ -23,6 +23,7 @@ export function assemble(
   base: EngineBase,
   publishing: Publishing,
   containersOf: (engine: Engine) => Containers,
+  openClaims: OpenClaims,
 ): Engine {
   const engine = { ...base } as Engine;
   Object.assign(engine, {
@@ -30,7 +31,7 @@ export function assemble(
     execs: new ExecRegistry(engine),
     images: createImages(engine),
     networks: new DockerNetworks(engine),
-    ports: new PublishedPorts(engine, publishing),
+    ports: new PublishedPorts(engine, publishing, openClaims),
     services: new DockerServices(engine),
     volumes: new DockerVolumes(engine, new NamedVolumes({ masters: base.masters, platform: base.platform })),
   } satisfies Partial<Parts>);

@@ -4,6 +4,7 @@ import { setMaxListeners } from "node:events";
 import type { Logger } from "../../kernel/ports.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
 import { followAgentAddresses } from "../runtime/agent-addresses.ts";
+import { Claims } from "../runtime/claims.ts";
 import type { RuntimePorts } from "../runtime/core.ts";
 import { fetchAgents } from "../runtime/master-queries.ts";
 import type { BuiltInFramework, Recovered, Term } from "../runtime/runner.ts";
@@ -24,7 +25,7 @@ import { DockerContainers } from "./lifecycle/containers.ts";
 import { OrphanedLayers } from "./lifecycle/orphaned-layers.ts";
 import { type DiagnoseDemand, overdueStartHandler } from "./lifecycle/overdue-starts.ts";
 import { taskBuilder } from "./lifecycle/task-builder.ts";
-import type { Publishing } from "./ports/ports.ts";
+import type { OpenClaims, Publishing } from "./ports/ports.ts";
 import { cachedAgents } from "./state/agents.ts";
 import { openTables } from "./state/tables.ts";
 import { withRestoredVersions } from "./swarm/restored-versions.ts";
@@ -118,8 +119,19 @@ function startTerm(
     else if (notification.kind === "orphaned-layer") orphanedLayers.add(notification.leftover);
     else onOverdue(notification).catch(() => undefined);
   }
+  const openClaims: OpenClaims = (inUse) => {
+    const hasNamespaces = () => namespaces.current.policies.size > 0;
+    const claims = new Claims({ store: options.store, stored: entries, clock, logger, hasNamespaces, inUse });
+    term.signal.addEventListener("abort", () => claims.stop());
+    return claims;
+  };
   return {
-    core: assemble(base, options.publishing, (engine) => new DockerContainers(engine, core, view)),
+    core: assemble(
+      base,
+      options.publishing,
+      (engine) => new DockerContainers(engine, core, view),
+      openClaims,
+    ),
     roles: core.state.offerControl.roles,
     handle: (input) => core.handle(input),
     adopter: core.adopter,

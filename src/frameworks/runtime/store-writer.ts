@@ -9,7 +9,7 @@ import { LEASE_KEY } from "./lease.ts";
 import { CHANGE_CHARACTERS_MAX, CHANGE_KEYS_MAX } from "./limits.ts";
 
 /** Holds the lease version of the current term. The name is part of the stored format. */
-const TERM_KEY = "turn";
+export const TERM_KEY = "turn";
 
 /** An undefined value deletes the key. */
 export type KeyWrite = readonly [key: string, value: string | undefined];

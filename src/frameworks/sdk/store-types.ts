@@ -74,6 +74,10 @@ export interface StoreChange {
    * refuse new work while changes report `isFull`.
    */
   readonly useReserve?: boolean;
+  /** Only checks the ports and host names that `put` declares, and changes nothing. */
+  readonly dryRun?: boolean;
+  /** Records the ports and host names of work that already runs, even if they conflict. Ignored for members of namespaces. */
+  readonly forceClaims?: boolean;
 }
 
 /** The result of a successful change. */
@@ -92,6 +96,8 @@ export interface StoreChanged {
 export type StoreRejection =
   /** A precondition failed: `keys` do not have the expected versions. */
   | { readonly kind: "conflict"; readonly keys: readonly string[] }
+  /** A port or host name that one of `keys` declares belongs to another namespace, or exceeds the limit `published-ports`. */
+  | { readonly kind: "claim-refused"; readonly keys: readonly string[]; readonly message: string }
   /** A value, the change or the owner's total exceeds a size limit. `message` names the limit. */
   | { readonly kind: "too-large"; readonly message: string };
 

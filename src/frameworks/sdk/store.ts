@@ -115,6 +115,8 @@ export class Store implements KeyStore {
       expect,
       put,
       delete: deleted,
+      dryRun: change.dryRun || undefined,
+      forceClaims: change.forceClaims || undefined,
       id: this.#newId(),
       frameworkId: this.#frameworkId,
       onBehalfOf: requests.length === 0 ? undefined : requests,
@@ -127,7 +129,10 @@ export class Store implements KeyStore {
     if (status === 200) return ok(JSON.parse(text) as StoreChanged);
     // An older master rejects `onBehalfOf`, and the change matters more than its audit record.
     if (status === 400 && requests.length > 0) return await this.change(change);
-    if (status === 409) return err({ kind: "conflict", keys: (JSON.parse(text) as { keys: string[] }).keys });
+    if (status === 409) {
+      const { keys, message } = JSON.parse(text) as { readonly keys?: string[]; readonly message: string };
+      return err(keys === undefined ? { kind: "claim-refused", keys: Object.keys(put ?? {}), message } : { kind: "conflict", keys });
+    }
     if (status === 413) return err({ kind: "too-large", message: parseErrorMessage(text) });
     throw new FrameworkError("refused", text, status);
   }

@@ -3,6 +3,7 @@
 import { ipVersionOf } from "../../kernel/address.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import { followAgentAddresses } from "../runtime/agent-addresses.ts";
+import { Claims } from "../runtime/claims.ts";
 import type { ListedAgent } from "../runtime/master-queries.ts";
 import type { BuiltInFramework } from "../runtime/runner.ts";
 import type { SchedulerSettings } from "../runtime/scheduler.ts";
@@ -13,6 +14,7 @@ import { Checker } from "./checks/checker.ts";
 import type { Prober } from "./checks/prober.ts";
 import { startServices } from "./core/start.ts";
 import type { StateEntry } from "./core/state/entries.ts";
+import { claimsInUse } from "./discovery/claims.ts";
 import type { PlaceInstance, Services } from "./interfaces.ts";
 import { withPolicyCheck } from "./placement/policy.ts";
 import { decodeEntries, encodeEntry } from "./store/codec.ts";
@@ -55,9 +57,22 @@ export function servicesFramework(options: ServicesFrameworkOptions): BuiltInFra
         logger,
         report: (result) => void services.handle(result).catch(() => undefined),
       });
-      const unwatch = namespaces.watch(
-        (next) => void services.handle({ kind: "namespaces", namespaces: next }).catch(() => undefined),
-      );
+      const claims = new Claims({
+        store,
+        stored,
+        logger,
+        clock: ports.clock,
+        hasNamespaces: () => namespaces.current.policies.size > 0,
+        inUse: () => claimsInUse(services.state()),
+      });
+      void claims.sync();
+      const unlisten = services.listen(({ eventType }) => {
+        if (eventType === "deployment_success" || eventType === "deployment_failed") void claims.sync();
+      });
+      const unwatch = namespaces.watch((next) => {
+        void services.handle({ kind: "namespaces", namespaces: next }).catch(() => undefined);
+        void claims.sync();
+      });
       const unfollow = followAgentAddresses({
         clock: ports.clock,
         isNeeded: () => services.state().instances.size > 0,
@@ -70,7 +85,7 @@ export function servicesFramework(options: ServicesFrameworkOptions): BuiltInFra
       });
       const roles = [...services.state().desired.specs.values()].map(({ definition }) => definition.role);
       return {
-        core: services,
+        core: Object.assign(services, { claims }),
         roles: [...new Set(["*", ...roles])],
         handle: (input) => services.handle(input),
         adopter: services.adopter,
@@ -79,6 +94,8 @@ export function servicesFramework(options: ServicesFrameworkOptions): BuiltInFra
         budgets: () => services.budgets(),
         stop(cause) {
           unwatch();
+          unlisten();
+          claims.stop();
           unfollow();
           checker.stop();
           services.stop(cause);

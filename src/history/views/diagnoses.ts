@@ -3,10 +3,12 @@
 import { type ContainerState, diagnoseContainer } from "../../frameworks/diagnosis/container.ts";
 import { type DiagnosisReport, describeDiagnosis } from "../../frameworks/diagnosis/format.ts";
 import { diagnoseJob } from "../../frameworks/diagnosis/job.ts";
+import type { Diagnosis } from "../../frameworks/diagnosis/model.ts";
 import { diagnoseService, type Environment } from "../../frameworks/diagnosis/service.ts";
 import type { Run, Task } from "../../frameworks/jobs/core/model.ts";
 import type { Delay, Deployment, Instance, RunSpec, TaskFailure } from "../../frameworks/services/model.ts";
 import { groupBy } from "../../kernel/lists.ts";
+import { claimConflicts } from "../../state/claims/conflicts.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { createDiagnosisEnvironment } from "./cluster-view.ts";
 import { preemptionDiagnoser } from "./preemption-causes.ts";
@@ -29,16 +31,17 @@ export function serviceDiagnoser(state: ClusterState, inflate: Inflate) {
     for (const { specId } of deployment.steps.flat()) deployments.set(specId, deployment);
   const cluster = createDiagnosisEnvironment(state, "marathon");
   const withPreemption = preemptionDiagnoser(state, "services");
+  const withConflicts = conflictDiagnoser(state);
   const diagnose = (id: string, environment: Environment): DiagnosisReport | undefined => {
     const specAt = (version: string | undefined) => specs.get(`${id}@${version}`);
     const spec = specAt(desiredVersions.get(id));
     if (spec === undefined) return undefined;
     const records = { deployment: deployments.get(id), failure: failures.get(id), delay: delays.get(id) };
-    return describeDiagnosis(
-      withPreemption(
-        diagnoseService({ spec, specAt, instances: instances.get(id) ?? [], ...records }, environment),
-      ),
+    const diagnosis = diagnoseService(
+      { spec, specAt, instances: instances.get(id) ?? [], ...records },
+      environment,
     );
+    return describeDiagnosis(withConflicts(withPreemption(diagnosis), id));
   };
   const awaitedBy = new Map<object, readonly string[]>();
   // The store does not record which services have completed the current step, so their diagnoses decide.
@@ -56,6 +59,17 @@ export function serviceDiagnoser(state: ClusterState, inflate: Inflate) {
     return names;
   };
   return (id: string) => diagnose(id, { ...cluster, awaited });
+}
+
+/** @returns a function that adds the conflicts of the claims at a path */
+function conflictDiagnoser(state: ClusterState) {
+  const byPath = groupBy(claimConflicts(state), ({ path }) => path);
+  return (diagnosis: Diagnosis, path: string): Diagnosis => {
+    const conflicts = (byPath.get(path) ?? []).map(
+      ({ message }) => ({ kind: "claim-conflict", message }) as const,
+    );
+    return conflicts.length === 0 ? diagnosis : { ...diagnosis, causes: [...diagnosis.causes, ...conflicts] };
+  };
 }
 
 export function jobDiagnosis(state: ClusterState, id: string, inflate: Inflate): DiagnosisReport | undefined {
@@ -76,14 +90,15 @@ function containerDiagnoses(
   isSelected: (path: string) => boolean,
   inflate: Inflate,
 ): readonly DiagnosisReport[] {
+  const withConflicts = conflictDiagnoser(state);
+  const pathOf = ({ namespace }: ContainerState, name: string) =>
+    namespace === "" ? `/${name}` : `/${namespace}/${name}`;
   return [...readRecords<ContainerState>(state, "docker", "container-state/", inflate)]
-    .map(
-      ([, each]) =>
-        [each.namespace === "" ? `/${each.name}` : `/${each.namespace}/${each.name}`, each] as const,
-    )
-    .filter(([path]) => isSelected(path))
+    .filter(([, each]) => isSelected(pathOf(each, each.name)))
     .slice(0, CONTAINERS_LISTED_MAX)
-    .map(([path, container]) => describeDiagnosis(diagnoseContainer(path, container)));
+    .map(([id, each]) =>
+      describeDiagnosis(withConflicts(diagnoseContainer(pathOf(each, each.name), each), pathOf(each, id))),
+    );
 }
 
 /**

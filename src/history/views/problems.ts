@@ -4,6 +4,7 @@
 import { causeLine, type DiagnosisReport } from "../../frameworks/diagnosis/format.ts";
 import type { Deployment } from "../../frameworks/services/model.ts";
 import { SERVICES_FRAMEWORK } from "../../kernel/legacy/frameworks.ts";
+import { claimConflicts } from "../../state/claims/conflicts.ts";
 import { type BuiltInFramework, builtInFrameworks } from "../../state/health/built-in-frameworks.ts";
 import { describeCondition } from "../../state/health/conditions.ts";
 import { imagesOf } from "../../state/images/catalog.ts";
@@ -38,6 +39,7 @@ const KINDS = {
   "crash-loop": ["services", "services are in a crash loop"],
   "launch-failure": ["services", "services cannot launch"],
   unhealthy: ["services", "services are unhealthy"],
+  "claim-conflict": ["services", "published ports and host names are in conflict"],
   "agent-disconnected": ["agents", "agents are disconnected"],
   "dns-blocked": ["agents", "agents cannot serve DNS to their containers"],
   "deployment-stuck": ["services", "services have a stuck deployment"],
@@ -93,6 +95,7 @@ export function problemsView(
     ...networkProblems(state),
     ...storeKeyProblems(state),
     ...serviceProblems(state, wallMs, inflate),
+    ...claimProblems(state),
     ...jobProblems(state, inflate),
     ...orphanProblems(state, inflate),
     ...expiryProblems(state, wallMs),
@@ -293,6 +296,15 @@ function stuckProblem({ name, causes: [cause] }: DiagnosisReport, since: number 
   if (since === undefined || cause === undefined) return null;
   const text = sentence(`The deployment of ${name.slice(1)} is stuck (${causeLine(cause)})`);
   return { kind: "deployment-stuck", severity: "warning", text, view: "services", id: name, since };
+}
+
+function claimProblems(state: ClusterState): readonly Problem[] {
+  return claimConflicts(state).map(({ path, message }) => ({
+    kind: "claim-conflict",
+    severity: "warning",
+    text: `${path} competes for traffic: ${message}.`,
+    view: "services",
+  }));
 }
 
 function jobProblems(state: ClusterState, inflate: Inflate): readonly Problem[] {

@@ -18,9 +18,21 @@ export interface Declaration {
   readonly images?: readonly string[];
   /** One namespace, toward whose limit in the store the entry counts. Defaults to that of the first path. */
   readonly chargedTo?: readonly string[];
+  /** Claims published ports, such as `80`, or ranges, such as `30000-30999`, for the namespace of the first path. */
+  readonly ports?: readonly string[];
+  /** Claims host names in lower case, such as `example.com` or `*.example.com`, for the namespace of the first path. */
+  readonly hostNames?: readonly string[];
 }
 
-export const DECLARATION_FIELDS = ["paths", "pendingTasks", "unreadyTasks", "images", "chargedTo"] as const;
+export const DECLARATION_FIELDS = [
+  "paths",
+  "pendingTasks",
+  "unreadyTasks",
+  "images",
+  "chargedTo",
+  "ports",
+  "hostNames",
+] as const;
 
 /** Per field. */
 export const DECLARATION_ITEMS_MAX = 1_000;

@@ -21,7 +21,13 @@ type Head = Pick<Store, "owner" | "name" | "frameworkId">;
 export function* storeUnits(forgotten: number, stores: Stores, images: BeforeImages): Generator<Unit, void> {
   if (forgotten > 0) yield unit(TAGS.storesForgotten, forgotten);
   for (const store of images.list(stores.all, valuesOf)) {
-    const { entries, characters: _counted, charged: _charged, ...head } = images.object(store);
+    const {
+      entries,
+      characters: _counted,
+      charged: _charged,
+      claims: _claims,
+      ...head
+    } = images.object(store);
     yield unit(TAGS.store, head);
     for (const entry of images.list(entries, valuesOf)) {
       yield unit(TAGS.storeEntry, entry, entry.value.length);

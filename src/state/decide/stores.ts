@@ -2,6 +2,7 @@
 
 import { storeLimitMessage } from "../../access/maxima.ts";
 import { chargedNamespace } from "../../kernel/declarations/entry.ts";
+import { checkClaims } from "../claims/check.ts";
 import type { ChangeStore } from "../commands.ts";
 import type { Event } from "../events.ts";
 import { DECLARATIONS_SINCE } from "../format.ts";
@@ -34,6 +35,8 @@ export function decideChangeStore(state: ClusterState, command: ChangeStore): De
     checkLimits(state, store, command) ??
     checkNamespaces(state, store, command);
   if (rejection !== null) return rejection;
+  const refusal = command.forceClaims === true ? null : checkClaims(state, command);
+  if (refusal !== null) return rejected("claim-refused", refusal);
   if (frameworkId !== undefined && !state.frameworks.has(frameworkId))
     return rejected("framework-unknown", "Framework cannot be found");
   const deleted = command.deleted.filter((key) => store?.entries.has(key) === true);

@@ -3,6 +3,7 @@
 import type { NamespaceUsage } from "../../access/maxima.ts";
 import type { Millis } from "../../kernel/ids.ts";
 import { DOCKER_FRAMEWORK, isKubernetes, workloadsOf } from "../../kernel/legacy/frameworks.ts";
+import { publishedPortsOf } from "../claims/conflicts.ts";
 import { isExpired } from "../evolve/tokens.ts";
 import type { AccessToken, ClusterState, FrameworkSpec } from "../model.ts";
 import { servicesOwnersOf } from "../named-volumes/namespaces.ts";
@@ -12,6 +13,7 @@ import { CHARACTERS_PER_MB, largestCharge } from "./store-usage.ts";
 export function usageOf(state: ClusterState, namespace: string): NamespaceUsage {
   const { tasks, hostPorts } = state.held.get(namespace) ?? NOTHING_HELD;
   return {
+    publishedPorts: publishedPortsOf(state, namespace).size,
     store: Math.ceil((largestCharge(state.stores, namespace) / CHARACTERS_PER_MB) * 100) / 100,
     tasks,
     addresses: addressesUsedBy(state, namespace),

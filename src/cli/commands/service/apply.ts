@@ -14,6 +14,7 @@ import { type DefinitionItem, readDefinitions } from "./definition-files.ts";
 import { type FollowFlags, followDeployment, followSettings } from "./follow-deployment.ts";
 import { healthNotices } from "./health-notices.ts";
 import {
+  checkClaims,
   fetchCurrentDefinitions,
   formatIgnored,
   type Preview,
@@ -54,6 +55,7 @@ export async function applyItems(items: readonly DefinitionItem[], flags: ApplyF
   const resolved = items.map((item) => withInstances(item, current.desired));
   const preview = previewChanges(resolved, current);
   if (flags.dryRun === true) {
+    await checkClaims(client, resolved, current);
     if (flags.json === true) printJson(preview);
     else print(previewLines(preview));
     return;

@@ -14,6 +14,7 @@ import {
   type Feature,
   parseGroupTree,
 } from "../../../frameworks/services/definitions/index.ts";
+import { addedClaims } from "../../../frameworks/services/discovery/claims.ts";
 import { labelErrors } from "../../../frameworks/services/discovery/label-errors.ts";
 import type { DesiredState, RunSpec } from "../../../frameworks/services/model.ts";
 import { NULL_NUMBER } from "../../../frameworks/shared/definitions/combinators.ts";
@@ -85,10 +86,27 @@ export async function fetchCurrentDefinitions(client: ServicesClient): Promise<C
 }
 
 /** @throws MultiError with all validation errors */
-export function previewChanges(
+export function previewChanges(items: readonly DefinitionItem[], current: CurrentDefinitions): Preview {
+  const { after, ignored } = applyLocally(items, current);
+  return { changes: diffSpecs(current.desired, after), ignored };
+}
+
+/** Only the masters know the other namespaces' ports and host names. @throws Error if they would refuse the items */
+export async function checkClaims(
+  client: ServicesClient,
   items: readonly DefinitionItem[],
-  { settings, desired }: CurrentDefinitions,
-): Preview {
+  current: CurrentDefinitions,
+): Promise<void> {
+  const claims = addedClaims(current.desired, applyLocally(items, current).after);
+  if (claims.length === 0) return;
+  // An older release lacks the route, and a viewer may not use it.
+  const response = await client
+    .send<{ readonly refusal?: string }>("POST", "/v2/discovery/claims", claims)
+    .catch(() => undefined);
+  if (response?.refusal !== undefined) throw new Error(response.refusal);
+}
+
+function applyLocally(items: readonly DefinitionItem[], { settings, desired }: CurrentDefinitions) {
   const problems: string[] = [];
   const ignored: Preview["ignored"][number][] = [];
   let after = desired;
@@ -114,7 +132,7 @@ export function previewChanges(
     .filter(({ nearest }) => nearest !== undefined)
     .map((each) => formatIgnored(each).slice(2));
   if (problems.length > 0) throw new MultiError([...typos, ...problems]);
-  return { changes: diffSpecs(desired, after), ignored };
+  return { after, ignored };
 }
 
 /** The labels that a namespace refuses are errors, and have already been reported. */

@@ -1,6 +1,7 @@
 // Allocates host ports. All namespaces share them, since they are ports of the API's hosts.
 import { isDeepStrictEqual } from "node:util";
 import { errorMessage, hasCode } from "../../../kernel/errors.ts";
+import type { Claims, WorkloadClaims } from "../../runtime/claims.ts";
 import type { EngineBase, PortBackend, Ports, Table } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";
 import type { PublishedPort } from "../model.ts";
@@ -24,21 +25,40 @@ interface Allocation {
   readonly taken: ReadonlyMap<number, readonly HostPort[]>;
   readonly previous: readonly PublishedPort[];
   readonly own: readonly number[];
+  /** Takes ports in the masters' registry, and returns their refusal. */
+  readonly claim: (ports: readonly number[]) => Promise<string | undefined>;
 }
+
+/** Creates the term's client of the masters' registry. */
+export type OpenClaims = (inUse: () => Iterable<WorkloadClaims>) => Pick<Claims, "take" | "release" | "sync">;
 
 export class PublishedPorts implements Ports {
   readonly #publishing: Publishing;
   readonly #table: Table<OwnedRecord>;
   readonly #engine: Pick<EngineBase, "random" | "signal">;
+  readonly #claims: ReturnType<OpenClaims> | undefined;
   /** Reservations run one at a time, because each waits for its listeners. */
   #reservations: Promise<unknown> = Promise.resolve();
 
-  constructor(engine: Pick<EngineBase, "table" | "random" | "signal">, publishing: Publishing) {
+  constructor(
+    engine: Pick<EngineBase, "table" | "random" | "signal">,
+    publishing: Publishing,
+    openClaims?: OpenClaims,
+  ) {
     this.#engine = engine;
     this.#publishing = publishing;
     this.#table = engine.table(PORTS_TABLE);
     const records = this.#table.all().map((each) => [recordKeyOf(each.namespace, each.owner), each] as const);
     publishing.forwarder.lead(new Map(records), engine.signal);
+    this.#claims = openClaims?.(() =>
+      this.#table.all().map((each) =>
+        claimsOf(
+          each,
+          each.ports.map(({ hostPort }) => hostPort),
+        ),
+      ),
+    );
+    void this.#claims?.sync();
   }
 
   async reserve(
@@ -48,15 +68,25 @@ export class PublishedPorts implements Ports {
   ): Promise<readonly PublishedPort[]> {
     if (requests.length === 0) return await this.release(namespace, owner).then(() => []);
     const own = await this.#publishing.ownPorts();
+    const taken: (readonly WorkloadClaims[])[] = [];
+    const claim = (ports: readonly number[]) => {
+      const claims = [claimsOf({ namespace, owner }, ports)];
+      taken.push(claims);
+      return this.#claims?.take(claims) ?? Promise.resolve(undefined);
+    };
     const reservation = this.#reservations.then(async () => {
-      const ports = await this.#allocate(namespace, owner, requests, own);
+      const ports = await this.#allocate(namespace, owner, requests, { own, claim });
       const { backends = [] } = this.#table.get(namespace, owner) ?? {};
       return { ports, persisted: this.#put({ namespace, owner, ports, backends }) };
     });
     this.#reservations = reservation.catch(() => undefined);
-    const { ports, persisted } = await reservation;
-    await persisted;
-    return ports;
+    try {
+      const { ports, persisted } = await reservation;
+      await persisted;
+      return ports;
+    } finally {
+      for (const claims of taken) void this.#claims?.release(claims);
+    }
   }
 
   async setBackends(namespace: string, owner: string, backends: readonly PortBackend[]): Promise<void> {
@@ -67,7 +97,9 @@ export class PublishedPorts implements Ports {
   async release(namespace: string, owner: string): Promise<void> {
     if (this.#engine.signal.aborted) return;
     this.#publishing.forwarder.set(recordKeyOf(namespace, owner), undefined);
+    if (this.#table.get(namespace, owner) === undefined) return;
     await this.#table.delete(namespace, owner);
+    await this.#claims?.sync();
   }
 
   async #put(record: OwnedRecord): Promise<void> {
@@ -90,7 +122,7 @@ export class PublishedPorts implements Ports {
     namespace: string,
     owner: string,
     requests: readonly PublishedPort[],
-    own: readonly number[],
+    context: Pick<Allocation, "own" | "claim">,
   ): Promise<readonly PublishedPort[]> {
     const record = this.#table.get(namespace, owner);
     const others = this.#table.all().filter((each) => each !== record);
@@ -103,7 +135,8 @@ export class PublishedPorts implements Ports {
     const taken = new Map<number, readonly HostPort[]>();
     const take = (port: HostPort) => taken.set(port.hostPort, [...(taken.get(port.hostPort) ?? []), port]);
     for (const port of others.flatMap(({ ports }) => ports)) take(port);
-    const allocation = { taken, previous: record?.ports ?? [], own };
+    const allocation = { taken, previous: record?.ports ?? [], ...context };
+    await this.#claimFixed(requests.filter(isFixed), allocation);
     const assigned = new Map<number, PublishedPort>();
     try {
       // Fixed ports come first, so that no free choice takes one of them.
@@ -121,6 +154,17 @@ export class PublishedPorts implements Ports {
     return requests.flatMap((_, index) => assigned.get(index) ?? []);
   }
 
+  /** Docker's own errors come first, because clients know them. */
+  async #claimFixed(ports: readonly PublishedPort[], allocation: Allocation): Promise<void> {
+    if (ports.length === 0) return;
+    for (const port of ports) {
+      const refusal = this.#check(port, allocation);
+      if (refusal !== null) throw refusal;
+    }
+    const message = await allocation.claim(ports.map(({ hostPort }) => hostPort));
+    if (message !== undefined) throw new EngineError(500, message);
+  }
+
   async #choose(request: PublishedPort, allocation: Allocation): Promise<PublishedPort> {
     const { lastHostPort: _, ...wanted } = request;
     let failure = new EngineError(500, `Bind for ${addressOf(request)} failed: all ports are allocated`);
@@ -130,6 +174,13 @@ export class PublishedPorts implements Ports {
       const refusal = this.#check(port, allocation);
       if (refusal !== null) {
         if (isFixed(request)) throw refusal;
+        continue;
+      }
+      const message = isFixed(request) ? undefined : await allocation.claim([hostPort]);
+      if (message !== undefined) {
+        failure = new EngineError(500, message);
+        // Another port helps with a conflict, but not with the namespace's limit.
+        if (!message.startsWith("port ") || ++attempts >= DYNAMIC_PORT_ATTEMPTS_MAX) break;
         continue;
       }
       try {
@@ -169,6 +220,14 @@ export class PublishedPorts implements Ports {
     // A random start keeps a client of an earlier container from reaching the next one.
     for (const range of ranges) yield* rotate(range, hostPort === 0 ? this.#engine.random.uint32() : 0);
   }
+}
+
+function claimsOf(
+  { namespace, owner }: Pick<OwnedRecord, "namespace" | "owner">,
+  ports: readonly number[],
+): WorkloadClaims {
+  const path = namespace === "" ? `/${owner}` : `/${namespace}/${owner}`;
+  return { path, ports: ports.map(String), hostNames: [] };
 }
 
 function isFixed({ hostPort, lastHostPort }: PublishedPort): boolean {

@@ -5,9 +5,11 @@ import { isDeepStrictEqual } from "node:util";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { err, ok } from "../../../kernel/result.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
+import { Claims, type WorkloadClaims } from "../../runtime/claims.ts";
 import { fetchNetworks } from "../../runtime/master-queries.ts";
 import type { LeaderTask } from "../../runtime/runtime.ts";
 import { Store } from "../../sdk/index.ts";
+import { pathOfCluster } from "../api/authorization.ts";
 import { findConflict } from "../api/conflicts.ts";
 import type { ApiFailure, ClusterStatus, KubeconfigUser, KubernetesClusters } from "../api/types.ts";
 import type { ClusterSpec } from "../model.ts";
@@ -20,7 +22,10 @@ type Audit = readonly UserRequest[];
 
 export class Clusters implements KubernetesClusters, GatewayRoutes, LeaderTask {
   readonly #options: HostingOptions;
+  readonly #store: Store;
   readonly #registry: Registry;
+  /** The clusters' NodePort ranges, while this process is the leader. */
+  #claims: Promise<Claims> | undefined;
   readonly #hosted = new Map<string, HostedCluster>();
   /** The connections that this process passes on to API servers, with their cluster's revocations when they began. */
   readonly #connections = new Map<Socket, { readonly name: string; readonly revocations: number }>();
@@ -31,8 +36,9 @@ export class Clusters implements KubernetesClusters, GatewayRoutes, LeaderTask {
   constructor(options: HostingOptions) {
     const { masters, clock, logger } = options;
     this.#options = options;
+    this.#store = new Store({ masters, name: REGISTRY_STORE });
     this.#registry = new Registry({
-      store: new Store({ masters, name: REGISTRY_STORE }),
+      store: this.#store,
       clock,
       onChange: () => {
         this.#closeAfterRevocations();
@@ -62,6 +68,11 @@ export class Clusters implements KubernetesClusters, GatewayRoutes, LeaderTask {
 
   async stop(): Promise<void> {
     this.#leaseVersion = undefined;
+    void this.#claims?.then(
+      (claims) => claims.stop(),
+      () => undefined,
+    );
+    this.#claims = undefined;
     const hosted = [...this.#hosted.values()];
     this.#hosted.clear();
     await Promise.all(hosted.map((cluster) => cluster.stop()));
@@ -110,10 +121,27 @@ export class Clusters implements KubernetesClusters, GatewayRoutes, LeaderTask {
   create(spec: ClusterSpec, audit: Audit, namespaceMax?: number): Promise<ApiFailure | undefined> {
     return this.#change(async () => {
       const networks = await fetchNetworks(this.#options.masters, this.#options.platform);
-      return (
-        findConflict(spec, await this.specs(), networks, namespaceMax) ?? (await this.#put({ spec }, audit))
-      );
+      const conflict = findConflict(spec, await this.specs(), networks, namespaceMax);
+      if (conflict !== undefined) return conflict;
+      const [claims, nodePorts] = [await this.#openClaims(), [nodePortsOf(spec)]];
+      const refusal = await claims.take(nodePorts);
+      if (refusal !== undefined) return `The NodePort range is not available: ${refusal}`;
+      return await this.#put({ spec }, audit).finally(() => claims.release(nodePorts));
     });
+  }
+
+  #openClaims(): Promise<Claims> {
+    const { clock, logger } = this.#options;
+    const inUse = () => this.#registry.clusters.map(({ spec }) => nodePortsOf(spec));
+    const options = { store: this.#store, clock, logger, hasNamespaces: () => true, inUse };
+    this.#claims ??= this.#store.list().then(
+      ({ entries }) => new Claims({ ...options, stored: entries }),
+      (error: unknown) => {
+        this.#claims = undefined;
+        throw error;
+      },
+    );
+    return this.#claims;
   }
 
   update(previous: ClusterSpec, spec: ClusterSpec, audit: Audit): Promise<ApiFailure | undefined> {
@@ -157,7 +185,13 @@ export class Clusters implements KubernetesClusters, GatewayRoutes, LeaderTask {
   async #reconcile(): Promise<void> {
     for (const [name, hosted] of this.#hosted)
       if (this.#registry.find(name) === undefined && this.#hosted.delete(name)) void hosted.stop();
-    if (this.#leaseVersion === undefined || this.#registry.clusters.length === 0) return;
+    if (this.#leaseVersion === undefined) return;
+    if (this.#claims !== undefined || this.#registry.clusters.length > 0)
+      void this.#openClaims().then(
+        (claims) => claims.sync(),
+        () => undefined,
+      );
+    if (this.#registry.clusters.length === 0) return;
     try {
       // A process without clusters does not load the framework.
       const { HostedCluster } = await import("./hosted-cluster.ts");
@@ -181,6 +215,12 @@ export class Clusters implements KubernetesClusters, GatewayRoutes, LeaderTask {
     const others = [...this.#hosted].filter(([other]) => other !== name);
     return new Map(others.flatMap(([other, { nodeAgents }]) => nodeAgents.map((id) => [id, other] as const)));
   }
+}
+
+function nodePortsOf(spec: ClusterSpec): WorkloadClaims {
+  // Removes leading zeros.
+  const range = spec.nodePortRange.split("-").map(Number).join("-");
+  return { path: pathOfCluster(spec), ports: [range], hostNames: [] };
 }
 
 function inactiveStatus(phase: ClusterStatus["phase"], reason: string): ClusterStatus {

@@ -8,7 +8,7 @@ import { deleteApp, postApp, restartApp, updateApp, updateApps } from "./handler
 import { getAppOrApps, listApps } from "./handlers/apps.ts";
 import { getServiceDefinition, postServiceDefinition } from "./handlers/definitions.ts";
 import { cancelDeployment, listDeployments } from "./handlers/deployments.ts";
-import { getTraefikConfiguration, listLabelErrors, listPrometheusTargets } from "./handlers/discovery.ts";
+import { checkClaims, getTraefikConfiguration, listLabelErrors, listPrometheusTargets } from "./handlers/discovery.ts";
 import {
   deleteGroup,
   getGroup,
@@ -161,4 +161,5 @@ export const SERVICE_ROUTES: readonly Route[] = [
   { method: "GET", path: "/v2/discovery/traefik", permission: "view", handle: getTraefikConfiguration },
   { method: "GET", path: "/v2/discovery/prometheus", permission: "view", handle: listPrometheusTargets },
   { method: "GET", path: "/v2/discovery/errors", permission: "view", handle: listLabelErrors },
+  { method: "POST", path: "/v2/discovery/claims", permission: "change", handle: checkClaims, body: "json" },
 ];

@@ -13,6 +13,7 @@ import {
   withoutExclusive,
 } from "../../../allocator/index.ts";
 import type { ExecutorId, Millis, RoleName, TaskId, WallMillis } from "../../../kernel/ids.ts";
+import { checkHostPorts } from "../../claims/check.ts";
 import type { TaskSpec } from "../../commands.ts";
 import { validateWorkload } from "../../declarations/workloads.ts";
 import type { StartedExecutor, TaskLaunched } from "../../events.ts";
@@ -124,6 +125,8 @@ export function validateTaskInState(
     return `Task uses invalid agent ${task.agentId} while agent ${agentId} is expected`;
   }
   if (isEmpty(task.resources)) return "Task uses no resources";
+  const portConflict = checkHostPorts(state, role, task.resources);
+  if (portConflict !== null) return portConflict;
   if (taskIds.size >= TASKS_PER_ACCEPT_MAX)
     return `More than ${TASKS_PER_ACCEPT_MAX} tasks in one call (TASKS_PER_ACCEPT_MAX)`;
   const count = tasks.size + taskIds.size;

@@ -27,7 +27,7 @@ import { requirementsOfSpec } from "./launch-requirements.ts";
 import { visibleDesiredState, visibleState } from "./visible-state.ts";
 
 /** The part of `Services` that handlers use, with authorization failures added to the results. */
-export interface HandlerServices extends Pick<Services, "state" | "now" | "resetDelay"> {
+export interface HandlerServices extends Pick<Services, "state" | "now" | "resetDelay" | "claims"> {
   /** Includes what the client may not view, for conflict checks. A response must not reveal it. */
   unrestrictedState?(): ServicesState;
   change<ChangeError>(
@@ -57,6 +57,10 @@ export class RestrictedServices implements HandlerServices {
   constructor(services: Services, rights: Rights) {
     this.#services = services;
     this.#rights = rights;
+  }
+
+  get claims(): Services["claims"] {
+    return this.#services.claims;
   }
 
   unrestrictedState(): ServicesState {

@@ -10,6 +10,7 @@ import { instanceCountOf, isSameConfig, roleOf } from "../../core/run-spec.ts";
 import { servicePortsOf } from "../../core/state/service-ports.ts";
 import { changedKeys } from "../../definitions/edits/overlay-map.ts";
 import { routesOfApp } from "../../discovery/traefik-app.ts";
+import { rulesWithoutHost } from "../../discovery/traefik-hosts.ts";
 import { refusedLabels } from "../../discovery/traefik-namespaces.ts";
 import type { DesiredState, RunSpec } from "../../model.ts";
 import { checkSpecPolicy } from "../../placement/policy.ts";
@@ -60,6 +61,11 @@ function* validateSpec(spec: RunSpec, desired: DesiredState, namespaces: Namespa
   if (routesOfApp(spec.definition, namespaces) !== undefined)
     for (const { label, message } of refusedLabels(spec.definition, namespaces))
       yield { path: "/labels", error: `${label} ${message}` };
+  for (const { label, message } of rulesWithoutHost(
+    spec.definition,
+    old?.kind === "app" ? old.definition : undefined,
+  ))
+    yield { path: "/labels", error: `${label} ${message}` };
   for (const field of checksBeyondTask(spec.definition)) {
     const error =
       "in a namespace, the scheduler checks only the published ports of a task without a custom executor; " +

@@ -1,13 +1,16 @@
 // The common path of all requests that change the desired state.
 
-import type { Result } from "../../../../kernel/result.ts";
+import { isDeepEqual } from "../../../../kernel/deep-equal.ts";
+import { err, type Result } from "../../../../kernel/result.ts";
+import type { WorkloadClaims } from "../../../runtime/claims.ts";
 import { errorReply, type Reply } from "../../../shared/api/reply.ts";
 import { type ApiRequest, queryFlag } from "../../../shared/api/request.ts";
-import type { Rejection } from "../../../shared/definitions/rejection.ts";
+import { createRejection, type Rejection } from "../../../shared/definitions/rejection.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Edit } from "../../definitions/index.ts";
 import type { AppDefinition, PodDefinition } from "../../definitions/types.ts";
-import type { ChangeOptions, ChangeResult } from "../../interfaces.ts";
+import { addedClaims } from "../../discovery/claims.ts";
+import type { ChangeOptions, ChangeResult, DeploymentConflict } from "../../interfaces.ts";
 import type { DesiredState, ServicesState } from "../../model.ts";
 import type { ApiContext } from "../context.ts";
 import { changeErrorReply } from "../deployment-replies.ts";
@@ -27,11 +30,12 @@ export interface AppliedEdit extends ChangeResult {
 
 /** @param respond builds the response after the change is persisted */
 export async function applyEdit(
-  { services, settings, rights }: ApiContext,
+  context: ApiContext,
   edit: Result<Edit, Rejection>,
   options: ChangeOptions,
   respond: (applied: AppliedEdit) => Reply,
 ): Promise<Reply> {
+  const { services, settings, rights } = context;
   if (!edit.ok) return errorReply(edit.error);
   const { ids, change: edited } = edit.value;
   const [id = "/"] = ids;
@@ -41,17 +45,60 @@ export async function applyEdit(
   const state = services.state();
   let isNew = false;
   let requested: DesiredState | undefined;
-  const changed = await services.change((desired, version) => {
-    isNew = !desired.specs.has(id) && !desired.groups.has(id);
-    const next = checkChange(desired, edited(desired, version), state, settings);
-    if (next.ok) requested = next.value;
-    return next;
-  }, options);
+  const changed = await changeWithClaims(
+    context,
+    (desired, version) => {
+      isNew = !desired.specs.has(id) && !desired.groups.has(id);
+      const next = checkChange(desired, edited(desired, version), state, settings);
+      if (next.ok) requested = next.value;
+      return next;
+    },
+    options,
+  );
   if (!changed.ok) return changeErrorReply(changed.error);
   return withWarning(
     respond({ ...changed.value, id, isNew, requested: requested ?? changed.value.desired }),
     edit.value,
   );
+}
+
+/** The core cannot wait for the masters, so a change that needs claims is abandoned, and repeated once it has them. */
+async function changeWithClaims(
+  context: ApiContext,
+  change: Edit["change"],
+  options: ChangeOptions,
+  taken: readonly WorkloadClaims[] = [],
+): Promise<Result<ChangeResult, Rejection | DeploymentConflict>> {
+  const { claims } = context.services;
+  if (claims === undefined || context.settings.namespaces.policies.size === 0)
+    return await context.services.change(change, options);
+  let needed: readonly WorkloadClaims[] = [];
+  const changed = await context.services.change((desired, version) => {
+    const next = change(desired, version);
+    needed = next.ok ? addedClaims(desired, next.value) : [];
+    return needed.length === 0 || isDeepEqual(needed, taken) ? next : err(UNCLAIMED);
+  }, options);
+  if (changed.ok || changed.error !== UNCLAIMED) return changed;
+  const rejection = await rejectionOfClaims(context, needed, () => claims.take(needed));
+  if (rejection !== undefined) return err(rejection);
+  return await changeWithClaims(context, change, options, needed).finally(() => claims.release(needed));
+}
+
+const UNCLAIMED = createRejection(409, "The change needs claims");
+
+/** @param ask returns the masters' refusal */
+export async function rejectionOfClaims(
+  { rights }: ApiContext,
+  needed: readonly WorkloadClaims[],
+  ask: () => Promise<string | undefined> | undefined,
+): Promise<Rejection | undefined> {
+  if (needed.length === 0) return undefined;
+  const denial = needed.map(({ path }) => rights?.checkChange(path)).find((each) => each !== undefined);
+  if (denial !== undefined) return denial;
+  const refusal = await ask();
+  return refusal === undefined
+    ? undefined
+    : createRejection(422, "Object is not valid", [{ path: "/", errors: [refusal] }]);
 }
 
 /** The checks that every change must pass. @param next the result of a change to `desired` */

@@ -10,7 +10,6 @@ import { toFieldWarnings } from "../../../shared/definitions/field-warnings.ts";
 import { omitDefaults } from "../../../shared/definitions/omit-defaults.ts";
 import { absolutePath, ROOT } from "../../../shared/definitions/paths.ts";
 import { createRejection, type Detail, type Rejection } from "../../../shared/definitions/rejection.ts";
-import { ServicePorts } from "../../core/state/service-ports.ts";
 import { changeApp, changePod, type Edit } from "../../definitions/index.ts";
 import { normalizeApp } from "../../definitions/normalization/app.ts";
 import { normalizePod } from "../../definitions/normalization/pod.ts";
@@ -18,12 +17,13 @@ import { appSchema } from "../../definitions/schema/app.ts";
 import { parseWithSchema } from "../../definitions/schema/parse.ts";
 import { podSchema } from "../../definitions/schema/pod.ts";
 import { rolesFor } from "../../definitions/validation/roles.ts";
+import { addedClaims, servicePortsIn } from "../../discovery/claims.ts";
 import { labelErrors } from "../../discovery/label-errors.ts";
-import type { DesiredState, RunSpec } from "../../model.ts";
+import type { RunSpec } from "../../model.ts";
 import { requirementsOfSpec } from "../auth/launch-requirements.ts";
 import { type ApiContext, currentTimestamp } from "../context.ts";
 import { versionHistoryOf } from "../version-history.ts";
-import { applyEdit, checkChange } from "./apply-edit.ts";
+import { applyEdit, checkChange, rejectionOfClaims } from "./apply-edit.ts";
 
 export function getServiceDefinition(context: ApiContext, request: ApiRequest): Reply {
   const id = idParam(request);
@@ -115,21 +115,18 @@ async function dryRun(context: ApiContext, edit: Edit): Promise<Reply> {
   if (after === undefined) return notFound(`Service '${id}' does not exist`);
   const requirements = requirementsOfSpec(after);
   await rights?.loadUserVerdicts(requirements);
-  const denial = rights?.checkLaunch(requirements);
+  const needed = addedClaims(desired, next.value);
+  const denial =
+    rights?.checkLaunch(requirements) ??
+    (await rejectionOfClaims(context, needed, () => services.claims?.check(needed)));
   if (denial !== undefined) return errorReply(denial);
   return json({
     id,
     before: before === undefined ? null : fieldsOf(before),
-    after: fieldsOf(before === undefined ? after : withServicePorts(after, before, desired)),
+    after: fieldsOf(before === undefined ? after : servicePortsIn(desired).assign(after, before)),
     warnings: [...warnings, ...labelWarnings(context, after)],
     needsForce: [...deployments.values()].some((each) => each.after.has(id)),
   });
-}
-
-function withServicePorts(spec: RunSpec, old: RunSpec, { specs }: DesiredState): RunSpec {
-  const ports = new ServicePorts();
-  for (const each of specs.values()) ports.use(each);
-  return ports.assign(spec, old);
 }
 
 function fieldWarnings({ ignoredFields }: Edit): readonly Detail[] {

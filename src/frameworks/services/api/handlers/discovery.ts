@@ -1,7 +1,10 @@
 // Handlers under `/v2/discovery`, which Marathon does not have: service discovery for Traefik and Prometheus.
 
-import { json, type Reply } from "../../../shared/api/reply.ts";
-import type { ApiRequest } from "../../../shared/api/request.ts";
+import { ANY_HOST_NAME, isHostName, parsePorts } from "../../../../kernel/declarations/claims.ts";
+import { isObject } from "../../../../kernel/is-object.ts";
+import type { WorkloadClaims } from "../../../runtime/claims.ts";
+import { errorReply, json, message, type Reply } from "../../../shared/api/reply.ts";
+import { type ApiRequest, bodyOf } from "../../../shared/api/request.ts";
 import type { AppDefinition } from "../../definitions/types.ts";
 import { labelErrors } from "../../discovery/label-errors.ts";
 import { targetGroups } from "../../discovery/prometheus.ts";
@@ -35,6 +38,28 @@ export function listLabelErrors(
   return json({
     errors: [...invalid, ...ruleConflicts(all, appsOf(all), namespaces).filter(({ id }) => ids.has(id))],
   });
+}
+
+/** For `--dry-run`, which previews the rest of a change on the client. */
+export async function checkClaims({ services, rights }: ApiContext, request: ApiRequest): Promise<Reply> {
+  const body = bodyOf(request);
+  if (!body.ok) return errorReply(body.error);
+  const claims = body.value;
+  if (!Array.isArray(claims) || !claims.every(isClaims))
+    return message(400, 'Expecting a list such as [{"path": "/shop/web", "ports": ["80"], "hostNames": []}]');
+  const denial = claims.map(({ path }) => rights?.checkChange(path)).find((each) => each !== undefined);
+  return denial === undefined ? json({ refusal: await services.claims?.check(claims) }) : errorReply(denial);
+}
+
+function isClaims(value: unknown): value is WorkloadClaims {
+  const isList = (list: unknown, isValid: (item: string) => unknown) =>
+    Array.isArray(list) && list.every((item) => typeof item === "string" && isValid(item));
+  return (
+    isObject(value) &&
+    isList([value.path], (path) => path.startsWith("/")) &&
+    isList(value.ports, parsePorts) &&
+    isList(value.hostNames, (name) => name === ANY_HOST_NAME || isHostName(name))
+  );
 }
 
 function appsOf({ desired }: ServicesState): readonly AppDefinition[] {

@@ -2,13 +2,16 @@
 import { CLUSTER_NETWORK } from "../../../../contract/cluster-network.ts";
 import type { IgnoredField } from "../../../shared/definitions/combinators.ts";
 import { undelegableChecks } from "../../checks/delegation.ts";
-import { withNamespaceNetwork } from "../namespaces.ts";
+import { implicitlyPublished, withNamespaceNetwork } from "../namespaces.ts";
 import { isNonEmpty, migratePartialApp, usesHostNetwork } from "../normalization/legacy-fields.ts";
 import type { DefinitionSettings } from "../settings.ts";
 import type { App } from "../types.ts";
 
 const UNREACHABLE_CHECK =
   "has a check that fails unless tepui services runs on a machine with an agent; give its port a hostPort and refer to it by index or name";
+
+const PUBLISHED =
+  "gets a host port, to which other namespaces can connect; to keep it private, give a containerPort and networks: [{name: cluster}], or else set hostPort: 0";
 
 export function ineffectiveFields(app: Partial<App>, settings: DefinitionSettings): readonly IgnoredField[] {
   const { id } = app;
@@ -25,6 +28,7 @@ export function ineffectiveFields(app: Partial<App>, settings: DefinitionSetting
     [isPrivileged, "/container/docker", "privileged", "needs the container type DOCKER"],
     [isNonEmpty(app.ipAddress?.groups), "/ipAddress", "groups", "is not supported"],
     [preserves, "/readinessChecks(0)", "preserveLastResponse", "is not supported"],
+    ...implicitlyPublished(app, connected).map((name) => [true, "/container", name, PUBLISHED] as const),
     ...checks.map((name) => [true, "", name, UNREACHABLE_CHECK] as const),
   ] as const;
   return rows.flatMap(([applies, path, name, reason]) => (applies ? { path, name, known: [], reason } : []));
