@@ -142,12 +142,16 @@ export const SERVICES_DOCS: RouteDocs = {
     "Get an app or pod without its defaults, and its `revision`",
     json(UNSPECIFIED),
   ),
-  "POST /v2/discovery/claims": ok("Check whether services could claim ports and host names", json(UNSPECIFIED), {
-    description:
-      "The body is a list of objects with `path`, `ports` and `hostNames`, the last two being lists of strings. " +
-      "The response has `refusal` if the masters would refuse them. Nothing changes.",
-    body: UNSPECIFIED,
-  }),
+  "POST /v2/discovery/claims": ok(
+    "Check whether services could claim ports and host names",
+    json(UNSPECIFIED),
+    {
+      description:
+        "The body is a list of objects with `path`, `ports` and `hostNames`, the last two being lists of strings. " +
+        "The response has `refusal` if the masters would refuse them. Nothing changes.",
+      body: UNSPECIFIED,
+    },
+  ),
   "POST /v2/definitions/services": ok("Create or replace an app or pod", json(UNSPECIFIED), {
     ...APPLY_DEFINITION,
     query: { ...APPLY_DEFINITION.query, ...FORCE },

@@ -131,7 +131,11 @@ export class Store implements KeyStore {
     if (status === 400 && requests.length > 0) return await this.change(change);
     if (status === 409) {
       const { keys, message } = JSON.parse(text) as { readonly keys?: string[]; readonly message: string };
-      return err(keys === undefined ? { kind: "claim-refused", keys: Object.keys(put ?? {}), message } : { kind: "conflict", keys });
+      return err(
+        keys === undefined
+          ? { kind: "claim-refused", keys: Object.keys(put ?? {}), message }
+          : { kind: "conflict", keys },
+      );
     }
     if (status === 413) return err({ kind: "too-large", message: parseErrorMessage(text) });
     throw new FrameworkError("refused", text, status);

@@ -13,7 +13,8 @@ const runService = (name: string, flags: string) =>
   `tepui service run ${name} --image busybox --mem 16 ${flags} -- '${serve(name)}'`;
 const runContainer = (name: string, flags: string) =>
   `docker run -d --name ${name} --memory 16m ${flags} busybox sh -c '${serve(name)}'`;
-const inUse = (claim: string, namespace = "shop") => `${claim} is already in use outside namespace '${namespace}'`;
+const inUse = (claim: string, namespace = "shop") =>
+  `${claim} is already in use outside namespace '${namespace}'`;
 
 function apply(id: string, fields: object = {}): string {
   const container = { docker: { image: "busybox" }, portMappings: [{ containerPort: 80 }] };
@@ -81,7 +82,9 @@ test("a port mapping without a host port is private, and an older namespace gets
   };
   await shop.run(apply("db"));
   expect(await hostPortsOf(shop, "shop/db")).toEqual([]);
-  await shop.run("tepui job run --name client --image busybox --mem 16 -- 'until wget -qO- db; do sleep 1; done'");
+  await shop.run(
+    "tepui job run --name client --image busybox --mem 16 -- 'until wget -qO- db; do sleep 1; done'",
+  );
   await asAdmin("tepui namespace update bank --max published-ports=none");
   await expect
     .poll(() => bank.run(`${apply("db")} --dry-run`), POLL)
@@ -98,7 +101,8 @@ test("no Traefik rule captures another team's requests", async () => {
     "Host(`shop.example.com`) || Host(`bank.example.com`)",
     "Host(`*.example.com`)",
   ];
-  for (const rule of taken) expect(await refusal(apply("www", withRule(rule))), rule).toContain(inUse(".com"));
+  for (const rule of taken)
+    expect(await refusal(apply("www", withRule(rule))), rule).toContain(inUse(".com"));
   for (const rule of ["HostRegexp(`.+`)", "!Host(`shop.example.com`)", "Host(`a`) || PathPrefix(`/`)"])
     expect(await refusal(apply("www", withRule(rule))), rule).toContain("could match other namespaces");
   const label = "--label 'traefik.http.routers.web.rule=Host(`bank.example.com`)'";
@@ -126,7 +130,8 @@ test("no Traefik rule captures another team's requests", async () => {
 
 test("a conflict that is older than its namespace keeps running, and is reported", async () => {
   const fields = { ...withRule("Host(`old.example.com`)"), networks: [{ name: "cluster" }] };
-  for (const id of ["a/web", "b/web"]) await asAdmin(`mkdir -p a b\n${apply(id, { ...fields, cmd: serve("old") })}`);
+  for (const id of ["a/web", "b/web"])
+    await asAdmin(`mkdir -p a b\n${apply(id, { ...fields, cmd: serve("old") })}`);
   await asAdmin("tepui namespace create a");
   expect(await asAdmin("tepui why /a/web")).toContain(inUse("host name old.example.com", "a"));
   await asAdmin("tepui service scale /a/web 2; tepui service rm /b/web");

@@ -200,7 +200,7 @@ async function applyChange(store: string, update: StoreChange, flags: StoreFlags
   const result = await openStore(store, flags).change(update);
   if (result.ok) {
     if (flags.json === true) printJson(result.value);
-  } else if (result.error.kind === "too-large") throw new Error(result.error.message);
+  } else if (result.error.kind !== "conflict") throw new Error(result.error.message);
   else throw new Error(`${result.error.keys.join(", ")}: version mismatch`);
 }
 

@@ -8,7 +8,12 @@ import { deleteApp, postApp, restartApp, updateApp, updateApps } from "./handler
 import { getAppOrApps, listApps } from "./handlers/apps.ts";
 import { getServiceDefinition, postServiceDefinition } from "./handlers/definitions.ts";
 import { cancelDeployment, listDeployments } from "./handlers/deployments.ts";
-import { checkClaims, getTraefikConfiguration, listLabelErrors, listPrometheusTargets } from "./handlers/discovery.ts";
+import {
+  checkClaims,
+  getTraefikConfiguration,
+  listLabelErrors,
+  listPrometheusTargets,
+} from "./handlers/discovery.ts";
 import {
   deleteGroup,
   getGroup,

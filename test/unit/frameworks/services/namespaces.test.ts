@@ -9,6 +9,7 @@ import {
   defaultSettings,
 } from "../../../../src/frameworks/services/definitions/index.ts";
 import type { DesiredState } from "../../../../src/frameworks/services/model.ts";
+import { portsOf } from "../../../../src/frameworks/services/placement/spec-ports.ts";
 import { isRedacted, redacted } from "../../../../src/frameworks/shared/auth/redaction.ts";
 import { asId, type RoleName } from "../../../../src/kernel/ids.ts";
 import { JobsWorld, job } from "../jobs/world.ts";
@@ -195,4 +196,40 @@ test("older jobs move into and out of a new namespace's role", async () => {
   await world.advance(30);
   const used = [...world.tasks.values()].map(({ request, role }) => `${request.jobId} ${role}`);
   expect(used.sort()).toEqual(["other *", "shop.report shop"]);
+});
+
+test("a new namespace publishes only the ports that a definition asks for", () => {
+  const policy = { ...DEFAULT_WORKLOAD_POLICY, max: { publishedPorts: 1 } };
+  const namespaces = { ...SHOP, policies: new Map([["shop", policy]]) };
+  const hostPorts = (body: object, options = { namespaces }) => {
+    const spec = accepted("/shop/db", body, options).specs.get("/shop/db");
+    return spec && portsOf(spec).map(({ hostPort }) => hostPort);
+  };
+  const mapped = image({ portMappings: [{ containerPort: 5432 }, { containerPort: 80, hostPort: 0 }] });
+  expect(hostPorts(mapped)).toEqual([undefined, 0]);
+  expect(hostPorts(mapped, { namespaces: SHOP as typeof namespaces })).toEqual([0, 0]);
+  expect(hostPorts(image())).toEqual([]);
+  expect(hostPorts({ ...image(), cmd: "serve $PORT0" })).toEqual([0]);
+  expect(hostPorts({ ...image(), portDefinitions: [{ port: 0 }] })).toEqual([0]);
+  const endpoints = [{ name: "sql", containerPort: 5432 }];
+  const container = {
+    name: "db",
+    resources: { cpus: 1, mem: 32 },
+    image: { kind: "DOCKER", id: "db" },
+    endpoints,
+  };
+  expect(hostPorts({ containers: [container] })).toEqual([undefined]);
+});
+
+test("a Traefik rule without Host is refused, unless it is older than the namespace and unchanged", () => {
+  const app = (rule: string, cmd = "serve") => ({
+    ...image(),
+    cmd,
+    labels: { "traefik.http.routers.a.rule": rule },
+  });
+  const desired = accepted("/shop/web", app("Path(`/a`)"), { namespaces: { ...SHOP, policies: new Map() } });
+  expect(errorOf(submit("/shop/web", app("Path(`/a`)", "serve -v"), { desired }))).toBe("accepted");
+  expect(errorOf(submit("/shop/web", app("Path(`/b`)"), { desired }))).toContain(
+    "could match other namespaces",
+  );
 });
