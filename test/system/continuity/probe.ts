@@ -2,7 +2,7 @@
 import { expect, vi } from "vitest";
 import type { Cluster } from "./cluster.ts";
 import { expectIsolation } from "./isolation.ts";
-import { clusterReport, hostReport, NO_BACKUPS } from "./reports.ts";
+import { clusterReport, hostReport, NO_BACKUPS, NO_LIMITS } from "./reports.ts";
 import { findWitnesses, named, type Witness } from "./witnesses.ts";
 import type { Workload } from "./workloads/workload.ts";
 
@@ -59,9 +59,9 @@ export function isOfBank({ name }: Witness): boolean {
 }
 
 async function expectNoProblems(cluster: Cluster): Promise<void> {
-  // The previous release's `setup` scheduled no backups.
+  // The previous release's `setup` scheduled no backups and enforced no disk limits.
   const advice = (await clusterReport(cluster)).filter(
-    (line) => !(cluster.isUpgraded && NO_BACKUPS.test(line)),
+    (line) => !(cluster.isUpgraded && (NO_BACKUPS.test(line) || NO_LIMITS.test(line))),
   );
   expect(advice, "doctor cluster and the problem list").toEqual([]);
   expect(await Promise.all(cluster.servers.map(hostReport)), "doctor on each host").toEqual([[], [], []]);

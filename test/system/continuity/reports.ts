@@ -4,6 +4,7 @@ import { doctor } from "../doctor/report.ts";
 import type { Cluster } from "./cluster.ts";
 
 export const NO_BACKUPS = /^warning backups/;
+export const NO_LIMITS = /^warning limits/;
 
 /** The entries of the problem list as `KIND: TEXT`, and doctor's findings as `STATUS CHECK: MESSAGE`. */
 export async function clusterReport(cluster: Cluster): Promise<readonly string[]> {

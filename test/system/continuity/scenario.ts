@@ -11,11 +11,12 @@ import { cron, runTimes } from "./workloads/cron.ts";
 import { docker } from "./workloads/docker.ts";
 import { gang } from "./workloads/gang.ts";
 import { kubernetes } from "./workloads/kubernetes.ts";
+import { limits } from "./workloads/limits.ts";
 import { services } from "./workloads/services.ts";
 
 const STEP_TIMEOUT_MS = 600_000;
 /** The previous release cannot run these. */
-const NEW_WORKLOADS = [gang];
+const NEW_WORKLOADS = [gang, limits];
 
 /** @param isUpgraded whether the previous release creates the cluster, so that the first event is its upgrade */
 export function defineScenario(names: readonly EventName[], isUpgraded: boolean): void {

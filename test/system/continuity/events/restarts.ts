@@ -4,7 +4,7 @@ import { DAEMONS, type Daemon } from "../../../../src/host/setup/units.ts";
 import { below, pick } from "../../../../src/kernel/random.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
 import { recovered } from "../probe.ts";
-import { NO_BACKUPS } from "../reports.ts";
+import { NO_BACKUPS, NO_LIMITS } from "../reports.ts";
 import { findWitnesses, only } from "../witnesses.ts";
 import {
   type Event,
@@ -74,6 +74,7 @@ export const upgrade: Event = async ({ cluster, probe }) => {
     expect(await leader.run("tepui log cat /var/lib/tepui/master")).toMatch(raised),
   );
   await expectReport(cluster, NO_BACKUPS);
+  await expectReport(cluster, NO_LIMITS);
   await probe.run();
   await cluster.bank.run("tepui kubernetes upgrade dev");
   const { id } = only(probe.witnesses, "bank/ledger");

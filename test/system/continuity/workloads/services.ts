@@ -5,7 +5,7 @@ import type { Cluster } from "../cluster.ts";
 import { named, only, visit, witnessCommand } from "../witnesses.ts";
 import { rowChecker, visitFromOutside, type Workload } from "./workload.ts";
 
-const PORT = 31_500;
+export const DATABASE_PORT = 31_500;
 
 export function service(name: string, fields: object = {}, container: object = {}) {
   return {
@@ -33,7 +33,7 @@ const DATABASE = service(
   },
   {
     volumes: [{ name: "rows", containerPath: "/data" }],
-    portMappings: [{ containerPort: 80, hostPort: PORT }],
+    portMappings: [{ containerPort: 80, hostPort: DATABASE_PORT }],
   },
 );
 
@@ -63,7 +63,7 @@ export function services(cluster: Cluster): Workload {
         expect(await visit(client, ["db", "primary", "web"])).toEqual(["shop/db", "shop/db", "shop/web"]);
       for (const client of named(witnesses, "bank/app"))
         expect(await visit(client, ["app"])).toEqual(["bank/app"]);
-      expect(await visitFromOutside(cluster, `${database.machine.address}:${PORT}`)).toBe("shop/db");
+      expect(await visitFromOutside(cluster, `${database.machine.address}:${DATABASE_PORT}`)).toBe("shop/db");
       expect(await database.environment()).toContain("PASSWORD=sesame");
       await checkRows(database);
       const logs = await shop.run("tepui service logs shop/web");
